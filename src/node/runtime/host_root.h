@@ -10,10 +10,10 @@
 namespace skerry::runtime {
 
 struct HostRoot {
-  std::string rootfs;                      // It is mounted and writable. What it already has is not replaced.
-  bool with_opt = false;                   // Whether the directories in /opt are shown too.
-  std::vector<std::string> private_paths;  // These stay hidden, wherever they are.
-  std::vector<std::string> mount_points;   // Those that are missing must not be created in the node's directories.
+  std::string rootfs;                       // It is mounted and writable. What it already has is not replaced.
+  bool with_opt = false;                    // Whether the directories in /opt are shown too.
+  std::vector<std::string> private_paths;   // These stay hidden, wherever they are.
+  std::vector<std::string> mount_points{};  // Those that are missing must not be created in the node's directories.
 };
 
 // Creates links and temporary directories in the root, and returns the OCI mounts that must precede all others.

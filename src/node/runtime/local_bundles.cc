@@ -126,7 +126,8 @@ Result<Spec> LocalRuntime::make_bundle(Container& container, const SandboxConfig
                       labelled ? "context=\"" + labels.files + "\"" : "");
   std::vector<std::string> lower;
   if (!image_id.empty() && config.form == ContainerForm::kVirtualMachine)
-    config.mounts.push_back({.container_path = kMachineImagePath, .read_only = true, .image = image_id});
+    config.mounts.push_back(
+        {.host_path = "", .container_path = kMachineImagePath, .read_only = true, .image = image_id});
   else if (!image_id.empty()) lower = TRY(images_->layer_directories(image_id));
   TRY(mount_rootfs(id, lower, sandbox.first_host_id, staged));
   for (Mount& mount : config.mounts) {

@@ -66,7 +66,8 @@ Status check_combination(const Settings& s, bool is_arm) {
   return {};
 }
 
-// Measured with QEMU 7.2, with a margin. Page tables take 8 bytes for each page of the guest, and KVM has its own.
+// This estimate has been checked only under emulation, with QEMU 7.2. Page tables take 8 bytes for each page of the
+// guest, and KVM has its own.
 int64_t qemu_memory_mib(const Settings& s, int64_t guest_mib) {
   const int64_t page_tables = guest_mib / 512, translation_cache = 40;
   const int64_t accelerator = s.accelerator == Accelerator::kKvm ? page_tables : translation_cache;
