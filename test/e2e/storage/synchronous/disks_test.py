@@ -91,6 +91,7 @@ whole()
 # ---- Both nodes lose power and start without the server.
 api.stop()
 commits("commits continue without the server")
+time.sleep(5)  # The pod has just moved, and a node syncs a new pod to its disk about a second after starting it.
 for machine in machines:
     disks[machine].cut_power()
 for machine in machines:
