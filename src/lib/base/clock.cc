@@ -32,11 +32,20 @@ std::string format_rfc3339(CivilTime time, int digits) {
   year_month_day ymd{days_part};
   hh_mm_ss hms{secs - days_part};
   char buf[64];
-  int n = std::snprintf(buf, sizeof buf, "%04d-%02u-%02uT%02d:%02d:%02d", static_cast<int>(ymd.year()),
-                        static_cast<unsigned>(ymd.month()), static_cast<unsigned>(ymd.day()),
-                        static_cast<int>(hms.hours().count()), static_cast<int>(hms.minutes().count()),
-                        static_cast<int>(hms.seconds().count()));
-  std::string out(buf, static_cast<size_t>(n));
+  const int year = static_cast<int>(ymd.year());
+  std::string out;
+  out.reserve(31);
+  if (year >= 1000) out += std::to_string(year);
+  else out.append(buf, static_cast<size_t>(std::snprintf(buf, sizeof buf, "%04d", year)));
+  const auto add = [&](char before, auto number) {
+    const char part[] = {before, static_cast<char>('0' + number / 10), static_cast<char>('0' + number % 10)};
+    out.append(part, sizeof part);
+  };
+  add('-', static_cast<unsigned>(ymd.month()));
+  add('-', static_cast<unsigned>(ymd.day()));
+  add('T', hms.hours().count());
+  add(':', hms.minutes().count());
+  add(':', hms.seconds().count());
   if (digits > 0) {
     std::snprintf(buf, sizeof buf, "%09d", time.nanos);
     out += '.';

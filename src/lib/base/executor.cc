@@ -21,18 +21,21 @@ Executor::~Executor() { stop(); }
 
 void Executor::post(std::function<void()> work) {
   Workers ended;  // joined last, without the lock: they have nothing left to do
-  std::lock_guard l(mutex_);
+  std::shared_ptr<ConditionVariable> called;
+  std::unique_lock l(mutex_);
   if (stopping_) return;
   queue_.push_back(std::move(work));
   if (!idle_.empty()) {
     Worker* next = idle_.back();
     idle_.pop_back();
     next->idle = false;
-    next->called.notify_one();
+    called = next->called;
   } else if (workers_.size() < max_threads_ + away_) {
     start_worker();
   }
   ended.swap(ended_);
+  l.unlock();
+  if (called) called->notify_one();
 }
 
 void Executor::start_worker() {
@@ -87,7 +90,7 @@ void Executor::stop() {
     timer_due_.clear();
     for (Worker* worker : idle_) {
       worker->idle = false;
-      worker->called.notify_one();
+      worker->called->notify_one();
     }
     idle_.clear();
     workers.swap(workers_);
@@ -134,7 +137,7 @@ void Executor::run_worker(Workers::iterator self) {
 bool Executor::wait_for_work(std::unique_lock<Mutex>& l, Worker& self, milliseconds time) {
   self.idle = true;
   idle_.push_back(&self);
-  if (self.called.wait_for(l, time, [&] { return !self.idle; })) return true;
+  if (self.called->wait_for(l, time, [&] { return !self.idle; })) return true;
   std::erase(idle_, &self);
   return false;
 }

@@ -12,6 +12,7 @@
 #include <functional>
 #include <list>
 #include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -43,7 +44,9 @@ class Executor : private Workplace {
  private:
   struct Worker {
     Thread thread;
-    ConditionVariable called;
+    // Shared with whoever notifies it, which is done without the lock so that the worker does not wake up to wait for
+    // it.
+    std::shared_ptr<ConditionVariable> called = std::make_shared<ConditionVariable>();
     bool idle = false;
   };
   using Workers = std::list<Worker>;

@@ -2,7 +2,6 @@
 
 #include <sys/random.h>
 
-#include <cstdio>
 #include <cstdlib>
 
 #include "lib/base/thread.h"
@@ -17,15 +16,23 @@ uint64_t Random::below(uint64_t bound) {
   return v % bound;
 }
 
+void Random::fill(std::span<uint64_t> words) {
+  for (uint64_t& word : words) word = next();
+}
+
 std::string Random::uuid() {
-  uint64_t a = next(), b = next();
-  a = (a & ~0xf000ULL) | 0x4000ULL;
-  b = (b & ~(3ULL << 62)) | (2ULL << 62);
-  char buf[40];
-  std::snprintf(buf, sizeof buf, "%08x-%04x-%04x-%04x-%012llx", static_cast<unsigned>(a >> 32),
-                static_cast<unsigned>((a >> 16) & 0xffff), static_cast<unsigned>(a & 0xffff),
-                static_cast<unsigned>(b >> 48), static_cast<unsigned long long>(b & 0xffffffffffffULL));
-  return buf;
+  uint64_t words[2];
+  fill(words);
+  words[0] = (words[0] & ~0xf000ULL) | 0x4000ULL;
+  words[1] = (words[1] & ~(3ULL << 62)) | (2ULL << 62);
+  std::string text(36, '-');
+  size_t at = 0;
+  for (const uint64_t word : words)
+    for (int shift = 60; shift >= 0; shift -= 4) {
+      if (at == 8 || at == 13 || at == 18 || at == 23) ++at;
+      text[at++] = "0123456789abcdef"[word >> shift & 15];
+    }
+  return text;
 }
 
 std::string Random::name_suffix(size_t n) {
@@ -52,6 +59,11 @@ uint64_t SystemRandom::next() {
   uint64_t v;
   if (getrandom(&v, sizeof v, 0) != static_cast<ssize_t>(sizeof v)) std::abort();  // cannot fail for 8 bytes after boot
   return v;
+}
+
+void SystemRandom::fill(std::span<uint64_t> words) {
+  if (detail::simulator || getrandom(words.data(), words.size_bytes(), 0) != static_cast<ssize_t>(words.size_bytes()))
+    Random::fill(words);
 }
 
 }  // namespace skerry

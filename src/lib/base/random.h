@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <random>
+#include <span>
 #include <string>
 
 namespace skerry {
@@ -11,6 +12,7 @@ class Random {
  public:
   virtual ~Random() = default;
   virtual uint64_t next() = 0;
+  virtual void fill(std::span<uint64_t> words);  // as next() for each
 
   uint64_t below(uint64_t bound);     // uniform in [0, bound), bound > 0
   std::string uuid();                 // RFC 4122 version 4, lower case
@@ -22,6 +24,7 @@ class Random {
 class SystemRandom final : public Random {
  public:
   uint64_t next() override;
+  void fill(std::span<uint64_t> words) override;
 };
 
 class SeededRandom final : public Random {

@@ -164,6 +164,7 @@ std::string url_encode(std::string_view text) {
 }
 
 std::optional<std::string> url_decode(std::string_view text) {
+  if (text.find('%') == text.npos) return std::string(text);
   std::string out;
   auto nibble = [](char c) {
     if (c >= '0' && c <= '9') return c - '0';

@@ -1,0 +1,52 @@
+// Searches that look at 16 bytes at a time, with the vector instructions of whichever CPU they are compiled for.
+#pragma once
+
+#include <bit>
+#include <cstddef>
+#include <cstdint>
+#include <cstring>
+
+namespace skerry {
+namespace detail {
+
+static_assert(std::endian::native == std::endian::little);
+using ByteBlock = signed char __attribute__((vector_size(16)));
+
+inline ByteBlock load_block(const char* at) {
+  ByteBlock block;
+  std::memcpy(&block, at, sizeof block);
+  return block;
+}
+
+// The index of the first lane that is not zero, or 16.
+template <class Lanes>
+size_t first_lane(Lanes lanes) {
+  uint64_t halves[2];
+  std::memcpy(halves, &lanes, sizeof halves);
+  if (halves[0] != 0) return static_cast<size_t>(std::countr_zero(halves[0])) / 8;
+  return halves[1] != 0 ? 8 + static_cast<size_t>(std::countr_zero(halves[1])) / 8 : 16;
+}
+
+}  // namespace detail
+
+// Returns the first byte that passes `test`, or `end`. The test is given one signed byte or a vector of them, so it is
+// a generic lambda that combines comparisons with | and &. Bytes outside ASCII are negative.
+template <class Test>
+const char* find_byte(const char* at, const char* end, Test test) {
+  for (; end - at >= 16; at += 16)
+    if (const size_t lane = detail::first_lane(test(detail::load_block(at))); lane < 16) return at + lane;
+  while (at != end && !test(static_cast<signed char>(*at))) ++at;
+  return at;
+}
+
+// Returns how many of the first `most` bytes are equal in `a` and `b`, before the first that differs.
+inline size_t common_prefix_size(const char* a, const char* b, size_t most) {
+  size_t size = 0;
+  for (; most - size >= 16; size += 16)
+    if (const size_t lane = detail::first_lane(detail::load_block(a + size) != detail::load_block(b + size)); lane < 16)
+      return size + lane;
+  while (size < most && a[size] == b[size]) ++size;
+  return size;
+}
+
+}  // namespace skerry
