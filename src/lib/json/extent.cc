@@ -48,13 +48,13 @@ Extent extent_of(const Json& value) {
     sum.depth = std::max(sum.depth, e.depth);
   };
   if (value.is_string()) sum.bytes = value.get_ref<const std::string&>().size();
-  if (value.is_array())
-    for (const auto& item : value) add(item);
-  if (value.is_object())
-    for (auto it = value.begin(); it != value.end(); ++it) {
+  if (const auto* items = value.get_ptr<const Json::array_t*>())
+    for (const Json& item : *items) add(item);
+  if (const auto* members = value.get_ptr<const Json::object_t*>())
+    for (const auto& [key, member] : *members) {
       ++sum.keys;
-      sum.bytes += it.key().size();
-      add(*it);
+      sum.bytes += key.size();
+      add(member);
     }
   if (value.is_structured()) ++sum.depth;
   return sum;
@@ -66,7 +66,7 @@ Error too_many_values(size_t most) {
 }
 
 Result<Json> parse_json_body(std::string_view text, size_t most) {
-  if (extent_of_text(text).values > most) return too_many_values(most);
+  if (text.size() > most && extent_of_text(text).values > most) return too_many_values(most);
   return parse_json(text);
 }
 

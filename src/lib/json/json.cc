@@ -29,6 +29,22 @@ bool too_deep(std::string_view text) {
   return false;
 }
 
+// Most keys differ in their first byte, which saves the call of memcmp at each level of the tree.
+struct MemberKey {
+  std::string_view text;
+
+  friend bool operator<(const std::string& key, const MemberKey& wanted) {
+    if (wanted.text.empty()) return false;
+    const auto first = static_cast<unsigned char>(key[0]), other = static_cast<unsigned char>(wanted.text[0]);
+    return first != other ? first < other : std::string_view(key) < wanted.text;
+  }
+};
+
+const Json* find_member(const Json::object_t& members, std::string_view key) {
+  const auto found = members.lower_bound(MemberKey{key});
+  return found != members.end() && found->first == key ? &found->second : nullptr;
+}
+
 }  // namespace
 
 Result<Json> parse_json(std::string_view text) {
@@ -50,10 +66,10 @@ std::string dump(const Json& value) {
 const Json& find(const Json& root, std::initializer_list<std::string_view> keys) {
   const Json* at = &root;
   for (auto key : keys) {
-    if (!at->is_object()) return kNull;
-    auto it = at->find(key);
-    if (it == at->end()) return kNull;
-    at = &*it;
+    const auto* members = at->get_ptr<const Json::object_t*>();
+    if (members == nullptr) return kNull;
+    at = find_member(*members, key);
+    if (at == nullptr) return kNull;
   }
   return *at;
 }

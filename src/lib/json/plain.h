@@ -1,6 +1,6 @@
-// Plain: reading and writing JSON text as most of it is, several times as fast as the library does: short strings
-// without escapes, whole numbers, keys in order. What is otherwise is left to the library, string by string and number
-// by number, so the values and texts are always the library's.
+// Plain: reading and writing JSON text as most of it is, several times as fast as the library does: ASCII strings with
+// the common escapes, whole numbers, keys in order. What is otherwise is left to the library, string by string and
+// number by number, so the values and texts are always the library's.
 #pragma once
 
 #include <string>

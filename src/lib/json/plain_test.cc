@@ -36,3 +36,17 @@ TEST_CASE("plain JSON: what is wrong is not read") {
   CHECK(read_plain(nested(kMaxDepth), value));
   CHECK_FALSE(read_plain(nested(kMaxDepth + 1), value));
 }
+
+TEST_CASE("plain JSON: every byte is written and read as by the library, at every place of a long string") {
+  for (int byte = 0; byte < 256; ++byte)
+    for (const size_t at : {0, 1, 15, 16, 17, 31, 39}) {
+      std::string text(40, 'a');
+      text[at] = static_cast<char>(byte);
+      const Json value{{text, text + "\n\\"}};
+      const std::string expected = value.dump(-1, ' ', false, Json::error_handler_t::replace);
+      REQUIRE(dump(value) == expected);
+      Json read;
+      REQUIRE(read_plain(expected, read));
+      REQUIRE(read == Json::parse(expected));
+    }
+}

@@ -1,18 +1,20 @@
 #include "lib/json/scan.h"
 
+#include "lib/base/byte_search.h"
+
 namespace skerry::json {
 namespace {
 
 constexpr size_t npos = std::string_view::npos;
 
 // `at` is on a '"'; the index behind the closing one.
-size_t skip_string(std::string_view s, size_t at) {
-  for (++at; (at = s.find('"', at)) != npos; ++at) {
-    size_t escapes = 0;
-    while (s[at - 1 - escapes] == '\\') ++escapes;  // ends at the opening quote
-    if (escapes % 2 == 0) return at + 1;
+inline size_t skip_string(std::string_view s, size_t at) {
+  const char* const end = s.data() + s.size();
+  for (const char* next = s.data() + at + 1;; next += 2) {
+    next = find_byte(next, end, [](auto c) { return (c == '"') | (c == '\\'); });
+    if (next != end && *next == '"') return static_cast<size_t>(next - s.data()) + 1;
+    if (end - next < 2) return npos;
   }
-  return npos;
 }
 
 // Where the first member or element of what begins at `at` stands; npos if nothing does.
@@ -21,6 +23,7 @@ size_t first_of(std::string_view s, size_t at, char open) { return at < s.size()
 }  // namespace
 
 size_t skip_value(std::string_view s, size_t at) {
+  if (at < s.size() && s[at] == '"') return skip_string(s, at);
   for (size_t depth = 0; at < s.size();) {
     switch (s[at]) {
       case '"':
