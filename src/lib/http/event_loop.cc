@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cassert>
 #include <cerrno>
+#include <utility>
 
 namespace skerry::http {
 namespace {
@@ -28,7 +29,7 @@ EventLoop::~EventLoop() {
 
 Status EventLoop::start() {
   if (epoll_fd_ < 0 || event_fd_ < 0) return internal_error("cannot create an epoll instance: too many open files");
-  epoll_event event{EPOLLIN, {.u64 = UINT64_MAX}};
+  epoll_event event{EPOLLIN | EPOLLET, {.u64 = UINT64_MAX}};  // each write is an event, so it is never read
   if (epoll_ctl(epoll_fd_, EPOLL_CTL_ADD, event_fd_, &event) != 0) return errno_error("epoll_ctl", errno);
   std::lock_guard l(mutex_);
   if (state_ != State::kNew) return internal_error("event loop started twice");
@@ -39,29 +40,30 @@ Status EventLoop::start() {
 
 void EventLoop::stop() {
   {
-    std::lock_guard l(mutex_);
+    std::unique_lock l(mutex_);
     if (state_ == State::kNew) state_ = State::kStopped;
     if (state_ == State::kRunning) {
       state_ = State::kStopping;
-      signal();
+      signal(l);
     }
   }
   if (thread_.joinable()) thread_.join();
 }
 
-void EventLoop::signal() {
-  if (signalled_) return;
-  signalled_ = true;
+void EventLoop::signal(std::unique_lock<std::mutex>& lock) {
+  const bool was_asleep = std::exchange(is_asleep_, false);
+  lock.unlock();
+  if (!was_asleep) return;
   uint64_t one = 1;
   [[maybe_unused]] ssize_t n = ::write(event_fd_, &one, sizeof one);
 }
 
 void EventLoop::post(std::function<void()> work) {
   {
-    std::lock_guard l(mutex_);
+    std::unique_lock l(mutex_);
     if (state_ != State::kStopped) {
       posted_.push_back(std::move(work));
-      signal();
+      signal(l);
       return;
     }
   }
@@ -70,10 +72,15 @@ void EventLoop::post(std::function<void()> work) {
 
 void EventLoop::wake(std::shared_ptr<EventSource> source) {
   if (source->wake_pending_.exchange(true)) return;
-  std::lock_guard l(mutex_);
+  std::unique_lock l(mutex_);
   if (state_ == State::kStopped) return;
   woken_.push_back(std::move(source));
-  signal();
+  signal(l);
+}
+
+bool EventLoop::fall_asleep() {
+  std::lock_guard l(mutex_);
+  return is_asleep_ = state_ == State::kRunning && posted_.empty() && woken_.empty();
 }
 
 void EventLoop::let_catch_up() {
@@ -135,10 +142,8 @@ void EventLoop::run_posted() {
     std::lock_guard l(mutex_);
     posted.swap(posted_);
     woken.swap(woken_);
+    if (posted.empty() && woken.empty()) return;
     ++batches_begun_;
-    signalled_ = false;
-    uint64_t count;
-    [[maybe_unused]] ssize_t n = ::read(event_fd_, &count, sizeof count);
   }
   for (auto& work : posted) work();
   for (auto& source : woken) {
@@ -162,19 +167,19 @@ void EventLoop::run() {
       auto left = std::chrono::ceil<milliseconds>(next_deadline_ - mono_now()).count();
       timeout_ms = static_cast<int>(std::clamp<int64_t>(left, 0, 3600 * 1000));
     }
-    int n = epoll_wait(epoll_fd_, events, std::size(events), timeout_ms);
+    int n = epoll_wait(epoll_fd_, events, std::size(events), fall_asleep() ? timeout_ms : 0);
     now_ = mono_now();
-    bool signalled = false;
+    {
+      std::lock_guard l(mutex_);
+      is_asleep_ = false;
+    }
     for (int i = 0; i < n; i++) {
-      if (events[i].data.u64 == UINT64_MAX) {
-        signalled = true;
-        continue;
-      }
+      if (events[i].data.u64 == UINT64_MAX) continue;
       auto fd = static_cast<uint32_t>(events[i].data.u64);
       if (slots_.size() <= fd || slots_[fd].generation != events[i].data.u64 >> 32) continue;
       if (auto source = slots_[fd].source) source->on_ready(events[i].events);
     }
-    if (signalled) run_posted();
+    run_posted();
     check_deadlines();
     std::lock_guard l(mutex_);
     if (state_ == State::kStopping && posted_.empty() && woken_.empty()) break;

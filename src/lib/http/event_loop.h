@@ -69,7 +69,8 @@ class EventLoop {
   void run();
   void run_posted();
   void check_deadlines();
-  void signal();
+  void signal(std::unique_lock<std::mutex>& lock);  // releases the lock
+  bool fall_asleep();                               // false: there is work
 
   int epoll_fd_ = -1, event_fd_ = -1;
   std::unique_ptr<char[]> scratch_;
@@ -82,7 +83,7 @@ class EventLoop {
   std::vector<std::shared_ptr<EventSource>> woken_;
   uint64_t batches_begun_ = 0, batches_done_ = 0;  // of those two
   std::condition_variable caught_up_;
-  bool signalled_ = false;
+  bool is_asleep_ = false;  // only then must it be signalled; otherwise it looks for work before it waits
   enum class State { kNew, kRunning, kStopping, kStopped } state_ = State::kNew;
 
   std::atomic<std::thread::id> thread_id_{};

@@ -20,12 +20,17 @@ std::string form_decode(std::string_view text) {
 
 bool equal_ignoring_case(std::string_view a, std::string_view b) {
   return a.size() == b.size() &&
-         std::equal(a.begin(), a.end(), b.begin(), [](char x, char y) { return lower(x) == lower(y); });
+         (a == b || std::equal(a.begin(), a.end(), b.begin(), [](char x, char y) { return lower(x) == lower(y); }));
+}
+
+void Headers::add(std::string name, std::string value) {
+  if (items_.empty()) items_.reserve(8);
+  items_.emplace_back(std::move(name), std::move(value));
 }
 
 void Headers::set(std::string_view name, std::string value) {
   remove(name);
-  items_.emplace_back(std::string(name), std::move(value));
+  add(std::string(name), std::move(value));
 }
 
 void Headers::remove(std::string_view name) {

@@ -14,7 +14,7 @@ class Headers {
   Headers() = default;
   Headers(std::initializer_list<std::pair<std::string, std::string>> items) : items_(items) {}
 
-  void add(std::string name, std::string value) { items_.emplace_back(std::move(name), std::move(value)); }
+  void add(std::string name, std::string value);
   void set(std::string_view name, std::string value);  // replaces all of that name
   void remove(std::string_view name);
   bool has(std::string_view name) const;

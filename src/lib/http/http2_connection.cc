@@ -316,7 +316,7 @@ void Http2Connection::dispatch(Http2Exchange& x) {
   x.state_ = Http2Exchange::State::kAnswering;
   x.body_at_work_ = x.body_.size();
   x.request_->body = std::exchange(x.body_, {});
-  work(x, run_handler);
+  if (!run_quick(x.shared_from_this())) work(x, run_handler);
 }
 
 void Http2Connection::work(Http2Exchange& x, ExchangeJob job) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "lib/base/byte_search.h"
 #include "lib/base/strings.h"
 
 namespace skerry::http {
@@ -14,25 +15,23 @@ Error http_error(int code, std::string message) {
 }
 
 bool is_token_char(char c) {
-  if ((c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9')) return true;
-  return std::string_view("!#$%&'*+-.^_`|~").find(c) != std::string_view::npos;
+  if ((c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-') return true;
+  return std::string_view("!#$%&'*+.^_`|~").find(c) != std::string_view::npos;
 }
 
 bool is_token(std::string_view text) { return !text.empty() && std::all_of(text.begin(), text.end(), is_token_char); }
 
 bool is_field_value(std::string_view text) {
-  return std::all_of(text.begin(), text.end(), [](char c) {
-    auto u = static_cast<unsigned char>(c);
-    return u == '\t' || (u >= 0x20 && u != 0x7f);
-  });
+  const auto is_control = [](auto c) { return ((c >= 0) & (c < ' ') & (c != '\t')) | (c == 0x7f); };
+  return find_byte(text.begin(), text.end(), is_control) == text.end();
 }
 
 // Cuts the next line off `text`; empty optional if no CRLF is left or the line holds a lone CR or LF.
 std::optional<std::string_view> next_line(std::string_view& text) {
-  size_t end = text.find("\r\n");
-  if (end == text.npos) return std::nullopt;
-  std::string_view line = text.substr(0, end);
-  if (line.find('\r') != line.npos || line.find('\n') != line.npos) return std::nullopt;
+  const char* found = find_byte(text.begin(), text.end(), [](auto c) { return (c == '\r') | (c == '\n'); });
+  const auto end = static_cast<size_t>(found - text.begin());
+  if (!text.substr(end).starts_with("\r\n")) return std::nullopt;
+  const std::string_view line = text.substr(0, end);
   text.remove_prefix(end + 2);
   return line;
 }

@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <ctime>
 
+#include "lib/base/byte_search.h"
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
 #include "lib/http/gzip.h"
@@ -15,6 +16,11 @@ namespace {
 
 constexpr size_t kGzipFrom = 128 << 10;           // as Kubernetes' API server
 constexpr size_t kGzipForBrowsersFrom = 1 << 10;  // which ask seldom, and often over a thin link
+
+bool has_line_break(std::string_view value) {
+  const auto breaks = [](auto c) { return (c == '\r') | (c == '\n') | (c == '\0'); };
+  return find_byte(value.begin(), value.end(), breaks) != value.end();
+}
 
 bool worth_gzip(std::string_view content_type) {
   return starts_with(content_type, "application/") || starts_with(content_type, "text/");
@@ -28,10 +34,12 @@ std::string date_now() {
   static constexpr const char* kDays[] = {"Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"};
   static constexpr const char* kMonths[] = {"Jan", "Feb", "Mar", "Apr", "May", "Jun",
                                             "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
-  time_t now = ::time(nullptr);
+  static thread_local time_t formatted_at = 0;
+  static thread_local char text[48];
+  const time_t now = ::time(nullptr);
+  if (std::exchange(formatted_at, now) == now) return text;
   std::tm tm{};
   gmtime_r(&now, &tm);
-  char text[48];
   snprintf(text, sizeof text, "%s, %02d %s %04d %02d:%02d:%02d GMT", kDays[tm.tm_wday], tm.tm_mday, kMonths[tm.tm_mon],
            tm.tm_year + 1900, tm.tm_hour, tm.tm_min, tm.tm_sec);
   return text;
@@ -45,13 +53,13 @@ std::string one_line(std::string_view value) {
 }
 
 std::string response_head(int status, const Headers& headers) {
-  std::string head = "HTTP/1.1 " + std::to_string(status) + " ";
-  head += status_text(status);
-  head += "\r\n";
+  std::string head;
+  head.reserve(512);
+  head.append("HTTP/1.1 ").append(std::to_string(status)).append(" ").append(status_text(status)).append("\r\n");
   auto line = [&](std::string_view name, std::string_view value) {
-    head += name;
-    head += ": ";
-    head += one_line(value);
+    head.append(name).append(": ");
+    if (has_line_break(value)) head += one_line(value);
+    else head += value;
     head += "\r\n";
   };
   for (const auto& [name, value] : headers) line(name, value);
@@ -67,7 +75,7 @@ template <class F>
 void run(const std::shared_ptr<Exchange>& exchange, Workers::Place& place, F&& job) {
   const std::shared_ptr<Request> request = exchange->request();
   if (!request) return;
-  HandlerWriter writer(exchange, request, place);
+  HandlerWriter writer(exchange, request, &place);
   try {
     if (!job(*request, writer)) return;
   } catch (const std::exception& e) {
@@ -83,6 +91,20 @@ void run_handler(const std::shared_ptr<Exchange>& exchange, Workers::Place& plac
     exchange->shared().handler(request, writer);
     return true;
   });
+}
+
+bool run_quick(const std::shared_ptr<Exchange>& exchange) {
+  const Handler& quick = exchange->shared().options.quick;
+  const std::shared_ptr<Request> request = quick ? exchange->request() : nullptr;
+  if (!request || !request->body.empty() || request->admitted) return false;
+  HandlerWriter writer(exchange, request, nullptr);
+  try {
+    quick(*request, writer);
+  } catch (const std::exception& e) {
+    LOG_ERROR("http", request->method << " " << request->raw_path << ": unhandled exception: " << e.what());
+    writer.end();
+  }
+  return writer.answered();
 }
 
 void run_gate(const std::shared_ptr<Exchange>& exchange, Workers::Place& place) {
@@ -142,7 +164,8 @@ std::shared_ptr<ByteStream> HandlerWriter::hijack(size_t max_pending) {
 
 Turn HandlerWriter::take_turn(const Line& line, std::shared_ptr<const void> admitted) {
   request_->admitted = std::move(admitted);
-  const Turn turn = place_.move(line);
+  if (place_ == nullptr) return exchange_->shared().workers->has_room_in(line) ? Turn::kNow : Turn::kLater;
+  const Turn turn = place_->move(line);
   later_ = turn == Turn::kLater;
   return turn;
 }

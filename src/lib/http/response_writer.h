@@ -17,7 +17,8 @@ std::string one_line(std::string_view value);  // of a header: no second one can
 
 class HandlerWriter final : public ResponseWriter {
  public:
-  HandlerWriter(std::shared_ptr<Exchange> exchange, std::shared_ptr<Request> request, Workers::Place& place)
+  // `place` is null on the loop.
+  HandlerWriter(std::shared_ptr<Exchange> exchange, std::shared_ptr<Request> request, Workers::Place* place)
       : exchange_(std::move(exchange)), request_(std::move(request)), place_(place) {}
 
   using ResponseWriter::send;
@@ -38,7 +39,7 @@ class HandlerWriter final : public ResponseWriter {
 
   const std::shared_ptr<Exchange> exchange_;
   const std::shared_ptr<Request> request_;
-  Workers::Place& place_;
+  Workers::Place* const place_;
   Headers headers_;
   bool answered_ = false;
   bool later_ = false;  // the handler is called again

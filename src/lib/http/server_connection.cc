@@ -86,7 +86,8 @@ void ServerConnection::ready(uint32_t events) {
   if (state_ == State::kHandshake) return handshake();
   if ((events & (EPOLLHUP | EPOLLERR)) != 0 && (events & EPOLLIN) == 0) return close();
   if ((events & (EPOLLHUP | EPOLLERR)) != 0 && (state_ == State::kAnswering || state_ == State::kGate)) return close();
-  if (events & EPOLLIN) read();
+  if ((events & EPOLLIN) != 0 && state_ == State::kAnswering) has_early_input_ = true;
+  else if (events & EPOLLIN) read();
   if (state_ != State::kClosed) advance();
 }
 
@@ -256,6 +257,7 @@ void ServerConnection::dispatch() {
   // Behind a refused upgrade may come what was meant for the other protocol.
   const bool keep_alive = head_.keep_alive && !request_->is_upgrade();
   auto exchange = std::make_shared<Http1Exchange>(self(), head_.minor_version, keep_alive);
+  if (run_quick(exchange)) return;
   shared_->work(party(), *request_, [exchange](Workers::Place& place) { run_handler(exchange, place); });
 }
 
@@ -322,6 +324,7 @@ void ServerConnection::advance() {
     if (state_ == State::kHead && transport_.has_buffered()) read();
     if (peer_ended_ && (state_ == State::kHead || state_ == State::kBody)) close();
     if (state_ == State::kClosed) return;
+    if (state_ == State::kAnswering) break;  // its answer wakes this connection, after the others have had their turn
   }
   listen();
 }
@@ -399,6 +402,9 @@ void ServerConnection::listen() {
   bool ahead = state_ == State::kGate || state_ == State::kAnswering || state_ == State::kStreaming;
   // While a handler works nothing is read; while a stream runs, reading tells us that its reader has gone.
   bool want_read = state_ == State::kStreaming ? input_.size() < kMaxAhead : !ahead;
+  // Few clients send before they have the answer, so the two calls of epoll_ctl are left to those that do.
+  if (state_ != State::kAnswering) has_early_input_ = false;
+  else want_read = (events_ & EPOLLIN) != 0 && !has_early_input_;
   uint32_t events = (want_read ? uint32_t{EPOLLIN} : 0) | (waiting_ ? uint32_t{EPOLLOUT} : 0);
   if (events == events_) return;
   events_ = events;

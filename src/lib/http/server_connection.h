@@ -109,7 +109,8 @@ class ServerConnection final : public Connection, public StreamOwner {
   std::shared_ptr<SocketStream> taken_;  // has the socket; until it ends
   bool waiting_ = false;                 // the socket is full
   bool peer_ended_ = false;
-  bool read_on_ = false;  // a read stopped half-way; epoll may not tell of the rest
+  bool read_on_ = false;          // a read stopped half-way; epoll may not tell of the rest
+  bool has_early_input_ = false;  // the socket became readable while a request was being answered
   uint32_t events_ = 0;
   MonoTime waiting_since_{};
   size_t head_bytes_ = 0;  // of request_

@@ -6,10 +6,28 @@
 namespace skerry::http {
 
 void Workers::run(const Party& party, Job job) {
-  std::lock_guard lock(mutex_);
+  const Changing changing(*this);
   groups_[party.grouped()].waiting.emplace(party.name,
                                            Waiting{party.essential, std::make_shared<const Job>(std::move(job))});
-  start_what_may();
+}
+
+Workers::Changing::~Changing() {
+  auto started = workers.start_what_may();
+  lock.unlock();
+  for (std::shared_ptr<Place>& place : started)
+    workers.pool_.post([place = std::move(place)] {
+      const Ended ended{place->workers_, *place};
+      const AtWork here(*place);
+      (*place->job_)(*place);
+    });
+}
+
+bool Workers::has_room_in(const Line& line) const {
+  const std::string &group = line.party.grouped(), &party = line.party.name;
+  std::lock_guard lock(mutex_);
+  const auto others = groups_.find(group);
+  return (others == groups_.end() || !others->second.waiting.contains(party)) &&
+         may_run(group, party, line.party.essential);
 }
 
 bool Workers::busy() const {
@@ -20,7 +38,7 @@ bool Workers::busy() const {
 Turn Workers::Place::move(const Line& line) {
   const std::string &group = line.party.grouped(), &party = line.party.name;
   if (group == group_ && party == party_) return Turn::kNow;
-  std::lock_guard lock(workers_.mutex_);
+  const Changing changing(workers_);
   workers_.lines_[group] = line.at_once;
   const auto others = workers_.groups_.find(group);
   const size_t before = others == workers_.groups_.end() ? 0 : others->second.waiting.count(party);
@@ -31,7 +49,6 @@ Turn Workers::Place::move(const Line& line) {
     group_ = group;
     party_ = party;
     in_line_ = true;
-    workers_.start_what_may();  // where it was there is room for another
     return Turn::kNow;
   }
   if (before >= line.waiting_each) return Turn::kRefused;
@@ -43,10 +60,9 @@ bool Workers::Place::leave() {
   away_ = workers_.away_.take(in_line_ ? party_ : group_, 1,
                               essential_ ? FairShares::Claim::kAll : FairShares::Claim::kShare);
   if (!away_) return false;
-  std::lock_guard lock(workers_.mutex_);
+  const Changing changing(workers_);
   workers_.end(group_, party_);
   --workers_.started_;
-  workers_.start_what_may();
   return true;
 }
 
@@ -58,10 +74,11 @@ void Workers::Place::come_back() {
   ++workers_.started_;
 }
 
-void Workers::start_what_may() {
+std::vector<std::shared_ptr<Workers::Place>> Workers::start_what_may() {
+  std::vector<std::shared_ptr<Place>> started;
   while (started_ < threads_) {
     const auto turn = next_turn();
-    if (turn == groups_.end()) return;
+    if (turn == groups_.end()) break;
     auto& [name, group] = *turn;
     const auto next = next_of(name, group);
     last_ = name;
@@ -71,14 +88,11 @@ void Workers::start_what_may() {
     std::shared_ptr<Place> place(new Place(*this, name, next->first, next->second.job));
     place->essential_ = next->second.essential;
     place->in_line_ = lines_.contains(name);
-    pool_.post([this, place] {
-      const Ended ended{*this, *place};
-      const AtWork here(*place);
-      (*place->job_)(*place);
-    });
+    started.push_back(std::move(place));
     group.waiting.erase(next);
     if (group.waiting.empty()) groups_.erase(turn);
   }
+  return started;
 }
 
 Workers::Groups::iterator Workers::next_turn() {
@@ -132,10 +146,9 @@ void Workers::end(const std::string& group, const std::string& party) {
 }
 
 Workers::Ended::~Ended() {
-  std::lock_guard lock(workers.mutex_);
+  const Changing changing(workers);
   workers.end(place.group_, place.party_);
   --workers.started_;
-  workers.start_what_may();
 }
 
 void Workers::stop() {

@@ -15,6 +15,7 @@
 #include <mutex>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "lib/base/absence.h"
 #include "lib/base/executor.h"
@@ -35,6 +36,8 @@ class Workers {
   // Any thread.
   void run(const Party& party, Job job);
   bool busy() const;
+  // Whether a request of that line could begin now, without overtaking one of its party.
+  bool has_room_in(const Line& line) const;
   // Finishes what runs, drops the rest.
   void stop();
 
@@ -70,6 +73,14 @@ class Workers {
     const Place& place;
     ~Ended();
   };
+  // Takes the lock, and at its end starts the jobs that may run. They go to their threads after the lock is released,
+  // so that none wakes up only to wait for it.
+  struct Changing {
+    explicit Changing(Workers& of) : workers(of), lock(of.mutex_) {}
+    ~Changing();
+    Workers& workers;
+    std::unique_lock<std::mutex> lock;
+  };
   struct Group {
     std::multimap<std::string, Waiting> waiting{};  // by party, in order of arrival; never empty between calls
     std::string last{};                             // who had the last turn
@@ -84,7 +95,7 @@ class Workers {
   static constexpr size_t kMostAway = 200;
 
   // With the lock held.
-  void start_what_may();
+  std::vector<std::shared_ptr<Place>> start_what_may();
   Groups::iterator next_turn();
   // Whose turn it is in a group, and he may have one; else its end.
   std::multimap<std::string, Waiting>::iterator next_of(const std::string& name, Group& group);
