@@ -65,6 +65,7 @@ format: ## clang-format everything written by hand
 	@$(CLANG_FORMAT) -i $(FILES)
 format-check: ## does clang-format find nothing to do?
 	@$(CLANG_FORMAT) --dry-run -Werror $(FILES)
-layers: ## do the #includes keep to src/LAYERS, and does no file hide a name of src/lib/base?
+layers: ## do the #includes keep to src/LAYERS, does no file hide a name of src/lib/base, and does no view outlive an object's text?
 	@$(PYTHON) test/tools/layers.py
 	@$(PYTHON) test/tools/units.py --names
+	@$(PYTHON) test/tools/object_views.py

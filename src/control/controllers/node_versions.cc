@@ -7,12 +7,14 @@ namespace skerry::controllers {
 namespace {
 
 // Without parsing: it is asked at each heartbeat. Empty for a kubelet.
-std::string_view skerry_of(const api::ObjectPtr& node) {
+std::string skerry_of(const api::ObjectPtr& node) {
   constexpr std::string_view kBefore = R"("containerRuntimeVersion":"skerry://)";
-  const std::string_view text = node ? std::string_view(*node->bytes()) : "";
+  if (!node) return "";
+  const Bytes bytes = node->bytes();
+  const std::string_view text = *bytes;
   const size_t at = text.find(kBefore);
   const std::string_view rest = at == text.npos ? "" : text.substr(at + kBefore.size(), 32);
-  return rest.substr(0, rest.find('"'));
+  return std::string(rest.substr(0, rest.find('"')));
 }
 
 }  // namespace
@@ -20,7 +22,7 @@ std::string_view skerry_of(const api::ObjectPtr& node) {
 NodeVersions::NodeVersions(Context& context, std::string own)
     : Part(context, "node-versions"), own_(std::move(own)), events_(context.client, context.executor, "skerry") {
   cache(api::kNodes).add_handler([this](const api::ObjectPtr& before, const api::ObjectPtr& after) {
-    if (const std::string_view now = skerry_of(after); now != skerry_of(before) && are_too_far_apart(now, own_))
+    if (const std::string now = skerry_of(after); now != skerry_of(before) && are_too_far_apart(now, own_))
       queue_.enqueue(after->key());
   });
 }
@@ -32,7 +34,7 @@ void NodeVersions::stop() {
 
 Result<Outcome> NodeVersions::reconcile(const Key& name) {
   const api::ObjectPtr node = cache(api::kNodes).get(name);
-  const std::string version(skerry_of(node));
+  const std::string version = skerry_of(node);
   if (!are_too_far_apart(version, own_)) return Outcome{};
   const std::string message = "node " + name + " runs Skerry " + version + ", the server " + own_ +
                               ": more than one minor version apart is not supported. Upgrade the " +

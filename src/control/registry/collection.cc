@@ -34,9 +34,21 @@ Collection::Collection(std::string name, Selectable selectable, const HubOptions
       index_(selectable),
       ring_(hub) {}
 
-void Collection::load(std::string key, api::ObjectPtr object) {
-  last_revision_ = std::max(last_revision_, object->meta().revision);
-  index_.put(*objects_.insert_or_assign(std::move(key), std::move(object)).first, nullptr);
+api::ObjectPtr Collection::pack(api::Meta meta, std::string text) {
+  // A base would keep the values of a Secret in memory after it was changed or deleted.
+  if (name_ == "secrets") return std::make_shared<const api::Object>(std::move(meta), make_bytes(std::move(text)));
+  return packer_.pack(std::move(meta), std::move(text));
+}
+
+api::ObjectPtr Collection::make(const Encoded& encoded, int64_t revision) {
+  api::Meta meta = encoded.meta;
+  meta.revision = revision;
+  return pack(std::move(meta), with_revision(*encoded.bytes, encoded.offset, revision));
+}
+
+void Collection::load(std::string key, const api::Object& object) {
+  last_revision_ = std::max(last_revision_, object.meta().revision);
+  index_.put(*objects_.insert_or_assign(std::move(key), pack(object.meta(), *object.bytes())).first, nullptr);
 }
 
 void Collection::start_at(int64_t revision) { ring_.start_at(revision, has_volatile_); }
@@ -100,6 +112,11 @@ api::ObjectPtr Collection::find(std::string_view key) const {
 size_t Collection::size() const {
   std::shared_lock lock(mutex_);
   return objects_.size();
+}
+
+int64_t Collection::last_revision() const {
+  std::shared_lock lock(mutex_);
+  return last_revision_;
 }
 
 Collection::Slice Collection::collect(const WatchFilter& filter, std::string_view after, size_t limit,

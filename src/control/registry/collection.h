@@ -1,7 +1,7 @@
 // Collection: the objects of one stored resource in memory, sorted, with their latest events and watchers.
 //
-// Threads: change(), apply() and load() by the store's applying thread; all else by anyone. Readers share the lock only
-// to copy pointers.
+// Threads: pack(), make(), change(), apply() and load() by the store's applying thread; all else by anyone. Readers
+// share the lock only to copy pointers.
 #pragma once
 
 #include <functional>
@@ -15,6 +15,7 @@
 #include "control/registry/bells.h"
 #include "control/registry/encoding.h"
 #include "control/registry/field_index.h"
+#include "control/registry/object_packer.h"
 #include "control/registry/strategy.h"
 #include "control/registry/watch_hub.h"
 #include "kube/api/object.h"
@@ -37,9 +38,12 @@ class Collection {
   std::string store_key(std::string_view key) const { return prefix().append(key); }
 
   // Loading, before anyone else uses it.
-  void load(std::string key, api::ObjectPtr object);
+  void load(std::string key, const api::Object& object);
   void start_at(int64_t revision);
 
+  // An object in the form in which it stays in memory.
+  api::ObjectPtr pack(api::Meta meta, std::string text);
+  api::ObjectPtr make(const Encoded& encoded, int64_t revision);
   // What a write changes here. Null `after`: deleted; then `before` and `last` are null if there was nothing.
   Event change(int64_t revision, const std::string& key, api::ObjectPtr after, bool is_volatile, MonoTime now) const;
   // Makes all changes of one revision visible and rings the bells.
@@ -50,6 +54,7 @@ class Collection {
 
   api::ObjectPtr find(std::string_view key) const;
   size_t size() const;
+  int64_t last_revision() const;  // of its latest change
 
   struct Slice {
     std::vector<api::ObjectPtr> items;
@@ -86,6 +91,7 @@ class Collection {
   EventRing ring_;
   int64_t last_revision_ = 0;
   Bells bells_;
+  ObjectPacker packer_;
 };
 
 }  // namespace skerry::registry

@@ -98,8 +98,10 @@ Result<api::Response> Registry::Impl::create_object(Call& call, Json object) {
   const Json& given = json::find(object, "metadata");
   const std::string base = json::str(given, "name").empty() ? json::str(given, "generateName") : "";
   int names = 1;
+  const std::string admitted = json::dump(object);  // for another attempt, which is rare; a copy would cost more
+  Json made = std::move(object);
   for (int attempt = 1;; ++attempt) {
-    Json made = object;
+    if (attempt > 1) made = TRY(json::parse_json(admitted));
     Json& meta = made["metadata"];
     meta["uid"] = random.uuid();
     meta["creationTimestamp"] = now();

@@ -1,6 +1,7 @@
 #include "control/registry/encoding.h"
 
 #include "kube/api/selector.h"
+#include "lib/base/byte_search.h"
 #include "lib/json/extent.h"
 #include "lib/json/scan.h"
 #include "lib/json/unquote.h"
@@ -21,6 +22,15 @@ bool is_utf8(std::string_view text) {
     i += letter.length;
   }
   return true;
+}
+
+// An upper bound of the depth, and much cheaper to find.
+size_t count_openings(std::string_view text) {
+  const auto opens = [](auto c) { return (c == '{') | (c == '['); };
+  size_t count = 0;
+  const char* const end = text.data() + text.size();
+  for (const char* at = text.data(); (at = find_byte(at, end, opens)) != end; ++at) ++count;
+  return count;
 }
 
 // The length of `"resourceVersion":"N",` at offset, 0 if something else is there.
@@ -56,7 +66,8 @@ Result<Encoded> encode(Json& object, std::string_view managed, Selectable select
   e.meta.selectable = api::selectable_values(object, selectable);
   e.bytes = make_bytes(api::encode_object(object, managed));
   // A request's parts are bounded, not what they become together.
-  const json::Extent extent = json::extent_of_text(*e.bytes);
+  const bool is_small = e.bytes->size() <= kMaxStoredValues && count_openings(*e.bytes) <= kMaxStoredDepth;
+  const json::Extent extent = is_small ? json::Extent() : json::extent_of_text(*e.bytes);
   if (extent.depth > kMaxStoredDepth) return Error(Reason::kBadRequest, "the object is nested too deeply");
   if (extent.values > kMaxStoredValues) return json::too_many_values(kMaxStoredValues);
   // It would be listed by another name than it is found by.
@@ -75,9 +86,9 @@ api::ObjectPtr make_object(const Encoded& encoded, int64_t revision) {
 api::ObjectPtr with_revision(const api::Object& object, int64_t revision) {
   api::Meta meta = object.meta();
   meta.revision = revision;
-  const std::string& bytes = *object.bytes();
+  const Bytes bytes = object.bytes();
   return std::make_shared<const api::Object>(std::move(meta),
-                                             make_bytes(with_revision(bytes, revision_offset(bytes), revision)));
+                                             make_bytes(with_revision(*bytes, revision_offset(*bytes), revision)));
 }
 
 api::ObjectPtr load_object(const Bytes& bytes, int64_t revision, Selectable selectable) {

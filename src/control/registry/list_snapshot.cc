@@ -11,15 +11,15 @@ namespace {
 // Most watches begin with so little. It is sent in one step, so tracking it would only slow down writes.
 constexpr size_t kUntrackedBytes = 32 << 10;
 
-size_t memory_of(const api::Object& object) { return sizeof object + object.bytes()->size(); }
+size_t memory_of(const api::Object& object) { return sizeof object + object.size(); }
 
 }  // namespace
 
 ListSnapshot::ListSnapshot(ListSnapshots& all, const Collection* collection, std::vector<api::ObjectPtr> items)
     : all_(all), collection_(collection), size_(items.size()), items_(std::move(items)), retained_(size_) {
   for (const api::ObjectPtr& item : items_) {
-    bytes_ += item->bytes()->size();
-    largest_item_bytes_ = std::max(largest_item_bytes_, item->bytes()->size());
+    bytes_ += item->size();
+    largest_item_bytes_ = std::max(largest_item_bytes_, item->size());
   }
 }
 
@@ -39,7 +39,7 @@ Result<std::vector<api::ObjectPtr>> ListSnapshot::read(size_t from, size_t max_c
   std::vector<api::ObjectPtr> out;
   for (size_t i = from, bytes = 0; i < size_ && out.size() < max_count && bytes < max_bytes; ++i) {
     out.push_back(items_[i]);
-    bytes += items_[i]->bytes()->size();
+    bytes += items_[i]->size();
   }
   return out;
 }

@@ -66,7 +66,9 @@ api::Changes changes_between(const Call& call, const Json& before, const Json& a
 
 // An object of the kind that says nothing.
 Json empty_object(const api::Resource& row) {
-  Json object = {{"apiVersion", row.api_version()}, {"kind", row.kind}};
+  Json object = Json::value_t::object;
+  object.emplace("apiVersion", row.api_version());
+  object.emplace("kind", row.kind);
   api::fill_always(*row.schema, object);
   return object;
 }

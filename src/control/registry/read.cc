@@ -76,8 +76,7 @@ Error no_memory_for_list() {
 
 bool fits_into(const std::vector<api::ObjectPtr>& objects, size_t max_bytes) {
   size_t bytes = 0;
-  return std::ranges::all_of(objects,
-                             [&](const auto& object) { return (bytes += object->bytes()->size()) <= max_bytes; });
+  return std::ranges::all_of(objects, [&](const auto& object) { return (bytes += object->size()) <= max_bytes; });
 }
 
 // Keeps the first `limit` stored objects (0: all) that match in the row's form. Only one batch is converted at a time.
@@ -228,8 +227,11 @@ Result<api::Response> Registry::Impl::list_response(Call& call, api::List list) 
       list.items.clear();
       TRY(views.check_webhook(call.row, stored));  // while its error can still be sent as a Status
       const Collection& c = call.collection;
-      delivery->snapshot = list_snapshots.hold(
-          &c, std::move(stored), [&](const api::ObjectPtr& object) { return c.find(object->key()) == object; });
+      std::optional<bool> has_changed;  // asked once the snapshot is told of later changes
+      delivery->snapshot = list_snapshots.hold(&c, std::move(stored), [&](const api::ObjectPtr& object) {
+        if (!has_changed) has_changed = c.last_revision() > list.revision;
+        return !*has_changed || c.find(object->key()) == object;
+      });
     }
   } else {
     size_t room = kRoomForDefaults;

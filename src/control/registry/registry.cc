@@ -95,7 +95,7 @@ std::vector<Collection*> Registry::Impl::all_collections() const {
 
 std::vector<api::ObjectPtr> Registry::Impl::objects_in(std::string_view name, std::string_view ns) const {
   const Collection* c = find_collection(name);
-  return c ? c->slice({std::string(ns), ""}, "", 0, 0).items : std::vector<api::ObjectPtr>();
+  return c && c->size() > 0 ? c->slice({std::string(ns), ""}, "", 0, 0).items : std::vector<api::ObjectPtr>();
 }
 
 // Without an object, what belongs to it would be deleted. Nothing belongs to an event.
@@ -144,7 +144,7 @@ Status Registry::Impl::load_objects() {
       return {};
     }
     if (name == "events") note_event_expiry(*object, clock.mono() + options.event_ttl);
-    c.load(std::string(key), std::move(object));
+    c.load(std::string(key), *object);
     return {};
   }));
   for (Collection* c : all_collections()) c->start_at(store.revision());
@@ -165,8 +165,9 @@ Status Registry::Impl::load_differences() {
     const api::ObjectPtr known = c.find(key);
     still_there.insert(known.get());
     if (known && known->meta().revision == value.revision) return {};
-    const api::ObjectPtr now = TRY(read_object(c, value));
-    if (!now) return {};
+    const api::ObjectPtr read = TRY(read_object(c, value));
+    if (!read) return {};
+    const api::ObjectPtr now = c.pack(read->meta(), *read->bytes());
     Event event = c.change(revision, std::string(key), now, false, mono);
     if (known && known->meta().uid != now->meta().uid) {  // another one of that name
       differences[&c].push_back(c.change(revision, std::string(key), nullptr, false, mono));
@@ -279,7 +280,7 @@ void Registry::Impl::on_commit(int64_t revision, const store::Transaction& trans
     std::vector<const Json*> values;
     for (; i < writes.size() && writes[i].collection == &c; ++i) {
       Write& write = writes[i];
-      api::ObjectPtr after = write.deletes ? nullptr : make_object(write.after, revision);
+      api::ObjectPtr after = write.deletes ? nullptr : c.make(write.after, revision);
       Event event = c.change(revision, write.key, std::move(after), transaction.is_volatile, mono);
       write.result = event.after ? event.after : event.last;
       if (!write.result) continue;  // deleted what was not there

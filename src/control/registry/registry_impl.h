@@ -44,9 +44,16 @@ struct Call {
   std::string managed = {};    // metadata.managedFields, encoded: of the object until now, then of what comes of it
   bool created = false;        // by a request that would have changed it
   api::ObjectPtr before = {};  // what this attempt changes or deletes
+  api::ObjectPtr managed_from = {};  // these two are for managed_before()
+  std::string managed_text = {};
 
   std::string key() const { return api::make_key(request.ns, request.name); }
-  api::ManagedTexts managed_texts() { return {before ? before->managed_fields() : std::string_view(), &managed}; }
+  // The metadata.managedFields of `before`, until that changes.
+  std::string_view managed_before() {
+    if (std::exchange(managed_from, before) != before) managed_text = before ? before->managed_fields() : "";
+    return managed_text;
+  }
+  api::ManagedTexts managed_texts() { return {managed_before(), &managed}; }
   void tell_warnings() {
     if (hooks.warn) hooks.warn(warnings);
     warnings.clear();

@@ -18,12 +18,13 @@ namespace {
 // Nobody changes these by writing the object.
 void keep_server_fields(Json& metadata, const Json& old) {
   for (const char* key : {"name", "namespace", "uid", "creationTimestamp", "generation", "selfLink", "managedFields"}) {
-    if (auto it = old.find(key); it != old.end()) metadata[key] = *it;
-    else metadata.erase(key);
+    const Json& kept = json::find(old, key);
+    if (kept.is_null()) metadata.erase(key);
+    else if (json::find(metadata, key) != kept) metadata[key] = kept;
   }
   // Who tries to delete an object by these is told by validation.
   for (const char* key : {"deletionTimestamp", "deletionGracePeriodSeconds"})
-    if (auto it = old.find(key); it != old.end()) metadata[key] = *it;
+    if (const Json& kept = json::find(old, key); !kept.is_null()) metadata[key] = kept;
   if (!metadata.contains("generateName") && old.contains("generateName"))
     metadata["generateName"] = old["generateName"];
 }
@@ -82,6 +83,20 @@ void keep_status(Json& object, const Json& old) {
   else object.erase("status");
 }
 
+// The status differs most often, and comes last in the order of keys.
+bool is_same_object(const Json& a, const Json& b) {
+  return json::find(a, "status") == json::find(b, "status") && a == b;
+}
+
+// A write of the status leaves the spec as it was stored, and that is most of a pod.
+void fill_changed_parts(const Call& call, Json& object) {
+  const api::Schema& schema = *call.stored.schema;
+  if (call.request.subresource != "status" || is_converted(call.row) || !json::find(object, "status").is_object())
+    return api::fill_always(schema, object);
+  for (const char* part : {"metadata", "status"})
+    if (const api::Field* field = schema.find(part)) api::fill_always(*field->schema, object[part]);
+}
+
 }  // namespace
 
 Status check_revision_given(const Call& call, const Json& wanted) {
@@ -134,7 +149,7 @@ Result<api::ObjectPtr> Registry::Impl::modify(Call& call, const Change& change, 
     if (call.row.stored_as) from_stored(call.row, converted = old_stored);
     const Json& old = call.row.stored_as ? converted : old_stored;
 
-    const std::string_view had = before->managed_fields();
+    const std::string_view had = call.managed_before();
     call.managed = had;
     Json object = TRY(change(old));
     const int64_t asked = TRY(given_revision(object));
@@ -176,7 +191,7 @@ Result<api::ObjectPtr> Registry::Impl::modify(Call& call, const Change& change, 
       if (!same_spec(call.stored, object, old_stored) || has_other_notes(call.stored, object, old_stored)) ++generation;
       if (generation > 0) object["metadata"]["generation"] = generation;
     }
-    api::fill_always(*call.stored.schema, object);
+    fill_changed_parts(call, object);
     drop_repeated_owners(call, object);
     TRY(api::validate_update(call.row, object, old_stored, call.request.subresource, &call.warnings));
     if (mode.admit_whole) TRY(validate_stored(call, api::Verb::kUpdate, object, &old));
@@ -194,7 +209,7 @@ Result<api::ObjectPtr> Registry::Impl::modify(Call& call, const Change& change, 
     } else {
       // Nothing changed: nothing is written, the revision stays.
       object["metadata"]["resourceVersion"] = std::to_string(revision);
-      const bool same = shown == before ? object == old_stored : object == before->json();
+      const bool same = shown == before ? is_same_object(object, old_stored) : object == before->json();
       if (same && api::same_managed(call.managed, had)) return before;
       const bool is_volatile = is_heartbeat(call.stored, object, old_stored);
       if (has_later) put_back_later_fields(*call.stored.schema, before->json(), object);

@@ -16,9 +16,10 @@ constexpr size_t kMostAtOnce = 1 << 20;              // bytes of objects that on
 constexpr size_t kMostInAnswer = 8 << 20;
 constexpr size_t kMostKept = 4 << 20;  // bytes of views that somebody may ask for again
 
-std::string_view version_of(const api::Object& object) {
-  for (json::Members m(*object.bytes()); m.next();)
-    if (m.key == "apiVersion" && m.value.starts_with('"')) return m.value.substr(1, m.value.size() - 2);
+std::string version_of(const api::Object& object) {
+  const Bytes text = object.bytes();
+  for (json::Members m(*text); m.next();)
+    if (m.key == "apiVersion" && m.value.starts_with('"')) return std::string(m.value.substr(1, m.value.size() - 2));
   return {};
 }
 
@@ -38,7 +39,7 @@ api::ObjectPtr in_own_form(const api::Resource& row, const api::ObjectPtr& store
   Json object = stored->json();
   api::bring_into_form(row, object, defaults);
   auto made = api::Object::from_json(object, stored->managed_fields());
-  use_up(room, stored->bytes()->size(), made->bytes()->size());
+  use_up(room, stored->size(), made->size());
   if (*made->bytes() != *stored->bytes()) return made;
   // So it is after most changes of a schema: a list of older objects need not hold them twice, nor be made so again.
   if (defaults) stored->note_in_form(row.custom->since);
@@ -54,7 +55,7 @@ bool is_empty_object(const Json& object) {
 
 }  // namespace
 
-size_t Views::size_of(const View& view) { return view.stored->bytes()->size() + view.shown->bytes()->size(); }
+size_t Views::size_of(const View& view) { return view.stored->size() + view.shown->size(); }
 
 Views::Key Views::key_of(const api::Resource& row, const api::Object& stored) {
   return {stored.meta().uid, stored.meta().revision, row.api_version(), row.custom->since};
@@ -95,7 +96,7 @@ Result<std::vector<api::ObjectPtr>> Views::show_some(const api::Resource& row, s
     // A webhook gets the batch in one call. Its size is measured with the defaults of each object's own version.
     const api::Resource* own = by_webhook ? api::row_in_version(row, version_of(*object)) : nullptr;
     out.push_back(by_webhook ? object : TRY(show(row, object)));
-    bytes += (own != nullptr ? in_own_form(*own, object, nullptr) : out.back())->bytes()->size();
+    bytes += (own != nullptr ? in_own_form(*own, object, nullptr) : out.back())->size();
   }
   if (by_webhook) TRY(show_all(row, out));
   return out;
@@ -169,7 +170,7 @@ Status Views::make(const api::Resource& row, std::vector<Place>& places, size_t*
       api::ObjectPtr object = places[i].view->stored;
       if (const api::Resource* own = api::row_in_version(row, version_of(*object)))
         object = in_own_form(*own, object, room);
-      bytes += object->bytes()->size();
+      bytes += object->size();
       batch.push_back(object->json());
     }
     const size_t count = batch.size();

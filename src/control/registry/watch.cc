@@ -88,9 +88,7 @@ class Stream final : public WatchStream {
   }
 
   size_t most_at_once() const { return std::max<size_t>(1, kEffortPerCall / effort_each_); }
-  void count_effort(const api::Object& object) {
-    effort_ += effort_each_ + object.bytes()->size() / kObjectBytesPerEffort;
-  }
+  void count_effort(const api::Object& object) { effort_ += effort_each_ + object.size() / kObjectBytesPerEffort; }
 
   Result<bool> wants(const api::ObjectPtr& object) const {
     if (!in_form_) return filter_.matches(*object);

@@ -12,8 +12,8 @@ constexpr size_t kReadBytes = 1 << 20;  // who reads events may have to encode t
 // What the ring keeps alive: the object before is nobody else's any more.
 size_t Event::bytes() const {
   size_t n = sizeof(Event);
-  if (before) n += before->bytes()->size() + 400;
-  if (last) n += last->bytes()->size() + 400;
+  if (before) n += before->size() + 400;
+  if (last) n += last->size() + 400;
   return n;
 }
 
@@ -56,7 +56,7 @@ void EventRing::read(int64_t revision, size_t max, std::vector<Event>& out) cons
   // A transaction's events are never split.
   for (size_t bytes = 0; it != events_.end(); ++it) {
     if ((out.size() >= max || bytes >= kReadBytes) && out.back().revision != it->revision) break;
-    bytes += it->object().bytes()->size();
+    bytes += it->object().size();
     out.push_back(*it);
   }
 }

@@ -44,7 +44,7 @@ std::optional<Autonomy> autonomy_of(const Json& pod, const Json& node) {
   return parse_autonomy(stays ? "keep" : text);
 }
 
-bool may_speak_of_autonomy(const Object& object) { return object.bytes()->find(kAutonomy) != std::string::npos; }
+bool may_speak_of_autonomy(const Object& object) { return object.contains(kAutonomy); }
 
 bool is_marked_disconnected(const Json& pod) {
   return json::str(find_condition(pod, "Ready"), "reason") == kNodeDisconnected;

@@ -363,9 +363,9 @@ void fill_always(const Schema& schema, Json& object) {
     const bool holds_objects =
         inner.kind == ValueKind::kObject || (inner.items != nullptr && inner.items->kind == ValueKind::kObject);
     if (!always && !holds_objects) continue;
+    if (!always && json::find(object, field.name).is_null()) continue;  // the cheaper search, for what is mostly absent
     auto it = object.find(field.name);
     if (it == object.end()) {
-      if (!always) continue;
       Json zero = always_zero(inner);
       if (zero.is_null() && inner.items == nullptr) continue;
       it = object.emplace(std::string(field.name), std::move(zero)).first;

@@ -24,7 +24,7 @@ std::vector<PodDeviceClaim> device_claims_of(const Json& pod) {
   return claims;
 }
 
-bool may_claim_devices(const Object& pod) { return pod.bytes()->find("esourceClaim") != std::string::npos; }
+bool may_claim_devices(const Object& pod) { return pod.contains("esourceClaim"); }
 
 Status check_claim_owner(const PodDeviceClaim& wanted, const Meta& claim, const Meta& pod) {
   const OwnerReference* owner = claim.controller();

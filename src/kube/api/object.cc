@@ -1,8 +1,12 @@
 #include "kube/api/object.h"
 
 #include <algorithm>
+#include <cstring>
+#include <mutex>
 
 #include "lib/base/strings.h"
+#include "lib/base/text_delta.h"
+#include "lib/json/plain.h"
 #include "lib/json/scan.h"
 
 namespace skerry::api {
@@ -20,9 +24,13 @@ json::Members metadata_of(std::string_view text) { return json::Members(text, js
 
 // The text without metadata.managedFields; empty: there are none in it.
 std::string cut_managed(std::string_view text) {
-  for (json::Members m = metadata_of(text); m.next();)
-    if (m.key == kManagedFields && m.end < text.size() && text[m.end] == ',')  // the name always follows
-      return std::string(text.substr(0, m.begin)).append(text.substr(m.end + 1));
+  for (json::Members m = metadata_of(text); m.next();) {
+    if (m.key != kManagedFields || m.end >= text.size() || text[m.end] != ',') continue;  // the name always follows
+    std::string cut;
+    cut.reserve(text.size() - (m.end - m.begin));
+    cut.append(text.substr(0, m.begin)).append(text.substr(m.end + 1));
+    return cut;
+  }
   return {};
 }
 
@@ -48,8 +56,10 @@ Meta parse_meta(const Json& object) {
   meta.uid = json::str(m, "uid");
   meta.revision = parse_int(json::str(m, "resourceVersion")).value_or(0);
   meta.generation = json::integer(m, "generation");
-  for (const auto& [key, value] : json::object_or_empty(json::find(m, "labels")).items())
-    if (value.is_string()) meta.labels.emplace_back(key, value.get<std::string>());  // items() is sorted by key
+  const auto& labels = json::object_or_empty(json::find(m, "labels")).get_ref<const Json::object_t&>();
+  meta.labels.reserve(labels.size());
+  for (const auto& [key, value] : labels)
+    if (value.is_string()) meta.labels.emplace_back(key, value.get_ref<const std::string&>());
   for (const auto& owner : json::array_or_empty(json::find(m, "ownerReferences")))
     meta.owners.push_back(parse_owner(owner));
   const Json& deletion = json::find(m, "deletionTimestamp");
@@ -59,7 +69,9 @@ Meta parse_meta(const Json& object) {
 }
 
 std::string encode_object(const Json& value, std::string_view managed) {
-  std::string text = json::dump(value);
+  std::string text;
+  text.reserve(managed.empty() ? 0 : 2048 + 2 * managed.size());
+  json::write_plain(value, text);
   if (managed.empty()) return text;
   for (json::Members m = metadata_of(text); m.next();) {
     if (m.key <= kManagedFields) continue;  // keys are in order
@@ -91,19 +103,57 @@ Result<ObjectPtr> Object::from_bytes(Bytes bytes) {
   return ObjectPtr(std::make_shared<const Object>(parse_meta(value), std::move(bytes)));
 }
 
+Object::Object(Meta meta, Bytes base, std::string_view delta, size_t size)
+    : meta_(std::move(meta)),
+      bytes_(std::move(base)),
+      delta_(std::make_unique_for_overwrite<char[]>(delta.size())),
+      size_(static_cast<uint32_t>(size)),
+      delta_size_(static_cast<uint32_t>(delta.size())) {
+  delta.copy(delta_.get(), delta.size());
+}
+
+Bytes Object::bytes() const {
+  if (!delta_) return bytes_;
+  std::string text;
+  text.reserve(size_);
+  append_bytes_to(text);
+  return make_bytes(std::move(text));
+}
+
+Bytes Object::shared_bytes() const {
+  if (!delta_) return bytes_;
+  // Nothing blocks while it is held, so the simulator need not know of it.
+  static std::mutex mutex;  // guards shared_bytes_ of all objects
+  const std::lock_guard lock(mutex);
+  Bytes text = shared_bytes_.lock();
+  if (!text) shared_bytes_ = text = bytes();
+  return text;
+}
+
+void Object::append_bytes_to(std::string& out) const {
+  if (delta_) append_from_delta({delta_.get(), delta_size_}, *bytes_, out);
+  else out += *bytes_;
+}
+
+bool Object::contains(std::string_view text) const {
+  const Bytes own = bytes();
+  return memmem(own->data(), own->size(), text.data(), text.size()) != nullptr;
+}
+
 Json Object::json() const {
-  auto value = parse_without_managed(*bytes_);
+  auto value = parse_without_managed(*bytes());
   return value ? std::move(*value) : Json::object();
 }
 
 Json Object::json_to_show() const {
-  auto value = json::parse_json(*bytes_);
+  auto value = json::parse_json(*bytes());
   return value ? std::move(*value) : Json::object();
 }
 
-std::string_view Object::managed_fields() const {
-  for (json::Members m = metadata_of(*bytes_); m.next();)
-    if (m.key == kManagedFields) return m.value;
+std::string Object::managed_fields() const {
+  const Bytes text = bytes();
+  for (json::Members m = metadata_of(*text); m.next();)
+    if (m.key == kManagedFields) return std::string(m.value);
   return {};
 }
 

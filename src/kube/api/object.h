@@ -3,6 +3,9 @@
 // Gets, lists and watches hand out the same bytes. Whoever needs more than the header calls json(), which parses
 // anew each time and belongs to the caller. It leaves out metadata.managedFields: they are a third of many objects, and
 // only who shows objects has a use for them. A write without them leaves them to the server.
+//
+// The server keeps an object as a delta if it is much like another one (control/registry/object_packer.h). Its text
+// then exists only while somebody holds the result of bytes().
 #pragma once
 
 #include <atomic>
@@ -58,7 +61,10 @@ using ObjectPtr = std::shared_ptr<const Object>;
 
 class Object {
  public:
-  Object(Meta meta, Bytes bytes) : meta_(std::move(meta)), bytes_(std::move(bytes)) {}
+  Object(Meta meta, Bytes bytes)
+      : meta_(std::move(meta)), bytes_(std::move(bytes)), size_(bytes_ ? static_cast<uint32_t>(bytes_->size()) : 0) {}
+  // From a delta (lib/base/text_delta.h) that makes a text of `size` bytes.
+  Object(Meta meta, Bytes base, std::string_view delta, size_t size);
 
   // From a value; encodes it. `managed`: its metadata.managedFields, encoded, if it is without them.
   static ObjectPtr from_json(const Json& value, std::string_view managed = {});
@@ -66,10 +72,15 @@ class Object {
   static Result<ObjectPtr> from_bytes(Bytes bytes);
 
   const Meta& meta() const { return meta_; }
-  const Bytes& bytes() const { return bytes_; }
-  Json json() const;                        // a fresh value, without metadata.managedFields
-  Json json_to_show() const;                // with them
-  std::string_view managed_fields() const;  // as they are encoded; empty: none
+  Bytes bytes() const;  // Keep it in a variable for as long as a view refers to the text.
+  // The same, for a text that waits in many connections at once: all who hold the result share one copy.
+  Bytes shared_bytes() const;
+  void append_bytes_to(std::string& out) const;
+  size_t size() const { return size_; }  // of the text
+  bool contains(std::string_view text) const;
+  Json json() const;                   // a fresh value, without metadata.managedFields
+  Json json_to_show() const;           // with them
+  std::string managed_fields() const;  // as they are encoded; empty: none
 
   // The last schema (CustomKind::since) in whose form this custom object was found as it is; 0: none. A note for
   // whoever shows it again: it is no part of the object.
@@ -81,7 +92,10 @@ class Object {
 
  private:
   Meta meta_;
-  Bytes bytes_;
+  Bytes bytes_;  // the text, or the base of the delta
+  std::unique_ptr<char[]> delta_;
+  uint32_t size_, delta_size_ = 0;
+  mutable std::weak_ptr<const std::string> shared_bytes_;
   mutable std::atomic<int64_t> in_form_since_{0};
 };
 

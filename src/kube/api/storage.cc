@@ -124,7 +124,8 @@ std::vector<std::string> claim_of_volume(const Object& volume) {
 }
 
 std::vector<PodClaim> claims_of_pod(const Object& pod) {
-  const std::string_view text = *pod.bytes();
+  const Bytes bytes = pod.bytes();
+  const std::string_view text = *bytes;
   if (text.find("VolumeClaim\"") == text.npos && text.find("ClaimTemplate\"") == text.npos) return {};
   const std::string_view volumes = encoded_member(encoded_member(text, "spec"), "volumes");
   if (!volumes.starts_with('[')) return {};

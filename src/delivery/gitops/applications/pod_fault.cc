@@ -150,7 +150,8 @@ std::optional<PodFault> pod_fault(const Json& pod, WallTime now) {
 }
 
 bool is_plainly_healthy(const api::Object& pod) {
-  const std::string_view text = *pod.bytes();
+  const Bytes bytes = pod.bytes();
+  const std::string_view text = *bytes;
   return mentions(text, R"("status":"True","type":"Ready")") && !mentions(text, R"("lastState":{"terminated")");
 }
 

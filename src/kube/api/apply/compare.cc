@@ -19,9 +19,9 @@ bool same(const Json* a, const Json* b, int level) {
 
 bool holds_nothing(const Json* value) { return value == nullptr || value->is_null() || value->empty(); }
 
-void add_changes(Changes& all, const std::string& step, Changes&& below) {
-  all.set.add(step, std::move(below.set));
-  all.removed.add(step, std::move(below.removed));
+void add_changes(Changes& all, std::string step, Changes&& below) {
+  if (!below.removed.empty()) all.removed.add(step, std::move(below.removed));
+  all.set.add(std::move(step), std::move(below.set));
 }
 
 void compare_keys(const MergeType& type, const Json& before, const Json& after, int level, Changes& out) {
@@ -80,7 +80,7 @@ Changes compare_at(const MergeType& type, const Json* before, const Json* after,
   // "Nothing" and "empty" are values, too.
   if (holds_nothing(before) && holds_nothing(after)) form = Form::kPiece;
   if (form == Form::kMap) {
-    const Json none = Json::object();
+    static const Json none = Json::object();
     compare_keys(type, old.is_object() ? old : none, now.is_object() ? now : none, level, out);
   } else if (form != Form::kPiece) {
     compare_elements(type, old, now, level, out);

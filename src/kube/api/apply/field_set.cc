@@ -2,6 +2,7 @@
 
 #include <cmath>
 
+#include "lib/base/byte_search.h"
 #include "lib/base/strings.h"
 #include "lib/json/extent.h"
 #include "lib/json/go_format.h"
@@ -108,6 +109,12 @@ Result<FieldSet> FieldSet::parse(const Json& fields) {
 }
 
 void append_step(std::string_view step, std::string& out) {
+  if (find_byte(step.begin(), step.end(), [](auto c) { return (c < ' ') | (c == '"') | (c == '\\'); }) == step.end()) {
+    out += '"';
+    out += step;
+    out += '"';
+    return;
+  }
   bool plain = true;  // ASCII; other bytes may be no UTF-8, and nobody could read the object
   for (char c : step) plain = plain && static_cast<signed char>(c) >= ' ';
   if (!plain) {

@@ -45,7 +45,8 @@ std::vector<api::Gvr> volume_snapshot_kinds() {
 }
 
 bool needs_snapshot_controller(const api::Object& object) {
-  const std::string_view text = *object.bytes();
+  const Bytes bytes = object.bytes();
+  const std::string_view text = *bytes;
   return text.find(api::volume_snapshot::kGroup) != text.npos || text.find("\"dataSource") != text.npos ||
          text.find("skerry.io/volume-snapshot\"") != text.npos;
 }
