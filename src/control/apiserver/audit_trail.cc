@@ -40,7 +40,7 @@ std::vector<std::string> source_ips(const http::Request& request) {
 bool is_too_large_to_log(const api::List& list) {
   size_t bytes = 0;
   for (const api::ObjectPtr& item : list.items) {
-    bytes += item->bytes()->size() - item->managed_fields().size();
+    bytes += item->size() - item->managed_fields().size();
     if (bytes > 2 * audit::kMostEventBytes) return true;
   }
   return false;

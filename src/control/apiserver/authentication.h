@@ -36,12 +36,12 @@ class Authentication {
   Result<api::UserInfo> authenticate(const http::Request& request) const;
   // Whom a client certificate is for; nothing where it is not good (any more). Quick: asked on the server's loop.
   std::optional<http::Party> party_of(const http::PeerCertificate& peer) const;
+  // Not a proxy's, which says nothing by itself.
+  bool names_user(const http::PeerCertificate& peer) const;
   // Replaces the user where Impersonate- headers ask for it and the user may impersonate.
   static Status impersonate(const http::Request& request, const auth::Authorizer& authorizer, api::UserInfo& user);
 
  private:
-  // Not a proxy's, which says nothing by itself.
-  bool names_user(const http::PeerCertificate& peer) const;
   Result<api::UserInfo> owner_of(std::string_view token) const;
 
   const BearerTokens& tokens_;

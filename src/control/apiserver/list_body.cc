@@ -27,7 +27,7 @@ Result<std::vector<Bytes>> ListBody::step() {
 size_t ListBody::held_bytes() const {
   size_t bytes = ready_bytes_;
   if (registry::is_converted(*row_))
-    for (const api::ObjectPtr& object : batch_) bytes += object->bytes()->size();
+    for (const api::ObjectPtr& object : batch_) bytes += object->size();
   return bytes;
 }
 
@@ -56,16 +56,30 @@ Status ListBody::measure_batch() {
   return {};
 }
 
+bool ListBody::join_small_items() {
+  std::string chunk;
+  for (; !batch_.empty() && chunk.size() + batch_.front()->size() < kChunkBytes; batch_.pop_front()) {
+    if (chunk.empty()) chunk.reserve(kChunkBytes);
+    if (encoded_count_++ > 0) chunk += *encoder_.separator();
+    encoder_.append_stored_item(*batch_.front(), chunk);
+  }
+  if (chunk.empty()) return false;
+  ready_bytes_ += chunk.size();
+  ready_.push_back(make_bytes(std::move(chunk)));
+  return true;
+}
+
 Status ListBody::encode_chunk() {
   snapshot_->release_before(encoded_count_);
   if (batch_.empty() && next_to_read_ < snapshot_->size()) TRY(read_batch());
-  for (size_t bytes = 0; !batch_.empty() && bytes < kChunkBytes; batch_.pop_front()) {
+  const bool has_joined = encoder_.is_as_stored() && join_small_items();
+  for (size_t bytes = 0; !has_joined && !batch_.empty() && bytes < kChunkBytes; batch_.pop_front()) {
     if (encoded_count_++ > 0) ready_.push_back(encoder_.separator());
     const api::Object& object = *batch_.front();
     Bytes item = encoder_.item(object);
     bytes += item->size();
     encoded_bytes_ += item->size();
-    if (item != object.bytes() || registry::is_converted(*row_)) ready_bytes_ += item->size();
+    ready_bytes_ += item->size();
     ready_.push_back(std::move(item));
   }
   const bool last = encoded_count_ == snapshot_->size();

@@ -37,6 +37,8 @@ class ListBody {
 
   Status read_batch();
   Status measure_batch();
+  // Copies the next items into one chunk, with one allocation. False if the first is too large for that.
+  bool join_small_items();
   Status encode_chunk();
   std::vector<Bytes> take_chunk();
 

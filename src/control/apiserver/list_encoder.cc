@@ -10,21 +10,17 @@ namespace {
 // As in Kubernetes, the items of a list of a built-in kind leave out what the list itself says.
 bool items_name_their_kind(const api::Resource* row) { return row == nullptr || row->custom != nullptr; }
 
-// Every object has metadata, so no member that is removed is the only one.
-std::string without_kind(std::string_view object) {
-  std::string out;
-  out.reserve(object.size());
-  size_t copied = 0;
-  int removed = 0;
-  for (json::Members member(object); removed < 2 && member.next();) {
-    if (member.key != "apiVersion" && member.key != "kind") continue;
-    out.append(object, copied, member.begin - copied);
-    copied = member.end;
-    if (object[copied] == ',') ++copied;
-    else if (out.back() == ',') out.pop_back();
-    ++removed;
+// Of the object that ends `text` and begins at `at`. Every object has metadata, so no member that is removed is the
+// only one.
+void remove_kind(std::string& text, size_t at) {
+  std::pair<size_t, size_t> found[2];
+  size_t count = 0;
+  for (json::Members member(text, at); count < 2 && member.next();)
+    if (member.key == "apiVersion" || member.key == "kind") found[count++] = {member.begin, member.end};
+  while (count > 0) {
+    const auto [begin, end] = found[--count];
+    text.erase(text[end] == ',' ? begin : begin - 1, end - begin + 1);
   }
-  return out.append(object, copied);
 }
 
 }  // namespace
@@ -89,7 +85,17 @@ Bytes ListEncoder::item(const api::Object& object) const {
   if (protobuf_) return make_bytes(protobuf_->item(value_of(object)));
   if (indented_) return make_bytes(indented_->element(value_of(object)));
   if (!form_.is_as_stored()) return make_bytes(json::dump(value_of(object)));
-  return items_name_their_kind(row_) ? object.bytes() : make_bytes(without_kind(*object.bytes()));
+  if (items_name_their_kind(row_)) return object.bytes();
+  std::string text;
+  text.reserve(object.size());
+  append_stored_item(object, text);
+  return make_bytes(std::move(text));
+}
+
+void ListEncoder::append_stored_item(const api::Object& object, std::string& out) const {
+  const size_t at = out.size();
+  object.append_bytes_to(out);
+  if (!items_name_their_kind(row_)) remove_kind(out, at);
 }
 
 Bytes ListEncoder::tail(size_t count) const {

@@ -68,7 +68,7 @@ bool set_form(const Accepted& a, bool transform, bool discovery, Form& form) {
 }
 
 Result<Form> choose(std::string_view accept, bool transform, bool discovery) {
-  if (trim(accept).empty()) return Form{};
+  if (accept == "application/json" || accept == "application/json, */*" || trim(accept).empty()) return Form{};
   for (const auto& a : parse_accept(accept)) {
     auto encoding = encoding_of(a.type);
     if (!encoding || a.q <= 0) continue;

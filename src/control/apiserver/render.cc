@@ -105,7 +105,7 @@ void EventRenderer::render(std::span<const api::WatchEvent> events, std::vector<
     }
     out.push_back(event_head(event.type));
     bool as_stored = form_.as == Form::As::kObject || event.type == api::EventType::kError;
-    out.push_back(as_stored ? event.object->bytes() : make_bytes(json::dump(transform(event))));
+    out.push_back(as_stored ? event.object->shared_bytes() : make_bytes(json::dump(transform(event))));
     out.push_back(kEventEnd);
   }
 }

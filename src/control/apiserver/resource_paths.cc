@@ -81,7 +81,7 @@ Result<api::Request> ResourcePaths::make_request(const http::Request& request, c
                                                  const api::UserInfo& user) const {
   api::Request out = addressed(request, route, user);
   out.user_agent = std::string(request.headers.get("User-Agent"));
-  out.options = TRY(parse_options(request.query()));
+  if (!request.raw_query.empty()) out.options = TRY(parse_options(request.query()));
   if (!request.body.empty() && request.headers.has("Content-Encoding"))
     return Error(Reason::kUnsupportedMediaType, "the body of the request must not be encoded");
   std::string_view type = request.headers.get("Content-Type");

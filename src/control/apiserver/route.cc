@@ -18,6 +18,8 @@ struct Segments {
 
 Segments cut(std::string_view path) {
   Segments s;
+  s.decoded.reserve(8);
+  s.offset.reserve(8);
   size_t at = 0;
   while (at < path.size() && path[at] == '/') ++at;
   while (at < path.size()) {

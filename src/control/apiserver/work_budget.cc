@@ -83,7 +83,7 @@ size_t cost_to_work_on(const Json& body) {
   return 4 * extent.bytes + kWorkedValue * extent.values;
 }
 
-size_t least_cost_to_change(const api::Object& stored) { return 4 * stored.bytes()->size(); }
+size_t least_cost_to_change(const api::Object& stored) { return 4 * stored.size(); }
 
 size_t cost_to_change(const api::Object& stored) {
   return least_cost_to_change(stored) + kWorkedValue * json::extent_of_text(*stored.bytes()).values;
@@ -94,11 +94,12 @@ size_t cost_to_render(const api::Response& response, const Form& form) {
   // made from values: of one object at a time, unless they are indented; then every other byte may begin a line.
   size_t sum = 0, largest = 0;
   auto add = [&](const api::Object& object) {
-    const std::string& text = *object.bytes();
     if (form.is_as_stored()) {
-      sum += text.size() / 4 + (response.list ? text.size() : 0);
+      sum += object.size() / 4 + (response.list ? object.size() : 0);
       return;
     }
+    const Bytes bytes = object.bytes();
+    const std::string& text = *bytes;
     const json::Extent extent = json::extent_of_text(text);
     const size_t parsed = text.size() + kParsedValue * extent.values;
     sum += 3 * text.size() + (form.is_indented() ? parsed + text.size() * extent.depth : 0);
@@ -112,13 +113,13 @@ size_t cost_to_render(const api::Response& response, const Form& form) {
 
 size_t cost_to_convert(const api::Object& stored) {
   // The review and its answer, each as text and as a value.
-  const std::string& text = *stored.bytes();
-  return 4 * text.size() + 2 * kParsedValue * json::extent_of_text(text).values;
+  return 4 * stored.size() + 2 * kParsedValue * json::extent_of_text(*stored.bytes()).values;
 }
 
 size_t indented_size(const api::Object& object) {
   constexpr size_t kFoldColumn = 80;
-  const std::string& text = *object.bytes();
+  const Bytes bytes = object.bytes();
+  const std::string& text = *bytes;
   const json::Extent extent = json::extent_of_text(text);
   const size_t indent = 2 * (extent.depth + 3);
   // A value takes up to two lines. In YAML, a line break in a string begins one, and so may a space in a long string.
