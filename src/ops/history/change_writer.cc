@@ -7,6 +7,7 @@
 #include "delivery/gitops/applications/names.h"
 #include "delivery/gitops/applications/takeover.h"
 #include "lib/base/strings.h"
+#include "ops/history/recorded_change.h"
 #include "ops/status/log_filter.h"
 
 namespace skerry::history {
@@ -23,10 +24,12 @@ Subject changed_subject(const Change& change) {
 }
 
 Json entry_about(const Json& object, const std::string& reason, const std::string& message) {
-  return {{"apiVersion", json::str(object, "apiVersion")},
-          {"kind", json::str(object, "kind")},
-          {"reason", reason},
-          {"message", message}};
+  Json entry = Json::value_t::object;  // An initializer list would first make an array of each member.
+  entry.emplace("apiVersion", json::str(object, "apiVersion"));
+  entry.emplace("kind", json::str(object, "kind"));
+  entry.emplace("message", message);
+  entry.emplace("reason", reason);
+  return entry;
 }
 
 // The values come from `redacted`. A change that redaction has erased is listed without values. Null if none is
@@ -38,7 +41,8 @@ Json update_entry(const Json& object, const std::vector<FieldChange>& changes,
   size_t count = 0;
   for (const FieldChange& change : changes) {
     if (!is_notable(change, json::str(object, "kind")) || ++count > kListedChanges) continue;
-    Json field{{"path", change.path}};
+    Json field;
+    field["path"] = change.path;
     if (const auto shown = std::ranges::find(redacted, change.path, &FieldChange::path); shown != redacted.end()) {
       if (shown->from) field["from"] = *shown->from;
       if (shown->to) field["to"] = *shown->to;
@@ -54,13 +58,14 @@ Json update_entry(const Json& object, const std::vector<FieldChange>& changes,
 }
 
 // Either object may be null. Returns null if the change does not belong in the timeline.
-Json change_entry(const Json& before, const Json& after, const std::vector<FieldChange>& changes) {
+Json change_entry(const Json& before, const Json& after, const std::vector<FieldChange>& changes,
+                  const std::vector<FieldChange>& redacted) {
   if (before.is_null()) return entry_about(after, "Created", "Created.");
   if (after.is_null()) return entry_about(before, "Deleted", "Deleted.");
   if (json::find(before, {"metadata", "deletionTimestamp"}).is_null() &&
       !json::find(after, {"metadata", "deletionTimestamp"}).is_null())
     return entry_about(after, "Deleting", "Deletion was requested.");
-  return update_entry(after, changes, changed_fields(before, after));
+  return update_entry(after, changes, redacted);
 }
 
 Json restart_entry(const Json& pod, const ContainerExit& exit) {
@@ -128,10 +133,10 @@ Status ChangeWriter::write_difference(Store& store, const Change& change, bool h
   const Json after = change.after ? redacted(recorded_form(*change.after)) : Json();
   const std::vector<FieldChange> changes = changed_fields(before, after);
   if (change.after && !before.is_null() && is_heartbeat(changes)) return {};
-  TRY(write_version(store, change, after));
+  TRY(write_version(store, change, change.after ? version_text(after, change.after->meta().revision) : ""));
   if (!has_entry || (before.is_null() && after.is_null())) return {};
   if (change.resource == "events") return change.after ? write_event(store, change, after) : Status();
-  Json entry = change_entry(before, after, changes);
+  Json entry = change_entry(before, after, changes, changes);
   if (entry.is_null()) return {};
   entry["inGap"] = true;
   entry["message"] = json::str(entry, "message") + " This happened while nothing was recorded.";
@@ -152,21 +157,15 @@ std::vector<PendingLog> ChangeWriter::write_changes(const std::vector<Change>& c
 }
 
 Status ChangeWriter::write_change(Store& store, const Change& change, std::vector<PendingLog>& pending) {
-  Json before = change.before ? recorded_form(*change.before) : Json();
-  Json after = change.after ? recorded_form(*change.after) : Json();
-  std::vector<FieldChange> changes;
-  if (change.before && change.after) {
-    changes = changed_fields(before, after);
-    if (is_heartbeat(changes)) return {};
-  }
-  before = redacted(std::move(before));
-  after = redacted(std::move(after));
-  TRY(write_version(store, change, after));
+  const RecordedChange recorded = recorded_change(change.before.get(), change.after.get(), redactor_);
+  const Json &before = recorded.before, &after = recorded.after;
+  if (change.before && change.after && is_heartbeat(recorded.changes)) return {};
+  TRY(write_version(store, change, recorded.version));
   if (change.resource == "events") return change.after ? write_event(store, change, after) : Status();
 
   journal_.commit_soon();
   const Subject subject = changed_subject(change);
-  if (Json entry = change_entry(before, after, changes); !entry.is_null()) {
+  if (Json entry = change_entry(before, after, recorded.changes, recorded.redacted_changes); !entry.is_null()) {
     add_author(entry, change, change.after ? after : before);
     TRY(write_entry(store, RecordType::kChange, subject, change.observed, std::move(entry)));
   }
@@ -180,14 +179,13 @@ Status ChangeWriter::write_change(Store& store, const Change& change, std::vecto
   return {};
 }
 
-Status ChangeWriter::write_version(Store& store, const Change& change, Json redacted) {
+Status ChangeWriter::write_version(Store& store, const Change& change, std::string_view text) {
   const api::Meta& meta = object_of(change).meta();
-  if (change.after) redacted["metadata"]["resourceVersion"] = std::to_string(meta.revision);
   const api::OwnerReference* owner = meta.controller();
   if (owner == nullptr && !meta.owners.empty()) owner = &meta.owners.front();
   const int64_t owner_id = owner ? subject_of(owner->api_version, owner->kind, meta.ns, owner->name).id() : 0;
   return store.append_version(journal_.next_stamp(change.observed), changed_subject(change), owner_id, change.resource,
-                              redacted);
+                              text);
 }
 
 Status ChangeWriter::write_event(Store& store, const Change& change, const Json& event) {
@@ -245,14 +243,14 @@ void ChangeWriter::write_log(const PendingLog& pending, std::string_view log) {
 }
 
 void ChangeWriter::add_author(Json& entry, const Change& change, const Json& object) const {
-  const std::string manager = change.after ? manager_of_change(change.before.get(), *change.after) : "";
+  const auto manager = [&] { return change.after ? manager_of_change(change.before.get(), *change.after) : ""; };
   if (!change.user.empty()) entry["user"] = change.user;
-  else if (!manager.empty()) entry["manager"] = manager;
-  // Anybody may claim a field manager's name, so it counts only for the identities that GitOps uses.
-  const bool may_be_gitops = change.user.empty() || change.user.starts_with("system:serviceaccount:");
-  if (change.user != "system:skerry-gitops" && !(may_be_gitops && manager == gitops::kFieldManager)) return;
+  else if (const std::string name = manager(); !name.empty()) entry["manager"] = name;
   const std::string application = gitops::annotation_in(object, gitops::kApplicationMark);
   if (application.empty()) return;
+  // Anybody may claim a field manager's name, so it counts only for the identities that GitOps uses.
+  const bool may_be_gitops = change.user.empty() || change.user.starts_with("system:serviceaccount:");
+  if (change.user != "system:skerry-gitops" && !(may_be_gitops && manager() == gitops::kFieldManager)) return;
   entry["application"] = application;
   if (const std::string revision = revision_of_(application); !revision.empty()) entry["revision"] = revision;
 }

@@ -55,7 +55,7 @@ class ChangeWriter {
  private:
   Status write_difference(Store& store, const Change& change, bool has_entry);
   Status write_change(Store& store, const Change& change, std::vector<PendingLog>& pending);
-  Status write_version(Store& store, const Change& change, Json redacted);
+  Status write_version(Store& store, const Change& change, std::string_view text);
   Status write_event(Store& store, const Change& change, const Json& event);
   Status write_node_outage(Store& store, const Change& change, const Json& before, const Json& after);
   Status write_entry(Store& store, RecordType type, const Subject& subject, MonoTime observed, Json entry);

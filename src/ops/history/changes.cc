@@ -9,7 +9,7 @@
 namespace skerry::history {
 namespace {
 
-constexpr size_t kLargestObjectBytes = 256 << 10, kMostFieldChanges = 200, kLongestValueBytes = 200;
+constexpr size_t kMostFieldChanges = 200, kLongestValueBytes = 200;
 constexpr char kTruncatedAnnotation[] = "skerry.io/history-truncated";
 
 std::optional<std::string> shown_value(const Json& value) {
@@ -35,11 +35,19 @@ std::optional<Members> members_of(const Json& value) {
   return members;
 }
 
+bool have_same_keys(const Json& a, const Json& b) {
+  const auto key = &Json::object_t::value_type::first;
+  return std::ranges::equal(a.get_ref<const Json::object_t&>(), b.get_ref<const Json::object_t&>(), {}, key, key);
+}
+
 void compare_values(const std::string& path, const Json& before, const Json& after, std::vector<FieldChange>& changes) {
   if (changes.size() >= kMostFieldChanges || before == after) return;
   static const Json kAbsent;
   const size_t known = changes.size();
-  if (auto old_members = members_of(before), new_members = members_of(after); old_members && new_members) {
+  if (before.is_object() && after.is_object() && have_same_keys(before, after)) {
+    for (auto old = before.begin(), now = after.begin(); old != before.end(); ++old, ++now)
+      if (*old != *now) compare_values(path + "." + old.key(), *old, *now, changes);
+  } else if (auto old_members = members_of(before), new_members = members_of(after); old_members && new_members) {
     for (const auto& [step, value] : *old_members) new_members->emplace(step, &kAbsent);
     for (const auto& [step, value] : *new_members)
       compare_values(path + step, *old_members->emplace(step, &kAbsent).first->second, *value, changes);
@@ -75,7 +83,7 @@ void erase_termination_messages(Json& pod) {
 }  // namespace
 
 bool withholds_logs(const Json& pod) {
-  return json::str(pod, {"metadata", "annotations", "skerry.io/report-logs"}) == "false";
+  return json::str(pod, {"metadata", "annotations", kReportLogsAnnotation}) == "false";
 }
 
 std::string shortened(std::string text, size_t most_bytes) {
@@ -91,7 +99,7 @@ Json recorded_form(const api::Object& object) {
   if (!metadata.is_object()) return value;
   metadata.erase("resourceVersion");
   if (json::find(metadata, "annotations").is_object()) {
-    metadata["annotations"].erase("kubectl.kubernetes.io/last-applied-configuration");
+    metadata["annotations"].erase(kLastAppliedAnnotation);
     if (metadata["annotations"].empty()) metadata.erase("annotations");
   }
   const std::string kind = json::str(value, "kind");
@@ -100,8 +108,7 @@ Json recorded_form(const api::Object& object) {
     for (Json& version : value["spec"]["versions"])
       if (version.is_object()) version.erase("schema");
   // A Secret loses its values later, after they were compared.
-  if (kind == "Secret" || object.bytes()->size() <= kLargestObjectBytes ||
-      json::dump(value).size() <= kLargestObjectBytes)
+  if (kind == "Secret" || object.size() <= kLargestObjectBytes || json::dump(value).size() <= kLargestObjectBytes)
     return value;
   Json truncated{{"apiVersion", json::str(value, "apiVersion")}, {"kind", kind}, {"metadata", std::move(metadata)}};
   truncated["metadata"]["annotations"] = {{kTruncatedAnnotation, "revision " + std::to_string(object.meta().revision)}};

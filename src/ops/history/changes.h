@@ -9,6 +9,11 @@
 
 namespace skerry::history {
 
+// What makes recorded_form() alter an object, beside being a CustomResourceDefinition.
+inline constexpr size_t kLargestObjectBytes = 256 << 10;
+inline constexpr char kLastAppliedAnnotation[] = "kubectl.kubernetes.io/last-applied-configuration";
+inline constexpr char kReportLogsAnnotation[] = "skerry.io/report-logs";
+
 // The object without what changes with every write, repeats the object, or is too large to record.
 Json recorded_form(const api::Object& object);
 

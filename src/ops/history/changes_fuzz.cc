@@ -1,5 +1,5 @@
 // Two objects and a timeline's query, one on each line. Comparison is symmetric, new exits are new, redaction
-// empties a Secret, and a query that is accepted is within its limits.
+// empties a Secret and is never skipped wrongly, and a query that is accepted is within its limits.
 #include "ops/history/changes.h"
 
 #include <cassert>
@@ -24,7 +24,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   history::Redactor redactor;
   redactor.learn(*before);
   const bool is_secret = json::str(*after, "kind") == "Secret";
+  const std::string text = json::dump(*after);
   redactor.redact(*after);
+  assert(!redactor.keeps_unchanged(text) || json::dump(*after) == text);
   if (is_secret)
     for (const Json& value : json::object_or_empty(json::find(*after, "data"))) assert(value == "");
   return 0;

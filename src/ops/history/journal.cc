@@ -194,6 +194,7 @@ void Journal::commit_soon() {
 }
 
 MonoTime Journal::maintain() {
+  if (store_) store_->forget_bases();
   if (clock_.mono() >= commit_at_)
     write([this](Store&) -> Status {
       TRY(commit());

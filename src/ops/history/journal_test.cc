@@ -36,7 +36,7 @@ struct JournalFixture {
   Stamp put(const std::string& name, const std::string& text) {
     journal->write([&](Store& store) {
       return store.append_version(journal->next_stamp(clock.mono()), {"configmaps", "default", name}, 0, "",
-                                  {{"text", text}});
+                                  json::dump({{"text", text}}));
     });
     return journal->last_stamp();
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "lib/base/strings.h"
+#include "lib/json/scan.h"
 
 namespace skerry::history {
 namespace {
@@ -62,6 +63,39 @@ void Redactor::learn(const Json& secret) {
 }
 
 void Redactor::redact(Json& object) const { redact_field("", object); }
+
+// Applies each rule of redact_field() to every value, without the exceptions that depend on where the value stands.
+bool Redactor::keeps_unchanged(std::string_view text) const {
+  std::string_view key;
+  for (size_t at = 0; at < text.size();) {
+    const bool is_string = text[at] == '"';
+    if (!is_string && text[at] != '-' && (text[at] < '0' || text[at] > '9')) {
+      ++at;
+      continue;
+    }
+    const size_t end = json::skip_value(text, at);
+    if (at == 0 || end >= text.size()) return false;
+    const std::string_view field = text[at - 1] == ':' ? key : "", token = text.substr(at, end - at);
+    std::string_view value = is_string ? token.substr(1, token.size() - 2) : token;
+    at = end;
+    if (text[end] == ':') {
+      key = value;
+      continue;
+    }
+    if (value.empty()) continue;
+    std::string unescaped;
+    if (value.find('\\') != value.npos) {
+      const auto parsed = json::parse_json(token);
+      if (!parsed) return false;
+      value = unescaped = parsed->get<std::string>();
+    }
+    const bool names_next = field == "name" || value.starts_with('-');
+    if (support::names_a_secret(field) || (names_next && support::names_a_secret(value)) ||
+        (field == "kind" && value == "Secret") || scrubber_.finds_any(value))
+      return false;
+  }
+  return true;
+}
 
 void Redactor::redact_field(std::string_view field, Json& value) const {
   if (value.is_string()) {

@@ -18,6 +18,8 @@ class Redactor {
   // Empties the values of a Secret, also of one that is embedded in another object. In other fields it hides known
   // values and whatever looks like a credential. Names, labels and images stay, because objects are found by them.
   void redact(Json& object) const;
+  // True only if redact() would not change the value of this compact JSON text. It is much quicker than parsing.
+  bool keeps_unchanged(std::string_view text) const;
   std::string redact_text(std::string_view text) const { return scrubber_.scrub(text); }
 
  private:

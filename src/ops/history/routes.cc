@@ -80,7 +80,7 @@ Result<std::vector<api::ObjectPtr>> objects_at(Store& store, const Subject& want
   for (const Subject& subject : subjects) {
     const Json version = TRY(store.version_at(subject.id(), at));
     if (version.is_null()) continue;
-    bytes += objects.emplace_back(api::Object::from_json(version))->bytes()->size();
+    bytes += objects.emplace_back(api::Object::from_json(version))->size();
     if (bytes > kLargestListBytes)
       return Error(Reason::kBadRequest, "the objects at that time exceed 32 MiB; ask for one namespace or name");
   }

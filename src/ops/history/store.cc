@@ -33,6 +33,9 @@ constexpr char kPragmas[] = R"(
 
 constexpr size_t kLargestRecordBytes = 8 << 20;
 constexpr size_t kRowOverheadBytes = 64;
+// A family can alternate between a few shapes, as a pod does between Pending and Running.
+constexpr int64_t kBasesTried = 4;
+constexpr size_t kMostCachedFamilies = 16;
 
 // Names are chosen by users, so the hash must resist collisions.
 int64_t hash_of_name(std::string_view name) {
@@ -104,7 +107,13 @@ Status Store::set_up(int64_t max_bytes) {
   TRY(db_.run(kPragmas));
   const int64_t page_bytes = TRY(db_.number("PRAGMA page_size"));
   TRY(db_.run("PRAGMA max_page_count=" + std::to_string(max_bytes / page_bytes)));
-  return db_.transaction([this] { return db_.run(kTables); });
+  TRY(db_.transaction([this] { return db_.run(kTables); }));
+  insert_record_ = TRY(Statement::prepare(db_, "INSERT INTO records VALUES(?, ?, ?, ?, ?, ?, ?)"));
+  upsert_object_ =
+      TRY(Statement::prepare(db_,
+                             "INSERT INTO objects VALUES(?1, ?2, ?3, ?4, ?5, ?6, NULL) ON CONFLICT(id) DO UPDATE "
+                             "SET owner = ?5, deleted = NULL WHERE owner != ?5 OR deleted IS NOT NULL"));
+  return {};
 }
 
 bool Store::is_corrupt() const {
@@ -124,55 +133,81 @@ Status Store::commit() {
 }
 
 void Store::roll_back() {
+  forget_bases();
   uncommitted_bytes_ = 0;
   if (db_.in_transaction()) (void)db_.run("ROLLBACK");
 }
 
-Result<Store::Packed> Store::pack(std::string_view family, const Json& body) {
-  if (body.is_null()) return Packed{};
-  const std::string text = json::dump(body), alone = deflate_record(text, {});
-  const int64_t family_id = hash_of_name(family);
-  {
-    // A family can alternate between a few shapes, as a pod does between Pending and Running.
-    Statement bases =
-        TRY(bound(db_, "SELECT id, data FROM bases WHERE family = ? ORDER BY id DESC LIMIT 4", family_id));
-    while (TRY(bases.step())) {
-      const std::string base = inflate_record(bases.blob(1), {});
-      if (base.empty()) continue;
-      Packed packed{bases.integer(0), deflate_record(text, base)};
-      if (packed.data.size() * 5 <= alone.size() * 3) return packed;
-    }
+Result<std::vector<Store::Base>*> Store::bases_of(std::string_view family) {
+  if (const auto known = bases_.find(family); known != bases_.end()) return &known->second;
+  if (bases_.size() == kMostCachedFamilies) forget_bases();
+  std::vector<Base> bases;
+  Statement rows = TRY(bound(db_, "SELECT id, data FROM bases WHERE family = ? ORDER BY id DESC LIMIT ?",
+                             hash_of_name(family), kBasesTried));
+  while (TRY(rows.step()))
+    if (const std::string text = inflate_record(rows.blob(1), {}); !text.empty())
+      bases.push_back({rows.integer(0), text, archive::DictionaryId(text), rows.blob(1).size()});
+  return &bases_.emplace(family, std::move(bases)).first->second;
+}
+
+// A base is good enough if the record takes at most three fifths of what it would take alone.
+Result<Store::Packed> Store::pack(std::string_view family, std::string_view text) {
+  if (text.empty()) return Packed{};
+  std::vector<Base>& bases = *TRY(bases_of(family));
+  for (auto base = bases.begin(); base != bases.end(); ++base) {
+    if (base->text.size() + text.size() > archive::kDeflateWindowBytes) continue;
+    const size_t most = base->compressed_bytes * text.size() / base->text.size() * 3 / 5;  // if they compress alike
+    const auto matches = find_matches(text, base->text, most);
+    if (!matches) continue;
+    Packed packed{base->id, archive::deflate_matches(text, *matches, base->dictionary)};
+    if (packed.data.size() > most) continue;
+    std::rotate(bases.begin(), base, base + 1);
+    return packed;
   }
-  Statement insert = TRY(bound(db_, "INSERT INTO bases(family, data) VALUES(?, ?)", family_id));
+  const std::string alone = deflate_record(text, {});
+  for (const Base& base : bases) {
+    Packed packed{base.id, deflate_record(text, base.text)};
+    if (packed.data.size() * 5 <= alone.size() * 3) return packed;
+  }
+  Statement insert = TRY(bound(db_, "INSERT INTO bases(family, data) VALUES(?, ?)", hash_of_name(family)));
   TRY(insert.bind_blob(2, alone).run());
   uncommitted_bytes_ += alone.size();
-  const int64_t base = TRY(db_.number("SELECT last_insert_rowid()"));
-  return Packed{base, ""};  // without data, a record is equal to its base
+  const int64_t id = TRY(db_.number("SELECT last_insert_rowid()"));
+  if (bases.size() == kBasesTried) bases.pop_back();
+  bases.insert(bases.begin(), {id, std::string(text), archive::DictionaryId(text), alone.size()});
+  return Packed{id, ""};  // without data, a record is equal to its base
+}
+
+int64_t Store::id_of(const Subject& subject) {
+  if (last_subject_.first != subject) last_subject_ = {subject, subject.id()};
+  return last_subject_.second;
 }
 
 Status Store::append(Stamp stamp, RecordType type, const Subject& subject, std::string_view family, const Json& body) {
+  return append_text(stamp, type, subject, family, body.is_null() ? "" : json::dump(body));
+}
+
+Status Store::append_text(Stamp stamp, RecordType type, const Subject& subject, std::string_view family,
+                          std::string_view text) {
   TRY(begin());
-  const Packed packed = TRY(pack(family, body));
+  const Packed packed = TRY(pack(family, text));
   uncommitted_bytes_ += packed.data.size();
-  Statement insert = TRY(
-      bound(db_, "INSERT INTO records VALUES(?, ?, ?, ?, ?, ?, ?)", stamp, static_cast<int64_t>(type), subject.id()));
-  if (type >= RecordType::kChange) insert.bind(4, subject.resource).bind(5, subject.ns);
-  return insert.bind(6, packed.base).bind_blob(7, packed.data).run();
+  insert_record_.bind(1, stamp).bind(2, static_cast<int64_t>(type)).bind(3, id_of(subject));
+  if (type >= RecordType::kChange) insert_record_.bind(4, subject.resource).bind(5, subject.ns);
+  return insert_record_.bind(6, packed.base).bind_blob(7, packed.data).run();
 }
 
 Status Store::append_version(Stamp stamp, const Subject& subject, int64_t owner, std::string_view family,
-                             const Json& body) {
-  TRY(append(stamp, RecordType::kVersion, subject, family, body));
-  if (body.is_null()) return execute(db_, "UPDATE objects SET deleted = ? WHERE id = ?", stamp, subject.id());
-  return execute(db_,
-                 "INSERT INTO objects VALUES(?1, ?2, ?3, ?4, ?5, ?6, NULL) ON CONFLICT(id) DO UPDATE "
-                 "SET owner = ?5, deleted = NULL WHERE owner != ?5 OR deleted IS NOT NULL",
-                 subject.id(), subject.resource, subject.ns, subject.name, owner, stamp);
+                             std::string_view text) {
+  TRY(append_text(stamp, RecordType::kVersion, subject, family, text));
+  if (text.empty()) return execute(db_, "UPDATE objects SET deleted = ? WHERE id = ?", stamp, id_of(subject));
+  upsert_object_.bind(1, id_of(subject)).bind(2, subject.resource).bind(3, subject.ns).bind(4, subject.name);
+  return upsert_object_.bind(5, owner).bind(6, stamp).run();
 }
 
 Status Store::replace_body(Stamp stamp, std::string_view family, const Json& body) {
   TRY(begin());
-  const Packed packed = TRY(pack(family, body));
+  const Packed packed = TRY(pack(family, json::dump(body)));
   return TRY(bound(db_, "UPDATE records SET base = ?2, data = ?3 WHERE stamp = ?1", stamp, packed.base))
       .bind_blob(3, packed.data)
       .run();
@@ -184,6 +219,7 @@ Status Store::set_property(std::string_view name, std::string_view value) {
 }
 
 Status Store::prune(Stamp cutoff) {
+  forget_bases();
   TRY(begin());
   TRY(execute(db_,
               "DELETE FROM records AS old WHERE stamp < ?1 AND (type != 0 OR base = 0 OR EXISTS (SELECT 1 FROM records "

@@ -7,12 +7,14 @@
 #include <cstdint>
 #include <functional>
 #include <limits>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "lib/archive/deflate_matches.h"
 #include "lib/json/json.h"
 #include "lib/sqlite/sqlite.h"
 
@@ -44,6 +46,7 @@ struct Subject {
   std::string name{};
 
   int64_t id() const;  // 0 for the whole site
+  bool operator==(const Subject&) const = default;
 };
 
 // A record without its body.
@@ -65,8 +68,10 @@ class Store {
 
   // Records of one `family` are expected to be alike, and are compressed against each other.
   Status append(Stamp stamp, RecordType type, const Subject& subject, std::string_view family, const Json& body);
-  // Appends a version, and updates the list of objects. `owner` is a subject's ID, or 0.
-  Status append_version(Stamp stamp, const Subject& subject, int64_t owner, std::string_view family, const Json& body);
+  // Appends a version, and updates the list of objects. `owner` is a subject's ID, or 0. `text` is JSON, or empty if
+  // the object was deleted.
+  Status append_version(Stamp stamp, const Subject& subject, int64_t owner, std::string_view family,
+                        std::string_view text);
   Status replace_body(Stamp stamp, std::string_view family, const Json& body);
   Status set_property(std::string_view name, std::string_view value);
   // Removes the records before `cutoff`, except the versions that were current then.
@@ -75,6 +80,8 @@ class Store {
   Status move_back(Stamp after, Stamp distance);
   Status commit();
   void roll_back();
+  // Frees what is kept to compress the next records quickly.
+  void forget_bases() { bases_.clear(); }
 
   // These two return null if there is no such record, or if its checksum is wrong.
   Result<Json> body(Stamp stamp);
@@ -107,10 +114,23 @@ class Store {
   };
   Status set_up(int64_t max_bytes);
   Status begin();
-  Result<Packed> pack(std::string_view family, const Json& body);
+  struct Base {
+    int64_t id;
+    std::string text;
+    archive::DictionaryId dictionary;
+    size_t compressed_bytes;
+  };
+  Status append_text(Stamp stamp, RecordType type, const Subject& subject, std::string_view family,
+                     std::string_view text);
+  Result<Packed> pack(std::string_view family, std::string_view text);
+  Result<std::vector<Base>*> bases_of(std::string_view family);
+  int64_t id_of(const Subject& subject);
   Result<RecordHead> nearest(const char* sql, Stamp at);
 
   store::Database db_;
+  store::Statement insert_record_, upsert_object_;
+  std::map<std::string, std::vector<Base>, std::less<>> bases_;  // by family, the one used last first
+  std::pair<Subject, int64_t> last_subject_{};                   // with its ID
   size_t uncommitted_bytes_ = 0;
 };
 

@@ -1,9 +1,11 @@
 #include "ops/support/scrubber.h"
 
 #include <algorithm>
-#include <cctype>
+#include <array>
+#include <cstring>
 #include <vector>
 
+#include "lib/base/byte_search.h"
 #include "lib/base/strings.h"
 
 namespace skerry::support {
@@ -14,7 +16,19 @@ using Pieces = std::vector<std::string_view>;  // of one text
 constexpr size_t kLongestKept = 512;  // longer secrets are known piece by piece
 constexpr std::string_view kEndsOfValue = " \t\r\n\"'<>";
 
-bool in_word(char c) { return std::isalnum(static_cast<unsigned char>(c)) || c == '_' || c == '-'; }
+constexpr auto kInWord = [](auto c) {
+  return ((c >= 'a') & (c <= 'z')) | ((c >= 'A') & (c <= 'Z')) | ((c >= '0') & (c <= '9')) | (c == '_') | (c == '-');
+};
+
+constexpr size_t kBeginningBits = 1 << 16;
+size_t hash_of_beginning(const char* text) {
+  static_assert(Scrubber::kShortest == 6);
+  uint32_t first;
+  uint16_t rest;
+  std::memcpy(&first, text, sizeof first);
+  std::memcpy(&rest, text + sizeof first, sizeof rest);
+  return ((first + rest * 0x10dcdU) * 0x9e3779b1U) >> 16;
+}
 std::string_view up_to(std::string_view text, std::string_view ends) {
   return text.substr(0, text.find_first_of(ends));
 }
@@ -24,8 +38,8 @@ std::string_view past(std::string_view text, std::string_view these) {
 
 // Takes the next word off the text; empty at its end.
 std::string_view take_word(std::string_view& text) {
-  const auto begin = std::find_if(text.begin(), text.end(), in_word),
-             end = std::find_if_not(begin, text.end(), in_word);
+  const char* begin = find_byte(text.begin(), text.end(), kInWord);
+  const char* end = find_byte(begin, text.end(), [](auto c) { return kInWord(c) == 0; });
   text = {end, text.end()};
   return {begin, end};
 }
@@ -36,8 +50,11 @@ bool looks_made_up(std::string_view word) {
 }
 
 bool begins_a_token(std::string_view word) {
-  for (const char* prefix : {"eyJ", "K10", "AGE-SECRET-KEY-", "ghp_", "ghs_", "github_pat_", "glpat-", "AKIA", "xox"})
-    if (word.size() >= 16 && word.starts_with(prefix)) return true;
+  constexpr std::string_view kPrefixes[] = {"eyJ",  "K10", "AGE-SECRET-KEY-", "ghp_", "ghs_", "github_pat_", "glpat-",
+                                            "AKIA", "xox"};
+  if (word.size() < 16) return false;
+  for (const std::string_view prefix : kPrefixes)
+    if (word[0] == prefix[0] && word.starts_with(prefix)) return true;
   return false;
 }
 
@@ -78,7 +95,7 @@ Pieces places_of_secrets(std::string_view rest) {
       secret = up_to({word.begin(), rest.end()}, kEndsOfValue);
     } else if (word == "Bearer" || word == "Basic") {
       secret = up_to(past(rest, " "), kEndsOfValue);
-    } else if (names_a_secret(word)) {
+    } else if (!rest.empty() && names_a_secret(word)) {
       secret = value_after(word, rest);
     }
     if (secret.empty()) continue;
@@ -103,18 +120,35 @@ std::string_view longest_at(const std::set<std::string, std::less<>>& words, std
 }  // namespace
 
 bool names_a_secret(std::string_view name) {
-  const std::string lower = to_lower(name);
-  for (const char* end :
-       {"password", "passwd", "passphrase", "_pass", "-pass", "pwd", "secret", "token", "key", "credential",
-        "credentials", "auth", "authorization", "cookie", "key-data", "replace-code", "replace_code"})
-    if (lower.ends_with(end) && lower != "key") return true;
+  static constexpr std::string_view kEndings[] = {
+      "password",      "passwd", "passphrase", "_pass",        "-pass",       "pwd",
+      "secret",        "token",  "key",        "credential",   "credentials", "auth",
+      "authorization", "cookie", "key-data",   "replace-code", "replace_code"};
+  const auto lower = [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; };
+  // For each last letter, the letters that precede it in some ending. This rules out nearly all names.
+  static constexpr auto kLastPairs = [] {
+    std::array<uint32_t, 32> pairs{};
+    for (const std::string_view ending : kEndings) pairs[ending.back() & 31] |= 1U << (ending[ending.size() - 2] & 31);
+    return pairs;
+  }();
+  if (name.size() < 3 || (kLastPairs[name.back() & 31] >> (name[name.size() - 2] & 31) & 1) == 0) return false;
+  for (const std::string_view ending : kEndings)
+    if (name.size() >= ending.size() && std::ranges::equal(name.substr(name.size() - ending.size()), ending, {}, lower))
+      return ending != "key" || name.size() > ending.size();
   return false;
+}
+
+void Scrubber::remember(Words& words, std::string_view word) {
+  words.emplace(word);
+  beginnings_.resize(kBeginningBits / 64);
+  const size_t bit = hash_of_beginning(word.data());
+  beginnings_[bit / 64] |= uint64_t{1} << bit % 64;
 }
 
 void Scrubber::keep(std::string_view secret) {
   for (; secret.size() > 2 * kLongestKept; secret.remove_prefix(kLongestKept))
-    secrets_.emplace(secret.substr(0, kLongestKept));
-  if (secret.size() >= kShortest) secrets_.emplace(secret);
+    remember(secrets_, secret.substr(0, kLongestKept));
+  if (secret.size() >= kShortest) remember(secrets_, secret);
 }
 
 void Scrubber::learn(std::string_view secret) {
@@ -129,27 +163,44 @@ void Scrubber::learn(std::string_view secret) {
 void Scrubber::suspect(std::string_view text) {
   for (const std::string_view piece : places_of_secrets(text))
     for (const std::string_view guess : {piece, up_to(piece, kEndsOfValue)})
-      if (guess.size() >= kShortest) suspects_.emplace(guess.substr(0, kLongestKept));
+      if (guess.size() >= kShortest) remember(suspects_, guess.substr(0, kLongestKept));
   while (!text.empty())
     if (const std::string_view word = take_word(text); looks_made_up(word))
-      suspects_.emplace(word.substr(0, kLongestKept));
+      remember(suspects_, word.substr(0, kLongestKept));
 }
 
 void Scrubber::acquit(std::string_view name) {
   while (!name.empty()) names_.emplace(take_word(name));
 }
 
+size_t Scrubber::next_candidate(std::string_view text, size_t at) const {
+  if (beginnings_.empty()) return text.npos;
+  for (; at + kShortest <= text.size(); ++at)
+    if (const size_t bit = hash_of_beginning(text.data() + at); (beginnings_[bit / 64] >> bit % 64 & 1) != 0) return at;
+  return text.npos;
+}
+
+std::string_view Scrubber::known_at(std::string_view text) const {
+  const std::string_view secret = longest_at(secrets_, text), guess = longest_at(suspects_, text);
+  return guess.size() > secret.size() && !names_.contains(guess) ? guess : secret;
+}
+
+bool Scrubber::finds_any(std::string_view text) const {
+  for (size_t at = 0; (at = next_candidate(text, at)) != text.npos; ++at)
+    if (!known_at(text.substr(at)).empty()) return true;
+  return !places_of_secrets(text).empty();
+}
+
 std::string Scrubber::scrub(std::string_view text) const {
+  if (!finds_any(text)) return std::string(text);
   std::vector<bool> hidden(text.size());
   const auto hide = [&](std::string_view piece) {
     if (!piece.empty()) std::fill_n(hidden.begin() + (piece.data() - text.data()), piece.size(), true);
   };
   for (const std::string_view piece : places_of_secrets(text)) hide(piece);
+  for (size_t at = 0; (at = next_candidate(text, at)) != text.npos; ++at) hide(known_at(text.substr(at)));
   std::string out;
   for (size_t i = 0; i < text.size(); ++i) {
-    hide(longest_at(secrets_, text.substr(i)));
-    if (const auto guess = longest_at(suspects_, text.substr(i)); !guess.empty() && !names_.contains(guess))
-      hide(guess);
     if (!hidden[i]) out += text[i];
     else if (i == 0 || !hidden[i - 1]) out += kHidden;
   }

@@ -1,9 +1,11 @@
 // Scrubber: takes secrets out of free text: those it was told of, and whatever stands where secrets stand. Pure.
 #pragma once
 
+#include <cstdint>
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace skerry::support {
 
@@ -24,12 +26,21 @@ class Scrubber {
   void acquit(std::string_view name);
 
   std::string scrub(std::string_view text) const;
+  // False only if scrub() returns the text as it is.
+  bool finds_any(std::string_view text) const;
 
  private:
   using Words = std::set<std::string, std::less<>>;
   void keep(std::string_view secret);
 
+  void remember(Words& words, std::string_view word);
+  // The next place from `at` on where a secret or suspect may begin, or npos.
+  size_t next_candidate(std::string_view text, size_t at) const;
+  std::string_view known_at(std::string_view text) const;  // the longest with which it begins; empty if none
+
   Words secrets_, suspects_, names_;
+  // A bit for the hash of the first kShortest bytes of each secret and suspect. It spares most searches in the sets.
+  std::vector<uint64_t> beginnings_;
 };
 
 }  // namespace skerry::support
