@@ -28,17 +28,32 @@ same = $(and $(findstring x$1x,x$2x),$(findstring x$2x,x$1x))
 remember = $(if $(call same,$(if $(wildcard $1),$(file <$1),new),$(strip $2)),,$(file >$1,$(strip $2)))
 $(call remember,$(B)/flags,$(CXX) $(CPPFLAGS) $(CXXFLAGS) $(CFLAGS) $(LDFLAGS))
 
-# These are compiled for speed. All else waits for disk, kernel or network and is compiled for size, which saves 2.4 MB. For api and
-# apiserver, the CPU time per create, get, patch and watch event is the same either way.
-FAST := lib/base lib/json lib/http lib/cel lib/sqlite store/store control/registry control/scheduler net/ingress
+# These are compiled for speed, because requests pass through them. All else is compiled for size.
+FAST := lib/base lib/json lib/http lib/cel lib/sqlite kube/api store/store control/registry control/apiserver \
+  control/scheduler net/ingress ops/history
 # Their parts that no request passes, and that the scheduler does not run for each node.
 NOT_FAST := $(addprefix lib/http/,auth_challenge blocking_connection channels dial guarded_client http1_head proxy socket_stream spdy \
     stream_client upgrade websocket) \
   $(addprefix lib/json/,go_format json_text jsonpath jsonpath_parse unquote yaml yaml_emit yaml_scalar) \
+  $(addprefix kube/api/,admission_expressions api_service cron_schedule csi device_selector discovery dns_settings expression_types \
+    gateway ignored_fields ingress local_path machine network_policy openapi openapi_paths openapi_protobuf \
+    openapi_schema pod_resize policy_type_check replication schema_builder standby strategic_diff structural table table_core \
+    table_extensions table_other table_storage table_workloads testing traffic volume_data volume_snapshot) \
+  $(addprefix kube/api/validate/,access_reviews addresses admission api_service autoscaler claims client_config cluster definition \
+    device_claims device_slices devices endpoints flow_control ingress job job_status limit_range network_policy nodes \
+    persistent_volumes policies rbac resource_quota service signing_requests storage webhooks workloads) \
+  $(addprefix control/apiserver/,aggregation audit_trail availability built_in_crds connect connect_options control_plane custom_kinds \
+    defaults join join_credentials join_tokens kept_tokens kubelet_endpoint kubelet_path left_over providers proxy_rules reviews \
+    service_endpoints system_paths token_request tunnel_paths usage) \
+  $(addprefix ops/history/,routes timeline usage) \
   $(addprefix control/scheduler/,devices extension gangs planner planner_decisions preemption profile scheduler views volumes) \
   $(addprefix net/ingress/,access_log annotations backend client_tls doors entrance filtering hello password_checker passwords pod_tls \
     proxy proxy_protocol reception registrar relay setup sockets tcp_port translate udp_port)
-FAST_SRCS := $(filter-out $(foreach p,$(NOT_FAST),src/$p.cc src/$p/%),$(filter $(foreach p,$(FAST),src/$p/%),$(SRC)))
+# Single files of other modules that each write passes.
+FAST_FILES := $(patsubst %,src/%.cc,lib/archive/deflate_matches ops/support/scrubber \
+  $(addprefix kube/auth/,authorizer node_authorizer pod_references policy_rule rbac) \
+  $(addprefix control/admission/,plugin pod_defaults service_account))
+FAST_SRCS := $(FAST_FILES) $(filter-out $(foreach p,$(NOT_FAST),src/$p.cc src/$p/%),$(filter $(foreach p,$(FAST),src/$p/%),$(SRC)))
 
 # ---- units ------------------------------------------------------------------------------------------
 
