@@ -8,10 +8,12 @@
 
 #include <unistd.h>
 
+#include <cassert>
 #include <ctime>
 
 #include "lib/base/certificate_fields.h"
 #include "lib/http/certificate_dates.h"
+#include "lib/http/traffic_secrets.h"
 
 namespace skerry::http {
 namespace {
@@ -86,6 +88,15 @@ void common_settings(SSL_CTX* context) {
       context, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION | SSL_OP_IGNORE_UNEXPECTED_EOF | SSL_OP_NO_COMPRESSION);
 }
 
+// Where only a leaf is given, OpenSSL would complete and verify its chain from the trusted certificates in every
+// handshake. This does it once.
+void complete_chain(SSL_CTX* context) {
+  STACK_OF(X509)* chain = nullptr;
+  SSL_CTX_get0_chain_certs(context, &chain);
+  if (!chain) SSL_CTX_build_cert_chain(context, SSL_BUILD_CHAIN_FLAG_IGNORE_ERROR);
+  ERR_clear_error();
+}
+
 int select_protocol(SSL*, const unsigned char** out, unsigned char* out_size, const unsigned char* in, unsigned in_size,
                     void*) {
   static constexpr unsigned char kProtocols[] = "\x02h2\x08http/1.1";  // the one preferred first
@@ -139,7 +150,10 @@ Result<SslContext> make_server_context(const ServerTls& tls) {
   if (!tls.client_ca_pem.empty()) {
     TRY(trust(context.get(), tls.client_ca_pem, true));
     judge_dates_of_clients(context.get());
+    complete_chain(context.get());
   }
+  SSL_CTX_set_mode(context.get(), SSL_MODE_NO_AUTO_CHAIN);
+  collect_traffic_secrets(context.get());
   return context;
 }
 
@@ -165,6 +179,8 @@ Result<SslContext> make_client_context(const ClientTls& tls) {
 }
 
 std::shared_ptr<const PeerCertificate> peer_certificate(ssl_st* ssl) {
+  // Transport::peer() has to be asked before the first read or write: see records_in().
+  assert(reinterpret_cast<uintptr_t>(ssl) % 2 == 0);
   X509* certificate = SSL_get0_peer_certificate(ssl);
   if (!certificate) return nullptr;
   auto peer = std::make_shared<PeerCertificate>();

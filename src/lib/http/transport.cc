@@ -8,10 +8,13 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cassert>
 #include <cerrno>
 #include <climits>
 #include <cstring>
 #include <utility>
+
+#include "lib/http/traffic_secrets.h"
 
 namespace skerry::http {
 namespace {
@@ -21,6 +24,25 @@ constexpr size_t kRecordBytes = 16 << 10;
 bool is_address(const std::string& name) {
   unsigned char bytes[16];
   return inet_pton(AF_INET, name.c_str(), bytes) == 1 || inet_pton(AF_INET6, name.c_str(), bytes) == 1;
+}
+
+// Once TlsRecords has taken a connection over, Transport::ssl_ holds its address with the lowest bit set.
+TlsRecords* records_in(ssl_st* handle) {
+  const auto address = reinterpret_cast<uintptr_t>(handle);
+  return (address & 1) != 0 ? reinterpret_cast<TlsRecords*>(address - 1) : nullptr;
+}
+
+// For a read or a write, the first of which frees the state of the handshake. Null: OpenSSL does it, or there is no
+// TLS.
+TlsRecords* records_for_io(ssl_st*& handle) {
+  if (!handle || records_in(handle) || !SSL_is_server(handle)) return records_in(handle);
+  if (auto records = take_over_records(handle)) {
+    SSL_free(handle);
+    handle = reinterpret_cast<ssl_st*>(reinterpret_cast<uintptr_t>(records.release()) + 1);
+  } else {
+    SSL_set_read_ahead(handle, 1);  // one system call for a record, not two
+  }
+  return records_in(handle);
 }
 
 }  // namespace
@@ -38,7 +60,8 @@ Transport& Transport::operator=(Transport&& other) noexcept {
 }
 
 void Transport::close() {
-  if (ssl_) SSL_free(ssl_);
+  if (const TlsRecords* records = records_in(ssl_)) delete records;
+  else SSL_free(ssl_);
   ssl_ = nullptr;
   if (fd_ >= 0) ::close(fd_);
   fd_ = -1;
@@ -76,14 +99,14 @@ Transport::Io Transport::ssl_result(int result) {
 }
 
 Transport::Io Transport::handshake() {
-  if (!ssl_) return Io::kDone;
+  if (!ssl_ || records_in(ssl_)) return Io::kDone;
   ERR_clear_error();
   int result = SSL_do_handshake(ssl_);
   return result == 1 ? Io::kDone : ssl_result(result);
 }
 
 std::string Transport::handshake_error() const {
-  if (ssl_ && SSL_get_verify_result(ssl_) != X509_V_OK) {
+  if (ssl_ && !records_in(ssl_) && SSL_get_verify_result(ssl_) != X509_V_OK) {
     return std::string("x509: ") + X509_verify_cert_error_string(SSL_get_verify_result(ssl_));
   }
   unsigned long code = ERR_peek_last_error();
@@ -93,6 +116,7 @@ std::string Transport::handshake_error() const {
 }
 
 Transport::Io Transport::read(char* buffer, size_t capacity, size_t& n) {
+  if (TlsRecords* records = records_for_io(ssl_)) return records->read(buffer, capacity, n);
   n = 0;
   if (ssl_) {
     ERR_clear_error();
@@ -114,6 +138,7 @@ Transport::Io Transport::read(char* buffer, size_t capacity, size_t& n) {
 }
 
 Transport::Io Transport::write(const iovec* parts, int count, char* scratch, size_t& n) {
+  if (TlsRecords* records = records_for_io(ssl_)) return records->write(parts, count, n);
   n = 0;
   if (!ssl_) {
     msghdr message{};
@@ -151,17 +176,23 @@ Transport::Io Transport::write(const iovec* parts, int count, char* scratch, siz
 }
 
 std::string_view Transport::protocol() const {
+  assert(!records_in(ssl_));  // it has to be asked before the first read or write
   const unsigned char* name = nullptr;
   unsigned size = 0;
   if (ssl_) SSL_get0_alpn_selected(ssl_, &name, &size);
   return {reinterpret_cast<const char*>(name), size};
 }
 
-// Half a record is pending too, but reading again brings nothing until the socket has the rest.
-bool Transport::has_buffered() const { return ssl_ && SSL_has_pending(ssl_) == 1 && !SSL_want_read(ssl_); }
+bool Transport::has_buffered() const {
+  if (const TlsRecords* records = records_in(ssl_)) return records->has_buffered();
+  // Half a record is pending too, but reading again brings nothing until the socket has the rest.
+  return ssl_ && SSL_has_pending(ssl_) == 1 && !SSL_want_read(ssl_);
+}
 
 void Transport::shutdown_write() {
-  if (ssl_) {
+  if (TlsRecords* records = records_in(ssl_)) {
+    records->send_close_notify();
+  } else if (ssl_) {
     ERR_clear_error();
     SSL_shutdown(ssl_);
   }

@@ -151,7 +151,6 @@ ClientTls::ClientTls(http::SslContext own) : own_(std::move(own)) {
   SSL_CTX_set_client_hello_cb(own_.get(), apply_terms, &stepping_);
   SSL_CTX_set_alpn_select_cb(own_.get(), agree_on_protocol, &stepping_);
   SSL_CTX_set_max_cert_list(own_.get(), kMostChainBytes);
-  SSL_CTX_set_read_ahead(own_.get(), 1);  // one system call for a record, not two
   // A client could else choose a group of 8,192 bits, for which it pays nothing and the loop dearly.
   SSL_CTX_set1_groups_list(own_.get(), "X25519:P-256:P-384");
   // Sessions are resumed by tickets, which clients keep: they cost no memory here.

@@ -27,7 +27,7 @@ struct TlsTerms {
   enum class Then { kHttp, kStream, kAcme } then = Then::kHttp;
   std::optional<ClientCheck> clients{};
   std::shared_ptr<const Authorities> authorities{};  // of those
-  ssl_st* ssl = nullptr;                             // from the first step on; the transport's
+  ssl_st* ssl = nullptr;                             // the transport's, from the first step to the first read
 };
 
 class ClientTls {

@@ -164,7 +164,8 @@ void Wire::wait_for_more() {
 void Wire::wait_for(uint32_t interest) {
   if (std::exchange(interest_, interest) != interest) wires_.loop.modify(transport_.fd(), interest);
   wires_.loop.set_deadline(*this, due());
-  const size_t tls = !transport_.tls() ? 0 : established_ ? kTlsBytes : kHandshakeBytes;
+  // What a full socket has not taken is also kept in encrypted form.
+  const size_t tls = !transport_.tls() ? 0 : established_ ? std::max(kTlsBytes, out_.size()) : kHandshakeBytes;
   const size_t held = Wires::kSocketBytes + tls + in_.capacity() + out_.capacity() + bytes_kept();
   wires_.held_ += held - std::exchange(held_, held);
 }
