@@ -34,6 +34,10 @@ class Connection : public EventSource, public Holding, public std::enable_shared
   static constexpr std::chrono::seconds kLinger{2};
 
   virtual bool idle() const = 0;  // nothing is being asked or answered
+  // Whether to read again after a read of `bytes` into the loop's buffer. Otherwise epoll tells when there is more.
+  bool expects_more_input(size_t bytes) const {
+    return transport_.has_buffered() || bytes > EventLoop::kScratchBytes / 2;
+  }
   // Anew for each request: whom a certificate was good for may have been locked out.
   void know_peer();
   void introduce(Request& request) const;  // who sends it

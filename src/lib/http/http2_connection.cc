@@ -548,6 +548,7 @@ void Http2Connection::read() {
     // Somebody makes us answer more than he reads.
     if (nghttp2_session_get_outbound_queue_size(session_) > kMostAnswersWaiting + 2 * max_streams_) return close();
     if (monsters_ > kMostMonsters) return close();
+    if (!expects_more_input(n)) return;
   }
   if (!transport_.has_buffered()) return;
   read_on_ = true;

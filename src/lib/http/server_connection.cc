@@ -17,7 +17,7 @@ constexpr int kMaxEmptyLines = 8;
 }  // namespace
 
 void ServerConnection::open() {
-  events_ = EPOLLIN;
+  events_ = EPOLLIN | (transport_.tls() ? uint32_t{EPOLLONESHOT} : 0);
   shared_->open.insert(this);
   shared_->loop->add(transport_.fd(), events_, shared_from_this());
   idle_since_ = shared_->loop->now();
@@ -83,31 +83,41 @@ void ServerConnection::on_ready(uint32_t events) {
 }
 
 void ServerConnection::ready(uint32_t events) {
-  if (state_ == State::kHandshake) return handshake();
+  if (state_ == State::kHandshake) return request_handshake_step();
   if ((events & (EPOLLHUP | EPOLLERR)) != 0 && (events & EPOLLIN) == 0) return close();
   if ((events & (EPOLLHUP | EPOLLERR)) != 0 && (state_ == State::kAnswering || state_ == State::kGate)) return close();
-  if ((events & EPOLLIN) != 0 && state_ == State::kAnswering) has_early_input_ = true;
-  else if (events & EPOLLIN) read();
+  if ((events & EPOLLIN) != 0 && (state_ == State::kAnswering || state_ == State::kGate)) sent_ahead_ = true;
+  if (events & EPOLLIN) read();
   if (state_ != State::kClosed) advance();
 }
 
-void ServerConnection::handshake() {
-  switch (transport_.handshake()) {
+// During the handshake epoll reports the socket only once, so it is silent while the pool has the transport.
+void ServerConnection::request_handshake_step() {
+  if (!handshake_)
+    handshake_ = std::make_unique<HandshakePool::Handshake>(shared_->handshakes, transport_, [this] { wake(); });
+  handshake_->request_step(party().grouped());
+}
+
+void ServerConnection::take_handshake_step() {
+  auto step = handshake_ ? handshake_->take_step() : std::nullopt;
+  if (!step) return;
+  switch (step->io) {
     case Transport::Io::kDone:
-      peer_ = transport_.peer();
+      handshake_.reset();
+      peer_ = std::move(step->peer);
       if (transport_.protocol() == "h2") return go_on_with_http2();
       know_peer();
       expect_first_request();
-      if (transport_.has_buffered()) read();
+      read();
       return state_ == State::kClosed ? void() : advance();
     case Transport::Io::kWantRead:
-      events_ = EPOLLIN;
+      events_ = EPOLLIN | EPOLLONESHOT;
       break;
     case Transport::Io::kWantWrite:
-      events_ = EPOLLOUT;
+      events_ = EPOLLOUT | EPOLLONESHOT;
       break;
     default:
-      LOG_DEBUG("http", remote_ << ": " << transport_.handshake_error());
+      LOG_DEBUG("http", remote_ << ": " << step->error);
       return close();
   }
   shared_->loop->modify(transport_.fd(), events_);
@@ -139,6 +149,7 @@ void ServerConnection::read() {
     if (state_ == State::kHead && input_.empty()) set_timeout(shared_->options.head_timeout);
     input_.append(shared_->loop->scratch(), n);
     process_input();
+    if (!expects_more_input(n)) return;
   }
   if (state_ == State::kClosed || !transport_.has_buffered()) return;
   read_on_ = true;
@@ -285,6 +296,7 @@ void ServerConnection::on_wake() {
 void ServerConnection::woken() {
   if (state_ == State::kClosed || state_ == State::kTakenOver) return;
   if (abort_wanted_) return close();
+  if (state_ == State::kHandshake) return take_handshake_step();
   if (admitted_.exchange(false) && state_ == State::kGate) {
     if (shared_->draining) return close();
     begin_body();
@@ -400,11 +412,10 @@ void ServerConnection::refuse(const Error& error) {
 
 void ServerConnection::listen() {
   bool ahead = state_ == State::kGate || state_ == State::kAnswering || state_ == State::kStreaming;
-  // While a handler works nothing is read; while a stream runs, reading tells us that its reader has gone.
-  bool want_read = state_ == State::kStreaming ? input_.size() < kMaxAhead : !ahead;
-  // Few clients send before they have the answer, so the two calls of epoll_ctl are left to those that do.
-  if (state_ != State::kAnswering) has_early_input_ = false;
-  else want_read = (events_ & EPOLLIN) != 0 && !has_early_input_;
+  // While a handler works, reading stops as soon as something has come. Few clients send ahead, so most requests need
+  // no call to epoll_ctl. While a stream runs, reading tells us that its reader has gone.
+  if (!ahead) sent_ahead_ = false;
+  bool want_read = state_ == State::kStreaming ? input_.size() < kMaxAhead && !peer_ended_ : !sent_ahead_;
   uint32_t events = (want_read ? uint32_t{EPOLLIN} : 0) | (waiting_ ? uint32_t{EPOLLOUT} : 0);
   if (events == events_) return;
   events_ = events;
@@ -415,6 +426,7 @@ void ServerConnection::close() {
   if (state_ == State::kClosed) return;
   auto self = shared_from_this();
   state_ = State::kClosed;
+  handshake_.reset();
   shared_->open.erase(this);
   std::optional<Answer> answer;
   {

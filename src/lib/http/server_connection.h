@@ -69,7 +69,8 @@ class ServerConnection final : public Connection, public StreamOwner {
   void ready(uint32_t events);
   void woken();
   void count_waiting();
-  void handshake();
+  void request_handshake_step();
+  void take_handshake_step();
   void go_on_with_http2();
   void expect_first_request();
   void read();
@@ -99,6 +100,7 @@ class ServerConnection final : public Connection, public StreamOwner {
 
   // The loop's thread only.
   State state_ = State::kHandshake;
+  std::unique_ptr<HandshakePool::Handshake> handshake_;  // from the first bytes to its end
   std::string input_;
   size_t scanned_ = 0;   // input_ before this holds no end of a head
   int empty_lines_ = 0;  // since the last request
@@ -109,8 +111,8 @@ class ServerConnection final : public Connection, public StreamOwner {
   std::shared_ptr<SocketStream> taken_;  // has the socket; until it ends
   bool waiting_ = false;                 // the socket is full
   bool peer_ended_ = false;
-  bool read_on_ = false;          // a read stopped half-way; epoll may not tell of the rest
-  bool has_early_input_ = false;  // the socket became readable while a request was being answered
+  bool read_on_ = false;     // a read stopped half-way; epoll may not tell of the rest
+  bool sent_ahead_ = false;  // input has come while the gate or a handler has the request
   uint32_t events_ = 0;
   MonoTime waiting_since_{};
   size_t head_bytes_ = 0;  // of request_

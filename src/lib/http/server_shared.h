@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "lib/http/event_loop.h"
+#include "lib/http/handshake_pool.h"
 #include "lib/http/pressure.h"
 #include "lib/http/server.h"
 #include "lib/http/workers.h"
@@ -39,6 +40,7 @@ struct ServerShared {
   std::shared_ptr<EventLoop> loop;
   std::atomic<size_t> connections{0};
   std::atomic<uint64_t> cut_off{0};
+  HandshakePool handshakes;
 
   // The loop's thread only.
   Workers *workers = nullptr, *urgent_workers = nullptr;                 // while running
