@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "net/ingress/alarms.h"
 #include "net/ingress/client_wire.h"
 #include "net/ingress/entry.h"
 #include "net/ingress/hello.h"
@@ -22,7 +23,7 @@ bool is_plain_http(const Door& door) {
 }  // namespace
 
 // What it reads stays in the socket, for TLS or a pod to read again; so it hears of edges only.
-class Arrival final : public BareWire {
+class Arrival final : public BareWire, public http::HandshakeQueue::Entry {
  public:
   Arrival(Reception& reception, http::Transport transport, Visitor visitor, const Ends& ends, bool has_header)
       : BareWire(reception.board_.wires, std::move(transport)),
@@ -35,10 +36,10 @@ class Arrival final : public BareWire {
 
   void shake_hands() {
     const auto alive = shared_from_this();
-    place_in_line_.reset();
     const auto io = reception_.tls_.step(transport_, *terms_, now());
     if (io == http::Transport::Io::kWantRead || io == http::Transport::Io::kWantWrite) return wait();
     if (io != http::Transport::Io::kDone || terms_->then == TlsTerms::Then::kAcme) return close();
+    reception_.leave_queue(*this);
     if (terms_->clients)
       visitor_.credentials = std::make_shared<Credentials>(
           Credentials{*terms_->clients, terms_->authorities, certificate_fields(*terms_)});
@@ -121,16 +122,14 @@ class Arrival final : public BareWire {
 
   void wait_in_line() {
     if (ended_ && !transport_.tls()) return close();
-    if (!place_in_line_)
-      place_in_line_ = reception_.line_up(*this, http::party_at(visitor_.name).grouped(), transport_.tls());
+    reception_.queue_.push(*this, http::party_at(visitor_.name).grouped());
+    reception_.wake();
     wait();
   }
   void more() { ended_ ? close() : wait(); }
   void wait() { wait_for(EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET); }
 
-  void on_closed() override {
-    if (place_in_line_) reception_.line_.erase(*place_in_line_);
-  }
+  void on_closed() override { reception_.leave_queue(*this); }
   MonoTime deadline() const override { return due_; }
   std::string_view client() const override { return visitor_.name; }
 
@@ -143,7 +142,6 @@ class Arrival final : public BareWire {
   std::shared_ptr<const Table> table_;
   const Stream* stream_ = nullptr;  // in that; for after the handshake
   std::optional<TlsTerms> terms_;
-  std::optional<Reception::Place> place_in_line_;
 };
 
 void Reception::take(http::Transport transport, const Ends& ends) {
@@ -164,11 +162,22 @@ void Reception::take(http::Transport transport, const Ends& ends) {
   std::make_shared<Arrival>(*this, std::move(transport), std::move(visitor), dialled, has_header)->open(false);
 }
 
-// What has begun holds much memory, and goes first.
-Reception::Place Reception::line_up(Arrival& arrival, std::string party, bool has_begun) {
-  board_.wires.loop.wake(shared_from_this());
-  const int64_t when = ++lined_up_ + (has_begun ? INT64_MIN : 0);
-  return line_.emplace(Place(std::move(party), when), &arrival).first->first;
+void Reception::wake() { board_.wires.loop.wake(shared_from_this()); }
+
+void Reception::leave_queue(Arrival& arrival) {
+  queue_.remove(arrival);
+  if (has_alarm_ && !queue_.empty()) wake();  // its group may have waited for that
+}
+
+void Reception::wake_when_window_opens() {
+  if (has_alarm_ || queue_.next_opening() == MonoTime::max()) return;
+  if (!board_.alarms) board_.alarms = Alarms::open(board_.wires);
+  if (!board_.alarms) return wake();
+  has_alarm_ = true;
+  board_.alarms->set(queue_.next_opening(), [this] {
+    has_alarm_ = false;
+    wake();
+  });
 }
 
 // At the end of a round of the loop: for as long again as that has taken.
@@ -176,13 +185,12 @@ void Reception::on_wake() {
   http::EventLoop& loop = board_.wires.loop;
   const MonoTime begun = std::chrono::steady_clock::now();
   const MonoTime until = begun + std::max<MonoTime::duration>(kLeastTimeForHandshakes, begun - loop.now());
-  while (!line_.empty() && !stopped_) {
-    auto next = line_.upper_bound({served_last_, INT64_MAX});
-    if (next == line_.end()) next = line_.begin();
-    served_last_ = next->first.first;
-    line_.extract(next).mapped()->shake_hands();
+  for (MonoTime now = begun; !queue_.empty() && !stopped_; now = std::chrono::steady_clock::now()) {
+    if (now >= until) return wake();
+    auto* next = static_cast<Arrival*>(queue_.pop(now));
+    if (!next) return wake_when_window_opens();
+    next->shake_hands();
     board_.wires.take_turns();
-    if (!line_.empty() && std::chrono::steady_clock::now() >= until) return loop.wake(shared_from_this());
   }
 }
 

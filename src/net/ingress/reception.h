@@ -1,10 +1,11 @@
 // Reception: a new connection, until it is known whom it is for: PROXY header, ClientHello, handshake. Then it is
 // handed to the wire that speaks HTTP, or to a relay. The loop's thread only.
 //
-// Handshakes cost a hundred times what a request does. They wait in a line, in which clients' addresses take turns, and
-// get half of the loop's time at most while others want it.
+// Handshakes cost a hundred times what a request does. They wait in a queue, in which clients' addresses take turns,
+// and get half of the loop's time at most while others want it.
 #pragma once
 
+#include "lib/http/handshake_queue.h"
 #include "net/ingress/backend.h"
 #include "net/ingress/client_tls.h"
 #include "net/ingress/proxy_protocol.h"
@@ -22,16 +23,16 @@ class Reception final : public http::EventSource, public std::enable_shared_from
 
  private:
   friend class Arrival;
-  using Place = std::pair<std::string, int64_t>;  // whose, and when among his
-  Place line_up(Arrival& arrival, std::string party, bool has_begun);
+  void wake();
+  void leave_queue(Arrival& arrival);
+  void wake_when_window_opens();
   void on_wake() override;
   void on_ready(uint32_t) override {}
 
   Switchboard& board_;
   ClientTls tls_;
-  std::map<Place, Arrival*> line_;
-  std::string served_last_;
-  int64_t lined_up_ = 0;
+  http::HandshakeQueue queue_;
+  bool has_alarm_ = false;
   bool stopped_ = false;
 };
 
