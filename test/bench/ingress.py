@@ -74,18 +74,19 @@ before = memory(s.process)
 s.ingress("shop", "web")
 s.serves("shop")
 proxy = types.SimpleNamespace(pid=s.proxies()[0])
-in_node = memory(s.process) - before
-print("ingress_idle_process_mb %.1f MB\ningress_idle_node_mb %.1f MB" % (memory(proxy), in_node))
+print("ingress_idle_process_mb %.1f MB\nnginx_idle_process_mb %.1f MB" % (memory(proxy), memory(peer)))
+# The table compares the two proxy processes. nginx has no controller here, so the node is reported apart.
+print("ingress_node_before_mb %.1f MB\ningress_node_after_mb %.1f MB" % (before, memory(s.process)))
 for thread in [peer.pid, *os.listdir("/proc/%d/task" % proxy.pid)]:
     sh("taskset", "-pc", str(last), str(thread), check=False)
-PROXIES = [("ingress", proxy, 0, -in_node), ("nginx", peer, 8000, 0)]
+PROXIES = [("ingress", proxy, 0), ("nginx", peer, 8000)]
 for connections in (1, 64, 1000):  # upwards, since memory that was needed once may stay
     for scheme, port in [("http", 80), ("https", 443)]:
-        for name, process, offset, without in PROXIES:
-            *figures, most = load(process, "%s://%s:%d/" % (scheme, IP, port + offset), connections)
-            for figure, value, unit in zip(("rate", "p99_ms", "processor_us", "memory_mb"), (*figures, most - without), ("1/s", "ms", "us", "MB")):
+        for name, process, offset in PROXIES:
+            figures = load(process, "%s://%s:%d/" % (scheme, IP, port + offset), connections)
+            for figure, value, unit in zip(("rate", "p99_ms", "processor_us", "memory_mb"), figures, ("1/s", "ms", "us", "MB")):
                 print("%s_%s_%d_%s %.1f %s" % (name, scheme, connections, figure, value, unit), flush=True)
-for name, process, offset, _ in PROXIES:
+for name, process, offset in PROXIES:
     over = threading.Event()
     flooding = threading.Thread(target=flood, args=(443 + offset, over))
     flooding.start()
