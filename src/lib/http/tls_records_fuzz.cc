@@ -23,7 +23,7 @@ std::pair<std::string, Transport::Io> deliver(std::string_view input, size_t byt
   }
   std::string data;
   auto io = Transport::Io::kWantRead;
-  for (size_t at = 0; at < wire.size(); at += bytes_at_once) {
+  for (size_t at = 0; at < wire.size() && io == Transport::Io::kWantRead; at += bytes_at_once) {
     pair.send(std::string_view(wire).substr(at, bytes_at_once));
     io = pair.read_all(data, capacity);
     if (pair.server.has_buffered()) abort();
