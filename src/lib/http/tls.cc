@@ -8,7 +8,6 @@
 
 #include <unistd.h>
 
-#include <cassert>
 #include <ctime>
 
 #include "lib/base/certificate_fields.h"
@@ -179,8 +178,6 @@ Result<SslContext> make_client_context(const ClientTls& tls) {
 }
 
 std::shared_ptr<const PeerCertificate> peer_certificate(ssl_st* ssl) {
-  // Transport::peer() has to be asked before the first read or write: see records_in().
-  assert(reinterpret_cast<uintptr_t>(ssl) % 2 == 0);
   X509* certificate = SSL_get0_peer_certificate(ssl);
   if (!certificate) return nullptr;
   auto peer = std::make_shared<PeerCertificate>();

@@ -26,43 +26,26 @@ bool is_address(const std::string& name) {
   return inet_pton(AF_INET, name.c_str(), bytes) == 1 || inet_pton(AF_INET6, name.c_str(), bytes) == 1;
 }
 
-// Once TlsRecords has taken a connection over, Transport::ssl_ holds its address with the lowest bit set.
-TlsRecords* records_in(ssl_st* handle) {
-  const auto address = reinterpret_cast<uintptr_t>(handle);
-  return (address & 1) != 0 ? reinterpret_cast<TlsRecords*>(address - 1) : nullptr;
-}
-
-// For a read or a write, the first of which frees the state of the handshake. Null: OpenSSL does it, or there is no
-// TLS.
-TlsRecords* records_for_io(ssl_st*& handle) {
-  if (!handle || records_in(handle) || !SSL_is_server(handle)) return records_in(handle);
-  if (auto records = take_over_records(handle)) {
-    SSL_free(handle);
-    handle = reinterpret_cast<ssl_st*>(reinterpret_cast<uintptr_t>(records.release()) + 1);
-  } else {
-    SSL_set_read_ahead(handle, 1);  // one system call for a record, not two
-  }
-  return records_in(handle);
-}
-
 }  // namespace
 
 Transport::Transport(Transport&& other) noexcept
-    : fd_(std::exchange(other.fd_, -1)), ssl_(std::exchange(other.ssl_, nullptr)) {}
+    : fd_(std::exchange(other.fd_, -1)),
+      ssl_(std::exchange(other.ssl_, nullptr)),
+      records_(std::exchange(other.records_, nullptr)) {}
 
 Transport& Transport::operator=(Transport&& other) noexcept {
   if (this != &other) {
     close();
     fd_ = std::exchange(other.fd_, -1);
     ssl_ = std::exchange(other.ssl_, nullptr);
+    records_ = std::exchange(other.records_, nullptr);
   }
   return *this;
 }
 
 void Transport::close() {
-  if (const TlsRecords* records = records_in(ssl_)) delete records;
-  else SSL_free(ssl_);
-  ssl_ = nullptr;
+  delete std::exchange(records_, nullptr);
+  SSL_free(std::exchange(ssl_, nullptr));
   if (fd_ >= 0) ::close(fd_);
   fd_ = -1;
 }
@@ -99,14 +82,14 @@ Transport::Io Transport::ssl_result(int result) {
 }
 
 Transport::Io Transport::handshake() {
-  if (!ssl_ || records_in(ssl_)) return Io::kDone;
+  if (!ssl_) return Io::kDone;
   ERR_clear_error();
   int result = SSL_do_handshake(ssl_);
   return result == 1 ? Io::kDone : ssl_result(result);
 }
 
 std::string Transport::handshake_error() const {
-  if (ssl_ && !records_in(ssl_) && SSL_get_verify_result(ssl_) != X509_V_OK) {
+  if (ssl_ && SSL_get_verify_result(ssl_) != X509_V_OK) {
     return std::string("x509: ") + X509_verify_cert_error_string(SSL_get_verify_result(ssl_));
   }
   unsigned long code = ERR_peek_last_error();
@@ -115,8 +98,21 @@ std::string Transport::handshake_error() const {
   return std::string("TLS handshake failed: ") + (text ? text : "unknown error");
 }
 
+std::shared_ptr<const PeerCertificate> Transport::peer() const {
+  assert(!records_);
+  return ssl_ ? peer_certificate(ssl_) : nullptr;
+}
+
+TlsRecords* Transport::records_for_io() {
+  if (!ssl_ || !SSL_is_server(ssl_)) return records_;
+  records_ = take_over_records(ssl_).release();
+  if (records_) SSL_free(std::exchange(ssl_, nullptr));
+  else SSL_set_read_ahead(ssl_, 1);  // one system call for a record, not two
+  return records_;
+}
+
 Transport::Io Transport::read(char* buffer, size_t capacity, size_t& n) {
-  if (TlsRecords* records = records_for_io(ssl_)) return records->read(buffer, capacity, n);
+  if (TlsRecords* records = records_for_io()) return records->read(buffer, capacity, n);
   n = 0;
   if (ssl_) {
     ERR_clear_error();
@@ -138,7 +134,7 @@ Transport::Io Transport::read(char* buffer, size_t capacity, size_t& n) {
 }
 
 Transport::Io Transport::write(const iovec* parts, int count, char* scratch, size_t& n) {
-  if (TlsRecords* records = records_for_io(ssl_)) return records->write(parts, count, n);
+  if (TlsRecords* records = records_for_io()) return records->write(parts, count, n);
   n = 0;
   if (!ssl_) {
     msghdr message{};
@@ -176,7 +172,7 @@ Transport::Io Transport::write(const iovec* parts, int count, char* scratch, siz
 }
 
 std::string_view Transport::protocol() const {
-  assert(!records_in(ssl_));  // it has to be asked before the first read or write
+  assert(!records_);
   const unsigned char* name = nullptr;
   unsigned size = 0;
   if (ssl_) SSL_get0_alpn_selected(ssl_, &name, &size);
@@ -184,14 +180,14 @@ std::string_view Transport::protocol() const {
 }
 
 bool Transport::has_buffered() const {
-  if (const TlsRecords* records = records_in(ssl_)) return records->has_buffered();
+  if (records_) return records_->has_buffered();
   // Half a record is pending too, but reading again brings nothing until the socket has the rest.
   return ssl_ && SSL_has_pending(ssl_) == 1 && !SSL_want_read(ssl_);
 }
 
 void Transport::shutdown_write() {
-  if (TlsRecords* records = records_in(ssl_)) {
-    records->send_close_notify();
+  if (records_) {
+    records_->send_close_notify();
   } else if (ssl_) {
     ERR_clear_error();
     SSL_shutdown(ssl_);
