@@ -1,4 +1,4 @@
-// Connection: a socket between two peers with its TLS, in one direction and for one channel. Owned by one thread.
+// Connection: a socket between two peers with its TLS, in one direction and for one channel. Not thread-safe.
 #pragma once
 
 #include <deque>

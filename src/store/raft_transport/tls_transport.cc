@@ -1,11 +1,11 @@
 #include "store/raft_transport/tls_transport.h"
 
 #include <poll.h>
-#include <signal.h>
 #include <sys/eventfd.h>
 
 #include <algorithm>
 #include <cerrno>
+#include <csignal>
 #include <list>
 #include <utility>
 
@@ -23,6 +23,7 @@ using Stage = Connection::Stage;
 
 constexpr size_t kMaxWaitingBytes = 8 << 20;  // for one peer and channel
 constexpr size_t kCostOfMessage = 128;        // beside its bytes
+constexpr size_t kMaxDirectBytes = 8 << 10;   // of a message that its sender writes to the socket
 constexpr size_t kMaxUnknown = 32;            // connections that have not shown yet whose they are
 constexpr size_t kMaxPeers = 64;
 constexpr size_t kReadRound = 128 << 10;  // then others have their turn
@@ -34,7 +35,7 @@ struct Lane {
   // Under the lock.
   std::vector<Bytes> waiting;
   size_t waiting_bytes = 0;
-  // The thread's.
+  // The thread's, except that send() may write to the connection while the thread polls.
   Connection connection;
   MonoTime due{};  // closed: when it may be dialled again; on its way: when that is given up
   bool used = false;
@@ -89,6 +90,11 @@ class Peers final : public TlsTransport {
       ++report_.dropped;
       return false;
     }
+    if (polls_ && lane->waiting.empty() && message->size() <= kMaxDirectBytes &&
+        lane->connection.stage() == Stage::kOpen && lane->connection.flushed()) {
+      write_directly(lane->connection, std::move(message));
+      return true;
+    }
     lane->waiting.push_back(std::move(message));
     lane->waiting_bytes += cost;
     wake();
@@ -133,7 +139,7 @@ class Peers final : public TlsTransport {
   }
 
  private:
-  // These three with the lock held.
+  // These four with the lock held.
   Route* find(MemberId id) {
     for (Route& route : routes_)
       if (route.id == id) return &route;
@@ -147,6 +153,12 @@ class Peers final : public TlsTransport {
   void wake() {
     const uint64_t one = 1;
     if (std::exchange(sleeps_, false)) (void)!::write(wake_.get(), &one, sizeof one);
+  }
+  // Waking the thread takes longer than the write. The thread deals with a socket that is full or broken.
+  void write_directly(Connection& connection, Bytes message) {
+    connection.push_frame(std::move(message));
+    report_.bytes_sent += connection.flush(buffer_).value_or(0);
+    if (!connection.flushed()) wake();
   }
 
   void run();
@@ -176,6 +188,7 @@ class Peers final : public TlsTransport {
   std::string address_;
   Report report_;
   bool sleeps_ = false, stopping_ = false;
+  bool polls_ = false;  // The thread uses neither connections nor buffer_ before it has taken the lock again.
 
   // The thread's.
   std::vector<Route*> known_;
@@ -188,10 +201,6 @@ class Peers final : public TlsTransport {
 };
 
 void Peers::run() {
-  sigset_t broken_pipe;  // OpenSSL writes without MSG_NOSIGNAL
-  sigemptyset(&broken_pipe);
-  sigaddset(&broken_pipe, SIGPIPE);
-  pthread_sigmask(SIG_BLOCK, &broken_pipe, nullptr);
   while (begin_round()) {
     const bool greets = now_ >= next_greeting_;
     if (greets) next_greeting_ = now_ + kGreeting;
@@ -230,11 +239,15 @@ void Peers::wait() {
       if (lane.connection.stage() != Stage::kClosed) watch(lane.connection);
     }
   for (Caller& caller : callers_) watch(caller.connection);
+  {
+    std::lock_guard lock(mutex_);
+    polls_ = true;
+  }
   (void)::poll(polled_.data(), polled_.size(), static_cast<int>(std::chrono::ceil<milliseconds>(due - now_).count()));
   now_ = clock_.mono();
   {
     std::lock_guard lock(mutex_);
-    sleeps_ = false;
+    sleeps_ = polls_ = false;
   }
   uint64_t count = 0;
   if (polled_[0].revents != 0) (void)!::read(wake_.get(), &count, sizeof count);
@@ -462,6 +475,7 @@ Result<std::unique_ptr<TlsTransport>> TlsTransport::start(os::Fd listener, Optio
   const auto self = parse_peer_name(TRY(auth::parse_certificate(options.credentials.own.cert_pem)).common_name);
   if (!self) return Error(Reason::kBadRequest, "the certificate is not a peer certificate");
   TlsContexts tls = TRY(make_tls_contexts(options.credentials));
+  std::signal(SIGPIPE, SIG_IGN);  // OpenSSL writes without MSG_NOSIGNAL, on the thread of any sender.
   os::Fd wake(::eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC));
   if (!wake) return errno_error("eventfd", errno);
   return std::unique_ptr<TlsTransport>(

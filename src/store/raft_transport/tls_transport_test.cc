@@ -6,6 +6,7 @@
 #include <atomic>
 
 #include "lib/base/guarded.h"
+#include "lib/base/testing/thread_io.h"
 #include "lib/os/socket_address.h"
 #include "store/raft_transport/wire.h"
 
@@ -72,6 +73,30 @@ TEST_CASE("peers: messages arrive whole and in order, by certificates that expir
   REQUIRE(b.gets(sent.back()));
   CHECK((*b.got.lock() == sent));
   CHECK_FALSE(a.send(2, std::string(raft::kMaxMessageBytes + 1, 'x')));
+}
+
+TEST_CASE("peers: a sender writes a small message itself, and none overtakes another") {
+  TestPeer a(1), b(2);
+  a.transport->set_peers({b.peer});
+  CHECK(comes_true([&] {
+    const int64_t before = test_support::thread_writes().bytes;
+    a.send(2, std::string(1000, 'x'));
+    return test_support::thread_writes().bytes - before > 1000;
+  }));
+  REQUIRE(a.send(2, "first"));
+  REQUIRE(b.gets("1/0/first"));
+  b.got.lock()->clear();
+  std::vector<std::string> sent;
+  {
+    const auto stalled = b.got.lock();  // The receiver stops reading, so the socket fills up.
+    for (int i = 0; i < 1000; ++i) {
+      const std::string text = std::to_string(i) + std::string(i % 100 == 99 ? 20'000 : 7000, 'x');
+      REQUIRE(a.send(2, text));
+      sent.push_back("1/0/" + text);
+    }
+  }
+  REQUIRE(b.gets(sent.back()));
+  CHECK((*b.got.lock() == sent));
 }
 
 TEST_CASE("peers: a stranger can be answered, until he is known to be removed; then he is told so") {
