@@ -17,6 +17,8 @@ namespace skerry::raft {
 namespace {
 
 constexpr uint64_t kSmallestSegment = 128 << 10;  // they double from here: most clusters write little
+// A sync of the log waits for all that the disk has been given before it, so the next file is synced in parts.
+constexpr uint64_t kZerosPerSync = 512 << 10;
 
 std::string segment_name(uint32_t number, uint64_t salt) {
   char name[32];
@@ -199,8 +201,10 @@ Status LogFiles::prepare() {
 
   Status made;
   const std::string zeros(std::min<uint64_t>(segment->room, 64 << 10), '\0');
-  for (uint64_t at = 0; made && at < segment->room; at += zeros.size())
-    made = write_at(segment->fd.get(), zeros, at, segment->path);
+  for (uint64_t at = 0; made && at < segment->room; at += zeros.size()) {
+    if (at != 0 && at % kZerosPerSync == 0) made = sync_data(segment->fd.get(), segment->path);
+    if (made) made = write_at(segment->fd.get(), zeros, at, segment->path);
+  }
   if (made) made = sync_data(segment->fd.get(), segment->path);
   if (made) made = os::sync_directory(dir_);
   if (!made) {
