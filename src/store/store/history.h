@@ -2,7 +2,7 @@
 // and for lists in pages, but it never takes more than all current values and a fixed amount together: whoever
 // writes without end costs others a new list, not the disk.
 //
-// A value; belongs to the store's writer thread.
+// A value; belongs to whoever has the turn to write to the store.
 #pragma once
 
 #include <chrono>

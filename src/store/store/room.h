@@ -5,7 +5,7 @@
 // parts (a pod's last status, a heartbeat) are accepted a little longer than those of users. For a full disk some space
 // is held back in a file, which goes when it is needed.
 //
-// Belongs to the store's writer thread.
+// Belongs to whoever has the turn to write to the store.
 #pragma once
 
 #include <cstdint>

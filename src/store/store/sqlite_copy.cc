@@ -1,9 +1,12 @@
-// What a SqliteStore does as a Copy. Each of these takes the writer thread's turn.
+// What a SqliteStore does as a Copy. Each of these takes the turn to write.
+
+#include <fcntl.h>
 
 #include <algorithm>
 
 #include "lib/base/disk_info.h"
 #include "lib/base/log.h"
+#include "lib/os/fd.h"
 #include "store/store/files.h"
 #include "store/store/snapshots.h"
 #include "store/store/sqlite_store_impl.h"
@@ -12,6 +15,7 @@ namespace skerry::store {
 namespace {
 
 constexpr int kCheckpointsPerLog = 4;
+constexpr int kFramesPerWriteback = 64;
 constexpr uint64_t kAmpleDisk = 256 << 20;
 
 // A checkpoint that fails leaves the log intact, and the next one catches up.
@@ -63,6 +67,8 @@ Status SqliteStore::begin_as_copy() {
   if (TRY(disk_info(options_.path)).available < kAmpleDisk) return {};  // SQLite's own checkpoints keep its log shorter
   checkpointer_ = TRY(open_database(64));
   frames_per_checkpoint_ = static_cast<int>(room_.most_log_bytes() / kLogBytesPerPage);
+  // Shortening the log after each round, and growing it again, would keep the file system busy while writes wait.
+  TRY(writer_.run("PRAGMA journal_size_limit=" + std::to_string((kCheckpointsPerLog + 1) * room_.most_log_bytes())));
   writer_.set_wal_hook([this](int frames) { log_has_grown(frames); });
   return {};
 }
@@ -71,10 +77,19 @@ Status SqliteStore::begin_as_copy() {
 void SqliteStore::log_has_grown(int frames) {
   const int before = frames_.exchange(frames), step = frames_per_checkpoint_;
   if (frames >= (room_.short_of_disk() ? step / 4 : 2 * kCheckpointsPerLog * step)) return checkpoint(writer_);
-  if (frames / step == (frames < before ? 0 : before / step)) return;
+  const auto passes = [&](int multiple) { return frames / multiple != (frames < before ? 0 : before / multiple); };
+  if (!passes(step) && !passes(kFramesPerWriteback)) return;
   std::lock_guard lock(queue_mutex_);
-  wants_checkpoint_ = true;
+  (passes(step) ? wants_checkpoint_ : wants_writeback_) = true;
   queue_changed_.notify_one();
+}
+
+// A checkpoint begins by syncing SQLite's log, and the syncs of the Raft log wait behind those megabytes. So they go to
+// the disk in small parts beforehand. This waits for nothing, and leaves any error for the next sync to report.
+void SqliteStore::start_writeback() {
+  wants_writeback_ = false;
+  const os::Fd log(::open((options_.path + "-wal").c_str(), O_RDONLY | O_CLOEXEC));
+  if (log) (void)::sync_file_range(log.get(), 0, 0, SYNC_FILE_RANGE_WRITE);
 }
 
 // Copying SQLite's log into the database and syncing both takes as long as many writes, so they go on meanwhile. But

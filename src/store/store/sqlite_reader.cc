@@ -8,7 +8,7 @@
 namespace skerry::store {
 namespace {
 
-constexpr int kReaderCacheKib = 256;
+constexpr int kReaderCacheKib = 64;            // Every write empties it.
 constexpr size_t kMostChangedBytes = 4 << 20;  // of one answer about changes
 
 Error compacted_error(int64_t asked, int64_t compacted) {

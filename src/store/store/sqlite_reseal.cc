@@ -15,15 +15,15 @@ constexpr int64_t kLeftOnDisk = 16 << 20;
 
 Status SqliteStore::reseal() {
   if (options_.cipher == nullptr) return {};
-  TRY(on_writer([this]() -> Status {
+  TRY(between_groups([this]() -> Status {
     found_sealed_ = false;
     return {};
   }));
   for (const std::string& prefix : options_.cipher->prefixes()) {
     LogPlace place{prefix, 0};
-    for (bool more = true; more;) TRY(on_writer([&] { return reseal_step(prefix_end(prefix), place, more); }));
+    for (bool more = true; more;) TRY(between_groups([&] { return reseal_step(prefix_end(prefix), place, more); }));
   }
-  return on_writer([this]() -> Status {
+  return between_groups([this]() -> Status {
     TRY(tell_format(found_sealed_));
     return remove_traces();
   });

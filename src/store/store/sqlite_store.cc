@@ -10,6 +10,7 @@
 
 #include "lib/base/checksum.h"
 #include "lib/base/log.h"
+#include "lib/sqlite/wal_buffer.h"
 #include "store/store/files.h"
 #include "store/store/sqlite_store_impl.h"
 
@@ -17,6 +18,9 @@ namespace skerry::store {
 namespace {
 
 constexpr size_t kMaxValue = 8 << 20;  // the API bounds bodies below that
+// A transaction may change so many pages, beyond the size of the cache, before SQLite starts to write them to the log.
+// It would write some of them several times.
+constexpr int kSpillPages = 384;
 
 Error lost(const std::string& path, int64_t last, int64_t marked) {
   return {Reason::kGone, "the store " + path + (last == 0 ? " is empty" : " ends at revision " + std::to_string(last)) +
@@ -107,10 +111,12 @@ SqliteStore::SqliteStore(SqliteOptions options, const Clock& clock, bool is_copy
       clock_(clock),
       is_copy_(is_copy),
       room_(options_.path, options_.limit_bytes),
-      history_({options_.keep, options_.compact_after, options_.compact_every, options_.history_bytes}) {}
+      history_({options_.keep, options_.compact_after, options_.compact_every, options_.history_bytes}),
+      commit_queue_({.waiting = options_.max_queue}, [this](Group group) { return run_group(group); }) {}
 
 SqliteStore::~SqliteStore() {
-  if (!writer_thread_.joinable()) return;
+  if (!maintenance_thread_.joinable()) return;
+  commit_queue_.close();
   if (Status flushed = is_copy_ ? Status() : flush(); !flushed)
     LOG_WARN("store", "volatile values are lost: " << flushed.error().message);
   {
@@ -118,7 +124,7 @@ SqliteStore::~SqliteStore() {
     stopping_ = true;
   }
   queue_changed_.notify_all();
-  writer_thread_.join();
+  maintenance_thread_.join();
   // Whoever has seen everything until now has missed nothing when the store opens again.
   if (!is_copy_ && last_entry().value_or(0) == revision()) (void)set_meta("closed", revision());
 }
@@ -147,7 +153,9 @@ Status SqliteStore::open() {
   room_.open();
   TRY(file_.open(options_.path));
   writer_ = TRY(open_database(options_.cache_kib));
+  TRY(writer_.run("PRAGMA cache_spill=" + std::to_string(kSpillPages)));
   TRY(create_schema());
+  TRY(buffer_wal_writes(writer_));
   TRY(load_meta());
   TRY(check_mark(marked));
   if (is_copy_) TRY(begin_as_copy());
@@ -164,8 +172,9 @@ Status SqliteStore::open() {
   delete_before_ = TRY(Statement::prepare(writer_, "DELETE FROM log WHERE key=?1 AND id<?2"));
   delete_row_ = TRY(Statement::prepare(writer_, "DELETE FROM log WHERE id=?1"));
   last_flush_ = clock_.mono();
+  next_maintenance_ = last_flush_ + kMaintainEvery;
   TRY(begin_history());
-  writer_thread_ = Thread("store", [this] { run_writer(); });
+  maintenance_thread_ = Thread("store", [this] { run_maintenance(); });
   return {};
 }
 
@@ -243,7 +252,7 @@ Status SqliteStore::check_mark(int64_t marked) {
 Result<int64_t> SqliteStore::last_entry() { return revision_of(TRY(writer_.number("SELECT max(id) FROM log"))); }
 
 void SqliteStore::set_listener(Listener listener) {
-  (void)on_writer([&]() -> Status {
+  (void)between_groups([&]() -> Status {
     listener_ = std::move(listener);
     return {};
   });
@@ -262,24 +271,13 @@ Status check_bounds(const Transaction& transaction) {
 
 Result<int64_t> SqliteStore::commit(Transaction transaction) {
   TRY(check_bounds(transaction));
-  auto pending = std::make_shared<Pending>();
-  pending->transaction = std::move(transaction);
-  {
-    std::lock_guard lock(queue_mutex_);
-    if (stopping_) return stopped();
-    if (queue_.size() >= options_.max_queue) {
-      Error e(Reason::kTooManyRequests, "too many writes are waiting for the disk");
-      e.retry_after_s = 1;
-      return e;
-    }
-    queue_.push_back(pending);
-    if (queue_.size() == 1) queue_changed_.notify_one();
-  }
-  pending->done.wait(0);
-  return std::move(pending->result);
+  Pending pending;
+  pending.transaction = std::move(transaction);
+  TRY(commit_queue_.submit(pending));
+  return std::move(pending.result);
 }
 
-Status SqliteStore::on_writer(std::function<Status()> run) {
+Status SqliteStore::between_groups(std::function<Status()> run) {
   auto task = std::make_shared<Task>();
   task->run = std::move(run);
   {
@@ -293,12 +291,12 @@ Status SqliteStore::on_writer(std::function<Status()> run) {
 }
 
 Status SqliteStore::flush() {
-  return on_writer([this] { return write_volatile(); });
+  return between_groups([this] { return write_volatile(); });
 }
 
 Status SqliteStore::compact(int64_t revision) {
   bool more = true;
-  TRY(on_writer([&]() -> Status {
+  TRY(between_groups([&]() -> Status {
     int64_t target = std::min(revision, ahead_.revision);
     if (target <= compacted()) return {};
     TRY(set_meta("compacted", target));
@@ -306,7 +304,7 @@ Status SqliteStore::compact(int64_t revision) {
     return {};
   }));
   // One batch per task, so that writes go on between them.
-  while (more) TRY(on_writer([&] { return compact_step(more); }));
+  while (more) TRY(between_groups([&] { return compact_step(more); }));
   return {};
 }
 

@@ -1,7 +1,7 @@
 // SqliteStore: Store in one SQLite file (WAL, synchronous=FULL).
 //
-// One writer thread owns the writing connection and the revision. It takes all waiting transactions, commits them as
-// one group (one fsync), tells the listener and wakes the callers. Reads use a second connection under a lock.
+// One of the callers commits all waiting transactions as one group (one fsync), tells the listener and wakes the others
+// (store/store/commit_queue.h). Reads use a second connection under a lock.
 //
 // Format, version 2:
 //   log(id INTEGER PRIMARY KEY, key TEXT, deleted INTEGER, value BLOB, sum INTEGER), id = revision * 256 + index in the
@@ -40,7 +40,7 @@ struct SqliteOptions {
   int64_t history_bytes = 32 << 20;
   std::chrono::nanoseconds flush_every{std::chrono::hours(12)};  // volatile values; some 150 kB of flash each
   int64_t volatile_room = kVolatileRoom;                         // less only in tests
-  int cache_kib = 1024;                                          // SQLite's page cache of the writer
+  int cache_kib = 256;                                           // SQLite's page cache of the writer
   size_t max_queue = 4096;                                       // waiting transactions; more get TooManyRequests
   int64_t limit_bytes = 0;         // of all current values together (store/store/room.h); 0: none
   bool accept_loss = false;        // open although acknowledged writes are missing

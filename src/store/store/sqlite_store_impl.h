@@ -1,5 +1,5 @@
 // SqliteStore: the implementation behind sqlite_store.h, split over sqlite_store.cc (life, callers), sqlite_writer.cc
-// (the writer thread), sqlite_reseal.cc (encryption), sqlite_reader.cc (reads) and sqlite_copy.cc (copy.h).
+// (writes and maintenance), sqlite_reseal.cc (encryption), sqlite_reader.cc (reads) and sqlite_copy.cc (copy.h).
 #pragma once
 
 #include <atomic>
@@ -10,6 +10,7 @@
 
 #include "lib/base/thread.h"
 #include "lib/sqlite/sqlite.h"
+#include "store/store/commit_queue.h"
 #include "store/store/copy.h"
 #include "store/store/free_pages.h"
 #include "store/store/history.h"
@@ -27,6 +28,7 @@ inline constexpr int64_t revision_of(int64_t id) { return id >> kSubBits; }
 inline constexpr int64_t kRestoreJump = 1'000'000;
 inline constexpr int64_t kLogBytesPerPage =
     4194;  // a page, its header, and a little for the commit that passes a bound
+inline constexpr std::chrono::seconds kMaintainEvery{60};
 // In place of the index of a former copy.
 inline constexpr int64_t kWrittenAlone = -1;
 
@@ -97,14 +99,8 @@ class SqliteStore final : public Copy {
   Status forget_position();
 
  private:
-  // A transaction that waits, on its caller's behalf.
-  struct Pending : Decided {
-    Result<int64_t> result = int64_t{0};
-    bool refused = false;  // the error is about this transaction alone
-    Awaited<uint32_t> done{0};
-  };
-  using PendingPtr = std::shared_ptr<Pending>;
-  // A task for the writer thread between groups.
+  using Group = std::span<Pending* const>;
+  // A task for the maintenance thread between groups.
   struct Task {
     std::function<Status()> run;
     Status result;
@@ -120,7 +116,7 @@ class SqliteStore final : public Copy {
     int64_t id = 0;
   };
 
-  Status on_writer(std::function<Status()> run);
+  Status between_groups(std::function<Status()> run);
   // Null if deleted. InternalError: it is not what was written; for others see Cipher::open().
   Result<Bytes> read_value(std::string_view key, bool deleted, std::string_view written,
                            std::optional<int64_t> sum) const;
@@ -134,11 +130,11 @@ class SqliteStore final : public Copy {
   Status check_mark(int64_t marked);
 
   // Whoever has the turn.
-  void run_writer();
-  void run_group(std::vector<PendingPtr>& group);
-  Status write_group(std::vector<PendingPtr>& group, bool& begun);
+  void run_maintenance();
+  bool run_group(Group group);
+  Status write_group(Group group, bool& has_rows);
   void look_for_room();
-  Result<int64_t> stage(Pending& pending, bool& begun);
+  Result<int64_t> stage(Pending& pending, bool& has_rows);
   Status judge(Ahead& ahead, Decided& decided, bool& refused);
   static void weigh(Decided& decided, size_t operation, const Latest& before);
   Result<Latest> latest(const Ahead& ahead, const std::string& key);
@@ -147,9 +143,10 @@ class SqliteStore final : public Copy {
   Status insert_heartbeat(const std::string& key, int64_t revision, std::string_view value);
   Status begin_as_copy();
   void log_has_grown(int frames);
+  void start_writeback();
   void checkpoint_aside();
   Status write_as_copy(const Position& to, const std::function<Status()>& body);
-  Status begin(bool& begun);
+  Status begin();
   Status settle(Error failed);
   Status set_meta(std::string_view name, int64_t value);
   Status write_volatile();
@@ -171,7 +168,7 @@ class SqliteStore final : public Copy {
   std::unique_ptr<FileLock> lock_;
   FreePages file_;  // before the connections, so that it is closed after them
 
-  Mutex turn_;  // guards these, after open(): the writer thread has it while it works, or whoever writes to a copy
+  Mutex turn_;  // guards these, after open(): whoever writes has it, and the maintenance thread while it works
   Database writer_;
   Statement insert_, latest_, begin_, commit_, rollback_, set_meta_, scan_, delete_before_, delete_row_;
   Ahead ahead_;  // the group being written
@@ -188,7 +185,7 @@ class SqliteStore final : public Copy {
   bool found_sealed_ = false;          // by reseal()
   std::atomic<bool> untidy_{false};    // there may be something forgotten to delete
   std::optional<MonoTime> last_gift_;  // of free space, to the disk
-  MonoTime last_flush_;
+  MonoTime last_flush_, next_maintenance_;
   Listener listener_;
 
   std::atomic<int64_t> revision_{0};
@@ -201,20 +198,21 @@ class SqliteStore final : public Copy {
   std::map<std::string, VolatileValue, std::less<>> volatile_;
 
   // Of a copy: see checkpoint_aside().
-  Database checkpointer_;  // the writer thread's
+  Database checkpointer_;  // the maintenance thread's
   int frames_per_checkpoint_ = 0;
   std::atomic<int> frames_{0};  // in SQLite's log
-  std::atomic<bool> wants_checkpoint_{false};
+  std::atomic<bool> wants_writeback_{false}, wants_checkpoint_{false};
 
   Mutex reader_mutex_;
   Database reader_;
 
+  CommitQueue commit_queue_;
+
   Mutex queue_mutex_;  // guards all below
   ConditionVariable queue_changed_;
-  std::deque<PendingPtr> queue_;
   std::deque<std::shared_ptr<Task>> tasks_;
-  bool stopping_ = false;
-  Thread writer_thread_;
+  bool stopping_ = false, maintenance_is_due_ = false;
+  Thread maintenance_thread_;
 };
 
 }  // namespace skerry::store

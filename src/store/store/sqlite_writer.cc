@@ -1,4 +1,4 @@
-// The writer thread of SqliteStore.
+// How SqliteStore writes groups of transactions, and its maintenance thread.
 #include <algorithm>
 
 #include "lib/base/log.h"
@@ -7,9 +7,8 @@
 namespace skerry::store {
 namespace {
 
-constexpr size_t kMaxGroup = 512;      // transactions per fsync
-constexpr size_t kCompactBatch = 500;  // log entries looked at per transaction of a compaction
-constexpr std::chrono::seconds kMaintainEvery{60};
+constexpr size_t kCompactBatch = 500;                  // log entries looked at per transaction of a compaction
+constexpr std::chrono::milliseconds kBetweenSteps{2};  // of a compaction, so that writers get the turn
 constexpr std::chrono::milliseconds kLookEvery{500};
 constexpr int kStepsPerLook = 20;
 constexpr std::chrono::hours kGiveBackEvery{1};
@@ -37,56 +36,49 @@ bool keep_first_half(std::vector<ScannedEntry>& entries) {
 
 }  // namespace
 
-void SqliteStore::run_writer() {
-  std::vector<PendingPtr> group;
-  MonoTime next_maintenance = clock_.mono() + kMaintainEvery;
+void SqliteStore::run_maintenance() {
   while (true) {
     std::shared_ptr<Task> task;
     {
       std::unique_lock lock(queue_mutex_);
-      // Those who write to a copy wait for the turn, not in the queue.
       const bool was_untidy = untidy_;
-      queue_changed_.wait_for(lock, was_untidy ? milliseconds(is_copy_ ? 2 : 0) : kMaintainEvery, [&] {
-        return stopping_ || !queue_.empty() || !tasks_.empty() || untidy_ != was_untidy || wants_checkpoint_;
+      queue_changed_.wait_for(lock, was_untidy ? kBetweenSteps : kMaintainEvery, [&] {
+        return stopping_ || !tasks_.empty() || untidy_ != was_untidy || wants_writeback_ || wants_checkpoint_ ||
+               maintenance_is_due_;
       });
-      while (!queue_.empty() && group.size() < kMaxGroup) {
-        group.push_back(std::move(queue_.front()));
-        queue_.pop_front();
-      }
+      maintenance_is_due_ = false;
       if (!tasks_.empty()) {
         task = std::move(tasks_.front());
         tasks_.pop_front();
       }
-      if (stopping_ && group.empty() && !task) return;
+      if (stopping_ && !task) return;
     }
+    if (wants_writeback_) start_writeback();
     if (wants_checkpoint_) checkpoint_aside();
     std::lock_guard turn(turn_);
-    if (!group.empty()) run_group(group);
-    group.clear();
+    if (clock_.mono() >= next_maintenance_) {
+      next_maintenance_ = clock_.mono() + kMaintainEvery;
+      maintain();
+    }
     if (task) {
       task->result = task->run();
       task->done.store(1);
     }
-    if (clock_.mono() >= next_maintenance) {
-      next_maintenance = clock_.mono() + kMaintainEvery;
-      maintain();
-    }
-    // In steps behind the writes that wait.
     if (untidy_) untidy_ = tidy();
   }
 }
 
 // Stages and commits the group. An error concerns the whole of it, and nothing was written.
-Status SqliteStore::write_group(std::vector<PendingPtr>& group, bool& begun) {
+Status SqliteStore::write_group(Group group, bool& has_rows) {
   const int64_t free_until = ahead_.free_until;
   superseded_ = 0;
   ahead_.keys.clear();
   ahead_.growth = 0;
-  begun = false;
+  has_rows = false;
   Status outcome;
-  for (PendingPtr& pending : group) {
+  for (Pending* pending : group) {
     pending->refused = false;
-    pending->result = stage(*pending, begun);
+    pending->result = stage(*pending, has_rows);
     // A lost condition, or no room for it, concerns one transaction, anything else the whole group.
     if (!pending->result && !pending->refused) {
       outcome = pending->result.error();
@@ -95,16 +87,16 @@ Status SqliteStore::write_group(std::vector<PendingPtr>& group, bool& begun) {
   }
   {
     std::unique_lock lock(apply_mutex_);
-    if (outcome && begun)
+    if (outcome && writer_.in_transaction())
       if (Status done = commit_.run(); !done) outcome = settle(done.error());
     if (outcome) {
-      for (PendingPtr& pending : group)
+      for (Pending* pending : group)
         if (pending->result) keep_volatile(*pending);
       stored_ += ahead_.growth;
       return {};
     }
   }
-  if (begun && writer_.in_transaction()) (void)rollback_.run();
+  if (writer_.in_transaction()) (void)rollback_.run();
   // What may come back after a crash must stay the last with these numbers: the next write is an entry, and behind it.
   ahead_.free_until = outcome.error().is(Reason::kTimeout) ? 0 : free_until;
   return outcome;
@@ -117,30 +109,34 @@ Status SqliteStore::settle(Error failed) {
   return Error(Reason::kTimeout, failed.message + "; the outcome of the write is unknown until the disk works again");
 }
 
-void SqliteStore::run_group(std::vector<PendingPtr>& group) {
+// Returns whether the group was written to the disk.
+bool SqliteStore::run_group(Group group) {
+  std::lock_guard turn(turn_);
+  // However fast callers write, a compaction advances by at least one step for each group.
+  if (untidy_) untidy_ = tidy();
   if (room_.short_of_disk()) look_for_room();
-  bool begun = false;
-  Status outcome = write_group(group, begun);
+  bool has_rows = false;
+  Status outcome = write_group(group, has_rows);
   // What was held back is for those in the group that free space; the others are told.
-  if (!outcome && room_.make_room()) outcome = write_group(group, begun);
+  if (!outcome && room_.make_room()) outcome = write_group(group, has_rows);
   // After a Timeout the group may yet be durable, which a second failure must not hide.
-  if (!outcome && !outcome.error().is(Reason::kTimeout) && rewind_wal_if_full()) outcome = write_group(group, begun);
+  if (!outcome && !outcome.error().is(Reason::kTimeout) && rewind_wal_if_full()) outcome = write_group(group, has_rows);
   if (!outcome) {
     ++failures_;
     sealed_ = false;  // told again with the next such value
     LOG_ERROR("store", "a write of " << group.size() << " transactions failed: " << outcome.error().message);
-    for (PendingPtr& pending : group) pending->result = outcome.error();
+    for (Pending* pending : group) pending->result = outcome.error();
   } else {
     stored_now_ = stored_;
-    if (begun) ++groups_;
+    if (has_rows) ++groups_;
     int64_t durable = 0, rows = 0;
-    for (PendingPtr& pending : group) {
+    for (Pending* pending : group) {
       if (!pending->result || pending->transaction.is_volatile) continue;
       durable = *pending->result;
       rows += static_cast<int64_t>(pending->transaction.operations.size());
     }
     if (durable != 0) mark_.write(durable);
-    for (PendingPtr& pending : group) {
+    for (Pending* pending : group) {
       if (!pending->result) continue;
       ++commits_;
       if (pending->transaction.is_volatile) ++volatile_commits_;
@@ -150,9 +146,12 @@ void SqliteStore::run_group(std::vector<PendingPtr>& group) {
     history_.grow(clock_.mono(), ahead_.revision, rows, superseded_);
     forget(history_.due(clock_.mono(), stored_));
   }
-  for (PendingPtr& pending : group) {
-    pending->done.store(1);
+  if (clock_.mono() >= next_maintenance_) {
+    std::lock_guard lock(queue_mutex_);
+    maintenance_is_due_ = true;
+    queue_changed_.notify_one();
   }
+  return outcome && has_rows;
 }
 
 // On a full disk the WAL may never reach the size at which it is checkpointed. After a checkpoint, the next write
@@ -173,10 +172,14 @@ void SqliteStore::look_for_room() {
 }
 
 // Decides against what the group has staged so far, and writes the rows.
-Result<int64_t> SqliteStore::stage(Pending& pending, bool& begun) {
+Result<int64_t> SqliteStore::stage(Pending& pending, bool& has_rows) {
+  // Outside a transaction, each lookup would lock and unlock the file.
+  if (!pending.transaction.is_volatile) TRY(begin());
   TRY(judge(ahead_, pending, pending.refused));
   if (!pending.transaction.is_volatile) {
-    TRY(begin(begun));
+    TRY(begin());
+    // A former copy is none from here on.
+    if (!std::exchange(has_rows, true) && position_.index != 0) TRY(set_meta("log_index", kWrittenAlone));
     TRY(insert_rows(pending));
     superseded_ += pending.superseded;
   }
@@ -275,13 +278,7 @@ Result<Latest> SqliteStore::latest(const Ahead& ahead, const std::string& key) {
   return found;
 }
 
-Status SqliteStore::begin(bool& begun) {
-  if (begun) return {};
-  TRY(begin_.run());
-  begun = true;
-  // A former copy is none from here on.
-  return position_.index == 0 ? Status() : set_meta("log_index", kWrittenAlone);
-}
+Status SqliteStore::begin() { return writer_.in_transaction() ? Status() : begin_.run(); }
 
 Status SqliteStore::set_meta(std::string_view name, int64_t value) {
   return set_meta_.bind(1, name).bind(2, value).run();

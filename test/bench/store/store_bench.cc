@@ -1,12 +1,15 @@
 // What the store and the registry do per second, in-process: `name value unit` lines.
 //
 //   store_bench [folder]     the folder decides which disk is measured (default: the current one)
+#include <fcntl.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <cstdio>
+#include <ctime>
 #include <filesystem>
 #include <string>
 #include <thread>
@@ -16,6 +19,7 @@
 #include "kube/api/catalog.h"
 #include "lib/base/clock.h"
 #include "lib/base/random.h"
+#include "lib/os/fd.h"
 #include "store/store/sqlite_store.h"
 
 using namespace skerry;
@@ -34,6 +38,7 @@ void measure(const std::string& name, int threads, double seconds, Work work) {
   std::vector<std::vector<double>> taken(threads);
   std::vector<std::thread> running;
   std::atomic<bool> failed{false};
+  const std::clock_t cpu_before = std::clock();
   auto start = Time::now();
   for (int t = 0; t < threads; ++t)
     running.emplace_back([&, t] {
@@ -45,6 +50,7 @@ void measure(const std::string& name, int threads, double seconds, Work work) {
     });
   for (auto& r : running) r.join();
   double elapsed = ms_since(start) / 1000;
+  const double cpu_us = static_cast<double>(std::clock() - cpu_before) * 1e6 / CLOCKS_PER_SEC;
   std::vector<double> all;
   for (auto& t : taken) all.insert(all.end(), t.begin(), t.end());
   std::sort(all.begin(), all.end());
@@ -52,14 +58,47 @@ void measure(const std::string& name, int threads, double seconds, Work work) {
   std::printf("%s_rate %.0f per_s\n", label.c_str(), static_cast<double>(all.size()) / elapsed);
   std::printf("%s_p50 %.3f ms\n", label.c_str(), all[all.size() / 2]);
   std::printf("%s_p99 %.3f ms\n", label.c_str(), all[all.size() * 99 / 100]);
+  std::printf("%s_cpu %.1f us\n", label.c_str(), cpu_us / static_cast<double>(all.size()));
   if (failed) std::printf("%s_failed 1 count\n", label.c_str());
   std::fflush(stdout);
 }
 
-store::Transaction put(std::string key, std::string value) {
+store::Transaction put(std::string key, std::string value, int64_t expected = 0) {
   store::Transaction t;
-  t.operations.push_back({store::Operation::Kind::kPut, std::move(key), make_bytes(std::move(value)), 0});
+  t.operations.push_back({store::Operation::Kind::kPut, std::move(key), make_bytes(std::move(value)), expected});
   return t;
+}
+
+// About what the registry stores for a ConfigMap with 1 KiB of data.
+const std::string kObject(1500, 'x');
+
+// The least that a durable write costs: at the end of a file, and over blocks that the file already has.
+void measure_bare_writes(const std::string& path) {
+  const os::Fd file(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+  const auto write_object = [&](int place) {
+    return ::pwrite(file.get(), kObject.data(), kObject.size(), place * std::ssize(kObject)) == std::ssize(kObject) &&
+           ::fdatasync(file.get()) == 0;
+  };
+  int appended = 0;
+  measure("bare_append", 1, 1, [&](int, int) { return write_object(appended++); });
+  measure("bare_overwrite", 1, 1, [&](int, int i) { return write_object(i % appended); });
+}
+
+bool measure_objects(const std::string& path, const Clock& clock) {
+  const auto opened = store::open_sqlite_store({.path = path}, clock);
+  if (!opened) return std::fprintf(stderr, "%s\n", opened.error().message.c_str()), false;
+  for (int threads : {1, 16}) {
+    const auto key = [&](int t, int i) {
+      return "/registry/configmaps/default/" + std::to_string(threads) + "-" + std::to_string(t) + "-" +
+             std::to_string(i);
+    };
+    measure("store_create_object", threads, 1,
+            [&](int t, int i) { return (*opened)->commit(put(key(t, i), kObject)).has_value(); });
+    measure("store_update_object", threads, 2, [&](int t, int i) {
+      return (*opened)->commit(put(key(t, i % 500), kObject, store::Operation::kAny)).has_value();
+    });
+  }
+  return true;
 }
 
 }  // namespace
@@ -68,6 +107,8 @@ int main(int argc, char** argv) {
   std::string folder = std::string(argc > 1 ? argv[1] : ".") + "/store-bench-XXXXXX";
   if (!mkdtemp(folder.data())) return perror("mkdtemp"), 1;
   SystemClock clock;
+  measure_bare_writes(folder + "/bare");
+  if (!measure_objects(folder + "/objects.db", clock)) return 1;
   SystemRandom random;
   store::SqliteOptions options;
   options.path = folder + "/state.db";

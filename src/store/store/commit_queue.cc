@@ -1,0 +1,89 @@
+#include "store/store/commit_queue.h"
+
+#include <algorithm>
+
+namespace skerry::store {
+
+Status CommitQueue::submit(Pending& pending) {
+  std::unique_lock lock(mutex_);
+  if (closed_) return Error(Reason::kServiceUnavailable, "the store is shutting down");
+  if (waiting_ >= limits_.waiting) {
+    Error error(Reason::kTooManyRequests, "too many writes are waiting for the disk");
+    error.retry_after_s = 1;
+    return error;
+  }
+  const std::shared_ptr<Group> group = join(pending);
+  const bool keeps_time = group->members.size() == 1;  // One timer is enough for a group.
+  while (!group->written) {
+    const MonoTime now = SystemClock().mono();
+    if (can_write(*group, now)) {
+      write_first(lock);
+      return {};
+    }
+    if (keeps_time && now < group->due) group->changed.wait_until(lock, group->due);
+    else group->changed.wait(lock);
+  }
+  leave();
+  return {};
+}
+
+std::shared_ptr<CommitQueue::Group> CommitQueue::join(Pending& pending) {
+  if (groups_.empty() || groups_.back()->members.size() >= limits_.group) {
+    const MonoTime now = SystemClock().mono();
+    // After a pause, the callers of the last group are not expected back.
+    const bool is_busy = writing_ || now < last_written_ + limits_.gather;
+    groups_.push_back(std::make_shared<Group>());
+    groups_.back()->due = is_busy ? now + limits_.gather : now;
+  }
+  groups_.back()->members.push_back(&pending);
+  ++waiting_;
+  ++callers_;
+  return groups_.back();
+}
+
+bool CommitQueue::can_write(const Group& group, MonoTime now) const {
+  if (writing_ || groups_.empty() || groups_.front().get() != &group) return false;
+  return group.members.size() >= wanted_ || now >= group.due || closed_;
+}
+
+// The caller is a member of the first group. It returns without the lock.
+void CommitQueue::write_first(std::unique_lock<Mutex>& lock) noexcept {
+  const std::shared_ptr<Group> group = std::move(groups_.front());
+  groups_.pop_front();
+  waiting_ -= group->members.size();
+  writing_ = true;
+  lock.unlock();
+  const bool synced = write_(group->members);
+  lock.lock();
+  writing_ = false;
+  group->written = true;
+  last_written_ = SystemClock().mono();
+  // So many callers are known to write at the same time. The next group does not wait for the last eighth of them, so
+  // that the CPUs have work during its fsync, and so that the number falls again when the load does.
+  const size_t writers = group->members.size() + waiting_;
+  wanted_ = synced ? std::clamp<size_t>(writers * 7 / 8, 1, limits_.group) : 1;
+  const std::shared_ptr<Group> next =
+      !groups_.empty() && can_write(*groups_.front(), last_written_) ? groups_.front() : nullptr;
+  leave();
+  lock.unlock();
+  if (next) next->changed.notify_one();
+  group->changed.notify_all();
+}
+
+void CommitQueue::leave() {
+  if (--callers_ == 0 && closed_) all_left_.notify_all();
+}
+
+void CommitQueue::close() {
+  std::unique_lock lock(mutex_);
+  closed_ = true;
+  if (!groups_.empty()) groups_.front()->changed.notify_one();
+  all_left_.wait(lock, [this] { return callers_ == 0; });
+}
+
+size_t CommitQueue::waiting() const {
+  std::lock_guard lock(mutex_);
+  return waiting_;
+}
+
+}  // namespace skerry::store

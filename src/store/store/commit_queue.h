@@ -1,0 +1,74 @@
+// CommitQueue: group commit without a thread of its own. Callers join the open group, and one of them writes it for
+// all. A lone caller therefore never waits for another thread, and a group wakes its members with one notification.
+//
+// An fsync and the pages that every commit rewrites cost as much CPU time as about five transactions. So while several
+// callers write at the same time, a group waits until most of them have joined it, but for `gather` at most.
+//
+// Thread-safe.
+#pragma once
+
+#include <chrono>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <span>
+#include <vector>
+
+#include "lib/base/thread.h"
+#include "store/store/copy.h"
+
+namespace skerry::store {
+
+// A transaction whose caller waits for it.
+struct Pending : Decided {
+  Result<int64_t> result = int64_t{0};
+  bool refused = false;  // The error concerns this transaction alone.
+};
+
+class CommitQueue {
+ public:
+  struct Limits {
+    size_t waiting = 0;  // transactions in all groups that are not being written yet
+    size_t group = 512;
+    std::chrono::nanoseconds gather = std::chrono::milliseconds(1);
+  };
+  // Sets the result of each transaction, and returns whether that took an fsync. Groups are written one at a time and
+  // in order of arrival. It must not throw.
+  using Write = std::function<bool(std::span<Pending* const> group)>;
+
+  CommitQueue(const Limits& limits, Write write) : limits_(limits), write_(std::move(write)) {}
+
+  // Returns once the group of `pending` has been written. TooManyRequests if too many wait; ServiceUnavailable after
+  // close().
+  Status submit(Pending& pending);
+  // Refuses further transactions, and returns when all callers have left submit().
+  void close();
+  size_t waiting() const;
+
+ private:
+  struct Group {
+    std::vector<Pending*> members;
+    MonoTime due;  // From then on it waits for no more members.
+    bool written = false;
+    ConditionVariable changed;
+  };
+
+  std::shared_ptr<Group> join(Pending& pending);
+  bool can_write(const Group& group, MonoTime now) const;
+  void write_first(std::unique_lock<Mutex>& lock) noexcept;
+  void leave();
+
+  const Limits limits_;
+  const Write write_;
+
+  mutable Mutex mutex_;  // guards all below, and the groups
+  std::deque<std::shared_ptr<Group>> groups_;
+  size_t waiting_ = 0;
+  size_t callers_ = 0;  // in submit()
+  size_t wanted_ = 1;   // members that the next group waits for
+  bool writing_ = false, closed_ = false;
+  MonoTime last_written_;
+  ConditionVariable all_left_;
+};
+
+}  // namespace skerry::store
