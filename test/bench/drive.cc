@@ -6,6 +6,7 @@
 #include <mutex>
 #include <thread>
 
+#include "../bench/endpoint.h"
 #include "../bench/measure.h"
 
 namespace skerry::bench {
@@ -18,7 +19,12 @@ std::string config_map(const std::string& name, const std::string& seq) {
 
 std::vector<double> drive(test::Cluster& c, int connections, double seconds, int64_t limit, const Call& f, double* took,
                           double rate) {
-  Target target = Target::from_kubeconfig(c.server.kubeconfig());
+  return drive(Endpoint{c.server.netns(), Target::from_kubeconfig(c.server.kubeconfig())}, connections, seconds, limit,
+               f, took, rate);
+}
+
+std::vector<double> drive(const Endpoint& endpoint, int connections, double seconds, int64_t limit, const Call& f,
+                          double* took, double rate) {
   std::atomic<int64_t> next{0};
   std::atomic<int> ready{0}, errors{0};
   std::atomic<bool> go{false};
@@ -31,8 +37,8 @@ std::vector<double> drive(test::Cluster& c, int connections, double seconds, int
     threads.emplace_back([&] {
       std::vector<double> mine;
       try {
-        enter_netns(c.server.netns());
-        Connection connection(target);
+        enter_netns(endpoint.netns);
+        Connection connection(endpoint.target);
         (void)connection.request("GET", "/readyz");
         ++ready;
         while (!go) std::this_thread::yield();
