@@ -8,6 +8,7 @@
 #include <map>
 #include <random>
 #include <thread>
+#include <utility>
 
 #include "../bench/measure.h"
 #include "../bench/peers.h"
@@ -94,13 +95,24 @@ std::vector<double> run(const Endpoint& endpoint, int connections, int64_t calls
 
 Figure median_of(const std::vector<double>& seconds) { return {percentile(seconds, 0.5) * 1000, "ms"}; }
 
-// The server's CPU time for each of the `calls` that `load` makes. It includes the handshakes, and the work that the
-// server does shortly after its last answer.
+// The server's CPU time once it has done the work that it put off, and uses less than a tenth of a CPU.
+double cpu_when_idle(const Subject& subject) {
+  constexpr std::chrono::duration<double> kStep{0.25};
+  constexpr int kMostSteps = 40;
+  double used = cpu_seconds(subject.pids);
+  for (int step = 0; step < kMostSteps; ++step) {
+    std::this_thread::sleep_for(kStep);
+    const double before = std::exchange(used, cpu_seconds(subject.pids));
+    if (used - before < kStep.count() / 10) break;
+  }
+  return used;
+}
+
+// The server's CPU time for each of the `calls` that `load` makes, with the handshakes.
 Figure cpu_per_call(const Subject& subject, int64_t calls, const std::function<void()>& load) {
-  const double before = cpu_seconds(subject.pids);
+  const double before = cpu_when_idle(subject);
   load();
-  std::this_thread::sleep_for(std::chrono::milliseconds(200));
-  return {(cpu_seconds(subject.pids) - before) / static_cast<double>(calls) * 1e6, "us"};
+  return {(cpu_when_idle(subject) - before) / static_cast<double>(calls) * 1e6, "us"};
 }
 
 Figure cpu_per_call(const Subject& subject, int64_t calls, const Call& call) {
