@@ -17,6 +17,7 @@ tests+=(swtpm) # a TPM
 tests+=(default-jdk-headless) # for a JAR as a host program
 tests+=(qemu-utils bzip2) # disk images to import
 tests+=(runc) # another OCI runtime
+tests+=(valgrind) # counts instructions for test/budgets
 tests+=(zsh fish) # for the completion scripts
 tests+=(openssh-client gpg gpg-agent) # keys, and signed commits
 if [ "$(dpkg --print-architecture)" = amd64 ]; then # virtual machines, and what builds their guest

@@ -1,0 +1,1 @@
+"""Recorded budgets for instructions, allocations and idle memory. See README.md."""

@@ -1,0 +1,153 @@
+"""Instructions and allocations for each request of the main paths, through HTTPS and the real store."""
+import http.client
+import itertools
+import json
+import statistics
+import time
+from collections.abc import Callable
+from typing import Any
+
+from .callgrind import SECONDS_TO_WAIT, CountedServer
+from .comparison import Figures
+
+ROUNDS, REQUESTS_PER_ROUND = 5, 20
+WATCHERS, NODES = 10, 50
+# Work that the server puts off for less than this, such as the flight recorder's, counts for its request.
+SECONDS_FOR_DEFERRED_WORK = 0.4
+NAMESPACE = "/api/v1/namespaces/budgets"
+MAPS, PODS = NAMESPACE + "/configmaps", NAMESPACE + "/pods"
+MERGE_PATCH, STRATEGIC_PATCH, APPLY = (f"application/{name}" for name in ("merge-patch+json", "strategic-merge-patch+json", "apply-patch+yaml"))
+TIME = "2026-01-01T00:00:00Z"
+
+
+class Client:
+    """One connection, which stays open."""
+
+    def __init__(self, server: CountedServer, certificate: tuple[str, str] | None = None) -> None:
+        admin = server.dir + "/data/server/tls/client-admin"
+        context = server.context(certificate or (admin + ".crt", admin + ".key"))
+        self.connection = http.client.HTTPSConnection(server.host, server.port, context=context, timeout=SECONDS_TO_WAIT)
+
+    def begin(self, method: str, path: str, body: object = None, content_type: str = "application/json") -> http.client.HTTPResponse:
+        headers = {"Accept": "application/json", "User-Agent": "budgets", "Content-Type": content_type}
+        self.connection.request(method, path, None if body is None else json.dumps(body).encode(), headers)
+        response = self.connection.getresponse()
+        if response.status >= 300:
+            raise RuntimeError(f"{method} {path}: {response.status} {response.read()[:500]!r}")
+        return response
+
+    def call(self, method: str, path: str, body: object = None, content_type: str = "application/json") -> Any:
+        return json.load(self.begin(method, path, body, content_type))
+
+
+def config_map(name: str, value: int = 0) -> object:
+    return {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name, "labels": {"app": "budgets"}},
+            "data": {"value": str(value), "payload": "0123456789abcdef" * 64}}
+
+
+def pod(name: str, **spec: str) -> object:
+    container = {"name": "app", "image": "registry.example/shop/till:1.4.2", "env": [{"name": "A", "value": "b"}],
+                 "resources": {"requests": {"cpu": "10m", "memory": "16Mi"}}, "ports": [{"containerPort": 8080}]}
+    return {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name, "labels": {"app": "budgets"}}, "spec": dict(spec, containers=[container])}
+
+
+def running_status() -> object:
+    conditions = [{"type": kind, "status": "True", "lastTransitionTime": TIME} for kind in ("Initialized", "ContainersReady", "Ready")]
+    container = {"name": "app", "image": "registry.example/shop/till:1.4.2", "imageID": "till", "restartCount": 0, "ready": True,
+                 "started": True, "state": {"running": {"startedAt": TIME}}}
+    return {"status": {"phase": "Running", "podIP": "10.42.0.2", "startTime": TIME, "conditions": conditions, "containerStatuses": [container]}}
+
+
+def node(name: str) -> object:
+    resources = {"cpu": "4", "memory": "8Gi", "pods": "110"}
+    return {"apiVersion": "v1", "kind": "Node", "metadata": {"name": name, "labels": {"kubernetes.io/hostname": name}},
+            "status": {"capacity": resources, "allocatable": resources, "conditions": [{"type": "Ready", "status": "True"}]}}
+
+
+class Meter:
+    def __init__(self, server: CountedServer) -> None:
+        self.server = server
+        self.figures: Figures = {}
+
+    def _settle(self) -> None:
+        time.sleep(SECONDS_FOR_DEFERRED_WORK)
+        self.server.wait_until_asleep()
+
+    def measure(self, name: str, request: Callable[[int], object]) -> None:
+        """Calls request(0), request(1) and so on. The median round leaves out first uses and the work of periodic timers."""
+        numbers, rounds = itertools.count(), []
+        self._settle()
+        self.server.take_counts()
+        for _ in range(ROUNDS):
+            for number in itertools.islice(numbers, REQUESTS_PER_ROUND):
+                request(number)
+                self.server.wait_until_asleep()
+            self._settle()
+            rounds.append(self.server.take_counts())
+        print(name, "rounds of", REQUESTS_PER_ROUND, "requests:", ", ".join(f"{r.instructions} ({r.allocations})" for r in rounds), flush=True)
+        self.figures[name + "_instructions"] = round(statistics.median(r.instructions for r in rounds) / REQUESTS_PER_ROUND)
+        self.figures[name + "_allocations"] = round(statistics.median(r.allocations for r in rounds) / REQUESTS_PER_ROUND, 1)
+
+
+def measure_config_maps(meter: Meter) -> None:
+    client = Client(meter.server)
+    meter.measure("create", lambda n: client.call("POST", MAPS, config_map(f"map-{n:03}")))
+    meter.measure("get", lambda n: client.call("GET", f"{MAPS}/map-{n:03}"))
+    meter.measure("list", lambda n: client.call("GET", MAPS))
+    meter.measure("merge_patch", lambda n: client.call("PATCH", f"{MAPS}/map-{n:03}", {"data": {"value": "1"}}, MERGE_PATCH))
+    meter.measure("apply", lambda n: client.call("PATCH", f"{MAPS}/map-{n:03}?fieldManager=applier&force=true", config_map(f"map-{n:03}", 2), APPLY))
+
+
+def measure_watch_events(meter: Meter) -> None:
+    client = Client(meter.server)
+    version = client.call("GET", MAPS + "?limit=1")["metadata"]["resourceVersion"]
+    watchers = [Client(meter.server) for _ in range(WATCHERS)]
+    watches = [watcher.begin("GET", f"{MAPS}?watch=1&resourceVersion={version}") for watcher in watchers]
+
+    def patch_and_receive(n: int) -> None:
+        patched = client.call("PATCH", f"{MAPS}/map-{n:03}", {"data": {"value": "3"}}, MERGE_PATCH)
+        if any(json.loads(watch.readline())["object"]["metadata"]["name"] != patched["metadata"]["name"] for watch in watches):
+            raise RuntimeError("a watcher has received another event")
+
+    meter.measure("watched_patch", patch_and_receive)
+    for watcher in watchers:
+        watcher.connection.close()
+
+
+def measure_pods(meter: Meter) -> None:
+    client = Client(meter.server)
+    certificate = meter.server.join("box")[2]
+    if not certificate:
+        raise RuntimeError("a node cannot join: " + meter.server.tail())
+    box = Client(meter.server, certificate)
+    client.call("POST", "/api/v1/nodes", node("box"))
+    meter.measure("pod_create", lambda n: client.call("POST", PODS, pod(f"bound-{n:03}", nodeName="box")))
+    meter.measure("pod_status", lambda n: box.call("PATCH", f"{PODS}/bound-{n:03}/status", running_status(), STRATEGIC_PATCH))
+
+
+def measure_scheduling(meter: Meter) -> None:
+    client = Client(meter.server)
+    for n in range(NODES):
+        client.call("POST", "/api/v1/nodes", node(f"box-{n:02}"))
+    meter.server.until("the nodes take pods", lambda: not any(n["spec"].get("taints") for n in client.call("GET", "/api/v1/nodes")["items"]))
+    watcher = Client(meter.server)
+    version = client.call("GET", PODS + "?limit=1")["metadata"]["resourceVersion"]
+    watch = watcher.begin("GET", f"{PODS}?watch=1&resourceVersion={version}")
+
+    def create_and_wait(n: int) -> None:
+        name = client.call("POST", PODS, pod(f"scheduled-{n:03}"))["metadata"]["name"]
+        while (seen := json.loads(watch.readline())["object"])["metadata"]["name"] != name or "nodeName" not in seen["spec"]:
+            pass
+
+    meter.measure("scheduled_pod", create_and_wait)
+    watcher.connection.close()
+
+
+def measure_paths() -> Figures:
+    server = CountedServer("--node-monitor-grace-period=24h")
+    server.start_counting()
+    meter = Meter(server)
+    for measure in (measure_config_maps, measure_watch_events, measure_pods, measure_scheduling):
+        measure(meter)
+    server.kill()
+    return meter.figures
