@@ -1,38 +1,120 @@
 #!/usr/bin/env python3
-"""Fills test/bench/performance.md.in with figures: render.py RESULTS... > docs/reference/performance.md
+"""Updates docs/reference/performance.md from performance.md.in and the results of `make bench`.
 
-With the files of several runs, each figure is the median.
-{{name:digits}} is a figure; {{kept name limit ...}} says yes if each is at most its limit; {{reached name limit}} if it is at least that.
+A line of the template for which the results have a figure is filled from those results alone, so a table row never
+compares two runs. Every other line keeps the figures that the page has, unless its wording has changed. With the files
+of several runs, each figure is the median.
+
+    {{NAME:DIGITS}}             a figure
+    {{kept NAME LIMIT ...}}     "yes" if each figure is at most its limit, and otherwise "**no**"
+    {{reached NAME LIMIT ...}}  the same for at least its limit
+    {{below NAME OTHER ...}}    the same if each figure is less than the other one; OTHER may be NAME/2
+    {{CLAIM or CLAIM}}          "yes" if one of these claims holds
+    {{run NAME}}                the date, machine and version of the last run that measured the figure
 """
-import os
+import argparse
+import operator
 import re
 import statistics
 import sys
+from collections.abc import Iterable
+from pathlib import Path
 
-samples, heads = {}, []
-for path in sys.argv[1:]:
-    for line in open(path):
-        if line.startswith("#"):
-            if "processors" in line:
-                heads.append(line[2:].strip())
-            continue
-        name, value, unit = line.split()
-        samples.setdefault(name, []).append(float(value))
-figures = {name: statistics.median(values) for name, values in samples.items()}
+HERE = Path(__file__).resolve().parent
+FIELD = re.compile(r"\{\{([^}]*)\}\}")
+RESULT = re.compile(r"([a-z0-9_]+) (-?[0-9.]+) [A-Za-z/%0-9]+")
+NAME = re.compile(r"\b[a-z][a-z0-9_]*")
+CLAIMS = {"kept": operator.le, "reached": operator.ge, "below": operator.lt}
+NOT_MEASURED = "(not measured)"
 
 
-def fill(match):
-    words = match.group(1).split()
-    if words[0] == "head":
-        return heads[-1] if len(heads) == 1 else heads[-1] + f"; the median of {len(heads)} runs"
-    if words[0] in ("kept", "reached"):
-        pairs = zip(words[1::2], map(float, words[2::2]))
-        if any(name not in figures for name in words[1::2]):
-            return "(not measured in this run)"
-        return "yes" if all(figures[n] <= x if words[0] == "kept" else figures[n] >= x for n, x in pairs) else "**no**"
-    name, _, digits = words[0].partition(":")
-    return f"{figures[name]:,.{int(digits or 1)}f}" if name in figures else "(not measured in this run)"
+class Results:
+    def __init__(self, lines: Iterable[str]) -> None:
+        samples: dict[str, list[float]] = {}
+        self.runs: dict[str, str] = {}
+        run = "not recorded"
+        for line in lines:
+            if line.startswith("#") and "processors" in line:
+                run = line[1:].strip()
+            elif result := RESULT.fullmatch(line.strip()):
+                samples.setdefault(result[1], []).append(float(result[2]))
+                count = len(samples[result[1]])
+                self.runs[result[1]] = run if count == 1 else f"{run}; the median of {count} runs"
+        self.figures = {name: statistics.median(values) for name, values in samples.items()}
+
+    def value(self, word: str) -> float:
+        name, _, divisor = word.partition("/")
+        return (self.figures[name] if NAME.fullmatch(name) else float(name)) / float(divisor or 1)
+
+    def holds(self, claim: str) -> bool:
+        kind, *words = claim.split()
+        return all(CLAIMS[kind](self.value(left), self.value(right)) for left, right in zip(words[::2], words[1::2], strict=True))
+
+    def fill(self, field: str) -> str:
+        if not names_in(field) <= self.figures.keys():
+            return NOT_MEASURED
+        first, *others = field.split()
+        if first == "run":
+            return self.runs[others[0]]
+        if first in CLAIMS:
+            return "yes" if any(map(self.holds, field.split(" or "))) else "**no**"
+        name, _, digits = first.partition(":")
+        return f"{self.figures[name]:,.{int(digits or 1)}f}"
 
 
-template = open(os.path.join(os.path.dirname(__file__), "performance.md.in")).read()
-sys.stdout.write(re.sub(r"\{\{([^}]*)\}\}", fill, template))
+def names_in(field: str) -> set[str]:
+    return set(NAME.findall(field)) - {"run", "or", *CLAIMS}
+
+
+def sections_of(page: str) -> dict[str, list[str]]:
+    """The lines below each heading."""
+    sections: dict[str, list[str]] = {}
+    heading = ""
+    for line in page.splitlines():
+        heading = line if line.startswith("#") else heading
+        sections.setdefault(heading, []).append(line)
+    return sections
+
+
+def take_filled(line: str, candidates: list[str]) -> str | None:
+    """Removes and returns the first candidate that is `line` with its fields filled."""
+    pattern = re.compile("[^|]*".join(map(re.escape, FIELD.split(line)[::2])))
+    found = next(filter(pattern.fullmatch, candidates), None)
+    if found is not None:
+        candidates.remove(found)
+    return found
+
+
+def render(template: str, page: str, results: Results) -> str:
+    old, lines, heading = sections_of(page), [], ""
+    for line in template.splitlines():
+        heading = line if line.startswith("#") else heading
+        if fields := FIELD.findall(line):
+            previous = take_filled(line, old.get(heading, []))
+            is_measured = any(names_in(field) & results.figures.keys() for field in fields)
+            line = previous if previous and not is_measured else FIELD.sub(lambda field: results.fill(field[1]), line)
+        lines.append(line + "\n")
+    return "".join(lines)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("results", nargs="*", type=Path, help="files such as build/bench/results.txt; without any, only the text is updated")
+    paths = parser.parse_args().results
+    page = HERE.parents[1] / "docs/reference/performance.md"
+    try:
+        results = Results(line for path in paths for line in path.read_text().splitlines())
+        old = page.read_text()
+    except OSError as error:
+        sys.exit(f"render.py: {error}")
+    if not old:
+        sys.exit(f"render.py: {page} is empty. Restore it, and do not redirect the output: the page is updated in place.")
+    new = render((HERE / "performance.md.in").read_text(), old, results)
+    page.write_text(new)
+    for number, line in enumerate(new.splitlines(), 1):
+        if NOT_MEASURED in line:
+            print(f"line {number} lacks a figure: {line[:100]}", file=sys.stderr)
+
+
+if __name__ == "__main__":
+    main()
