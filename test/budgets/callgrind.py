@@ -45,31 +45,30 @@ def has_usual_cpu() -> bool:
 
 
 class CountedServer(Server):
-    """A server without a node. Its first start, which makes keys and default objects, runs without valgrind."""
+    """A server without a node. It starts without valgrind, so that its keys and first objects are made quickly."""
 
     def __init__(self, *flags: str) -> None:
+        self.profiles = Path(temp_dir())
+        self.pipes = f"--vgdb-prefix={self.profiles}/vgdb"
+        self.dumps = 0
+        super().__init__(*flags)
+
+    def restart_under_callgrind(self) -> None:
         valgrind = shutil.which("valgrind")
         if not valgrind:
             raise FileNotFoundError("valgrind is missing: run make deps")
-        self.profiles = Path(temp_dir())
-        super().__init__(*flags)
-        self.namespace("budgets")
         self.stop()
         program = str(self.profiles / "skerry")
         sh("objcopy", "--strip-debug", str(WITH_SYMBOLS), program)
-        self.pipes = f"--vgdb-prefix={self.profiles}/vgdb"
         self.argv[:1] = ["env", "-i", "OPENSSL_CONF=/dev/null", valgrind, "--tool=callgrind", "--instr-atstart=no", "--demangle=no",
                          "--separate-recs=1", "--compress-strings=no", "--dump-line=no", self.pipes,
                          f"--callgrind-out-file={self.profiles}/profile", program]
         self.start(wait=False)
         self.wait_ready(SECONDS_TO_WAIT)
-        self.dumps = 0
+        self._command("instrumentation", "on")
 
     def _command(self, *words: str) -> None:
         sh("vgdb", self.pipes, f"--pid={self.process.pid}", *words, timeout=SECONDS_TO_WAIT)
-
-    def start_counting(self) -> None:
-        self._command("instrumentation", "on")
 
     def take_counts(self) -> Counts:
         """The counts since the last call."""

@@ -7,8 +7,8 @@ RECORDED = Path(__file__).with_name("recorded.json")
 MOST_EXCESS_PERCENT = 5
 # A gain that is not recorded could be lost again unnoticed.
 MOST_GAIN_PERCENT = 10
-# A pool starts another thread if two jobs happen to overlap.
-THREADS_BY_CHANCE = 1
+# Pools start further threads if jobs happen to overlap.
+THREADS_BY_CHANCE = 2
 
 Figures = dict[str, float]
 

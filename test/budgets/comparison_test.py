@@ -23,7 +23,7 @@ for group, budgets in groups.items():
 
 check(not failed({"a": 105}, {"a": 100}), "an excess of exactly 5 % passes")
 check(not failed({"a": 0}, {"a": 0}) and failed({"a": 0.1}, {"a": 0}), "a budget of zero allows only zero")
-check(not failed({"a_threads": 9}, {"a_threads": 8}) and failed({"a_threads": 10}, {"a_threads": 8}), "one more thread passes, and two fail")
+check(not failed({"a_threads": 10}, {"a_threads": 8}) and failed({"a_threads": 11}, {"a_threads": 8}), "two more threads pass, and three fail")
 check(failed({"new": 1}, {}) and failed({}, {"old": 1}), "a figure without a budget fails, and so does a budget without a figure")
 
 PROFILE = """events: Ir

@@ -2,7 +2,6 @@
 import http.client
 import itertools
 import json
-import statistics
 import time
 from collections.abc import Callable
 from typing import Any
@@ -10,10 +9,10 @@ from typing import Any
 from .callgrind import SECONDS_TO_WAIT, CountedServer
 from .comparison import Figures
 
-ROUNDS, REQUESTS_PER_ROUND = 5, 20
-WATCHERS, NODES = 10, 50
-# Work that the server puts off for less than this, such as the flight recorder's, counts for its request.
-SECONDS_FOR_DEFERRED_WORK = 0.4
+ROUNDS, WRITES_PER_ROUND, READS_PER_ROUND = 5, 4, 20
+STORED_MAPS, WATCHERS, NODES = 100, 10, 50
+# This must exceed every delay with which the server batches work, such as the flight recorder's.
+SECONDS_FOR_DEFERRED_WORK = 0.3
 NAMESPACE = "/api/v1/namespaces/budgets"
 MAPS, PODS = NAMESPACE + "/configmaps", NAMESPACE + "/pods"
 MERGE_PATCH, STRATEGIC_PATCH, APPLY = (f"application/{name}" for name in ("merge-patch+json", "strategic-merge-patch+json", "apply-patch+yaml"))
@@ -70,30 +69,31 @@ class Meter:
         self.figures: Figures = {}
 
     def _settle(self) -> None:
+        self.server.wait_until_asleep()
         time.sleep(SECONDS_FOR_DEFERRED_WORK)
         self.server.wait_until_asleep()
 
-    def measure(self, name: str, request: Callable[[int], object]) -> None:
-        """Calls request(0), request(1) and so on. The median round leaves out first uses and the work of periodic timers."""
+    def measure(self, name: str, request: Callable[[int], object], writes: bool = True) -> None:
+        """Calls request(0), request(1) and so on. First uses and periodic timers only add work, so the cheapest round counts."""
         numbers, rounds = itertools.count(), []
+        per_round, wait = (WRITES_PER_ROUND, self._settle) if writes else (READS_PER_ROUND, self.server.wait_until_asleep)
         self._settle()
         self.server.take_counts()
         for _ in range(ROUNDS):
-            for number in itertools.islice(numbers, REQUESTS_PER_ROUND):
+            for number in itertools.islice(numbers, per_round):
                 request(number)
-                self.server.wait_until_asleep()
-            self._settle()
+                wait()
             rounds.append(self.server.take_counts())
-        print(name, "rounds of", REQUESTS_PER_ROUND, "requests:", ", ".join(f"{r.instructions} ({r.allocations})" for r in rounds), flush=True)
-        self.figures[name + "_instructions"] = round(statistics.median(r.instructions for r in rounds) / REQUESTS_PER_ROUND)
-        self.figures[name + "_allocations"] = round(statistics.median(r.allocations for r in rounds) / REQUESTS_PER_ROUND, 1)
+        print(name, "rounds of", per_round, "requests:", ", ".join(f"{r.instructions} ({r.allocations})" for r in rounds), flush=True)
+        self.figures[name + "_instructions"] = round(min(r.instructions for r in rounds) / per_round)
+        self.figures[name + "_allocations"] = min(r.allocations for r in rounds) / per_round
 
 
 def measure_config_maps(meter: Meter) -> None:
     client = Client(meter.server)
-    meter.measure("create", lambda n: client.call("POST", MAPS, config_map(f"map-{n:03}")))
-    meter.measure("get", lambda n: client.call("GET", f"{MAPS}/map-{n:03}"))
-    meter.measure("list", lambda n: client.call("GET", MAPS))
+    meter.measure("get", lambda n: client.call("GET", f"{MAPS}/map-{n:03}"), writes=False)
+    meter.measure("list", lambda n: client.call("GET", MAPS), writes=False)
+    meter.measure("create", lambda n: client.call("POST", MAPS, config_map(f"new-{n:03}")))
     meter.measure("merge_patch", lambda n: client.call("PATCH", f"{MAPS}/map-{n:03}", {"data": {"value": "1"}}, MERGE_PATCH))
     meter.measure("apply", lambda n: client.call("PATCH", f"{MAPS}/map-{n:03}?fieldManager=applier&force=true", config_map(f"map-{n:03}", 2), APPLY))
 
@@ -145,7 +145,12 @@ def measure_scheduling(meter: Meter) -> None:
 
 def measure_paths() -> Figures:
     server = CountedServer("--node-monitor-grace-period=24h")
-    server.start_counting()
+    server.namespace("budgets")
+    client = Client(server)
+    for n in range(STORED_MAPS):
+        client.call("POST", MAPS, config_map(f"map-{n:03}"))
+    client.connection.close()
+    server.restart_under_callgrind()
     meter = Meter(server)
     for measure in (measure_config_maps, measure_watch_events, measure_pods, measure_scheduling):
         measure(meter)
