@@ -20,7 +20,8 @@ namespace {
 std::filesystem::path tools_directory() { return std::filesystem::path(test::tool("")).parent_path().parent_path(); }
 
 void run_or_throw(const std::vector<std::string>& argv) {
-  const test::Output output = test::run(argv, {.input = {}, .env = {}, .netns = {}, .timeout = std::chrono::minutes(5)});
+  const test::Output output =
+      test::run(argv, {.input = {}, .env = {}, .netns = {}, .timeout = std::chrono::minutes(5)});
   if (output.code != 0) throw std::runtime_error(argv[0] + " failed: " + output.err);
 }
 

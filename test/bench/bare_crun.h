@@ -8,8 +8,9 @@
 
 namespace skerry::bench {
 
-// Runs `sleep` from the busybox image with the configuration that `crun spec` writes, which has a new network namespace.
-// The constructor moves the calling thread into a mount namespace of its own, so only that thread may use the object.
+// Runs `sleep` from the busybox image with the configuration that `crun spec` writes, which has a new network
+// namespace. The constructor moves the calling thread into a mount namespace of its own, so only that thread may use
+// the object.
 class BareCrun {
  public:
   // Unpacks crun into $TEST_TOOLS if it is not there. That needs the network, which a test's namespace lacks.
