@@ -7,9 +7,11 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <cstdlib>
 #include <memory>
-#include <thread>
 #include <utility>
+
+#include "lib/os/fd.h"
 
 namespace skerry::network {
 
@@ -52,15 +54,16 @@ std::string Message::finish(uint32_t sequence) const {
 }
 
 Status in_namespace(const std::string& netns_path, const std::function<void()>& work) {
-  const int ns = ::open(netns_path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (ns < 0) return errno_error("open " + netns_path, errno);
-  Status result;
-  std::thread([&] {
-    if (setns(ns, CLONE_NEWNET) == 0) work();
-    else result = errno_error("enter " + netns_path, errno);
-  }).join();
-  ::close(ns);
-  return result;
+  const os::Fd target(::open(netns_path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!target) return errno_error("open " + netns_path, errno);
+  // Entering the thread's own namespace first shows that it may return there.
+  const os::Fd home(::open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC));
+  if (!home || setns(home.get(), CLONE_NEWNET) != 0 || setns(target.get(), CLONE_NEWNET) != 0)
+    return errno_error("enter " + netns_path, errno);
+  [&]() noexcept { work(); }();
+  // A thread that stayed would open the node's sockets in a pod.
+  if (setns(home.get(), CLONE_NEWNET) != 0) std::abort();
+  return {};
 }
 
 Result<Netlink> Netlink::open(int protocol, const std::string& netns_path) {

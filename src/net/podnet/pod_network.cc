@@ -151,9 +151,13 @@ class BridgeNetwork final : public PodNetwork, public Forwarder, public Inspecto
   }
 
   Status detach(const std::string& pod_uid) override {
-    std::lock_guard l(mutex_);
-    TRY(links_.remove(veth_name(config_.instance, pod_uid)));
-    forget(pod_uid);
+    std::unique_lock l(mutex_);
+    forget(pod_uid);  // First, or mend() would connect it again.
+    l.unlock();
+    // Deleting a link takes tens of milliseconds, for which pods that start must not wait.
+    Links links = TRY(Links::open());
+    TRY(links.remove(veth_name(config_.instance, pod_uid)));
+    l.lock();
     if (host_ports_.erase(pod_uid) > 0) TRY(write_table());
     for (AddressPool& pool : pools_) TRY(pool.release(pod_uid));
     return follow_forwards();

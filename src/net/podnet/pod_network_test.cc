@@ -14,6 +14,7 @@
 #include "net/podnet/address_pool.h"
 #include "net/podnet/forwarder.h"
 #include "net/podnet/links.h"
+#include "net/podnet/names.h"
 
 using namespace skerry;
 using namespace skerry::network;
@@ -145,6 +146,48 @@ TEST_CASE("pod network: a pod gets an address and a route, and everything goes a
     CHECK_MESSAGE(removed.has_value(), (removed ? "" : removed.error().message));
     auto host = *Links::open();
     for (auto& l : host.all()) CHECK_FALSE(l.name.starts_with("skt"));
+  });
+  if (!ran) MESSAGE("skipped: cannot make namespaces here");
+}
+
+TEST_CASE("pod network: work in a pod's namespace runs on the caller's thread, which then returns to its own") {
+  Folder dir;
+  const bool ran = in_namespaces(dir.path + "/netns", [&] {
+    const auto here = [] { return std::filesystem::read_symlink("/proc/thread-self/ns/net"); };
+    const std::filesystem::path node = here();
+    std::filesystem::path inside = node;
+    std::thread::id worker;
+    CHECK(network::in_namespace(dir.path + "/netns", [&] {
+      inside = here();
+      worker = std::this_thread::get_id();
+    }));
+    CHECK(inside != node);
+    CHECK(worker == std::this_thread::get_id());
+    CHECK(here() == node);
+    CHECK_FALSE(network::in_namespace("/dev/null", [] { FAIL("it is no namespace"); }));
+    CHECK(here() == node);
+  });
+  if (!ran) MESSAGE("skipped: cannot make namespaces here");
+}
+
+TEST_CASE("pod network: a repair during a pod's removal does not connect it again") {
+  Folder dir;
+  const bool ran = in_namespaces(dir.path + "/netns", [&] {
+    PodNetworkConfig c;
+    c.instance = "t";
+    c.state_dir = dir.path;
+    c.pod_cidr = "10.42.7.0/24";
+    c.cluster_cidrs = {*IpRange::parse("10.42.0.0/16")};
+    const auto net = PodNetwork::create(c).value();
+    for (int round = 0; round < 10; ++round) {
+      REQUIRE(net->attach("pod", dir.path + "/netns"));
+      std::jthread repairs([&](const std::stop_token& stop) {
+        for (; !stop.stop_requested(); usleep(200)) (void)net->set_nodes({});
+      });
+      CHECK(net->detach("pod"));
+      repairs = {};
+      CHECK_FALSE(Links::open()->find(veth_name("t", "pod")));
+    }
   });
   if (!ran) MESSAGE("skipped: cannot make namespaces here");
 }
