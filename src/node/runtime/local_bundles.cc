@@ -146,8 +146,9 @@ Result<Spec> LocalRuntime::make_bundle(Container& container, const SandboxConfig
   if (labelled) TRY(relabel(shm, labels.files));
 
   const std::string group = container_cgroup(sandbox, id);
+  const SeccompCache* const filters = sandbox.program.empty() ? &seccomp_cache_ : nullptr;
   const SpecInput input{sandbox,       config,   image, bundle(id) + "/rootfs", shm,
-                        pid_namespace, cgroups_, group, capabilities_};
+                        pid_namespace, cgroups_, group, capabilities_,          filters};
   Spec spec = TRY(make_spec_of_form(input, sandbox_id));
   if (!config.apparmor_profile.empty()) spec.config["process"]["apparmorProfile"] = config.apparmor_profile;
   if (labelled) {

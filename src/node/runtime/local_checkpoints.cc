@@ -55,7 +55,8 @@ Status LocalRuntime::checkpoint_container(const std::string& id, const std::stri
     TRY(os::remove_tree(scratch));
     TRY(os::make_dirs(contents + "/checkpoint", 0700));
     const std::string spec = TRY(os::read_file(bundle(id) + "/config.json"));
-    const Json parsed = TRY(json::parse_json(spec));
+    Json parsed = TRY(json::parse_json(spec));
+    TRY(replace_cached_filter_by_profile(parsed));
     TRY(os::run_tool(TRY(criu_command(info.pid, parsed, contents + "/checkpoint")), timeout));
     const Json about = {{"id", id},
                         {"name", info.config.name},
@@ -64,7 +65,7 @@ Status LocalRuntime::checkpoint_container(const std::string& id, const std::stri
                         {"createdTime", format_rfc3339(info.created_at)},
                         {"checkpointedTime", format_rfc3339(clock_.now())}};
     TRY(os::write_file_atomic(contents + "/config.dump", json::dump(about), 0600, os::Durability::kProcess));
-    TRY(os::write_file_atomic(contents + "/spec.dump", spec, 0600, os::Durability::kProcess));
+    TRY(os::write_file_atomic(contents + "/spec.dump", json::dump(parsed), 0600, os::Durability::kProcess));
     TRY(os::run_tool(
         {"tar", "--sparse", "-cf", contents + "/rootfs-diff.tar", "-C", container_data(id) + "/upper", "."}, timeout));
     TRY(os::write_file_atomic(partial, "", 0600, os::Durability::kProcess));  // memory holds secrets

@@ -94,6 +94,7 @@ Result<std::string> LocalRuntime::create_container(const std::string& sandbox_id
     const bool is_raw = config.form == ContainerForm::kRawProgram;
     resolve_user_from(json::find(is_raw ? spec.raw_process : spec.config["process"], "user"), c.info.config.user);
     c.missing_program = spec.missing_program;
+    c.uncached_seccomp = spec.uncached_seccomp;
     if (is_raw)
       TRY(os::write_file_atomic(raw_process_path(id), json::dump({{"process", spec.raw_process}}), 0600,
                                 os::Durability::kProcess));
@@ -134,6 +135,7 @@ Status LocalRuntime::start_in_shim(const SandboxInfo& sandbox, const ContainerIn
   std::string group = container_cgroup(sandbox.config, info.id);
   std::string flags =
       std::string(config.stdin_open ? "i" : "") + (config.stdin_once ? "1" : "") + (config.tty ? "t" : "");
+  if (sandbox.config.program.empty() && config.hooks.empty()) flags += 'f';
   std::vector<std::string> fields = {info.id,
                                      bundle(info.id),
                                      container_data(info.id),
@@ -144,11 +146,14 @@ Status LocalRuntime::start_in_shim(const SandboxInfo& sandbox, const ContainerIn
   for (std::string& file : cgroups_.procs_files(group)) fields.push_back(std::move(file));
   ShimClient shim(socket_path(sandbox.id));
   ShimMessage created = TRY(shim.request(ShimOp::kCreate, fields));
+  std::string uncached_seccomp;
   {
     std::lock_guard lock(mutex_);
     Container* c = TRY(find_container_locked(info.id));
     if (!created.fields.empty()) c->info.pid = static_cast<int32_t>(parse_int(created.fields[0]).value_or(0));
+    uncached_seccomp = std::exchange(c->uncached_seccomp, {});
   }
+  if (!uncached_seccomp.empty()) seccomp_cache_.add(uncached_seccomp, crun_state(info.id) + "/seccomp.bpf");
   // Only now: what crun itself took before is not the container's.
   Status done = cgroups_.set_limits(group, container_limits(with_memory_overhead(config.resources, config)));
   if (done && hold) hold();
@@ -263,7 +268,7 @@ void LocalRuntime::tidy_container(const ContainerInfo& info, const SandboxConfig
   unstage_mounts(bundle(info.id));
   (void)os::unmount(bundle(info.id) + "/rootfs");
   (void)os::remove_tree(bundle(info.id));
-  (void)os::remove_tree(options_.run_dir + "/crun/" + info.id);
+  (void)os::remove_tree(crun_state(info.id));
 }
 
 Status LocalRuntime::remove_container(const std::string& id) {

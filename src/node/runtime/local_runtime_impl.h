@@ -10,6 +10,7 @@
 #include "lib/os/fd.h"
 #include "node/runtime/local_runtime.h"
 #include "node/runtime/oci_spec.h"
+#include "node/runtime/seccomp_cache.h"
 #include "node/runtime/shim_client.h"
 #include "node/runtime/staged_mounts.h"
 #include "node/runtime/user_namespace.h"
@@ -92,6 +93,7 @@ class LocalRuntime : public Runtime {
     ContainerInfo info;
     std::vector<std::string> layers;  // held
     std::string missing_program;      // See Spec.
+    std::string uncached_seccomp;     // See Spec.
   };
   struct ExecStart {
     os::Fd connection;
@@ -105,6 +107,7 @@ class LocalRuntime : public Runtime {
   std::string cgroup_path(const std::string& group) const { return root_cgroup(options_.instance) + "/" + group; }
   std::string sandbox_data(const std::string& id) const { return options_.data_dir + "/sandboxes/" + id; }
   std::string bundle(const std::string& id) const { return options_.run_dir + "/c/" + id.substr(0, 16); }
+  std::string crun_state(const std::string& id) const { return options_.run_dir + "/crun/" + id; }
   std::string container_data(const std::string& id) const { return options_.data_dir + "/containers/" + id; }
   static std::string pod_cgroup(const SandboxConfig& config);
   static std::string container_cgroup(const SandboxConfig& config, const std::string& id) {
@@ -163,7 +166,8 @@ class LocalRuntime : public Runtime {
   const os::Cgroups cgroups_;
   const uint64_t capabilities_;
   const bool memory_limits_;
-  const bool mount_fix_;  // see Shim::start_crun
+  const bool mount_fix_;  // see OciCommand
+  SeccompCache seccomp_cache_;
   std::unique_ptr<ImageStore> images_;
   std::mutex checkpoint_turn_;
 

@@ -273,6 +273,17 @@ int oom_score(int wanted, uint64_t capabilities) {
   return own;
 }
 
+Status add_seccomp(const SpecInput& in, const std::vector<std::string>& capabilities, Spec& spec) {
+  if (in.seccomp_cache != nullptr && in.container.seccomp.type == Seccomp::Type::kRuntimeDefault) {
+    const std::string key = "RuntimeDefault " + join(capabilities, " ");
+    if (in.seccomp_cache->apply(key, spec.config)) return {};
+    spec.uncached_seccomp = key;
+  }
+  Json profile = TRY(seccomp_profile(in.container.seccomp, capabilities));
+  if (!profile.is_null()) spec.config["linux"]["seccomp"] = std::move(profile);
+  return {};
+}
+
 }  // namespace
 
 Result<Spec> make_spec(const SpecInput& in) {
@@ -320,10 +331,6 @@ Result<Spec> make_spec(const SpecInput& in) {
                             "/sys/firmware"};
     linux["readonlyPaths"] = {"/proc/bus", "/proc/fs", "/proc/irq", "/proc/sys", "/proc/sysrq-trigger"};
   }
-  if (!c.privileged) {
-    Json seccomp = TRY(seccomp_profile(c.seccomp, capabilities));
-    if (!seccomp.is_null()) linux["seccomp"] = std::move(seccomp);
-  }
   Json process_user = TRY(user(in));  // not within the list below: what stands before it there would leak
   Json process = {
       {"terminal", c.tty},
@@ -339,6 +346,7 @@ Result<Spec> make_spec(const SpecInput& in) {
                  {"root", {{"path", in.rootfs}, {"readonly", c.read_only_rootfs}}},
                  {"mounts", all_mounts},
                  {"linux", linux}};
+  if (!c.privileged) TRY(add_seccomp(in, capabilities, spec));
   for (const Hook& hook : c.hooks)
     spec.config["hooks"][hook.stage].push_back({{"path", hook.path},
                                                 {"args", hook.args.empty() ? std::vector{hook.path} : hook.args},

@@ -42,7 +42,7 @@ class ShimContainer {
 
   std::string id, bundle, state_dir, log_path, oom_file;
   std::vector<std::string> procs_files;
-  bool mount_fix = false;
+  bool mount_fix = false, starts_through_fifo = false;
   bool tty = false, stdin_open = false, stdin_once = false;
   pid_t pid = 0;
   enum class State { kCreated, kRunning, kExited } state = State::kCreated;

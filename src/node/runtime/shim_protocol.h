@@ -41,7 +41,8 @@ enum class ShimOp : uint32_t {
 // "1").
 inline constexpr size_t kShimContainerFields = 7;
 
-// Flags are letters: i stdin, o stdout, e stderr, t tty, 1 stdin once, k kill when the connection ends.
+// Flags are letters: i stdin, o stdout, e stderr, t tty, 1 stdin once, k kill when the connection ends,
+// f kStart may write to crun's FIFO instead of running `crun start`.
 inline bool has_flag(std::string_view flags, char flag) { return flags.find(flag) != std::string_view::npos; }
 
 struct ShimMessage {
