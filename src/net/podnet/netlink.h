@@ -85,7 +85,7 @@ class Netlink {
   int last_errno_ = 0;
 };
 
-// Has a thread of its own do `work` in that network namespace, and waits for it.
+// Moves the calling thread into that network namespace for the duration of `work`, which must not throw.
 Status in_namespace(const std::string& netns_path, const std::function<void()>& work);
 
 // What `bytes` begin with; zeroes where they are too few.
