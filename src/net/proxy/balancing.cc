@@ -1,5 +1,6 @@
 #include "net/proxy/balancing.h"
 
+#include "kube/api/ingress.h"
 #include "kube/api/machine.h"
 #include "lib/base/log.h"
 #include "lib/os/socket_address.h"
@@ -107,12 +108,14 @@ void Balancing::tell(const client::Key& key, const Json& service, const char* re
                  "Warning", reason, "On node " + node_ + ": " + trouble);
 }
 
-Status Balancing::announce(bool willing, const client::ObjectSource& nodes, const api::IngressSettings& ingress) {
+Status Balancing::announce(bool willing, const client::ObjectSource& nodes, const api::ObjectPtr& ingress_charter) {
+  if (std::exchange(ingress_charter_, ingress_charter) != ingress_charter)
+    ingress_ = ingress_charter ? api::ingress_settings_in(ingress_charter->json()) : api::IngressSettings();
   balancer::Announcer::Addresses all;
   for (const auto& [key, addresses] : pool_addresses_)
     for (const auto& [address, can_serve] : addresses) all[address] = willing && can_serve;
   // If the servers hold it, nodes still send heartbeats, which tell them whose pods to avoid.
-  if (ingress.address) all[ingress.address] = willing && !ingress.servers_hold_address;
+  if (ingress_.address) all[ingress_.address] = willing && !ingress_.servers_hold_address;
   const auto note_silence = [this](balancer::Silence silence) {
     *silence_.lock() = std::move(silence);
     silence_changed_();

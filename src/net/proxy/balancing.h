@@ -32,7 +32,7 @@ class Balancing {
   client::Outcome set(const client::Key& key, const Json& service, const std::vector<Json>& slices,
                       std::vector<Frontend>& frontends, bool too_large);
   // Once the data planes lead what was set. A node that is not `willing` answers for no address.
-  Status announce(bool willing, const client::ObjectSource& nodes, const api::IngressSettings& ingress);
+  Status announce(bool willing, const client::ObjectSource& nodes, const api::ObjectPtr& ingress_charter);
   balancer::Silence silence() const { return *silence_.lock(); }
 
  private:
@@ -47,6 +47,8 @@ class Balancing {
   std::unique_ptr<http::EventLoop> loop_;
   std::map<client::Key, std::shared_ptr<HealthPort>> health_ports_;
   std::map<client::Key, balancer::Announcer::Addresses> pool_addresses_;
+  api::ObjectPtr ingress_charter_;  // It lists all hosts, so it is parsed only when it has changed.
+  api::IngressSettings ingress_;
   bool swept_ = false;  // of an earlier run's addresses
   Guarded<balancer::Silence> silence_;
   std::unique_ptr<balancer::Announcer> announcer_;

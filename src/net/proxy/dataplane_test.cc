@@ -235,3 +235,30 @@ TEST_CASE("nftables: a cluster IP leads to its backend and refuses without one")
     CHECK(network::remove_table(netlink, "skerryt-services").has_value());
   });
 }
+
+TEST_CASE("nftables: the backends of a cluster IP get equal shares, also beside a Service that has more") {
+  if (geteuid() != 0) {
+    MESSAGE("skipped: needs root");
+    return;
+  }
+  in_namespace([&] {
+    auto made = make_nftables_dataplane({"skerryt-services", {*IpRange::parse("10.42.0.0/16")}, ""});
+    REQUIRE(made.has_value());
+    auto& plane = **made;
+    Listener listeners[3];
+    Frontend measured = frontend(0), larger = frontend(0);
+    larger.port = 81;
+    for (uint16_t port = 1; port <= 10; ++port) larger.backends.push_back({kLocalhost, port});
+    for (const Listener& listener : listeners) measured.backends.push_back({kLocalhost, listener.port});
+    for (const auto& [service, one] : {std::pair("a/larger", larger), std::pair("a/measured", measured)}) {
+      REQUIRE(plane.set(service, {one}).has_value());
+      REQUIRE(plane.commit().has_value());
+    }
+    int counts[3] = {};
+    for (int i = 0; i < 1800; ++i) {
+      REQUIRE(try_connect(kVip, 80) == 0);
+      for (size_t n = 0; n < 3; ++n) counts[n] += listeners[n].drain();
+    }
+    for (const int count : counts) CHECK(std::abs(count - 600) < 130);  // over six standard deviations
+  });
+}

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <functional>
 
+#include "kube/api/gateway.h"
 #include "kube/api/metrics.h"
 #include "lib/base/duration.h"
 #include "lib/base/ip_families.h"
@@ -165,6 +166,8 @@ std::vector<Frontend> plan_frontends(const Json& service, const std::vector<Json
           : 0;
   const bool internal_local = json::str(spec, "internalTrafficPolicy") == "Local";
   const bool external_local = json::str(spec, "externalTrafficPolicy") == "Local";
+  // Every node is an endpoint of a Gateway. Rules for all of them would exceed the limit in a large cluster.
+  const bool of_gateway = json::find(service, {"metadata", "labels"}).contains(api::kGatewayPart);
   const std::vector<Frontend> outer = outer_addresses(service, here);
   const std::set<std::string> given = balancer::given_ports(service);
 
@@ -190,7 +193,9 @@ std::vector<Frontend> plan_frontends(const Json& service, const std::vector<Json
         f.sources = sources;
         f.keep_source = external_local;
         f.backends = choose_backends(endpoints, here, {external_local, held, heeds_silence});
-        if (external_local) f.inside = choose_backends(endpoints, here, {false, held, heeds_silence});
+        if (external_local)
+          f.inside = of_gateway && !f.backends.empty() ? f.backends
+                                                       : choose_backends(endpoints, here, {false, held, heeds_silence});
         if (f.protocol == IPPROTO_UDP) f.serving = serving_backends(endpoints, here, heeds_silence);
         out.push_back(f);
       };

@@ -151,3 +151,13 @@ TEST_CASE("frontends: with both policies Local, clients in the cluster reach eve
   CHECK(f[1].backends.empty());
   CHECK(f[1].inside.size() == 2);
 }
+
+TEST_CASE("frontends: clients in the cluster reach a Gateway on their own node, unless it is no endpoint") {
+  Json front = service(R"({"type":"NodePort","externalTrafficPolicy":"Local",
+    "ports":[{"name":"http","port":80,"nodePort":30080,"protocol":"TCP"}]})");
+  CHECK(plan_frontends(front, {kSlice}, {"b"}).back().inside.size() == 2);
+  front["metadata"]["labels"]["skerry.io/of-gateway"] = "true";
+  CHECK(plan_frontends(front, {kSlice}, {"b"}).back().inside ==
+        std::vector<Backend>{{IpAddress::v4(0x0a2a0105), 8080}});
+  CHECK(plan_frontends(front, {kSlice}, {"c"}).back().inside.size() == 2);
+}

@@ -2,7 +2,6 @@
 #include <netinet/in.h>
 
 #include <map>
-#include <optional>
 #include <set>
 
 #include "lib/base/log.h"
@@ -17,52 +16,52 @@ namespace {
 class Nftables final : public Dataplane {
  public:
   Nftables(NftablesOptions options, network::Netlink netlink)
-      : options_(std::move(options)), netlink_(std::move(netlink)) {}
+      : table_(std::move(options)), netlink_(std::move(netlink)) {}
 
   std::string_view name() const override { return "nftables"; }
 
   Status set(const std::string& service, const std::vector<Frontend>& frontends) override {
-    auto it = services_.find(service);
-    if (it == services_.end() ? frontends.empty() : it->second == frontends) return {};
-    dirty_ = true;
-    if (it != services_.end()) note_udp(it->second);
-    note_udp(frontends);
-    if (frontends.empty()) services_.erase(it);
-    else services_[service] = frontends;
+    const std::vector<Frontend>& before = table_.frontends_of(service);
+    if (before == frontends) return {};
+    note_udp(service, before);
+    note_udp(service, frontends);
+    table_.set(service, frontends);
     return {};
   }
 
   Status commit() override {
-    if (!dirty_) return {};
-    network::Table wanted = plan_service_table(options_, services_);
-    // A failed change leaves the kernel as it was; the next one then starts afresh.
-    auto done = network::update_table(netlink_, wanted, written_ ? &*written_ : nullptr);
-    if (done) written_ = std::move(wanted);
-    else written_.reset();
-    dirty_ = !done.has_value();
-    if (done && !changed_udp_.empty()) end_flows();
-    return done;
+    // A failed change leaves the kernel as it was; the whole table is written then.
+    if (!is_written_ || !network::change_table(netlink_, table_.take_change())) {
+      is_written_ = false;
+      TRY(network::update_table(netlink_, table_.take_whole(), nullptr));
+      is_written_ = true;
+    }
+    if (!changed_udp_.empty()) end_flows();
+    return {};
   }
 
   Status mend() override {
-    written_.reset();
-    dirty_ = true;
-    for (const auto& [service, frontends] : services_) note_udp(frontends);  // what came meanwhile led nowhere
+    is_written_ = false;
+    // What came meanwhile led nowhere.
+    for (const auto& [service, frontends] : table_.services()) note_udp(service, frontends);
     return commit();
   }
 
   void set_namespace(uint64_t, bool) override {}
 
  private:
-  void note_udp(const std::vector<Frontend>& frontends) {
-    for (const Frontend& f : frontends)
-      if (f.protocol == IPPROTO_UDP) changed_udp_[{f.ip, f.port}];
+  void note_udp(const std::string& service, const std::vector<Frontend>& frontends) {
+    for (const Frontend& f : frontends) {
+      if (f.protocol != IPPROTO_UDP) continue;
+      changed_udp_[{f.ip, f.port}];
+      changed_udp_services_.insert(service);
+    }
   }
 
   void end_flows() {
     UdpTargets targets = std::exchange(changed_udp_, {});
-    for (const auto& [service, frontends] : services_)
-      for (const Frontend& f : frontends)
+    for (const std::string& service : std::exchange(changed_udp_services_, {}))
+      for (const Frontend& f : table_.frontends_of(service))
         if (const auto it = targets.find({f.ip, f.port}); f.protocol == IPPROTO_UDP && it != targets.end()) {
           it->second.insert(f.backends.begin(), f.backends.end());
           it->second.insert(f.inside.begin(), f.inside.end());
@@ -72,12 +71,11 @@ class Nftables final : public Dataplane {
       LOG_WARN("proxy", "cannot delete the UDP conntrack entries of removed pods: " << ended.error().message);
   }
 
-  const NftablesOptions options_;
+  ServiceTable table_;
   network::Netlink netlink_;
-  std::optional<network::Table> written_;
-  bool dirty_ = true;  // an earlier run's table is replaced by the first commit
-  std::map<std::string, std::vector<Frontend>> services_;
-  UdpTargets changed_udp_;  // since the last commit; without their backends
+  bool is_written_ = false;  // an earlier run's table is replaced by the first commit
+  UdpTargets changed_udp_;   // since the last commit; without their backends
+  std::set<std::string> changed_udp_services_;
 };
 
 }  // namespace

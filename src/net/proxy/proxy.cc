@@ -233,11 +233,9 @@ Result<client::Outcome> Proxy::reconcile(const client::Key& key) {
     // The first table has loaded conntrack's module.
     if (!options_.state_dir.empty() && !std::exchange(has_tuned_conntrack_, true))
       network::tune_conntrack(options_.state_dir);
-    if (balancing_) {
-      const api::ObjectPtr charter = services_.get(api::IngressCharter::kKey);
-      const auto ingress = charter ? api::ingress_settings_in(charter->json()) : api::IngressSettings();
-      TRY(balancing_->announce(!leaves_ && !here_.addresses.empty(), *nodes_, ingress));
-    }
+    if (balancing_)
+      TRY(balancing_->announce(!leaves_ && !here_.addresses.empty(), *nodes_,
+                               services_.get(api::IngressCharter::kKey)));
   } else if (key == kFixed) {
     std::unique_lock l(mutex_);
     std::vector<Frontend> fixed = fixed_;
