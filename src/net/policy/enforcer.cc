@@ -20,7 +20,7 @@ constexpr char kStateNote[] = "policy-state", kEnforced[] = "enforced", kLifted[
 // And a uid: its identity, so that a starting skerry has all pods at once.
 constexpr std::string_view kPodNote = "policy-pod/";
 constexpr seconds kSilentWait{10}, kWriteAgain{2}, kMendProgram{5};
-constexpr char kProgramKey[] = "program";
+constexpr char kProgramKey[] = "program", kIdentitiesKey[] = "identities";
 
 class NodeEnforcer final : public Enforcer, client::Reconciler {
  public:
@@ -28,13 +28,12 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
       : parts_(std::move(parts)),
         executor_(3, parts_.clock, "policy"),
         controller_("policy", *this, executor_),
-        view_(parts_.sources, parts_.node, parts_.pod_ranges, parts_.dns, [this] { look(); }),
+        view_(
+            parts_.sources, parts_.node, parts_.pod_ranges, parts_.dns, [this] { look(); },
+            [this] { controller_.enqueue(kIdentitiesKey); }),
         catch_up_(view_, parts_.uplink, executor_),
         firewall_(parts_.instance, parts_.engine, parts_.pin_dir, [this] { look(); }) {
     using Changed = const api::ObjectPtr&;
-    parts_.sources.source(api::kNodes).add_handler([this](Changed, Changed) {
-      if (active_) look();
-    });
     parts_.sources.source(api::kPods).add_handler([this](Changed before, Changed after) {
       if (active_ && after && (!before || before->meta().labels != after->meta().labels)) look();
     });
@@ -167,6 +166,7 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
       if (mending_ && !firewall_.mend_program()) look();
       return client::Outcome{mending_ ? kMendProgram : seconds(0)};
     }
+    if (key == kIdentitiesKey && in_force_ && view_.is_plan_current()) return client::Outcome{};
     const Result<bool> done = enforce();
     const std::string trouble = done ? "" : done.error().message;
     if (std::exchange(trouble_, trouble) != trouble && !done)
@@ -176,6 +176,7 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
 
   // False: too little is known yet. With turn_ held.
   Result<bool> enforce() {
+    in_force_ = false;
     std::unique_lock lock(mutex_);
     if (!started_) return false;
     complete_ |= view_.is_fresh();
@@ -201,11 +202,11 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
     lock.unlock();
     lifted_ = false;
     TRY(write(pods, version));
-    return true;
+    return in_force_ = true;
   }
 
   Status write(std::map<std::string, Party>& pods, uint64_t version) {
-    NodeWiring wiring{parts_.instance, view_.own_ranges(), static_cast<uint16_t>(dns_port_)};
+    NodeWiring wiring{parts_.instance, {}, static_cast<uint16_t>(dns_port_)};
     std::vector<const Party*> parties;
     std::map<const Party*, std::string> uids;
     for (auto& [uid, party] : pods) {
@@ -216,6 +217,7 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
       uids[&party] = uid;
     }
     const std::vector<PodPlan> plan = view_.plan(parties);
+    wiring.ranges = view_.own_ranges();  // after the first plan, from which on the view reports changes of nodes
     const std::set<std::string> told = std::exchange(too_much_, {});
     isolated_.clear();
     Inward inward{view_.own_addresses(), {}};
@@ -260,6 +262,7 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
   Mutex turn_;  // one writes at a time; taken before mutex_, guards all below
   Firewall firewall_;
   bool lifted_ = false, mending_ = false;
+  bool in_force_ = false;  // the kernel has the view's last plan
   uint64_t written_version_ = 0;
   std::set<std::string> isolated_, too_much_;
   std::string trouble_;

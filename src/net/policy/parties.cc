@@ -18,6 +18,30 @@ api::Labels labels_in(const Json& map) {
   return labels;
 }
 
+template <class T>
+void insert_sorted(std::vector<T>& list, const T& value) {
+  list.insert(std::ranges::upper_bound(list, value), value);
+}
+
+template <class T>
+void erase_sorted(std::vector<T>& list, const T& value) {
+  if (const auto found = std::ranges::lower_bound(list, value); found != list.end() && *found == value)
+    list.erase(found);
+}
+
+using PartyIndex = std::map<std::string, Directory::Parties>;
+
+void erase_indexed(PartyIndex& index, const std::string& key, const Party* party) {
+  erase_sorted(index[key], party);
+  if (index[key].empty()) index.erase(key);
+}
+
+const Directory::Parties& indexed(const PartyIndex& index, const std::string& key) {
+  static const Directory::Parties none;
+  const auto found = index.find(key);
+  return found == index.end() ? none : found->second;
+}
+
 }  // namespace
 
 std::vector<IpRange> ranges_of_node(const Json& node) {
@@ -112,30 +136,54 @@ Party ingress_party(const std::vector<const Party*>& nodes) {
 Directory::Directory(std::vector<const Party*> parties, std::map<std::string, api::Labels> namespaces,
                      const std::vector<IpRange>& pod_ranges)
     : parties_(std::move(parties)), namespaces_(std::move(namespaces)) {
-  Addresses pods, known, ranges;
+  std::ranges::sort(parties_);
   for (const Party* party : parties_) {
-    index_[party->ns].push_back(party);
-    for (const auto& [key, value] : party->labels) index_[key + "=" + value].push_back(party);
-    for (const IpAddress& address : party->addresses) {
-      known.push_back(span_of(IpRange(address)));
-      if (party->kind == Party::Kind::kPod) pods.push_back(known.back());
-    }
+    by_namespace_[party->ns].push_back(party);
+    for (const auto& [key, value] : party->labels) by_label_[key + "=" + value].push_back(party);
+    if (party->kind == Party::Kind::kPod)
+      pod_addresses_.insert(pod_addresses_.end(), party->addresses.begin(), party->addresses.end());
   }
-  std::ranges::sort(pods);
-  for (size_t i = 1; i < pods.size(); ++i)
-    if (pods[i] == pods[i - 1]) contested_.push_back(pods[i]);
-  for (const IpRange& range : pod_ranges) ranges.push_back(span_of(range));
-  strangers_ = without(std::move(ranges), without(std::move(known), contested_));
+  std::ranges::sort(pod_addresses_);
+  for (const IpRange& range : pod_ranges) pod_ranges_.push_back(span_of(range));
 }
 
-const Directory::Parties& Directory::in_namespace(const std::string& ns) const {
-  static const Parties none;
-  const auto found = index_.find(ns);
-  return found == index_.end() ? none : found->second;
+void Directory::add(const Party& party) {
+  insert_sorted(parties_, &party);
+  insert_sorted(by_namespace_[party.ns], &party);
+  for (const auto& [key, value] : party.labels) insert_sorted(by_label_[key + "=" + value], &party);
+  if (party.kind == Party::Kind::kPod)
+    for (const IpAddress& address : party.addresses) insert_sorted(pod_addresses_, address);
+  strangers_.reset();
 }
+
+void Directory::remove(const Party& party) {
+  erase_sorted(parties_, &party);
+  erase_indexed(by_namespace_, party.ns, &party);
+  for (const auto& [key, value] : party.labels) erase_indexed(by_label_, key + "=" + value, &party);
+  if (party.kind == Party::Kind::kPod)
+    for (const IpAddress& address : party.addresses) erase_sorted(pod_addresses_, address);
+  strangers_.reset();
+}
+
+bool Directory::is_contested(const IpAddress& address) const {
+  return std::ranges::upper_bound(pod_addresses_, address) - std::ranges::lower_bound(pod_addresses_, address) > 1;
+}
+
+bool Directory::has_contested_address(const Party& party) const {
+  return std::ranges::any_of(party.addresses, [this](const IpAddress& address) { return is_contested(address); });
+}
+
+const Addresses& Directory::strangers() const {
+  if (strangers_) return *strangers_;
+  Addresses known;
+  for (const Party* party : parties_) add_addresses(*party, known);
+  return strangers_.emplace(without(pod_ranges_, std::move(known)));
+}
+
+const Directory::Parties& Directory::in_namespace(const std::string& ns) const { return indexed(by_namespace_, ns); }
 
 const Directory::Parties& Directory::with_label(const std::string& key, const std::string& value) const {
-  return in_namespace(key + "=" + value);
+  return indexed(by_label_, key + "=" + value);
 }
 
 const api::Labels& Directory::labels_of(const std::string& ns) const {
@@ -146,7 +194,7 @@ const api::Labels& Directory::labels_of(const std::string& ns) const {
 
 void Directory::add_addresses(const Party& party, Addresses& to) const {
   for (const IpAddress& address : party.addresses)
-    if (const auto span = span_of(IpRange(address)); !std::ranges::binary_search(contested_, span)) to.push_back(span);
+    if (!is_contested(address)) to.push_back(span_of(IpRange(address)));
 }
 
 }  // namespace skerry::policy

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -24,6 +25,7 @@ struct Party {
   std::vector<IpAddress> addresses{};
   std::multimap<std::string, Port> named_ports{};
   std::string node{};  // where it runs
+  bool operator==(const Party&) const = default;
 };
 
 inline constexpr char kIngressLabel[] = "app.kubernetes.io/name", kIngressName[] = "skerry-ingress";
@@ -42,27 +44,38 @@ std::vector<IpRange> ranges_of_node(const Json& node);
 Party dns_party(std::vector<IpAddress> addresses);
 Party ingress_party(const std::vector<const Party*>& nodes);
 
-// All who are known. It refers to them: they outlive it.
+// All who are known. It refers to them: they outlive it, or are removed first. For one thread at a time.
 class Directory {
  public:
   // An address that two pods have is neither's.
   Directory(std::vector<const Party*> parties, std::map<std::string, api::Labels> namespaces,
             const std::vector<IpRange>& pod_ranges);
 
+  void add(const Party& party);
+  void remove(const Party& party);
+  // Whether two pods have one of its addresses.
+  bool has_contested_address(const Party& party) const;
+
   using Parties = std::vector<const Party*>;
   const Parties& all() const { return parties_; }
+  const std::map<std::string, Parties>& by_namespace() const { return by_namespace_; }  // nodes are in ""
   const Parties& in_namespace(const std::string& ns) const;
   const Parties& with_label(const std::string& key, const std::string& value) const;
   const api::Labels& labels_of(const std::string& ns) const;
   void add_addresses(const Party& party, Addresses& to) const;
   // Addresses of pods of which nothing is known: not yet, or not while the server is away.
-  const Addresses& strangers() const { return strangers_; }
+  const Addresses& strangers() const;
 
  private:
+  bool is_contested(const IpAddress& address) const;
+
+  // All lists are sorted, so that a binary search finds what is to be removed.
   Parties parties_;
   std::map<std::string, api::Labels> namespaces_;
-  std::map<std::string, Parties> index_;  // by "namespace" and by "key=value"
-  Addresses contested_, strangers_;
+  std::map<std::string, Parties> by_namespace_, by_label_;  // the second by "key=value"
+  std::vector<IpAddress> pod_addresses_;
+  Addresses pod_ranges_;
+  mutable std::optional<Addresses> strangers_;  // made when they are needed
 };
 
 }  // namespace skerry::policy

@@ -47,6 +47,11 @@ class FilterMaker {
 
   bool spend(int64_t work) { return (left_ -= work) >= 0; }
 
+  Dependencies take_dependencies() {
+    read_.work_left = left_;
+    return std::move(read_);
+  }
+
   // Null: the namespace has had its share.
   std::shared_ptr<const Filter> filter(const Party& pod, Direction direction, const Policies& about) {
     const Steps row(about, direction);
@@ -75,15 +80,29 @@ class FilterMaker {
     Ports ports;
   };
 
+  struct Candidates {
+    std::vector<const Directory::Parties*> lists;
+    size_t looks;  // at parties and namespaces; one more party adds at most one
+  };
+
   // The fewest among whom all are that it chooses.
-  const Directory::Parties& candidates(const Choice& choice) const {
-    const Directory::Parties* fewest = choice.ns.empty() ? &directory_.all() : &directory_.in_namespace(choice.ns);
+  Candidates candidates(const Choice& choice) const {
+    const bool anywhere = choice.ns.empty() && choice.of == Choice::Of::kPods;
+    const Directory::Parties* fewest = anywhere ? &directory_.all() : &directory_.in_namespace(choice.ns);
     for (const auto& needed : choice.labels.requirements())
       if (needed.op == api::LabelSelector::Op::kIn && needed.values.size() == 1)
         if (const auto& labelled = directory_.with_label(needed.key, needed.values[0]);
             labelled.size() < fewest->size())
           fewest = &labelled;
-    return *fewest;
+    Candidates one_list{{fewest}, fewest->size()};
+    if (!anywhere || directory_.by_namespace().size() >= one_list.looks) return one_list;
+    Candidates by_namespace{{}, 0};
+    for (const auto& [ns, parties] : directory_.by_namespace()) {
+      const bool matches = choice.namespaces.matches(directory_.labels_of(ns));
+      if (matches) by_namespace.lists.push_back(&parties);
+      by_namespace.looks += matches ? parties.size() : 1;
+    }
+    return by_namespace.looks < one_list.looks ? by_namespace : one_list;
   }
 
   const Addresses& peers_of(const Rule& rule) {
@@ -91,6 +110,7 @@ class FilterMaker {
     Addresses& found = entry->second;
     if (!is_new) return found;
     if (rule.denies_strangers()) found = directory_.strangers();
+    read_.on_strangers |= rule.denies_strangers();
     for (const Choice& choice : rule.peers) {
       const Addresses& chosen = choice.of == Choice::Of::kAddresses ? choice.addresses : chosen_by(choice);
       if (!spend(kWorkOfSpan * (1 + std::ssize(chosen)))) break;
@@ -105,10 +125,14 @@ class FilterMaker {
         chosen_.try_emplace((choice.of == Choice::Of::kNodes ? "nodes " : "pods ") + choice.ns + " " +
                             choice.namespaces.to_string() + "\n" + choice.labels.to_string());
     Addresses& found = entry->second;
-    const Directory::Parties& parties = candidates(choice);
-    if (!is_new || !spend(work_of(choice) * std::ssize(parties))) return found;
-    for (const Party* party : parties)
-      if (choice.chooses(*party, directory_)) directory_.add_addresses(*party, found);
+    if (!is_new) return found;
+    read_.choices.push_back(&choice);
+    read_.work_of_party += work_of(choice);
+    const auto [lists, looks] = candidates(choice);
+    if (!spend(work_of(choice) * static_cast<int64_t>(looks))) return found;
+    for (const Directory::Parties* parties : lists)
+      for (const Party* party : *parties)
+        if (choice.chooses(*party, directory_)) directory_.add_addresses(*party, found);
     spend(kWorkOfMatch * std::ssize(found));
     return found = merged(std::move(found));
   }
@@ -116,6 +140,8 @@ class FilterMaker {
   // Outward, a name means another port for each peer.
   void add_named_clauses(size_t step, const Rule& rule, std::vector<Clause>& clauses) {
     const Addresses& peers = peers_of(rule);
+    read_.naming_ports.insert(&rule);
+    read_.work_of_party += kWorkOfMatch * std::ssize(rule.named_ports);
     if (!spend(kWorkOfMatch * std::ssize(rule.named_ports) * std::ssize(directory_.all()))) return;
     std::map<Port, Addresses> by_port;
     for (const Party* party : directory_.all())
@@ -187,6 +213,7 @@ class FilterMaker {
   const Directory& directory_;
   const Party& dns_;
   int64_t left_ = kWorkOfNamespace;
+  Dependencies read_;
   std::map<const Rule*, Addresses> peers_;
   std::map<std::string, Addresses> chosen_;
   std::map<std::tuple<Direction, Policies, std::multimap<std::string, Port>>, std::shared_ptr<const Filter>> made_;
@@ -200,32 +227,54 @@ bool Filter::allows(const IpAddress& peer, Port port) const {
   });
 }
 
+bool Dependencies::include(const Party& party, const Directory& directory) const {
+  return on_strangers ||
+         std::ranges::any_of(choices, [&](const Choice* choice) { return choice->chooses(party, directory); }) ||
+         std::ranges::any_of(naming_ports, [&](const Rule* rule) { return !rule->ports_by_name(party).empty(); });
+}
+
+Subjects find_subjects(const std::vector<const Party*>& pods, const Policies& policies, const Directory& directory) {
+  Subjects subjects;
+  for (const Policy* policy : policies) subjects.work_of_pod += work_of(policy->subject);
+  int64_t left = kWorkOfNamespace;
+  for (const Party* pod : pods) {
+    Subjects::Pod& entry = subjects.pods.emplace_back(Subjects::Pod{pod, {}});
+    for (const Direction direction : {kIn, kOut}) {
+      left -= subjects.work_of_pod;
+      if (left >= 0) entry.about[direction] = policies_about(*pod, direction, policies, directory);
+    }
+  }
+  return subjects;
+}
+
+NamespacePlan plan_namespace(const Subjects& subjects, const Directory& directory, const Party& dns) {
+  const auto shut = std::make_shared<const Filter>();
+  FilterMaker maker(directory, dns);
+  std::vector<PodPlan> plan;
+  for (const auto& [pod, about] : subjects.pods) {
+    PodPlan& entry = plan.emplace_back(PodPlan{pod, {}});
+    for (const Direction direction : {kIn, kOut}) {
+      const bool affordable = maker.spend(subjects.work_of_pod);
+      if (affordable && about[direction].empty()) continue;
+      auto filter = affordable ? maker.filter(*pod, direction, about[direction]) : nullptr;
+      entry.too_much |= !filter;
+      entry.filters[direction] = filter ? filter : shut;
+    }
+  }
+  return {std::move(plan), maker.take_dependencies()};
+}
+
 std::vector<PodPlan> make_plan(const std::vector<const Party*>& pods, const Policies& policies,
                                const Directory& directory, const Party& dns) {
   std::map<std::string, std::vector<const Party*>> namespaces;
   for (const Party* pod : pods) namespaces[pod->ns].push_back(pod);
-  const auto shut = std::make_shared<const Filter>();
   std::vector<PodPlan> plan;
   for (const auto& [ns, members] : namespaces) {
     Policies theirs;
-    int64_t work_of_pod = 0;
-    for (const Policy* policy : policies) {
-      if (policy->tier == Tier::kNamespace && policy->ns != ns) continue;
-      theirs.push_back(policy);
-      work_of_pod += work_of(policy->subject);
-    }
-    FilterMaker maker(directory, dns);
-    for (const Party* pod : members) {
-      PodPlan& entry = plan.emplace_back(PodPlan{pod, {}});
-      for (const Direction direction : {kIn, kOut}) {
-        const bool affordable = maker.spend(work_of_pod);
-        const Policies about = affordable ? policies_about(*pod, direction, theirs, directory) : Policies();
-        if (affordable && about.empty()) continue;
-        auto filter = affordable ? maker.filter(*pod, direction, about) : nullptr;
-        entry.too_much |= !filter;
-        entry.filters[direction] = filter ? filter : shut;
-      }
-    }
+    for (const Policy* policy : policies)
+      if (policy->tier != Tier::kNamespace || policy->ns == ns) theirs.push_back(policy);
+    const NamespacePlan part = plan_namespace(find_subjects(members, theirs, directory), directory, dns);
+    plan.insert(plan.end(), part.pods.begin(), part.pods.end());
   }
   return plan;
 }

@@ -11,29 +11,36 @@ constexpr const api::Gvr* kFollowed[] = {&api::kAdminNetworkPolicies, &api::kNet
 constexpr Tier kTiers[] = {Tier::kAdmin, Tier::kNamespace, Tier::kBaseline};
 const api::Gvr& gvr_of(Tier tier) { return *kFollowed[static_cast<size_t>(tier)]; }
 
-// Moves what was parsed of `object` from `before` to `now`, or parses it.
-template <class T, class Parse>
-const T& parsed(const api::ObjectPtr& object, std::map<api::ObjectPtr, T>& before, std::map<api::ObjectPtr, T>& now,
-                Parse parse) {
-  if (auto known = before.extract(object)) return now.insert(std::move(known)).position->second;
-  return now[object] = parse(object->json());
+constexpr size_t kIdentityCollection = 3, kNodeCollection = 4;
+const api::Gvr& gvr_of_collection(size_t number) {
+  return number == kNodeCollection ? api::kNodes : *kFollowed[number];
 }
 
 }  // namespace
 
 View::View(client::NodeSources& sources, std::string node, std::vector<IpRange> pod_ranges,
-           const std::vector<IpAddress>& dns, const std::function<void()>& changed)
+           const std::vector<IpAddress>& dns, const std::function<void()>& changed,
+           const std::function<void()>& identity_changed)
     : sources_(sources), node_(std::move(node)), pod_ranges_(std::move(pod_ranges)), dns_(dns_party(dns)) {
-  for (const api::Gvr* gvr : kFollowed)
-    sources.add_source(*gvr, kCharterOn, {}).add_handler([changed](auto&, auto&) { changed(); });
+  for (const api::Gvr* gvr : kFollowed) sources.add_source(*gvr, kCharterOn, {});
+  for (size_t i = 0; i <= kNodeCollection; i++)
+    sources.source(gvr_of_collection(i))
+        .add_handler([this, i, tell = i == kIdentityCollection ? identity_changed : changed](
+                         const api::ObjectPtr& before, const api::ObjectPtr& after) {
+          if (i < kIdentityCollection) policy_count_ += int{after != nullptr} - int{before != nullptr};
+          const bool is_planning = note_change(i, (after ? after : before)->key());
+          if (is_planning || i != kNodeCollection) tell();
+        });
   sources.source(api::kServices).add_handler([changed](const api::ObjectPtr& before, const api::ObjectPtr& after) {
     const api::Meta& meta = (after ? after : before)->meta();
     if (meta.ns == kCharterSpace && meta.name.starts_with(kCharterOn)) changed();
   });
 }
 
+// The mirror has a policy a moment before the handler counts it.
 bool View::has_policies() const {
-  return std::ranges::any_of(kTiers, [this](Tier tier) { return !sources_.source(gvr_of(tier)).all().empty(); });
+  return policy_count_ > 0 ||
+         std::ranges::any_of(kTiers, [this](Tier tier) { return !sources_.source(gvr_of(tier)).all().empty(); });
 }
 
 bool View::has_charter(const char* name) const {
@@ -65,36 +72,49 @@ std::vector<IpAddress> View::own_addresses() const {
   return party_of_node(node ? node->json() : Json(), pod_ranges_).addresses;
 }
 
-std::vector<PodPlan> View::plan(const std::vector<const Party*>& pods) {
-  auto old_policies = std::exchange(policies_, {});
-  Policies policies;
-  for (const Tier tier : kTiers)
-    for (const api::ObjectPtr& object : sources_.source(gvr_of(tier)).all())
-      policies.push_back(&parsed(object, old_policies, policies_, [&](const Json& j) { return read_policy(tier, j); }));
-  put_in_order(policies);
+bool View::note_change(size_t collection, const std::string& key) {
+  auto changes = changes_.lock();
+  if (*changes) (**changes)[collection].insert(key);
+  return changes->has_value();
+}
 
-  auto old_parties = std::exchange(parties_, {});
-  std::vector<const Party*> parties;
-  for (const api::ObjectPtr& object : sources_.source(api::kNodes).all())
-    parties.push_back(
-        &parsed(object, old_parties, parties_, [&](const Json& j) { return party_of_node(j, pod_ranges_); }));
-  const Party ingress = ingress_party(parties);
-  parties.push_back(&ingress);
-  std::map<std::string, api::Labels> namespaces;
-  for (const api::ObjectPtr& object : sources_.source(api::kNetworkIdentities).all()) {
-    const Party& party =
-        parsed(object, old_parties, parties_, [](const Json& j) { return party_of_identity(json::find(j, "spec")); });
-    if (party.name.empty()) namespaces[party.ns] = party.labels;
-    else if (party.node != node_) parties.push_back(&party);
+void View::read_object(size_t collection, const std::string& key, const api::ObjectPtr& object) {
+  if (collection < kIdentityCollection) {
+    const Tier tier = kTiers[collection];
+    return planner_->set_policy(tier, key, object ? std::optional(read_policy(tier, object->json())) : std::nullopt);
   }
-  std::erase_if(parties, [&](const Party* p) { return p->kind == Party::Kind::kPod && !namespaces.contains(p->ns); });
-  parties.insert(parties.end(), pods.begin(), pods.end());
-  return make_plan(pods, policies, Directory(std::move(parties), std::move(namespaces), pod_ranges_), dns_);
+  if (collection == kNodeCollection)
+    return planner_->set_node(key, object ? std::optional(party_of_node(object->json(), pod_ranges_)) : std::nullopt);
+  planner_->set_identity(key,
+                         object ? std::optional(party_of_identity(json::find(object->json(), "spec"))) : std::nullopt);
+}
+
+void View::read_changes() {
+  const std::optional<Changes> changes = std::exchange(*changes_.lock(), Changes());
+  if (!changes) planner_.emplace(node_, pod_ranges_, dns_);
+  for (size_t i = 0; i <= kNodeCollection; i++) {
+    const client::ObjectSource& source = sources_.source(gvr_of_collection(i));
+    if (changes)
+      for (const std::string& key : (*changes)[i]) read_object(i, key, source.get(key));
+    else
+      for (const api::ObjectPtr& object : source.all()) read_object(i, object->key(), object);
+  }
+}
+
+std::vector<PodPlan> View::plan(const std::vector<const Party*>& pods) {
+  read_changes();
+  return planner_->plan(pods);
+}
+
+bool View::is_plan_current() {
+  if (!planner_) return false;
+  read_changes();
+  return planner_->is_current();
 }
 
 void View::forget() {
-  policies_.clear();
-  parties_.clear();
+  changes_.lock()->reset();
+  planner_.reset();
 }
 
 }  // namespace skerry::policy

@@ -1,20 +1,25 @@
-// View: what a node's mirror has of policies and parties. Each object is parsed once.
+// View: what a node's mirror has of policies and parties. Each version of an object is parsed once.
 #pragma once
 
-#include <map>
+#include <array>
+#include <atomic>
+#include <set>
 #include <string>
 
 #include "kube/api/network_policy.h"
 #include "kube/client/node_sources.h"
-#include "net/policy/plan.h"
+#include "lib/base/guarded.h"
+#include "net/policy/planner.h"
 
 namespace skerry::policy {
 
 class View {
  public:
-  // Adds its collections to the mirror. `changed` must only note that.
+  // Adds its collections to the mirror. The two functions must only note the change: the second is for identities,
+  // the first for all else.
   View(client::NodeSources& sources, std::string node, std::vector<IpRange> pod_ranges,
-       const std::vector<IpAddress>& dns, const std::function<void()>& changed);
+       const std::vector<IpAddress>& dns, const std::function<void()>& changed,
+       const std::function<void()>& identity_changed);
 
   // Any thread.
   bool has_policies() const;
@@ -26,15 +31,24 @@ class View {
 
   // For one thread at a time. The node knows its own `pods` better than the server does.
   std::vector<PodPlan> plan(const std::vector<const Party*>& pods);
+  bool is_plan_current();  // nothing that has changed in the mirror since affects the last plan
   void forget();
 
  private:
+  // The keys that have changed in each collection: the policies by Tier, the identities, and the nodes.
+  using Changes = std::array<std::set<std::string>, 5>;
+
+  bool note_change(size_t collection, const std::string& key);  // false: there is no planner
+  void read_changes();
+  void read_object(size_t collection, const std::string& key, const api::ObjectPtr& object);
+
   client::NodeSources& sources_;
   const std::string node_;
   const std::vector<IpRange> pod_ranges_;
   const Party dns_;
-  std::map<api::ObjectPtr, Policy> policies_;
-  std::map<api::ObjectPtr, Party> parties_;
+  std::atomic<int64_t> policy_count_{0};     // as the handlers have heard
+  Guarded<std::optional<Changes>> changes_;  // only while there is a planner
+  std::optional<Planner> planner_;
 };
 
 }  // namespace skerry::policy
