@@ -43,6 +43,67 @@ void copy_infrastructure(const Item& gateway, Json& metadata) {
   metadata["annotations"][kCopied] = json::dump(keys);
 }
 
+std::string front_slice_name(const Json& service, const std::string& family, size_t index) {
+  return json::str(service, {"metadata", "name"}) + "." + to_lower(family) +
+         (index == 0 ? "" : "." + std::to_string(index + 1));
+}
+
+using NodeAddresses = std::map<std::string, IpAddress>;  // by name
+
+Json front_slice(const Json& service, const std::string& family, size_t index, const NodeAddresses& nodes) {
+  Json slice;
+  Json& metadata = slice["metadata"];
+  metadata["name"] = front_slice_name(service, family, index);
+  metadata["namespace"] = json::str(service, {"metadata", "namespace"});
+  metadata["ownerReferences"] = controlled_by("v1", "Service", service);
+  metadata["labels"]["kubernetes.io/service-name"] = json::str(service, {"metadata", "name"});
+  metadata["labels"]["endpointslice.kubernetes.io/managed-by"] = "gateway.skerry.io";
+  metadata["labels"][api::kGatewayPart] = "true";
+  slice["addressType"] = family;
+  for (const Json& of_service : json::list_of(json::find(service, "spec"), "ports")) {
+    Json& port = slice["ports"].emplace_back();
+    for (const char* field : {"name", "protocol"}) port[field] = json::str(of_service, field);
+    port["port"] = json::integer(of_service, "nodePort");
+  }
+  Json& endpoints = slice["endpoints"];
+  for (const auto& [name, address] : nodes) {
+    Json& endpoint = endpoints.emplace_back();
+    endpoint["addresses"].push_back(address.str());
+    endpoint["nodeName"] = name;
+    endpoint["conditions"]["ready"] = true;
+  }
+  return slice;
+}
+
+// A node that is not ready is among them: it may only have lost its server, and nobody but itself is led to it.
+NodeAddresses addresses_of_family(const std::vector<Machine>& machines, bool v4) {
+  NodeAddresses nodes;
+  for (const Machine& machine : machines)
+    for (const IpAddress& address : machine.addresses)
+      if (address.is_v4() == v4) nodes.try_emplace(machine.name, address);
+  return nodes;
+}
+
+void add_slices_of_family(const Json& service, const std::string& family, NodeAddresses unplaced, const FindSlice& find,
+                          FrontSlices& out) {
+  std::vector<NodeAddresses> slices;
+  for (Json there; !(there = find(front_slice_name(service, family, slices.size()))).is_null();) {
+    NodeAddresses& nodes = slices.emplace_back();
+    for (const Json& endpoint : json::list_of(there, "endpoints"))
+      if (nodes.size() < kMostEndpointsOfSlice) nodes.insert(unplaced.extract(json::str(endpoint, "nodeName")));
+  }
+  for (size_t i = 0; i == 0 || !unplaced.empty(); i++) {
+    NodeAddresses& nodes = i < slices.size() ? slices[i] : slices.emplace_back();
+    while (!unplaced.empty() && nodes.size() < kMostEndpointsOfSlice) nodes.insert(unplaced.extract(unplaced.begin()));
+  }
+  // Only from the end, because the search above stops at the first missing name.
+  while (slices.size() > 1 && slices.back().empty()) {
+    slices.pop_back();
+    out.unused.push_back(front_slice_name(service, family, slices.size()));
+  }
+  for (size_t i = 0; i < slices.size(); i++) out.wanted.push_back(front_slice(service, family, i, slices[i]));
+}
+
 }  // namespace
 
 std::string front_key(const Item& gateway) {
@@ -91,36 +152,10 @@ Json front_service(const Item& gateway, const std::vector<Listener>& listeners, 
   return there;
 }
 
-// A node that is not ready is among them: it may only have lost its server, and nobody but itself is led to it.
-std::vector<Json> front_slices(const Json& service, const std::vector<Machine>& machines) {
-  std::vector<Json> slices;
-  const std::string name = json::str(service, {"metadata", "name"});
-  for (const std::string& family : json::strings(json::find(service, {"spec", "ipFamilies"}))) {
-    Json& slice = slices.emplace_back();
-    Json& metadata = slice["metadata"];
-    metadata["name"] = name + "." + to_lower(family);
-    metadata["namespace"] = json::str(service, {"metadata", "namespace"});
-    metadata["ownerReferences"] = controlled_by("v1", "Service", service);
-    metadata["labels"]["kubernetes.io/service-name"] = name;
-    metadata["labels"]["endpointslice.kubernetes.io/managed-by"] = "gateway.skerry.io";
-    metadata["labels"][api::kGatewayPart] = "true";
-    slice["addressType"] = family;
-    for (const Json& of_service : json::list_of(json::find(service, "spec"), "ports")) {
-      Json& port = slice["ports"].emplace_back();
-      for (const char* field : {"name", "protocol"}) port[field] = json::str(of_service, field);
-      port["port"] = json::integer(of_service, "nodePort");
-    }
-    Json& endpoints = slice["endpoints"];
-    for (const Machine& machine : machines)
-      for (const IpAddress& address : machine.addresses) {
-        if (address.is_v4() != (family == "IPv4") || endpoints.size() >= kMostEndpointsOfSlice) continue;
-        Json& endpoint = endpoints.emplace_back();
-        endpoint["addresses"].push_back(address.str());
-        endpoint["nodeName"] = machine.name;
-        endpoint["conditions"]["ready"] = true;
-        break;
-      }
-  }
+FrontSlices front_slices(const Json& service, const std::vector<Machine>& machines, const FindSlice& find) {
+  FrontSlices slices;
+  for (const std::string& family : json::strings(json::find(service, {"spec", "ipFamilies"})))
+    add_slices_of_family(service, family, addresses_of_family(machines, family == "IPv4"), find, slices);
   return slices;
 }
 

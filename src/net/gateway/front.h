@@ -20,7 +20,14 @@ std::string front_port_name(const Listener& listener);
 
 // `there` (or null), as it should be. What others have added to it stays.
 Json front_service(const Item& gateway, const std::vector<Listener>& listeners, Json there);
-// One for each family.
-std::vector<Json> front_slices(const Json& service, const std::vector<Machine>& machines);
+
+// The EndpointSlices that list all nodes, 1,000 in each. A node stays in the slice that it is in: moved to another, it
+// could be in none for a moment.
+struct FrontSlices {
+  std::vector<Json> wanted;
+  std::vector<std::string> unused;  // the names of those to delete
+};
+using FindSlice = std::function<Json(const std::string& name)>;  // null: it does not exist
+FrontSlices front_slices(const Json& service, const std::vector<Machine>& machines, const FindSlice& find);
 
 }  // namespace skerry::gateway

@@ -104,8 +104,10 @@ class Warden final : public client::AddOn, client::Reconciler {
   }
 
   // From now on a change of it is heard.
+  void follow(const api::Gvr& gvr, const std::string& key) { read_.lock()->insert(gvr.resource + " " + key); }
+
   Json find(const api::Gvr& gvr, const std::string& key) {
-    read_.lock()->insert(gvr.resource + " " + key);
+    follow(gvr, key);
     const api::ObjectPtr object = context_.caches.of(gvr).get(key);
     return object ? object->json() : Json();
   }
@@ -185,7 +187,7 @@ class Warden final : public client::AddOn, client::Reconciler {
   // Makes the object have what `wanted` has at the top and in its metadata.
   Status put(const api::Gvr& gvr, const std::string& key, Json wanted) {
     const auto [ns, name] = api::split_key(key);
-    (void)find(gvr, key);
+    follow(gvr, key);
     // Not from the cache, which may not show yet what was written a moment ago.
     const api::ObjectPtr object = context_.client.get(gvr, ns, name).value_or(nullptr);
     wanted["metadata"]["name"] = name;
@@ -225,13 +227,27 @@ class Warden final : public client::AddOn, client::Reconciler {
     Json service = served.service;
     if (service != find(api::kServices, front_key(gateway)))
       service = TRY(context_.client.update(api::kServices, gateway.ns, service))->json();
-    for (const Json& slice : front_slices(service, machines))
-      TRY(put(api::kEndpointSlices, api::make_key(gateway.ns, json::str(slice, {"metadata", "name"})), slice));
+    return write_slices(gateway.ns, service, machines);
+  }
+
+  Status write_slices(const std::string& ns, const Json& service, const std::vector<Machine>& machines) {
+    Status read;
+    // Not from the cache, which may not show yet where a node was placed a moment ago.
+    const FrontSlices slices = front_slices(service, machines, [&](const std::string& name) {
+      const auto slice = context_.client.get(api::kEndpointSlices, ns, name);
+      if (!slice && !slice.error().is(Reason::kNotFound)) read = slice.error();
+      return slice ? (*slice)->json() : Json();
+    });
+    TRY(read);
+    for (const Json& slice : slices.wanted)
+      TRY(put(api::kEndpointSlices, api::make_key(ns, json::str(slice, {"metadata", "name"})), slice));
+    for (const std::string& name : slices.unused)
+      TRY(remove_if_there(context_.client, api::kEndpointSlices, api::make_key(ns, name)));
     return {};
   }
 
   Status write_charter(const GatewayCharter& charter) {
-    (void)find(api::kServices, GatewayCharter::kKey);
+    follow(api::kServices, GatewayCharter::kKey);
     if (charter.plans.empty()) return client::remove_charter(context_.client, GatewayCharter::kName);
     Json service = charter.service();
     api::put_ingress_settings(service, settings_);

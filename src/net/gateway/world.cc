@@ -1,5 +1,7 @@
 #include "net/gateway/world.h"
 
+#include <algorithm>
+
 #include "kube/api/selector.h"
 #include "lib/http/tls.h"
 
@@ -34,10 +36,10 @@ Found World::follow(const Item& from, const Json& reference, const Referent& ref
   const std::string ns = json::str(reference, "namespace", from.ns), name = json::str(reference, "name");
   Found found{api::make_key(ns, name).substr(0, kLongerThanAnyKey)};
   const std::string what = referent.kind + (" " + found.key);
-  bool permitted = ns == from.ns;
-  for (const Item& item : items)
-    permitted =
-        permitted || (item.ns == ns && item.kind == "ReferenceGrant" && grants(item, from, referent.kind, name));
+  const bool permitted =
+      ns == from.ns || std::ranges::any_of(items, [&](const Item& item) {
+        return item.ns == ns && item.kind == "ReferenceGrant" && grants(item, from, referent.kind, name);
+      });
   if (!json::str(reference, "group").empty() || json::str(reference, "kind", referent.kind) != referent.kind)
     found.fault = {referent.wrong_kind, found.key + " has to be a " + referent.kind};
   else if (!permitted) found.fault = {"RefNotPermitted", "no ReferenceGrant allows the use of " + what};
