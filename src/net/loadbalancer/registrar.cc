@@ -1,5 +1,7 @@
 #include "net/loadbalancer/registrar.h"
 
+#include <algorithm>
+
 #include "kube/api/endpoint_slice.h"
 #include "kube/api/finalizers.h"
 #include "kube/api/ingress.h"
@@ -11,10 +13,19 @@ namespace skerry::balancer {
 namespace {
 
 constexpr const char* kCleanupFinalizer = "service.kubernetes.io/load-balancer-cleanup";
+constexpr const char* kBalancedIndex = "balanced";  // also its only value
 
 // Without parsing: it is asked at each change of an endpoint.
 bool may_follow_pods(const api::Object& service) {
   return may_be_balanced(service) && std::string_view(*service.bytes()).find("\"Local\"") != std::string_view::npos;
+}
+
+std::set<std::string> nodes_with_ready_pods(const api::ObjectPtr& slice) {
+  std::set<std::string> nodes;
+  const Json object = slice ? slice->json() : Json();
+  for (const Json& endpoint : json::list_of(object, "endpoints"))
+    if (json::boolean(endpoint, {"conditions", "ready"}, true)) nodes.insert(json::str(endpoint, "nodeName"));
+  return nodes;
 }
 
 class Registrar final : public client::AddOn, client::Reconciler {
@@ -35,10 +46,16 @@ class Registrar final : public client::AddOn, client::Reconciler {
       for (const api::ObjectPtr& service : {before, after})
         if (service && (may_be_balanced(*service) || api::IngressCharter::stands_in(*service))) look();
     });
+    services_.add_index(kBalancedIndex, [](const api::Object& service) {
+      const bool matters = may_be_balanced(service) || api::IngressCharter::stands_in(service);
+      return matters ? std::vector<std::string>{kBalancedIndex} : std::vector<std::string>();
+    });
     slices_.add_index("service", [](const api::Object& slice) { return std::vector{api::service_of_slice(slice)}; });
     slices_.add_handler([this](Object before, Object after) {
       const api::ObjectPtr service = services_.get(api::service_of_slice(after ? *after : *before));
-      if (service && may_follow_pods(*service)) look();
+      if (!service || !may_follow_pods(*service)) return;
+      const bool same_service = before && after && api::service_of_slice(*before) == service->key();
+      if (!same_service || nodes_with_ready_pods(before) != nodes_with_ready_pods(after)) look();
     });
     pools_.add_handler([this](Object, Object) { look(); });
   }
@@ -71,22 +88,29 @@ class Registrar final : public client::AddOn, client::Reconciler {
   Candidate candidate_of(const api::Object& service) const {
     Candidate candidate{service.json()};
     if (json::str(candidate.service, {"spec", "externalTrafficPolicy"}) != "Local") return candidate;
-    for (const api::ObjectPtr& object : slices_.by_index("service", service.key())) {
-      const Json slice = object->json();
-      for (const Json& endpoint : json::list_of(slice, "endpoints"))
-        if (json::boolean(endpoint, {"conditions", "ready"}, true))
-          candidate.nodes_with_pods.insert(json::str(endpoint, "nodeName"));
-    }
+    for (const api::ObjectPtr& slice : slices_.by_index("service", service.key()))
+      candidate.nodes_with_pods.merge(nodes_with_ready_pods(slice));
     return candidate;
   }
 
+  // The cache only names them: its copies may lack what was given a moment ago, which would then be given twice.
+  Result<std::vector<api::ObjectPtr>> read_balanced() {
+    std::vector<api::ObjectPtr> services;
+    for (const api::ObjectPtr& cached : services_.by_index(kBalancedIndex, kBalancedIndex)) {
+      auto service = client_.get(api::kServices, cached->meta().ns, cached->meta().name);
+      if (service) services.push_back(std::move(*service));
+      else if (!service.error().is(Reason::kNotFound)) return service.error();
+    }
+    std::ranges::sort(services, {}, &api::Object::key);
+    return services;
+  }
+
   Result<client::Outcome> reconcile(const client::Key&) override {
-    // Not from the cache: it may lack what was given a moment ago, which would then be given twice.
-    const api::List all = TRY(client_.list(api::kServices));
+    const std::vector<api::ObjectPtr> all = TRY(read_balanced());
     std::vector<api::ObjectPtr> objects;
     std::vector<Candidate> candidates;
     std::vector<ReservedPorts> reserved = options_.reserved;
-    for (const api::ObjectPtr& service : all.items) {
+    for (const api::ObjectPtr& service : all) {
       if (api::IngressCharter::stands_in(*service))
         for (int64_t port : options_.ingress_ports) reserved.push_back({"TCP", port, port, "Ingresses"});
       if (!may_be_balanced(*service)) continue;
