@@ -3,15 +3,14 @@
 #include <algorithm>
 #include <atomic>
 
-#include "kube/api/endpoint_slice.h"
 #include "kube/api/gateway.h"
 #include "kube/api/ingress_references.h"
 #include "kube/api/machine.h"
-#include "kube/client/tenant_calls.h"
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
 #include "net/certificates/responder.h"
 #include "net/ingress/client_tls.h"
+#include "net/ingress/endpoint_tracker.h"
 #include "net/ingress/external_names.h"
 #include "net/ingress/pod_tls.h"
 #include "net/ingress/remarks.h"
@@ -26,6 +25,7 @@ constexpr seconds kTryPortAgain{2}, kTryProxyAgain{1};
 // date, or for this long if the server cannot be reached.
 constexpr seconds kCatchUpTimeout{10};
 constexpr milliseconds kCatchUpPoll{100};
+constexpr char kEndpointsKey[] = "endpoints";  // only EndpointSlices have changed
 
 bool asks_the_same(const api::Object& a, const api::Object& b) {
   return a.meta().uid == b.meta().uid && a.meta().generation == b.meta().generation &&
@@ -51,6 +51,7 @@ class NodeEntrance final : public Entrance, client::Reconciler {
         ingresses_(p_.mirror.add_source(api::kIngresses, api::IngressCharter::kName, {})),
         services_(p_.mirror.source(api::kServices)),
         slices_(p_.mirror.source(api::kEndpointSlices)),
+        endpoints_(services_, slices_),
         remarks_(ingresses_,
                  [this](const client::ObjectReference& ingress, const Remark& remark) {
                    p_.events.record(Remarks::kEventSource, ingress, "Warning", remark.reason, remark.message);
@@ -77,14 +78,15 @@ class NodeEntrance final : public Entrance, client::Reconciler {
     using Object = const api::ObjectPtr&;
     services_.add_handler([this](Object before, Object after) {
       const api::Object& service = after ? *after : *before;
-      if (api::IngressCharter::stands_in(service) || service.key() == issuer::kChallengesKey ||
-          named_services_.lock()->contains(service.key()))
-        rules_changed();
-      else service_changed(service.key());
+      const bool in_rules = api::IngressCharter::stands_in(service) || service.key() == issuer::kChallengesKey ||
+                            named_services_.lock()->contains(service.key());
+      if (!in_rules && !endpoints_.is_backend(service.key())) return;
+      if (before && after && without_history(before->json()) == without_history(after->json())) return;
+      if (in_rules) rules_changed();
+      else look();
     });
     slices_.add_handler([this](Object before, Object after) {
-      for (Object slice : {before, after})
-        if (slice) service_changed(api::service_of_slice(*slice));
+      if (endpoints_.note_slice(before, after)) controller_.enqueue(kEndpointsKey);
     });
     catch_up_deadline_ = p_.executor.clock().mono() + kCatchUpTimeout;
     if (supervisor_.has_processes()) look();
@@ -123,16 +125,30 @@ class NodeEntrance final : public Entrance, client::Reconciler {
     const api::ObjectPtr object = ingresses_.get(key);
     const Json ingress = object ? object->json() : Json();
     std::set<client::Reference> secrets;
-    if (object && api::IngressCharter::of(services_.get(api::IngressCharter::kKey)).serves(ingress))
+    if (const api::ObjectPtr charter = services_.get(api::IngressCharter::kKey); charter != charter_) {
+      charter_ = charter;
+      served_classes_ = api::IngressCharter::of(charter).classes;
+    }
+    if (object && served_classes_.contains(api::ingress_class_of(ingress)))
       for (const std::string& name : api::secrets_of_ingress(ingress))
         secrets.insert({api::kSecrets, object->meta().ns, name});
     p_.mirror.keep("the Ingress " + key, std::move(secrets), [this] { look(); });
   }
-  void service_changed(const std::string& key) {
-    if (backend_services_.lock()->contains(key)) look();
+
+  Result<client::Outcome> reconcile(const client::Key& key) override {
+    if (key != kEndpointsKey) return update_all();
+    if (!proxy_is_current_ || !update_endpoints()) look();
+    return client::Outcome{};
   }
 
-  Result<client::Outcome> reconcile(const client::Key&) override {
+  bool update_endpoints() {
+    const Json changes = endpoints_.take_changes();
+    if (!changes.empty()) proxy_is_current_ = supervisor_.set_endpoints(json::dump(changes)).has_value();
+    return proxy_is_current_;
+  }
+
+  Result<client::Outcome> update_all() {
+    proxy_is_current_ = false;
     const bool was_current = is_mirror_current();
     waits_for_lookup_ = false;
     if (catching_up_ && should_wait(was_current)) return client::Outcome{kCatchUpPoll};
@@ -153,6 +169,7 @@ class NodeEntrance final : public Entrance, client::Reconciler {
       return client::Outcome{std::chrono::ceil<milliseconds>(retry_at_ - now)};
     } else if (auto served = supervisor_.serve({rules_, json::dump(secrets), endpoints, table_.doors})) {
       refused = std::move(*served);
+      proxy_is_current_ = true;
     } else {
       LOG_WARN("ingress", "cannot update the proxy: " << served.error().message);
       retry_at_ = now + kTryProxyAgain;
@@ -244,9 +261,6 @@ class NodeEntrance final : public Entrance, client::Reconciler {
     table_.doors = std::move(made.table.doors);
     table_.targets = std::move(made.table.targets);
     served_ = std::move(made.needs);
-    auto backend_services = backend_services_.lock();
-    backend_services->clear();
-    for (const Target& target : table_.targets) backend_services->insert(target.service);
   }
 
   bool is_of_cluster(const IpAddress& address) const {
@@ -272,30 +286,22 @@ class NodeEntrance final : public Entrance, client::Reconciler {
   }
 
   Json gather_endpoints(std::set<Remark>& remarks) {
-    Json endpoints = Json::object();
     std::set<std::string> external_hosts;
-    std::map<std::string, std::vector<api::ObjectPtr>> slices_of;
-    for (const api::ObjectPtr& slice : slices_.all()) slices_of[api::service_of_slice(*slice)].push_back(slice);
-    for (TargetId id = 0; id < table_.targets.size(); id++) {
-      const Target& target = table_.targets[id];
-      const api::ObjectPtr service = services_.get(target.service);
-      std::vector<Json> slices;
-      for (const api::ObjectPtr& slice : slices_of[target.service]) slices.push_back(slice->json());
+    EndpointTracker::All all = endpoints_.resolve_all(table_.targets, [&](const Target& target) {
       external_hosts.insert(target.external_host);
-      auto found = !target.external_host.empty()
-                       ? external_endpoints_of(target)
-                       : endpoints_of(service ? service->json() : Json(), slices, target.port, target.udp);
-      if (!found) found.error().message = "Service " + target.service + " " + found.error().message;
-      // For every other kind than kAuthUrl, only skerry.io/calls-from invites.
-      const auto kind = target.guest_for_auth ? client::CallKind::kAuthUrl : client::CallKind::kAnalysis;
-      if (found && !target.guest.empty())
-        if (Status invited = check_invitation(service->json(), target.guest, kind); !invited) found = invited.error();
-      for (const Needs& needs : served_)
-        if (!found && needs.targets.contains(id)) remarks.insert({needs.ingress, "BadBackend", found.error().message});
-      endpoints[endpoints_key(target)] = found ? endpoints_to_json(*found) : Json::array();
-    }
+      return external_endpoints_of(target);
+    });
     if (external_names_) external_names_->keep_only(external_hosts);
-    return endpoints;
+    add_remarks("BadBackend", all.errors, remarks);
+    return std::move(all.endpoints);
+  }
+
+  // For each Ingress that needs one of these targets.
+  void add_remarks(const char* reason, const std::map<TargetId, std::string>& errors, std::set<Remark>& remarks) const {
+    for (const Needs& needs : served_)
+      for (const TargetId id : needs.targets)
+        if (const auto error = errors.find(id); error != errors.end())
+          remarks.insert({needs.ingress, reason, error->second});
   }
 
   Json gather_secrets(std::set<Remark>& remarks) {
@@ -349,28 +355,29 @@ class NodeEntrance final : public Entrance, client::Reconciler {
   Json gather_pod_secrets(std::set<Remark>& remarks) {
     Json secrets = Json::object();
     std::vector<http::SslContext> in_use;  // so that they stay cached
+    std::map<TargetId, std::string> errors;
     for (TargetId id = 0; id < table_.targets.size(); id++) {
       const Target& target = table_.targets[id];
       if (!target.tls) continue;
       const auto context = pod_context_of(target, secrets);
       if (context) in_use.push_back(*context);
-      const bool is_wrong = !context && !context.error().is(Reason::kServiceUnavailable);  // else it is on its way
-      for (const Needs& needs : served_)
-        if (is_wrong && needs.targets.contains(id))
-          remarks.insert(
-              {needs.ingress, "BadSecret", "Secret " + target.trust.secret + ": " + context.error().message});
+      else if (!context.error().is(Reason::kServiceUnavailable))  // else it is on its way
+        errors[id] = "Secret " + target.trust.secret + ": " + context.error().message;
     }
+    add_remarks("BadSecret", errors, remarks);
     pod_tls_.forget_the_unused();
     return secrets;
   }
 
   const Parts p_;
   client::ObjectSource &ingresses_, &services_, &slices_;
-  Mutex keeping_;  // an Ingress and the charter may change at once
+  EndpointTracker endpoints_;
+  Mutex keeping_;           // an Ingress and the charter may change at once; guards the next two
+  api::ObjectPtr charter_;  // It lists all hosts, so it is parsed only when it has changed.
+  std::set<std::string> served_classes_;
   std::atomic<bool> rules_changed_{true};
-  Guarded<std::set<std::string>> backend_services_;  // those in the table
-  Guarded<std::set<std::string>> named_services_;    // those that the translation has read
-  Guarded<Json> answered_;                           // the tokens of challenges
+  Guarded<std::set<std::string>> named_services_;  // those that the translation has read
+  Guarded<Json> answered_;                         // the tokens of challenges
 
   // The reconcile's own.
   issuer::Answers answers_;
@@ -383,6 +390,7 @@ class NodeEntrance final : public Entrance, client::Reconciler {
   bool keeps_references_ = false;
   std::optional<ExternalNames> external_names_;
   bool catching_up_ = true;
+  bool proxy_is_current_ = false;  // it has the table and all that endpoints_ has returned
   bool waits_for_lookup_ = false;  // an object or a host's address is not known yet
   MonoTime catch_up_deadline_{}, retry_at_{};
   Remarks remarks_;

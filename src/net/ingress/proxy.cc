@@ -47,6 +47,12 @@ void Proxy::set(Setup setup) {
   loop_.post([this, next = std::make_shared<Setup>(std::move(setup))] { board_.set(std::move(*next)); });
 }
 
+void Proxy::set_endpoints(EndpointChanges changes) {
+  loop_.post([this, changes = std::move(changes)] {
+    for (const auto& [id, endpoints] : changes) board_.backends[id]->set_endpoints(endpoints);
+  });
+}
+
 void Proxy::set_ports(const std::map<Port, os::Fd>& sockets) {
   auto before = std::exchange(ports_, {});
   for (const auto& [port, socket] : sockets) ports_.insert(before.extract(port));

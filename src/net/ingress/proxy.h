@@ -17,6 +17,8 @@ class Proxy {
 
   // For the requests and handshakes that come from now on. No connection ends for it.
   void set(Setup setup);
+  // The same for some targets of the last setup.
+  void set_endpoints(EndpointChanges changes);
   // Serves copies of these sockets, and closes all other ports. A port that is open keeps the socket that it has.
   void set_ports(const std::map<Port, os::Fd>& sockets);
 

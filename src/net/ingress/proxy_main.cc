@@ -149,12 +149,17 @@ class ProxyMain {
   }
 
   Status set(const Json& request) {
-    if (!proxy_) {
+    const bool is_first = !proxy_;
+    if (is_first) {
       const Json& own = json::find(request, "defaultCertificate");
       proxy_ = TRY(Proxy::start({json::str(own, "certificate"), json::str(own, "key")}, arguments_.access_log_file));
     }
-    builder_.update(request);
-    proxy_->set(builder_.setup());
+    if (is_first || request.contains("rules") || request.contains("secrets")) {
+      builder_.update(request);
+      proxy_->set(builder_.setup());
+    } else {
+      proxy_->set_endpoints(builder_.update_endpoints(json::find(request, "endpoints")));
+    }
     if (!request.contains("ports")) return {};
     auto offered = std::exchange(sockets_, {});
     for (const Json& port : json::list_of(request, "ports")) sockets_.insert(offered.extract(port_from_json(port)));

@@ -17,6 +17,8 @@ struct Endpoint {
   auto operator<=>(const Endpoint&) const = default;
 };
 
+using EndpointChanges = std::map<TargetId, std::vector<Endpoint>>;
+
 // The proxy dials from the node, so it must not reach loopback, link-local or a cloud's metadata addresses.
 bool may_be_dialled(const IpAddress& address);
 

@@ -36,7 +36,7 @@ void SetupBuilder::update(const Json& message) {
   if (!rules.is_null()) read_rules(Rules::from_json(rules));
   if (!secrets.is_null()) read_secrets(secrets);
   if (!rules.is_null() || !secrets.is_null()) apply_secrets_to_table();
-  read_endpoints(json::find(message, "endpoints"));
+  update_endpoints(json::find(message, "endpoints"));
 }
 
 void SetupBuilder::read_rules(const Rules& rules) {
@@ -47,6 +47,9 @@ void SetupBuilder::read_rules(const Rules& rules) {
   setup_.table = std::make_shared<Table>(std::move(made.table));
   setup_.settings = rules.settings;
   setup_.endpoints.assign(setup_.table->targets.size(), {});
+  targets_by_key_.clear();
+  for (TargetId id = 0; id < setup_.table->targets.size(); id++)
+    targets_by_key_.emplace(endpoints_key(setup_.table->targets[id]), id);
   auto before = std::exchange(setup_.tallies, {});
   for (const Target& target : setup_.table->targets) {
     const auto& had = before[target.service];
@@ -83,10 +86,12 @@ void SetupBuilder::apply_secrets_to_table() {
   pod_tls_.forget_the_unused();
 }
 
-void SetupBuilder::read_endpoints(const Json& endpoints) {
-  for (TargetId id = 0; id < setup_.table->targets.size(); id++)
-    if (const Json& list = json::find(endpoints, endpoints_key(setup_.table->targets[id])); !list.is_null())
-      setup_.endpoints[id] = endpoints_from_json(list);
+EndpointChanges SetupBuilder::update_endpoints(const Json& endpoints) {
+  EndpointChanges changes;
+  for (const auto& item : json::object_or_empty(endpoints).items())
+    for (auto [it, end] = targets_by_key_.equal_range(item.key()); it != end; ++it)
+      changes[it->second] = setup_.endpoints[it->second] = endpoints_from_json(item.value());
+  return changes;
 }
 
 }  // namespace skerry::ingress

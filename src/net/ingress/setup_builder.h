@@ -3,7 +3,7 @@
 //
 //   rules      Rules::json()
 //   secrets    {"certificates", "passwords", "podTls": {"namespace/name": Secret}, "authorities": {the same: PEM}}
-//   endpoints  {endpoints_key(): endpoints_to_json()}
+//   endpoints  {endpoints_key(): endpoints_to_json()}: of all targets after new rules, otherwise of any of them
 #pragma once
 
 #include "net/ingress/pod_tls.h"
@@ -22,16 +22,18 @@ class SetupBuilder {
   explicit SetupBuilder(GuestTranslator add_guest) : add_guest_(std::move(add_guest)) {}
 
   void update(const Json& message);
+  // For a message that has only endpoints. Returns those of the targets that it names, and looks at no others.
+  EndpointChanges update_endpoints(const Json& endpoints);
   const Setup& setup() const { return setup_; }
 
  private:
   void read_rules(const Rules& rules);
   void read_secrets(const Json& secrets);
   void apply_secrets_to_table();
-  void read_endpoints(const Json& endpoints);
 
   const GuestTranslator add_guest_;
   Setup setup_;
+  std::multimap<std::string, TargetId> targets_by_key_;  // by endpoints_key()
   Json secrets_;
   std::map<std::string, std::string> authorities_of_rules_;
   std::vector<issuer::Challenge> challenges_;

@@ -65,6 +65,14 @@ Result<Supervisor::Refused> Supervisor::serve(const Update& update) {
   return refused;
 }
 
+Status Supervisor::set_endpoints(std::string_view endpoints) {
+  const MutexLock lock(mutex_);
+  if (!current_) return Error(Reason::kServiceUnavailable, "no proxy process is serving");
+  TRY(current_->call(set_request(endpoints)));
+  drain_others(endpoints);
+  return {};
+}
+
 void Supervisor::remove_failed() {
   for (auto it = processes_.begin(); it != processes_.end();) {
     ProxyProcess& process = **it;

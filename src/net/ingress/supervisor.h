@@ -33,6 +33,8 @@ class Supervisor {
   std::optional<std::set<uint16_t>> inherited_ports() EXCLUDES_LOCK(mutex_);
   // Applies to the requests and handshakes that come from now on. Each call tries refused ports again.
   Result<Refused> serve(const Update& update) EXCLUDES_LOCK(mutex_);
+  // After a successful serve(): changes the endpoints of some targets, in all processes. After an error, serve() again.
+  Status set_endpoints(std::string_view endpoints) EXCLUDES_LOCK(mutex_);
   // Ends all processes and closes the ports.
   void stop_serving() EXCLUDES_LOCK(mutex_);
   // Leaves the processes running for the next Skerry.
