@@ -1,6 +1,7 @@
 #include "lib/base/executor.h"
 
 #include <exception>
+#include <optional>
 
 #include "lib/base/log.h"
 #include "lib/base/small_blocks.h"
@@ -9,6 +10,7 @@ namespace skerry {
 
 namespace {
 constexpr seconds kIdleTime{30};
+constexpr seconds kTimerIdleTime{2};         // without any timer
 constexpr milliseconds kKeepBlocksFor{200};  // without work
 constexpr size_t kFewBlocks = 4 << 10;       // bytes: not worth waking up for
 constexpr size_t kMostAway = 64;
@@ -104,26 +106,30 @@ void Executor::stop() {
 
 void Executor::run_worker(Workers::iterator self) {
   const AtWork here(*this);
-  SmallBlocks blocks;
+  std::optional<SmallBlocks> blocks;
   std::unique_lock l(mutex_);
+  // Each worker that ends joins those before it, so that a pool without new work keeps one stack at most.
+  const auto retire = [&] {
+    Workers earlier;
+    earlier.swap(ended_);
+    ended_.splice(ended_.end(), workers_, self);
+    l.unlock();
+  };
   for (;;) {
     while (queue_.empty() && !stopping_) {
-      if (blocks.kept() > kFewBlocks) {
-        if (!wait_for_work(l, *self, kKeepBlocksFor)) blocks.give_back();
+      if (blocks && blocks->kept() > kFewBlocks) {
+        if (!wait_for_work(l, *self, kKeepBlocksFor)) blocks->give_back();
         continue;
       }
       if (wait_for_work(l, *self, kIdleTime)) continue;
-      ended_.splice(ended_.end(), workers_, self);
-      return;
+      return retire();
     }
     if (stopping_) return;
-    if (workers_.size() > max_threads_ + away_) {  // it stood in for one who is back
-      ended_.splice(ended_.end(), workers_, self);
-      return;
-    }
+    if (workers_.size() > max_threads_ + away_) return retire();  // it stood in for one who is back
     auto work = std::move(queue_.front());
     queue_.pop_front();
     l.unlock();
+    if (!blocks && SmallBlocks::is_used_in_executors()) blocks.emplace();
     try {
       work();
     } catch (const std::exception& e) {
@@ -146,8 +152,10 @@ void Executor::run_timer() {
   std::unique_lock l(mutex_);
   while (!stopping_) {
     if (timers_.empty()) {
-      timer_changed_.wait(l);
-      continue;
+      const TimerId next = next_timer_;
+      if (timer_changed_.wait_for(l, kTimerIdleTime, [&] { return stopping_ || next_timer_ != next; })) continue;
+      ended_.emplace_back().thread.swap(timer_thread_);
+      return;
     }
     MonoTime due = timers_.begin()->first.first;
     if (clock_.mono() < due) {

@@ -3,11 +3,15 @@
 #include <doctest/doctest.h>
 
 #include <atomic>
+#include <filesystem>
+#include <fstream>
 #include <future>
 #include <set>
 #include <stdexcept>
 
 #include "lib/base/guarded.h"
+#include "lib/base/sanitized.h"
+#include "lib/base/small_blocks.h"
 
 using namespace skerry;
 
@@ -128,4 +132,52 @@ TEST_CASE("executor: who waits for somebody outside leaves his place to others, 
   done.get_future().wait();  // without him
   CHECK(most == 1);
   come.set_value();
+}
+
+TEST_CASE("executor: the timer thread ends when there are no timers, and starts again for the next one") {
+  const auto has_timer_thread = [] {
+    for (const auto& task : std::filesystem::directory_iterator("/proc/self/task"))
+      if (std::string name; std::getline(std::ifstream(task.path() / "comm"), name) && name == "rare timer")
+        return true;
+    return false;
+  };
+  const SystemClock clock;
+  std::promise<void> first, second;
+  Executor executor(1, clock, "rare");
+  const Executor::TimerId distant = executor.post_after(seconds(3600), [] {});
+  executor.post_after(milliseconds(1), [&] { first.set_value(); });
+  REQUIRE(first.get_future().wait_for(seconds(30)) == std::future_status::ready);
+  CHECK(has_timer_thread());
+
+  // The timer thread notices the cancellation when it next wakes up.
+  executor.post_after(milliseconds(1), [] {});
+  REQUIRE(executor.cancel(distant));
+  for (int i = 0; i < 600 && has_timer_thread(); ++i) sleep_for(milliseconds(50));
+  CHECK_FALSE(has_timer_thread());
+
+  executor.post_after(milliseconds(1), [&] { second.set_value(); });
+  CHECK(second.get_future().wait_for(seconds(30)) == std::future_status::ready);
+}
+
+TEST_CASE("executor: its threads keep small blocks only once that is switched on") {
+  if (kSanitized) {
+    MESSAGE("skipped: a sanitizer replaces the allocator");
+    return;
+  }
+  const SystemClock clock;
+  Executor executor(1, clock);
+  // A SmallBlocks keeps something only if its thread has no other.
+  const auto worker_has_small_blocks = [&] {
+    auto kept = std::make_shared<std::promise<size_t>>();
+    executor.post([kept] {
+      const SmallBlocks blocks;
+      ::operator delete(::operator new(16));
+      kept->set_value(blocks.kept());
+    });
+    return kept->get_future().get() == 0;
+  };
+  SmallBlocks::use_in_executors(false);
+  CHECK_FALSE(worker_has_small_blocks());
+  SmallBlocks::use_in_executors(true);
+  CHECK(worker_has_small_blocks());
 }

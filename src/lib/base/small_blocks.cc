@@ -2,6 +2,7 @@
 
 #include <malloc.h>
 
+#include <atomic>
 #include <cstdint>
 #include <cstdlib>
 #include <cstring>
@@ -40,8 +41,12 @@ struct Shelves {
   bool open = false;
 };
 constinit thread_local Shelves shelves;
+constinit std::atomic<bool> used_in_executors{true};
 
 }  // namespace
+
+void SmallBlocks::use_in_executors(bool used) { used_in_executors.store(used, std::memory_order_relaxed); }
+bool SmallBlocks::is_used_in_executors() { return used_in_executors.load(std::memory_order_relaxed); }
 
 SmallBlocks::SmallBlocks() : first_(!std::exchange(shelves.open, true)) {
   if (first_) shelves.room = kMostKept;

@@ -22,6 +22,10 @@ class SmallBlocks {
   SmallBlocks& operator=(const SmallBlocks&) = delete;
   ~SmallBlocks();  // give_back()
 
+  // Whether the threads of executors create one, which is the default. Any thread.
+  static void use_in_executors(bool used);
+  static bool is_used_in_executors();
+
   // On its own thread.
   size_t kept() const;  // bytes
   void give_back();     // to malloc
