@@ -9,6 +9,7 @@
 #include "app/node/data_check.h"
 #include "app/node/follow_address.h"
 #include "app/node/lifecycle.h"
+#include "app/node/memory.h"
 #include "app/node/node.h"
 #include "app/node/node_tunnel.h"
 #include "app/node/stop_deadline.h"
@@ -34,6 +35,7 @@ Result<Ending> serve_agent(const Options& options) {
   os::block_signals();
   watch_for_stop_signal();
   raise_limits();
+  limit_caches_during_start();
   Layout layout = TRY(make_layout(options));
   TRY(lock_data_dir(layout));
   check_data_dir(layout);

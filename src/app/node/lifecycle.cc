@@ -70,6 +70,7 @@ Ending serve_until_stopped(const Layout& layout, const std::function<bool()>& re
     stop = restart || (got > 0 && got != SIGHUP);
     if (stop && !restart) note_stop_signal();
   }
+  end_cache_limits();
   if (!stop) {
     // For `skerry ready`: whose readiness it is.
     if (auto told =

@@ -12,6 +12,7 @@
 #include "app/node/data_check.h"
 #include "app/node/follow_address.h"
 #include "app/node/lifecycle.h"
+#include "app/node/memory.h"
 #include "app/node/node.h"
 #include "app/node/stop_deadline.h"
 #include "app/node/swapping.h"
@@ -272,6 +273,7 @@ Result<Ending> serve_server(const Options& options) {
   os::block_signals();
   watch_for_stop_signal();
   raise_limits();
+  limit_caches_during_start();
   Layout layout = TRY(make_layout(options));
   TRY(lock_data_dir(layout));
   check_data_dir(layout);
