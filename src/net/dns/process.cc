@@ -7,12 +7,12 @@
 
 #include <mutex>
 #include <set>
-#include <thread>
 #include <utility>
 
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
+#include "lib/base/thread.h"
 #include "lib/os/fd.h"
 #include "lib/os/process.h"
 #include "lib/os/socket_address.h"
@@ -76,7 +76,7 @@ struct Process::State {
   os::Fd channel;          // used by start(), then by the thread
   pid_t pid = 0;
   uint16_t port = 0;  // where it is asked, from the first start on
-  std::thread thread;
+  Thread thread;
   os::Fd news{::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
 
   std::mutex mutex;  // guards all below
@@ -208,13 +208,13 @@ void Process::stop() {
     state_->stopped = true;
   }
   state_->wake();
-  if (state_->thread.joinable()) state_->thread.join();
+  state_->thread.join();
 }
 
 Result<uint16_t> Process::start(ProcessOptions options) {
   state_->options = std::move(options);
   const uint16_t port = TRY(state_->spawn());
-  state_->thread = std::thread([s = state_.get()] { s->run(); });
+  state_->thread = Thread("dns updates", [s = state_.get()] { s->run(); });
   return port;
 }
 

@@ -16,6 +16,7 @@
 #include "lib/os/fd.h"
 #include "lib/os/files.h"
 #include "lib/os/privileges.h"
+#include "lib/os/resident_memory.h"
 #include "net/dns/process.h"
 #include "net/dns/server.h"
 
@@ -23,6 +24,7 @@ namespace skerry::dns {
 namespace {
 
 constexpr int kTakeOverPeriodMs = 50, kTakenPortPeriodMs = 250;
+constexpr int kReleaseMemoryAfterMs = 5000;  // without input
 // The service proxy routes port 53 of the cluster's DNS address here. Listening on 53 itself would keep a name server
 // of the host (dnsmasq, Pi-hole) from binding that port on all addresses.
 constexpr uint16_t kPreferredPort = 10053;
@@ -121,7 +123,10 @@ class Main {
       if (server_ && !holds) server_->answer();
       const bool waits = (due_ && !posted_) || (server_ && holds);
       pollfd fds[] = {{signals.get(), POLLIN, 0}, {fed_ ? STDIN_FILENO : -1, POLLIN, 0}};
-      ::poll(fds, 2, !waits ? -1 : server_ ? kTakeOverPeriodMs : kTakenPortPeriodMs);
+      const int idle_timeout_ms = has_released_memory_ ? -1 : kReleaseMemoryAfterMs;
+      const int events = ::poll(fds, 2, !waits ? idle_timeout_ms : server_ ? kTakeOverPeriodMs : kTakenPortPeriodMs);
+      has_released_memory_ = !waits && events == 0;
+      if (has_released_memory_) os::release_resident_memory();
       if (fds[0].revents != 0) break;
       if (fds[1].revents != 0 && !read_input()) return 1;
       if (due_ && !posted_) (void)serve().has_value();
@@ -226,6 +231,7 @@ class Main {
   bool due_ = false;       // it shall serve
   bool complete_ = false;  // it knows all that there is
   bool posted_ = false, fed_ = true;
+  bool has_released_memory_ = false;  // since the last input
   std::string input_;
 };
 
