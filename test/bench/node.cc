@@ -44,6 +44,21 @@ double start_until_ready(Machine& m) {
   return took;
 }
 
+// The DNS server is a child of the server or agent, and skerry_processes() leaves it out.
+void print_pss_with_dns(const std::string& name, const std::string& dir) {
+  std::vector<pid_t> pids = skerry_processes(dir);
+  const size_t others = pids.size();
+  for (const auto& entry : std::filesystem::directory_iterator("/proc")) {
+    std::ifstream in(entry.path() / "cmdline", std::ios::binary);
+    std::stringstream command;
+    command << in.rdbuf();
+    if (command.str().starts_with(std::string("skerry\0dns\0lock=", 16) + dir))
+      pids.push_back(std::stoi(entry.path().filename()));
+  }
+  REQUIRE(pids.size() == others + 1);
+  print(name + "_pss_with_dns", pss_mb(pids), "MB");
+}
+
 void print_minute(const std::string& name, const std::string& dir) {
   auto pids = skerry_processes(dir);
   double cpu = cpu_seconds(pids), written = written_kb(pids);
@@ -77,6 +92,7 @@ TEST_CASE("idle") {
   auto pids = skerry_processes(c.server.dir());
   print("idle_server_pss", pss_mb(pids), "MB");
   print("idle_server_rss", rss_mb(pids), "MB");
+  print_pss_with_dns("idle_server", c.server.dir());
   print_minute("idle_server", c.server.dir());
 }
 
@@ -93,6 +109,7 @@ TEST_CASE("idle agent") {
     rest(60);
     print("idle_agent_pss", pss_mb(skerry_processes(m.dir())), "MB");
     print("idle_agent_rss", rss_mb(skerry_processes(m.dir())), "MB");
+    print_pss_with_dns("idle_agent", m.dir());
     print_minute("idle_agent", m.dir());
     m.stop();
   }

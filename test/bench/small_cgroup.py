@@ -119,7 +119,8 @@ def ready_pods(server: Machine) -> int:
 
 def uncached_copy(executable: str, directory: str) -> str:
     """A page is charged to the cgroup that reads it first, so the executable must not be in the page cache."""
-    copy = shutil.copy(executable, f"{directory}/skerry")
+    copy = f"{directory}/skerry"
+    shutil.copy(executable, copy)
     with open(copy, "rb") as file:
         os.fsync(file.fileno())
         os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
