@@ -1,8 +1,9 @@
-// One HTTP/2 connection with several watches, as an agent has it; blocking.
+// One HTTP/2 connection with several watches, as an agent has it. It blocks until stop_blocking().
 #pragma once
 
 #include <nghttp2/nghttp2.h>
 
+#include <functional>
 #include <map>
 #include <string>
 #include <string_view>
@@ -23,20 +24,35 @@ class Http2Connection {
   // Reads on until `until` has come, if it is given; what follows is dropped.
   int start_watch(const std::string& path, std::string_view until = "");
 
+  // For an event loop. The handlers run in poll(), and may call send().
+  struct Handlers {
+    std::function<void(std::string_view)> data{};
+    std::function<void(int status)> end{};
+  };
+  int stop_blocking();  // Returns the socket.
+  void send(const char* method, const std::string& path, std::string body, Handlers handlers);
+  // Reads and writes as much as the socket allows. Returns the number of bytes read.
+  size_t poll();
+
  private:
   struct Answer {
     int status = 0;
-    bool ended = false;
+    bool ended = false, blocking = true;
     std::string body{};
-    std::string_view unsent{};  // of the request's
+    std::string request{};
+    size_t sent = 0;  // of the request
+    Handlers handlers{};
   };
-  Answer& ask(std::string_view method, const std::string& path, std::string_view body);
-  void exchange();  // writes what is due and reads once
+  Answer& ask(std::string_view method, const std::string& path, std::string body);
+  bool would_block(int result) const;
+  void flush();
+  size_t read_once();
 
   Socket socket_;
   const std::string host_;
   nghttp2_session* session_ = nullptr;
   std::map<int32_t, Answer> answers_{};
+  std::string out_{};
 };
 
 }  // namespace skerry::bench

@@ -11,8 +11,8 @@
 #include "../bench/http.h"
 #include "../bench/http2.h"
 #include "../bench/measure.h"
+#include "../bench/node_identities.h"
 #include "../harness/cluster.h"
-#include "kube/api/node_outline.h"
 #include "lib/base/clock.h"
 
 using namespace skerry;
@@ -21,10 +21,9 @@ using test::Cluster;
 
 namespace {
 
-constexpr int kNodes = 1000, kPodsEach = 10, kWrites = 2000, kThreads = 4;
+constexpr int kNodes = 1000, kPodsEach = 10, kWrites = 2000;
 constexpr int kNewsEach = 2;  // pods of each node that have something to tell at the return
 
-std::string node_name(int i) { return "box-" + std::to_string(i); }
 std::string pod_path(int i) { return "/api/v1/namespaces/default/pods/pod-" + std::to_string(i); }
 
 std::string pod(int i) {
@@ -48,80 +47,9 @@ std::string event(int i) {
          R"("type":"Normal","firstTimestamp":"2026-01-01T00:00:00Z","lastTimestamp":"2026-01-01T00:00:00Z"})";
 }
 
-// As the server's own node says it, which is a real one.
-Json node_like(Json node, int i) {
-  const std::string name = node_name(i);
-  Json labels = node["metadata"]["labels"];
-  labels.erase("node-role.kubernetes.io/control-plane");
-  labels.erase("node-role.kubernetes.io/master");
-  labels["kubernetes.io/hostname"] = name;
-  node["metadata"] = {{"name", name}, {"labels", labels}, {"annotations", {{"skerry.io/autonomy", "keep"}}}};
-  node.erase("spec");
-  const std::string address = "10.200." + std::to_string(i / 250) + "." + std::to_string(1 + i % 250);
-  node["status"]["addresses"] = {{{"type", "InternalIP"}, {"address", address}}};
-  return node;
-}
-
-std::string lease_of(const Json& node) {
-  const std::string name = json::str(node, {"metadata", "name"});
-  return R"({"apiVersion":"coordination.k8s.io/v1","kind":"Lease","metadata":{"name":")" + name +
-         R"(","ownerReferences":[{"apiVersion":"v1","kind":"Node","name":")" + name + R"(","uid":")" +
-         json::str(node, {"metadata", "uid"}) + R"("}]},"spec":{"holderIdentity":")" + name +
-         R"(","leaseDurationSeconds":40,"renewTime":"2026-01-01T00:00:00.000000Z"}})";
-}
-
-// Runs f(connection, i) for every i below `count`, by some threads in the server's network.
-template <class F>
-void for_all(Cluster& c, int count, F f, const std::string& token = "") {
-  Target target = token.empty() ? Target::from_kubeconfig(c.server.kubeconfig()) : Target::anonymous();
-  std::atomic<int> next{0}, failed{0};
-  std::vector<std::thread> threads;
-  for (int t = 0; t < kThreads; ++t)
-    threads.emplace_back([&] {
-      try {
-        enter_netns(c.server.netns());
-        Connection connection(target, token);
-        for (int i; (i = next++) < count;)
-          if (f(connection, i) >= 300) ++failed;
-      } catch (const std::exception&) {
-        ++failed;
-      }
-    });
-  for (auto& t : threads) t.join();
-  REQUIRE(failed == 0);
-}
-
-std::vector<Json> all_nodes(Cluster& c) {
-  std::string text;
-  for_all(c, 1, [&](Connection& x, int) { return x.request("GET", "/api/v1/nodes", "", "", &text); });
-  return json::parse_json(text)->at("items");
-}
-
 size_t count_nodes_with(Cluster& c, std::string_view text) {
   return static_cast<size_t>(std::ranges::count_if(
       all_nodes(c), [&](const Json& node) { return json::dump(node["spec"]).find(text) != std::string::npos; }));
-}
-
-struct Box {
-  Target target;
-  std::string selector;  // with the digests of what it knows of the others
-  std::unique_ptr<Http2Connection> connection;
-};
-
-void remember_outlines(Cluster& c, std::vector<Box>& boxes) {
-  api::OutlineDigests all(api::OutlineDigests::kMostParts);
-  std::map<std::string, uint64_t> hashes;
-  for (Json& node : all_nodes(c)) {
-    node["metadata"].erase("managedFields");
-    const auto outline = api::Object::from_json(api::node_outline(std::move(node)));
-    all.add(outline->meta().name, hashes[outline->meta().name] = api::outline_hash(*outline));
-  }
-  for (int i = 0; Box & box : boxes) {
-    api::OutlineDigests others = all;
-    others.add(node_name(i), -hashes[node_name(i)]);
-    for (const char letter : others.selector()) box.selector += letter == ' ' ? '+' : letter;
-    ++i;
-  }
 }
 
 // What an agent says when it has been away for longer than the server remembers (node/agent/README.md). Throws
@@ -139,16 +67,10 @@ void come_back(Box& box, int i, const std::string& node_status) {
   };
   const std::string name = node_name(i), own = "/api/v1/nodes/" + name;
   say("HEAD", "/beat");
-  for (const std::string& path :
-       {"/api/v1/pods?fieldSelector=spec.nodeName%3D" + name, "/api/v1/nodes?labelSelector=" + box.selector,
-        std::string("/api/v1/services?"), std::string("/apis/discovery.k8s.io/v1/endpointslices?"),
-        std::string("/api/v1/namespaces/default/configmaps?fieldSelector=metadata.name%3Dkube-root-ca.crt")})
-    until_taken(path, [&] {
-      return box.connection->start_watch(path +
-                                             "&watch=1&allowWatchBookmarks=true&sendInitialEvents=true"
-                                             "&resourceVersionMatch=NotOlderThan&timeoutSeconds=300000",
-                                         "initial-events-end");
-    });
+  std::vector<std::string> watches = watches_of_node(box, i);
+  watches.push_back(watch_of_root_ca("default"));
+  for (const std::string& path : watches)
+    until_taken(path, [&] { return box.connection->start_watch(path, "initial-events-end"); });
   for (int twice = 0; twice < 2; ++twice) say("GET", "/api/v1/namespaces?fieldSelector=metadata.name%3Dkube-system");
   until_taken("tunnel", [&] { return box.connection->start_watch("/v1-skerry/tunnel"); });
   say("GET", own);
@@ -195,27 +117,7 @@ TEST_CASE("nodes") {
   raise_file_limit();
   Cluster c({"--cluster-cidr=172.16.0.0/12", "--node-monitor-grace-period=1h"});
   const Json real = c.get("node", c.server.name());
-  std::vector<Box> boxes(kNodes);
-  for_all(
-      c, kNodes,
-      [&](Connection& x, int i) {
-        std::string text;
-        const int code =
-            x.request("POST", "/v1-skerry/join", "application/json",
-                      json::dump({{"nodeName", node_name(i)}, {"nodePassword", std::string(32, 'a')}}), &text);
-        const Json answer = json::parse_json(text).value_or(Json());
-        boxes[static_cast<size_t>(i)].target =
-            Target::with_certificate(json::str(answer, "clientCertificate"), json::str(answer, "clientKey"));
-        return code;
-      },
-      c.token());
-  for_all(c, kNodes, [&](Connection& x, int i) {
-    std::string text;
-    const int code = x.request("POST", "/api/v1/nodes", "application/json", json::dump(node_like(real, i)), &text);
-    if (code >= 300) return code;
-    return x.request("POST", "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases", "application/json",
-                     lease_of(*json::parse_json(text)));
-  });
+  std::vector<Box> boxes = register_nodes(c, kNodes, real);
   for_all(c, kNodes * kPodsEach, [](Connection& x, int i) {
     return x.request("POST", "/api/v1/namespaces/default/pods", "application/json", pod(i));
   });
