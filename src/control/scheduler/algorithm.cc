@@ -65,7 +65,7 @@ Fit Sieve::check_as_it_is(const NodeInfo& info, Objections* why) {
 Fit Sieve::check_with_nominated(const NodeInfo& info, Objections* why) {
   NodeInfo later = info;
   std::erase_if(later.nominated, [&](const PodPtr& other) {
-    return other->priority < attempt_.pod.priority || other->key == attempt_.pod.key;
+    return other->shape->priority < attempt_.pod.shape->priority || other->key == attempt_.pod.key;
   });
   for (const PodPtr& other : later.nominated) {
     later.add(other);

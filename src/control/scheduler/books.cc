@@ -11,9 +11,10 @@ constexpr size_t kMostTopologies = 32;  // pods may name any label
 }  // namespace
 
 bool Books::ByLikeness::operator()(const PodPtr& a, const PodPtr& b) const {
+  if (a->shape == b->shape) return a->deleting < b->deleting;
   const auto traits = [](const PodView& pod) {
     return std::tuple<const std::string&, const std::string&, const api::Labels&, bool, std::string_view>(
-        pod.ns, pod.controller, pod.labels, pod.deleting, pod.company ? pod.company->text : std::string_view());
+        pod.shape->ns, pod.shape->controller, pod.shape->labels, pod.deleting, pod.shape->company ? pod.shape->company->text : std::string_view());
   };
   return traits(*a) < traits(*b);
 }
@@ -56,7 +57,7 @@ void Books::count(const PodPtr& pod, const NodeInfo& node, int change) {
     if (where.empty()) cohorts.erase(cohort);
   };
   count_in(cohorts_);
-  if (!pod->company->text.empty()) count_in(minding_);
+  if (!pod->shape->company->text.empty()) count_in(minding_);
 }
 
 void Books::place(const PodPtr& pod, const std::string& node) {
@@ -109,18 +110,20 @@ std::shared_ptr<const Topology> Books::topology(const std::string& label) const 
 }
 
 bool Books::selects(const AffinityTerm& term, const PodView& pod) const {
-  if (!term.selector.matches(pod.labels)) return false;
-  if (term.namespaces.contains(pod.ns) || term.namespace_selector.empty()) return true;
-  const auto ns = namespaces_.find(pod.ns);
+  if (!term.selector.matches(pod.shape->labels)) return false;
+  if (term.namespaces.contains(pod.shape->ns) || term.namespace_selector.empty()) return true;
+  const auto ns = namespaces_.find(pod.shape->ns);
   return ns != namespaces_.end() && term.namespace_selector.matches(ns->second);
 }
 
 void Books::cohorts_in(const std::string& ns, const std::string& controller, const Visitor& visit) const {
+  const auto shape = std::make_shared<PodShape>();
+  shape->ns = ns;
+  shape->controller = controller;
   const auto least = std::make_shared<PodView>();
-  least->ns = ns;
-  least->controller = controller;
-  for (auto it = cohorts_.lower_bound(least); it != cohorts_.end() && it->first->ns == ns; ++it) {
-    if (!controller.empty() && it->first->controller != controller) break;
+  least->shape = shape;
+  for (auto it = cohorts_.lower_bound(least); it != cohorts_.end() && it->first->shape->ns == ns; ++it) {
+    if (!controller.empty() && it->first->shape->controller != controller) break;
     visit(*it->first, it->second);
   }
 }

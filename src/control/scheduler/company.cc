@@ -38,7 +38,7 @@ class CompanyFilter final : public Filter {
         refused_(books_),
         refusing_(books_),
         wants_its_like_(is_wanted(pod_)) {
-    const Company& company = *pod_.company;
+    const Company& company = *pod_.shape->company;
     for (const AffinityTerm& term : company.wanted) wanted_.of(term);
     if (!company.wanted.empty())
       books_.cohorts_selected_by(company.wanted[0], [&](auto& other, auto& where) { count_wanted(other, where); });
@@ -61,14 +61,14 @@ class CompanyFilter final : public Filter {
     const Presences where = {{&info, change}};
     count_wanted(other, where);
     count_refusing(other, where);
-    for (const AffinityTerm& term : pod_.company->refused)
+    for (const AffinityTerm& term : pod_.shape->company->refused)
       if (books_.selects(term, other)) refused_.of(term).add(where);
   }
 
  private:
   // Only a pod that all terms select counts.
   bool is_wanted(const PodView& other) const {
-    const auto& terms = pod_.company->wanted;
+    const auto& terms = pod_.shape->company->wanted;
     return std::all_of(terms.begin(), terms.end(), [&](auto& term) { return books_.selects(term, other); });
   }
   // Then it may go anywhere.
@@ -79,10 +79,10 @@ class CompanyFilter final : public Filter {
   }
   void count_wanted(const PodView& other, const Presences& where) {
     if (!is_wanted(other)) return;
-    for (const AffinityTerm& term : pod_.company->wanted) wanted_.of(term).add(where);
+    for (const AffinityTerm& term : pod_.shape->company->wanted) wanted_.of(term).add(where);
   }
   void count_refusing(const PodView& other, const Presences& where) {
-    for (const AffinityTerm& term : other.company->refused)
+    for (const AffinityTerm& term : other.shape->company->refused)
       if (books_.selects(term, pod_)) refusing_.of(term).add(where);
   }
 
@@ -98,15 +98,15 @@ FilterPtr company_filter(const Attempt& attempt) { return std::make_unique<Compa
 
 Scores company_scores(const Attempt& attempt, const Nodes& nodes) {
   const Books& books = attempt.books;
-  const auto& preferred = attempt.pod.company->preferred;
+  const auto& preferred = attempt.pod.shape->company->preferred;
   if (preferred.empty() && attempt.profile.ignores_preferences_of_others) return {};
   TermTallies liking(books);
   for (const AffinityTerm& term : preferred)
     books.cohorts_selected_by(term, [&](auto&, auto& where) { liking.of(term).add(where, term.weight); });
   books.cohorts_minding_company([&](const PodView& other, const Presences& where) {
-    for (const AffinityTerm& term : other.company->wanted)
+    for (const AffinityTerm& term : other.shape->company->wanted)
       if (books.selects(term, attempt.pod)) liking.of(term).add(where, attempt.profile.hard_affinity_weight);
-    for (const AffinityTerm& term : other.company->preferred)
+    for (const AffinityTerm& term : other.shape->company->preferred)
       if (books.selects(term, attempt.pod)) liking.of(term).add(where, term.weight);
   });
   if (liking.all().empty()) return {};

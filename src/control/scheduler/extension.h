@@ -16,6 +16,7 @@
 #include "kube/client/client.h"
 #include "lib/base/clock.h"
 #include "lib/base/result.h"
+#include "kube/api/parsed_object.h"
 
 namespace skerry::scheduler {
 
@@ -52,7 +53,7 @@ class Extension {
   virtual std::string_view name() const = 0;
   // Null: the pod needs nothing, which must be quick to find out. An error: no node can do, and its message says why
   // ("pod has unbound immediate PersistentVolumeClaims"). The arguments do not outlive the call.
-  virtual Result<std::unique_ptr<Needs>> prepare(const PodView& pod, const Json& whole_pod,
+  virtual Result<std::unique_ptr<Needs>> prepare(const PodView& pod, const api::ParsedObject& whole_pod,
                                                  const Snapshot& snapshot) = 0;
 };
 

@@ -76,12 +76,12 @@ FilterPtr node_affinity_filter(const Attempt& attempt) {
 }
 
 FilterPtr port_filter(const Attempt& attempt) {
-  if (attempt.pod.ports.empty()) return nullptr;
+  if (attempt.pod.shape->ports.empty()) return nullptr;
   std::multimap<int, const HostPort*> wanted;
-  for (const HostPort& port : attempt.pod.ports) wanted.emplace(port.port, &port);
+  for (const HostPort& port : attempt.pod.shape->ports) wanted.emplace(port.port, &port);
   return filter_by([wanted = std::move(wanted)](const NodeInfo& info, Objections* why) {
     for (auto& [key, pod] : info.pods)
-      for (const HostPort& taken : pod->ports)
+      for (const HostPort& taken : pod->shape->ports)
         for (auto [it, end] = wanted.equal_range(taken.port); it != end; ++it)
           if (it->second->clashes(taken))
             return objection(Fit::kNotNow, why, "node(s) didn't have free ports for the requested pod ports");
@@ -90,7 +90,7 @@ FilterPtr port_filter(const Attempt& attempt) {
 }
 
 FilterPtr resource_filter(const Attempt& attempt) {
-  Amounts wanted = attempt.pod.requests;
+  Amounts wanted = attempt.pod.shape->requests;
   std::erase_if(wanted.others, [&](auto& entry) { return ignores_resource(attempt.profile, entry.first); });
   return filter_by([wanted = std::move(wanted), provided = attempt.provided](const NodeInfo& info, Objections* why) {
     Fit fit = Fit::kYes;

@@ -231,7 +231,7 @@ TEST_CASE("filters: a pod that is being resized counts with the greater amount, 
     Json pod = pod_json("p", asking(wanted));
     pod["status"] = *json::parse_yaml(std::string("{containerStatuses: [{name: c, resources: {requests: {cpu: ") + has +
                                       "}}}], conditions: [{type: PodResizePending, reason: " + pending + "}]}");
-    return parse_pod(*api::Object::from_json(pod))->requests.cpu;
+    return parse_pod(*api::Object::from_json(pod))->shape->requests.cpu;
   };
   CHECK(millicores(1, "2", "Deferred") == 2000);
   CHECK(millicores(3, "2", "Deferred") == 3000);

@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 #include <vector>
+#include <array>
 
 #include "kube/api/object.h"
 #include "kube/api/selector.h"
@@ -42,6 +43,7 @@ struct HostPort {
   int port = 0;
   // 0.0.0.0 clashes with every address of the same port and protocol.
   bool clashes(const HostPort& other) const;
+  bool operator==(const HostPort&) const = default;
 };
 
 // Pods that one wants to be near to, or far from.
@@ -57,8 +59,9 @@ struct Company {
   std::string text;  // equal where all these are; empty: there are none
 };
 
-struct PodView {
-  std::string key, uid, ns, name, node;
+// What the replicas of a workload have in common, and share in memory.
+struct PodShape {
+  std::string ns;
   api::Labels labels;
   std::string controller;  // its uid
   Amounts requests;        // with init containers, overhead and a resize under way counted as Kubernetes does
@@ -66,9 +69,18 @@ struct PodView {
   std::vector<HostPort> ports;
   std::shared_ptr<const Company> company;  // never null
   int64_t priority = 0;
+  std::string gang;  // "namespace/name"
+
+  bool operator==(const PodShape& other) const;
+};
+
+struct PodView {
+  std::string key, uid, node;
+  std::shared_ptr<const PodShape> shape;  // never null
   WallTime started = WallTime::max();
   bool deleting = false, preempted = false, ended = false, succeeded = false;
-  std::string gang;  // "namespace/name"
+
+  std::string name() const { return api::split_key(key).second; }
 
   // Only of a pod without a node.
   struct Wishes {
@@ -83,11 +95,23 @@ struct PodView {
 
     bool chooses_nodes() const { return !node_selector.empty() || !node_affinity.is_null(); }
   };
-  std::shared_ptr<const Wishes> wishes;
+  std::shared_ptr<const Wishes> wishes{};
 };
 using PodPtr = std::shared_ptr<const PodView>;
 // `services`: those of its namespace.
 std::shared_ptr<PodView> parse_pod(const api::Object& object, const std::vector<api::ObjectPtr>& services = {});
+// What parse_pod() would return for `after`, where the pod has only been bound or has reported its status since `before`,
+// whose view is `old`. It parses nothing. Null for any other change.
+std::shared_ptr<PodView> advance_pod(const PodView& old, const api::Object& before, const api::Object& after);
+
+// The shapes of the pods that were parsed last. Replicas are created together, and listed together.
+class RecentShapes {
+ public:
+  void share(PodView& pod);
+
+ private:
+  std::array<std::shared_ptr<const PodShape>, 64> by_controller_;
+};
 
 struct NodeView {
   bool unschedulable = false, tainted = false;
@@ -109,7 +133,7 @@ struct NodeInfo {
   size_t index = kUnlisted;              // in the snapshot
   int64_t scoring_cpu = 0, scoring_memory = 0;
   Amounts requested;
-  std::map<std::string, PodPtr> pods;  // by key
+  std::map<std::string_view, PodPtr> pods;  // by their own keys
   std::vector<PodPtr> nominated;       // wait for their victims to leave
   bool overflowed = false;             // a sum has stopped at the greatest number
 

@@ -14,6 +14,11 @@ Planner::Pending* Planner::find(const std::string& key) {
   return it == pending_.end() ? nullptr : &it->second;
 }
 
+PodPtr Planner::find_pod(const std::string& key) const {
+  const auto it = pending_.find(key);
+  return it != pending_.end() ? it->second.pod : books_.find_pod(key);
+}
+
 // Null: it is not for this scheduler to place, or not yet.
 const Profile* Planner::profile_for(const PodView& pod) const {
   if (!pod.node.empty() || pod.deleting || pod.ended || pod.wishes->gated) return nullptr;
@@ -45,7 +50,7 @@ void Planner::set_pending(const api::ObjectPtr& object, const PodPtr& pod, const
   nominate(pending, before ? pending.nominated : pod->wishes->nominated);
   if (!before) return move(pending, Stage::kQueued);
   // What the scheduler itself writes of a pod is no reason to try again. Extensions read more of its status.
-  const bool differs = before->meta().generation != object->meta().generation || before->meta().labels != pod->labels ||
+  const bool differs = before->meta().generation != object->meta().generation || before->meta().labels != pod->shape->labels ||
                        !pending.depends_on.empty();
   if (pending.stage == Stage::kParked && differs) move(pending, Stage::kQueued);
   else due_.push_back(pod->key);
@@ -54,7 +59,7 @@ void Planner::set_pending(const api::ObjectPtr& object, const PodPtr& pod, const
 void Planner::set_bound(const PodPtr& pod) {
   const PodPtr old = books_.find_pod(pod->key);
   books_.place(pod, pod->node);
-  if (old && (old->labels != pod->labels || old->requests != pod->requests)) wake_all();
+  if (old && (old->shape->labels != pod->shape->labels || old->shape->requests != pod->shape->requests)) wake_all();
   else if (!old || old->node.empty() || old->deleting != pod->deleting) wake_for_company(*pod);
 }
 
@@ -75,7 +80,7 @@ void Planner::set_node(const std::string& name, std::shared_ptr<const NodeView> 
   if (old == nullptr || !node || traits(*old->node) != traits(*node)) wake_all();
   if (old != nullptr && !node)
     for (auto& [key, pod] : old->pods)
-      if (pending_.contains(key)) due_.push_back(key);
+      if (pending_.contains(pod->key)) due_.push_back(pod->key);
   books_.set_node(name, std::move(node));
 }
 
@@ -106,8 +111,8 @@ void Planner::wake_for_company(const PodView& newcomer) {
     Pending& pending = *(it++)->second;
     const PodView& pod = *pending.pod;
     const bool spreads = !pod.wishes->spread.empty() || !pending.profile->default_spread.empty();
-    const bool wants_it = !pod.company->wanted.empty() && books_.selects(pod.company->wanted[0], newcomer);
-    if (wants_it || (spreads && pod.ns == newcomer.ns) || (!pod.gang.empty() && pod.gang == newcomer.gang))
+    const bool wants_it = !pod.shape->company->wanted.empty() && books_.selects(pod.shape->company->wanted[0], newcomer);
+    if (wants_it || (spreads && pod.shape->ns == newcomer.shape->ns) || (!pod.shape->gang.empty() && pod.shape->gang == newcomer.shape->gang))
       move(pending, Stage::kQueued);
   }
 }
@@ -119,7 +124,7 @@ void Planner::move(Pending& pending, Stage stage) {
   pending.until = clock_.mono();
   switch (stage) {
     case Stage::kQueued:
-      pending.turn = {-pending.pod->priority, ++arrivals_};
+      pending.turn = {-pending.pod->shape->priority, ++arrivals_};
       queue_[pending.turn] = &pending;
       break;
     case Stage::kParked:
@@ -187,7 +192,7 @@ bool Planner::may_bind(const Task& task) {
   if (pending == nullptr || pending->verdict != task.verdict) return false;
   const bool was_ready = std::exchange(task.verdict->ready, true);
   const PodView& pod = *pending->pod;
-  if (pod.gang.empty()) return true;
+  if (pod.shape->gang.empty()) return true;
   std::vector<Pending*> ready = pending_fellows(pod);
   std::erase_if(ready, [](Pending* fellow) { return fellow->stage != Stage::kPlaced || !fellow->verdict->ready; });
   if (gangs_.bound_fellows(pod) + std::ssize(ready) < pod.wishes->gang_size) return false;

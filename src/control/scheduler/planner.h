@@ -54,6 +54,8 @@ class Planner {
   void set_namespace(const std::string& name, const api::Labels* labels);
   void set_budget(const std::string& key, const api::ObjectPtr& budget);
   void wake(const Extension& extension);
+  // What set_pod() was given last, if the pod waits for this scheduler or occupies a node; otherwise null.
+  PodPtr find_pod(const std::string& key) const;
 
   bool has_queued() const { return !queue_.empty(); }
   void decide_next();

@@ -10,7 +10,7 @@ void Planner::decide_next() {
   if (queue_.empty()) return;
   Pending& pending = *queue_.begin()->second;
   try {
-    if (pending.pod->gang.empty()) attempt(pending, true);
+    if (pending.pod->shape->gang.empty()) attempt(pending, true);
     else attempt_gang(pending);
   } catch (const std::exception& e) {  // it must not stay at the head of the queue
     rest(pending, internal_error(std::string("exception: ") + e.what()));
@@ -20,7 +20,7 @@ void Planner::decide_next() {
 Result<AllNeeds> Planner::prepare_needs(Pending& pending) {
   AllNeeds all;
   pending.depends_on.clear();
-  const Json whole = pending.object->json();
+  const api::ParsedObject whole(pending.object);
   for (const auto& extension : extensions_) {
     if (pending.profile->filters_off.contains(extension->name())) continue;
     auto needs = extension->prepare(*pending.pod, whole, books_.snapshot());
@@ -73,7 +73,7 @@ bool Planner::waits_for_victims(const Pending& pending, const Nodes& crowded) co
   if (std::find(crowded.begin(), crowded.end(), info) == crowded.end()) return false;
   return std::any_of(info->pods.begin(), info->pods.end(), [&](const auto& entry) {
     const PodView& other = *entry.second;
-    return other.priority < pending.pod->priority && (other.preempted || evictions_.contains(other.key));
+    return other.shape->priority < pending.pod->shape->priority && (other.preempted || evictions_.contains(other.key));
   });
 }
 
@@ -91,7 +91,7 @@ std::string Planner::preempt(Pending& pending, Sieve& sieve, const Nodes& crowde
   }
   // The room that less important pods wait for there may be this one's now.
   for (const PodPtr& other : std::vector(books_.find_node(plan.node)->nominated)) {
-    if (other->priority >= pending.pod->priority) continue;
+    if (other->shape->priority >= pending.pod->shape->priority) continue;
     Pending& outbid = pending_.at(other->key);
     nominate(outbid, "");
     move(outbid, Stage::kQueued);
@@ -109,7 +109,7 @@ std::vector<Planner::Pending*> Planner::pending_fellows(const PodView& pod) {
 // All in one go: a gang that does not fit holds no place, so two of them never wait for each other.
 void Planner::attempt_gang(Pending& first) {
   const int64_t size = first.pod->wishes->gang_size;
-  const std::string group = "pod group " + in_quotes(api::split_key(first.pod->gang).second);
+  const std::string group = "pod group " + in_quotes(api::split_key(first.pod->shape->gang).second);
   if (size < 1) return park(first, group + " needs the label " + std::string(kGangSizeLabel) + ", a number above 0.");
   std::vector<Pending*> open = pending_fellows(*first.pod);
   const auto is_placed = [](const Pending* fellow) { return fellow->stage == Stage::kPlaced; };
@@ -121,15 +121,15 @@ void Planner::attempt_gang(Pending& first) {
   // Small pods find the gaps that large ones leave; who wants company may want that of his fellows.
   const auto rank = [](const Pending* fellow) {
     const PodView& pod = *fellow->pod;
-    return std::tuple(!pod.company->wanted.empty(), !pod.wishes->chooses_nodes(), -pod.requests.memory,
-                      -pod.requests.cpu);
+    return std::tuple(!pod.shape->company->wanted.empty(), !pod.wishes->chooses_nodes(), -pod.shape->requests.memory,
+                      -pod.shape->requests.cpu);
   };
   std::stable_sort(open.begin(), open.end(), [&](auto* a, auto* b) { return rank(a) < rank(b); });
   std::string obstacle;
   for (Pending* fellow : open) {
     attempt(*fellow, false);
     if (is_placed(fellow)) ++placed;
-    else if (obstacle.empty()) obstacle = fellow->pod->name + ": " + fellow->verdict->message;
+    else if (obstacle.empty()) obstacle = fellow->pod->name() + ": " + fellow->verdict->message;
   }
   if (placed >= size) return;
   const std::string message = group + " needs " + std::to_string(size) + " pods at once, and there is capacity for " +

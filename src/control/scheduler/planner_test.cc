@@ -24,7 +24,7 @@ struct Tickets final : Extension {
     int& out;
   };
   std::string_view name() const override { return "Tickets"; }
-  Result<std::unique_ptr<Needs>> prepare(const PodView&, const Json&, const Snapshot&) override {
+  Result<std::unique_ptr<Needs>> prepare(const PodView&, const api::ParsedObject&, const Snapshot&) override {
     if (sold_out) return internal_error("sold out");
     return std::make_unique<Ticket>(out);
   }
@@ -201,7 +201,7 @@ TEST_CASE("planner: whatever happens, no node is overbooked, and no pod waits th
     const auto write = [&](const std::string& key) {
       const std::string name = api::split_key(key).second;
       if (const auto eviction = p.planner.eviction_of(key)) {
-        CHECK(eviction->victim->priority < eviction->preemptor->priority);
+        CHECK(eviction->victim->shape->priority < eviction->preemptor->shape->priority);
         p.planner.evicted(*eviction->victim);
         leaving.insert(name);
       } else if (const auto task = p.planner.begin_task(key)) {

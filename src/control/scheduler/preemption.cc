@@ -9,7 +9,7 @@ namespace {
 constexpr size_t kEnoughSacrifices = 100;  // to choose from, if one of them breaks no budget
 
 bool more_important(const PodPtr& a, const PodPtr& b) {
-  return std::tie(b->priority, a->started, a->key) < std::tie(a->priority, b->started, b->key);
+  return std::tie(b->shape->priority, a->started, a->key) < std::tie(a->shape->priority, b->started, b->key);
 }
 
 struct Sacrifice {
@@ -19,9 +19,9 @@ struct Sacrifice {
 
   auto harm() const {
     int64_t priorities = 0;  // each above zero, so that one more victim is never better
-    for (const PodPtr& victim : victims) priorities += victim->priority - INT32_MIN;
+    for (const PodPtr& victim : victims) priorities += victim->shape->priority - INT32_MIN;
     const std::chrono::duration<double> start = victims[0]->started.time_since_epoch();
-    return std::tuple(against_budgets, victims[0]->priority, priorities, victims.size(), -start.count());
+    return std::tuple(against_budgets, victims[0]->shape->priority, priorities, victims.size(), -start.count());
   }
 };
 
@@ -31,9 +31,9 @@ size_t protected_first(std::vector<PodPtr>& pods, const Budgets& budgets) {
   std::vector<PodPtr> guarded, rest;
   for (const PodPtr& pod : pods) {
     bool too_many = false;
-    for (auto it = budgets.lower_bound(pod->ns + "/"); it != budgets.end() && it->second.ns == pod->ns; ++it) {
+    for (auto it = budgets.lower_bound(pod->shape->ns + "/"); it != budgets.end() && it->second.ns == pod->shape->ns; ++it) {
       const Budget& budget = it->second;
-      if (!pod->deleting && budget.selector.matches(pod->labels) && !budget.disrupted.contains(pod->name))
+      if (!pod->deleting && budget.selector.matches(pod->shape->labels) && !budget.disrupted.contains(pod->name()))
         too_many |= ++spent[&budget] > budget.allowed;
     }
     (too_many ? guarded : rest).push_back(pod);
@@ -47,7 +47,7 @@ Sacrifice sacrifice_on(const NodeInfo& info, Sieve& sieve, const Budgets& budget
   Sacrifice sacrifice{&info};
   std::vector<PodPtr> lower;
   for (auto& [key, pod] : info.pods)
-    if (pod->priority < sieve.attempt().pod.priority) lower.push_back(pod);
+    if (pod->shape->priority < sieve.attempt().pod.shape->priority) lower.push_back(pod);
   if (lower.empty()) {
     ++why["No preemption victims found for incoming pod"];
     return sacrifice;

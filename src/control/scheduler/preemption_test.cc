@@ -57,8 +57,7 @@ TEST_CASE("preemption: who leaves which of two nodes with four processors") {
     w.node("a");
     w.node("b");
     for (const Resident& one : row.there) {
-      auto pod = std::make_shared<PodView>(*make_pod(one.name, asking(one.cpus, one.priority)));
-      pod->labels = {{"app", one.name.substr(0, 1)}};
+      auto pod = std::make_shared<PodView>(*make_pod(one.name, asking(one.cpus, one.priority), "{labels: {app: \"" + one.name.substr(0, 1) + "\"}}"));
       pod->started = WallTime() + seconds(one.started_s);
       w.place(one.node, pod);
     }
@@ -66,7 +65,7 @@ TEST_CASE("preemption: who leaves which of two nodes with four processors") {
     Sieve sieve({*pod, w.books, w.profile});
     const Preemption plan = plan_preemption(sieve, w.decide(pod).crowded, budgets);
     std::string got = plan.node.empty() ? plan.message : plan.node + ":";
-    for (const PodPtr& victim : plan.victims) got += " " + victim->name;
+    for (const PodPtr& victim : plan.victims) got += " " + victim->name();
     CHECK(got == row.want);
   }
 }

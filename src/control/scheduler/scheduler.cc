@@ -28,6 +28,7 @@ Scheduler::Scheduler(client::Client& client, client::CacheSet& caches, Executor&
       caches_(caches),
       services_(caches.of(api::kServices)),
       clock_(executor.clock()),
+      binding_events_(client, executor, events_),
       decider_("scheduler", *this, executor),
       writer_("scheduler", *this, executor, kMostWritesAtOnce),
       planner_(profiles, make_extensions({client, caches, clock_, *this}), clock_, random) {
@@ -58,6 +59,7 @@ void Scheduler::start() {
 void Scheduler::stop() {
   decider_.stop();
   writer_.stop();
+  binding_events_.stop();
 }
 
 void Scheduler::with_planner(const std::function<void(Planner&)>& f) {
@@ -75,15 +77,23 @@ void Scheduler::wake(const Extension& extension) {
 }
 
 void Scheduler::on_pod(const api::ObjectPtr& before, const api::ObjectPtr& after) {
-  PodPtr pod;
-  if (after) {
+  const std::string key = (after ? after : before)->key();
+  std::shared_ptr<PodView> pod;
+  const bool bound = after && !api::node_of_pod(*after).empty();
+  if (before && bound) {
+    if (!concerns_others(*before, *after)) return;
+    std::unique_lock lock(mutex_);
+    const PodPtr old = planner_.find_pod(key);
+    lock.unlock();
+    if (old) pod = advance_pod(*old, *before, *after);
+  }
+  if (after && !pod) {
     const api::Meta& meta = after->meta();
-    const bool bound = !api::node_of_pod(*after).empty();
-    if (before && bound && !concerns_others(*before, *after)) return;
     const bool spreads_by_services = !bound && meta.controller() == nullptr && !meta.labels.empty();
     pod = spreads_by_services ? parse_pod(*after, services_.in_namespace(meta.ns)) : parse_pod(*after);
+    shapes_.share(*pod);
   }
-  with_planner([&](Planner& planner) { planner.set_pod((after ? after : before)->key(), after, pod); });
+  with_planner([&](Planner& planner) { planner.set_pod(key, after, pod); });
 }
 
 Result<client::Outcome> Scheduler::reconcile(const client::Key& key) {
@@ -122,8 +132,7 @@ Status Scheduler::bind(const Task& task) {
                   {"target", {{"apiVersion", "v1"}, {"kind", "Node"}, {"name", verdict.node}}}};
   (void)TRY(client_.create_sub(api::kPods, pod.ns, pod.name, "binding", std::move(binding)));
   verdict.carried_out = true;
-  tell(task.profile->name, *task.pod, "Normal", "Scheduled",
-       "Successfully assigned " + task.pod->key() + " to " + verdict.node);
+  binding_events_.record(task.profile->name, *task.pod, verdict.node);
   return {};
 }
 
@@ -143,7 +152,7 @@ Status Scheduler::explain(const Task& task) {
 Status Scheduler::evict(const Eviction& eviction) {
   const PodView& victim = *eviction.victim;
   const std::string& profile = eviction.preemptor->wishes->scheduler;
-  const api::ObjectPtr pod = TRY(client_.get(api::kPods, victim.ns, victim.name));
+  const api::ObjectPtr pod = TRY(client_.get(api::kPods, victim.shape->ns, victim.name()));
   if (pod->meta().uid != victim.uid || pod->meta().deleting || api::is_pod_terminal(pod->json())) return {};
   Json condition = {{"type", "DisruptionTarget"},
                     {"status", "True"},
@@ -152,7 +161,7 @@ Status Scheduler::evict(const Eviction& eviction) {
   TRY(write_condition(*pod, std::move(condition), ""));
   api::Options only_this;
   only_this.precondition_uid = victim.uid;
-  TRY(client_.remove(api::kPods, victim.ns, victim.name, only_this));
+  TRY(client_.remove(api::kPods, victim.shape->ns, victim.name(), only_this));
   // By its uid: its name is nothing for another namespace to know.
   tell(profile, *pod, "Normal", "Preempted",
        "Preempted by pod " + eviction.preemptor->uid + " on node " + eviction.node);

@@ -9,6 +9,7 @@
 #include "kube/client/events.h"
 #include "lib/base/executor.h"
 #include "lib/base/thread.h"
+#include "control/scheduler/binding_events.h"
 
 namespace skerry::scheduler {
 
@@ -43,6 +44,8 @@ class Scheduler final : public client::Reconciler, private Waker {
   client::Cache& services_;
   const Clock& clock_;
   std::map<std::string, client::EventRecorder> events_;  // by profile
+  BindingEvents binding_events_;
+  RecentShapes shapes_;  // used by the handler of pods alone
   client::Controller decider_, writer_;
 
   Mutex mutex_;  // guards the planner

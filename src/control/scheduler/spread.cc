@@ -15,7 +15,7 @@ struct SpreadRule {
   std::string controller{};  // "": any
 
   bool counts(const PodView& pod) const {
-    return !pod.deleting && (controller.empty() || pod.controller == controller) && selector.matches(pod.labels);
+    return !pod.deleting && (controller.empty() || pod.shape->controller == controller) && selector.matches(pod.shape->labels);
   }
 };
 
@@ -28,7 +28,7 @@ const Json& usual_spread() {
 api::LabelSelector selector_of_constraint(const Json& constraint, const PodView& pod) {
   Json selector = json::find(constraint, "labelSelector");
   for (const std::string& key : json::strings(json::find(constraint, "matchLabelKeys")))
-    if (const std::string* value = api::find_label(pod.labels, key)) selector["matchLabels"][key] = *value;
+    if (const std::string* value = api::find_label(pod.shape->labels, key)) selector["matchLabels"][key] = *value;
   // As in Kubernetes, an empty one counts no pod.
   return selector_or_nothing(selector.empty() ? Json() : selector);
 }
@@ -38,7 +38,7 @@ struct SpreadRules {
   SpreadRules(const Attempt& attempt, bool insisting)
       : pod(attempt.pod), usual(pod.wishes->spread.empty() && attempt.profile.default_spread.is_null()) {
     const bool own = !pod.wishes->spread.empty();
-    if (!own && pod.controller.empty() && pod.wishes->services.matches_nothing()) return;
+    if (!own && pod.shape->controller.empty() && pod.wishes->services.matches_nothing()) return;
     const Json& defaults = usual ? usual_spread() : attempt.profile.default_spread;
     for (const Json& constraint : own ? pod.wishes->spread : defaults) {
       if ((json::str(constraint, "whenUnsatisfiable") == "DoNotSchedule") != insisting) continue;
@@ -49,17 +49,17 @@ struct SpreadRules {
           .honours_affinity = pod.wishes->chooses_nodes() && json::str(constraint, "nodeAffinityPolicy") != "Ignore",
           .honours_taints = json::str(constraint, "nodeTaintsPolicy") == "Honor"};
       if (own) rule.selector = selector_of_constraint(constraint, pod);
-      else if (pod.controller.empty()) rule.selector = pod.wishes->services;
-      else rule.controller = pod.controller;
+      else if (pod.shape->controller.empty()) rule.selector = pod.wishes->services;
+      else rule.controller = pod.shape->controller;
       all.push_back(std::move(rule));
     }
     for (SpreadRule& rule : all)
-      attempt.books.cohorts_in(pod.ns, rule.controller,
+      attempt.books.cohorts_in(pod.shape->ns, rule.controller,
                                [&](const PodView& sample, const Presences& where) { count(rule, sample, where); });
   }
 
   void count(SpreadRule& rule, const PodView& sample, const Presences& where) const {
-    if (sample.ns != pod.ns || !rule.counts(sample)) return;
+    if (sample.shape->ns != pod.shape->ns || !rule.counts(sample)) return;
     if (usual && !rule.honours_affinity) return rule.pods.add(where);
     Presences counted = where;
     std::erase_if(counted, [&](const Presence& presence) { return !takes_part(rule, *presence.node); });

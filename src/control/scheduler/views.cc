@@ -5,6 +5,7 @@
 #include "kube/api/pod.h"
 #include "kube/api/runtime_classes.h"
 #include "lib/base/strings.h"
+#include "lib/json/scan.h"
 
 namespace skerry::scheduler {
 namespace {
@@ -154,11 +155,11 @@ std::shared_ptr<PodView::Wishes> parse_wishes(const Json& pod, const api::Labels
 
 void count_on_node(NodeInfo& node, const PodView& pod, int sign) {
   const auto add = [&](int64_t& sum, int64_t amount) { node.overflowed |= add_up_to_greatest(sum, sign * amount); };
-  add(node.requested.cpu, pod.requests.cpu);
-  add(node.requested.memory, pod.requests.memory);
-  add(node.scoring_cpu, pod.scoring_cpu);
-  add(node.scoring_memory, pod.scoring_memory);
-  for (auto& [resource, amount] : pod.requests.others) {
+  add(node.requested.cpu, pod.shape->requests.cpu);
+  add(node.requested.memory, pod.shape->requests.memory);
+  add(node.scoring_cpu, pod.shape->scoring_cpu);
+  add(node.scoring_memory, pod.shape->scoring_memory);
+  for (auto& [resource, amount] : pod.shape->requests.others) {
     int64_t& sum = node.requested.others[resource];
     add(sum, amount);
     if (sum == 0) node.requested.others.erase(resource);
@@ -183,35 +184,70 @@ bool HostPort::clashes(const HostPort& o) const {
 
 std::shared_ptr<PodView> parse_pod(const api::Object& object, const std::vector<api::ObjectPtr>& services) {
   auto out = std::make_shared<PodView>();
+  const auto shape = std::make_shared<PodShape>();
+  out->shape = shape;
   const api::Meta& meta = object.meta();
   Json pod = object.json();
   count_resize(pod);
   const Json& spec = json::find(pod, "spec");
   out->key = object.key();
   out->uid = meta.uid;
-  out->ns = meta.ns;
-  out->name = meta.name;
+  shape->ns = meta.ns;
   out->node = json::str(spec, "nodeName");
-  out->labels = meta.labels;
-  if (const api::OwnerReference* owner = meta.controller()) out->controller = owner->uid;
-  out->requests = whole_amounts(api::pod_requests(pod));
-  out->scoring_cpu = amount_for_scoring(spec, "cpu", out->requests.cpu, kUnaskedMillicores);
-  out->scoring_memory = amount_for_scoring(spec, "memory", out->requests.memory, kUnaskedBytes);
-  out->ports = host_ports_of(spec);
-  out->company = parse_company(json::find(spec, "affinity"), meta.ns);
-  out->priority = json::integer(spec, "priority");
+  shape->labels = meta.labels;
+  if (const api::OwnerReference* owner = meta.controller()) shape->controller = owner->uid;
+  shape->requests = whole_amounts(api::pod_requests(pod));
+  shape->scoring_cpu = amount_for_scoring(spec, "cpu", shape->requests.cpu, kUnaskedMillicores);
+  shape->scoring_memory = amount_for_scoring(spec, "memory", shape->requests.memory, kUnaskedBytes);
+  shape->ports = host_ports_of(spec);
+  shape->company = parse_company(json::find(spec, "affinity"), meta.ns);
+  shape->priority = json::integer(spec, "priority");
   if (auto started = parse_rfc3339(json::str(pod, {"status", "startTime"}))) out->started = *started;
   out->deleting = meta.deleting;
   out->preempted =
       meta.deleting && json::str(api::find_condition(pod, "DisruptionTarget"), "reason") == kPreemptedReason;
   out->ended = api::is_pod_terminal(pod);
   out->succeeded = json::str(pod, {"status", "phase"}) == "Succeeded";
-  if (const std::string* gang = api::find_label(meta.labels, kGangLabel)) out->gang = api::make_key(meta.ns, *gang);
+  if (const std::string* gang = api::find_label(meta.labels, kGangLabel)) shape->gang = api::make_key(meta.ns, *gang);
   if (!out->node.empty()) return out;
   auto wishes = parse_wishes(pod, meta.labels);
   wishes->services = selector_of_services(services, meta.labels);
   out->wishes = std::move(wishes);
   return out;
+}
+
+std::shared_ptr<PodView> advance_pod(const PodView& old, const api::Object& before, const api::Object& after) {
+  const api::Meta &was = before.meta(), &is = after.meta();
+  // A pod of the first generation has never been resized, so its status does not change what it requests.
+  if (was.uid != is.uid || was.generation != 1 || is.generation != 1 || was.deleting || is.deleting ||
+      is.labels != old.shape->labels || old.shape->controller != (is.controller() ? is.controller()->uid : ""))
+    return nullptr;
+  std::string node = api::node_of_pod(after);
+  if (node.empty()) return nullptr;
+  auto out = std::make_shared<PodView>(PodView{.key = old.key, .uid = old.uid, .node = std::move(node), .shape = old.shape});
+  const std::string phase = api::phase_of_pod(after);
+  out->succeeded = phase == "Succeeded";
+  out->ended = out->succeeded || phase == "Failed";
+  const std::string_view text = *after.bytes();
+  if (const size_t status = json::find_value(text, "status"); status != text.npos && text[status] == '{')
+    for (json::Members member(text, status); member.next();)
+      if (member.key == "startTime" && member.value.starts_with('"'))
+        out->started = parse_rfc3339(member.value.substr(1, member.value.size() - 2)).value_or(out->started);
+  return out;
+}
+
+bool PodShape::operator==(const PodShape& other) const {
+  const auto fields = [](const PodShape& s) {
+    return std::tie(s.controller, s.ns, s.labels, s.requests, s.scoring_cpu, s.scoring_memory, s.ports, s.company->text,
+                    s.priority, s.gang);
+  };
+  return fields(*this) == fields(other);
+}
+
+void RecentShapes::share(PodView& pod) {
+  auto& recent = by_controller_[std::hash<std::string>()(pod.shape->controller) % by_controller_.size()];
+  if (recent && *recent == *pod.shape) pod.shape = recent;
+  else recent = pod.shape;
 }
 
 std::shared_ptr<const NodeView> parse_node(const api::Object& object) {

@@ -231,11 +231,13 @@ class DynamicResources final : public Extension {
 
   std::string_view name() const override { return "DynamicResources"; }
 
-  Result<std::unique_ptr<Needs>> prepare(const PodView& view, const Json& pod, const Snapshot&) override {
+  Result<std::unique_ptr<Needs>> prepare(const PodView& view, const api::ParsedObject& whole, const Snapshot&) override {
+    if (view.shape->requests.others.empty() && !api::may_claim_devices(*whole)) return std::unique_ptr<Needs>();
+    const Json& pod = whole.value();
     const auto wanted = api::device_claims_of(pod);
     // Also where no class provides them yet: the pod is then tried again when one does.
     std::map<std::string, std::string> extended;
-    for (const auto& [resource, amount] : view.requests.others)
+    for (const auto& [resource, amount] : view.shape->requests.others)
       if (amount > 0 && resource.find('/') != std::string::npos)
         extended[resource] = api::class_of_extended_resource(classes_.all(), resource);
     if (wanted.empty() && extended.empty()) return std::unique_ptr<Needs>();

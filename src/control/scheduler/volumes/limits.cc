@@ -16,7 +16,7 @@ class NodeVolumeLimits final : public StorageExtension {
   }
   std::string_view name() const override { return "NodeVolumeLimits"; }
 
-  Result<std::unique_ptr<Needs>> prepare(const PodView& pod, const Json&, const Snapshot&) override {
+  Result<std::unique_ptr<Needs>> prepare(const PodView& pod, const api::ParsedObject&, const Snapshot&) override {
     ByDriver wanted;
     add_pod(pod.key, wanted);
     if (wanted.empty()) return nullptr;
@@ -47,7 +47,7 @@ class NodeVolumeLimits final : public StorageExtension {
 
   ByDriver volumes_on(const NodeInfo& node) const {
     ByDriver there;
-    for (const auto& [key, view] : node.pods) add_pod(key, there);
+    for (const auto& [key, view] : node.pods) add_pod(view->key, there);
     for (const auto& attachment : attachments_.by_index(kByNode, node.node->name))
       add_volume(json::str(attachment->json(), {"spec", "source", "persistentVolumeName"}), there);
     return there;

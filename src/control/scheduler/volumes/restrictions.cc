@@ -11,9 +11,10 @@ namespace {
 
 using IscsiTargets = std::map<std::string, bool>;  // by IQN: whether it is written to
 
-IscsiTargets iscsi_targets(const Json& pod) {
+IscsiTargets iscsi_targets(const api::ParsedObject& pod) {
   IscsiTargets targets;
-  for (const Json& volume : json::list_of(json::find(pod, "spec"), "volumes"))
+  if (pod->bytes()->find("iscsi\"") == std::string::npos) return targets;
+  for (const Json& volume : json::list_of(json::find(pod.value(), "spec"), "volumes"))
     if (const Json& disk = json::find(volume, "iscsi"); disk.is_object())
       targets[json::str(disk, "iqn")] |= !json::boolean(disk, "readOnly");
   return targets;
@@ -38,7 +39,7 @@ class VolumeRestrictions final : public StorageExtension {
   }
   std::string_view name() const override { return "VolumeRestrictions"; }
 
-  Result<std::unique_ptr<Needs>> prepare(const PodView& pod, const Json& whole_pod, const Snapshot& snapshot) override {
+  Result<std::unique_ptr<Needs>> prepare(const PodView& pod, const api::ParsedObject& whole_pod, const Snapshot& snapshot) override {
     const auto holders = holders_of_claims(pod, snapshot, is_claim_for_one_pod);
     auto sharers = holders_of_claims(pod, snapshot, [this](auto& claim) { return is_disk_for_one_node(claim); });
     // The pod of an autonomous node may be writing, whatever the server has told it, unless the volume fences it.
@@ -93,9 +94,9 @@ class VolumeRestrictions final : public StorageExtension {
 
   bool shares_target(const IscsiTargets& targets, const NodeInfo& node) const {
     for (const auto& [key, view] : node.pods) {
-      const api::ObjectPtr other = pods_.get(key);
-      if (!other || other->bytes()->find("\"iscsi\"") == std::string::npos) continue;
-      for (const auto& [iqn, writes] : iscsi_targets(other->json()))
+      const api::ObjectPtr other = pods_.get(view->key);
+      if (!other) continue;
+      for (const auto& [iqn, writes] : iscsi_targets(other))
         if (auto own = targets.find(iqn); own != targets.end() && (writes || own->second)) return true;
     }
     return false;
