@@ -23,6 +23,7 @@ struct Name {
   std::string_view ns, name;
 };
 Name name_of(const api::ObjectPtr& o) { return {o->meta().ns, o->meta().name}; }
+Name name_of(const api::ObjectPtr* o) { return name_of(*o); }
 Name name_of(const Name& n) { return n; }
 
 // Objects ordered by namespace and name, found without a key of their own: the set holds pointers only.
@@ -31,7 +32,8 @@ struct ByName {
   template <class A, class B>
   bool operator()(const A& a, const B& b) const {
     Name x = name_of(a), y = name_of(b);
-    return x.ns != y.ns ? x.ns < y.ns : x.name < y.name;
+    const int order = x.ns.compare(y.ns);
+    return order != 0 ? order < 0 : x.name < y.name;
   }
 };
 using ObjectSet = std::set<api::ObjectPtr, ByName>;
@@ -39,7 +41,19 @@ using ObjectSet = std::set<api::ObjectPtr, ByName>;
 struct Index {
   std::string name;
   Cache::IndexFunction keys_of;
-  std::unordered_map<std::string, ObjectSet> found;
+  // It points at the elements of the cache's set, so a change that keeps an object's keys does not touch it.
+  std::unordered_map<std::string, std::set<const api::ObjectPtr*, ByName>> found;
+
+  void add(const std::vector<std::string>& keys, const api::ObjectPtr& element) {
+    for (const std::string& key : keys) found[key].insert(&element);
+  }
+  void remove(const std::vector<std::string>& keys, const api::ObjectPtr& element) {
+    for (const std::string& key : keys)
+      if (const auto at = found.find(key); at != found.end()) {
+        at->second.erase(&element);
+        if (at->second.empty()) found.erase(at);
+      }
+  }
 };
 
 }  // namespace
@@ -86,7 +100,6 @@ struct Cache::State : std::enable_shared_from_this<Cache::State> {
   void hurry();
   void put(const api::ObjectPtr& object);
   void drop(const api::ObjectPtr& object);
-  void take_out(ObjectSet::iterator it);
   void drop_unseen(const std::set<std::string>& kept);
   void finish_listing(std::unique_lock<Mutex>& l);
   void tell_listed();
@@ -280,29 +293,22 @@ void Cache::State::drop_unseen(const std::set<std::string>& kept) {
   for (auto& o : gone) drop(o);
 }
 
-// Called with `mutex` held.
-void Cache::State::take_out(ObjectSet::iterator it) {
-  for (auto& index : indexes)
-    for (auto& value : index.keys_of(**it))
-      if (auto at = index.found.find(value); at != index.found.end()) {
-        at->second.erase(*it);
-        if (at->second.empty()) index.found.erase(at);
-      }
-  objects.erase(it);
-}
-
 void Cache::State::put(const api::ObjectPtr& object) {
   api::ObjectPtr before;
   {
     std::lock_guard l(mutex);
-    if (auto it = objects.find(object); it != objects.end()) {
+    const auto [it, is_new] = objects.insert(object);
+    if (!is_new) {
       before = *it;
       if (before->meta().revision == object->meta().revision && before->meta().uid == object->meta().uid) return;
-      take_out(it);
+      const_cast<api::ObjectPtr&>(*it) = object;  // It has the same name, and so the same place in the set.
     }
-    objects.insert(object);
-    for (auto& index : indexes)
-      for (auto& value : index.keys_of(*object)) index.found[value].insert(object);
+    for (auto& index : indexes) {
+      const auto keys = index.keys_of(*object), old_keys = before ? index.keys_of(*before) : std::vector<std::string>();
+      if (keys == old_keys) continue;
+      index.remove(old_keys, *it);
+      index.add(keys, *it);
+    }
     // Before the handlers hear of it: whoever they wake must find it so.
     if (!listing) revision = std::max(revision, object->meta().revision);
   }
@@ -317,7 +323,8 @@ void Cache::State::drop(const api::ObjectPtr& object) {
     auto it = objects.find(object);
     if (it == objects.end()) return;
     before = *it;
-    take_out(it);
+    for (auto& index : indexes) index.remove(index.keys_of(*before), *it);
+    objects.erase(it);
   }
   dispatch(before, nullptr);
 }
@@ -406,7 +413,10 @@ std::vector<api::ObjectPtr> Cache::by_index(const std::string& index, const std:
     if (i.name != index) continue;
     auto it = i.found.find(value);
     if (it == i.found.end()) return {};
-    return {it->second.begin(), it->second.end()};
+    std::vector<api::ObjectPtr> found;
+    found.reserve(it->second.size());
+    for (const api::ObjectPtr* element : it->second) found.push_back(*element);
+    return found;
   }
   return {};
 }

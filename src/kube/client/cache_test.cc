@@ -127,6 +127,21 @@ TEST_CASE("cache: initial events, changes, indexes; a broken watch is resumed fr
   CHECK(resumed.options.resource_version == "7");
 }
 
+TEST_CASE("cache: an index shows the latest version of an object whose keys stay, and retains no other") {
+  Fixture f;
+  f.cache.start();
+  f.server.wait_watch(1);
+  const api::ObjectPtr first = config_map("a", 1, "x");
+  f.server.say({{api::EventType::kAdded, config_map("b", 2, "x")}, {api::EventType::kAdded, first}, end_of_initial(2)});
+  f.server.say({{api::EventType::kModified, config_map("a", 3, "x")}});
+  const auto found = f.cache.by_index("label", "x");
+  REQUIRE(found.size() == 2);
+  CHECK(found[0]->meta().revision == 3);
+  CHECK(first.use_count() == 1);
+  f.server.say({{api::EventType::kDeleted, config_map("a", 4, "x")}});
+  CHECK(f.cache.by_index("label", "x").size() == 1);
+}
+
 TEST_CASE("cache: a server that comes back is asked at once, however long it was away") {
   struct Still : Clock {  // no pause between two tries ever ends by itself
     WallTime now() const override { return WallTime{}; }
