@@ -9,6 +9,7 @@
 #include "kube/api/pod.h"
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
+#include "control/controllers/indexes.h"
 
 namespace skerry::controllers {
 namespace {
@@ -40,10 +41,12 @@ bool set_annotation(Json& object, std::string_view key, const std::string& value
 }  // namespace
 
 DeploymentController::DeploymentController(Context& context)
-    : Part(context, "deployment-controller"),
+    : Part(context, "deployment-controller", 4),
       events_(context.client, context.executor, "deployment-controller"),
       ahead_(context, api::kDeployments, "Deployment", events_, queue_) {
   enqueue_all_of(api::kDeployments);
+  index_by_owner(cache(api::kReplicaSets));
+  index_by_owner(cache(api::kPods));
   cache(api::kReplicaSets).add_handler([this](auto& before, auto& after) { on_replica_set(before, after); });
   cache(api::kPods).add_handler([this](auto& before, auto& after) {
     if (!after) on_pod_gone(before);
@@ -105,9 +108,14 @@ struct DeploymentController::Rollout {
   }
   // For comparing with the time of the last progress that this status tells.
   int64_t now_beside(const Json& status) const {
-    return c.progress_.now_beside(object->key(),
+    return c.progress_.lock()->now_beside(object->key(),
                                   json::str(api::find_condition({{"status", status}}, "Progressing"), "lastUpdateTime"),
                                   c.clock());
+  }
+  std::vector<api::ObjectPtr> pods_of(const ReplicaSetFacts& rs) const {
+    auto pods = owned_by(c.cache(api::kPods), rs.object->meta());
+    std::erase_if(pods, [this](const api::ObjectPtr& pod) { return pod->meta().ns != meta.ns; });
+    return pods;
   }
   DeploymentView view() { return {deployment, facts, all, new_set(), failures}; }
 
@@ -134,7 +142,7 @@ struct DeploymentController::Rollout {
 Result<Outcome> DeploymentController::reconcile(const Key& key) {
   api::ObjectPtr object = cache(api::kDeployments).get(key);
   if (!object) {
-    progress_.forget(key);
+    progress_.lock()->forget(key);
     return Outcome{};
   }
   Rollout r(*this, object);
@@ -145,7 +153,7 @@ Result<Outcome> DeploymentController::reconcile(const Key& key) {
     return Outcome{};
   }
   auto owned = TRY(claim(client(), {api::kDeployments, "Deployment", *object, selector}, api::kReplicaSets,
-                         cache(api::kReplicaSets).in_namespace(r.meta.ns)));
+                         owned_or_orphaned(cache(api::kReplicaSets), r.meta)));
   TRY(r.load(owned));
   if (r.meta.deleting) {
     TRY(r.find_or_create(false));
@@ -185,11 +193,8 @@ Status DeploymentController::Rollout::load(const std::vector<api::ObjectPtr>& ow
 
 Status DeploymentController::Rollout::fetch_ahead() {
   std::vector<api::ObjectPtr> old_pods;
-  const auto old = old_indexes();
-  for (auto& pod : c.cache(api::kPods).in_namespace(meta.ns))
-    for (size_t i : old)
-      if (const auto* owner = pod->meta().controller(); owner && owner->uid == all[i].uid && all[i].replicas > 0)
-        old_pods.push_back(pod);
+  for (size_t i : old_indexes())
+    if (all[i].replicas > 0) std::ranges::move(pods_of(all[i]), std::back_inserter(old_pods));
   const bool settled = old_pods.empty() && (facts.replicas == 0 || (new_set() && new_set()->ready >= facts.replicas));
   ahead = TRY(c.ahead_.step(*object, deployment, old_pods, settled));
   return {};
@@ -422,13 +427,9 @@ Result<Outcome> DeploymentController::Rollout::recreate() {
 }
 
 bool DeploymentController::Rollout::old_pods_left() {
-  const auto old = old_indexes();
-  for (auto& pod : c.cache(api::kPods).in_namespace(meta.ns)) {
-    const api::OwnerReference* owner = pod->meta().controller();
-    if (!owner) continue;
-    for (size_t i : old)
-      if (all[i].uid == owner->uid && !api::is_pod_terminal(pod->json())) return true;
-  }
+  for (size_t i : old_indexes())
+    for (auto& pod : pods_of(all[i]))
+      if (!api::is_pod_terminal(pod->json())) return true;
   return false;
 }
 

@@ -9,6 +9,7 @@
 #include "control/controllers/deployment_plan.h"
 #include "control/controllers/fetch_ahead.h"
 #include "control/controllers/part.h"
+#include "lib/base/guarded.h"
 
 namespace skerry::controllers {
 
@@ -24,7 +25,7 @@ class DeploymentController final : public Part {
 
   client::EventRecorder events_;
   FetchAhead ahead_;
-  Ages progress_;  // by Deployment; one is reconciled at a time
+  Guarded<Ages> progress_;  // by Deployment
 };
 
 }  // namespace skerry::controllers

@@ -5,6 +5,7 @@
 #include "control/controllers/disruption_plan.h"
 #include "control/controllers/object_util.h"
 #include "kube/api/selector.h"
+#include "control/controllers/indexes.h"
 
 namespace skerry::controllers {
 namespace {
@@ -22,6 +23,7 @@ DisruptionController::DisruptionController(Context& context)
     : Part(context, "disruption"),
       events_(context.client, context.executor, "controllermanager"),
       selectors_(budget_selector) {
+  index_by_label(cache(api::kPods));
   cache(api::kPodDisruptionBudgets).add_handler([this](auto& before, auto& after) {
     selectors_.on_object(before, after);
     queue_.enqueue((after ? after : before)->key());
@@ -31,7 +33,7 @@ DisruptionController::DisruptionController(Context& context)
 
 void DisruptionController::on_pod(const api::ObjectPtr& before, const api::ObjectPtr& after) {
   for (auto& budget : selectors_.matching(before, after)) queue_.enqueue(budget);
-  if (after && after->bytes()->find("\"DisruptionTarget\"") != std::string::npos)
+  if (after && after->bytes()->find("DisruptionTarget\"") != std::string::npos)
     queue_.enqueue(std::string(kPodKey) + after->key());
 }
 
@@ -48,10 +50,9 @@ Result<Outcome> DisruptionController::reconcile(const Key& key) {
   const Json budget = (*object)->json();
   const auto about = client::reference_to(api::kPodDisruptionBudgets, "PodDisruptionBudget", **object);
   const auto selector = budget_selector(budget);
-  std::vector<api::ObjectPtr> found;
+  const std::vector<api::ObjectPtr> found = selectors_.selected(cache(api::kPods), key, selector);
   std::vector<Json> pods;
-  for (auto& pod : cache(api::kPods).in_namespace(ns))
-    if (selector.matches(pod->meta().labels)) found.push_back(pod), pods.push_back(pod->json());
+  for (auto& pod : found) pods.push_back(pod->json());
   if (pods.empty()) events_.record(about, "Normal", "NoPods", "No matching pods found");
 
   Result<int64_t> scale = needs_scale(budget) ? scale_of(found) : Result<int64_t>(0);

@@ -6,6 +6,7 @@
 #include "control/controllers/topology_hints.h"
 #include "lib/base/ip_address.h"
 #include "lib/base/strings.h"
+#include "control/controllers/indexes.h"
 
 namespace skerry::controllers {
 namespace {
@@ -25,6 +26,9 @@ bool has_selector(const Json& service) {
 api::LabelSelector selector_of_service(const Json& service) {
   return api::LabelSelector::from_map(json::find(service, {"spec", "selector"}));
 }
+// A pod without one is no endpoint.
+bool may_have_address(const api::ObjectPtr& pod) { return pod && pod->bytes()->find("podIP") != std::string::npos; }
+
 bool is_headless(const Json& service) { return json::str(service, {"spec", "clusterIP"}) == "None"; }
 
 Json labels_of(const Json& object) { return json::object_or_empty(json::find(object, {"metadata", "labels"})); }
@@ -72,28 +76,32 @@ ServicePart::ServicePart(Context& context, std::string name)
     selectors_.on_object(before, after);
     queue_.enqueue((after ? after : before)->key());
   });
+  index_by_label(cache(api::kPods));
   cache(api::kPods).add_handler([this](auto& before, auto& after) {
-    for (auto& key : selectors_.matching(before, after)) queue_.enqueue(key);
+    const auto keys = selectors_.matching(before, after);
+    if (keys.empty() || (!may_have_address(before) && !may_have_address(after))) return;
+    for (auto& key : keys) queue_.enqueue(key);
   });
 }
 
 std::vector<Json> ServicePart::pods_of(const api::ObjectPtr& service, const Json& value) {
-  const auto selector = selector_of_service(value);
   std::vector<Json> pods;
-  for (auto& pod : cache(api::kPods).in_namespace(service->meta().ns))
-    if (selector.matches(pod->meta().labels)) pods.push_back(pod->json());
+  for (auto& pod : selectors_.selected(cache(api::kPods), service->key(), selector_of_service(value)))
+    if (may_have_address(pod)) pods.push_back(pod->json());
   return pods;
 }
 
 EndpointSliceController::EndpointSliceController(Context& context) : ServicePart(context, "endpointslice-controller") {
   watch_slices(cache(api::kEndpointSlices), queue_, kSliceController);
   cache(api::kNodes).add_handler([this](auto& before, auto& after) {
+    if (!before || !after) pace_.count_node(after ? 1 : -1);
     if (!after || zone_of_node(*after) == (before ? zone_of_node(*before) : "")) return;
     for (auto& service : cache(api::kServices).all()) queue_.enqueue(service->key());
   });
 }
 
 Result<Outcome> EndpointSliceController::reconcile(const Key& key) {
+  if (const milliseconds wait = pace_.wait_for(key, clock().mono()); wait.count() > 0) return Outcome{wait};
   api::ObjectPtr service = cache(api::kServices).get(key);
   if (!service || service->meta().deleting) return Outcome{};  // its slices go with it: they are owned
   Json value = service->json();
@@ -124,6 +132,9 @@ Result<Outcome> EndpointSliceController::reconcile(const Key& key) {
     auto endpoints = service_endpoints(value, pods, family, zone_of);
     add_hints(value, shares, endpoints);
     auto plan = plan_slices(endpoints, existing, base);
+    if (!plan.create.empty() || !plan.update.empty() || !plan.remove.empty())
+      if (const milliseconds pause = pace_.note_write(key, clock().mono()); pause.count() > 0)
+        queue_.enqueue_after(key, pause);
     TRY(write_slices(client(), service->meta().ns, service->meta().name, service->meta().uid, existing,
                      std::move(plan)));
   }

@@ -6,6 +6,7 @@
 
 #include "control/controllers/part.h"
 #include "control/controllers/selectors.h"
+#include "control/controllers/slice_pace.h"
 
 namespace skerry::controllers {
 
@@ -24,6 +25,9 @@ class EndpointSliceController final : public ServicePart {
  public:
   explicit EndpointSliceController(Context& context);
   Result<Outcome> reconcile(const Key& key) override;
+
+ private:
+  SlicePace pace_;
 };
 
 class EndpointsController final : public ServicePart {

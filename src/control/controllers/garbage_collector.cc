@@ -8,7 +8,6 @@
 namespace skerry::controllers {
 namespace {
 
-constexpr std::string_view kForeground = "foregroundDeletion", kOrphan = "orphan";
 // How long until the owner of an unknown kind is looked for again.
 constexpr auto kUnknownKindWait = std::chrono::minutes(5);
 constexpr const char* kCustomKinds = "custom kinds";  // a key that is no uid
@@ -16,17 +15,6 @@ constexpr const char* kCustomKinds = "custom kinds";  // a key that is no uid
 bool is_watched(const api::Resource& row) {
   // Events are many, short-lived and own nothing.
   return row.allows(api::Verb::kWatch) && row.allows(api::Verb::kDelete) && row.gvr() != api::kEvents;
-}
-
-GcNode node_of(const api::Gvr& gvr, const api::Object& object) {
-  const api::Meta& meta = object.meta();
-  GcNode n{gvr, meta.ns, meta.name, meta.uid, meta.owners, meta.deleting, false, false};
-  if (meta.deleting && meta.has_finalizers) {
-    Json value = object.json();
-    n.foreground = has_finalizer(value, kForeground);
-    n.orphan = has_finalizer(value, kOrphan);
-  }
-  return n;
 }
 
 // The merge patch that replaces a list of the metadata, only if the object is still as `live` shows it.
@@ -115,11 +103,18 @@ void GarbageCollector::on_change(const api::Gvr& gvr, const api::ObjectPtr& befo
     std::lock_guard l(mutex_);
     if (before && (!after || after->meta().uid != before->meta().uid)) look = graph_.erase(before->meta().uid);
     if (after) {
-      auto more = graph_.put(node_of(gvr, *after));
+      auto more = graph_.put(gvr, after);
       look.insert(look.end(), more.begin(), more.end());
     }
   }
+  // Most new objects have a living owner. Should it go from now on, the graph leads to this one.
+  if (!before && !after->meta().deleting && has_only_living_owners(gvr, *after)) return;
   enqueue_all(look);
+}
+
+bool GarbageCollector::has_only_living_owners(const api::Gvr& gvr, const api::Object& object) {
+  const auto seen = look_at_owners(gc_node_of(gvr, object), false);
+  return seen && !seen->unknown_kind && judge(seen->states, false) == GcVerdict::kKeep;
 }
 
 void GarbageCollector::enqueue_all(const std::vector<std::string>& uids) {
@@ -136,7 +131,7 @@ Result<Outcome> GarbageCollector::reconcile(const Key& uid) {
   {
     std::lock_guard l(mutex_);
     node = graph_.find(uid);
-    has_dependents = !graph_.dependents(uid).empty();
+    has_dependents = graph_.has_dependents(uid);
   }
   if (!node) return Outcome{};
   if (node->orphan) TRY(orphan_dependents(*node));
@@ -154,7 +149,7 @@ Result<Outcome> GarbageCollector::reconcile(const Key& uid) {
     return live.error();
   }
   if ((*live)->meta().uid != uid || (*live)->meta().deleting) return Outcome{};
-  GcNode now = node_of(node->gvr, **live);
+  GcNode now = gc_node_of(node->gvr, **live);
   seen = TRY(look_at_owners(now, true));
   switch (judge(seen.states, has_dependents)) {
     case GcVerdict::kKeep:

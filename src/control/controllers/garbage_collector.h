@@ -34,6 +34,7 @@ class GarbageCollector final : public Part {
   std::shared_ptr<client::Cache> custom_cache(const api::Gvr& gvr) const;
   api::ObjectPtr cached(const api::Gvr& gvr, const std::string& key) const;
   void enqueue_all(const std::vector<std::string>& uids);
+  bool has_only_living_owners(const api::Gvr& gvr, const api::Object& object);  // as the caches show them
   Result<Judged> look_at_owners(const GcNode& node, bool ask_server);
   Result<OwnerState> owner_state(const GcNode& node, const api::OwnerReference& owner, bool ask_server, bool& unknown);
   Status finish_foreground(const GcNode& node);

@@ -1,75 +1,90 @@
 #include "control/controllers/gc_graph.h"
 
 #include <algorithm>
+#include <utility>
+
+#include "control/controllers/object_util.h"
 
 namespace skerry::controllers {
+namespace {
 
-bool GcNode::is_blocked_by(const std::string& owner_uid) const {
-  return std::any_of(owners.begin(), owners.end(),
-                     [&](auto& o) { return o.uid == owner_uid && o.block_owner_deletion; });
+bool blocks_owner(const std::vector<api::OwnerReference>& owners, const std::string& uid) {
+  return std::ranges::any_of(owners, [&](auto& o) { return o.uid == uid && o.block_owner_deletion; });
 }
 
-std::vector<std::string> GcGraph::put(GcNode node) {
-  std::vector<std::string> look;
-  const std::string uid = node.uid;
-  auto it = nodes_.find(uid);
-  std::set<std::string> before, after;
-  bool was_ending = false;
-  if (it != nodes_.end()) {
-    for (auto& o : it->second.owners) before.insert(o.uid);
-    was_ending = it->second.foreground || it->second.orphan;
-    // An owner that waits for its dependents may have lost a reason to wait.
-    for (auto& o : it->second.owners)
-      if (o.block_owner_deletion && !node.is_blocked_by(o.uid)) look.push_back(o.uid);
+}  // namespace
+
+bool GcNode::is_blocked_by(const std::string& owner_uid) const { return blocks_owner(owners, owner_uid); }
+
+GcNode gc_node_of(const api::Gvr& gvr, const api::Object& object) {
+  const api::Meta& meta = object.meta();
+  GcNode n{gvr, meta.ns, meta.name, meta.uid, meta.owners, meta.deleting, false, false};
+  if (meta.deleting && meta.has_finalizers) {
+    Json value = object.json();
+    n.foreground = has_finalizer(value, kForeground);
+    n.orphan = has_finalizer(value, kOrphan);
   }
-  for (auto& o : node.owners) after.insert(o.uid);
-  for (auto& owner : before)
-    if (!after.contains(owner)) {
-      auto d = dependents_.find(owner);
-      if (d == dependents_.end()) continue;
-      d->second.erase(uid);
+  return n;
+}
+
+void GcGraph::unlink(const Entry& entry) {
+  for (const auto& owner : entry.object->meta().owners)
+    if (const auto d = dependents_.find(owner.uid); d != dependents_.end()) {
+      d->second.erase(&entry);
       if (d->second.empty()) dependents_.erase(d);
     }
-  for (auto& owner : after) dependents_[owner].insert(uid);
+}
+
+void GcGraph::add_dependents(const std::string& uid, std::vector<std::string>& look) const {
+  if (const auto d = dependents_.find(uid); d != dependents_.end())
+    for (const Entry* dependent : d->second) look.push_back(dependent->object->meta().uid);
+}
+
+std::vector<std::string> GcGraph::put(const api::Gvr& gvr, const api::ObjectPtr& object) {
+  const api::Meta& meta = object->meta();
+  const GcNode node = meta.deleting ? gc_node_of(gvr, *object) : GcNode();
   const bool ending = node.foreground || node.orphan;
-  if ((!after.empty() && before != after) || ending) look.push_back(uid);
-  if (ending && !was_ending && node.foreground)
-    if (auto d = dependents_.find(uid); d != dependents_.end())
-      look.insert(look.end(), d->second.begin(), d->second.end());
-  if (after.empty() && !ending) nodes_.erase(uid);
-  else nodes_[uid] = std::move(node);
+  const auto [entry, is_new] = nodes_.insert({object, &*kinds_.insert(gvr).first, false});
+  std::vector<std::string> look;
+  bool has_other_owners = is_new;
+  if (!is_new) {
+    const auto& before = entry->object->meta().owners;
+    // An owner that waits for its dependents may have lost a reason to wait.
+    for (const auto& o : before)
+      if (o.block_owner_deletion && !blocks_owner(meta.owners, o.uid)) look.push_back(o.uid);
+    has_other_owners = !std::ranges::equal(before, meta.owners, [](auto& a, auto& b) { return a.uid == b.uid; });
+    if (has_other_owners) unlink(*entry);
+    entry->object = object;
+  }
+  if (has_other_owners)
+    for (const auto& owner : meta.owners) dependents_[owner.uid].insert(&*entry);
+  if ((has_other_owners && !meta.owners.empty()) || ending) look.push_back(meta.uid);
+  if (!std::exchange(entry->ending, ending) && node.foreground) add_dependents(meta.uid, look);
+  if (meta.owners.empty() && !ending) nodes_.erase(entry);
   return look;
 }
 
 std::vector<std::string> GcGraph::erase(const std::string& uid) {
   std::vector<std::string> look;
-  if (auto it = nodes_.find(uid); it != nodes_.end()) {
-    for (auto& o : it->second.owners) {
-      look.push_back(o.uid);  // may wait for this one
-      auto d = dependents_.find(o.uid);
-      if (d == dependents_.end()) continue;
-      d->second.erase(uid);
-      if (d->second.empty()) dependents_.erase(d);
-    }
+  if (const auto it = nodes_.find(uid); it != nodes_.end()) {
+    for (const auto& o : it->object->meta().owners) look.push_back(o.uid);  // may wait for this one
+    unlink(*it);
     nodes_.erase(it);
   }
-  if (auto d = dependents_.find(uid); d != dependents_.end())
-    look.insert(look.end(), d->second.begin(), d->second.end());
+  add_dependents(uid, look);
   return look;
 }
 
 std::optional<GcNode> GcGraph::find(const std::string& uid) const {
-  auto it = nodes_.find(uid);
+  const auto it = nodes_.find(uid);
   if (it == nodes_.end()) return std::nullopt;
-  return it->second;
+  return gc_node_of(*it->gvr, *it->object);
 }
 
 std::vector<GcNode> GcGraph::dependents(const std::string& uid) const {
   std::vector<GcNode> found;
-  auto d = dependents_.find(uid);
-  if (d == dependents_.end()) return found;
-  for (auto& dependent : d->second)
-    if (auto it = nodes_.find(dependent); it != nodes_.end()) found.push_back(it->second);
+  if (const auto d = dependents_.find(uid); d != dependents_.end())
+    for (const Entry* dependent : d->second) found.push_back(gc_node_of(*dependent->gvr, *dependent->object));
   return found;
 }
 

@@ -1,5 +1,6 @@
 // GcGraph: who is owned by whom, as the caches have shown it. Only objects that have owners, or that wait for their
-// dependents, are kept; owners are known by the uid their dependents name.
+// dependents, are kept; owners are known by the uid their dependents name. It shares the caches' objects and copies nothing
+// of them, so it must be told of every change of an object that it keeps.
 #pragma once
 
 #include <map>
@@ -14,6 +15,8 @@
 
 namespace skerry::controllers {
 
+inline constexpr std::string_view kForeground = "foregroundDeletion", kOrphan = "orphan";  // finalizers
+
 struct GcNode {
   api::Gvr gvr;
   std::string ns, name, uid;
@@ -25,10 +28,12 @@ struct GcNode {
   bool is_blocked_by(const std::string& owner_uid) const;  // refers to it with blockOwnerDeletion
 };
 
+GcNode gc_node_of(const api::Gvr& gvr, const api::Object& object);
+
 class GcGraph {
  public:
   // An object was added or changed; returns the uids that must be looked at.
-  std::vector<std::string> put(GcNode node);
+  std::vector<std::string> put(const api::Gvr& gvr, const api::ObjectPtr& object);
   // An object is gone; likewise.
   std::vector<std::string> erase(const std::string& uid);
 
@@ -36,11 +41,31 @@ class GcGraph {
   std::optional<GcNode> find(const std::string& uid) const;
   // Known objects that refer to the uid.
   std::vector<GcNode> dependents(const std::string& uid) const;
+  bool has_dependents(const std::string& uid) const { return dependents_.contains(uid); }
   size_t size() const { return nodes_.size(); }
 
  private:
-  std::map<std::string, GcNode> nodes_;
-  std::map<std::string, std::set<std::string>> dependents_;  // owner uid -> uids
+  struct Entry {
+    mutable api::ObjectPtr object;  // replaced by others with the same uid
+    const api::Gvr* gvr;            // in kinds_
+    mutable bool ending;            // in the foreground, or orphaning
+  };
+  struct ByUid {
+    using is_transparent = void;
+    static std::string_view uid(std::string_view text) { return text; }
+    static std::string_view uid(const Entry& entry) { return entry.object->meta().uid; }
+    static std::string_view uid(const Entry* entry) { return uid(*entry); }
+    template <class A, class B>
+    bool operator()(const A& a, const B& b) const {
+      return uid(a) < uid(b);
+    }
+  };
+  void unlink(const Entry& entry);
+  void add_dependents(const std::string& uid, std::vector<std::string>& look) const;
+
+  std::set<api::Gvr> kinds_;
+  std::set<Entry, ByUid> nodes_;
+  std::map<std::string, std::set<const Entry*, ByUid>> dependents_;  // by the owner's uid
 };
 
 // What becomes of an object with owners, none of which is in doubt.

@@ -9,11 +9,11 @@ using namespace skerry::controllers;
 
 namespace {
 
-GcNode node(const std::string& uid, std::vector<std::string> owners = {}, bool block = true) {
-  GcNode n;
-  n.uid = n.name = uid;
-  for (auto& o : owners) n.owners.push_back({"v1", "X", o, o, false, block});
-  return n;
+api::ObjectPtr node(const std::string& uid, const std::vector<std::string>& owners = {}, bool block = true,
+                    Json metadata = Json::object()) {
+  metadata["uid"] = metadata["name"] = uid;
+  for (auto& o : owners) metadata["ownerReferences"].push_back({{"uid", o}, {"blockOwnerDeletion", block}});
+  return api::Object::from_json({{"metadata", metadata}});
 }
 
 bool has(const std::vector<std::string>& list, const std::string& uid) {
@@ -24,8 +24,8 @@ bool has(const std::vector<std::string>& list, const std::string& uid) {
 
 TEST_CASE("gc graph: the end of an owner wakes its dependents, in whatever order they were seen") {
   GcGraph g;
-  CHECK(has(g.put(node("pod", {"rs"})), "pod"));
-  CHECK(g.put(node("rs")).empty());
+  CHECK(has(g.put({}, node("pod", {"rs"})), "pod"));
+  CHECK(g.put({}, node("rs")).empty());
   CHECK(g.size() == 1);
   CHECK(g.dependents("rs").size() == 1);
   CHECK(has(g.erase("rs"), "pod"));
@@ -38,16 +38,26 @@ TEST_CASE("gc graph: the end of an owner wakes its dependents, in whatever order
 TEST_CASE(
     "gc graph: foreground deletion wakes owner and dependents; a reference that no longer blocks wakes the owner") {
   GcGraph g;
-  g.put(node("pod", {"rs"}));
-  GcNode rs = node("rs");
-  rs.deleting = rs.foreground = true;
-  auto look = g.put(rs);
+  g.put({}, node("pod", {"rs"}));
+  const auto rs = node("rs", {}, true, {{"deletionTimestamp", "2026-01-01T00:00:00Z"}, {"finalizers", {kForeground}}});
+  auto look = g.put({}, rs);
   CHECK(has(look, "rs"));
   CHECK(has(look, "pod"));
-  CHECK(has(g.put(node("pod", {"rs"}, false)), "rs"));
+  CHECK(has(g.put({}, node("pod", {"rs"}, false)), "rs"));
   CHECK_FALSE(g.find("pod")->is_blocked_by("rs"));
-  CHECK(has(g.put(node("pod")), "rs") == false);
+  CHECK(has(g.put({}, node("pod")), "rs") == false);
   CHECK(g.dependents("rs").empty());
+}
+
+TEST_CASE("gc graph: it keeps only the latest version of an object, and a change of its status wakes nobody") {
+  GcGraph g;
+  const auto first = node("pod", {"rs"}), second = node("pod", {"rs"});
+  g.put({}, first);
+  CHECK(g.put({}, second).empty());
+  CHECK(first.use_count() == 1);
+  CHECK(has(g.put({}, node("pod", {"other"})), "pod"));
+  CHECK_FALSE(g.has_dependents("rs"));
+  CHECK(g.dependents("other").at(0).name == "pod");
 }
 
 TEST_CASE("gc: the verdict over an object with owners") {

@@ -1,12 +1,15 @@
 #include "control/controllers/indexes.h"
 
 #include "kube/api/pod.h"
+#include <algorithm>
+#include <span>
 
 namespace skerry::controllers {
 namespace {
 
 constexpr const char* kByNode = "node";
 constexpr const char* kByOwner = "owner";
+constexpr const char* kByLabel = "label";
 
 std::string no_owner_in(const std::string& ns) { return ns + "/"; }  // no uid has a '/'
 
@@ -37,6 +40,37 @@ std::vector<api::ObjectPtr> owned_by(const client::Cache& objects, const api::Me
 
 std::vector<api::ObjectPtr> orphans_in(const client::Cache& objects, const std::string& ns) {
   return objects.by_index(kByOwner, no_owner_in(ns));
+}
+
+std::vector<api::ObjectPtr> owned_or_orphaned(const client::Cache& objects, const api::Meta& owner) {
+  std::vector<api::ObjectPtr> found = owned_by(objects, owner);
+  const size_t owned = found.size();
+  for (auto& orphan : orphans_in(objects, owner.ns)) {
+    // One that was released between the two lookups is in both.
+    const auto is_same = [&](const api::ObjectPtr& other) { return other->meta().uid == orphan->meta().uid; };
+    if (std::ranges::none_of(std::span(found).first(owned), is_same)) found.push_back(std::move(orphan));
+  }
+  return found;
+}
+
+std::string label_key(std::string_view ns, std::string_view label, std::string_view value) {
+  std::string key;
+  key.reserve(ns.size() + label.size() + value.size() + 2);
+  key.append(ns).append(" ").append(label).append("=").append(value);
+  return key;
+}
+
+void index_by_label(client::Cache& objects) {
+  objects.add_index(kByLabel, [](const api::Object& object) {
+    std::vector<std::string> keys;
+    keys.reserve(object.meta().labels.size());
+    for (const auto& [label, value] : object.meta().labels) keys.push_back(label_key(object.meta().ns, label, value));
+    return keys;
+  });
+}
+
+std::vector<api::ObjectPtr> with_label(const client::Cache& objects, const std::string& key) {
+  return objects.by_index(kByLabel, key);
 }
 
 }  // namespace skerry::controllers

@@ -20,4 +20,12 @@ std::vector<api::ObjectPtr> owned_by(const client::Cache& objects, const api::Me
 // Those that have none, and could be adopted.
 std::vector<api::ObjectPtr> orphans_in(const client::Cache& objects, const std::string& ns);
 
+// Both, for claim().
+std::vector<api::ObjectPtr> owned_or_orphaned(const client::Cache& objects, const api::Meta& owner);
+
+void index_by_label(client::Cache& objects);
+// The key in that index, and the objects that have it, in the order of their names.
+std::string label_key(std::string_view ns, std::string_view label, std::string_view value);
+std::vector<api::ObjectPtr> with_label(const client::Cache& objects, const std::string& key);
+
 }  // namespace skerry::controllers

@@ -80,11 +80,11 @@ Status PodGc::collect_terminated() {
   if (pods.size() <= most_terminated_) return {};
   std::vector<std::pair<int64_t, api::ObjectPtr>> ended;
   for (auto& pod : pods) {
-    Json value = pod->json();
-    if (api::is_pod_terminal(value) && !pod->meta().deleting)
-      ended.emplace_back(time_s(value, {"metadata", "creationTimestamp"}).value_or(0), pod);
+    const std::string phase = api::phase_of_pod(*pod);
+    if ((phase == "Succeeded" || phase == "Failed") && !pod->meta().deleting) ended.emplace_back(0, pod);
   }
   if (ended.size() <= most_terminated_) return {};
+  for (auto& [created, pod] : ended) created = time_s(pod->json(), {"metadata", "creationTimestamp"}).value_or(0);
   std::sort(ended.begin(), ended.end(), [](auto& a, auto& b) { return a.first < b.first; });
   for (size_t i = 0; i < ended.size() - most_terminated_; ++i) TRY(force_delete(ended[i].second, ""));
   return {};

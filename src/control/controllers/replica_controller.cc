@@ -17,6 +17,15 @@ api::LabelSelector selector_of(const ReplicaKind& kind, const Json& object) {
   return kind.map_selector ? api::LabelSelector::from_map(selector) : selector_or_none(selector);
 }
 
+// Such as its binding, or the first reports of its node.
+bool changes_no_count(const api::ObjectPtr& before, const api::ObjectPtr& after) {
+  if (!before || !after) return false;
+  const api::Meta &was = before->meta(), &is = after->meta();
+  return was.uid == is.uid && was.labels == is.labels && !is.deleting && was.controller() && is.controller() &&
+         was.controller()->uid == is.controller()->uid && api::phase_of_pod(*before) == api::phase_of_pod(*after) &&
+         !says_ready(*before) && !says_ready(*after);
+}
+
 }  // namespace
 
 ReplicaKind replica_set_kind() { return {api::kReplicaSets, "ReplicaSet", "replicaset-controller", false}; }
@@ -25,7 +34,7 @@ ReplicaKind replication_controller_kind() {
 }
 
 ReplicaController::ReplicaController(Context& context, ReplicaKind kind)
-    : Part(context, kind.component, 2),
+    : Part(context, kind.component, 4),
       kind_(std::move(kind)),
       events_(context.client, context.executor, kind_.component),
       pods_(context, {kind_.gvr, kind_.kind, [this](const Json& object) { return selector_of(kind_, object); }},
@@ -33,7 +42,9 @@ ReplicaController::ReplicaController(Context& context, ReplicaKind kind)
   retry_when_runtime_class_appears(context.caches, kind_.gvr, queue_);
   enqueue_all_of(kind_.gvr);
   cache(api::kPods).add_handler([this](auto& before, auto& after) {
-    for (auto& key : pods_.concerned(before, after)) queue_.enqueue(key);
+    const auto keys = pods_.concerned(before, after);
+    if (keys.empty() || changes_no_count(before, after)) return;
+    for (auto& key : keys) queue_.enqueue(key);
   });
 }
 
@@ -47,13 +58,19 @@ Result<Outcome> ReplicaController::reconcile(const Key& key) {
   const auto found = TRY(pods_.find(*object, selector_of(kind_, value)));
   const int64_t min_ready = json::integer(value, {"spec", "minReadySeconds"});
   const Json& template_labels = json::find(value, {"spec", "template", "metadata", "labels"});
+  const int64_t wanted = json::integer(value, {"spec", "replicas"}, 1);
+  // Pods are parsed only to choose among them, or to learn since when they are ready.
+  const bool only_counts = min_ready <= 0 && std::ssize(found.pods) <= wanted;
   std::vector<PodFacts> active;
   for (auto& pod : found.pods) {
+    if (only_counts) {
+      if (auto facts = facts_to_count(*pod, template_labels)) active.push_back(std::move(*facts));
+      continue;
+    }
     const Json p = pod->json();
     if (!api::is_pod_active(p)) continue;
     active.push_back(pod_facts(p, min_ready, min_ready > 0 ? pods_.now_beside_ready(key, p) : 0, template_labels));
   }
-  const int64_t wanted = json::integer(value, {"spec", "replicas"}, 1);
   Status managed;
   if (found.current && !object->meta().deleting) managed = manage(*object, value, active, wanted);
   const ReplicaCounts counts = count_replicas(active);

@@ -7,6 +7,7 @@
 #include "kube/api/pod.h"
 #include "kube/api/selector.h"
 #include "lib/base/strings.h"
+#include "lib/json/scan.h"
 
 namespace skerry::controllers {
 
@@ -31,6 +32,38 @@ PodFacts pod_facts(const Json& pod, int64_t min_ready_s, int64_t now_s, const Js
   f.labeled = true;
   for (auto& [key, value] : json::object_or_empty(template_labels).items())
     if (json::find(pod, {"metadata", "labels", key}) != value) f.labeled = false;
+  return f;
+}
+
+bool says_ready(const api::Object& pod) {
+  const std::string_view text = *pod.bytes();
+  const auto starts = [&](size_t at, std::string_view with) { return at != text.npos && text.substr(at).starts_with(with); };
+  if (text.find("Ready\"") == text.npos) return false;
+  const size_t status = json::find_value(text, "status");
+  const size_t conditions = starts(status, "{") ? json::find_value(text, "conditions", status) : text.npos;
+  if (!starts(conditions, "[")) return false;
+  for (json::Elements condition(text, conditions); condition.next();) {
+    if (!condition.value.starts_with('{')) continue;
+    bool is_ready = false, is_true = false;
+    for (json::Members member(condition.value); member.next();) {
+      is_ready |= member.key == "type" && member.value == "\"Ready\"";
+      is_true |= member.key == "status" && member.value == "\"True\"";
+    }
+    if (is_ready) return is_true;
+  }
+  return false;
+}
+
+std::optional<PodFacts> facts_to_count(const api::Object& pod, const Json& template_labels) {
+  const std::string phase = api::phase_of_pod(pod);
+  if (pod.meta().deleting || phase == "Succeeded" || phase == "Failed") return std::nullopt;
+  PodFacts f;
+  f.ready = f.available = says_ready(pod);
+  f.labeled = true;
+  for (auto& [key, value] : json::object_or_empty(template_labels).items()) {
+    const std::string* label = api::find_label(pod.meta().labels, key);
+    f.labeled &= label != nullptr && value.is_string() && value.get_ref<const std::string&>() == *label;
+  }
   return f;
 }
 

@@ -8,6 +8,8 @@
 #include "control/controllers/claim.h"
 #include "control/controllers/pod_control.h"
 #include "lib/base/guarded.h"
+#include "lib/json/yaml.h"
+#include "kube/api/pod.h"
 
 using namespace skerry;
 using namespace skerry::controllers;
@@ -103,4 +105,27 @@ TEST_CASE("claim: keeps, adopts, releases and leaves alone") {
   pod.deleting = false;
   owner.deleting = true;
   CHECK(decide_claim(owner, selector, pod) == Claim::kIgnore);
+}
+
+TEST_CASE("replicas: pods are counted alike whether they are parsed or not") {
+  const Json labels = {{"app", "a"}};
+  for (const char* text : {
+           "{metadata: {labels: {app: a}}}",
+           "{metadata: {labels: {app: b}}, status: {conditions: [{type: Ready, status: 'True'}]}}",
+           "{status: {conditions: [{type: ContainersReady, status: 'True'}, {type: Ready, status: 'False'}]}}",
+           "{status: {conditions: [{type: Other, status: 'True', reason: Ready}]}}",
+           "{spec: {status: {conditions: [{type: Ready, status: 'True'}]}}, status: {phase: Running}}",
+           "{status: {phase: Failed, conditions: [{type: Ready, status: 'True'}]}}",
+           "{metadata: {deletionTimestamp: '2026-01-01T00:00:00Z'}, status: {phase: Running}}",
+       }) {
+    CAPTURE(text);
+    const Json pod = *json::parse_yaml(text);
+    const auto quick = facts_to_count(*api::Object::from_json(pod), labels);
+    REQUIRE(quick.has_value() == api::is_pod_active(pod));
+    if (!quick) continue;
+    const PodFacts parsed = pod_facts(pod, 0, 0, labels);
+    CHECK(quick->ready == parsed.ready);
+    CHECK(quick->available == parsed.available);
+    CHECK(quick->labeled == parsed.labeled);
+  }
 }

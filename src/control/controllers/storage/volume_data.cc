@@ -23,7 +23,7 @@ std::vector<std::string> node_of_local_path(const api::Object& object) {
 }
 
 bool is_running_pod(const api::ObjectPtr& pod) {
-  return pod && !pod->meta().deleting && pod->bytes()->find(R"("phase":"Running")") != std::string::npos;
+  return pod && !pod->meta().deleting && api::phase_of_pod(*pod) == "Running";
 }
 
 bool runs_with_claim(const api::ObjectPtr& pod, const std::string& claim) {
