@@ -66,7 +66,8 @@ Http2Connection::Answer& Http2Connection::ask(std::string_view method, const std
         if (asked.sent == asked.request.size()) *flags |= NGHTTP2_DATA_FLAG_EOF;
         return static_cast<ssize_t>(n);
       }};
-  nghttp2_submit_request(session_, nullptr, head, std::size(head), answer.request.empty() ? nullptr : &provider, nullptr);
+  nghttp2_submit_request(session_, nullptr, head, std::size(head), answer.request.empty() ? nullptr : &provider,
+                         nullptr);
   return answer;
 }
 

@@ -57,7 +57,8 @@ int count_in(test::Cluster& c, const std::string& path, const std::string& word)
 // A user who makes one call of each kind ten times a second, and the server's memory meanwhile.
 class Probe {
  public:
-  Probe(test::Cluster& c, int nodes) : thread_([&c, nodes, this](const std::stop_token& stop) { run(c, nodes, stop); }) {}
+  Probe(test::Cluster& c, int nodes)
+      : thread_([&c, nodes, this](const std::stop_token& stop) { run(c, nodes, stop); }) {}
 
   void finish(const std::string& prefix) {
     thread_ = {};
@@ -145,7 +146,8 @@ void measure_cluster(int nodes, int services) {
   wait_until([&] { return agents.running() >= pods; });
   const std::string available = R"("availableReplicas":)" + std::to_string(kReplicas) + ",";
   wait_until([&] { return count_in(c, "/apis/apps/v1/deployments", available) == nodes; }, seconds(1));
-  const std::string slices = "/apis/discovery.k8s.io/v1/endpointslices?labelSelector=kubernetes.io/service-name!%3Dkubernetes";
+  const std::string slices =
+      "/apis/discovery.k8s.io/v1/endpointslices?labelSelector=kubernetes.io/service-name!%3Dkubernetes";
   wait_until([&] { return count_in(c, slices, R"("ready":true)") >= services * kReplicas; }, seconds(1));
   print(prefix + "pod_cpu", (cpu_seconds(server) - cpu) / pods * 1000, "ms");
   end_phase("deploy");

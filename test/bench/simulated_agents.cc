@@ -24,14 +24,16 @@ std::string running_status(const std::string& uid, const std::string& revision, 
       "100." + std::to_string(64 + node / 256) + "." + std::to_string(node % 256) + "." + std::to_string(2 + pod);
   std::string conditions;
   for (const char* type : {"PodReadyToStartContainers", "Initialized", "Ready", "ContainersReady", "PodScheduled"})
-    conditions += R"({"lastProbeTime":null,"lastTransitionTime":)" + time + R"(,"status":"True","type":")" + type + "\"},";
+    conditions +=
+        R"({"lastProbeTime":null,"lastTransitionTime":)" + time + R"(,"status":"True","type":")" + type + "\"},";
   conditions.pop_back();
   return R"({"metadata":{"resourceVersion":")" + revision + R"(","uid":")" + uid + R"("},"status":{"conditions":[)" +
          conditions + R"(],"containerStatuses":[{"containerID":"skerry://)" + uid +
          R"(","image":"registry.example/shop/till:1.4.2","imageID":"registry.example/shop/till@sha256:)" +
          std::string(64, 'a') + R"(","lastState":{},"name":"app","ready":true,"restartCount":0,"started":true,)" +
          R"("state":{"running":{"startedAt":)" + time + R"(}}}],"hostIP":")" + host + R"(","hostIPs":[{"ip":")" + host +
-         R"("}],"phase":"Running","podIP":")" + ip + R"(","podIPs":[{"ip":")" + ip + R"("}],"startTime":)" + time + "}}";
+         R"("}],"phase":"Running","podIP":")" + ip + R"(","podIPs":[{"ip":")" + ip + R"("}],"startTime":)" + time +
+         "}}";
 }
 
 }  // namespace
@@ -115,8 +117,8 @@ void SimulatedAgents::write(Agent& agent, const char* method, const std::string&
   const auto end = [=, this, &agent](int status) {
     if (status == 429) {
       ++refused_;
-      return retries_.push_back(
-          {now() + std::chrono::seconds(1), &agent, [=, this, &agent] { write(agent, method, path, body, done, begun); }});
+      return retries_.push_back({now() + std::chrono::seconds(1), &agent,
+                                 [=, this, &agent] { write(agent, method, path, body, done, begun); }});
     }
     if (status < 200 || status >= 300) return fail("status " + std::to_string(status) + ": " + path);
     done();

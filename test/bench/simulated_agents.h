@@ -1,6 +1,6 @@
-// SimulatedAgents: many agents on one epoll thread. Each has its own certificate and HTTP/2 connection, holds an agent's
-// watches and tunnel, sends heartbeats, and reports every pod that is bound to it as running. It requests no tokens
-// and records no events.
+// SimulatedAgents: many agents on one epoll thread. Each has its own certificate and HTTP/2 connection, holds an
+// agent's watches and tunnel, sends heartbeats, and reports every pod that is bound to it as running. It requests no
+// tokens and records no events.
 #pragma once
 
 #include <atomic>

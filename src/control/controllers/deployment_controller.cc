@@ -4,12 +4,12 @@
 
 #include "control/controllers/claim.h"
 #include "control/controllers/deployment_status.h"
+#include "control/controllers/indexes.h"
 #include "control/controllers/object_util.h"
 #include "control/controllers/storage/volume_data.h"
 #include "kube/api/pod.h"
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
-#include "control/controllers/indexes.h"
 
 namespace skerry::controllers {
 namespace {
@@ -108,9 +108,9 @@ struct DeploymentController::Rollout {
   }
   // For comparing with the time of the last progress that this status tells.
   int64_t now_beside(const Json& status) const {
-    return c.progress_.lock()->now_beside(object->key(),
-                                  json::str(api::find_condition({{"status", status}}, "Progressing"), "lastUpdateTime"),
-                                  c.clock());
+    return c.progress_.lock()->now_beside(
+        object->key(), json::str(api::find_condition({{"status", status}}, "Progressing"), "lastUpdateTime"),
+        c.clock());
   }
   std::vector<api::ObjectPtr> pods_of(const ReplicaSetFacts& rs) const {
     auto pods = owned_by(c.cache(api::kPods), rs.object->meta());

@@ -3,9 +3,9 @@
 #include <map>
 
 #include "control/controllers/disruption_plan.h"
+#include "control/controllers/indexes.h"
 #include "control/controllers/object_util.h"
 #include "kube/api/selector.h"
-#include "control/controllers/indexes.h"
 
 namespace skerry::controllers {
 namespace {

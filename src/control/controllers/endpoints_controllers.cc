@@ -1,12 +1,12 @@
 #include "control/controllers/endpoints_controllers.h"
 
 #include "control/controllers/endpoint_plan.h"
+#include "control/controllers/indexes.h"
 #include "control/controllers/object_util.h"
 #include "control/controllers/slice_writer.h"
 #include "control/controllers/topology_hints.h"
 #include "lib/base/ip_address.h"
 #include "lib/base/strings.h"
-#include "control/controllers/indexes.h"
 
 namespace skerry::controllers {
 namespace {

@@ -1,6 +1,6 @@
 // GcGraph: who is owned by whom, as the caches have shown it. Only objects that have owners, or that wait for their
-// dependents, are kept; owners are known by the uid their dependents name. It shares the caches' objects and copies nothing
-// of them, so it must be told of every change of an object that it keeps.
+// dependents, are kept; owners are known by the uid their dependents name. It shares the caches' objects and copies
+// nothing of them, so it must be told of every change of an object that it keeps.
 #pragma once
 
 #include <map>

@@ -1,8 +1,8 @@
 #include "control/controllers/indexes.h"
 
-#include "kube/api/pod.h"
 #include <algorithm>
 #include <span>
+#include "kube/api/pod.h"
 
 namespace skerry::controllers {
 namespace {

@@ -37,7 +37,9 @@ PodFacts pod_facts(const Json& pod, int64_t min_ready_s, int64_t now_s, const Js
 
 bool says_ready(const api::Object& pod) {
   const std::string_view text = *pod.bytes();
-  const auto starts = [&](size_t at, std::string_view with) { return at != text.npos && text.substr(at).starts_with(with); };
+  const auto starts = [&](size_t at, std::string_view with) {
+    return at != text.npos && text.substr(at).starts_with(with);
+  };
   if (text.find("Ready\"") == text.npos) return false;
   const size_t status = json::find_value(text, "status");
   const size_t conditions = starts(status, "{") ? json::find_value(text, "conditions", status) : text.npos;

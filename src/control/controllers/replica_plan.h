@@ -2,9 +2,9 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
-#include <optional>
 
 #include "kube/api/object.h"
 #include "lib/json/json.h"
@@ -27,8 +27,8 @@ struct PodFacts {
 // `now_s` as it is beside the time since which the pod is ready (ages.h).
 PodFacts pod_facts(const Json& pod, int64_t min_ready_s, int64_t now_s, const Json& template_labels);
 
-// Without parsing the pod: whether it is ready, and what count_replicas() reads where minReadySeconds is zero. Nothing for
-// a pod that has ended or is being deleted.
+// Without parsing the pod: whether it is ready, and what count_replicas() reads where minReadySeconds is zero. Nothing
+// for a pod that has ended or is being deleted.
 bool says_ready(const api::Object& pod);
 std::optional<PodFacts> facts_to_count(const api::Object& pod, const Json& template_labels);
 

@@ -7,9 +7,9 @@
 
 #include "control/controllers/claim.h"
 #include "control/controllers/pod_control.h"
+#include "kube/api/pod.h"
 #include "lib/base/guarded.h"
 #include "lib/json/yaml.h"
-#include "kube/api/pod.h"
 
 using namespace skerry;
 using namespace skerry::controllers;

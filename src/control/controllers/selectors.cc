@@ -1,6 +1,6 @@
 #include "control/controllers/selectors.h"
-#include "control/controllers/indexes.h"
 #include <algorithm>
+#include "control/controllers/indexes.h"
 
 namespace skerry::controllers {
 namespace {

@@ -1,20 +1,20 @@
 // Selectors: which objects of one kind select a pod, kept from that kind's cache so that a changed pod finds them
 // without reading every one.
 //
-// Each selector is filed under one label that it requires, the one under which the fewest others were filed. So a pod is
-// compared only with the selectors that are filed under its labels, and with those that require no single value.
+// Each selector is filed under one label that it requires, the one under which the fewest others were filed. So a pod
+// is compared only with the selectors that are filed under its labels, and with those that require no single value.
 #pragma once
 
 #include <functional>
 #include <map>
 #include <string>
-#include <vector>
 #include <unordered_map>
+#include <vector>
 
 #include "kube/api/object.h"
 #include "kube/api/selector.h"
-#include "lib/base/thread.h"
 #include "kube/client/cache.h"
+#include "lib/base/thread.h"
 
 namespace skerry::controllers {
 

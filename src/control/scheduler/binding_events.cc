@@ -12,7 +12,10 @@ constexpr size_t kEventWriters = 8;
 
 BindingEvents::BindingEvents(client::Client& client, Executor& executor,
                              std::map<std::string, client::EventRecorder>& recorders)
-    : client_(client), clock_(executor.clock()), recorders_(recorders), writers_("events", *this, executor, kEventWriters) {
+    : client_(client),
+      clock_(executor.clock()),
+      recorders_(recorders),
+      writers_("events", *this, executor, kEventWriters) {
   writers_.start();
 }
 

@@ -19,7 +19,9 @@ struct EventSink final : client::Client {
     response.object = api::Object::from_json(request.body);
     return response;
   }
-  Result<std::unique_ptr<api::Watch>> watch(api::Request, api::WatchHandler) override { return internal_error("unused"); }
+  Result<std::unique_ptr<api::Watch>> watch(api::Request, api::WatchHandler) override {
+    return internal_error("unused");
+  }
 
   static constexpr size_t kPods = 2000;  // more than a recorder holds
   std::atomic<int> failures{1};
@@ -39,7 +41,8 @@ TEST_CASE("binding events: none is dropped when the writers fall behind or a wri
   recorders.try_emplace("s", sink, executor, "s");
   BindingEvents events(sink, executor, recorders);
   for (size_t i = 0; i < EventSink::kPods; ++i)
-    events.record("s", *api::Object::from_json({{"metadata", {{"namespace", "n"}, {"name", std::to_string(i)}}}}), "box");
+    events.record("s", *api::Object::from_json({{"metadata", {{"namespace", "n"}, {"name", std::to_string(i)}}}}),
+                  "box");
   CHECK(sink.messages.lock()->size() == EventSink::kPods - BindingEvents::kMostWaiting - 1);
   busy.count_down();
   sink.missing.wait();

@@ -14,7 +14,8 @@ bool Books::ByLikeness::operator()(const PodPtr& a, const PodPtr& b) const {
   if (a->shape == b->shape) return a->deleting < b->deleting;
   const auto traits = [](const PodView& pod) {
     return std::tuple<const std::string&, const std::string&, const api::Labels&, bool, std::string_view>(
-        pod.shape->ns, pod.shape->controller, pod.shape->labels, pod.deleting, pod.shape->company ? pod.shape->company->text : std::string_view());
+        pod.shape->ns, pod.shape->controller, pod.shape->labels, pod.deleting,
+        pod.shape->company ? pod.shape->company->text : std::string_view());
   };
   return traits(*a) < traits(*b);
 }

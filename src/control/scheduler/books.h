@@ -64,7 +64,7 @@ class Books {
   Infos infos_;
   Snapshot snapshot_;
   std::unordered_map<std::string_view, Infos::iterator> places_;  // by the placed pods' own keys
-  Cohorts cohorts_, minding_;                                // all; those with terms of affinity
+  Cohorts cohorts_, minding_;                                     // all; those with terms of affinity
   std::map<std::string, api::Labels> namespaces_;
   mutable std::map<std::string, std::shared_ptr<const Topology>> topologies_;
 };

@@ -12,11 +12,11 @@
 #include <vector>
 
 #include "control/scheduler/framework.h"
+#include "kube/api/parsed_object.h"
 #include "kube/client/cache_set.h"
 #include "kube/client/client.h"
 #include "lib/base/clock.h"
 #include "lib/base/result.h"
-#include "kube/api/parsed_object.h"
 
 namespace skerry::scheduler {
 

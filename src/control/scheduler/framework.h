@@ -1,6 +1,7 @@
 // Pods and nodes as the scheduler sees them: parsed when they change, not at every attempt.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -9,7 +10,6 @@
 #include <string>
 #include <string_view>
 #include <vector>
-#include <array>
 
 #include "kube/api/object.h"
 #include "kube/api/selector.h"
@@ -100,8 +100,8 @@ struct PodView {
 using PodPtr = std::shared_ptr<const PodView>;
 // `services`: those of its namespace.
 std::shared_ptr<PodView> parse_pod(const api::Object& object, const std::vector<api::ObjectPtr>& services = {});
-// What parse_pod() would return for `after`, where the pod has only been bound or has reported its status since `before`,
-// whose view is `old`. It parses nothing. Null for any other change.
+// What parse_pod() would return for `after`, where the pod has only been bound or has reported its status since
+// `before`, whose view is `old`. It parses nothing. Null for any other change.
 std::shared_ptr<PodView> advance_pod(const PodView& old, const api::Object& before, const api::Object& after);
 
 // The shapes of the pods that were parsed last. Replicas are created together, and listed together.
@@ -134,8 +134,8 @@ struct NodeInfo {
   int64_t scoring_cpu = 0, scoring_memory = 0;
   Amounts requested;
   std::map<std::string_view, PodPtr> pods;  // by their own keys
-  std::vector<PodPtr> nominated;       // wait for their victims to leave
-  bool overflowed = false;             // a sum has stopped at the greatest number
+  std::vector<PodPtr> nominated;            // wait for their victims to leave
+  bool overflowed = false;                  // a sum has stopped at the greatest number
 
   void add(const PodPtr& pod);
   void remove(const std::string& pod_key);

@@ -19,7 +19,8 @@ int64_t Gangs::bound_fellows(const PodView& pod) const {
   const Members& all = fellows(pod);
   return std::count_if(all.begin(), all.end(), [&](const auto& member) {
     const PodView& other = *member.second;
-    return other.succeeded ? !pod.shape->controller.empty() && other.shape->controller == pod.shape->controller : !other.node.empty();
+    return other.succeeded ? !pod.shape->controller.empty() && other.shape->controller == pod.shape->controller
+                           : !other.node.empty();
   });
 }
 

@@ -50,8 +50,8 @@ void Planner::set_pending(const api::ObjectPtr& object, const PodPtr& pod, const
   nominate(pending, before ? pending.nominated : pod->wishes->nominated);
   if (!before) return move(pending, Stage::kQueued);
   // What the scheduler itself writes of a pod is no reason to try again. Extensions read more of its status.
-  const bool differs = before->meta().generation != object->meta().generation || before->meta().labels != pod->shape->labels ||
-                       !pending.depends_on.empty();
+  const bool differs = before->meta().generation != object->meta().generation ||
+                       before->meta().labels != pod->shape->labels || !pending.depends_on.empty();
   if (pending.stage == Stage::kParked && differs) move(pending, Stage::kQueued);
   else due_.push_back(pod->key);
 }
@@ -111,8 +111,10 @@ void Planner::wake_for_company(const PodView& newcomer) {
     Pending& pending = *(it++)->second;
     const PodView& pod = *pending.pod;
     const bool spreads = !pod.wishes->spread.empty() || !pending.profile->default_spread.empty();
-    const bool wants_it = !pod.shape->company->wanted.empty() && books_.selects(pod.shape->company->wanted[0], newcomer);
-    if (wants_it || (spreads && pod.shape->ns == newcomer.shape->ns) || (!pod.shape->gang.empty() && pod.shape->gang == newcomer.shape->gang))
+    const bool wants_it =
+        !pod.shape->company->wanted.empty() && books_.selects(pod.shape->company->wanted[0], newcomer);
+    if (wants_it || (spreads && pod.shape->ns == newcomer.shape->ns) ||
+        (!pod.shape->gang.empty() && pod.shape->gang == newcomer.shape->gang))
       move(pending, Stage::kQueued);
   }
 }

@@ -31,7 +31,8 @@ size_t protected_first(std::vector<PodPtr>& pods, const Budgets& budgets) {
   std::vector<PodPtr> guarded, rest;
   for (const PodPtr& pod : pods) {
     bool too_many = false;
-    for (auto it = budgets.lower_bound(pod->shape->ns + "/"); it != budgets.end() && it->second.ns == pod->shape->ns; ++it) {
+    for (auto it = budgets.lower_bound(pod->shape->ns + "/"); it != budgets.end() && it->second.ns == pod->shape->ns;
+         ++it) {
       const Budget& budget = it->second;
       if (!pod->deleting && budget.selector.matches(pod->shape->labels) && !budget.disrupted.contains(pod->name()))
         too_many |= ++spent[&budget] > budget.allowed;

@@ -57,7 +57,8 @@ TEST_CASE("preemption: who leaves which of two nodes with four processors") {
     w.node("a");
     w.node("b");
     for (const Resident& one : row.there) {
-      auto pod = std::make_shared<PodView>(*make_pod(one.name, asking(one.cpus, one.priority), "{labels: {app: \"" + one.name.substr(0, 1) + "\"}}"));
+      auto pod = std::make_shared<PodView>(
+          *make_pod(one.name, asking(one.cpus, one.priority), "{labels: {app: \"" + one.name.substr(0, 1) + "\"}}"));
       pod->started = WallTime() + seconds(one.started_s);
       w.place(one.node, pod);
     }

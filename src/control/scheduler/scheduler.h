@@ -4,12 +4,12 @@
 // serves many. Handlers run on the caches' threads. The planner is inside one mutex, under which nothing waits.
 #pragma once
 
+#include "control/scheduler/binding_events.h"
 #include "control/scheduler/planner.h"
 #include "kube/client/controller.h"
 #include "kube/client/events.h"
 #include "lib/base/executor.h"
 #include "lib/base/thread.h"
-#include "control/scheduler/binding_events.h"
 
 namespace skerry::scheduler {
 

@@ -43,7 +43,8 @@ std::vector<Gauge> gauges_for(const PodView& pod, const Profile::Weights& resour
       gauges.push_back({kind, resource, with_unasked, static_cast<double>(wanted), static_cast<double>(entry.second)});
     };
     if (resource == "cpu") add(Gauge::kCpu, with_unasked ? pod.shape->scoring_cpu : pod.shape->requests.cpu);
-    else if (resource == "memory") add(Gauge::kMemory, with_unasked ? pod.shape->scoring_memory : pod.shape->requests.memory);
+    else if (resource == "memory")
+      add(Gauge::kMemory, with_unasked ? pod.shape->scoring_memory : pod.shape->requests.memory);
     else if (const int64_t wanted = pod.shape->requests.other(resource); wanted > 0) add(Gauge::kOther, wanted);
   }
   return gauges;

@@ -15,7 +15,8 @@ struct SpreadRule {
   std::string controller{};  // "": any
 
   bool counts(const PodView& pod) const {
-    return !pod.deleting && (controller.empty() || pod.shape->controller == controller) && selector.matches(pod.shape->labels);
+    return !pod.deleting && (controller.empty() || pod.shape->controller == controller) &&
+           selector.matches(pod.shape->labels);
   }
 };
 

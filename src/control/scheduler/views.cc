@@ -224,7 +224,8 @@ std::shared_ptr<PodView> advance_pod(const PodView& old, const api::Object& befo
     return nullptr;
   std::string node = api::node_of_pod(after);
   if (node.empty()) return nullptr;
-  auto out = std::make_shared<PodView>(PodView{.key = old.key, .uid = old.uid, .node = std::move(node), .shape = old.shape});
+  auto out =
+      std::make_shared<PodView>(PodView{.key = old.key, .uid = old.uid, .node = std::move(node), .shape = old.shape});
   const std::string phase = api::phase_of_pod(after);
   out->succeeded = phase == "Succeeded";
   out->ended = out->succeeded || phase == "Failed";

@@ -22,7 +22,8 @@ TEST_CASE("views: a pod that is bound or reports its status is not parsed again,
     REQUIRE(advanced);
     CHECK(advanced->shape == old->shape);
     const auto fields = [](const PodView& v) {
-      return std::tie(v.key, v.uid, v.node, *v.shape, v.started, v.deleting, v.preempted, v.ended, v.succeeded, v.wishes);
+      return std::tie(v.key, v.uid, v.node, *v.shape, v.started, v.deleting, v.preempted, v.ended, v.succeeded,
+                      v.wishes);
     };
     CHECK((fields(*advanced) == fields(*parsed)));
   }

@@ -100,8 +100,11 @@ void EventRecorder::record(const ObjectReference& about, std::string_view type, 
 
 // These, and all below, with mutex_ held.
 EventRecorder::Place EventRecorder::find(const Entry& entry) {
-  return std::find_if(waiting_.begin(), waiting_.end(),
-                      [&](auto& e) { return e.name == entry.name && e.ns == entry.ns; });
+  // What was sent is at the front, and what is repeated is usually near the end.
+  const auto is_same = [&](const Entry& e) { return e.name == entry.name && e.ns == entry.ns; };
+  if (!waiting_.empty() && is_same(waiting_.front())) return waiting_.begin();
+  const auto found = std::find_if(waiting_.rbegin(), waiting_.rend(), is_same);
+  return found == waiting_.rend() ? waiting_.end() : std::prev(found.base());
 }
 
 void EventRecorder::add(Entry entry) {

@@ -231,7 +231,8 @@ class DynamicResources final : public Extension {
 
   std::string_view name() const override { return "DynamicResources"; }
 
-  Result<std::unique_ptr<Needs>> prepare(const PodView& view, const api::ParsedObject& whole, const Snapshot&) override {
+  Result<std::unique_ptr<Needs>> prepare(const PodView& view, const api::ParsedObject& whole,
+                                         const Snapshot&) override {
     if (view.shape->requests.others.empty() && !api::may_claim_devices(*whole)) return std::unique_ptr<Needs>();
     const Json& pod = whole.value();
     const auto wanted = api::device_claims_of(pod);

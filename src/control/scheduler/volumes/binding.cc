@@ -22,7 +22,8 @@ class VolumeBinding final : public StorageExtension {
   }
   std::string_view name() const override { return "VolumeBinding"; }
 
-  Result<std::unique_ptr<Needs>> prepare(const PodView& view, const api::ParsedObject&, const Snapshot& snapshot) override {
+  Result<std::unique_ptr<Needs>> prepare(const PodView& view, const api::ParsedObject&,
+                                         const Snapshot& snapshot) override {
     const api::ObjectPtr pod = pods_.get(view.key);
     if (!pod) return nullptr;
     VolumeDemand demand;

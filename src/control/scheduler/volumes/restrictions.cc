@@ -39,7 +39,8 @@ class VolumeRestrictions final : public StorageExtension {
   }
   std::string_view name() const override { return "VolumeRestrictions"; }
 
-  Result<std::unique_ptr<Needs>> prepare(const PodView& pod, const api::ParsedObject& whole_pod, const Snapshot& snapshot) override {
+  Result<std::unique_ptr<Needs>> prepare(const PodView& pod, const api::ParsedObject& whole_pod,
+                                         const Snapshot& snapshot) override {
     const auto holders = holders_of_claims(pod, snapshot, is_claim_for_one_pod);
     auto sharers = holders_of_claims(pod, snapshot, [this](auto& claim) { return is_disk_for_one_node(claim); });
     // The pod of an autonomous node may be writing, whatever the server has told it, unless the volume fences it.
