@@ -16,11 +16,13 @@ std::string place_of_value(int column, std::string_view value) {
 Bell::Bell(const WatchFilter& filter, std::function<void()> wake) : wake_(std::move(wake)) {
   if (!filter.name.empty()) {
     place_ = api::make_key(filter.ns, filter.name);
+    is_narrow_ = true;
     return;
   }
   for (const auto& wanted : filter.fields.requirements())
     if (wanted.equal && wanted.column >= 0) {
       column_ = wanted.column;
+      is_narrow_ = true;
       place_ = place_of_value(wanted.column, wanted.value);
       return;
     }
@@ -28,7 +30,14 @@ Bell::Bell(const WatchFilter& filter, std::function<void()> wake) : wake_(std::m
 }
 
 void Bell::ring(const Event& event) {
-  if (armed_.load() && !(passes_over_ && passes_over_(event))) ring(event.revision);
+  const bool armed = armed_.load();
+  if ((!armed && !is_noting_) || (passes_over_ && passes_over_(event))) return;
+  if (is_narrow_) {
+    if (armed) noted_.clear();
+    is_noting_ = noted_.size() < Bells::kMostNoted;
+    if (is_noting_) noted_.push_back(event.revision);
+  }
+  if (armed) ring(event.revision);
 }
 
 void Bell::ring(int64_t revision) {
@@ -63,7 +72,22 @@ void Bells::ring_at(std::string_view place, const Event& event) {
 void Bells::ring_all(int64_t applied) {
   std::lock_guard lock(mutex_);
   for (auto& [place, bells] : places_)
-    for (Bell* bell : bells) bell->ring(applied + 1);
+    for (Bell* bell : bells) {
+      bell->is_noting_ = false;
+      bell->noted_.clear();
+      bell->ring(applied + 1);
+    }
+}
+
+int64_t Bells::quiet_until(Bell& bell, int64_t cursor, int64_t applied) {
+  if (!bell.is_narrow_) return bell.quiet_until(applied);
+  std::lock_guard lock(mutex_);
+  if (bell.armed_.load()) return applied;
+  std::vector<int64_t>& noted = bell.noted_;
+  noted.erase(noted.begin(), std::ranges::upper_bound(noted, cursor));
+  if (!noted.empty()) return noted.front() - 1;
+  noted.shrink_to_fit();
+  return bell.is_noting_ ? applied : bell.quiet_until_.load();
 }
 
 void Bells::ring(const Event& event) {

@@ -26,6 +26,8 @@ class Bell {
   void arm() { armed_.store(true); }
   // The revision up to which the watcher has nothing left to read. `applied`: the registry's revision, read before.
   int64_t quiet_until(int64_t applied) const { return armed_.load() ? applied : quiet_until_.load(); }
+  // It stands under a name or a field's value, so most changes of the collection are not for it.
+  bool is_narrow() const { return is_narrow_; }
 
  private:
   friend class Bells;
@@ -38,6 +40,11 @@ class Bell {
   int column_ = -1;  // where the place is a selectable field's value
   std::atomic<bool> armed_{false};
   std::atomic<int64_t> quiet_until_{0};
+  bool is_narrow_ = false;
+  // Of a narrow one, guarded by the mutex of Bells: the revisions that concern it since it rang, without gaps. While
+  // `is_noting_`, there are no others.
+  bool is_noting_ = false;
+  std::vector<int64_t> noted_;
 };
 
 class Bells {
@@ -49,6 +56,10 @@ class Bells {
   void ring(const Event& event);
   // Whatever they wait for. `applied`: the registry's revision, read before. Any thread.
   void ring_all(int64_t applied);
+  // Bell::quiet_until() for a watcher that has read up to `cursor`. A narrow one also skips what lies between the
+  // changes that concern it, for up to kMostNoted of them, so its work does not grow with the writes of other objects.
+  int64_t quiet_until(Bell& bell, int64_t cursor, int64_t applied);
+  static constexpr size_t kMostNoted = 512;
 
  private:
   void ring_at(std::string_view place, const Event& event);

@@ -105,6 +105,63 @@ TEST_CASE("bells: who was left alone for long has missed nothing, though its rev
   CHECK(events->front().object->meta().name == "b");
 }
 
+TEST_CASE("bells: a narrow watcher that lags skips what lies between its own changes") {
+  api::Catalog catalog;
+  const auto row = catalog.find(api::kPods);
+  WatchFilter filter;
+  filter.fields = *api::FieldSelector::parse(*row, "spec.nodeName=n1");
+  Bell bell(filter, [] {});
+  Bells bells;
+  bells.add(&bell);
+  bell.arm();
+  int64_t revision = 0;
+  const auto write = [&](const std::string& node, size_t times) {
+    for (size_t i = 0; i < times; ++i) {
+      Event event;
+      event.revision = ++revision;
+      Json p = pod_on("a", node);
+      event.after = make_object(*encode(p, "", row->selectable_fields), revision);
+      bells.ring(event);
+    }
+  };
+  for (int twice = 0; twice < 2; ++twice) {
+    write("n2", 9);
+    write("n1", 1);
+  }
+  write("n2", 5);
+  CHECK(bells.quiet_until(bell, 0, revision) == 9);
+  CHECK(bells.quiet_until(bell, 10, revision) == 19);
+  CHECK(bells.quiet_until(bell, 20, revision) == 25);
+  const int64_t last_noted = revision + static_cast<int64_t>(Bells::kMostNoted);
+  SUBCASE("but not beyond the changes that could be noted") {
+    write("n1", Bells::kMostNoted + 1);
+    write("n2", 5);
+    CHECK(bells.quiet_until(bell, last_noted - 1, revision) == last_noted - 1);
+    CHECK(bells.quiet_until(bell, last_noted, revision) <= last_noted);
+  }
+  SUBCASE("but not changes that were never told") {
+    bells.ring_all(revision);
+    CHECK(bells.quiet_until(bell, 25, 100) <= 25);
+  }
+}
+
+TEST_CASE("bells: a narrow watcher that has fallen off the ring gets each of its changes once, in order") {
+  Options o;
+  o.hub.max_events = 3;
+  World w(o);
+  Watches watches{w};
+  watches.add("node 1", api::kPods, "", "spec.nodeName=n1");
+  std::vector<std::string> expected, got;
+  for (int i = 0; i < 40; ++i) {
+    const std::string name = "p" + std::to_string(i);
+    REQUIRE(w.create(api::kPods, "default", pod_on(name, i % 3 == 0 ? "n1" : "n2")));
+    if (i % 3 == 0) expected.push_back(name);
+  }
+  for (std::vector<api::WatchEvent> events; !(events = *watches.streams["node 1"]->next(4)).empty();)
+    for (const auto& event : events) got.push_back(event.object->meta().name);
+  CHECK(got == expected);
+}
+
 TEST_CASE("bells: whatever a filter matches, before or after a change, rings") {
   api::Catalog catalog;
   auto row = catalog.find(api::kPods);
