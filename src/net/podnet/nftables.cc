@@ -151,14 +151,20 @@ class Transaction {
   }
 
   void add_set(const Set& set) {
-    constexpr uint32_t kFlags[] = {0, NFT_SET_INTERVAL, NFT_SET_MAP, NFT_SET_EVAL | NFT_SET_TIMEOUT,
-                                   NFT_SET_INTERVAL | NFT_SET_MAP};
+    constexpr uint32_t kFlags[] = {
+        0, NFT_SET_INTERVAL, NFT_SET_MAP, NFT_SET_EVAL | NFT_SET_TIMEOUT, NFT_SET_INTERVAL | NFT_SET_MAP, NFT_SET_MAP};
     uint32_t type = 0;
     for (Field field : set.key) type = type << 6 | row_of(field).type;
     Message& m = add(NFT_MSG_NEWSET, NLM_F_CREATE).text(NFTA_SET_NAME, set.name);
     m.be32(NFTA_SET_FLAGS, kFlags[set.kind]).be32(NFTA_SET_KEY_TYPE, type).be32(NFTA_SET_KEY_LEN, key_size(set));
     m.be32(NFTA_SET_ID, static_cast<uint32_t>(batch_.size()));
-    if (kFlags[set.kind] & NFT_SET_MAP) m.be32(NFTA_SET_DATA_TYPE, NFT_DATA_VERDICT);
+    if (set.kind == Set::kDestinations) {
+      const FieldRow& address = row_of(set.key[0]);
+      m.be32(NFTA_SET_DATA_TYPE, uint32_t{address.type} << 6 | row_of(Field::kDestinationPort).type);
+      m.be32(NFTA_SET_DATA_LEN, address.size + 4u);
+    } else if (kFlags[set.kind] & NFT_SET_MAP) {
+      m.be32(NFTA_SET_DATA_TYPE, NFT_DATA_VERDICT);
+    }
     // A note for `nft`, which else prints names and indexes backwards: the key is in this machine's byte order.
     if (set.key.size() == 1 && row_of(set.key[0]).from == FieldRow::kMeta) {
       const std::string note = std::string("\0\4", 2).append(bytes_of(uint32_t{1}));
@@ -166,21 +172,25 @@ class Transaction {
     }
   }
 
-  void add_elements(const Set& set) {
+  void add_elements(const Set& set) { put_elements(set, NFT_MSG_NEWSETELEM, NLM_F_CREATE); }
+  void remove_elements(const Set& set) { put_elements(set, NFT_MSG_DELSETELEM, 0); }
+
+  void put_elements(const Set& set, uint16_t message, uint16_t flags) {
     const size_t size = key_size(set);
     std::string list;
     auto send = [&] {
-      add(NFT_MSG_NEWSETELEM, NLM_F_CREATE)
+      add(message, flags)
           .text(NFTA_SET_ELEM_LIST_SET, set.name)
           .attr(NFTA_SET_ELEM_LIST_ELEMENTS | kNested, list.data(), list.size());
       list.clear();
     };
-    auto put = [&](std::string_view key, const Verdict& verdict, bool ends_interval) {
+    auto put = [&](std::string_view key, const Verdict& verdict, bool ends_interval, std::string_view data = {}) {
       if (list.size() > 60000 && !ends_interval) send();  // an attribute ends at 64 kB
       Message m = attributes();
       m.nest(NFTA_LIST_ELEM | kNested, [&](Message& e) {
         put_value(e, NFTA_SET_ELEM_KEY, key.substr(0, size));
         if (verdict.kind != Verdict::kNone) put_verdict(e, NFTA_SET_ELEM_DATA, verdict);
+        if (!data.empty()) put_value(e, NFTA_SET_ELEM_DATA, data);
         if (ends_interval) e.be32(NFTA_SET_ELEM_FLAGS, NFT_SET_ELEM_INTERVAL_END);
       });
       list += m.body();
@@ -206,7 +216,7 @@ class Transaction {
         if (std::string behind = e.last.bytes().substr(0, size); count_up(behind)) put(behind, {}, true);
       }
     } else {
-      for (const Element& e : set.elements) put(e.key.bytes(), e.verdict, false);
+      for (const Element& e : set.elements) put(e.key.bytes(), e.verdict, false, e.destination.bytes());
     }
     if (!list.empty()) send();
   }
@@ -239,7 +249,7 @@ std::vector<int> places_in(const std::vector<T>& before, const std::vector<T>& n
 
 // In an order in which nothing is named before it is there, or deleted while it is named. False: a chain or a set has
 // become one of another kind, which cannot be said as a difference.
-bool add_difference(Transaction& t, const Table& before, const Table& now) {
+bool add_difference(Transaction& t, const Table& before, const Table& now, const std::vector<Set>& added = {}) {
   std::vector<std::string> gone_chains, gone_sets;
   const std::vector<int> chains = places_in(before.chains, now.chains, gone_chains);
   const std::vector<int> sets = places_in(before.sets, now.sets, gone_sets);
@@ -257,6 +267,7 @@ bool add_difference(Transaction& t, const Table& before, const Table& now) {
     }
     t.add_elements(set);
   }
+  for (const Set& set : added) t.add_elements(set);
   for (size_t i = 0; i < chains.size(); ++i) {
     const Chain& chain = now.chains[i];
     if (chains[i] >= 0) {
@@ -499,6 +510,17 @@ Rule& Rule::dnat(const IpAddress& ip, uint16_t port) {
   return add("nat", m);
 }
 
+Rule& Rule::dnat_from(const std::string& map, const std::vector<Field>& key) {
+  load(key).add(
+      "lookup",
+      attributes().text(NFTA_LOOKUP_SET, map).be32(NFTA_LOOKUP_SREG, NFT_REG_1).be32(NFTA_LOOKUP_DREG, NFT_REG_1));
+  return add("nat", attributes()
+                        .be32(NFTA_NAT_TYPE, NFT_NAT_DNAT)
+                        .be32(NFTA_NAT_FAMILY, family_)
+                        .be32(NFTA_NAT_REG_ADDR_MIN, NFT_REG_1)
+                        .be32(NFTA_NAT_REG_PROTO_MIN, NFT_REG32_00 + registers_of(key[0])));
+}
+
 Rule& Rule::masquerade() { return add("masq", attributes()); }
 
 Rule& Rule::clamp_mss() {
@@ -544,6 +566,14 @@ Status update_table(Netlink& netlink, const Table& now, const Table* before) {
   whole.add(NFT_MSG_NEWTABLE, NLM_F_CREATE);
   add_difference(whole, {}, now);
   return whole.commit(netlink);
+}
+
+Status change_table(Netlink& netlink, const TableChange& change) {
+  Transaction t(change.now.name, change.now.of_bridges);
+  for (const Set& set : change.removed) t.remove_elements(set);
+  if (!add_difference(t, change.before, change.now, change.added))
+    return internal_error("nftables table " + change.now.name + ": a chain or a set has changed its kind");
+  return t.commit(netlink);
 }
 
 Status replace_table(Netlink& netlink, const std::string& name, const std::vector<Chain>& chains) {

@@ -70,6 +70,7 @@ struct Element {
   Key key;
   Key last{};         // in a set of intervals: the last that belongs to it; none: `key` alone
   Verdict verdict{};  // in a map
+  Key destination{};  // in a map of destinations: an address and a port
   static Element of(const IpRange& range) { return {Key().address(range.first()), Key().address(range.last())}; }
   friend bool operator==(const Element&, const Element&) = default;
 };
@@ -81,6 +82,7 @@ struct Set {
     kVerdicts,          // a map
     kRemembered,        // filled by Rule::remember_source; what is in it outlives a change of the table
     kIntervalVerdicts,  // a map of intervals, which are in order and apart
+    kDestinations,      // a map for Rule::dnat_from; its key begins with an address of the same family
   };
   std::string name;
   std::vector<Field> key{Field::kSource4};  // source or destination, in or out is the same to a set
@@ -121,6 +123,8 @@ class Rule {
   Rule& source_in(const std::string& set, bool v4 = true) { return in_set(set, {source_field(v4)}); }
   Rule& remember_source(const std::string& set, uint32_t timeout_s, bool v4 = true);  // update @set { ip saddr ... }
   Rule& dnat(const IpAddress& ip, uint16_t port);                                     // port 0: kept
+  // To what `map` has for `key`. Not in it: the next rule.
+  Rule& dnat_from(const std::string& map, const std::vector<Field>& key);
   Rule& masquerade();
   Rule& clamp_mss();  // of a TCP SYN, to what the routes to both ends carry
   Rule& then(const Verdict& verdict);
@@ -174,6 +178,14 @@ struct Table {
 // Turns `before` (what the last call wrote) into `now` in one transaction, which names only the chains and sets that
 // differ. Where `before` is null, or the kernel refuses the difference, whatever it has under that name is replaced.
 Status update_table(Netlink& netlink, const Table& now, const Table* before);
+
+// A change to a table that is too large to compare as a whole.
+struct TableChange {
+  Table before, now;  // only the chains and sets that may differ; a set that is in both keeps unlisted elements
+  std::vector<Set> removed{}, added{};  // single elements, of sets without intervals
+};
+// In one transaction. After an error the kernel has what it had.
+Status change_table(Netlink& netlink, const TableChange& change);
 
 // A chain of anybody's that packets meet by themselves.
 struct BaseChain {

@@ -113,11 +113,11 @@ measure("the ingress address moves when its machine dies", time.monotonic(), lam
 power_off(dead)
 
 
-def service_rules(node):
-    return sh(*node.inside, "nft", "list", "ruleset").stdout.split(f"chain s-{cluster_ip}-6-80 {{")[1].split("}")[0]
+def count_backends(node):
+    return sh(*node.inside, "nft", "list", "ruleset").stdout.count(f" {cluster_ip} . tcp . 80 : ")
 
 
-measure("the cluster IP no longer leads to the dead node's pod", time.monotonic(), lambda: all(service_rules(node).count("dnat") == 2 for node in nodes))
+measure("the cluster IP no longer leads to the dead node's pod", time.monotonic(), lambda: all(count_backends(node) == 2 for node in nodes))
 
 servers = [server for server in servers if server is not dead]
 while len(servers) > 1:
