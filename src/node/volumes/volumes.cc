@@ -58,7 +58,11 @@ mode_t default_mode_of(const Json& source) {
 }
 
 Status mount_tmpfs(const std::string& path, const std::string& options, mode_t mode) {
-  if (is_mount_point(path)) return {};
+  // A tmpfs has a device number of its own. Reading the mount table instead takes longer with every pod.
+  struct stat own {};
+  struct stat parent {};
+  if (::stat(path.c_str(), &own) == 0 && ::stat((path + "/..").c_str(), &parent) == 0 && own.st_dev != parent.st_dev)
+    return {};
   TRY(make_directories(path, 0700));
   if (::mount("tmpfs", path.c_str(), "tmpfs", MS_NOSUID | MS_NODEV, options.c_str()) != 0)
     return errno_error("mount tmpfs on " + path, errno);
