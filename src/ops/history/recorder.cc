@@ -9,6 +9,9 @@ namespace {
 
 constexpr size_t kLargestQueueBytes = 16 << 20, kMostPendingLogs = 64;
 constexpr milliseconds kFlushDelay{200};
+// After an overflow, the comparison of all objects waits until fewer changes than this have come in that time.
+constexpr size_t kMostChangesWhenCalm = 500;
+constexpr seconds kCalmPeriod{5};
 constexpr seconds kFirstSampleDelay{20};
 // By then the pod's status shows whether the container runs again, and so which of its logs is wanted.
 constexpr seconds kLogDelay{1};
@@ -42,6 +45,8 @@ Recorder::~Recorder() {
 void Recorder::enqueue(const std::string& resource, const registry::Event& event, const std::string& user) {
   if (!is_recorded(resource)) return;
   auto inbox = inbox_.lock();
+  if (++changes_ % kMostChangesWhenCalm == 0 && event.at - std::exchange(counted_at_, event.at) < kCalmPeriod)
+    busy_until_ = event.at + kCalmPeriod;
   inbox->bytes += event.bytes();
   inbox->has_overflowed |= inbox->bytes > kLargestQueueBytes;
   if (!inbox->has_overflowed) inbox->changes.push_back({resource, event.before, event.after, user, event.at});
@@ -57,7 +62,19 @@ void Recorder::take_snapshot() {
 
 void Recorder::flush() {
   const std::unique_lock lock(mutex_);
-  flush_locked();
+  if (!waits_for_calm()) return flush_locked();
+  journal_.maintain();
+  executor_.cancel(maintenance_);
+  maintenance_ = executor_.post_after(kCalmPeriod, [this] { flush(); });
+}
+
+// Comparing all objects while they keep changing would occupy a processor, and end in the next overflow.
+bool Recorder::waits_for_calm() {
+  auto inbox = inbox_.lock();
+  if (!inbox->has_overflowed || parts_.clock.mono() >= busy_until_.load()) return false;
+  inbox->snapshot.reset();
+  inbox->changes = {};
+  return true;
 }
 
 void Recorder::flush_locked() {
@@ -95,6 +112,8 @@ Status Recorder::read(const std::function<Status(Store&, const Journal&)>& body)
 }
 
 void Recorder::sample() {
+  executor_.post_after(std::chrono::microseconds(kSamplePeriod), [this] { sample(); });
+  if (waits_for_calm()) return;  // A record would end the gap too early.
   const Json usage = options_.sampled_node ? measure_usage(*parts_.client, *options_.sampled_node) : Json::object();
   const std::unique_lock lock(mutex_);
   flush_locked();
@@ -102,7 +121,6 @@ void Recorder::sample() {
     return store.append(journal_.next_stamp(parts_.clock.mono()), RecordType::kSample, {}, "sample", usage);
   });
   schedule_maintenance();
-  executor_.post_after(std::chrono::microseconds(kSamplePeriod), [this] { sample(); });
 }
 
 void Recorder::fetch_log(const PendingLog& pending, int attempts) {

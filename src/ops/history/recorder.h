@@ -54,6 +54,7 @@ class Recorder {
   void take_snapshot();
   void flush();
   void flush_locked();
+  bool waits_for_calm();
   void schedule_maintenance();
   void sample();
   void fetch_log(const PendingLog& pending, int attempts);
@@ -62,6 +63,9 @@ class Recorder {
   const RecorderOptions options_;
   const Parts parts_;
   Guarded<Inbox> inbox_;
+  size_t changes_ = 0;  // This and the next are guarded by the inbox.
+  MonoTime counted_at_{};
+  std::atomic<MonoTime> busy_until_{};
   std::atomic<bool> stopping_{false};
   std::atomic<size_t> pending_logs_{0};
   Mutex mutex_;  // guards the next three; taken before the registry's locks and the inbox
