@@ -65,7 +65,10 @@ class Stream final : public WatchStream {
         out.push_back(make_bookmark(true));
         return out;
       }
-      if (!TRY(take_events(max, out))) break;
+      bool more = TRY(take_events(max, out));
+      while (more && bell_.is_narrow() && out.size() < max && effort_ < kEffortPerCall)
+        more = TRY(take_events(max, out));
+      if (!more) break;
     }
     TRY(show(out));
     return out;
@@ -114,7 +117,7 @@ class Stream final : public WatchStream {
     const int64_t applied = skip_what_does_not_concern();
     std::vector<Event> events;
     int64_t dropped = 0;
-    switch (collection_.read_events(cursor_, max, events, dropped, bell_)) {
+    switch (collection_.read_events(cursor_, bell_.is_narrow() ? 1 : max, events, dropped, bell_)) {
       case Collection::ReadResult::kNothing:
         cursor_ = std::max(cursor_, applied);
         return false;
@@ -134,14 +137,14 @@ class Stream final : public WatchStream {
   // Without this a watcher that was left alone for long would seem to have missed what the ring no longer holds.
   int64_t skip_what_does_not_concern() {
     const int64_t applied = registry_.applied.load();
-    cursor_ = std::max(cursor_, bell_.quiet_until(applied));
+    cursor_ = std::max(cursor_, collection_.bells().quiet_until(bell_, cursor_, applied));
     return applied;
   }
 
   // Catches up from the store's log to where the ring begins.
   Status read_log(int64_t until, std::vector<api::WatchEvent>& out) {
-    auto changes =
-        TRY(registry_.store.changes_since(cursor_, collection_.prefix(), std::min(kLogPage, most_at_once())));
+    auto changes = TRY(registry_.store.changes_since(cursor_, collection_.prefix(),
+                                                     bell_.is_narrow() ? 1 : std::min(kLogPage, most_at_once())));
     bool all = changes.empty();
     for (const store::Change& change : changes) {
       if (change.revision > until) {
@@ -150,16 +153,25 @@ class Stream final : public WatchStream {
       }
       Event event;
       event.revision = change.revision;
-      if (change.previous)
+      if (change.value) event.after = object_after(change);
+      // Without a selector, all that matters of the previous version is that there was one.
+      if (change.previous && event.after && !filter_.selects()) event.before = event.after;
+      else if (change.previous)
         event.before = load_object(change.previous, change.previous_revision, collection_.selectable());
-      if (change.value) event.after = load_object(change.value, change.revision, collection_.selectable());
-      else if (event.before) event.last = with_revision(*event.before, change.revision);
+      if (!change.value && event.before) event.last = with_revision(*event.before, change.revision);
       cursor_ = change.revision;
       effort_ += kEffortFromLog;
       if (event.after || event.last) TRY(deliver(event, out));
     }
     if (all) cursor_ = std::max(cursor_, until);
     return {};
+  }
+
+  // The collection's own where it is still current: a cache that has fallen behind must not keep a copy of everything.
+  api::ObjectPtr object_after(const store::Change& change) const {
+    api::ObjectPtr current = collection_.find(std::string_view(change.key).substr(collection_.prefix().size()));
+    if (current && current->meta().revision == change.revision) return current;
+    return load_object(change.value, change.revision, collection_.selectable());
   }
 
   // An object that moves into or out of the selection is added or deleted for this watcher.
