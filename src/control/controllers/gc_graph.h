@@ -3,11 +3,12 @@
 // nothing of them, so it must be told of every change of an object that it keeps.
 #pragma once
 
-#include <map>
 #include <optional>
 #include <set>
 #include <string>
 #include <string_view>
+#include <unordered_map>
+#include <unordered_set>
 #include <vector>
 
 #include "kube/api/gvr.h"
@@ -60,12 +61,20 @@ class GcGraph {
       return uid(a) < uid(b);
     }
   };
+  struct UidHash {
+    using is_transparent = void;
+    size_t operator()(const auto& a) const { return std::hash<std::string_view>()(ByUid::uid(a)); }
+  };
+  struct SameUid {
+    using is_transparent = void;
+    bool operator()(const auto& a, const auto& b) const { return ByUid::uid(a) == ByUid::uid(b); }
+  };
   void unlink(const Entry& entry);
   void add_dependents(const std::string& uid, std::vector<std::string>& look) const;
 
   std::set<api::Gvr> kinds_;
-  std::set<Entry, ByUid> nodes_;
-  std::map<std::string, std::set<const Entry*, ByUid>> dependents_;  // by the owner's uid
+  std::unordered_set<Entry, UidHash, SameUid> nodes_;
+  std::unordered_map<std::string, std::set<const Entry*, ByUid>> dependents_;  // by the owner's uid
 };
 
 // What becomes of an object with owners, none of which is in doubt.
