@@ -4,7 +4,7 @@
 // so that the first two are current when a write is answered; and the servers behind APIServices. While this server
 // leads, it writes the default objects and fills aggregated cluster roles. Threads: webhooks that are asked at the same
 // time have a few, and up to four ask the servers behind APIServices whether they are there; the indexes follow on the
-// store's writer thread, the rest on the executor.
+// committing thread, the rest on the executor.
 #pragma once
 
 #include <memory>

@@ -2,7 +2,7 @@
 //
 // A priority level is a line of the server's threads (lib/http/workers.h): it may have its shares of them and what the
 // other levels lend, and in it the flows take turns. What it lends is not taken back while a request runs, but as no
-// level can have all threads, each finds some. Thread-safe; the store's writer thread feeds it.
+// level can have all threads, each finds some. Thread-safe; the committing thread feeds it.
 #pragma once
 
 #include <map>

@@ -1,5 +1,5 @@
 // RemoteApis: the groups and versions that servers behind this one answer for, as APIServices say, and what these
-// servers have told of them. Thread-safe; the store's writer thread feeds it.
+// servers have told of them. Thread-safe; the committing thread feeds it.
 #pragma once
 
 #include <atomic>

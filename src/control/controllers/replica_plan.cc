@@ -36,7 +36,8 @@ PodFacts pod_facts(const Json& pod, int64_t min_ready_s, int64_t now_s, const Js
 }
 
 bool says_ready(const api::Object& pod) {
-  const std::string_view text = *pod.bytes();
+  const Bytes bytes = pod.bytes();
+  const std::string_view text = *bytes;
   const auto starts = [&](size_t at, std::string_view with) {
     return at != text.npos && text.substr(at).starts_with(with);
   };

@@ -40,7 +40,7 @@ class ListSnapshot {
   Result<std::vector<api::ObjectPtr>> read(size_t from, size_t max_count, size_t max_bytes) const;
   // Objects before this index will not be read again.
   void release_before(size_t index);
-  // Called at most once, possibly by the store's writer thread. It must not block or use a snapshot.
+  // Called at most once, possibly by the committing thread. It must not block or use a snapshot.
   void on_expiry(std::function<void()> callback);
 
  private:

@@ -6,7 +6,7 @@
 // revision.
 //
 // Threads: every function may be called by any thread and blocks for the store's commit and for webhooks. Changes are
-// applied to memory by the store's writer thread in order of their revisions, so memory always equals a prefix of the
+// applied to memory by the committing thread in order of their revisions, so memory always equals a prefix of the
 // log.
 #pragma once
 
@@ -82,7 +82,7 @@ class Registry {
   // MethodNotAllowed. `request.body` is consumed.
   Result<api::Response> execute(const api::ResourcePtr& row, api::Request request, const Hooks& hooks = {});
 
-  // `wake` is called by the store's writer thread (or this one), must not block and must not call into the stream;
+  // `wake` is called by the committing thread (or this one), must not block and must not call into the stream;
   // typically it posts to the event loop. See WatchStream.
   Result<std::unique_ptr<WatchStream>> watch(const api::ResourcePtr& row, const api::Request& request,
                                              std::function<void()> wake);
@@ -119,7 +119,7 @@ class Registry {
   // The last revision applied.
   int64_t revision() const;
 
-  // Called on the writer thread with each change of a collection, in order; must not block nor call back. kFirst:
+  // Called on the committing thread with each change of a collection, in order; must not block nor call back. kFirst:
   // before anyone can read or watch the change, for what must be known by then (caches of the authorizer: a node that
   // sees a pod bound asks for the pod's secrets at once). kAfter: when it is visible. Before serving; never removed.
   // Where this server has missed changes, it is told the differences between then and now, all with one revision.

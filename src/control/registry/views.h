@@ -5,7 +5,7 @@
 // is asked for many objects at once, once for all who want the same ones, and what it made of them is kept for a while.
 //
 // Threads: any. Who calls may have to wait for a webhook, half a minute at worst, and gets its error in Kubernetes'
-// words. The store's writer thread and whoever holds a lock must not.
+// words. The committing thread and whoever holds a lock must not.
 #pragma once
 
 #include <chrono>

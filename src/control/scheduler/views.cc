@@ -229,7 +229,8 @@ std::shared_ptr<PodView> advance_pod(const PodView& old, const api::Object& befo
   const std::string phase = api::phase_of_pod(after);
   out->succeeded = phase == "Succeeded";
   out->ended = out->succeeded || phase == "Failed";
-  const std::string_view text = *after.bytes();
+  const Bytes bytes = after.bytes();
+  const std::string_view text = *bytes;
   if (const size_t status = json::find_value(text, "status"); status != text.npos && text[status] == '{')
     for (json::Members member(text, status); member.next();)
       if (member.key == "startTime" && member.value.starts_with('"'))

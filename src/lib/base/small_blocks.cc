@@ -35,6 +35,11 @@ constexpr size_t kBlockStep = alignof(std::max_align_t), kBlockHead = sizeof(siz
 constexpr size_t kShelves = (SmallBlocks::kLargest + kBlockHead) / kBlockStep + 1;
 constexpr size_t size_on_shelf(size_t shelf) { return shelf * kBlockStep - kBlockHead; }
 
+constexpr size_t shelf_for(size_t size) {
+  constexpr size_t kSmallest = 4 * kBlockHead;  // with its head
+  return ((size + kBlockHead < kSmallest ? kSmallest : size + kBlockHead) + kBlockStep - 1) / kBlockStep;
+}
+
 struct Shelves {
   FreeBlock* first[kShelves] = {};
   size_t room = 0;  // bytes that may still be kept; 0 without a SmallBlocks
@@ -73,9 +78,7 @@ void SmallBlocks::give_back() {
 void* operator new(size_t size) {
   using namespace skerry;
   if (size <= size_on_shelf(kShelves - 1)) {
-    constexpr size_t kSmallest = 4 * kBlockHead;  // with its head
-    const size_t shelf =
-        ((size + kBlockHead < kSmallest ? kSmallest : size + kBlockHead) + kBlockStep - 1) / kBlockStep;
+    const size_t shelf = shelf_for(size);
     size = size_on_shelf(shelf);
     if (FreeBlock*& first = shelves.first[shelf]) {
       shelves.room += size;
@@ -90,10 +93,10 @@ void* operator new(size_t size) {
   }
 }
 
-void operator delete(void* block) noexcept {
-  using namespace skerry;
-  if (shelves.room < SmallBlocks::kLargest || !block) return std::free(block);
-  const size_t shelf = (malloc_usable_size(block) + kBlockHead) / kBlockStep;
+namespace skerry {
+namespace {
+
+void keep_or_free(void* block, size_t shelf) {
   if (shelf >= kShelves) return std::free(block);
   FreeBlock*& first = shelves.first[shelf];
   FreeBlock freed;
@@ -106,5 +109,19 @@ void operator delete(void* block) noexcept {
   added->masked_next = reinterpret_cast<uintptr_t>(std::exchange(first, added)) ^ added->mask();
 }
 
-void operator delete(void* block, size_t) noexcept { operator delete(block); }
+}  // namespace
+}  // namespace skerry
+
+void operator delete(void* block) noexcept {
+  using namespace skerry;
+  if (shelves.room < SmallBlocks::kLargest || !block) return std::free(block);
+  keep_or_free(block, (malloc_usable_size(block) + kBlockHead) / kBlockStep);
+}
+
+// The size spares a look at the header of the next block, which is rarely in the CPU's cache.
+void operator delete(void* block, size_t size) noexcept {
+  using namespace skerry;
+  if (shelves.room < SmallBlocks::kLargest || !block) return std::free(block);
+  keep_or_free(block, shelf_for(size));
+}
 #endif

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <thread>
 
 #include "delivery/fleet/site/link_events.h"
 #include "delivery/gitops/applications/names.h"
@@ -16,6 +17,8 @@ namespace {
 constexpr size_t kListedChanges = 20, kNamedChanges = 3, kLongestMessageBytes = 1024;
 constexpr size_t kKeptLogLines = 20, kLongestLogLineBytes = 300;
 constexpr size_t kFormerSecretBytes = 256 << 10, kChangesWhileStopping = 200;
+// A batch would otherwise keep a request's thread from its CPU for a whole time slice.
+constexpr size_t kChangesBetweenYields = 4;
 
 const api::Object& object_of(const Change& change) { return change.after ? *change.after : *change.before; }
 
@@ -148,10 +151,11 @@ std::vector<PendingLog> ChangeWriter::write_changes(const std::vector<Change>& c
   for (const Change& change : changes)
     if (change.resource == "secrets" && change.after) redactor_.learn(change.after->json());
   std::vector<PendingLog> pending;
-  size_t late = 0;
+  size_t late = 0, written = 0;
   for (const Change& change : changes) {
     if (stopping && ++late > kChangesWhileStopping) break;
     journal_.write([&](Store& store) { return write_change(store, change, pending); });
+    if (++written % kChangesBetweenYields == 0) std::this_thread::yield();
   }
   return pending;
 }
