@@ -155,10 +155,10 @@ void measure_cluster(int nodes, int services) {
   print_latency(prefix + "node_write", agents.latencies());
   print(prefix + "refused", agents.refused(), "requests");
   print(prefix + "received", agents.received_mb(), "MB");
-  print(prefix + "scheduled_events",
-        count_in(c, "/api/v1/namespaces/team-0/events?fieldSelector=reason%3DScheduled", R"("reason":"Scheduled")") *
-            100.0 / (((nodes + kNamespaces - 1) / kNamespaces) * kReplicas),
-        "%");
+  const int pods_of_team = (nodes + kNamespaces - 1) / kNamespaces * kReplicas;
+  const int events =
+      count_in(c, "/api/v1/namespaces/team-0/events?fieldSelector=reason%3DScheduled", R"("reason":"Scheduled")");
+  print(prefix + "scheduled_events", 100.0 * events / pods_of_team, "%");
 
   begun = now();
   cpu = cpu_seconds(server);
