@@ -8,9 +8,11 @@ of several runs, each figure is the median.
     {{NAME:DIGITS}}             a figure
     {{kept NAME LIMIT ...}}     "yes" if each figure is at most its limit, and otherwise "**no**"
     {{reached NAME LIMIT ...}}  the same for at least its limit
-    {{below NAME OTHER ...}}    the same if each figure is less than the other one; OTHER may be NAME/2
+    {{below NAME OTHER ...}}    the same if each figure is less than the other one
     {{CLAIM or CLAIM}}          "yes" if one of these claims holds
     {{run NAME}}                the date, machine and version of the last run that measured the figure
+
+In a claim, each side is a number or a name, and may have a divisor, as in NAME/2.
 """
 import argparse
 import operator
