@@ -9,7 +9,7 @@ from typing import Any
 from .callgrind import SECONDS_TO_WAIT, CountedServer
 from .comparison import Figures
 
-ROUNDS, WRITES_PER_ROUND, READS_PER_ROUND = 5, 4, 20
+ROUNDS, WRITES_PER_ROUND, READS_PER_ROUND = 5, 8, 20
 STORED_MAPS, WATCHERS, NODES = 100, 10, 50
 # This must exceed every delay with which the server batches work, such as the flight recorder's.
 SECONDS_FOR_DEFERRED_WORK = 0.3
@@ -74,7 +74,7 @@ class Meter:
         self.server.wait_until_asleep()
 
     def measure(self, name: str, request: Callable[[int], object], writes: bool = True) -> None:
-        """Calls request(0), request(1) and so on. First uses and periodic timers only add work, so the cheapest round counts."""
+        """Calls request(0), request(1) and so on. The second cheapest round counts, because first uses and periodic timers add work."""
         numbers, rounds = itertools.count(), []
         per_round, wait = (WRITES_PER_ROUND, self._settle) if writes else (READS_PER_ROUND, self.server.wait_until_asleep)
         self._settle()
@@ -85,8 +85,8 @@ class Meter:
                 wait()
             rounds.append(self.server.take_counts())
         print(name, "rounds of", per_round, "requests:", ", ".join(f"{r.instructions} ({r.allocations})" for r in rounds), flush=True)
-        self.figures[name + "_instructions"] = round(min(r.instructions for r in rounds) / per_round)
-        self.figures[name + "_allocations"] = min(r.allocations for r in rounds) / per_round
+        self.figures[name + "_instructions"] = round(sorted(r.instructions for r in rounds)[1] / per_round)
+        self.figures[name + "_allocations"] = sorted(r.allocations for r in rounds)[1] / per_round
 
 
 def measure_config_maps(meter: Meter) -> None:
