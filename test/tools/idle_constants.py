@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
-"""idle_constants.py FUNCTIONS FILE...: prints a linker script that puts the constants of the listed functions into one section.
+"""idle_constants.py FUNCTIONS FILE...: prints a linker script that puts the constants of the listed functions together.
 
 A symbol ordering file cannot do this, because string literals and jump tables have no symbols. The tool follows the relocations of the
-functions to data, and from there to further data. The files are archives or objects in 64-bit little-endian ELF.
+functions to data, and from there to further data. The files are archives or objects in 64-bit little-endian ELF. The constants of
+the functions below the first "# rare" heading get a section of their own.
 """
 import struct
 import sys
@@ -32,8 +33,7 @@ class Section:
 
 @dataclass
 class Program:
-    functions: set[str]
-    listed: set[Section] = field(default_factory=set)
+    functions: dict[str, set[Section]] = field(default_factory=dict)
     vtables: list[Section] = field(default_factory=list)
     definitions: dict[str, Section] = field(default_factory=dict)
 
@@ -59,18 +59,19 @@ class Program:
                 symbols.append(section if section and is_local else name)
                 if section and not is_local:
                     self.definitions.setdefault(name, section)
-                if section and symbol_info & 0xF == STT_FUNC and name in self.functions:
-                    self.listed.add(section)
+                if section and symbol_info & 0xF == STT_FUNC:
+                    self.functions.setdefault(name, set()).add(section)
 
     def targets(self, section: Section) -> Iterator[Section]:
         for target in section.targets():
             if found := self.definitions.get(target) if isinstance(target, str) else target:
                 yield found
 
-    def data_in_use(self) -> set[Section]:
+    def data_in_use(self, names: list[str]) -> set[Section]:
         """A virtual call reads a vtable that the caller does not name, so each vtable with a listed function counts."""
-        used = {vtable for vtable in self.vtables if not self.listed.isdisjoint(self.targets(vtable))}
-        pending = list(self.listed)
+        listed = {section for name in names for section in self.functions.get(name, ())}
+        used = {vtable for vtable in self.vtables if not listed.isdisjoint(self.targets(vtable))}
+        pending = list(listed)
         while pending:
             for target in self.targets(pending.pop()):
                 if target not in used and not target.flags & SHF_EXECINSTR:
@@ -96,21 +97,29 @@ def objects_in(path: Path) -> Iterator[tuple[str, bytes]]:
             yield f"*/{path.name}:{name.partition(b'/')[0].decode()}", member
 
 
-def main() -> None:
-    program = Program({line for line in Path(sys.argv[1]).read_text().splitlines() if not line.startswith("#")})
-    for path in sys.argv[2:]:
-        for file, data in objects_in(Path(path)):
-            program.add_object(file, data)
+def print_output_section(name: str, sections: set[Section]) -> None:
     names = defaultdict(set)
-    for section in program.data_in_use():
+    for section in sections:
         if section.name.startswith(".rodata") and (section.size <= LARGEST_TABLE_BYTES or section.flags & SHF_STRINGS):
             # The linker keeps one copy of a vtable or an inline variable, from any file.
             is_shared = section.name.startswith(".rodata._Z") and not section.flags & SHF_STRINGS
             names["*" if is_shared else section.file].add(section.name)
-    print("SECTIONS {\n  .rodata.idle : {")
+    print(f"  {name} : {{")
     for file in sorted(names):
         print(f"    {file}({' '.join(sorted(names[file]))})")
-    print("  }\n} INSERT BEFORE .rodata;")
+    print("  }")
+
+
+def main() -> None:
+    program = Program()
+    for path in sys.argv[2:]:
+        for file, data in objects_in(Path(path)):
+            program.add_object(file, data)
+    frequent, _, rare = (program.data_in_use(text.splitlines()) for text in Path(sys.argv[1]).read_text().partition("# rare"))
+    print("SECTIONS {")
+    print_output_section(".rodata.idle", frequent)
+    print_output_section(".rodata.idle.rare", rare - frequent)
+    print("} INSERT BEFORE .rodata;")
 
 
 if __name__ == "__main__":
