@@ -35,8 +35,8 @@ class NodeOutlines::Known {
   void written(const registry::Event& event, const api::ParsedObject& after) {
     const std::string& name = event.object().meta().name;
     same_outline_ = nullptr;
-    if (!event.after) return forget(name);
-    if (!by_name_.lock()->contains(name)) return;
+    if (!event.after) forget(name);
+    if (!by_name_.lock()->contains(name)) return note_change(event.revision);
     Outline now = cut_out(after.value(), event.after->meta().revision);
     auto all = by_name_.lock();
     Outline& kept = (*all)[name];
@@ -45,6 +45,7 @@ class NodeOutlines::Known {
       same_outline_ = event.after.get();
     } else {
       kept = std::move(now);
+      note_change(event.revision);
     }
   }
 
@@ -53,7 +54,23 @@ class NodeOutlines::Known {
     return event.after && event.after.get() == same_outline_;
   }
 
+  // The digests of all nodes. They are kept from a list of that revision until an outline changes.
+  void keep_digests(api::OutlineDigests all, int64_t revision) {
+    if (auto kept = digests_.lock(); kept->changed_at <= revision) kept->all = std::move(all);
+  }
+  std::optional<api::OutlineDigests> digests() const { return digests_.lock()->all; }
+
  private:
+  struct Digests {
+    int64_t changed_at = 0;
+    std::optional<api::OutlineDigests> all;
+  };
+  void note_change(int64_t revision) {
+    auto kept = digests_.lock();
+    kept->changed_at = std::max(kept->changed_at, revision);
+    kept->all.reset();
+  }
+
   static Outline cut_out(Json node, int64_t revision) {
     node["metadata"]["resourceVersion"] = std::to_string(revision);
     node["metadata"].erase("managedFields");
@@ -63,20 +80,23 @@ class NodeOutlines::Known {
   }
 
   Guarded<std::unordered_map<std::string, Outline>> by_name_;
+  Guarded<Digests> digests_;
   std::atomic<const api::Object*> same_outline_{nullptr};
 };
 
 class NodeOutlines::Stream final : public registry::WatchStream {
  public:
   Stream(std::shared_ptr<Known> known, std::unique_ptr<WatchStream> nodes, std::string own,
-         std::optional<api::OutlineDigests> has, std::function<void()> wake)
+         std::optional<api::OutlineDigests> has, std::function<void()> wake, std::vector<api::WatchEvent> first)
       : known_(std::move(known)),
         nodes_(std::move(nodes)),
         own_(std::move(own)),
         has_(std::move(has)),
-        wake_(std::move(wake)) {}
+        wake_(std::move(wake)),
+        first_(std::move(first)) {}
 
   Result<std::vector<api::WatchEvent>> next(size_t max) override {
+    if (!first_.empty()) return std::exchange(first_, {});
     if (has_) return initial_events();
     std::vector<api::WatchEvent> out;
     for (size_t seen = 0; out.empty();) {
@@ -93,7 +113,7 @@ class NodeOutlines::Stream final : public registry::WatchStream {
     return out;
   }
 
-  std::optional<api::WatchEvent> bookmark() override { return nodes_->bookmark(); }
+  std::optional<api::WatchEvent> bookmark() override { return first_.empty() ? nodes_->bookmark() : std::nullopt; }
 
  private:
   static constexpr size_t kMostPassedOver = 1000;  // in one call
@@ -116,6 +136,7 @@ class NodeOutlines::Stream final : public registry::WatchStream {
     const api::OutlineDigests has = *std::exchange(has_, std::nullopt);
     api::OutlineDigests there(has.parts());
     std::vector<api::WatchEvent> all;
+    uint64_t own_hash = 0;
     while (all.empty() || all.back().type != api::EventType::kBookmark) {
       auto events = TRY(nodes_->next());
       if (events.empty()) return internal_error("initial events have ended without their bookmark");
@@ -124,11 +145,15 @@ class NodeOutlines::Stream final : public registry::WatchStream {
           Known::Outline outline = known_->of(*event.object);
           event.object = std::move(outline.object);
           there.add(event.object->meta().name, outline.hash);
+        } else if (event.type != api::EventType::kBookmark) {
+          own_hash = known_->of(*event.object).hash;
         }
         all.push_back(std::move(event));
       }
     }
     const std::string signs = has.compare(there);
+    there.add(own_, own_hash);
+    known_->keep_digests(std::move(there), all.back().object->meta().revision);
     std::erase_if(all, [&](auto& e) { return is_of_another(e) && signs[has.part_of(e.object->meta().name)] == '='; });
     Json end = all.back().object->json();
     end["metadata"]["annotations"][api::OutlineDigests::kLeftOut] = signs;
@@ -141,21 +166,50 @@ class NodeOutlines::Stream final : public registry::WatchStream {
   const std::string own_;
   std::optional<api::OutlineDigests> has_;  // until the initial events are out
   const std::function<void()> wake_;
+  std::vector<api::WatchEvent> first_;
 };
 
-NodeOutlines::NodeOutlines(registry::Registry& registry) : known_(std::make_shared<Known>()) {
+NodeOutlines::NodeOutlines(registry::Registry& registry) : registry_(registry), known_(std::make_shared<Known>()) {
   registry.observe(api::kNodes, registry::Registry::Moment::kFirst,
                    [known = known_](const registry::Event& event, auto& after) { known->written(event, after); });
 }
 
 std::unique_ptr<registry::WatchStream> NodeOutlines::cut(std::unique_ptr<registry::WatchStream> nodes, std::string own,
                                                          std::optional<api::OutlineDigests> has,
-                                                         std::function<void()> wake) const {
+                                                         std::function<void()> wake,
+                                                         std::vector<api::WatchEvent> first) const {
   // Else each change of a node's status would wake the watches of all nodes.
   nodes->pass_over([known = known_, own](const registry::Event& event) {
     return known->changes_no_outline(event) && event.after->meta().name != own;
   });
-  return std::make_unique<Stream>(known_, std::move(nodes), std::move(own), std::move(has), std::move(wake));
+  return std::make_unique<Stream>(known_, std::move(nodes), std::move(own), std::move(has), std::move(wake),
+                                  std::move(first));
+}
+
+std::vector<api::WatchEvent> NodeOutlines::skip_list(const std::string& own, const api::OutlineDigests& has,
+                                                     api::Options& options) const {
+  if (!options.send_initial_events || !options.allow_bookmarks || options.resource_version_match != "NotOlderThan" ||
+      !options.resource_version.empty() || !options.field_selector.empty())
+    return {};
+  auto still = registry_.hold_still();
+  auto there = known_->digests();
+  const api::ObjectPtr node = registry_.find(api::kNodes, "", own);
+  const std::string revision = std::to_string(registry_.revision());
+  still.unlock();
+  if (!there || !node || there->parts() != has.parts()) return {};
+  there->add(own, -known_->of(*node).hash);
+  const std::string signs = has.compare(*there);
+  if (signs.find('+') != std::string::npos) return {};
+  options.send_initial_events = false;
+  options.resource_version_match.clear();
+  options.resource_version = revision;
+  const Json metadata = {
+      {"resourceVersion", revision},
+      {"creationTimestamp", nullptr},
+      {"annotations", {{"k8s.io/initial-events-end", "true"}, {api::OutlineDigests::kLeftOut, signs}}}};
+  return {{api::EventType::kAdded, node},
+          {api::EventType::kBookmark,
+           api::Object::from_json({{"apiVersion", "v1"}, {"kind", "Node"}, {"metadata", metadata}})}};
 }
 
 }  // namespace skerry::apiserver

@@ -21,11 +21,19 @@ class NodeOutlines {
   // `nodes` as the node `own` is to see it. `has`: what that has of the others, if the stream begins with initial
   // events and the bookmark after them. `wake`: the stream's.
   std::unique_ptr<registry::WatchStream> cut(std::unique_ptr<registry::WatchStream> nodes, std::string own,
-                                             std::optional<api::OutlineDigests> has, std::function<void()> wake) const;
+                                             std::optional<api::OutlineDigests> has, std::function<void()> wake,
+                                             std::vector<api::WatchEvent> first = {}) const;
+
+  // A shortcut for a node whose outlines are all current, so that it costs no look at every other node. It returns the
+  // initial events, which are `first` for cut(), and changes `options` to watch from their revision. Otherwise it
+  // returns none and changes nothing.
+  std::vector<api::WatchEvent> skip_list(const std::string& own, const api::OutlineDigests& has,
+                                         api::Options& options) const;
 
  private:
   class Known;
   class Stream;
+  registry::Registry& registry_;
   std::shared_ptr<Known> known_;  // the registry has it too
 };
 
