@@ -92,6 +92,7 @@ void remember_outlines(test::Cluster& c, std::vector<Box>& boxes) {
   api::OutlineDigests all(api::OutlineDigests::kMostParts);
   std::map<std::string, uint64_t> hashes;
   for (Json& node : all_nodes(c)) {
+    node.update({{"apiVersion", "v1"}, {"kind", "Node"}});  // A watch has them, and a list does not.
     node["metadata"].erase("managedFields");
     const auto outline = api::Object::from_json(api::node_outline(std::move(node)));
     all.add(outline->meta().name, hashes[outline->meta().name] = api::outline_hash(*outline));

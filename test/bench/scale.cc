@@ -134,6 +134,7 @@ void measure_cluster(int nodes, int services) {
   };
   wait_until([&] { return agents.connected() == nodes; });
   end_phase("connect");
+  print(prefix + "connect_received", agents.received_mb(), "MB");
 
   Probe probe(c, nodes);
   for_all(c, nodes, [&](Connection& x, int i) {
