@@ -28,6 +28,19 @@ size_t enough_to_choose_from(int64_t nodes, int64_t percentage) {
   return static_cast<size_t>(std::min(nodes, std::max<int64_t>(100, nodes * percentage / 100)));
 }
 
+// In a large cluster a node has left the processor's caches by the time that the search returns to it. A NodeInfo is
+// fetched well ahead, so that the NodeView to which it points can be fetched in time too.
+void prefetch_nodes(const Nodes& all, size_t at) {
+  constexpr size_t kAhead = 8, kLine = 64;
+  if (at + 2 * kAhead >= all.size()) return;
+  const auto* info = reinterpret_cast<const char*>(all[at + 2 * kAhead]);
+  const auto* view = reinterpret_cast<const char*>(all[at + kAhead]->node.get());
+  for (size_t offset = 0; offset < sizeof(NodeInfo); offset += kLine) {
+    __builtin_prefetch(info + offset);
+    __builtin_prefetch(view + std::min(offset, sizeof(NodeView) - 1));
+  }
+}
+
 Attempt with_provided(Attempt attempt, std::span<const std::unique_ptr<Needs>> needs) {
   for (const auto& one : needs)
     for (std::string& resource : one->resources_provided()) attempt.provided.push_back(std::move(resource));
@@ -89,6 +102,7 @@ Nodes Algorithm::find_feasible(Sieve& sieve) {
   feasible.reserve(enough);
   for (size_t seen = 0; seen < all.size() && feasible.size() < enough; ++seen, ++next_node_) {
     if (next_node_ >= all.size()) next_node_ = 0;
+    prefetch_nodes(all, next_node_);
     if (sieve.check(*all[next_node_], nullptr) == Fit::kYes) feasible.push_back(all[next_node_]);
   }
   return feasible;

@@ -101,6 +101,7 @@ Scores image_scores(const Attempt& attempt, const Nodes& nodes) {
   for (const size_t image : images) {
     std::vector<std::pair<size_t, double>> holders;
     for (size_t i = 0; i < nodes.size(); ++i) {
+      if (i + 8 < nodes.size()) __builtin_prefetch(nodes[i + 8]->node->images.data());
       const auto& there = nodes[i]->node->images;
       const auto it = std::partition_point(there.begin(), there.end(), [&](auto& one) { return one.first < image; });
       if (it != there.end() && it->first == image) holders.emplace_back(i, it->second);
