@@ -151,7 +151,7 @@ Result<Outcome> EventRecorder::reconcile(const Key&) {
   retry_.reset();
   // A namespace that is going away takes no more events; nothing to say about that.
   if (!sent) LOG_DEBUG("events", "event " << e.ns << "/" << e.name << " was not written: " << sent.error().message);
-  if (dropped_ > 0)
+  if (dropped_ > 0 && (waiting_.size() <= 1 || dropped_ >= kMostEvents))
     LOG_WARN("events", std::exchange(dropped_, 0)
                            << " events were dropped because they arrived faster than the server accepted them");
   // It may have been repeated meanwhile, or dropped.
