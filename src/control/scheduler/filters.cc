@@ -55,9 +55,16 @@ FilterPtr cordon_filter(const Attempt& attempt) {
 
 // The taint is not named: who reads a pod need not be allowed to read nodes.
 FilterPtr taint_filter(const Attempt& attempt) {
-  return filter_by([&pod = attempt.pod](const NodeInfo& info, Objections* why) {
-    return bears_taints(pod, *info.node) ? Fit::kYes : objection(Fit::kNever, why, "node(s) had untolerated taint(s)");
-  });
+  // The nodes of a pool have the same taints, so the last answer is kept.
+  return filter_by(
+      [&pod = attempt.pod, last = std::string(), bears = true](const NodeInfo& info, Objections* why) mutable {
+        if (!info.node->tainted) return Fit::kYes;
+        if (last != info.node->taints_text) {
+          last = info.node->taints_text;
+          bears = bears_taints(pod, *info.node);
+        }
+        return bears ? Fit::kYes : objection(Fit::kNever, why, "node(s) had untolerated taint(s)");
+      });
 }
 
 FilterPtr node_affinity_filter(const Attempt& attempt) {

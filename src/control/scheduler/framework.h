@@ -115,6 +115,8 @@ class RecentShapes {
 
 struct NodeView {
   bool unschedulable = false, tainted = false;
+  bool discourages = false;  // It has a taint with the effect PreferNoSchedule.
+  std::string taints_text;   // `taints`, encoded
   int64_t most_pods = 0;
   Amounts allocatable;
   std::vector<std::pair<size_t, int64_t>> images;  // hash of a name, and bytes; sorted

@@ -118,7 +118,7 @@ Scores image_scores(const Attempt& attempt, const Nodes& nodes) {
 Scores taint_scores(const Attempt& attempt, const Nodes& nodes) {
   Scores unwelcome(nodes.size());
   for (size_t i = 0; i < nodes.size(); ++i) {
-    if (!nodes[i]->node->tainted) continue;
+    if (!nodes[i]->node->discourages) continue;
     for (const Json& taint : nodes[i]->node->taints)
       if (json::str(taint, "effect") == "PreferNoSchedule" &&
           !api::any_tolerates(attempt.pod.wishes->tolerations, taint))

@@ -263,6 +263,9 @@ std::shared_ptr<const NodeView> parse_node(const api::Object& object) {
   out->most_pods = out->allocatable.other("pods");
   out->taints = json::array_or_empty(json::find(node, {"spec", "taints"}));
   out->tainted = !out->taints.empty();
+  out->discourages =
+      std::ranges::any_of(out->taints, [](const Json& t) { return json::str(t, "effect") == "PreferNoSchedule"; });
+  out->taints_text = json::dump(out->taints);
   out->unschedulable = json::boolean(node, {"spec", "unschedulable"});
   for (const auto& image : json::array_or_empty(json::find(node, {"status", "images"})))
     for (std::string& name : json::strings(json::find(image, "names")))
