@@ -226,6 +226,7 @@ Result<int> ResourcePaths::serve_watch(const http::Request& request, http::Respo
   const std::string node(asked.gvr == api::kNodes ? api::node_of_user(asked.user.name) : "");
   auto digests = node.empty() ? std::nullopt : api::OutlineDigests::from_selector(asked.options.label_selector);
   if (digests) asked.options.label_selector.clear();
+  auto first = digests ? outlines_.skip_list(node, *digests, asked.options) : std::vector<api::WatchEvent>();
   const auto wake = session->wake();
   auto stream = TRY(pipeline_.watch(asked, wake));
   if (const auto initial = stream->initial_objects(); initial && initial->bytes() > lists_.max_whole_bytes())
@@ -233,7 +234,7 @@ Result<int> ResourcePaths::serve_watch(const http::Request& request, http::Respo
   if (digests) {
     if (!asked.options.send_initial_events || !asked.options.allow_bookmarks || !asked.options.field_selector.empty())
       digests.reset();
-    stream = outlines_.cut(std::move(stream), node, std::move(digests), wake);
+    stream = outlines_.cut(std::move(stream), node, std::move(digests), wake, std::move(first));
   }
   // The store's history is about an hour long. A single object costs no more than a few bookmarks when it is sent anew.
   if (asked.options.timeout_s >= api::kStandingWatch.count() && of_node)
