@@ -43,6 +43,8 @@ class RecordCipher {
   // the header. Returns nothing if the record is not authentic. One that holds only padding has type 0.
   std::optional<Content> open(std::string_view record, char* content);
 
+  uint64_t records_sealed() const { return writing_.secret.records; }  // with the current key
+
   // These advance to the next secret, after a KeyUpdate message.
   [[nodiscard]] bool update_reading_key() { return update(reading_); }
   [[nodiscard]] bool update_writing_key() { return update(writing_); }

@@ -13,10 +13,10 @@ namespace skerry::http {
 
 class TestRecords {
  public:
-  explicit TestRecords(int socket_type = SOCK_STREAM)
+  explicit TestRecords(int socket_type = SOCK_STREAM, uint64_t sent_by_server = 0)
       : sockets_(make_sockets(socket_type)),
-        server(sockets_.first.fd(), kSuite, kOfClient, kOfServer),
-        client(kSuite, kOfServer, kOfClient) {}
+        server(sockets_.first.fd(), kSuite, kOfClient, {kOfServer.bytes, sent_by_server}),
+        client(kSuite, {kOfServer.bytes, sent_by_server}, kOfClient) {}
 
   std::string seal(uint8_t type, std::string_view content) {
     std::string record(content.size() + RecordCipher::kOverheadBytes, '\0');
@@ -36,6 +36,7 @@ class TestRecords {
       data.append(buffer, 0, n);
     }
   }
+  int server_fd() const { return sockets_.first.fd(); }
   int client_fd() const { return sockets_.second.fd(); }
 
  private:

@@ -15,9 +15,12 @@ constexpr size_t kRecordHeader = RecordCipher::kHeaderBytes;
 constexpr size_t kMaxReceiveBytes = 64 << 10;
 // In one read(). Such records cost time and bring no request nearer.
 constexpr int kMaxRecordsWithoutData = 32;
+// Once a key has reached its limit, Java answers each record under that key with a KeyUpdate. So each record that is
+// sent allows the client one more record without data, up to this number.
+constexpr uint16_t kMaxAllowedReplies = 4096;
 // The type and length of the message. One byte follows, which says whether the receiver has to update its key too.
 constexpr std::string_view kKeyUpdateHeader("\x18\0\0\1", 4);
-constexpr std::string_view kKeyUpdateReply("\x18\0\0\1\0", 5);
+constexpr std::string_view kOwnKeyUpdate("\x18\0\0\1\0", 5);
 
 // Including its header, which `bytes` begins with.
 size_t record_size(const char* bytes) {
@@ -128,8 +131,10 @@ void TlsRecords::open_record(char* record, size_t size, Reading& reading) {
   if (!content) return fail(Alert::kBadRecordMac);
   if (size > RecordCipher::kMaxContentBytes + RecordCipher::kOverheadBytes) return fail(Alert::kRecordOverflow);
   const std::string_view bytes(place, content->size);
-  if ((content->type != RecordType::kData || bytes.empty()) && ++reading.records_without_data > kMaxRecordsWithoutData)
-    return fail(Alert::kUnexpectedMessage);
+  if (content->type != RecordType::kData || bytes.empty()) {
+    if (allowed_replies_ > 0) allowed_replies_--;
+    else if (++reading.records_without_data > kMaxRecordsWithoutData) return fail(Alert::kUnexpectedMessage);
+  }
   if (content->type == RecordType::kHandshake) return on_handshake_bytes(bytes);
   if (buffers_ && !buffers_->message.empty()) return fail(Alert::kUnexpectedMessage);
   if (content->type == RecordType::kAlert) return on_alert(bytes);
@@ -154,11 +159,11 @@ void TlsRecords::on_alert(std::string_view alert) {
 // A KeyUpdate may span records, but has to end with one.
 void TlsRecords::on_handshake_bytes(std::string_view bytes) {
   std::string& message = buffers().message;
-  if (bytes.empty() || message.size() + bytes.size() > kKeyUpdateReply.size()) return fail(Alert::kUnexpectedMessage);
+  if (bytes.empty() || message.size() + bytes.size() > kOwnKeyUpdate.size()) return fail(Alert::kUnexpectedMessage);
   message += bytes;
   if (!kKeyUpdateHeader.starts_with(std::string_view(message).substr(0, kKeyUpdateHeader.size())))
     return fail(Alert::kUnexpectedMessage);
-  if (message.size() < kKeyUpdateReply.size()) return;
+  if (message.size() < kOwnKeyUpdate.size()) return;
   const char requested = message.back();
   message.clear();
   if (requested != 0 && requested != 1) return fail(Alert::kIllegalParameter);
@@ -183,11 +188,11 @@ TlsRecords::Io TlsRecords::write(const iovec* parts, int count, size_t& n) {
     io = offered < unreported_ ? Io::kFailed : send_unsent();
   } else {
     constexpr size_t kFullRecord = RecordCipher::kMaxContentBytes + RecordCipher::kOverheadBytes;
-    char records[kKeyUpdateReply.size() + RecordCipher::kOverheadBytes + kRecordsPerWrite * kFullRecord];
+    char records[kOwnKeyUpdate.size() + RecordCipher::kOverheadBytes + kRecordsPerWrite * kFullRecord];
     size_t size = 0;
     bool sealed = true;
-    if (std::exchange(owes_key_update_, false)) {
-      size = seal_message(RecordType::kHandshake, kKeyUpdateReply, records);
+    if (std::exchange(owes_key_update_, false) || cipher_.records_sealed() >= kRecordsPerKey) {
+      size = seal_message(RecordType::kHandshake, kOwnKeyUpdate, records);
       sealed = size > 0 && cipher_.update_writing_key();
     }
     PartsReader reader(parts, count);
@@ -197,12 +202,16 @@ TlsRecords::Io TlsRecords::write(const iovec* parts, int count, size_t& n) {
       sealed = cipher_.seal(RecordType::kData, records + size, content);
       size += content + RecordCipher::kOverheadBytes;
       unreported_ += content;
+      if (allowed_replies_ < kMaxAllowedReplies) allowed_replies_++;
     }
     io = sealed && unreported_ > 0 ? send({records, size}) : Io::kFailed;
   }
-  if (io == Io::kDone) n = std::exchange(unreported_, 0);
   output_ended_ = io == Io::kFailed;
-  return io;
+  if (output_ended_) return io;
+  // Callers end a connection that makes no progress, and a slow link may take minutes for all of these records.
+  const size_t unsent = io == Io::kDone ? 0 : std::min(unreported_, buffers_->unsent.size());
+  n = std::exchange(unreported_, unsent) - unsent;
+  return n > 0 ? Io::kDone : Io::kWantWrite;
 }
 
 size_t TlsRecords::seal_message(RecordType type, std::string_view message, char* out) {

@@ -19,6 +19,8 @@ class TlsRecords {
   using Io = Transport::Io;
   // One write() sends at most so many full records, and keeps what the socket does not take of them.
   static constexpr size_t kRecordsPerWrite = 4;
+  // The writing key is then updated, because RFC 8446, section 5.5, allows AES-GCM 2^24.5 records.
+  static constexpr uint64_t kRecordsPerKey = 1 << 24;
 
   // `fd` is a non-blocking socket that outlives the object.
   TlsRecords(int fd, uint16_t suite, const TrafficSecret& reading, const TrafficSecret& writing)
@@ -75,8 +77,9 @@ class TlsRecords {
   RecordCipher cipher_;
   const int fd_;
   std::unique_ptr<Buffers> buffers_;
-  size_t unreported_ = 0;     // bytes of the caller's that `unsent` stands for
+  size_t unreported_ = 0;     // bytes of the caller's that `unsent` stands for; 0 only if that is empty
   Io input_end_ = Io::kDone;  // kEnd or kFailed once no more is read
+  uint16_t allowed_replies_ = 0;
   bool input_end_reported_ = false;
   bool output_ended_ = false;
   bool owes_key_update_ = false;

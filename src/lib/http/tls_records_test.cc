@@ -216,6 +216,69 @@ TEST_CASE("tls records: records may arrive byte by byte, and a KeyUpdate may spa
   CHECK(std::string(content, reply->size) == "\x18\0\0\1\0"s);
 }
 
+TEST_CASE("tls records: the server updates its key before it has protected too many records") {
+  TestRecords pair(SOCK_STREAM, TlsRecords::kRecordsPerKey - 1);
+  std::string data = "12345";  // as long as a KeyUpdate
+  const iovec part{data.data(), data.size()};
+  for (size_t i = 0, n = 0; i < 3; i++) REQUIRE(pair.server.write(&part, 1, n) == RecordsIo::kDone);
+  const auto next_record = [&] {
+    char record[5 + RecordCipher::kOverheadBytes], content[sizeof record];
+    REQUIRE(::recv(pair.client_fd(), record, sizeof record, 0) == sizeof record);
+    const auto opened = pair.client.open({record, sizeof record}, content);
+    REQUIRE(opened);
+    return std::string(content, opened->size);
+  };
+  CHECK(next_record() == data);
+  REQUIRE(next_record() == "\x18\0\0\1\0"s);
+  REQUIRE(pair.client.update_reading_key());
+  CHECK(next_record() == data);
+  CHECK(next_record() == data);
+}
+
+TEST_CASE("tls records: a client may answer each record with a KeyUpdate, but not send many more") {
+  TestRecords pair;
+  std::string data = "x";
+  const iovec part{data.data(), 1};
+  for (size_t i = 0, n = 0; i < 100; i++) REQUIRE(pair.server.write(&part, 1, n) == RecordsIo::kDone);
+  const auto send_updates = [&] {
+    std::string wire;
+    for (int i = 0; i < 100; i++) {
+      wire += pair.seal(22, "\x18\0\0\1\1"s);
+      REQUIRE(pair.client.update_writing_key());
+    }
+    pair.send(wire + pair.seal(23, "y"));
+    return pair.read_all(data, 64 << 10);
+  };
+  CHECK(send_updates() == RecordsIo::kWantRead);
+  CHECK(send_updates() == RecordsIo::kFailed);
+  CHECK(data == "xy");
+}
+
+TEST_CASE("tls records: a write reports progress whenever a slow reader has made room") {
+  TestRecords pair;
+  const int room = 4 << 10;
+  REQUIRE(::setsockopt(pair.server_fd(), SOL_SOCKET, SO_SNDBUF, &room, sizeof room) == 0);
+  std::string bytes = patterned_bytes(200000), wire;
+  for (size_t written = 0; written < bytes.size();) {
+    const iovec part{bytes.data() + written, bytes.size() - written};
+    size_t n = 0;
+    REQUIRE(pair.server.write(&part, 1, n) == RecordsIo::kDone);
+    written += n;
+    char buffer[4096];
+    for (ssize_t got; (got = ::recv(pair.client_fd(), buffer, sizeof buffer, 0)) > 0;)
+      wire.append(buffer, static_cast<size_t>(got));
+    REQUIRE(written <= wire.size());
+  }
+  std::string received, content(RecordCipher::kMaxRecordBytes, '\0');
+  constexpr size_t kFullRecord = RecordCipher::kMaxContentBytes + RecordCipher::kOverheadBytes;
+  for (size_t at = 0; at < wire.size(); at += kFullRecord) {
+    const auto opened = pair.client.open(std::string_view(wire).substr(at, kFullRecord), content.data());
+    REQUIRE(opened);
+    received.append(content, 0, opened->size);
+  }
+  CHECK((received == bytes));
+}
+
 TEST_CASE("tls records: a bad record ends the connection with an alert, after the data before it") {
   TestRecords pair;
   std::string wire = pair.seal(23, "good");
