@@ -9,9 +9,6 @@ namespace {
 
 constexpr size_t kLargestQueueBytes = 16 << 20, kMostPendingLogs = 64;
 constexpr milliseconds kFlushDelay{200};
-// After an overflow, the comparison of all objects waits until fewer changes than this have come in that time.
-constexpr size_t kMostChangesWhenCalm = 500;
-constexpr seconds kCalmPeriod{5};
 constexpr seconds kFirstSampleDelay{20};
 // By then the pod's status shows whether the container runs again, and so which of its logs is wanted.
 constexpr seconds kLogDelay{1};
@@ -45,11 +42,10 @@ Recorder::~Recorder() {
 void Recorder::enqueue(const std::string& resource, const registry::Event& event, const std::string& user) {
   if (!is_recorded(resource)) return;
   auto inbox = inbox_.lock();
-  if (++changes_ % kMostChangesWhenCalm == 0 && event.at - std::exchange(counted_at_, event.at) < kCalmPeriod)
-    busy_until_ = event.at + kCalmPeriod;
+  pause_.note_change(event.at, (event.after ? 1 : 0) - (event.before ? 1 : 0));
   inbox->bytes += event.bytes();
-  inbox->has_overflowed |= inbox->bytes > kLargestQueueBytes;
-  if (!inbox->has_overflowed) inbox->changes.push_back({resource, event.before, event.after, user, event.at});
+  if (!inbox->overflowed_at && inbox->bytes > kLargestQueueBytes) inbox->overflowed_at = event.at;
+  if (!inbox->overflowed_at) inbox->changes.push_back({resource, event.before, event.after, user, event.at});
   if (!std::exchange(inbox->is_scheduled, true)) executor_.post_after(kFlushDelay, [this] { flush(); });
 }
 
@@ -57,7 +53,12 @@ void Recorder::take_snapshot() {
   const auto still = parts_.registry.hold_still();
   Inbox fresh;
   fresh.snapshot = Snapshot{parts_.registry.all_objects(), parts_.clock.mono()};
-  *inbox_.lock() = std::move(fresh);
+  int64_t count = 0;
+  for (const auto& [resource, objects] : fresh.snapshot->objects)
+    if (is_recorded(resource)) count += std::ssize(objects);
+  auto inbox = inbox_.lock();
+  *inbox = std::move(fresh);
+  pause_.set_object_count(count);
 }
 
 void Recorder::flush() {
@@ -65,13 +66,12 @@ void Recorder::flush() {
   if (!waits_for_calm()) return flush_locked();
   journal_.maintain();
   executor_.cancel(maintenance_);
-  maintenance_ = executor_.post_after(kCalmPeriod, [this] { flush(); });
+  maintenance_ = executor_.post_after(OverloadPause::kCalmPeriod, [this] { flush(); });
 }
 
-// Comparing all objects while they keep changing would occupy a processor, and end in the next overflow.
 bool Recorder::waits_for_calm() {
   auto inbox = inbox_.lock();
-  if (!inbox->has_overflowed || parts_.clock.mono() >= busy_until_.load()) return false;
+  if (!inbox->overflowed_at || !pause_.lasts(*inbox->overflowed_at, parts_.clock.mono())) return false;
   inbox->snapshot.reset();
   inbox->changes = {};
   return true;
@@ -88,8 +88,8 @@ void Recorder::flush_locked() {
       ++pending_logs_;
       executor_.post_after(kLogDelay, [this, pending = std::move(pending)] { fetch_log(pending, kLogAttempts); });
     }
-    if (inbox.has_overflowed) journal_.record_overload();
-    if (inbox.has_overflowed || writer_.needs_snapshot()) {
+    if (inbox.overflowed_at) journal_.record_overload();
+    if (inbox.overflowed_at || writer_.needs_snapshot()) {
       take_snapshot();
       executor_.post([this] { flush(); });
     }

@@ -15,6 +15,7 @@
 #include "lib/base/executor.h"
 #include "lib/base/guarded.h"
 #include "ops/history/change_writer.h"
+#include "ops/history/overload_pause.h"
 
 namespace skerry::history {
 
@@ -47,7 +48,8 @@ class Recorder {
     std::optional<Snapshot> snapshot;  // precedes the changes
     std::vector<Change> changes;
     size_t bytes = 0;
-    bool has_overflowed = false, is_scheduled = false;
+    std::optional<MonoTime> overflowed_at;
+    bool is_scheduled = false;
   };
 
   void enqueue(const std::string& resource, const registry::Event& event, const std::string& user);
@@ -63,9 +65,7 @@ class Recorder {
   const RecorderOptions options_;
   const Parts parts_;
   Guarded<Inbox> inbox_;
-  size_t changes_ = 0;  // This and the next are guarded by the inbox.
-  MonoTime counted_at_{};
-  std::atomic<MonoTime> busy_until_{};
+  OverloadPause pause_;  // guarded by the inbox
   std::atomic<bool> stopping_{false};
   std::atomic<size_t> pending_logs_{0};
   Mutex mutex_;  // guards the next three; taken before the registry's locks and the inbox
