@@ -1,7 +1,5 @@
 #include "control/controllers/indexes.h"
 
-#include <algorithm>
-#include <span>
 #include "kube/api/pod.h"
 
 namespace skerry::controllers {
@@ -43,14 +41,16 @@ std::vector<api::ObjectPtr> orphans_in(const client::Cache& objects, const std::
 }
 
 std::vector<api::ObjectPtr> owned_or_orphaned(const client::Cache& objects, const api::Meta& owner) {
-  std::vector<api::ObjectPtr> found = owned_by(objects, owner);
-  const size_t owned = found.size();
-  for (auto& orphan : orphans_in(objects, owner.ns)) {
-    // One that was released between the two lookups is in both.
-    const auto is_same = [&](const api::ObjectPtr& other) { return other->meta().uid == orphan->meta().uid; };
-    if (std::ranges::none_of(std::span(found).first(owned), is_same)) found.push_back(std::move(orphan));
-  }
-  return found;
+  // The result must come from one lookup: an object that is adopted between two of them would be in neither.
+  const bool had_orphans = !orphans_in(objects, owner.ns).empty();
+  std::vector<api::ObjectPtr> owned = owned_by(objects, owner);
+  if (!had_orphans && orphans_in(objects, owner.ns).empty()) return owned;
+  std::vector<api::ObjectPtr> all = objects.in_namespace(owner.ns);
+  std::erase_if(all, [&](const api::ObjectPtr& object) {
+    const api::OwnerReference* controller = object->meta().controller();
+    return controller != nullptr && controller->uid != owner.uid;
+  });
+  return all;
 }
 
 std::string label_key(std::string_view ns, std::string_view label, std::string_view value) {
