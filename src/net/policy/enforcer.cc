@@ -75,7 +75,10 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
     std::unique_lock lock(mutex_);
     if (!started_ && (active_ || !stamp.empty())) return false;
     const bool ran_here = pods_.contains(uid) || (!state_.empty() && !json::str(pod, {"status", "podIP"}).empty());
-    if (!off && !stamp.empty() && !ran_here && !catch_up_.is_done(uid, ns, stamp)) return wait(uid);
+    if (!off && !stamp.empty() && !ran_here) {
+      if (!catch_up_.is_done(uid, ns, stamp)) return wait(uid);
+      view_.include_unreported(ns);  // before the pod is added, because any thread may then write its rules
+    }
     Json identity = identity_of_pod(pod, Json());
     identity["addresses"] = addresses;
     const uint64_t wanted = add_pod(uid, identity).version;

@@ -62,6 +62,11 @@ api::PoliciesInView View::policies_for(const std::string& ns) const {
   return view;
 }
 
+void View::include_unreported(const std::string& ns) {
+  note_change(kIdentityCollection, namespace_identity_name(ns));
+  wants_unreported_ = true;
+}
+
 std::vector<IpRange> View::own_ranges() const {
   const api::ObjectPtr node = sources_.source(api::kNodes).get(node_);
   return ranges_of_node(node ? node->json() : Json());
@@ -81,6 +86,8 @@ bool View::note_change(size_t collection, const std::string& key) {
 void View::read_object(size_t collection, const std::string& key, const api::ObjectPtr& object) {
   if (collection < kIdentityCollection) {
     const Tier tier = kTiers[collection];
+    if (object) revisions_[collection][key] = object->meta().revision;
+    else revisions_[collection].erase(key);
     return planner_->set_policy(tier, key, object ? std::optional(read_policy(tier, object->json())) : std::nullopt);
   }
   if (collection == kNodeCollection)
@@ -89,8 +96,21 @@ void View::read_object(size_t collection, const std::string& key, const api::Obj
                          object ? std::optional(party_of_identity(json::find(object->json(), "spec"))) : std::nullopt);
 }
 
+void View::add_unreported_policies(Changes& changes) const {
+  for (size_t i = 0; i < kIdentityCollection; i++) {
+    const client::ObjectSource& source = sources_.source(gvr_of_collection(i));
+    for (const api::ObjectPtr& policy : source.all())
+      if (const auto read = revisions_[i].find(policy->key());
+          read == revisions_[i].end() || read->second != policy->meta().revision)
+        changes[i].insert(policy->key());
+    for (const auto& [key, revision] : revisions_[i])
+      if (!source.get(key)) changes[i].insert(key);
+  }
+}
+
 void View::read_changes() {
-  const std::optional<Changes> changes = std::exchange(*changes_.lock(), Changes());
+  std::optional<Changes> changes = std::exchange(*changes_.lock(), Changes());
+  if (wants_unreported_.exchange(false) && changes) add_unreported_policies(*changes);
   if (!changes) planner_.emplace(node_, pod_ranges_, dns_);
   for (size_t i = 0; i <= kNodeCollection; i++) {
     const client::ObjectSource& source = sources_.source(gvr_of_collection(i));
@@ -115,6 +135,7 @@ bool View::is_plan_current() {
 void View::forget() {
   changes_.lock()->reset();
   planner_.reset();
+  revisions_ = {};
 }
 
 }  // namespace skerry::policy

@@ -3,6 +3,7 @@
 
 #include <array>
 #include <atomic>
+#include <map>
 #include <set>
 #include <string>
 
@@ -26,6 +27,9 @@ class View {
   bool has_charter(const char* name) const;
   bool is_fresh() const;  // the server has listed all of its collections
   api::PoliciesInView policies_for(const std::string& ns) const;
+  // The mirror has a change a moment before it reports it. After this call, the next plan is at least as new as what
+  // policies_for(ns) has returned.
+  void include_unreported(const std::string& ns);
   std::vector<IpRange> own_ranges() const;
   std::vector<IpAddress> own_addresses() const;
 
@@ -39,6 +43,7 @@ class View {
   using Changes = std::array<std::set<std::string>, 5>;
 
   bool note_change(size_t collection, const std::string& key);  // false: there is no planner
+  void add_unreported_policies(Changes& changes) const;
   void read_changes();
   void read_object(size_t collection, const std::string& key, const api::ObjectPtr& object);
 
@@ -48,7 +53,9 @@ class View {
   const Party dns_;
   std::atomic<int64_t> policy_count_{0};     // as the handlers have heard
   Guarded<std::optional<Changes>> changes_;  // only while there is a planner
+  std::atomic<bool> wants_unreported_{false};
   std::optional<Planner> planner_;
+  std::array<std::map<std::string, int64_t>, 3> revisions_;  // of the planner's policies, by Tier and key
 };
 
 }  // namespace skerry::policy
