@@ -2,7 +2,7 @@
 """Prints the functions that an idle server and an idle agent run. `make idle-functions` saves them for the linker (src/link.mk).
 
 $SKERRY must be a release build for amd64 with its symbols. The tool starts a server and an agent, puts a breakpoint on every function,
-and removes each one at its first hit. It needs root and takes six minutes.
+and removes each one at its first hit. It needs root and takes eleven minutes.
 """
 import bisect
 import concurrent.futures
@@ -16,8 +16,9 @@ from pathlib import Path
 
 from lib import SKERRY, Lan, libc, poll, sh
 
-# A node reports its status every five minutes. What runs only after FREQUENT_S is listed apart, so that other minutes do not map it.
-SETTLE_S, FREQUENT_S, RECORD_S = 3, 70, 330
+# A node reports its status every five minutes, and certificates are checked every ten.
+# What runs only after FREQUENT_S is listed apart, so that other minutes do not map it.
+SETTLE_S, FREQUENT_S, RECORD_S = 3, 70, 615
 PTRACE_PEEKUSER, PTRACE_POKEUSER, PTRACE_CONT, PTRACE_SEIZE, PTRACE_O_TRACECLONE = 3, 6, 7, 0x4206, 8
 WAIT_ALL, RIP_OFFSET = 0x40000000, 128
 BREAKPOINT, RETURN_ZERO = 0xCC, b"\x31\xc0\xc3"
