@@ -53,7 +53,10 @@ TOGETHER := -Wl,-z,keep-text-section-prefix
 # The kernel maps 64 kB of the file at each page fault, so the functions that an idle process runs must lie together.
 # Names that no longer exist are ignored, and a missing name only costs memory.
 IDLE_FUNCTIONS := src/app/idle_functions.txt
+# Only lld knows these options; without it, mold may link the release.
+ifneq ($(LLD_DIR),)
 TOGETHER += -Wl,--symbol-ordering-file=$(IDLE_FUNCTIONS),--no-warn-symbol-ordering
+endif
 # With addresses and file offsets aligned alike, those 64 kB lie in one folio of the page cache and not in two.
 TOGETHER += -Wl,-z,max-page-size=65536
 .PHONY: idle-functions
@@ -61,7 +64,7 @@ idle-functions: skerry test-tools ## record the functions that an idle server an
 	SKERRY=$(B)/skerry.full TEST_TOOLS=$(TEST_TOOLS) PYTHONPATH=test test/tools/record_idle_functions.py >$(B)/idle_functions.txt
 	mv $(B)/idle_functions.txt $(IDLE_FUNCTIONS)
 # The same for the constants and strings of those functions.
-ifeq ($(ARCH)$(if $(LINKER),-lld),amd64-lld)
+ifeq ($(ARCH)$(if $(LLD_DIR),-lld),amd64-lld)
 TOGETHER += -Wl,--script=$(B)/idle_constants.ld
 $(B)/skerry.full: $(B)/idle_constants.ld
 $(B)/idle_constants.ld: test/tools/idle_constants.py $(IDLE_FUNCTIONS) $(call lib_objs,app) \
