@@ -79,7 +79,8 @@ Status ListBody::encode_chunk() {
     Bytes item = encoder_.item(object);
     bytes += item->size();
     encoded_bytes_ += item->size();
-    ready_bytes_ += item->size();
+    const bool is_shared = encoder_.is_as_stored() && !registry::is_converted(*row_) && item == object.bytes();
+    if (!is_shared) ready_bytes_ += item->size();
     ready_.push_back(std::move(item));
   }
   const bool last = encoded_count_ == snapshot_->size();

@@ -39,7 +39,8 @@ TEST_CASE("text delta: changed values, and members that were added or removed, c
   const std::string base = "{" + numbered_members(0, 100) + R"("uid":"1111"})";
   CHECK(delta_round_trip(base, base).size() == 6);
   CHECK(delta_round_trip("{" + numbered_members(0, 100) + R"("uid":"22222222"})", base).size() < 30);
-  CHECK(delta_round_trip("{" + numbered_members(0, 20) + numbered_members(60, 100) + "}", base).size() < 200);
+  CHECK(delta_round_trip("{" + numbered_members(0, 20) + numbered_members(60, 100) + "}", base).size() <
+        base.size() / 10);
   CHECK(delta_round_trip(R"({"new":[1,2,3],)" + base.substr(1), base).size() < 50);
 }
 

@@ -29,7 +29,7 @@ EventLoop::~EventLoop() {
 
 Status EventLoop::start() {
   if (epoll_fd_ < 0 || event_fd_ < 0) return internal_error("cannot create an epoll instance: too many open files");
-  epoll_event event{EPOLLIN | EPOLLET, {.u64 = UINT64_MAX}};  // each write is an event, so it is never read
+  epoll_event event{EPOLLIN, {.u64 = UINT64_MAX}};
   if (epoll_ctl(epoll_fd_, EPOLL_CTL_ADD, event_fd_, &event) != 0) return errno_error("epoll_ctl", errno);
   std::lock_guard l(mutex_);
   if (state_ != State::kNew) return internal_error("event loop started twice");
@@ -174,7 +174,11 @@ void EventLoop::run() {
       is_asleep_ = false;
     }
     for (int i = 0; i < n; i++) {
-      if (events[i].data.u64 == UINT64_MAX) continue;
+      if (events[i].data.u64 == UINT64_MAX) {
+        uint64_t count;
+        [[maybe_unused]] ssize_t size = ::read(event_fd_, &count, sizeof count);
+        continue;
+      }
       auto fd = static_cast<uint32_t>(events[i].data.u64);
       if (slots_.size() <= fd || slots_[fd].generation != events[i].data.u64 >> 32) continue;
       if (auto source = slots_[fd].source) source->on_ready(events[i].events);

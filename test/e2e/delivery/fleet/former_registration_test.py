@@ -15,6 +15,7 @@ first = hubs.start_site("shop", url_of(hubs.alive[0]), "--hub-heartbeat", "1s", 
 hubs.sees("shop", "Healthy")
 registered = hubs.get(SITES + "shop")["metadata"]["uid"]
 
+lan.until("the site has shared what it knows of the hub", lambda: "hub-state.json" in first.must("GET", SECRET)["data"])
 secret = first.must("GET", SECRET)
 first.must("PUT", SECRET, secret | {"data": {"key": secret["data"]["key"]}})
 check(list(first.must("GET", SECRET)["data"]) == ["key"], "the Secret has only the key")
