@@ -75,9 +75,9 @@ class GitopsLife {
                                            "the server loses its power"};
     note(kHow[how]);
     if (how == 0) {
-      server_->set_role(store::Role::kFollows);
+      set_role(store::Role::kFollows);
       sleep(between(kMillisecond, 10 * kSecond));
-      return server_->set_role(store::Role::kLeads);
+      return set_role(store::Role::kLeads);
     }
     Server* const server = std::exchange(server_, nullptr);
     if (how == 1) finish(start(*process_, [server] { delete server; }));
@@ -86,6 +86,11 @@ class GitopsLife {
     close_files(folder_);
     if (how == 3) cut_power(folder_);
     start_server();
+  }
+
+  // In the server's process, so that the threads that this starts are killed with it.
+  void set_role(store::Role role) {
+    finish(start(*process_, [this, role] { server_->set_role(role); }));
   }
 
   void as_administrator(const std::function<void(client::Client&)>& work) {
