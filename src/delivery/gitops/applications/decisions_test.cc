@@ -164,6 +164,19 @@ TEST_CASE("record: replacements do not count for pruneLimit when a second run be
   CHECK(!record.allows_removal(object_keys(shop), 10, "50%"));
 }
 
+TEST_CASE("record: objects whose removal was deferred do not count for pruneLimit when they come back") {
+  const Release shop = release_of_pods("shop", 10), office = release_of_pods("office", 10);
+  Record record;
+  record.begin("1", shop, "install", {});
+  record.begin("2", office, "upgrade", {});
+  REQUIRE(!record.allows_removal(object_keys(shop), 10, "50%"));
+  record.begin("1", shop, "upgrade", {});
+  for (Record::Entry& entry : record.objects)
+    if (object_keys(shop).contains(entry.id.key())) entry.leaving = entry.held = false;  // as after a healthy run
+  record.begin("2", office, "upgrade", {});
+  CHECK(!record.allows_removal(object_keys(shop), 10, "50%"));
+}
+
 TEST_CASE("difference: fields by pointer, and no secret's value") {
   Json live = flow_map("kind: ConfigMap, data: {a/b: one, c: two}, status: 1"),
        wanted = flow_map("kind: ConfigMap, data: {a/b: uno}");

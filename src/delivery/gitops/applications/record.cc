@@ -96,8 +96,10 @@ void Record::begin(const std::string& id, const Release& release, const std::str
   const std::set<std::string> wanted = object_keys(release);
   std::map<std::string, const Entry*> known;
   bool still_leaving = false;
+  size_t deferred = 0;  // They only wait for their removal, so they must not make the next one look small.
   for (const Entry& entry : objects) {
     known[entry.id.key()] = &entry;
+    deferred += entry.leaving && !entry.held ? 1 : 0;
     still_leaving = still_leaving || (entry.leaving && !wanted.contains(entry.id.key()));
   }
   std::vector<Entry> all;
@@ -119,7 +121,7 @@ void Record::begin(const std::string& id, const Release& release, const std::str
   occasion = why;
   ++run;
   step = 0;
-  before = still_leaving ? std::min(before, objects.size()) : objects.size();
+  before = still_leaving ? std::min(before, objects.size()) : objects.size() - deferred;
   objects = std::move(all);
 }
 
