@@ -299,10 +299,15 @@ void World::make_trouble(Time until) {
       {"another server leads",
        [&] {
          if (server_ == nullptr) return;
-         server_->set_role(store::Role::kFollows);
-         for_a_while(server_hindrance_, kMinute, [this, server = server_] {
-           if (server_ == server) server->set_role(store::Role::kLeads);
-         });
+         // In the server's process, so that the threads that this starts are killed with it.
+         const auto set_role = [this, server = server_](store::Role role) {
+           if (server_ != server) return;
+           start(*server_process_, [this, server, role] {
+             if (server_ == server) server->set_role(role);
+           });
+         };
+         set_role(store::Role::kFollows);
+         for_a_while(server_hindrance_, kMinute, [set_role] { set_role(store::Role::kLeads); });
        }},
       {"a node ends",
        [&] {
