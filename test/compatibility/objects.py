@@ -48,6 +48,8 @@ UPDATED = {
     "v1/events/": ["count", "lastTimestamp"],
     "v1/nodes/": ["status"],
     "v1/persistentvolume": ["status.phase"],
+    # A node's condition Initialized waits on the claim until a server of this version moves it to the volume.
+    "v1/persistentvolumeclaims/": ["status.conditions", "metadata.managedFields.kubelet Update status"],
 }
 # A node writes the status of its pods as a whole, and one of 31cf7654 does not report these fields.
 UPDATED_AT_NODE_ROLLBACK = {
