@@ -6,17 +6,9 @@
 
 namespace skerry::registry {
 
-bool ObjectPacker::Base::is_outgrown(size_t delta_bytes, size_t text_bytes) {
-  if (delta_bytes <= text_bytes / 6) usual_delta_bytes = 0;
-  else if (delta_bytes > usual_delta_bytes + usual_delta_bytes / 4) large_delta_bytes += delta_bytes;
-  return large_delta_bytes > 2 * text_bytes;
-}
-
 ObjectPacker::Family& ObjectPacker::family_of(const api::Meta& meta) {
   if (families_.size() > sweep_at_) {
-    std::erase_if(families_, [](const auto& family) {
-      return family.second[0].text.expired() && family.second[1].text.expired();
-    });
+    std::erase_if(families_, [](const auto& family) { return family.second.base.expired(); });
     sweep_at_ = 2 * families_.size() + 16;
   }
   const api::OwnerReference* controller = meta.controller();
@@ -29,22 +21,18 @@ api::ObjectPtr ObjectPacker::pack(api::Meta meta, std::string text) {
     return std::make_shared<const api::Object>(std::move(meta), make_bytes(std::move(text)));
   Family& family = family_of(meta);
   const size_t most = text.size() / 3;
-  size_t outgrown_by = 0;
-  for (Base& candidate : family) {
-    Bytes base = candidate.text.lock();
-    if (!base || base->size() > 2 * text.size()) continue;  // A much larger base would outweigh its last user.
-    const auto matches = find_matches(text, *base, most);
-    const std::string delta = matches ? encode_delta(text, *matches) : "";
-    if (!matches || delta.size() > most) continue;
-    if (&candidate != &family[0]) std::swap(family[0], family[1]);
-    if (!family[0].is_outgrown(delta.size(), text.size()))
-      return std::make_shared<const api::Object>(std::move(meta), std::move(base), delta, text.size());
-    outgrown_by = delta.size();
-    break;
+  // A much larger base would outweigh its last user.
+  if (Bytes base = family.base.lock(); base && base->size() <= 2 * text.size()) {
+    if (const auto matches = find_matches(text, *base, most)) {
+      std::string delta = encode_delta(text, *matches);
+      // When large deltas have taken more than two new bases would, the family has moved on.
+      if (delta.size() > text.size() / 6) family.large_delta_bytes += delta.size();
+      if (delta.size() <= most && family.large_delta_bytes <= 2 * text.size())
+        return std::make_shared<const api::Object>(std::move(meta), std::move(base), delta, text.size());
+    }
   }
   Bytes whole = make_bytes(std::move(text));
-  if (outgrown_by == 0) family[1] = std::move(family[0]);
-  family[0] = {.text = whole, .usual_delta_bytes = outgrown_by};
+  family = {.base = whole};
   return std::make_shared<const api::Object>(std::move(meta), std::move(whole));
 }
 

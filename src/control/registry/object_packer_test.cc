@@ -58,14 +58,6 @@ TEST_CASE_FIXTURE(PackedObjects, "object packer: a family gets a new base when a
   CHECK(std::ranges::count_if(objects, is_delta) == 99);
 }
 
-TEST_CASE_FIXTURE(PackedObjects, "object packer: two shapes that alternate, each with large deltas, keep their bases") {
-  const std::string payloads[] = {random_payload(), random_payload()};
-  std::vector<api::ObjectPtr> objects;
-  for (int i = 0; i < 100; ++i)
-    objects.push_back(add("a", "event-" + std::to_string(i), payloads[i % 2] + random_payload(300)));
-  CHECK(std::ranges::count_if(objects, is_delta) == 96);  // Each shape tries a second base once.
-}
-
 TEST_CASE_FIXTURE(PackedObjects, "object packer: the watchers of a delta share one text") {
   const std::string payload = random_payload();
   const auto first = add("a", "one", payload), second = add("a", "two", payload);
