@@ -45,7 +45,7 @@ class Hubs:
 
     def __init__(self, lan: Lan, count: int, datastore: Sequence[str] = (), flags: Sequence[str] = (), executable: str = SKERRY) -> None:
         self.lan, self.flags = lan, [*datastore, *flags]
-        self.git: Any = GitServer(temp_dir(), IP)  # type: ignore[no-untyped-call]
+        self.git: Any = GitServer(temp_dir(), IP)
         several_chunks = {"notes.txt": secrets.token_hex(300_000)}
         self.revision: str = self.git.commit(repository("first") | several_chunks)[:12]
         self.alive: list[Machine] = []
