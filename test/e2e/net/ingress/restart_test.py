@@ -154,7 +154,7 @@ def datagram(timeout=30):
         sock.connect((gate, 7001))
         try:
             return echoes(sock)
-        except TimeoutError:
+        except (TimeoutError, PermissionError):  # The kernel refuses the send while the Service has no endpoints.
             return False
 
 
