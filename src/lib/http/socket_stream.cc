@@ -247,12 +247,11 @@ void SocketStream::advance() {
     }
     if (ends && !std::exchange(half_ended_, true)) transport_.shutdown_write();
     loop_->set_deadline(*this, MonoTime::max());
-    if ((waiting_ || progress) && started_ && callbacks_.on_drain) {
-      waiting_ = false;
+    owes_drain_ |= std::exchange(waiting_, false) || progress;
+    if (started_ && std::exchange(owes_drain_, false) && callbacks_.on_drain) {
       callbacks_.on_drain();
       if (state_ != State::kOpen) return;
     }
-    waiting_ = false;
   } else {
     if (progress || !waiting_) loop_->set_deadline(*this, loop_->now() + write_timeout_);
     waiting_ = true;

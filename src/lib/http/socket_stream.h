@@ -90,6 +90,7 @@ class SocketStream final : public ByteStream, public EventSource, public std::en
   std::string input_;  // read before start()
   Callbacks callbacks_;
   bool started_ = false, waiting_ = false, finish_told_ = false, half_ended_ = false, peer_ended_ = false;
+  bool owes_drain_ = false;  // The queue has drained, and on_drain has not been called, for example before start().
   bool registered_ = false;
   uint32_t events_ = 0;
   std::chrono::seconds timeout_{10}, write_timeout_ = kWriteTimeout;

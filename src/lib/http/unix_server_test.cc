@@ -161,6 +161,29 @@ TEST_CASE("proxy: a client that writes after the upstream has closed still gets 
   loop->stop();
 }
 
+// A proxy pauses its upstream until the client's stream has drained, and starts the two streams one after the other.
+TEST_CASE("stream: a queue that has drained before start() is reported then") {
+  SocketFolder folder;
+  std::counting_semaphore<> drained(0);
+  UnixServer server(folder.path + "/server", [&](const Request&, ResponseWriter& writer) {
+    const auto stream = writer.hijack(1 << 20);
+    stream->write(std::string("HTTP/1.1 101 Switching Protocols\r\n\r\n"));
+    while (stream->pending() > 0) std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    stream->start({.on_drain = [&] { drained.release(); }});
+  });
+  REQUIRE(server.start());
+  auto loop = std::make_shared<EventLoop>();
+  REQUIRE(loop->start());
+  ClientOptions options;
+  options.unix_path = folder.path + "/server";
+  UpgradeRequest request;
+  request.url = "http://localhost/";
+  const auto response = request_upgrade(loop, options, request);
+  REQUIRE(response);
+  CHECK(drained.try_acquire_for(std::chrono::seconds(30)));
+  loop->stop();
+}
+
 TEST_CASE("proxy: the upstream gets all that a client sent before it closed") {
   SocketFolder folder;
   std::atomic<size_t> received{0};
