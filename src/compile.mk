@@ -16,7 +16,7 @@ endif
 #   quick  tests, and all of V=debug, asan and tsan: by clang, without optimisation. 2 to 3 s a file, where g++ takes 6 to 9 s.
 #   small, fast  the units of a release by g++: a tenth less than without.
 COMMON_HEADERS := algorithm atomic chrono condition_variable deque functional map memory mutex optional random set span sstream \
-                  string string_view thread unordered_map vector nlohmann/json.hpp
+                  string string_view thread unordered_map vector lib/json/value.h
 PCH := $(B)/pch
 QUICK := $(if $(CROSS),,$(if $(filter debug asan tsan,$(V)),src/% test/% gen/%,$(if $(filter release,$(V)),src/%_test.o gen/unit/$(UNIT)/tests/% test/%.o)))
 $(OBJ)/test/bench/%.o: QUICK :=
@@ -32,7 +32,7 @@ pch_sum = { echo '$(subst ','"'"',$1)'; $1 -x c++-header -P -E $<; } | sha256sum
 # They are made anew when a package of what is in them was updated, whose files may well be older than they are.
 $(call remember,$(B)/system,$(COMMON_HEADERS) $(shell stat -c %Y /usr/include/{features.h,linux/version.h,nlohmann/json.hpp,c++/*/vector} 2>/dev/null))
 $(B)/system: ;
-$(PCH)/%.h: $(B)/flags $(B)/system
+$(PCH)/%.h: $(B)/flags $(B)/system src/lib/json/value.h
 	@mkdir -p $(@D); printf '#include <%s>\n' $(COMMON_HEADERS) >$@
 $(PCH)/quick.pch: $(PCH)/quick.h
 	@echo "  PCH  $@"

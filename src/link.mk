@@ -35,9 +35,9 @@ $(foreach f,$(MODULES),$(eval $(call module$(if $(call test_srcs,$f),,_no)_test_
 
 .PHONY: skerry
 skerry: $(B)/skerry
-# Of a template that several modules use the linker keeps the copy it meets first: the hot modules' faster ones. It meets
-# them only if it takes these archives whole (what nothing uses of them goes all the same).
-$(B)/skerry.full: LINK_FIRST = -Wl,--whole-archive $(call libs,json registry store sqlite http base) -Wl,--no-whole-archive
+# Of a template or inline function that several units use, the linker keeps the copy that it meets first. So the units that
+# are compiled for speed come first.
+$(B)/skerry.full: LINK_FIRST = $(foreach o,$(foreach m,$(MODULES),$(call lib_objs,$m)),$(if $(filter fast%.o,$(notdir $o)),$o))
 $(B)/skerry.full: $(call lib_objs,app) $(call libs,$(filter-out app,$(MODULES))) $(call http_libs,$(MODULES))
 	$(link)
 	$(Q)$(CHECK_STATIC) $@

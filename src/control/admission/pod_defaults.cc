@@ -25,6 +25,7 @@ class Priority final : public Plugin {
       preemption = json::str(value, "preemptionPolicy", preemption);
     } else {
       for (const auto& object : reader_.list(api::kPriorityClasses, "")) {
+        if (!object->contains(R"("globalDefault":true)")) continue;
         const Json value = object->json();
         if (!json::boolean(value, "globalDefault")) continue;
         if (!name.empty() && json::integer(value, "value") > priority) continue;
@@ -78,8 +79,8 @@ class DefaultTolerations final : public Plugin {
         return (k == key || k.empty()) && (effect == "NoExecute" || effect.empty());
       });
       if (there) continue;
-      spec["tolerations"].push_back(
-          {{"key", key}, {"operator", "Exists"}, {"effect", "NoExecute"}, {"tolerationSeconds", toleration.second}});
+      spec["tolerations"].push_back(json::object_of("key", key, "operator", "Exists", "effect", "NoExecute",
+                                                    "tolerationSeconds", toleration.second));
     }
     return {};
   }

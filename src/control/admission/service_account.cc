@@ -11,13 +11,15 @@ constexpr const char* kMountPath = "/var/run/secrets/kubernetes.io/serviceaccoun
 constexpr int kExpirationSeconds = 3607;
 
 Json token_volume(const std::string& name) {
-  Json token = {{"serviceAccountToken", {{"expirationSeconds", kExpirationSeconds}, {"path", "token"}}}};
-  Json ca = {{"configMap",
-              {{"name", "kube-root-ca.crt"}, {"items", Json::array({Json{{"key", "ca.crt"}, {"path", "ca.crt"}}})}}}};
-  Json ns_item = {{"path", "namespace"}, {"fieldRef", {{"apiVersion", "v1"}, {"fieldPath", "metadata.namespace"}}}};
-  Json ns = {{"downwardAPI", {{"items", Json::array({ns_item})}}}};
-  Json sources = Json::array({token, ca, ns});
-  return {{"name", name}, {"projected", {{"defaultMode", 420}, {"sources", sources}}}};
+  using json::object_of;
+  Json sources;
+  sources.push_back(
+      object_of("serviceAccountToken", object_of("expirationSeconds", kExpirationSeconds, "path", "token")));
+  Json& ca = sources.emplace_back(object_of("configMap", object_of("name", "kube-root-ca.crt")))["configMap"];
+  ca["items"].push_back(object_of("key", "ca.crt", "path", "ca.crt"));
+  sources.emplace_back()["downwardAPI"]["items"].push_back(
+      object_of("path", "namespace", "fieldRef", object_of("apiVersion", "v1", "fieldPath", "metadata.namespace")));
+  return object_of("name", name, "projected", object_of("defaultMode", 420, "sources", std::move(sources)));
 }
 
 class ServiceAccount final : public Plugin {
@@ -83,7 +85,7 @@ class ServiceAccount final : public Plugin {
         if (std::any_of(mounts.begin(), mounts.end(),
                         [](const Json& m) { return json::str(m, "mountPath") == kMountPath; }))
           continue;
-        container["volumeMounts"].push_back({{"name", volume}, {"readOnly", true}, {"mountPath", kMountPath}});
+        container["volumeMounts"].push_back(json::object_of("name", volume, "readOnly", true, "mountPath", kMountPath));
         used = true;
       }
     }

@@ -19,6 +19,13 @@ size_t cost_of_head(const http::Request& request) {
   return 3 * request.target.size() + 2 * request.headers.get("User-Agent").size();
 }
 
+// Exact only where there are many.
+size_t count_values(std::string_view json) {
+  constexpr size_t kFew = 500;
+  const size_t at_most = json::extent_at_most(json).values;
+  return at_most <= kFew ? at_most : json::extent_of_text(json).values;
+}
+
 // With memchr, which is much faster than std::count where the character is rare.
 size_t occurrences(std::string_view text, char c) {
   size_t count = 0;
@@ -73,8 +80,7 @@ FairShares::Claim claim_of(const http::Party& party) {
 size_t cost_to_parse(std::string_view content_type, std::string_view body) {
   if (body.empty()) return 0;
   const bool json = content_type.empty() || content_type.find("json") != std::string_view::npos || body[0] == '{';
-  const size_t values =
-      json ? json::extent_of_text(body).values : body.size() / 2;  // two bytes may be a value in protobuf and YAML
+  const size_t values = json ? count_values(body) : body.size() / 2;  // two bytes may be a value in protobuf and YAML
   return body.size() + kParsedValue * std::min(values, json::kMaxBodyValues);
 }
 
@@ -86,7 +92,7 @@ size_t cost_to_work_on(const Json& body) {
 size_t least_cost_to_change(const api::Object& stored) { return 4 * stored.size(); }
 
 size_t cost_to_change(const api::Object& stored) {
-  return least_cost_to_change(stored) + kWorkedValue * json::extent_of_text(*stored.bytes()).values;
+  return least_cost_to_change(stored) + kWorkedValue * count_values(*stored.bytes());
 }
 
 size_t cost_to_render(const api::Response& response, const Form& form) {

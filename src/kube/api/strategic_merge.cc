@@ -262,13 +262,13 @@ Result<Json> merge_object(const Schema* schema, Json document, const Json& patch
 
 }  // namespace
 
-Result<Json> apply_strategic_merge(const Schema* schema, const Json& document, const Json& patch) {
+Result<Json> apply_strategic_merge(const Schema* schema, Json document, const Json& patch) {
   if (schema == nullptr || schema->custom)
     return Error(Reason::kUnsupportedMediaType,
                  "the body of the request was in an unknown format - accepted media types include: "
                  "application/json-patch+json, application/merge-patch+json, application/apply-patch+yaml");
   if (!patch.is_object()) return bad_patch("a strategic merge patch must be a JSON object");
-  return merge_object(schema, document, patch);
+  return merge_object(schema, std::move(document), patch);
 }
 
 }  // namespace skerry::api

@@ -9,6 +9,6 @@ namespace skerry::api {
 
 // Honours $patch (merge, replace, delete), $deleteFromPrimitiveList, $setElementOrder and $retainKeys.
 // `schema` null or of a custom kind: UnsupportedMediaType, as Kubernetes answers.
-Result<Json> apply_strategic_merge(const Schema* schema, const Json& document, const Json& patch);
+Result<Json> apply_strategic_merge(const Schema* schema, Json document, const Json& patch);
 
 }  // namespace skerry::api

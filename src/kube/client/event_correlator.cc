@@ -104,20 +104,11 @@ std::optional<EventCorrelator::Write> EventCorrelator::decide(const ObjectRefere
   Json source = Json::object();
   set_if(source, "component", component_);
   set_if(source, "host", host_);
-  write.event = {{"apiVersion", "v1"},
-                 {"kind", "Event"},
-                 {"metadata", {{"name", write.name}, {"namespace", write.ns}}},
-                 {"involvedObject", involved},
-                 {"reason", reason},
-                 {"message", text},
-                 {"source", source},
-                 {"firstTimestamp", format_rfc3339(written.first)},
-                 {"lastTimestamp", format_rfc3339(now)},
-                 {"count", written.count},
-                 {"type", type},
-                 {"eventTime", nullptr},
-                 {"reportingComponent", component_},
-                 {"reportingInstance", host_}};
+  write.event = json::object_of(
+      "apiVersion", "v1", "kind", "Event", "metadata", json::object_of("name", write.name, "namespace", write.ns),
+      "involvedObject", std::move(involved), "reason", reason, "message", std::move(text), "source", std::move(source),
+      "firstTimestamp", format_rfc3339(written.first), "lastTimestamp", format_rfc3339(now), "count", written.count,
+      "type", type, "eventTime", nullptr, "reportingComponent", component_, "reportingInstance", host_);
   return write;
 }
 

@@ -2,7 +2,6 @@
 // `kubectl config set` walks.
 #pragma once
 
-#include <nlohmann/json.hpp>
 #include <span>
 #include <string>
 #include <string_view>

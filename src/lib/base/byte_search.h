@@ -27,6 +27,20 @@ size_t first_lane(Lanes lanes) {
   return halves[1] != 0 ? 8 + static_cast<size_t>(std::countr_zero(halves[1])) / 8 : 16;
 }
 
+// Bit i is set if lane i is. Each lane is all ones or zero.
+template <class Lanes>
+uint64_t bits_of_lanes(Lanes lanes) {
+#ifdef __SSE2__
+  using Chars = char __attribute__((vector_size(16)));
+  return static_cast<unsigned>(__builtin_ia32_pmovmskb128(std::bit_cast<Chars>(lanes)));
+#else
+  uint64_t halves[2];
+  std::memcpy(halves, &lanes, sizeof halves);
+  const auto gather = [](uint64_t half) { return (half & 0x8040201008040201) * 0x0101010101010101 >> 56; };
+  return gather(halves[0]) | gather(halves[1]) << 8;
+#endif
+}
+
 }  // namespace detail
 
 // Returns the first byte that passes `test`, or `end`. The test is given one signed byte or a vector of them, so it is
@@ -37,6 +51,13 @@ const char* find_byte(const char* at, const char* end, Test test) {
     if (const size_t lane = detail::first_lane(test(detail::load_block(at))); lane < 16) return at + lane;
   while (at != end && !test(static_cast<signed char>(*at))) ++at;
   return at;
+}
+
+// Bit i is set if at[i] passes `test`, which is as for find_byte(). All 64 bytes must be readable.
+template <class Test>
+uint64_t mark_64_bytes(const char* at, Test test) {
+  const auto marks = [&](int offset) { return detail::bits_of_lanes(test(detail::load_block(at + offset))) << offset; };
+  return marks(0) | marks(16) | marks(32) | marks(48);
 }
 
 // Returns how many of the first `most` bytes are equal in `a` and `b`, before the first that differs.

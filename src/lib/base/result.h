@@ -103,6 +103,10 @@ class [[nodiscard]] Result {
   T value_or(U&& other) const& {
     return has_value_ ? value_ : static_cast<T>(std::forward<U>(other));
   }
+  template <class U>
+  T value_or(U&& other) && {
+    return has_value_ ? std::move(value_) : static_cast<T>(std::forward<U>(other));
+  }
 
   // For TRY alone, which has asked has_value().
   T take_value() { return std::move(value_); }

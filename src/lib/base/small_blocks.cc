@@ -27,7 +27,9 @@ struct FreeBlock {
 void* take_first(FreeBlock*& first) {
   if (reinterpret_cast<uintptr_t>(first) % alignof(std::max_align_t) != 0) std::abort();
   first->kept_by = nullptr;
-  return std::exchange(first, first->next());
+  void* const taken = std::exchange(first, first->next());
+  __builtin_prefetch(first, 1);  // Another CPU may have had the next block last.
+  return taken;
 }
 
 // malloc's blocks have a word before them and come in steps of its alignment, so rounding up to these sizes is free.

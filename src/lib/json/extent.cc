@@ -1,41 +1,41 @@
 #include "lib/json/extent.h"
 
 #include <algorithm>
-#include <utility>
 
-#include "lib/json/scan.h"
+#include "lib/json/structure.h"
 
 namespace skerry::json {
 
 Extent extent_of_text(std::string_view text) {
   Extent extent{.values = text.empty() ? size_t{0} : size_t{1}, .bytes = text.size()};
   size_t depth = 0;
-  bool first = false;  // a list or object has begun, and nothing stands in it yet
-  for (size_t i = 0; i < text.size(); ++i) {
-    const char c = text[i];
-    if (c == ' ' || c == '\n' || c == '\r' || c == '\t') continue;
-    const bool ends = c == '}' || c == ']';
-    if (std::exchange(first, false) && !ends) ++extent.values;
-    switch (c) {
-      case '"':
-        i = std::min(skip_value(text, i), text.size()) - 1;
-        break;
-      case ':':
-        ++extent.keys;
-        break;
-      case ',':
-        ++extent.values;
-        break;
-      case '{':
-      case '[':
-        first = true;
-        extent.depth = std::max(extent.depth, ++depth);
-        break;
-      default:
-        if (ends && depth > 0) --depth;
+  const auto is_punctuation = [](auto c) { return kIsBracket(c) | (c == ',') | (c == ':'); };
+  find_outside_strings(text, 0, is_punctuation, [&](size_t index) {
+    const char c = text[index];
+    extent.keys += c == ':' ? 1 : 0;
+    extent.values += c == ',' ? 1 : 0;
+    if (opens_container(c)) {
+      extent.depth = std::max(extent.depth, ++depth);
+      while (++index < text.size() && static_cast<unsigned char>(text[index]) <= ' ') continue;
+      if (index < text.size() && text[index] != '}' && text[index] != ']') ++extent.values;
+    } else if ((c == '}' || c == ']') && depth > 0) {
+      --depth;
     }
-  }
+    return false;
+  });
   return extent;
+}
+
+Extent extent_at_most(std::string_view text) {
+  const auto count = [&](auto test) {
+    std::string_view rest = text;
+    size_t found = 0;
+    for (; rest.size() >= 64; rest.remove_prefix(64)) found += std::popcount(mark_64_bytes(rest.data(), test));
+    return found + static_cast<size_t>(std::ranges::count_if(rest, test));
+  };
+  const size_t openings = count([](auto c) { return (c | ' ') == '{'; });
+  const size_t values = 1 + openings + count([](auto c) { return c == ','; });
+  return {.values = values, .keys = values, .bytes = text.size(), .depth = openings};
 }
 
 Extent extent_of(const Json& value) {

@@ -23,6 +23,8 @@ struct Extent {
 
 // Of JSON text, without parsing it; at least as much as it can become.
 Extent extent_of_text(std::string_view text);
+// An upper bound that also counts the punctuation in strings, and takes a fraction of the time.
+Extent extent_at_most(std::string_view text);
 Extent extent_of(const Json& value);
 
 // What the body of one request may hold: three times as much as the largest objects that Kubernetes' users have, and no

@@ -4,18 +4,12 @@
 // parse_json(), which bounds depth and never throws.
 #pragma once
 
-#include <nlohmann/json.hpp>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "lib/base/result.h"
-
-namespace skerry {
-
-using Json = nlohmann::json;
-
-}  // namespace skerry
+#include "lib/json/value.h"
 
 namespace skerry::json {
 
@@ -43,6 +37,16 @@ inline int64_t integer(const Json& root, std::string_view key, int64_t fallback 
 }
 inline bool boolean(const Json& root, std::string_view key, bool fallback = false) {
   return boolean(root, {key}, fallback);
+}
+
+// An object from keys and values in turn: `object_of("name", name, "port", 80)`. The library's initializer lists first
+// make an array of each member, which costs three times as much.
+inline Json object_of() { return Json::value_t::object; }
+template <class Value, class... Rest>
+Json object_of(std::string_view key, Value&& value, Rest&&... rest) {
+  Json object = object_of(std::forward<Rest>(rest)...);
+  object.get_ref<Json::object_t&>().emplace(key, std::forward<Value>(value));
+  return object;
 }
 
 // Iterating something that may be missing: an empty array / object where it is null or of another type.

@@ -1,6 +1,7 @@
 #include "lib/json/scan.h"
 
 #include "lib/base/byte_search.h"
+#include "lib/json/structure.h"
 
 namespace skerry::json {
 namespace {
@@ -23,31 +24,19 @@ size_t first_of(std::string_view s, size_t at, char open) { return at < s.size()
 }  // namespace
 
 size_t skip_value(std::string_view s, size_t at) {
-  if (at < s.size() && s[at] == '"') return skip_string(s, at);
-  for (size_t depth = 0; at < s.size();) {
-    switch (s[at]) {
-      case '"':
-        at = skip_string(s, at);
-        if (at == npos || depth == 0) return at;
-        continue;
-      case '{':
-      case '[':
-        ++depth;
-        break;
-      case '}':
-      case ']':
-        if (depth == 0) return at;  // behind a number or a word
-        if (--depth == 0) return at + 1;
-        break;
-      case ',':
-        if (depth == 0) return at;
-        break;
-      default:
-        break;
-    }
-    ++at;
+  if (at >= s.size()) return npos;
+  if (s[at] == '"') return skip_string(s, at);
+  if (!opens_container(s[at])) {
+    const auto ends_word = [](auto c) { return (c == ',') | (c == '}') | (c == ']'); };
+    const char* const behind = find_byte(s.begin() + at, s.end(), ends_word);
+    return behind == s.end() ? npos : static_cast<size_t>(behind - s.begin());
   }
-  return npos;
+  size_t depth = 0;
+  const size_t last = find_outside_strings(s, at, kIsBracket, [&](size_t index) {
+    depth = opens_container(s[index]) ? depth + 1 : depth - 1;
+    return depth == 0;
+  });
+  return last == npos ? npos : last + 1;
 }
 
 size_t find_value(std::string_view s, std::string_view key, size_t at) {

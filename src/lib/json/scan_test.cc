@@ -4,6 +4,8 @@
 
 #include <string>
 
+#include "lib/base/random.h"
+#include "lib/json/extent.h"
 #include "lib/json/json.h"
 
 using namespace skerry;
@@ -40,4 +42,28 @@ TEST_CASE("scan: nothing is found in what is no object, empty, or cut off") {
   CHECK(!Elements("{}").next());
   CHECK(skip_value("12", 0) == std::string_view::npos);
   CHECK(skip_value("12,", 0) == 2);
+}
+
+TEST_CASE("scan: escapes and brackets in strings count for nothing, wherever a block of 64 bytes ends") {
+  SeededRandom random(1);
+  const auto tricky_text = [&] {
+    std::string text(random.below(random.below(8) == 0 ? 150 : 8), ' ');
+    for (char& c : text) c = std::string_view(R"(\\\\""{}[],:x)")[random.below(13)];
+    return text;
+  };
+  for (int round = 0; round < 3000; ++round) {
+    Json value;
+    value[tricky_text()] = Json::array({tricky_text(), Json::object(), Json::array({tricky_text(), 7}), true});
+    value[tricky_text() + "y"][tricky_text()] = tricky_text();
+    const std::string text = dump(value);
+    CAPTURE(text);
+    REQUIRE(skip_value(text + R"(,"]":{}})", 0) == text.size());
+    REQUIRE(skip_value(std::string_view(text).substr(0, text.size() - 1), 0) == std::string_view::npos);
+    const Extent real = extent_of(value);
+    for (const std::string& written : {text, value.dump(1)}) {
+      const Extent counted = extent_of_text(written), bound = extent_at_most(written);
+      REQUIRE((bound.values >= real.values && bound.keys >= real.keys && bound.depth >= real.depth));
+      REQUIRE(std::tie(counted.values, counted.keys, counted.depth) == std::tie(real.values, real.keys, real.depth));
+    }
+  }
 }
