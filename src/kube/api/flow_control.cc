@@ -9,36 +9,53 @@ using json::list_of;
 
 constexpr std::string_view kServiceAccountPrefix = "system:serviceaccount:";
 
-bool names(const Json& list, std::string_view wanted) {
-  return std::ranges::any_of(list, [&](const Json& item) { return item == "*" || item == wanted; });
-}
+using FlowRule = FlowSchema::Rule;
 
 bool is_or_all(std::string_view pattern, std::string_view value) { return pattern == "*" || pattern == value; }
 
-bool is_subject(const Json& subject, const UserInfo& user) {
-  const std::string kind = json::str(subject, "kind");
-  if (kind == "User") return is_or_all(json::str(subject, {"user", "name"}), user.name);
-  if (kind == "Group") {
-    const std::string group = json::str(subject, {"group", "name"});
-    return group == "*" || std::ranges::find(user.groups, group) != user.groups.end();
+bool names(const FlowRule::Names& list, std::string_view wanted) {
+  return std::ranges::any_of(list, [&](const std::string& item) { return is_or_all(item, wanted); });
+}
+
+FlowRule read_flow_rule(const Json& value) {
+  FlowRule rule;
+  for (const Json& subject : list_of(value, "subjects")) {
+    const std::string kind = json::str(subject, "kind");
+    if (kind == "User") rule.users.push_back(json::str(subject, {"user", "name"}));
+    if (kind == "Group") rule.groups.push_back(json::str(subject, {"group", "name"}));
+    if (kind == "ServiceAccount")
+      rule.service_accounts.emplace_back(json::str(subject, {"serviceAccount", "namespace"}),
+                                         json::str(subject, {"serviceAccount", "name"}));
   }
-  if (kind != "ServiceAccount" || !user.name.starts_with(kServiceAccountPrefix)) return false;
+  const auto texts = [](const Json& of, std::string_view key) { return json::strings(json::find(of, key)); };
+  for (const Json& r : list_of(value, "resourceRules"))
+    rule.resources.push_back({texts(r, "verbs"), texts(r, "apiGroups"), texts(r, "resources"), texts(r, "namespaces"),
+                              json::boolean(r, "clusterScope")});
+  for (const Json& r : list_of(value, "nonResourceRules"))
+    rule.paths.push_back({texts(r, "verbs"), texts(r, "nonResourceURLs")});
+  return rule;
+}
+
+bool is_subject(const FlowRule& rule, const UserInfo& user) {
+  if (names(rule.users, user.name)) return true;
+  for (const std::string& group : rule.groups)
+    if (group == "*" || std::ranges::find(user.groups, group) != user.groups.end()) return true;
+  if (!user.name.starts_with(kServiceAccountPrefix)) return false;
   const std::string_view account = std::string_view(user.name).substr(kServiceAccountPrefix.size());
   const size_t colon = account.find(':');
-  return colon != std::string_view::npos &&
-         account.substr(0, colon) == json::str(subject, {"serviceAccount", "namespace"}) &&
-         is_or_all(json::str(subject, {"serviceAccount", "name"}), account.substr(colon + 1));
+  return colon != std::string_view::npos && std::ranges::any_of(rule.service_accounts, [&](const auto& named) {
+           return account.substr(0, colon) == named.first && is_or_all(named.second, account.substr(colon + 1));
+         });
 }
 
-bool is_resource_of(const Json& rule, const FlowRequest& r) {
-  return names(list_of(rule, "verbs"), r.verb) && names(list_of(rule, "apiGroups"), r.group) &&
-         names(list_of(rule, "resources"), r.resource) &&
-         (r.ns.empty() ? json::boolean(rule, "clusterScope") : names(list_of(rule, "namespaces"), r.ns));
+bool is_resource_of(const FlowRule::Resources& rule, const FlowRequest& r) {
+  return names(rule.verbs, r.verb) && names(rule.groups, r.group) && names(rule.resources, r.resource) &&
+         (r.ns.empty() ? rule.cluster_scope : names(rule.namespaces, r.ns));
 }
 
-bool is_path_of(const Json& rule, const FlowRequest& r) {
-  if (!names(list_of(rule, "verbs"), r.verb)) return false;
-  return std::ranges::any_of(json::strings(json::find(rule, "nonResourceURLs")), [&](const std::string& url) {
+bool is_path_of(const FlowRule::Paths& rule, const FlowRequest& r) {
+  if (!names(rule.verbs, r.verb)) return false;
+  return std::ranges::any_of(rule.urls, [&](const std::string& url) {
     if (url.ends_with('*')) return r.path.starts_with(std::string_view(url).substr(0, url.size() - 1));
     return url == r.path;
   });
@@ -163,12 +180,10 @@ std::vector<Json> make_levels() {
 }  // namespace
 
 bool FlowSchema::matches(const FlowRequest& request) const {
-  return std::ranges::any_of(rules, [&](const Json& rule) {
-    if (!std::ranges::any_of(list_of(rule, "subjects"), [&](const Json& s) { return is_subject(s, request.user); }))
-      return false;
-    return std::ranges::any_of(
-        list_of(rule, request.is_resource ? "resourceRules" : "nonResourceRules"),
-        [&](const Json& r) { return request.is_resource ? is_resource_of(r, request) : is_path_of(r, request); });
+  return std::ranges::any_of(rules, [&](const Rule& rule) {
+    if (!is_subject(rule, request.user)) return false;
+    if (!request.is_resource) return std::ranges::any_of(rule.paths, [&](auto& r) { return is_path_of(r, request); });
+    return std::ranges::any_of(rule.resources, [&](auto& r) { return is_resource_of(r, request); });
   });
 }
 
@@ -194,7 +209,7 @@ FlowSchema read_flow_schema(const Json& object) {
   const std::string by = json::str(spec, {"distinguisherMethod", "type"});
   if (by == "ByUser") schema.distinguisher = FlowSchema::Distinguisher::kUser;
   if (by == "ByNamespace") schema.distinguisher = FlowSchema::Distinguisher::kNamespace;
-  schema.rules = list_of(spec, "rules");
+  for (const Json& rule : list_of(spec, "rules")) schema.rules.push_back(read_flow_rule(rule));
   return schema;
 }
 

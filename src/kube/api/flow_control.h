@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "kube/api/request.h"
@@ -29,7 +30,21 @@ struct FlowSchema {
   int64_t precedence = 0;  // the lowest that matches decides, of several the first by name
   // Whose requests take turns as one: all, a user's, a namespace's.
   enum class Distinguisher { kNone, kUser, kNamespace } distinguisher = Distinguisher::kNone;
-  Json rules{};
+  struct Rule {
+    using Names = std::vector<std::string>;  // "*" stands for all.
+    struct Resources {
+      Names verbs, groups, resources, namespaces;
+      bool cluster_scope;
+    };
+    struct Paths {
+      Names verbs, urls;
+    };
+    Names users, groups;
+    std::vector<std::pair<std::string, std::string>> service_accounts;  // namespace and name
+    std::vector<Resources> resources;
+    std::vector<Paths> paths;
+  };
+  std::vector<Rule> rules{};
 
   bool matches(const FlowRequest& request) const;
   std::string flow_of(const FlowRequest& request) const;
