@@ -37,7 +37,7 @@ class Aggregator final : public client::Reconciler {
   Result<client::Outcome> reconcile(const client::Key&) override {
     const auto all = registry_.objects(api::kClusterRoles);
     for (const auto& object : all) {
-      if (object->bytes()->find("\"aggregationRule\"") == std::string::npos) continue;
+      if (!object->contains("\"aggregationRule\"")) continue;
       Json role = object->json();
       auto rules = auth::aggregate(role, all);
       if (!rules) continue;

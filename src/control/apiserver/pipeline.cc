@@ -65,12 +65,13 @@ std::shared_ptr<audit::Record> Pipeline::record_of(const api::Request& request) 
 }
 
 Result<api::Response> Pipeline::handle(api::Request request, Warnings& warnings, audit::Record* record) {
-  return handle(std::move(request), warnings, record, nullptr);
+  return handle(std::move(request), warnings, record, nullptr, nullptr);
 }
 
 Result<api::Response> Pipeline::handle(api::Request request, Warnings& warnings, audit::Record* record,
-                                       registry::ListDelivery* delivery) {
-  const Passage passage{warnings, record, due(), delivery};
+                                       registry::ListDelivery* delivery,
+                                       std::optional<registry::DecidedWrite>* decided) {
+  const Passage passage{warnings, record, due(), delivery, record == nullptr ? decided : nullptr};
   if (record == nullptr) return carry_out(std::move(request), passage);
   // A list that may fit into an audit event, perhaps without its managedFields, is needed whole.
   const bool logs_body = record->wanted().level >= audit::Level::kRequestResponse;
@@ -139,6 +140,7 @@ Result<api::Response> Pipeline::to_registry(const api::ResourcePtr& row, api::Re
   hooks.warn = [&](const std::vector<std::string>& texts) { passage.warnings.add(texts); };
   hooks.caught_up = true;
   hooks.delivery = passage.delivery;
+  hooks.decided = passage.decided;
   return p_.registry.execute(row, std::move(request), hooks);
 }
 

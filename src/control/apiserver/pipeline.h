@@ -63,9 +63,10 @@ class Pipeline {
   // `warnings` are filled also where it is refused. `record`, here and below: where the audit log is told of it; may be
   // null.
   Result<api::Response> handle(api::Request request, Warnings& warnings, audit::Record* record);
-  // The same for a caller that can stream a large list. `delivery` may be null.
+  // The same for a caller that can stream a large list, or commit a write itself (registry::Hooks). Both may be null.
+  // With a `record`, every write is committed here.
   Result<api::Response> handle(api::Request request, Warnings& warnings, audit::Record* record,
-                               registry::ListDelivery* delivery);
+                               registry::ListDelivery* delivery, std::optional<registry::DecidedWrite>* decided);
   // Authorises and begins a watch; see registry::Registry::watch about `wake`.
   Result<std::unique_ptr<registry::WatchStream>> watch(const api::Request& request, std::function<void()> wake);
 
@@ -99,6 +100,7 @@ class Pipeline {
     audit::Record* record;
     MonoTime due;
     registry::ListDelivery* delivery = nullptr;
+    std::optional<registry::DecidedWrite>* decided = nullptr;
 
     // What admission had to say, whatever it has decided.
     void note(const admission::Attempt& attempt) const;

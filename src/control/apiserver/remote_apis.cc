@@ -12,7 +12,7 @@ constexpr MetricSpec kApiServiceOutages{"aggregator_unavailable_apiservice_total
 
 std::optional<api::RemoteApi> read_remote(const api::ParsedObject& object) {
   // Nearly all are local: they need no parsing.
-  if (!object || object->bytes()->find("\"service\":") == std::string::npos) return std::nullopt;
+  if (!object || !object->contains("\"service\":")) return std::nullopt;
   auto remote = api::remote_api(object.value());
   if (!remote) return std::nullopt;
   const bool built_in = std::ranges::any_of(api::Catalog::builtin(), [&](const api::Resource& row) {

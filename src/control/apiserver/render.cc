@@ -61,6 +61,15 @@ Rendered render_error(const Error& error, const Form& form) {
   return {std::string(form.content_type()), {make_bytes(std::move(*text))}};
 }
 
+void send_error(const http::Request& request, http::ResponseWriter& writer, const Error& error) {
+  auto form = negotiate(request.headers.get("Accept"), false);
+  Rendered rendered = render_error(error, form ? *form : Form{});
+  if (error.retry_after_s > 0) writer.headers().set("Retry-After", std::to_string(error.retry_after_s));
+  if (error.is(Reason::kUnauthorized)) writer.headers().set("WWW-Authenticate", "Basic realm=\"skerry\"");
+  writer.headers().set("Cache-Control", "no-cache, private");
+  writer.send(error.http_code(), rendered.content_type, std::move(rendered.parts));
+}
+
 std::string EventRenderer::content_type() const {
   if (form_.encoding == Form::Encoding::kProtobuf) return "application/vnd.kubernetes.protobuf;stream=watch";
   return "application/json";

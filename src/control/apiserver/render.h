@@ -11,6 +11,7 @@
 #include "kube/api/table.h"
 #include "lib/base/bytes.h"
 #include "lib/base/clock.h"
+#include "lib/http/server.h"
 
 namespace skerry::apiserver {
 
@@ -26,6 +27,8 @@ Result<Rendered> render(const api::Response& response, const api::Resource* row,
 Form as_compact_json(Form form);
 // An Error as a Status, in the form's encoding (JSON where that fails).
 Rendered render_error(const Error& error, const Form& form);
+// Answers with it, in the form that the request accepts.
+void send_error(const http::Request& request, http::ResponseWriter& writer, const Error& error);
 
 // The chunks of a watch: one JSON document a line, or length-prefixed protobuf.
 class EventRenderer {

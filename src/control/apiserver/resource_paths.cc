@@ -143,7 +143,7 @@ Status ResourcePaths::reserve_for_work(const Route& route, const Json& body, Wor
 }
 
 Result<int> ResourcePaths::serve(const http::Request& request, http::ResponseWriter& writer, const Route& route,
-                                 const Asker& asker) {
+                                 const Asker& asker, UnfinishedWrite& unfinished) {
   const api::UserInfo& user = asker.user;
   // Who may not do it learns nothing else, not even that the body is wrong.
   TRY(authorize(request, route, asker));
@@ -171,10 +171,17 @@ Result<int> ResourcePaths::serve(const http::Request& request, http::ResponseWri
   const bool writes = !route.reads() && !asked.options.dry_run;
   Warnings warnings;
   registry::ListDelivery delivery{.max_whole_bytes = lists_.max_whole_bytes()};
-  auto handled = pipeline_.handle(std::move(asked), warnings, asker.record.get(), &delivery);
+  const bool may_defer = writer.can_defer() && is_quick_to_render(form);
+  auto handled = pipeline_.handle(std::move(asked), warnings, asker.record.get(), &delivery,
+                                  may_defer ? &unfinished.write : nullptr);
   for (const std::string& text : warnings.texts()) writer.headers().add("Warning", warning_header(text));
   api::Response response = TRY(std::move(handled));
   writer.headers().set("Cache-Control", "no-cache, private");
+  if (unfinished.write) {
+    unfinished.row = other_kind ? nullptr : row;
+    unfinished.form = form;
+    return response.code;
+  }
   if (delivery.snapshot) {
     const Status started =
         lists_.start(request, writer, asker, {row, response.list, std::move(delivery.snapshot), form, table});

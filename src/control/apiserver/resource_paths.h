@@ -13,6 +13,7 @@
 #include "control/apiserver/pipeline.h"
 #include "control/apiserver/rounds.h"
 #include "control/apiserver/route.h"
+#include "control/apiserver/unfinished_write.h"
 #include "lib/base/clock.h"
 #include "lib/base/executor.h"
 #include "lib/base/guarded.h"
@@ -43,8 +44,9 @@ class ResourcePaths {
 
   // By the URL alone: Forbidden unless the user may do this.
   Status authorize(const http::Request& request, const Route& route, const Asker& asker) const;
-  // An Error has not been answered yet; otherwise the code that was sent.
-  Result<int> serve(const http::Request& request, http::ResponseWriter& writer, const Route& route, const Asker& asker);
+  // An Error has not been answered yet; otherwise the code that was sent, unless a write was put into `unfinished`.
+  Result<int> serve(const http::Request& request, http::ResponseWriter& writer, const Route& route, const Asker& asker,
+                    UnfinishedWrite& unfinished);
   // Ends all watches and streamed lists.
   void stop();
 

@@ -110,7 +110,6 @@ struct Server::State {
     const Route route = parse_route(request.method, request.raw_path, request.query());
     if (is_quick_get(request, route, parts.pipeline)) handle(request, writer, route);
   }
-  void refuse(const http::Request& request, http::ResponseWriter& writer, const Error& error) const;
   // The header Audit-Id, by which an answer and what the audit log says of it belong together.
   void name_answer(const http::Request& request, http::ResponseWriter& writer) const;
   Need need_of(const http::Request& request, const Route& route) const;
@@ -120,9 +119,10 @@ struct Server::State {
   std::shared_ptr<audit::Record> record_of(const http::Request& request, http::ResponseWriter& writer,
                                            const Route& route, const Result<api::UserInfo>& user) const;
   Result<int> serve(const http::Request& request, http::ResponseWriter& writer, const Route& route,
-                    const std::shared_ptr<const Asker>& asker);
+                    const std::shared_ptr<const Asker>& asker, UnfinishedWrite& unfinished);
   // None: it is not this request's turn yet, and the handler is called again. An Error has not been answered.
-  Result<std::optional<int>> dispatch(const http::Request& request, http::ResponseWriter& writer, const Route& route);
+  Result<std::optional<int>> dispatch(const http::Request& request, http::ResponseWriter& writer, const Route& route,
+                                      UnfinishedWrite& unfinished);
   Result<bool> is_its_turn(const http::Request& request, http::ResponseWriter& writer, const Route& route,
                            const std::shared_ptr<const Asker>& asker);
   // Whose server answers, if it is another one.
@@ -240,7 +240,7 @@ bool Server::State::gate(http::Request& request, http::ResponseWriter& writer) {
   }();
   if (allowed) return true;
   if (asker && asker->record) asker->record->answered(allowed.error());
-  refuse(request, writer, allowed.error());
+  send_error(request, writer, allowed.error());
   count(route, allowed.error().http_code());
   return false;
 }
@@ -271,7 +271,7 @@ Result<bool> Server::State::is_its_turn(const http::Request& request, http::Resp
 }
 
 Result<std::optional<int>> Server::State::dispatch(const http::Request& request, http::ResponseWriter& writer,
-                                                   const Route& route) {
+                                                   const Route& route, UnfinishedWrite& unfinished) {
   if (request.path == "/version" && parts.pipeline.registry().cut_off())  // by which clients choose their server
     writer.headers().set(api::kCutOffHeader, "true");
   const auto asker = TRY(identify(request, writer, route));
@@ -282,10 +282,10 @@ Result<std::optional<int>> Server::State::dispatch(const http::Request& request,
   if (now && !*now) return std::nullopt;
   if (!now && record != nullptr) record->answered(now.error());
   if (!now) return now.error();
-  if (record == nullptr) return TRY(serve(request, writer, route, asker));
+  if (record == nullptr) return TRY(serve(request, writer, route, asker, unfinished));
   const auto answering = record->hold();  // a watch or a stream does so for longer
   try {
-    Result<int> code = serve(request, writer, route, asker);
+    Result<int> code = serve(request, writer, route, asker, unfinished);
     if (!code) record->answered(code.error());
     else if (*code != kProxied) record->answered(*code);
     return TRY(std::move(code));
@@ -296,7 +296,7 @@ Result<std::optional<int>> Server::State::dispatch(const http::Request& request,
 }
 
 Result<int> Server::State::serve(const http::Request& request, http::ResponseWriter& writer, const Route& route,
-                                 const std::shared_ptr<const Asker>& asker) {
+                                 const std::shared_ptr<const Asker>& asker, UnfinishedWrite& unfinished) {
   if (asker->behind) writer.headers().add("Warning", warning_header(kBehindWarning));
   if (request.body.size() > kMaxBody)
     return Error(Reason::kRequestEntityTooLarge, "Request entity too large: limit is " + std::to_string(kMaxBody));
@@ -321,37 +321,36 @@ Result<int> Server::State::serve(const http::Request& request, http::ResponseWri
     return kProxied;
   }
   const Counted at_work(route.reads() ? metrics.reading : metrics.writing);
-  return resources.serve(request, writer, route, *asker);
-}
-
-void Server::State::refuse(const http::Request& request, http::ResponseWriter& writer, const Error& error) const {
-  auto form = negotiate(request.headers.get("Accept"), false);
-  Rendered rendered = render_error(error, form ? *form : Form{});
-  if (error.retry_after_s > 0) writer.headers().set("Retry-After", std::to_string(error.retry_after_s));
-  if (error.is(Reason::kUnauthorized)) writer.headers().set("WWW-Authenticate", "Basic realm=\"skerry\"");
-  writer.headers().set("Cache-Control", "no-cache, private");
-  writer.send(error.http_code(), rendered.content_type, std::move(rendered.parts));
+  unfinished.asker = asker;
+  return resources.serve(request, writer, route, *asker, unfinished);
 }
 
 void Server::State::handle(const http::Request& request, http::ResponseWriter& writer, const Route& route) {
   MonoTime started = parts.clock.mono();
   const double webhooks_before_s = admission::WebhookTime::total_s();
   name_answer(request, writer);
+  UnfinishedWrite unfinished;
   Result<std::optional<int>> outcome = [&]() -> Result<std::optional<int>> {
     try {
-      return dispatch(request, writer, route);
+      return dispatch(request, writer, route, unfinished);
     } catch (const std::exception& e) {
       LOG_ERROR("apiserver", request.method << " " << request.raw_path << ": " << e.what());
       return internal_error(std::string("Internal error occurred: ") + e.what());
     }
   }();
   if (outcome && !*outcome) return;
+  const auto time = [this, started, webhooks_s = admission::WebhookTime::total_s() - webhooks_before_s] {
+    return RequestTime{std::chrono::duration<double>(parts.clock.mono() - started).count(), webhooks_s};
+  };
+  if (outcome && unfinished.write) {
+    auto at_work = std::make_shared<const Counted>(metrics.writing);
+    return finish_write(std::move(unfinished), writer,
+                        [this, route, time, at_work = std::move(at_work)](int code) { count(route, code, time()); });
+  }
   int code = outcome ? **outcome : outcome.error().http_code();
   if (code == kProxied) code = 200;
-  if (!outcome && !writer.answered()) refuse(request, writer, outcome.error());
-  count(route, code,
-        RequestTime{std::chrono::duration<double>(parts.clock.mono() - started).count(),
-                    admission::WebhookTime::total_s() - webhooks_before_s});
+  if (!outcome && !writer.answered()) send_error(request, writer, outcome.error());
+  count(route, code, time());
 }
 
 void Server::State::count(const Route& route, int code, std::optional<RequestTime> time) {

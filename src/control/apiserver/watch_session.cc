@@ -43,19 +43,7 @@ std::function<void()> WatchSession::wake() {
 void WatchSession::start(std::unique_ptr<registry::WatchStream> stream, std::shared_ptr<http::ResponseStream> out,
                          std::chrono::seconds timeout, std::function<void()> ended) {
   out_ = std::move(out);
-  std::weak_ptr<WatchSession> self = weak_from_this();
-  deadline_ = executor_.post_after(timeout, [self] {
-    auto session = self.lock();
-    if (!session || session->stopped_) return;
-    auto response = session->out_;
-    session->pump_->with_stream([self, response](registry::WatchStream& stream) {
-      auto s = self.lock();
-      if (s && s->bookmarks_) {
-        if (auto event = stream.bookmark()) s->take({&*event, 1});
-      }
-      response->finish();
-    });
-  });
+  time_left_ = timeout;
   look_later();
   out_->on_drain([waits = waits_for_room_, weak = std::weak_ptr(pump_)] {
     if (!waits->exchange(false)) return;
@@ -68,18 +56,25 @@ void WatchSession::start(std::unique_ptr<registry::WatchStream> stream, std::sha
 
 void WatchSession::look_later() {
   if (stopped_) return;
-  look_timer_ = executor_.post_after(kLookEvery, [self = weak_from_this()] {
-    auto session = self.lock();
-    if (!session || session->stopped_) return;
-    if (!session->may_hear_()) return session->out_->finish();
-    if (session->bookmarks_ && session->looks_to_bookmark_ > 0 && ++session->looks_ % session->looks_to_bookmark_ == 0)
-      session->pump_->with_stream([self](registry::WatchStream& stream) {
-        if (auto s = self.lock()) {
-          if (auto event = stream.bookmark()) s->take({&*event, 1});
-        }
-      });
-    session->look_later();
+  const std::chrono::seconds delay = std::min(time_left_, kLookEvery);
+  time_left_ -= delay;
+  look_timer_ = executor_.post_after(delay, [self = weak_from_this()] {
+    if (const auto session = self.lock(); session && !session->stopped_) session->look();
   });
+}
+
+void WatchSession::look() {
+  if (!may_hear_()) return out_->finish();
+  const bool is_last = time_left_ <= std::chrono::seconds::zero();
+  if (is_last || (bookmarks_ && looks_to_bookmark_ > 0 && ++looks_ % looks_to_bookmark_ == 0))
+    pump_->with_stream([self = weak_from_this(), is_last](registry::WatchStream& stream) {
+      const auto session = self.lock();
+      if (!session) return;
+      if (session->bookmarks_)
+        if (const auto event = stream.bookmark()) session->take({&*event, 1});
+      if (is_last) session->out_->finish();
+    });
+  if (!is_last) look_later();
 }
 
 bool WatchSession::take(std::span<const api::WatchEvent> events) {
@@ -100,7 +95,6 @@ bool WatchSession::take(std::span<const api::WatchEvent> events) {
 
 void WatchSession::stop() {
   if (stopped_.exchange(true)) return;
-  executor_.cancel(deadline_);
   executor_.cancel(look_timer_);
   if (pump_) pump_->stop();
   if (out_) out_->finish();

@@ -53,6 +53,7 @@ class WatchSession : public std::enable_shared_from_this<WatchSession> {
  private:
   bool take(std::span<const api::WatchEvent> events);
   void look_later();
+  void look();
 
   Executor& executor_;
   WatchPump::Post post_;  // until the pump is made
@@ -65,7 +66,8 @@ class WatchSession : public std::enable_shared_from_this<WatchSession> {
   const std::function<bool()> may_hear_;
   std::shared_ptr<WatchPump> pump_;
   std::shared_ptr<http::ResponseStream> out_;
-  std::atomic<Executor::TimerId> deadline_{0}, look_timer_{0};
+  std::chrono::seconds time_left_{};  // at the next look
+  std::atomic<Executor::TimerId> look_timer_{0};
   std::atomic<bool> stopped_{false};
   // Shared with the connection's thread, on which a session must not end.
   const std::shared_ptr<std::atomic<bool>> waits_for_room_ = std::make_shared<std::atomic<bool>>(false);

@@ -33,8 +33,7 @@ DisruptionController::DisruptionController(Context& context)
 
 void DisruptionController::on_pod(const api::ObjectPtr& before, const api::ObjectPtr& after) {
   for (auto& budget : selectors_.matching(before, after)) queue_.enqueue(budget);
-  if (after && after->bytes()->find("DisruptionTarget\"") != std::string::npos)
-    queue_.enqueue(std::string(kPodKey) + after->key());
+  if (after && after->contains("DisruptionTarget\"")) queue_.enqueue(std::string(kPodKey) + after->key());
 }
 
 Result<Outcome> DisruptionController::reconcile(const Key& key) {

@@ -27,7 +27,7 @@ api::LabelSelector selector_of_service(const Json& service) {
   return api::LabelSelector::from_map(json::find(service, {"spec", "selector"}));
 }
 // A pod without one is no endpoint.
-bool may_have_address(const api::ObjectPtr& pod) { return pod && pod->bytes()->find("podIP") != std::string::npos; }
+bool may_have_address(const api::ObjectPtr& pod) { return pod && pod->contains("podIP"); }
 
 bool is_headless(const Json& service) { return json::str(service, {"spec", "clusterIP"}) == "None"; }
 

@@ -53,7 +53,7 @@ void NodeMonitor::on_node(const api::ObjectPtr& before, const api::ObjectPtr& af
 void NodeMonitor::on_lease(const api::ObjectPtr& before, const api::ObjectPtr& after) {
   const api::Meta& lease = (after ? after : before)->meta();
   if (lease.ns != kLeaseNamespace) return;
-  const bool paced = after && after->bytes()->find(api::kBeatAnnotation) != std::string::npos;
+  const bool paced = after && after->contains(api::kBeatAnnotation);
   const auto every =
       paced ? parse_int(json::str(after->json(), {"metadata", "annotations", api::kBeatAnnotation})) : std::nullopt;
   std::vector<std::string> changed;

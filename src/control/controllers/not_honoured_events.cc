@@ -2,6 +2,7 @@
 
 #include "control/controllers/object_util.h"
 #include "kube/api/not_honoured.h"
+#include "kube/api/pod_traits.h"
 #include "lib/base/strings.h"
 
 namespace skerry::controllers {
@@ -10,9 +11,6 @@ namespace {
 // Events live for an hour after their last change.
 constexpr seconds kRenewAfter{50 * 60};
 constexpr size_t kLongestMessage = 1024, kLongestName = 240;
-// New pods come in thousands, and few have anything to report. They wait in a plain list, and share turns of the queue.
-constexpr const char* kNewPods = "new pods";
-constexpr size_t kNewPodsInOneTurn = 32;
 
 // Services and PersistentVolumes count no generations, and annotations are in none.
 bool may_ask_for_more(const api::Resource& row, const api::Object& before, const api::Object& after) {
@@ -56,33 +54,13 @@ NotHonouredEvents::NotHonouredEvents(Context& context) : Part(context, "not-hono
     if (!rows_.emplace(kind, row).second) continue;
     cache(row->gvr()).add_handler([this, kind, row](auto& before, auto& after) {
       if (!after || (before && !may_ask_for_more(*row, *before, *after))) return;
-      if (before || kind != "pods") return queue_.enqueue(kind + "|" + after->key());
-      new_pods_.lock()->push_back(after->key());
-      queue_.enqueue(kNewPods);
+      if (before || !api::is_known_to_lack(*after, api::PodTrait::kNotHonoured))
+        queue_.enqueue(kind + "|" + after->key());
     });
   }
 }
 
-void NotHonouredEvents::check_new_pods() {
-  for (size_t i = 0; i < kNewPodsInOneTurn; ++i) {
-    Key key;
-    {
-      auto keys = new_pods_.lock();
-      if (keys->empty()) return;
-      key = std::move(keys->front());
-      keys->pop_front();
-    }
-    const api::ObjectPtr pod = cache(api::kPods).get(key);
-    if (pod && !api::not_honoured(*rows_.at("pods"), pod->json()).empty()) queue_.enqueue("pods|" + key);
-  }
-  queue_.enqueue(kNewPods);
-}
-
 Result<Outcome> NotHonouredEvents::reconcile(const Key& key) {
-  if (key == kNewPods) {
-    check_new_pods();
-    return Outcome{};
-  }
   const size_t bar = key.find('|');
   const api::ResourcePtr& row = rows_.at(key.substr(0, bar));
   api::ObjectPtr object = cache(row->gvr()).get(key.substr(bar + 1));

@@ -2,13 +2,11 @@
 // Warning at its creation is forgotten. One event on it says so for as long as it is there.
 #pragma once
 
-#include <deque>
 #include <map>
 #include <string>
 
 #include "control/controllers/ages.h"
 #include "control/controllers/part.h"
-#include "lib/base/guarded.h"
 
 namespace skerry::controllers {
 
@@ -18,9 +16,6 @@ class NotHonouredEvents final : public Part {
   Result<Outcome> reconcile(const Key& key) override;  // "networkpolicies.networking.k8s.io|namespace/name"
 
  private:
-  void check_new_pods();
-
-  Guarded<std::deque<Key>> new_pods_;
   std::map<std::string, api::ResourcePtr, std::less<>> rows_;
   Ages told_;  // since when an object's event is as it is; one key is reconciled at a time
 };

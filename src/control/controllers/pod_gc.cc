@@ -20,7 +20,7 @@ const Key kTerminated = "terminated";
 
 bool is_out_of_service(const api::Object& object) {
   constexpr std::string_view kTaint = "node.kubernetes.io/out-of-service";
-  if (object.bytes()->find(kTaint) == std::string_view::npos) return false;
+  if (!object.contains(kTaint)) return false;
   const Json node = object.json();
   const Json& taints = json::list_of(json::find(node, "spec"), "taints");
   return json::str(api::find_condition(node, "Ready"), "status") != "True" &&

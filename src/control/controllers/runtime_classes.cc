@@ -104,7 +104,7 @@ void retry_when_runtime_class_appears(client::CacheSet& caches, const api::Gvr& 
   caches.of(api::kRuntimeClasses).add_handler([&all, &queue](const api::ObjectPtr& before, const api::ObjectPtr&) {
     if (before) return;
     for (const api::ObjectPtr& workload : all.all())
-      if (workload->bytes()->find("\"runtimeClassName\"") != std::string::npos) queue.enqueue(workload->key());
+      if (workload->contains("\"runtimeClassName\"")) queue.enqueue(workload->key());
   });
 }
 

@@ -4,6 +4,7 @@
 // share the lock only to copy pointers.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <map>
 #include <optional>
@@ -32,6 +33,9 @@ class Collection {
 
   const std::string& name() const { return name_; }
   Selectable selectable() const { return selectable_; }
+  // Whether Registry::observe() was called for it.
+  bool is_observed() const { return is_observed_; }
+  void note_observed() { is_observed_ = true; }
   bool has_volatile() const { return has_volatile_; }
   const Strategy& strategy() const { return strategy_; }
   std::string prefix() const { return "/registry/" + name_ + "/"; }
@@ -83,6 +87,7 @@ class Collection {
 
   const std::string name_;
   const Selectable selectable_;
+  std::atomic<bool> is_observed_{false};
   const Strategy strategy_;
   const bool has_volatile_;
   mutable SharedMutex mutex_;  // guards objects_, index_, ring_, last_revision_

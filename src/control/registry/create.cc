@@ -98,10 +98,12 @@ Result<api::Response> Registry::Impl::create_object(Call& call, Json object) {
   const Json& given = json::find(object, "metadata");
   const std::string base = json::str(given, "name").empty() ? json::str(given, "generateName") : "";
   int names = 1;
-  const std::string admitted = json::dump(object);  // for another attempt, which is rare; a copy would cost more
+  // Another attempt is rare. It needs the admitted object, unless the steps below can be repeated on their own result.
+  const bool is_repeatable = !is_converted(call.row) && call.collection.strategy().prepare_create == nullptr;
+  const std::string admitted = is_repeatable ? "" : json::dump(object);  // A copy would cost more.
   Json made = std::move(object);
   for (int attempt = 1;; ++attempt) {
-    if (attempt > 1) made = TRY(json::parse_json(admitted));
+    if (attempt > 1 && !is_repeatable) made = TRY(json::parse_json(admitted));
     Json& meta = made["metadata"];
     meta["uid"] = random.uuid();
     meta["creationTimestamp"] = now();
@@ -133,7 +135,8 @@ Result<api::Response> Registry::Impl::create_object(Call& call, Json object) {
         TRY(add_companions(nowhere, {call.collection.name(), key, &made, nullptr}));
         return object_response(TRY(views.show(call.row, api::Object::from_json(made, call.managed))), 201);
       }
-      auto done = commit_put(call.collection, key, 0, made, call.managed);
+      auto done = commit_put(call.collection, key, 0, made, call.managed,
+                             {.deferral = {&call, Deferral::Reply::kCreatedObject}});
       if (done) return object_response(TRY(views.show(call.row, *done)), 201);
       if (!done.error().is(Reason::kConflict)) return done.error();
     }

@@ -1,7 +1,7 @@
 #include "control/registry/encoding.h"
 
+#include "kube/api/pod_traits.h"
 #include "kube/api/selector.h"
-#include "lib/base/byte_search.h"
 #include "lib/json/extent.h"
 #include "lib/json/scan.h"
 #include "lib/json/unquote.h"
@@ -24,13 +24,12 @@ bool is_utf8(std::string_view text) {
   return true;
 }
 
-// An upper bound of the depth, and much cheaper to find.
-size_t count_openings(std::string_view text) {
-  const auto opens = [](auto c) { return (c == '{') | (c == '['); };
-  size_t count = 0;
-  const char* const end = text.data() + text.size();
-  for (const char* at = text.data(); (at = find_byte(at, end, opens)) != end; ++at) ++count;
-  return count;
+api::Meta indexed_meta(const Json& object, Selectable selectable) {
+  api::Meta meta = api::parse_meta(object);
+  meta.selectable = api::selectable_values(object, selectable);
+  if (json::str(object, "kind") == "Pod" && json::str(object, "apiVersion") == "v1")
+    meta.absent_pod_traits = api::absent_pod_traits(object);
+  return meta;
 }
 
 // The length of `"resourceVersion":"N",` at offset, 0 if something else is there.
@@ -62,12 +61,11 @@ std::string with_revision(std::string_view json, size_t offset, int64_t revision
 Result<Encoded> encode(Json& object, std::string_view managed, Selectable selectable) {
   if (auto it = object.find("metadata"); it != object.end() && it->is_object()) it->erase("resourceVersion");
   Encoded e;
-  e.meta = api::parse_meta(object);
-  e.meta.selectable = api::selectable_values(object, selectable);
+  e.meta = indexed_meta(object, selectable);
   e.bytes = make_bytes(api::encode_object(object, managed));
   // A request's parts are bounded, not what they become together.
-  const bool is_small = e.bytes->size() <= kMaxStoredValues && count_openings(*e.bytes) <= kMaxStoredDepth;
-  const json::Extent extent = is_small ? json::Extent() : json::extent_of_text(*e.bytes);
+  json::Extent extent = json::extent_at_most(*e.bytes);
+  if (extent.depth > kMaxStoredDepth || extent.values > kMaxStoredValues) extent = json::extent_of_text(*e.bytes);
   if (extent.depth > kMaxStoredDepth) return Error(Reason::kBadRequest, "the object is nested too deeply");
   if (extent.values > kMaxStoredValues) return json::too_many_values(kMaxStoredValues);
   // It would be listed by another name than it is found by.
@@ -95,9 +93,7 @@ api::ObjectPtr load_object(const Bytes& bytes, int64_t revision, Selectable sele
   Bytes shown = make_bytes(with_revision(*bytes, revision_offset(*bytes), revision));
   auto value = api::parse_without_managed(*shown);
   if (!value || !value->is_object()) return nullptr;
-  api::Meta meta = api::parse_meta(*value);
-  meta.selectable = api::selectable_values(*value, selectable);
-  return std::make_shared<const api::Object>(std::move(meta), std::move(shown));
+  return std::make_shared<const api::Object>(indexed_meta(*value, selectable), std::move(shown));
 }
 
 }  // namespace skerry::registry

@@ -5,6 +5,15 @@
 #include "lib/base/text_delta.h"
 
 namespace skerry::registry {
+namespace {
+
+template <class T>
+void share_if_equal(SharedList<T>& own, SharedList<T>& last) {
+  if (own == last) own = last;
+  else last = own;
+}
+
+}  // namespace
 
 ObjectPacker::Family& ObjectPacker::family_of(const api::Meta& meta) {
   if (families_.size() > sweep_at_) {
@@ -20,6 +29,8 @@ api::ObjectPtr ObjectPacker::pack(api::Meta meta, std::string text) {
   if (text.size() > kLargestDeltaText)
     return std::make_shared<const api::Object>(std::move(meta), make_bytes(std::move(text)));
   Family& family = family_of(meta);
+  share_if_equal(meta.labels, family.labels);
+  share_if_equal(meta.owners, family.owners);
   const size_t most = text.size() / 3;
   // A much larger base would outweigh its last user.
   if (Bytes base = family.base.lock(); base && base->size() <= 2 * text.size()) {
@@ -32,7 +43,8 @@ api::ObjectPtr ObjectPacker::pack(api::Meta meta, std::string text) {
     }
   }
   Bytes whole = make_bytes(std::move(text));
-  family = {.base = whole};
+  family.base = whole;
+  family.large_delta_bytes = 0;
   return std::make_shared<const api::Object>(std::move(meta), std::move(whole));
 }
 

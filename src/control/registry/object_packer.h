@@ -22,6 +22,9 @@ class ObjectPacker {
   struct Family {
     std::weak_ptr<const std::string> base{};
     size_t large_delta_bytes = 0;  // since the base was chosen
+    // Of the last object. The next one shares them if it has the same.
+    decltype(api::Meta::labels) labels{};
+    decltype(api::Meta::owners) owners{};
   };
   Family& family_of(const api::Meta& meta);
 

@@ -28,6 +28,20 @@ struct PackedObjects {
 
 bool is_delta(const api::ObjectPtr& object) { return object->bytes() != object->bytes(); }
 
+TEST_CASE_FIXTURE(PackedObjects, "object packer: objects of one family share equal labels and owners") {
+  const auto pod = [&](const std::string& label) {
+    const Json owner{{"uid", "1"}, {"name", "web"}, {"controller", true}};
+    const auto whole = api::Object::from_json(
+        {{"metadata", {{"labels", {{"app", label}}}, {"ownerReferences", Json::array({owner})}}}});
+    return packer.pack(whole->meta(), *whole->bytes());
+  };
+  const auto first = pod("a"), second = pod("a"), third = pod("b");
+  CHECK(&first->meta().labels[0] == &second->meta().labels[0]);
+  CHECK(first->meta().controller() == third->meta().controller());
+  CHECK(second->meta().labels == api::Labels{{"app", "a"}});
+  CHECK(third->meta().labels == api::Labels{{"app", "b"}});
+}
+
 TEST_CASE_FIXTURE(PackedObjects, "object packer: only similar objects of one namespace are deltas") {
   const std::string payload = random_payload();
   const auto first = add("a", "one", payload), elsewhere = add("b", "one", payload);

@@ -13,19 +13,6 @@ namespace {
 constexpr std::string_view kRoot = "/registry/";
 constexpr size_t kJumpsKept = 256;
 
-// Names the user whose request this thread executes, for the writes that it commits. Admission may nest requests.
-// In a simulation all threads are one, so writes have no user there.
-struct ExecutingUser {
-  explicit ExecutingUser(const std::string& user) : name(user), outer(current) {
-    if (!skerry::detail::simulator) current = this;
-  }
-  ~ExecutingUser() { current = outer; }
-
-  static inline thread_local const ExecutingUser* current = nullptr;
-  const std::string& name;
-  const ExecutingUser* const outer;
-};
-
 // "/registry/pods/default/x" -> {"pods", "default/x"}
 std::pair<std::string_view, std::string_view> split_store_key(std::string_view key) {
   if (!key.starts_with(kRoot)) return {};
@@ -140,7 +127,7 @@ Status Registry::Impl::load_objects() {
     Collection& c = collection(std::string(name));
     api::ObjectPtr object = TRY(read_object(c, value));
     if (!object) {
-      event_expiry.lock()->emplace(clock.mono(), Expiry{std::string(key), value.revision, true});
+      unreadable_events.push_back({store::Operation::Kind::kDelete, value.key, nullptr, value.revision});
       return {};
     }
     if (name == "events") note_event_expiry(*object, clock.mono() + options.event_ttl);
@@ -239,11 +226,6 @@ Status Registry::mend_claims() {
   }
 }
 
-Status Registry::Impl::add_companions(store::Transaction& t, const ObjectWrite& write) const {
-  for (const Companion* companion : companions) TRY(companion->add_to(t, write));
-  return {};
-}
-
 std::optional<Write> Registry::Impl::write_of(const store::Operation& operation, int64_t revision) {
   auto [name, key] = split_store_key(operation.key);
   if (name.empty()) return std::nullopt;
@@ -301,61 +283,15 @@ void Registry::Impl::on_commit(int64_t revision, const store::Transaction& trans
 
 void Registry::Impl::tell(const Collection& c, Moment moment, const Event& event, const Json* value) {
   if (moment == Moment::kAfter && event.before) list_snapshots.note_replaced(&c, event.before);
+  if (!c.is_observed()) return;
   std::lock_guard lock(observers_mutex);
-  auto it = observers.find(&c);
-  if (it == observers.end()) return;
   const api::ParsedObject after(event.after, value);
-  for (const auto& [when, observer] : it->second)
+  for (const auto& [when, observer] : observers.at(&c))
     if (when == moment) observer(event, after);
 }
 
 void Registry::Impl::note_event_expiry(const api::Object& event, MonoTime due) {
-  event_expiry.lock()->emplace(due, Expiry{event.key(), event.meta().revision});
-}
-
-Result<api::ObjectPtr> Registry::Impl::commit(store::Transaction t, Write write, Json* after) {
-  const Collection& c = *write.collection;
-  const std::string key = write.key;
-  const auto turn = quotas.turn({c.name(), key, after, c.find(key)});
-  const api::ObjectPtr before = c.find(key);
-  TRY(add_companions(t, {c.name(), key, after, before}));
-  auto writes = std::make_shared<Writes>();
-  writes->writes.push_back(std::move(write));
-  for (size_t i = 1; i < t.operations.size(); ++i)
-    if (auto companion = write_of(t.operations[i], 0)) writes->writes.push_back(std::move(*companion));
-  if (ExecutingUser::current != nullptr) writes->user = ExecutingUser::current->name;
-  t.context = writes;
-  // The value goes along, and comes back. After a failure the store may still hold the transaction.
-  Write& first = writes->writes[0];
-  if (after) first.value = std::move(*after);
-  const auto done = store.commit(std::move(t));
-  if (after && done) *after = std::move(*first.value);
-  else if (after) *after = *first.value;
-  const int64_t revision = TRY(done);
-  if (first.result) return std::move(first.result);
-  // The listener has heard of it as of anybody's, or not at all.
-  if (!first.deletes) return make_object(first.after, revision);
-  if (!before) return Error(Reason::kConflict, "the object has changed meanwhile");
-  return with_revision(*before, revision);
-}
-
-Result<api::ObjectPtr> Registry::Impl::commit_put(Collection& c, const std::string& key, int64_t expected, Json& object,
-                                                  std::string_view managed, const PutMode& mode) {
-  Encoded encoded = TRY(encode(object, managed, c.selectable()));
-  Write write{&c, key, false, std::move(encoded), nullptr};
-  store::Transaction t;
-  t.operations.push_back({store::Operation::Kind::kPut, c.store_key(key), write.after.bytes, expected});
-  t.is_volatile = mode.is_volatile;
-  t.deletes = mode.deletes;
-  t.keeps_going = mode.keeps_going;
-  return commit(std::move(t), std::move(write), &object);
-}
-
-Result<api::ObjectPtr> Registry::Impl::commit_delete(Collection& c, const std::string& key, int64_t expected) {
-  store::Transaction t;
-  t.operations.push_back({store::Operation::Kind::kDelete, c.store_key(key), nullptr, expected});
-  t.deletes = true;
-  return commit(std::move(t), {&c, key, true, {}, nullptr}, nullptr);
+  event_expiry.lock()->note(event.meta().revision, due);
 }
 
 Result<api::Response> Registry::execute(const api::ResourcePtr& row, api::Request request, const Hooks& hooks) {
@@ -464,6 +400,7 @@ void Registry::observe(const api::Gvr& gvr, Moment moment, Observer observer) {
   Collection& c = impl_->collection(gvr.group_resource());
   std::lock_guard lock(impl_->observers_mutex);
   impl_->observers[&c].emplace_back(moment, std::move(observer));
+  c.note_observed();
 }
 
 void Registry::tick() {
@@ -475,43 +412,36 @@ void Registry::tick() {
   while (past.size() > 1 && past[1].first <= since) past.pop_front();
   if (past.front().first <= since) impl_->forgotten = past.front().second;
 
-  Collection& events = impl_->collection("events");
-  auto stands = [&](const Impl::Expiry& expiry) {
-    auto object = events.find(expiry.key);
-    return expiry.unreadable || (object && object->meta().revision == expiry.revision);
-  };
-  if (impl_->store.role() != store::Role::kLeads) {
-    // Another server deletes them. What has gone is forgotten here, too.
-    impl_->event_expiry.with([&](auto& due) { std::erase_if(due, [&](auto& item) { return !stands(item.second); }); });
-    return;
-  }
-  // One transaction for many: each is a condition on the revision that was due, so a renewed event stays.
-  while (true) {
-    auto writes = std::make_shared<Writes>();
+  impl_->delete_expired_events();
+}
+
+// Each deletion is a condition on the revision that has expired, so a renewed event stays. After a conflict or on a
+// full disk, those that are left get another try at the next tick.
+void Registry::Impl::delete_expired_events() {
+  const int64_t expired = event_expiry.lock()->expired_revision(clock.mono());
+  if (store.role() != store::Role::kLeads) return;  // Another server deletes them.
+  const auto commit_deletions = [this](std::span<const store::Operation> deletions) {
     store::Transaction t;
-    std::vector<Impl::Expiry> taken;
-    {
-      auto due = impl_->event_expiry.lock();
-      while (!due->empty() && due->begin()->first <= mono && t.operations.size() < store::Transaction::kBatch) {
-        Impl::Expiry expiry = std::move(due->begin()->second);
-        due->erase(due->begin());
-        if (!stands(expiry)) continue;
-        t.operations.push_back(
-            {store::Operation::Kind::kDelete, events.store_key(expiry.key), nullptr, expiry.revision});
-        writes->writes.push_back({&events, expiry.key, true, {}, nullptr});
-        taken.push_back(std::move(expiry));
-      }
-    }
-    if (t.operations.empty()) return;
+    t.operations.assign(deletions.begin(), deletions.end());
     t.deletes = true;
-    t.context = writes;
-    if (auto done = impl_->store.commit(std::move(t)); !done) {
-      // Someone renewed one meanwhile, or the disk is full: those that are left get another try later.
-      auto due = impl_->event_expiry.lock();
-      for (Impl::Expiry& expiry : taken) due->emplace(mono + std::chrono::minutes(1), std::move(expiry));
-      return;
-    }
+    return store.commit(std::move(t));
+  };
+  std::erase_if(unreadable_events, [&](const store::Operation& deletion) {
+    const auto done = commit_deletions({&deletion, 1});
+    return done || done.error().is(Reason::kConflict);
+  });
+  if (expired <= deleted_events_until) return;
+  const Collection& events = collection("events");
+  std::vector<store::Operation> batch;
+  bool has_failed = false;
+  const auto flush = [&] { has_failed |= !batch.empty() && !commit_deletions(std::exchange(batch, {})); };
+  for (const api::ObjectPtr& event : objects_in("events", "")) {
+    if (event->meta().revision > expired) continue;
+    batch.push_back({store::Operation::Kind::kDelete, events.store_key(event->key()), nullptr, event->meta().revision});
+    if (batch.size() == store::Transaction::kBatch) flush();
   }
+  flush();
+  if (!has_failed) deleted_events_until = expired;
 }
 
 api::Response object_response(api::ObjectPtr object, int code) {
@@ -519,6 +449,11 @@ api::Response object_response(api::ObjectPtr object, int code) {
   response.code = code;
   response.object = std::move(object);
   return response;
+}
+
+api::Response created_status_response() {
+  static const api::ObjectPtr status = api::Object::from_json(api::success_status_json({}));
+  return object_response(status, 201);
 }
 
 Result<int64_t> parse_revision(std::string_view text) {

@@ -13,11 +13,13 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "control/registry/decided_write.h"
 #include "control/registry/views.h"
 #include "control/registry/watch_hub.h"
 #include "kube/api/apply/managed_texts.h"
@@ -67,6 +69,8 @@ struct Hooks {
   bool caught_up = false;
   // The caller can stream a large list or deletecollection reply (list_snapshot.h). Null: it needs all items at once.
   ListDelivery* delivery = nullptr;
+  // The caller can answer later. If a write is put here, the response of execute() means nothing.
+  std::optional<DecidedWrite>* decided = nullptr;
 };
 
 class Registry {

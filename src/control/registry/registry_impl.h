@@ -1,5 +1,6 @@
-// Registry::Impl: what the files of this folder share. registry.cc: life, applying; read.cc: get, list; watch.cc;
-// create.cc, update.cc, remove.cc: writes; ownership.cc: managedFields; subresource.cc, eviction.cc: subresources.
+// Registry::Impl: what the files of this folder share. registry.cc: life, applying; commit.cc; read.cc: get, list;
+// watch.cc; create.cc, update.cc, remove.cc: writes; ownership.cc: managedFields; subresource.cc, eviction.cc:
+// subresources.
 #pragma once
 
 #include <atomic>
@@ -15,6 +16,7 @@
 #include "control/registry/collection.h"
 #include "control/registry/convert.h"
 #include "control/registry/encoding.h"
+#include "control/registry/event_expiry.h"
 #include "control/registry/list_snapshot.h"
 #include "control/registry/messages.h"
 #include "control/registry/quotas.h"
@@ -74,9 +76,29 @@ struct Writes {
   std::string user{};  // whose request they serve
 };
 
-// As in store::Transaction.
+// Given where a put is the last step of a request, so that it can become a DecidedWrite.
+struct Deferral {
+  enum class Reply { kObject, kCreatedObject, kCreatedStatus };
+  const Call* call = nullptr;
+  Reply reply = Reply::kObject;
+};
+
 struct PutMode {
-  bool is_volatile = false, deletes = false, keeps_going = false;
+  bool is_volatile = false, deletes = false, keeps_going = false;  // as in store::Transaction
+  Deferral deferral{};
+};
+
+// Names the user whose request this thread executes, for the writes that it commits. Admission may nest requests.
+// In a simulation all threads are one, so writes have no user there.
+struct ExecutingUser {
+  explicit ExecutingUser(const std::string& user) : name(user), outer(current) {
+    if (!skerry::detail::simulator) current = this;
+  }
+  ~ExecutingUser() { current = outer; }
+
+  static inline thread_local const ExecutingUser* current = nullptr;
+  const std::string& name;
+  const ExecutingUser* const outer;
 };
 
 struct Registry::Impl {
@@ -128,12 +150,10 @@ struct Registry::Impl {
   Mutex observers_mutex;
   std::map<const Collection*, std::vector<std::pair<Moment, Observer>>> observers;
   void tell(const Collection& c, Moment moment, const Event& event, const Json* value);
-  struct Expiry {
-    std::string key;
-    int64_t revision;
-    bool unreadable = false;  // so it is not in memory
-  };
-  Guarded<std::multimap<MonoTime, Expiry>> event_expiry;
+  Guarded<EventExpiry> event_expiry;
+  // These two are for the first load, and then for tick().
+  int64_t deleted_events_until = 0;                 // a revision
+  std::vector<store::Operation> unreadable_events;  // their deletions
 
   // registry.cc
   // At first, and after changes were missed (store::Reload).
@@ -144,19 +164,23 @@ struct Registry::Impl {
   // Null for an event that cannot be read, an Error for anything else.
   Result<api::ObjectPtr> read_object(const Collection& c, const store::Value& value) const;
   Result<std::vector<store::Operation>> claims_to_mend() const;
-  // What the companions add to a write.
-  Status add_companions(store::Transaction& t, const ObjectWrite& write) const;
   // Null: it is no object of ours.
   std::optional<Write> write_of(const store::Operation& operation, int64_t revision);
   void on_commit(int64_t revision, const store::Transaction& transaction);
   void note_event_expiry(const api::Object& event, MonoTime due);
-  // Of one object: `t` has its operation, `after` is null if it is deleted.
-  Result<api::ObjectPtr> commit(store::Transaction t, Write write, Json* after);
+  void delete_expired_events();
+  std::string now() const { return format_rfc3339(clock.now()); }
+
+  // commit.cc
+  // What the companions add to a write.
+  Status add_companions(store::Transaction& t, const ObjectWrite& write) const;
+  // Of one object: `t` has its operation, `after` is null if it is deleted. Null if it was deferred.
+  Result<api::ObjectPtr> commit(store::Transaction t, Write write, Json* after, const Deferral& deferral = {});
   // `object` is without its metadata.managedFields, which are `managed`.
   Result<api::ObjectPtr> commit_put(Collection& c, const std::string& key, int64_t expected, Json& object,
                                     std::string_view managed, const PutMode& mode = {});
   Result<api::ObjectPtr> commit_delete(Collection& c, const std::string& key, int64_t expected);
-  std::string now() const { return format_rfc3339(clock.now()); }
+  void defer(store::Transaction t, std::shared_ptr<Writes> writes, const Deferral& deferral);
 
   // read.cc
   // Waits until memory has `revision`, which someone may have heard of a moment earlier, from a watch here or from
@@ -190,6 +214,7 @@ struct Registry::Impl {
   struct ModifyMode {
     bool admit_whole = true;  // admission is asked about the object; else the change has done it
     bool creates = false;     // a missing object is created from change(null)
+    bool may_defer = false;   // The object is the response. If it is deferred, the result is null.
   };
   Result<api::ObjectPtr> modify(Call& call, const Change& change, ModifyMode mode);
   Result<api::Response> modify_response(Call& call, const Change& change, ModifyMode mode);
@@ -241,6 +266,7 @@ Status decode_patched(Call& call, Json& object);
 // The object's metadata.resourceVersion as a number; 0: not given. BadRequest if it is no number.
 Result<int64_t> given_revision(const Json& object);
 api::Response object_response(api::ObjectPtr object, int code = 200);
+api::Response created_status_response();
 // "" and "0" are no condition.
 Result<int64_t> parse_revision(std::string_view text);
 

@@ -13,26 +13,23 @@
 namespace skerry::registry {
 namespace {
 
-// `object` with only the parts of `wanted` that the subresource may write; they may be moved, all but metadata.
-using Merge = void (*)(const api::Resource& row, Json& object, Json& wanted);
+constexpr const char* kIdentityFields[] = {"name", "namespace", "uid", "resourceVersion"};
 
-// What a status update may change besides the status: of metadata everything but what Kubernetes' strategies keep.
-void merge_metadata(const api::Resource& row, Json& object, const Json& wanted) {
-  if (row.custom) return;
-  Json metadata = json::object_or_empty(json::find(wanted, "metadata"));
-  const Json& old = object["metadata"];
-  auto keep = [&](const char* key) {
-    if (old.contains(key)) metadata[key] = old[key];
-    else metadata.erase(key);
-  };
-  keep("ownerReferences");
-  if (row.is("apps", "Deployment")) keep("labels");
-  object["metadata"] = std::move(metadata);
-}
+// `object` with only the parts of `wanted` that the subresource may write; they may be moved.
+using Merge = void (*)(const api::Resource& row, Json& object, Json& wanted);
 
 void take(Json& object, Json& wanted, const char* key) {
   if (wanted.contains(key)) object[key] = std::move(wanted[key]);
   else object.erase(key);
+}
+
+// What a status update may change besides the status: of metadata everything but what Kubernetes' strategies keep.
+void merge_metadata(const api::Resource& row, Json& object, Json& wanted) {
+  if (row.custom) return;
+  Json metadata = json::find(wanted, "metadata").is_object() ? std::move(wanted["metadata"]) : Json::object();
+  take(metadata, object["metadata"], "ownerReferences");
+  if (row.is("apps", "Deployment")) take(metadata, object["metadata"], "labels");
+  object["metadata"] = std::move(metadata);
 }
 
 Json* conditions_in(Json& object) {
@@ -97,6 +94,16 @@ Json part_for_status(const Json& object, const Json& patch) {
   for (const auto& [key, value] : object.items())
     if (key == "metadata" || key == "status" || patch.contains(key)) part[key] = value;
   return part;
+}
+
+// Of the metadata it keeps only what merge_metadata() needs.
+Json without_status(const Json& object) {
+  Json rest;
+  for (const auto& [key, value] : object.get_ref<const Json::object_t&>())
+    if (key != "status" && key != "metadata") rest[key] = value;
+  if (const Json& owners = json::find(object, {"metadata", "ownerReferences"}); !owners.is_null())
+    rest["metadata"]["ownerReferences"] = owners;
+  return rest;
 }
 
 void merge_ephemeral(const api::Resource&, Json& object, Json& wanted) {
@@ -224,14 +231,13 @@ Result<api::Response> Registry::Impl::subresource(Call& call) {
       conditional = TRY(given_revision(wanted)) != TRY(given_revision(current));
     }
     // The metadata that names and conditions the request is the client's in every case.
-    Json object = current;
+    Json identity;
+    for (const char* key : kIdentityFields)
+      if (const Json& given = json::find(wanted, {"metadata", key}); given.is_string()) identity[key] = given;
+    Json object = merge == merge_status && call.stored.is("", "Pod") ? without_status(current) : current;
     merge(call.stored, object, wanted);
     if (call.row.is("certificates.k8s.io", "CertificateSigningRequest")) date_decisions(object, current, now());
-    for (const char* key : {"name", "namespace", "uid", "resourceVersion"}) {
-      const Json& given = json::find(wanted, {"metadata", key});
-      if (given.is_string()) object["metadata"][key] = given;
-      else object["metadata"].erase(key);
-    }
+    for (const char* key : kIdentityFields) take(object["metadata"], identity, key);
     if (!conditional) object["metadata"].erase("resourceVersion");
     return object;
   };
@@ -340,8 +346,8 @@ Result<api::Response> Registry::Impl::bind_pod(Call& call) {
     const Json labels = json::object_or_empty(json::find(body, {"metadata", "labels"}));
     for (const auto& [key, value] : labels.items())
       if (key.starts_with("topology.kubernetes.io/")) pod["metadata"]["labels"][key] = value;
-    Json scheduled = {
-        {"type", "PodScheduled"}, {"status", "True"}, {"lastProbeTime", nullptr}, {"lastTransitionTime", now()}};
+    Json scheduled = json::object_of("type", "PodScheduled", "status", "True", "lastProbeTime", nullptr,
+                                     "lastTransitionTime", now());
     // Where a pod runs is decided for it, not asked of it: its generation stays.
     if (int64_t generation = before->meta().generation; generation > 0) scheduled["observedGeneration"] = generation;
     if (Json* condition = find_pod_condition(pod, "PodScheduled")) *condition = scheduled;
@@ -349,11 +355,12 @@ Result<api::Response> Registry::Impl::bind_pod(Call& call) {
     pod["status"].erase("nominatedNodeName");
     if (!call.request.options.dry_run) {
       auto done = commit_put(call.collection, call.key(), before->meta().revision, pod, before->managed_fields(),
-                             {.keeps_going = api::keeps_cluster_going(call.request.user.groups)});
+                             {.keeps_going = api::keeps_cluster_going(call.request.user.groups),
+                              .deferral = {&call, Deferral::Reply::kCreatedStatus}});
       if (!done && done.error().is(Reason::kConflict)) continue;
       if (!done) return done.error();
     }
-    return object_response(api::Object::from_json(api::success_status_json({})), 201);
+    return created_status_response();
   }
   return stale(call.row, name);
 }

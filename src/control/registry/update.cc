@@ -213,9 +213,10 @@ Result<api::ObjectPtr> Registry::Impl::modify(Call& call, const Change& change, 
       if (same && api::same_managed(call.managed, had)) return before;
       const bool is_volatile = is_heartbeat(call.stored, object, old_stored);
       if (has_later) put_back_later_fields(*call.stored.schema, before->json(), object);
-      done =
-          commit_put(call.collection, key, revision, object, call.managed,
-                     {.is_volatile = is_volatile, .keeps_going = api::keeps_cluster_going(call.request.user.groups)});
+      done = commit_put(call.collection, key, revision, object, call.managed,
+                        {.is_volatile = is_volatile,
+                         .keeps_going = api::keeps_cluster_going(call.request.user.groups),
+                         .deferral = {mode.may_defer ? &call : nullptr}});
     }
     if (done) return done;
     if (!done.error().is(Reason::kConflict)) return done.error();
@@ -224,6 +225,7 @@ Result<api::ObjectPtr> Registry::Impl::modify(Call& call, const Change& change, 
 }
 
 Result<api::Response> Registry::Impl::modify_response(Call& call, const Change& change, ModifyMode mode) {
+  mode.may_defer = true;
   api::ObjectPtr object = TRY(modify(call, change, mode));
   if (call.created) return object_response(std::move(object), 201);  // create has converted it
   return object_response(TRY(views.show(call.row, object)));
@@ -253,8 +255,8 @@ Result<Json> Registry::Impl::patched(const Call& call, const api::Schema& schema
       return current;
     case api::PatchType::kStrategic:
       if (const auto marked = with_merged_selector(call.request))
-        return api::apply_strategic_merge(&schema, current, *marked);
-      return api::apply_strategic_merge(&schema, current, call.request.body);
+        return api::apply_strategic_merge(&schema, std::move(current), *marked);
+      return api::apply_strategic_merge(&schema, std::move(current), call.request.body);
     case api::PatchType::kApply:  // apply_config()
     case api::PatchType::kNone:
       break;

@@ -18,9 +18,8 @@ constexpr size_t kMostKept = 4 << 20;  // bytes of views that somebody may ask f
 
 std::string version_of(const api::Object& object) {
   const Bytes text = object.bytes();
-  for (json::Members m(*text); m.next();)
-    if (m.key == "apiVersion" && m.value.starts_with('"')) return std::string(m.value.substr(1, m.value.size() - 2));
-  return {};
+  const size_t at = json::find_value(*text, "apiVersion");
+  return at != text->npos && (*text)[at] == '"' ? text->substr(at + 1, json::skip_value(*text, at) - at - 2) : "";
 }
 
 // Its revision does not tell: a write that began under the old schema may be committed after the new one.

@@ -40,7 +40,7 @@ Scheduler::Scheduler(client::Client& client, client::CacheSet& caches, Executor&
     with_planner([&](Planner& planner) { planner.set_node((after ? after : before)->key(), node); });
   });
   caches.of(api::kNamespaces).add_handler([this](Seen before, Seen after) {
-    const api::Labels* labels = after ? &after->meta().labels : nullptr;
+    const api::Labels* labels = after ? &after->meta().labels.items() : nullptr;
     if (before && after && before->meta().labels == *labels) return;
     with_planner([&](Planner& planner) { planner.set_namespace((after ? after : before)->key(), labels); });
   });
@@ -126,10 +126,10 @@ Status Scheduler::bind(const Task& task) {
   if (ready) with_planner([&](Planner& planner) { ready = planner.may_bind(task); });
   if (!ready) return {};
   const api::Meta& pod = task.pod->meta();
-  Json binding = {{"apiVersion", "v1"},
-                  {"kind", "Binding"},
-                  {"metadata", {{"name", pod.name}, {"namespace", pod.ns}, {"uid", pod.uid}}},
-                  {"target", {{"apiVersion", "v1"}, {"kind", "Node"}, {"name", verdict.node}}}};
+  using json::object_of;
+  Json binding = object_of("apiVersion", "v1", "kind", "Binding", "metadata",
+                           object_of("name", pod.name, "namespace", pod.ns, "uid", pod.uid), "target",
+                           object_of("apiVersion", "v1", "kind", "Node", "name", verdict.node));
   (void)TRY(client_.create_sub(api::kPods, pod.ns, pod.name, "binding", std::move(binding)));
   verdict.carried_out = true;
   binding_events_.record(task.profile->name, *task.pod, verdict.node);

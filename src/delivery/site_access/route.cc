@@ -78,7 +78,7 @@ Status pass_to_site(HubEnd& hub, const client::RouteCall& call, const apiserver:
   const std::string target =
       (route.rest.empty() ? "/" : route.rest) + (request.raw_query.empty() ? "" : "?" + request.raw_query);
   const auto site = hub.find_site(name);
-  const Level level = TRY(authorize_level(call, name, site ? (*site)->meta().labels : api::Labels(),
+  const Level level = TRY(authorize_level(call, name, site ? (*site)->meta().labels.items() : api::Labels(),
                                           is_read_request(request.method, target)));
   if (!site) return site.error();  // Only an authorized user learns that.
 

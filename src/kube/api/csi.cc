@@ -24,7 +24,7 @@ std::string CsiVolume::attachment(const std::string& node) const {
 
 NodeVolumes volumes_of_node(const Object* node) {
   NodeVolumes volumes;
-  if (!node || node->bytes()->find(kCsiVolumePrefix) == std::string_view::npos) return volumes;
+  if (!node || !node->contains(kCsiVolumePrefix)) return volumes;
   const Json status = json::find(node->json(), "status");
   for (auto& entry : json::list_of(status, "volumesAttached")) volumes.attached.insert(json::str(entry, "name"));
   for (auto& name : json::strings(json::find(status, "volumesInUse"))) volumes.in_use.insert(name);

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <map>
 
+#include "kube/api/pod_traits.h"
+
 namespace skerry::api {
 
 std::vector<PodDeviceClaim> device_claims_of(const Json& pod) {
@@ -24,7 +26,9 @@ std::vector<PodDeviceClaim> device_claims_of(const Json& pod) {
   return claims;
 }
 
-bool may_claim_devices(const Object& pod) { return pod.contains("esourceClaim"); }
+bool may_claim_devices(const Object& pod) {
+  return !is_known_to_lack(pod, PodTrait::kDeviceClaims) && pod.contains("esourceClaim");
+}
 
 Status check_claim_owner(const PodDeviceClaim& wanted, const Meta& claim, const Meta& pod) {
   const OwnerReference* owner = claim.controller();

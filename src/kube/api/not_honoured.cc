@@ -157,6 +157,12 @@ std::vector<std::string> not_honoured_in_pod(const Json& spec, const std::string
   return w.take();
 }
 
+std::vector<std::string> not_honoured_in_whole_pod(const Json& pod) {
+  Warnings w;
+  pod_fields(w, pod);
+  return w.take();
+}
+
 std::vector<std::string> not_honoured(const Resource& row, const Json& object) {
   std::vector<std::string> out;
   if (!row.acted_on)

@@ -57,11 +57,14 @@ Meta parse_meta(const Json& object) {
   meta.revision = parse_int(json::str(m, "resourceVersion")).value_or(0);
   meta.generation = json::integer(m, "generation");
   const auto& labels = json::object_or_empty(json::find(m, "labels")).get_ref<const Json::object_t&>();
-  meta.labels.reserve(labels.size());
+  Labels pairs;
+  pairs.reserve(labels.size());
   for (const auto& [key, value] : labels)
-    if (value.is_string()) meta.labels.emplace_back(key, value.get_ref<const std::string&>());
-  for (const auto& owner : json::array_or_empty(json::find(m, "ownerReferences")))
-    meta.owners.push_back(parse_owner(owner));
+    if (value.is_string()) pairs.emplace_back(key, value.get_ref<const std::string&>());
+  meta.labels = std::move(pairs);
+  std::vector<OwnerReference> owners;
+  for (const auto& owner : json::list_of(m, "ownerReferences")) owners.push_back(parse_owner(owner));
+  meta.owners = std::move(owners);
   const Json& deletion = json::find(m, "deletionTimestamp");
   meta.deleting = deletion.is_string() && !deletion.get_ref<const std::string&>().empty();
   meta.has_finalizers = !json::array_or_empty(json::find(m, "finalizers")).empty();

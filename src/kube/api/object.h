@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "lib/base/bytes.h"
+#include "lib/base/shared_list.h"
 #include "lib/json/json.h"
 
 namespace skerry::api {
@@ -29,6 +30,8 @@ struct OwnerReference {
   std::string uid;
   bool controller = false;
   bool block_owner_deletion = false;
+
+  bool operator==(const OwnerReference&) const = default;
 };
 
 using Labels = std::vector<std::pair<std::string, std::string>>;  // sorted by key
@@ -42,13 +45,14 @@ struct Meta {
   std::string uid;
   int64_t revision = 0;  // metadata.resourceVersion; 0: none
   int64_t generation = 0;
-  Labels labels;
-  std::vector<OwnerReference> owners;
+  SharedList<Labels::value_type> labels;
+  SharedList<OwnerReference> owners;
   // What field selectors compare, where the registry keeps the object: the values of its row's selectable_fields, each
   // ended by a zero byte (see selectable_values). Empty: not known, look into the object.
   std::string selectable;
   bool deleting = false;  // deletionTimestamp is set
   bool has_finalizers = false;
+  uint8_t absent_pod_traits = 0;  // where the registry keeps a pod (pod_traits.h)
 
   // The owner with controller: true, or null.
   const OwnerReference* controller() const;

@@ -22,7 +22,7 @@ inline constexpr const char* kSyncing = "Syncing";
 // Whether the Node has the annotation kCapable. It is not parsed.
 inline bool is_capable(const Object& node) {
   static const std::string member = std::string("\"") + kCapable + "\":\"true\"";
-  return node.bytes()->find(member) != std::string::npos;
+  return node.contains(member);
 }
 
 // The nodes that may mount the volume: those whose copy is in sync, or any with a copy while the volume is still blank.

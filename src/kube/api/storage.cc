@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "kube/api/pod_traits.h"
 #include "lib/base/strings.h"
 #include "lib/json/scan.h"
 
@@ -124,6 +125,7 @@ std::vector<std::string> claim_of_volume(const Object& volume) {
 }
 
 std::vector<PodClaim> claims_of_pod(const Object& pod) {
+  if (is_known_to_lack(pod, PodTrait::kVolumeClaims)) return {};
   const Bytes bytes = pod.bytes();
   const std::string_view text = *bytes;
   if (text.find("VolumeClaim\"") == text.npos && text.find("ClaimTemplate\"") == text.npos) return {};

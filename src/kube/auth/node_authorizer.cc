@@ -11,6 +11,7 @@
 #include "kube/api/node.h"
 #include "kube/api/on_site.h"
 #include "kube/api/pod.h"
+#include "kube/api/pod_traits.h"
 #include "kube/api/replication.h"
 #include "kube/auth/default_roles.h"
 #include "kube/auth/pod_references.h"
@@ -33,7 +34,9 @@ const std::vector<PolicyRule>& static_rules() {
   return rules;
 }
 
-bool may_be_mirror_pod(const api::Object& pod) { return pod.bytes()->find(kMirrorPodAnnotation) != std::string::npos; }
+bool may_be_mirror_pod(const api::Object& pod) {
+  return !api::is_known_to_lack(pod, api::PodTrait::kMirror) && pod.contains(kMirrorPodAnnotation);
+}
 
 bool is_read(const std::string& verb) { return verb == "get" || verb == "list" || verb == "watch"; }
 

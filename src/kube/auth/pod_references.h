@@ -8,6 +8,7 @@
 #include <string>
 #include <tuple>
 
+#include "kube/api/pod_traits.h"
 #include "lib/json/json.h"
 
 namespace skerry::auth {
@@ -25,6 +26,6 @@ std::set<std::pair<std::string, std::string>> node_secrets_of_volume(const Json&
 // The API's picture of a pod that its node runs from a file. A node may make these, so they give it no right to
 // anything.
 bool is_mirror_pod(const Json& pod);
-inline constexpr const char* kMirrorPodAnnotation = "kubernetes.io/config.mirror";
+using api::kMirrorPodAnnotation;
 
 }  // namespace skerry::auth

@@ -34,7 +34,7 @@ std::vector<Json> objects_mentioning(const api::List& list, const IpAddress& add
   const std::string quoted = '"' + address.str() + '"';
   std::vector<Json> found;
   for (const api::ObjectPtr& object : list.items)
-    if (object->bytes()->find(quoted) != std::string::npos) found.push_back(object->json());
+    if (object->contains(quoted)) found.push_back(object->json());
   return found;
 }
 

@@ -170,6 +170,31 @@ Turn HandlerWriter::take_turn(const Line& line, std::shared_ptr<const void> admi
   return turn;
 }
 
+class HandlerWriter::Deferred final : public DeferredResponse {
+ public:
+  explicit Deferred(HandlerWriter& from) : seat_(*from.place_), writer_(from.exchange_, from.request_, nullptr) {
+    writer_.headers_ = std::move(from.headers_);
+  }
+  ~Deferred() override { writer_.end(); }
+
+  const Request& request() const override { return *writer_.request_; }
+  ResponseWriter& writer() override { return writer_; }
+  void handle_again() override {
+    writer_.later_ = true;
+    seat_.run_again_when_freed();
+  }
+
+ private:
+  Workers::KeptSeat seat_;
+  HandlerWriter writer_;
+};
+
+std::unique_ptr<DeferredResponse> HandlerWriter::defer() {
+  assert(can_defer() && !answered_);
+  answered_ = request_->was_deferred = true;
+  return std::make_unique<Deferred>(*this);
+}
+
 void HandlerWriter::end() {
   if (answered_ || later_) return;
   headers_ = Headers();

@@ -27,6 +27,8 @@ class HandlerWriter final : public ResponseWriter {
   std::shared_ptr<ResponseStream> stream(int status, std::string_view content_type, size_t max_pending) override;
   std::shared_ptr<ByteStream> upgrade(size_t max_pending) override;
   std::shared_ptr<ByteStream> hijack(size_t max_pending) override;
+  bool can_defer() const override { return place_ != nullptr && !request_->was_deferred; }
+  std::unique_ptr<DeferredResponse> defer() override;
   void belongs_to(const Party& party) override { exchange_->belongs_to(party); }
   Turn take_turn(const Line& line, std::shared_ptr<const void> admitted) override;
   bool answered() const override { return answered_; }
@@ -35,6 +37,7 @@ class HandlerWriter final : public ResponseWriter {
   void end();  // the handler has returned
 
  private:
+  class Deferred;
   void begin_answer();
 
   const std::shared_ptr<Exchange> exchange_;

@@ -42,6 +42,7 @@ struct Request {
   bool tls = false;
   std::shared_ptr<const PeerCertificate> peer;  // null: none presented
   std::shared_ptr<const void> admitted{};       // what gate or handler have found out before; null: nothing
+  bool was_deferred = false;
 
   Query query() const { return Query(raw_query); }
   bool is_upgrade() const { return headers.has_token("Connection", "upgrade") && headers.has("Upgrade"); }
@@ -71,8 +72,21 @@ class ResponseStream {
   virtual void abort() = 0;   // cuts the connection, so that the reader sees an incomplete response
 };
 
-// The answer to one request. Exactly one of send(), stream(), upgrade() and hijack() is called, by the handler, on
-// its thread; if none is, the client gets 500, unless the request has to wait for its turn (take_turn()).
+class ResponseWriter;
+
+// A request that is answered after its handler has returned, by any one thread. It counts as a running request until
+// this is destroyed, and the server's stop() waits for that. Without an answer by then, the client gets 500.
+class DeferredResponse {
+ public:
+  virtual ~DeferredResponse() = default;
+  virtual const Request& request() const = 0;
+  virtual ResponseWriter& writer() = 0;
+  // Instead of an answer: the handler gets the request again, and then cannot defer it.
+  virtual void handle_again() = 0;
+};
+
+// The answer to one request. Exactly one of send(), stream(), upgrade(), hijack() and defer() is called, by the
+// handler, on its thread; if none is, the client gets 500, unless the request has to wait for its turn (take_turn()).
 class ResponseWriter {
  public:
   virtual ~ResponseWriter() = default;
@@ -98,6 +112,10 @@ class ResponseWriter {
   virtual std::shared_ptr<ByteStream> upgrade(size_t max_pending = 8 << 20) = 0;
   // Hands the connection over without sending anything.
   virtual std::shared_ptr<ByteStream> hijack(size_t max_pending = 8 << 20) = 0;
+
+  virtual bool can_defer() const { return false; }
+  // Only if it can. The result has the headers that were set so far.
+  virtual std::unique_ptr<DeferredResponse> defer() { return nullptr; }
 
   // Who asks, now that it is known. What the connection holds counts for that party; until then it is its address'.
   virtual void belongs_to(const Party&) {}

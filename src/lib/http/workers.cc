@@ -145,7 +145,27 @@ void Workers::end(const std::string& group, const std::string& party) {
   if (--running->second.all == 0) running_.erase(running);
 }
 
+Workers::KeptSeat::KeptSeat(Place& place) : place_(place.shared_from_this()) {
+  place.is_kept_ = true;
+  const std::lock_guard lock(place.workers_.mutex_);
+  ++place.workers_.kept_;
+}
+
+Workers::KeptSeat::~KeptSeat() {
+  Workers& workers = place_->workers_;
+  {
+    const Changing changing(workers);
+    workers.end(place_->group_, place_->party_);
+    --workers.started_;
+    if (runs_again_)
+      workers.groups_[place_->group_].waiting.emplace(place_->party_, Waiting{place_->essential_, place_->job_});
+  }
+  const std::lock_guard lock(workers.mutex_);  // last, because stop() may return afterwards
+  if (--workers.kept_ == 0) workers.none_kept_.notify_all();
+}
+
 Workers::Ended::~Ended() {
+  if (place.is_kept_) return;
   const Changing changing(workers);
   workers.end(place.group_, place.party_);
   --workers.started_;
@@ -154,7 +174,8 @@ Workers::Ended::~Ended() {
 void Workers::stop() {
   pool_.stop();
   Groups dropped;
-  std::lock_guard lock(mutex_);
+  std::unique_lock lock(mutex_);
+  none_kept_.wait(lock, [this] { return kept_ == 0; });
   dropped.swap(groups_);
 }
 

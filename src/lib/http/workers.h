@@ -9,6 +9,7 @@
 // without a thread if it has to.
 #pragma once
 
+#include <condition_variable>
 #include <functional>
 #include <map>
 #include <memory>
@@ -27,6 +28,7 @@ namespace skerry::http {
 class Workers {
  public:
   class Place;
+  class KeptSeat;
   using Job = std::function<void(Place&)>;
 
   // `each`: what one group of parties may have of the threads, and in a line one party.
@@ -38,11 +40,11 @@ class Workers {
   bool busy() const;
   // Whether a request of that line could begin now, without overtaking one of its party.
   bool has_room_in(const Line& line) const;
-  // Finishes what runs, drops the rest.
+  // Finishes what runs, waits for the kept seats, and drops the rest.
   void stop();
 
   // Where a job that runs stands among the others.
-  class Place final : public Workplace {
+  class Place final : public Workplace, public std::enable_shared_from_this<Place> {
    public:
     // Moves it to another line. kLater: it has to wait there; it returns, and is run again from its beginning when its
     // turn has come. Then, and whenever it is in that line already, the answer is kNow.
@@ -58,8 +60,25 @@ class Workers {
     Workers& workers_;
     std::string group_, party_;
     const std::shared_ptr<const Job> job_;
-    bool essential_ = false, in_line_ = false;
+    bool essential_ = false, in_line_ = false, is_kept_ = false;
     std::optional<FairShares::Share> away_{};
+  };
+
+  // Lets a job count as running after it has returned, without a thread. The job creates it, and then neither moves nor
+  // waits for something outside. Any thread may destroy it.
+  class KeptSeat {
+   public:
+    explicit KeptSeat(Place& place);
+    ~KeptSeat();
+    KeptSeat(const KeptSeat&) = delete;
+    KeptSeat& operator=(const KeptSeat&) = delete;
+
+    // The job then waits in its line again.
+    void run_again_when_freed() { runs_again_ = true; }
+
+   private:
+    const std::shared_ptr<const Place> place_;
+    bool runs_again_ = false;
   };
 
  private:
@@ -105,13 +124,15 @@ class Workers {
 
   const size_t threads_, each_;
   FairShares away_{kMostAway};  // by group, in a line by party
-  mutable std::mutex mutex_;    // guards the five below
+  mutable std::mutex mutex_;    // guards all below but the pool
   Groups groups_;
   std::string last_;                        // which group had the last turn
   std::map<std::string, Running> running_;  // by group
   std::map<std::string, size_t> lines_;     // what each may have at once; as many as there have been
   size_t started_ = 0;                      // and not ended
-  Executor pool_;                           // last: its threads use all above
+  size_t kept_ = 0;                         // seats
+  std::condition_variable none_kept_;
+  Executor pool_;  // last: its threads use all above
 };
 
 }  // namespace skerry::http

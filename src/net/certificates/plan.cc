@@ -24,7 +24,7 @@ std::string star_over(const std::string& host) {
 
 bool may_wish(const api::Object& object) {
   for (const char* note : {kIssuerNote, kTlsAcme, kManagersClusterIssuer, kManagersIssuer})
-    if (object.bytes()->find(note) != std::string::npos) return true;
+    if (object.contains(note)) return true;
   return false;
 }
 

@@ -271,7 +271,7 @@ class NodeEntrance final : public Entrance, client::Reconciler {
     }
     const std::string text = address.str();
     return std::ranges::any_of(services_.all(), [&](const api::ObjectPtr& service) {
-      return service->bytes()->find(text) != std::string::npos &&
+      return service->contains(text) &&
              std::ranges::count(json::strings(json::find(service->json(), {"spec", "clusterIPs"})), text) > 0;
     });
   }

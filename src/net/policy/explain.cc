@@ -71,7 +71,7 @@ class Inquiry {
       if (ns.empty()) continue;
       TRY(read_policies(api::kNetworkPolicies, Tier::kNamespace, ns));
       const auto space = client_.get(api::kNamespaces, "", ns);
-      namespaces[ns] = space ? (*space)->meta().labels : api::Labels{{"kubernetes.io/metadata.name", ns}};
+      namespaces[ns] = space ? (*space)->meta().labels.items() : api::Labels{{"kubernetes.io/metadata.name", ns}};
       if (!space) notes_ += "Left out, as you may not read them: the labels of namespace " + ns + "\n";
     }
     if (client_.get(api::kServices, kCharterSpace, kCharterOff))

@@ -39,7 +39,7 @@ Json trim_own_node(Json node) {
 // An endpoint that serves, is not ready and does not end is one whose node the server does not hear
 // (control/controllers/endpoint_plan.h). That node goes on sending to it, and the others do not even as a last resort.
 api::ObjectPtr with_own_endpoints(api::ObjectPtr object, const std::string& own_node) {
-  if (object->bytes()->find(R"("ready":false,"serving":true,"terminating":false)") == std::string::npos) return object;
+  if (!object->contains(R"("ready":false,"serving":true,"terminating":false)")) return object;
   Json slice = object->json();
   if (!json::find(slice, "endpoints").is_array()) return object;
   for (Json& endpoint : slice["endpoints"]) {

@@ -52,7 +52,7 @@ VolumeSnapshots::VolumeSnapshots(Parts parts)
 // Null if it has no request.
 Json VolumeSnapshots::own_node() const {
   const api::ObjectPtr self = parts_.mirror.source(api::kNodes).get(parts_.node_name);
-  return self && self->bytes()->find(volume_snapshot::kRequest) != std::string::npos ? self->json() : Json();
+  return self && self->contains(volume_snapshot::kRequest) ? self->json() : Json();
 }
 
 void VolumeSnapshots::enqueue_requests() {

@@ -97,7 +97,7 @@ void add_stale_pods(const api::Object& object, const std::vector<api::ObjectPtr>
 }  // namespace
 
 bool has_endpoint_on(const api::Object& slice, const std::string& node) {
-  return slice.bytes()->find(R"("nodeName":")" + node + '"') != std::string::npos;
+  return slice.contains(R"("nodeName":")" + node + '"');
 }
 
 std::set<std::string> pods_with_stale_endpoints(const std::vector<api::ObjectPtr>& services,
@@ -128,8 +128,7 @@ std::map<std::string, api::ObjectPtr> corrected_slices(const std::vector<api::Ob
     if (service == nullptr) continue;
     by_service[api::make_key(slice->meta().ns, *service)].push_back(slice);
     for (const std::string& uid : uids)
-      if (!namespaces.contains(slice->meta().ns) && slice->bytes()->find(uid) != std::string::npos)
-        namespaces.insert(slice->meta().ns);
+      if (!namespaces.contains(slice->meta().ns) && slice->contains(uid)) namespaces.insert(slice->meta().ns);
   }
   for (const api::ObjectPtr& service : services)
     if (namespaces.contains(service->meta().ns)) correct_service(*service, by_service[service->key()], uids, pods, out);

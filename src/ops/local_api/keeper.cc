@@ -279,9 +279,7 @@ class Keeper final : public client::AddOn, client::Reconciler {
 
 }  // namespace
 
-bool wants_book(const api::Object& node) {
-  return node.bytes()->find(std::string("\"") + names::kWanted + "\":\"true\"") != std::string::npos;
-}
+bool wants_book(const api::Object& node) { return node.contains(std::string("\"") + names::kWanted + "\":\"true\""); }
 
 Result<std::unique_ptr<client::AddOn>> make_keeper(client::AddOnContext& context) {
   return std::unique_ptr<client::AddOn>(new Keeper(context));

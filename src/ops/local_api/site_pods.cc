@@ -181,7 +181,7 @@ std::string Site::name_here(const std::string& ns, const std::string& name) cons
 void Site::tokens_changed(const std::string& pod_uid) {
   std::lock_guard l(mutex_);
   for (auto& [uid, own] : own_)
-    if (own.pod->bytes()->find(pod_uid) != std::string::npos) parts_.pods.refresh_volumes(uid);
+    if (own.pod->contains(pod_uid)) parts_.pods.refresh_volumes(uid);
 }
 
 void Site::steer_all(Round& round) {
@@ -311,8 +311,7 @@ Goal Site::goal_of(const Steering& s, int64_t wanted) const {
   goal.exclusive = goal.exclusive || needs_host_port(s.workload.model);
   for (const client::Reference& reference : agent::references_of(api::kPods, s.workload.model))
     if (reference.gvr == api::kPersistentVolumeClaims)
-      if (const auto claim = parts_.mirror.lookup(reference);
-          claim && (*claim)->bytes()->find("\"ReadWriteOncePod\"") != std::string::npos) {
+      if (const auto claim = parts_.mirror.lookup(reference); claim && (*claim)->contains("\"ReadWriteOncePod\"")) {
         goal.exclusive = true;
         goal.wanted = std::min<int64_t>(goal.wanted, 1);
       }

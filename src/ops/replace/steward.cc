@@ -47,7 +47,7 @@ Steward::Steward(Parts parts)
   if (auto holding = Holding::load(dir_); holding && holding->name() == parts_.node_name) make_keeper(*holding);
   parts_.agent.source(api::kNodes).add_handler([this](const api::ObjectPtr&, const api::ObjectPtr& node) {
     if (node && node->meta().name == parts_.node_name &&
-        (is_enabled() || node->bytes()->find(in_quotes(api::estate::kEnabled)) != std::string::npos))
+        (is_enabled() || node->contains(in_quotes(api::estate::kEnabled))))
       wake();
   });
 }

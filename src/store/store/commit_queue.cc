@@ -6,28 +6,56 @@ namespace skerry::store {
 
 Status CommitQueue::submit(Pending& pending) {
   std::unique_lock lock(mutex_);
+  const std::shared_ptr<Group> group = TRY(join(pending));
+  wait_until_written(*group, std::move(lock));
+  return {};
+}
+
+void CommitQueue::submit_then(Transaction transaction, Store::Done done) {
+  auto member = std::make_unique<Unattended>();
+  member->transaction = std::move(transaction);
+  member->done = std::move(done);
+  std::unique_lock lock(mutex_);
+  const auto joined = join(*member);
+  if (!joined) {
+    lock.unlock();
+    return member->done(joined.error());
+  }
+  Group& group = **joined;
+  group.unattended.push_back(std::move(member));
+  if (group.unattended.size() > 1) {
+    const bool is_ready = can_write(group, SystemClock().mono());
+    lock.unlock();
+    if (is_ready) group.changed.notify_one();
+    return;
+  }
+  wait_until_written(group, std::move(lock));
+  for (std::unique_ptr<Unattended>& written : group.unattended) {
+    written->done(std::move(written->result));
+    written.reset();
+  }
+}
+
+// The caller has just joined the group.
+void CommitQueue::wait_until_written(Group& group, std::unique_lock<Mutex> lock) {
+  ++callers_;
+  const bool keeps_time = group.members.size() == 1;  // One timer is enough for a group.
+  while (!group.written) {
+    const MonoTime now = SystemClock().mono();
+    if (can_write(group, now)) return write_first(lock);
+    if (keeps_time && now < group.due) group.changed.wait_until(lock, group.due);
+    else group.changed.wait(lock);
+  }
+  leave();
+}
+
+Result<std::shared_ptr<CommitQueue::Group>> CommitQueue::join(Pending& pending) {
   if (closed_) return Error(Reason::kServiceUnavailable, "the store is shutting down");
   if (waiting_ >= limits_.waiting) {
     Error error(Reason::kTooManyRequests, "too many writes are waiting for the disk");
     error.retry_after_s = 1;
     return error;
   }
-  const std::shared_ptr<Group> group = join(pending);
-  const bool keeps_time = group->members.size() == 1;  // One timer is enough for a group.
-  while (!group->written) {
-    const MonoTime now = SystemClock().mono();
-    if (can_write(*group, now)) {
-      write_first(lock);
-      return {};
-    }
-    if (keeps_time && now < group->due) group->changed.wait_until(lock, group->due);
-    else group->changed.wait(lock);
-  }
-  leave();
-  return {};
-}
-
-std::shared_ptr<CommitQueue::Group> CommitQueue::join(Pending& pending) {
   if (groups_.empty() || groups_.back()->members.size() >= limits_.group) {
     const MonoTime now = SystemClock().mono();
     // After a pause, the callers of the last group are not expected back.
@@ -37,7 +65,6 @@ std::shared_ptr<CommitQueue::Group> CommitQueue::join(Pending& pending) {
   }
   groups_.back()->members.push_back(&pending);
   ++waiting_;
-  ++callers_;
   return groups_.back();
 }
 

@@ -19,7 +19,7 @@
 
 namespace skerry::store {
 
-// A transaction whose caller waits for it.
+// A transaction that waits to be written.
 struct Pending : Decided {
   Result<int64_t> result = int64_t{0};
   bool refused = false;  // The error concerns this transaction alone.
@@ -41,19 +41,26 @@ class CommitQueue {
   // Returns once the group of `pending` has been written. TooManyRequests if too many wait; ServiceUnavailable after
   // close().
   Status submit(Pending& pending);
-  // Refuses further transactions, and returns when all callers have left submit().
+  // As Store::commit_then(). The first such caller of a group waits for it, and then calls `done` for all of them.
+  void submit_then(Transaction transaction, Store::Done done);
+  // Refuses further transactions, and returns when all groups are written and nobody waits any more.
   void close();
   size_t waiting() const;
 
  private:
+  struct Unattended : Pending {
+    Store::Done done;
+  };
   struct Group {
     std::vector<Pending*> members;
-    MonoTime due;  // From then on it waits for no more members.
+    std::vector<std::unique_ptr<Unattended>> unattended;  // the members from submit_then()
+    MonoTime due;                                         // From then on it waits for no more members.
     bool written = false;
     ConditionVariable changed;
   };
 
-  std::shared_ptr<Group> join(Pending& pending);
+  Result<std::shared_ptr<Group>> join(Pending& pending);
+  void wait_until_written(Group& group, std::unique_lock<Mutex> lock);
   bool can_write(const Group& group, MonoTime now) const;
   void write_first(std::unique_lock<Mutex>& lock) noexcept;
   void leave();
@@ -64,7 +71,7 @@ class CommitQueue {
   mutable Mutex mutex_;  // guards all below, and the groups
   std::deque<std::shared_ptr<Group>> groups_;
   size_t waiting_ = 0;
-  size_t callers_ = 0;  // in submit()
+  size_t callers_ = 0;  // in wait_until_written()
   size_t wanted_ = 1;   // members that the next group waits for
   bool writing_ = false, closed_ = false;
   MonoTime last_written_;

@@ -117,6 +117,43 @@ TEST_CASE("commit queue: a group without an fsync makes nobody wait") {
   CHECK(held.finish() == GroupSizes{1, 8, 1});
 }
 
+TEST_CASE("commit queue: only the first caller of a group waits for results that are delivered later") {
+  HeldQueue held({.waiting = 4});
+  std::vector<std::pair<int64_t, Thread::Id>> results;
+  const auto note = [&](const Result<int64_t>& result) { results.emplace_back(result.value_or(0), Thread::self()); };
+  Thread::Id first_id = nullptr;
+  Thread first("first", [&] {
+    first_id = Thread::self();
+    held.queue.submit_then({}, note);
+  });
+  while (held.queue.waiting() == 0) sleep_for(milliseconds(1));
+  held.queue.submit_then({}, note);
+  held.add_waiting(1);
+  held.queue.submit_then({}, note);
+  CHECK(results.empty());
+  bool is_refused = false;
+  held.queue.submit_then({}, [&](const auto& result) { is_refused = result.error().is(Reason::kTooManyRequests); });
+  CHECK(is_refused);
+  CHECK(held.finish() == GroupSizes{1, 4});
+  first.join();
+  CHECK(results == decltype(results){{2, first_id}, {3, first_id}, {5, first_id}});
+}
+
+TEST_CASE("commit queue: the caller who completes a group wakes the one who waits for it") {
+  HeldQueue held({.waiting = 100, .gather = kEndlessGather});
+  held.add_waiting(8);
+  held.finish();
+  held.add_waiting(5);
+  std::atomic<int> delivered{0};
+  const auto count = [&](const Result<int64_t>& result) { delivered += result ? 1 : 0; };
+  Thread first("first", [&] { held.queue.submit_then({}, count); });
+  while (held.queue.waiting() < 6) sleep_for(milliseconds(1));
+  held.queue.submit_then({}, count);
+  first.join();
+  CHECK(delivered == 2);
+  CHECK(held.finish() == GroupSizes{1, 8, 7});
+}
+
 TEST_CASE("commit queue: closing writes what waits, and refuses more") {
   HeldQueue held({.waiting = 100, .gather = kEndlessGather});
   held.add_waiting(8);

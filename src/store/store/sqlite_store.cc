@@ -277,6 +277,11 @@ Result<int64_t> SqliteStore::commit(Transaction transaction) {
   return std::move(pending.result);
 }
 
+void SqliteStore::commit_then(Transaction transaction, Done done) {
+  if (const Status bounded = check_bounds(transaction); !bounded) return done(bounded.error());
+  commit_queue_.submit_then(std::move(transaction), std::move(done));
+}
+
 Status SqliteStore::between_groups(std::function<Status()> run) {
   auto task = std::make_shared<Task>();
   task->run = std::move(run);

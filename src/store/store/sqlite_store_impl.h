@@ -71,6 +71,7 @@ class SqliteStore final : public Copy {
 
   void set_listener(Listener listener) override;
   Result<int64_t> commit(Transaction transaction) override;
+  void commit_then(Transaction transaction, Done done) override;
   // One process alone has the file, and commit() returns when the listener has been told.
   Role role() const override { return Role::kLeads; }
   void on_role_change(std::function<void()>) override {}

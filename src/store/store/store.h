@@ -112,6 +112,11 @@ class Store {
   // ServiceUnavailable where surely nothing was written, else Timeout; the former at once when that has lasted long.
   virtual Result<int64_t> commit(Transaction transaction) = 0;
 
+  // The same, but the result goes to `done`, which may run on the thread of another caller of this function, after this
+  // call has returned. That spares most of several concurrent callers a sleep. `done` must neither throw nor wait.
+  using Done = std::function<void(Result<int64_t>)>;
+  virtual void commit_then(Transaction transaction, Done done) { done(commit(std::move(transaction))); }
+
   // Whether this server leads. Writes are right whichever server they come from: their conditions see to that.
   virtual Role role() const = 0;
   // `changed` is called after each change of the role, by any thread, and must not block. Null: nobody is called, nor

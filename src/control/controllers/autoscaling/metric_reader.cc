@@ -15,8 +15,7 @@ Error no_metric(std::string why) { return Error(Reason::kServiceUnavailable, std
 bool adapter_knows(const Result<PodSamples>& answer) { return answer || !answer.error().is(Reason::kNotFound); }
 
 bool publishes_metrics(const api::Object& object) {
-  if (object.bytes()->find("prometheus.io/port") == std::string::npos || api::phase_of_pod(object) != "Running")
-    return false;
+  if (!object.contains("prometheus.io/port") || api::phase_of_pod(object) != "Running") return false;
   return !object.meta().deleting && annotation(object.json(), "prometheus.io/scrape") != "false";
 }
 

@@ -17,8 +17,7 @@ VerticalAutoscaler::VerticalAutoscaler(Context& context, milliseconds period)
       events_(context.client, context.executor, "vertical-autoscaler") {
   for (const api::Gvr* gvr : {&api::kDeployments, &api::kStatefulSets, &api::kDaemonSets})
     cache(*gvr).add_handler([this, gvr](auto&, const api::ObjectPtr& after) {
-      if (after && after->bytes()->find(kRequestsMode) != std::string::npos)
-        queue_.enqueue_after(gvr->resource + ":" + after->key(), period_);
+      if (after && after->contains(kRequestsMode)) queue_.enqueue_after(gvr->resource + ":" + after->key(), period_);
     });
 }
 

@@ -12,7 +12,7 @@ constexpr const char* kByDevice = "device";
 // By id, of a slice that has any that evicts.
 std::map<std::string, Json> device_taints_in(const api::Object& slice) {
   std::map<std::string, Json> taints;
-  if (slice.bytes()->find("NoExecute") == std::string::npos) return taints;
+  if (!slice.contains("NoExecute")) return taints;
   const Json spec = json::find(slice.json(), "spec");
   const std::string pool = json::str(spec, "driver") + "/" + json::str(spec, {"pool", "name"}) + "/";
   for (const Json& device : json::list_of(spec, "devices"))

@@ -143,7 +143,7 @@ LocalPathReclaimer::LocalPathReclaimer(Context& context)
     look_at(volumes.get(json::str(before->json(), {"spec", "volumeName"}, "pvc-" + before->meta().uid)));
   });
   cache(api::kNodes).add_handler([this](auto& before, auto& after) {
-    const auto asked = [](auto& node) { return node->bytes()->find(api::local_path::kReclaim) != std::string::npos; };
+    const auto asked = [](auto& node) { return node->contains(api::local_path::kReclaim); };
     if (!before || !after || asked(before) || asked(after)) queue_.enqueue((after ? after : before)->key());
   });
 }

@@ -58,7 +58,7 @@ bool is_replicated_class(const Json& storage_class) {
 }
 
 bool is_available_peer(const api::ObjectPtr& node) {
-  if (!node || node->bytes()->find(in_quotes(api::estate::kEnabled)) == std::string::npos) return false;
+  if (!node || !node->contains(in_quotes(api::estate::kEnabled))) return false;
   const Json value = node->json();
   return !annotation(value, api::estate::kEnabled).empty() &&
          json::str(api::find_condition(value, "Ready"), "status") != "Unknown";

@@ -7,9 +7,7 @@
 
 namespace skerry::controllers {
 
-bool may_have_record(const api::ObjectPtr& volume) {
-  return volume && volume->bytes()->find(api::replication::kDriver) != std::string::npos;
-}
+bool may_have_record(const api::ObjectPtr& volume) { return volume && volume->contains(api::replication::kDriver); }
 
 CopyHosts copy_hosts(const client::Cache& nodes, const api::replication::Record& record, bool with_spares) {
   CopyHosts hosts;

@@ -130,8 +130,7 @@ CopyAnnotations::CopyAnnotations(Context& context) : SynchronousPart(context, "s
           for (const auto& copy : record->copies) queue_.enqueue(copy.node);
   });
   nodes_.add_handler([this](auto&, auto& after) {
-    if (after && (after->bytes()->find(api::replication::kHasCopy) != std::string::npos ||
-                  !volumes_.by_index(kByCopy, after->key()).empty()))
+    if (after && (after->contains(api::replication::kHasCopy) || !volumes_.by_index(kByCopy, after->key()).empty()))
       queue_.enqueue(after->key());
   });
 }

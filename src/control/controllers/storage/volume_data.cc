@@ -60,9 +60,7 @@ void show_missing_node(const Json& claim, const std::string& node, Json& conditi
 
 }  // namespace
 
-bool may_lack_data(const api::ObjectPtr& claim) {
-  return claim && claim->bytes()->find(volume_data::kUnavailable) != std::string::npos;
-}
+bool may_lack_data(const api::ObjectPtr& claim) { return claim && claim->contains(volume_data::kUnavailable); }
 
 void show_unavailable_data(Json& status, const std::vector<api::ObjectPtr>& pods, client::Cache& claims,
                            const std::string& now) {

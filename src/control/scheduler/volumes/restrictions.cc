@@ -13,7 +13,7 @@ using IscsiTargets = std::map<std::string, bool>;  // by IQN: whether it is writ
 
 IscsiTargets iscsi_targets(const api::ParsedObject& pod) {
   IscsiTargets targets;
-  if (pod->bytes()->find("iscsi\"") == std::string::npos) return targets;
+  if (!pod->contains("iscsi\"")) return targets;
   for (const Json& volume : json::list_of(json::find(pod.value(), "spec"), "volumes"))
     if (const Json& disk = json::find(volume, "iscsi"); disk.is_object())
       targets[json::str(disk, "iqn")] |= !json::boolean(disk, "readOnly");

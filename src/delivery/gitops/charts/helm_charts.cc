@@ -83,7 +83,7 @@ class HelmCharts final : public client::AddOn, client::Reconciler {
     // Another Application that follows the Source might apply the chart with more rights.
     const api::List all = TRY(client_.list(applications_gvr(), chart.ns));
     for (const api::ObjectPtr& other : all.items)
-      if (!belongs_to_chart(*other, chart) && other->bytes()->find(wanted.name) != std::string::npos &&
+      if (!belongs_to_chart(*other, chart) && other->contains(wanted.name) &&
           api::follows_source(other->json(), wanted.name))
         return Error(Reason::kAlreadyExists,
                      "the Application " + other->meta().name + " follows the Source " + wanted.name);

@@ -44,7 +44,7 @@ Result<bool> projects_permit(client::Client& client, const Json& source, const s
   const ObjectId id = ObjectId::of(source);
   const api::List applications = TRY(client.list(applications_gvr(), id.ns));
   for (const api::ObjectPtr& stored : applications.items) {
-    if (stored->bytes()->find(id.name) == std::string::npos) continue;
+    if (!stored->contains(id.name)) continue;
     const Json application = stored->json();
     const Json& project = json::find(application, {"spec", "argoCD", "project"});
     if (project.is_null() || !api::follows_source(application, id.name)) continue;

@@ -41,7 +41,7 @@ Result<std::vector<Generated::Owned>> Generated::owned() {
     for (const std::string& ns : std::set<std::string>{owner_.ns, kAdministratorsNamespace}) {
       const api::List all = TRY(client_.list(gvr, ns, options));
       for (const api::ObjectPtr& stored : all.items) {
-        if (stored->bytes()->find(key) == std::string::npos) continue;
+        if (!stored->contains(key)) continue;
         Json object = TRY(lookup_.get(gvr, ns, stored->meta().name));
         if (annotation_lists(object, kTranslatedFrom, key)) found.push_back({gvr, std::move(object)});
       }

@@ -242,8 +242,7 @@ Status Translator::enqueue_leftovers(const Dialect& dialect) {
     if (const api::ResourcePtr row = context_.catalog.find_any_version(kind.group, kind.plural)) {
       const api::List all = TRY(context_.client.list(row->gvr()));
       for (const api::ObjectPtr& object : all.items)
-        if (object->bytes()->find(kTranslatorLabel) != std::string::npos)
-          controller_.enqueue(foreign_id(kind, object->meta()).key());
+        if (object->contains(kTranslatorLabel)) controller_.enqueue(foreign_id(kind, object->meta()).key());
     }
   return {};
 }

@@ -16,7 +16,7 @@ constexpr milliseconds kStandbyMayReturn = seconds(600);  // as it does when its
 
 // Empty: the pod has nothing to do with it. Who writes these annotations himself reaches only his own namespace.
 client::Key cron_key_of(const api::ObjectPtr& pod) {
-  if (!pod || pod->bytes()->find(api::kCronJobUid) == std::string::npos) return "";
+  if (!pod || !pod->contains(api::kCronJobUid)) return "";
   const std::string uid = json::str(pod->json(), {"metadata", "annotations", api::kCronJobUid});
   return is_dns_label(uid) ? api::make_key(pod->meta().ns, uid) : "";
 }

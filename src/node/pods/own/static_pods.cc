@@ -19,7 +19,7 @@ constexpr size_t kLongestManifest = 1 << 20;
 constexpr client::Outcome kMirrorPodLater{seconds(2)}, kMirrorPodRefused{seconds(60)};
 
 bool is_picture(const api::ObjectPtr& pod) {
-  return pod && pod->bytes()->find(auth::kMirrorPodAnnotation) != std::string::npos && auth::is_mirror_pod(pod->json());
+  return pod && pod->contains(auth::kMirrorPodAnnotation) && auth::is_mirror_pod(pod->json());
 }
 
 }  // namespace

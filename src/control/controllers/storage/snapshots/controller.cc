@@ -14,9 +14,7 @@ namespace {
 
 constexpr size_t kMostToldOfSnapshots = 1000;
 
-bool mentions(const api::ObjectPtr& object, std::string_view text) {
-  return object && object->bytes()->find(text) != std::string::npos;
-}
+bool mentions(const api::ObjectPtr& object, std::string_view text) { return object && object->contains(text); }
 
 std::vector<std::string> key_beside(const api::Object& object, const std::string& name) {
   if (name.empty()) return {};
