@@ -53,15 +53,24 @@ class FixedBlockWriter {
 
   void finish() {
     put(kFixedCodes[kEndOfBlock]);
-    put(0, 7);
+    for (int left = static_cast<int>(pending_count_); left > 0; left -= 8, pending_ >>= 8)
+      out_ += static_cast<char>(pending_);
   }
 
  private:
+  static_assert(std::endian::native == std::endian::little);
+  static constexpr uint32_t kBitsAtOnce = 48;  // No code has more than the other 16.
+
   void put(FixedCode code) { put(code.bits, code.size); }
   void put(uint32_t bits, uint32_t count) {
-    pending_ |= bits << pending_count_;
-    for (pending_count_ += count; pending_count_ >= 8; pending_count_ -= 8, pending_ >>= 8)
-      out_ += static_cast<char>(pending_);
+    pending_ |= uint64_t{bits} << pending_count_;
+    pending_count_ += count;
+    if (pending_count_ >= kBitsAtOnce) write_pending();
+  }
+  void write_pending() {
+    out_.append(std::bit_cast<std::array<char, 8>>(pending_).data(), kBitsAtOnce / 8);
+    pending_ >>= kBitsAtOnce;
+    pending_count_ -= kBitsAtOnce;
   }
 
   // Each doubling has four symbols for lengths, and two for distances. Extra bits choose within a symbol.
@@ -78,7 +87,8 @@ class FixedBlockWriter {
   }
 
   std::string& out_;
-  uint32_t pending_ = 0, pending_count_ = 0;
+  uint64_t pending_ = 0;
+  uint32_t pending_count_ = 0;
 };
 
 uint32_t adler_of(std::string_view text) {

@@ -1,7 +1,6 @@
 // A zlib stream with a preset dictionary, written from matches that the caller has found.
 //
-// It uses the fixed Huffman codes, so it builds no tables and keeps no state. For a short text that differs little from
-// the dictionary, this takes about a fiftieth of zlib's time. Inflater reads the result.
+// It uses the fixed Huffman codes, so it builds no tables and keeps no state. Inflater reads the result.
 #pragma once
 
 #include <cstdint>

@@ -17,6 +17,8 @@ namespace {
 constexpr size_t kListedChanges = 20, kNamedChanges = 3, kLongestMessageBytes = 1024;
 constexpr size_t kKeptLogLines = 20, kLongestLogLineBytes = 300;
 constexpr size_t kFormerSecretBytes = 256 << 10, kChangesWhileStopping = 200;
+// In one batch, which is a fifth of a second; of one resource in a snapshot.
+constexpr size_t kChangesOfBurst = 100, kObjectsOfBurst = 5000;
 // A batch would otherwise keep a request's thread from its CPU for a whole time slice.
 constexpr size_t kChangesBetweenYields = 4;
 
@@ -27,12 +29,8 @@ Subject changed_subject(const Change& change) {
 }
 
 Json entry_about(const Json& object, const std::string& reason, const std::string& message) {
-  Json entry = Json::value_t::object;  // An initializer list would first make an array of each member.
-  entry.emplace("apiVersion", json::str(object, "apiVersion"));
-  entry.emplace("kind", json::str(object, "kind"));
-  entry.emplace("message", message);
-  entry.emplace("reason", reason);
-  return entry;
+  return json::object_of("apiVersion", json::str(object, "apiVersion"), "kind", json::str(object, "kind"), "message",
+                         message, "reason", reason);
 }
 
 // The values come from `redacted`. A change that redaction has erased is listed without values. Null if none is
@@ -101,26 +99,35 @@ void ChangeWriter::write_snapshot(const Snapshot& snapshot, const std::atomic<bo
     for (const api::ObjectPtr& secret : secrets->second) redactor_.learn(secret->json());
   snapshot_secret_bytes_ = redactor_.learned_bytes();
 
-  std::map<int64_t, Subject> missing;
+  std::vector<int64_t> recorded, present;
   journal_.write([&](Store& store) -> Status {
-    for (Subject& subject : TRY(store.subjects_at("", "", kEndOfTime))) missing.emplace(subject.id(), subject);
+    recorded = TRY(store.existing_ids());
     return {};
   });
-  const bool has_entries = !missing.empty();
+  const bool has_entries = !recorded.empty();
   for (const auto& [resource, objects] : snapshot.objects) {
     if (!is_recorded(resource)) continue;
+    const bool is_burst = objects.size() >= kObjectsOfBurst;
     for (const api::ObjectPtr& object : objects) {
       if (stopping) return;
       const Change change{.resource = resource, .after = object, .observed = snapshot.observed};
-      missing.erase(changed_subject(change).id());
-      journal_.write([&](Store& store) { return write_difference(store, change, has_entries); });
+      present.push_back(changed_subject(change).id());
+      journal_.write([&](Store& store) {
+        store.set_burst(is_burst);
+        return write_difference(store, change, has_entries);
+      });
     }
   }
-  for (const auto& [id, subject] : missing) {
-    const Json gone{{"metadata", {{"namespace", subject.ns}, {"name", subject.name}}}};
-    const Change change{
-        .resource = subject.resource, .before = api::Object::from_json(gone), .observed = snapshot.observed};
-    journal_.write([&](Store& store) { return write_difference(store, change, has_entries); });
+  std::ranges::sort(present);
+  for (const int64_t id : recorded) {
+    if (std::ranges::binary_search(present, id)) continue;
+    journal_.write([&](Store& store) -> Status {
+      const Subject subject = TRY(store.subject_with_id(id));
+      const Json gone{{"metadata", {{"namespace", subject.ns}, {"name", subject.name}}}};
+      const Change change{
+          .resource = subject.resource, .before = api::Object::from_json(gone), .observed = snapshot.observed};
+      return write_difference(store, change, has_entries);
+    });
   }
   journal_.commit_soon();
 }
@@ -154,7 +161,10 @@ std::vector<PendingLog> ChangeWriter::write_changes(const std::vector<Change>& c
   size_t late = 0, written = 0;
   for (const Change& change : changes) {
     if (stopping && ++late > kChangesWhileStopping) break;
-    journal_.write([&](Store& store) { return write_change(store, change, pending); });
+    journal_.write([&](Store& store) {
+      store.set_burst(changes.size() >= kChangesOfBurst);
+      return write_change(store, change, pending);
+    });
     if (++written % kChangesBetweenYields == 0) std::this_thread::yield();
   }
   return pending;
@@ -186,7 +196,7 @@ Status ChangeWriter::write_change(Store& store, const Change& change, std::vecto
 Status ChangeWriter::write_version(Store& store, const Change& change, std::string_view text) {
   const api::Meta& meta = object_of(change).meta();
   const api::OwnerReference* owner = meta.controller();
-  if (owner == nullptr && !meta.owners.empty()) owner = &meta.owners.front();
+  if (owner == nullptr && !meta.owners.empty()) owner = &meta.owners[0];
   const int64_t owner_id = owner ? subject_of(owner->api_version, owner->kind, meta.ns, owner->name).id() : 0;
   return store.append_version(journal_.next_stamp(change.observed), changed_subject(change), owner_id, change.resource,
                               text);

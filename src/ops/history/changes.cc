@@ -35,22 +35,37 @@ std::optional<Members> members_of(const Json& value) {
   return members;
 }
 
-bool have_same_keys(const Json& a, const Json& b) {
-  const auto key = &Json::object_t::value_type::first;
-  return std::ranges::equal(a.get_ref<const Json::object_t&>(), b.get_ref<const Json::object_t&>(), {}, key, key);
+void compare_values(const std::string& path, const Json& before, const Json& after, std::vector<FieldChange>& changes);
+
+const Json kAbsentValue;
+
+// Either may be null.
+void compare_objects(const std::string& path, const Json& before, const Json& after,
+                     std::vector<FieldChange>& changes) {
+  const auto& old_members = json::object_or_empty(before).get_ref<const Json::object_t&>();
+  const auto compare = [&](const std::string& key, const Json& from, const Json& to) {
+    if (from != to) compare_values(path + "." + key, from, to, changes);
+  };
+  auto old = old_members.begin();
+  for (const auto& [key, value] : json::object_or_empty(after).get_ref<const Json::object_t&>()) {
+    for (; old != old_members.end() && old->first < key; ++old) compare(old->first, old->second, kAbsentValue);
+    compare(key, old != old_members.end() && old->first == key ? (old++)->second : kAbsentValue, value);
+  }
+  for (; old != old_members.end(); ++old) compare(old->first, old->second, kAbsentValue);
 }
 
+// The values differ.
 void compare_values(const std::string& path, const Json& before, const Json& after, std::vector<FieldChange>& changes) {
-  if (changes.size() >= kMostFieldChanges || before == after) return;
-  static const Json kAbsent;
+  if (changes.size() >= kMostFieldChanges) return;
   const size_t known = changes.size();
-  if (before.is_object() && after.is_object() && have_same_keys(before, after)) {
-    for (auto old = before.begin(), now = after.begin(); old != before.end(); ++old, ++now)
-      if (*old != *now) compare_values(path + "." + old.key(), *old, *now, changes);
+  const auto has_keys = [](const Json& value) { return value.is_object() || value.is_null(); };
+  if (has_keys(before) && has_keys(after)) {
+    compare_objects(path, before, after, changes);
   } else if (auto old_members = members_of(before), new_members = members_of(after); old_members && new_members) {
-    for (const auto& [step, value] : *old_members) new_members->emplace(step, &kAbsent);
+    for (const auto& [step, value] : *old_members) new_members->emplace(step, &kAbsentValue);
     for (const auto& [step, value] : *new_members)
-      compare_values(path + step, *old_members->emplace(step, &kAbsent).first->second, *value, changes);
+      if (const Json& old = *old_members->emplace(step, &kAbsentValue).first->second; old != *value)
+        compare_values(path + step, old, *value, changes);
   }
   // This also covers a list whose order has changed.
   if (changes.size() == known && !path.empty())

@@ -161,6 +161,18 @@ TEST_CASE_FIXTURE(JournalFixture,
   }
 }
 
+TEST_CASE_FIXTURE(JournalFixture, "journal: records of a burst read back, however much they resemble each other") {
+  journal->write([](Store& store) { return store.set_burst(true), Status(); });
+  std::vector<std::pair<Stamp, std::string>> written;
+  for (size_t i = 0; i < 200; ++i) {
+    std::string text;
+    for (size_t part = 0; part < 10; ++part)
+      text += '"' + hex_encode(crypt::sha256(std::to_string(part < i % 11 ? 10 * i + part : part)));
+    written.emplace_back(put("a", text), text);
+  }
+  for (const auto& [stamp, text] : written) CHECK(text_at("a", stamp) == text);
+}
+
 TEST_CASE_FIXTURE(JournalFixture, "journal: retention removes old versions, but not the current one") {
   const Stamp old = put("menu", "summer");
   put("menu", "winter");

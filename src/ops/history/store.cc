@@ -4,6 +4,7 @@
 #include <array>
 #include <map>
 #include <set>
+#include <span>
 
 #include "lib/archive/deflate.h"
 #include "lib/crypto/sha256.h"
@@ -35,7 +36,7 @@ constexpr size_t kLargestRecordBytes = 8 << 20;
 constexpr size_t kRowOverheadBytes = 64;
 // A family can alternate between a few shapes, as a pod does between Pending and Running.
 constexpr int64_t kBasesTried = 4;
-constexpr size_t kMostCachedFamilies = 16;
+constexpr size_t kMostCachedFamilies = 256, kMostCachedBaseBytes = 1 << 20;
 
 // Names are chosen by users, so the hash must resist collisions.
 int64_t hash_of_name(std::string_view name) {
@@ -138,15 +139,21 @@ void Store::roll_back() {
   if (db_.in_transaction()) (void)db_.run("ROLLBACK");
 }
 
+void Store::forget_bases() {
+  bases_.clear();
+  cached_base_bytes_ = 0;
+}
+
 Result<std::vector<Store::Base>*> Store::bases_of(std::string_view family) {
+  if (bases_.size() > kMostCachedFamilies || cached_base_bytes_ > kMostCachedBaseBytes) forget_bases();
   if (const auto known = bases_.find(family); known != bases_.end()) return &known->second;
-  if (bases_.size() == kMostCachedFamilies) forget_bases();
   std::vector<Base> bases;
   Statement rows = TRY(bound(db_, "SELECT id, data FROM bases WHERE family = ? ORDER BY id DESC LIMIT ?",
                              hash_of_name(family), kBasesTried));
   while (TRY(rows.step()))
     if (const std::string text = inflate_record(rows.blob(1), {}); !text.empty())
       bases.push_back({rows.integer(0), text, archive::DictionaryId(text), rows.blob(1).size()});
+  for (const Base& base : bases) cached_base_bytes_ += base.text.size();
   return &bases_.emplace(family, std::move(bases)).first->second;
 }
 
@@ -156,7 +163,8 @@ Result<Store::Packed> Store::pack(std::string_view family, std::string_view text
   std::vector<Base>& bases = *TRY(bases_of(family));
   for (auto base = bases.begin(); base != bases.end(); ++base) {
     if (base->text.size() + text.size() > archive::kDeflateWindowBytes) continue;
-    const size_t most = base->compressed_bytes * text.size() / base->text.size() * 3 / 5;  // if they compress alike
+    const size_t alone = base->compressed_bytes * text.size() / base->text.size();  // if they compress alike
+    const size_t most = is_burst_ ? alone : alone * 3 / 5;
     const auto matches = find_matches(text, base->text, most);
     if (!matches) continue;
     Packed packed{base->id, archive::deflate_matches(text, *matches, base->dictionary)};
@@ -165,7 +173,7 @@ Result<Store::Packed> Store::pack(std::string_view family, std::string_view text
     return packed;
   }
   const std::string alone = deflate_record(text, {});
-  for (const Base& base : bases) {
+  for (const Base& base : is_burst_ ? std::span<Base>() : bases) {
     Packed packed{base.id, deflate_record(text, base.text)};
     if (packed.data.size() * 5 <= alone.size() * 3) return packed;
   }
@@ -174,6 +182,7 @@ Result<Store::Packed> Store::pack(std::string_view family, std::string_view text
   uncommitted_bytes_ += alone.size();
   const int64_t id = TRY(db_.number("SELECT last_insert_rowid()"));
   if (bases.size() == kBasesTried) bases.pop_back();
+  cached_base_bytes_ += text.size();
   bases.insert(bases.begin(), {id, std::string(text), archive::DictionaryId(text), alone.size()});
   return Packed{id, ""};  // without data, a record is equal to its base
 }
@@ -261,6 +270,19 @@ Result<std::vector<Subject>> Store::subjects_at(const std::string& resource, con
   while (TRY(rows.step()))
     found.push_back({std::string(rows.text(0)), std::string(rows.text(1)), std::string(rows.text(2))});
   return found;
+}
+
+Result<std::vector<int64_t>> Store::existing_ids() {
+  Statement rows = TRY(bound(db_, "SELECT id FROM objects WHERE deleted IS NULL ORDER BY id"));
+  std::vector<int64_t> ids;
+  while (TRY(rows.step())) ids.push_back(rows.integer(0));
+  return ids;
+}
+
+Result<Subject> Store::subject_with_id(int64_t id) {
+  Statement row = TRY(bound(db_, "SELECT resource, ns, name FROM objects WHERE id = ?", id));
+  if (!TRY(row.step())) return Subject{};
+  return Subject{std::string(row.text(0)), std::string(row.text(1)), std::string(row.text(2))};
 }
 
 Result<std::vector<int64_t>> Store::with_dependents(int64_t subject) {

@@ -81,13 +81,18 @@ class Store {
   Status commit();
   void roll_back();
   // Frees what is kept to compress the next records quickly.
-  void forget_bases() { bases_.clear(); }
+  void forget_bases();
+  // In a burst, a record may take as much space as it would alone, if that saves running zlib.
+  void set_burst(bool is_burst) { is_burst_ = is_burst; }
 
   // These two return null if there is no such record, or if its checksum is wrong.
   Result<Json> body(Stamp stamp);
   Result<Json> version_at(int64_t subject, Stamp at);
   // The objects that may have existed then, by namespace and name. An empty `resource` or `ns` means all.
   Result<std::vector<Subject>> subjects_at(const std::string& resource, const std::string& ns, Stamp at);
+  // The IDs of the objects that exist according to the record, sorted, and the subject of one.
+  Result<std::vector<int64_t>> existing_ids();
+  Result<Subject> subject_with_id(int64_t id);
   // The subject, and all that it has owned directly or indirectly, sorted. Empty if it is not in the record.
   Result<std::vector<int64_t>> with_dependents(int64_t subject);
   // Visits the entries of a period from the newest, until `visit` returns false.
@@ -131,7 +136,8 @@ class Store {
   store::Statement insert_record_, upsert_object_;
   std::map<std::string, std::vector<Base>, std::less<>> bases_;  // by family, the one used last first
   std::pair<Subject, int64_t> last_subject_{};                   // with its ID
-  size_t uncommitted_bytes_ = 0;
+  size_t cached_base_bytes_ = 0, uncommitted_bytes_ = 0;
+  bool is_burst_ = false;
 };
 
 }  // namespace skerry::history
