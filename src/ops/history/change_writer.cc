@@ -18,7 +18,7 @@ constexpr size_t kListedChanges = 20, kNamedChanges = 3, kLongestMessageBytes = 
 constexpr size_t kKeptLogLines = 20, kLongestLogLineBytes = 300;
 constexpr size_t kFormerSecretBytes = 256 << 10, kChangesWhileStopping = 200;
 // In one batch, which is a fifth of a second; of one resource in a snapshot.
-constexpr size_t kChangesOfBurst = 100, kObjectsOfBurst = 5000;
+constexpr size_t kChangesOfBurst = 100, kChangesForLargeCache = 300, kObjectsOfBurst = 5000;
 // A batch would otherwise keep a request's thread from its CPU for a whole time slice.
 constexpr size_t kChangesBetweenYields = 4;
 
@@ -112,8 +112,9 @@ void ChangeWriter::write_snapshot(const Snapshot& snapshot, const std::atomic<bo
       if (stopping) return;
       const Change change{.resource = resource, .after = object, .observed = snapshot.observed};
       present.push_back(changed_subject(change).id());
-      journal_.write([&](Store& store) {
+      journal_.write([&](Store& store) -> Status {
         store.set_burst(is_burst);
+        TRY(store.set_large_cache(is_burst));
         return write_difference(store, change, has_entries);
       });
     }
@@ -157,14 +158,15 @@ std::vector<PendingLog> ChangeWriter::write_changes(const std::vector<Change>& c
                                                     const std::atomic<bool>& stopping) {
   for (const Change& change : changes)
     if (change.resource == "secrets" && change.after) redactor_.learn(change.after->json());
+  journal_.write([&](Store& store) {
+    store.set_burst(changes.size() >= kChangesOfBurst);
+    return store.set_large_cache(changes.size() >= kChangesForLargeCache);
+  });
   std::vector<PendingLog> pending;
   size_t late = 0, written = 0;
   for (const Change& change : changes) {
     if (stopping && ++late > kChangesWhileStopping) break;
-    journal_.write([&](Store& store) {
-      store.set_burst(changes.size() >= kChangesOfBurst);
-      return write_change(store, change, pending);
-    });
+    journal_.write([&](Store& store) { return write_change(store, change, pending); });
     if (++written % kChangesBetweenYields == 0) std::this_thread::yield();
   }
   return pending;

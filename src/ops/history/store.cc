@@ -5,9 +5,11 @@
 #include <map>
 #include <set>
 #include <span>
+#include <utility>
 
 #include "lib/archive/deflate.h"
 #include "lib/crypto/sha256.h"
+#include "lib/sqlite/wal_buffer.h"
 
 namespace skerry::history {
 namespace {
@@ -109,6 +111,7 @@ Status Store::set_up(int64_t max_bytes) {
   const int64_t page_bytes = TRY(db_.number("PRAGMA page_size"));
   TRY(db_.run("PRAGMA max_page_count=" + std::to_string(max_bytes / page_bytes)));
   TRY(db_.transaction([this] { return db_.run(kTables); }));
+  TRY(store::buffer_wal_writes(db_));
   insert_record_ = TRY(Statement::prepare(db_, "INSERT INTO records VALUES(?, ?, ?, ?, ?, ?, ?)"));
   upsert_object_ =
       TRY(Statement::prepare(db_,
@@ -137,6 +140,11 @@ void Store::roll_back() {
   forget_bases();
   uncommitted_bytes_ = 0;
   if (db_.in_transaction()) (void)db_.run("ROLLBACK");
+}
+
+Status Store::set_large_cache(bool is_large) {
+  if (std::exchange(has_large_cache_, is_large) == is_large) return {};
+  return db_.run(is_large ? "PRAGMA cache_size=-4096" : "PRAGMA cache_size=-512");
 }
 
 void Store::forget_bases() {

@@ -85,6 +85,10 @@ class Store {
   // In a burst, a record may take as much space as it would alone, if that saves running zlib.
   void set_burst(bool is_burst) { is_burst_ = is_burst; }
 
+  // The indexes are ordered by hashes, so each record changes another page. A larger cache saves many records a second
+  // from reading and writing one each.
+  Status set_large_cache(bool is_large);
+
   // These two return null if there is no such record, or if its checksum is wrong.
   Result<Json> body(Stamp stamp);
   Result<Json> version_at(int64_t subject, Stamp at);
@@ -137,7 +141,7 @@ class Store {
   std::map<std::string, std::vector<Base>, std::less<>> bases_;  // by family, the one used last first
   std::pair<Subject, int64_t> last_subject_{};                   // with its ID
   size_t cached_base_bytes_ = 0, uncommitted_bytes_ = 0;
-  bool is_burst_ = false;
+  bool is_burst_ = false, has_large_cache_ = false;
 };
 
 }  // namespace skerry::history
