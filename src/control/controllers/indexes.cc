@@ -41,10 +41,14 @@ std::vector<api::ObjectPtr> orphans_in(const client::Cache& objects, const std::
 }
 
 std::vector<api::ObjectPtr> owned_or_orphaned(const client::Cache& objects, const api::Meta& owner) {
-  // The result must come from one lookup: an object that is adopted between two of them would be in neither.
-  const bool had_orphans = !orphans_in(objects, owner.ns).empty();
-  std::vector<api::ObjectPtr> owned = owned_by(objects, owner);
-  if (!had_orphans && orphans_in(objects, owner.ns).empty()) return owned;
+  // An object that is adopted between two lookups would be in neither, and one that is released in both. So if the
+  // orphans change meanwhile, the result comes from one lookup.
+  const std::vector<api::ObjectPtr> orphans = orphans_in(objects, owner.ns);
+  std::vector<api::ObjectPtr> found = owned_by(objects, owner);
+  if (orphans_in(objects, owner.ns) == orphans) {
+    found.insert(found.end(), orphans.begin(), orphans.end());
+    return found;
+  }
   std::vector<api::ObjectPtr> all = objects.in_namespace(owner.ns);
   std::erase_if(all, [&](const api::ObjectPtr& object) {
     const api::OwnerReference* controller = object->meta().controller();

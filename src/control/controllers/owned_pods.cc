@@ -51,9 +51,11 @@ Result<OwnedPods::Found> OwnedPods::find(const api::Object& owner, const api::La
   Found found;
   found.current = shows_created(key);  // asked before the pods are read: what it promises is then in what is read
   const client::Cache& pods = context_.caches.of(api::kPods);
-  auto candidates = owned_by(pods, owner.meta());
-  for (auto& orphan : orphans_in(pods, owner.meta().ns))
-    if (!kind_.fits || kind_.fits(owner.meta(), orphan->meta())) candidates.push_back(std::move(orphan));
+  auto candidates = owned_or_orphaned(pods, owner.meta());
+  if (kind_.fits)
+    std::erase_if(candidates, [&](const api::ObjectPtr& pod) {
+      return pod->meta().controller() == nullptr && !kind_.fits(owner.meta(), pod->meta());
+    });
   found.pods =
       TRY(claim(context_.client, {kind_.gvr, kind_.kind, owner, selector, kind_.finalizer}, api::kPods, candidates));
   std::lock_guard l(mutex_);
