@@ -149,7 +149,7 @@ void TlsRecords::open_record(char* record, size_t size, Reading& reading) {
 }
 
 void TlsRecords::on_alert(std::string_view alert) {
-  if (alert.size() != 2) return fail(Alert::kDecodeError);
+  if (alert.size() != 2) return fail(alert.empty() ? Alert::kUnexpectedMessage : Alert::kDecodeError);
   const auto description = static_cast<Alert>(alert[1]);
   if (description == Alert::kUserCanceled) return;  // close_notify follows
   input_end_ = description == Alert::kCloseNotify ? Io::kEnd : Io::kFailed;

@@ -318,6 +318,7 @@ TEST_CASE("tls records: a bad record ends the connection with an alert, after th
     wire += pair.seal(22, "\x18\0\0\1\2"s);
     alert = SSL_AD_ILLEGAL_PARAMETER;
   }
+  SUBCASE("an empty alert") { wire += pair.seal(21, ""); }
   SUBCASE("an alert of the wrong size") {
     wire += pair.seal(21, "\1");
     alert = SSL_AD_DECODE_ERROR;
