@@ -24,8 +24,9 @@ struct UnfinishedWrite {
 // Whether the response is quick enough to render on a thread that does so for many requests.
 inline bool is_quick_to_render(const Form& form) { return form.as == Form::As::kObject && !form.is_indented(); }
 
-// Commits the write and answers, perhaps on another thread. If somebody else has changed the object meanwhile, the
-// handler gets the request again. Otherwise `answered` is told the status code.
+// Commits the write and answers, perhaps on another thread, and tells `answered` the status code. If somebody else has
+// changed the object meanwhile, the handler gets the request again instead. That repeats admission, and only the second
+// run counts in the metrics.
 void finish_write(UnfinishedWrite unfinished, http::ResponseWriter& writer, std::function<void(int code)> answered);
 
 }  // namespace skerry::apiserver

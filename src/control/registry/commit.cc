@@ -29,7 +29,7 @@ Result<api::ObjectPtr> Registry::Impl::commit(store::Transaction t, Write write,
   const Collection& c = *write.collection;
   ObjectWrite about{c.name(), write.key, after, c.find(write.key)};
   TRY(add_companions(t, about));
-  const auto turn = t.operations.size() > 1 ? quotas.turn(about) : std::unique_lock<Mutex>();
+  const auto turn = quotas.turn(t, write.key);
   if (turn) {  // Others have been charged meanwhile.
     t.operations.resize(1);
     about.before = c.find(write.key);
@@ -63,13 +63,18 @@ Result<api::ObjectPtr> Registry::Impl::commit(store::Transaction t, Write write,
 }
 
 void Registry::Impl::defer(store::Transaction t, std::shared_ptr<Writes> writes, const Deferral& deferral) {
+  std::function<Error()> conflict_error;
+  if (deferral.insists_on_name)
+    conflict_error = [writes, row = deferral.call->row_ptr] {
+      return already_exists(*row, writes->writes[0].after.meta.name);
+    };
   auto respond = [this, writes = std::move(writes), row = deferral.call->row_ptr,
                   reply = deferral.reply](int64_t revision) -> Result<api::Response> {
     if (reply == Deferral::Reply::kCreatedStatus) return created_status_response();
     return object_response(TRY(views.show(*row, result_of_put(writes->writes[0], revision))),
                            reply == Deferral::Reply::kCreatedObject ? 201 : 200);
   };
-  deferral.call->hooks.decided->emplace(store, std::move(t), std::move(respond));
+  deferral.call->hooks.decided->emplace(store, std::move(t), std::move(respond), std::move(conflict_error));
 }
 
 Result<api::ObjectPtr> Registry::Impl::commit_put(Collection& c, const std::string& key, int64_t expected, Json& object,

@@ -136,7 +136,8 @@ Result<api::Response> Registry::Impl::create_object(Call& call, Json object) {
         return object_response(TRY(views.show(call.row, api::Object::from_json(made, call.managed))), 201);
       }
       auto done = commit_put(call.collection, key, 0, made, call.managed,
-                             {.deferral = {&call, Deferral::Reply::kCreatedObject}});
+                             {.deferral = {&call, Deferral::Reply::kCreatedObject,
+                                           call.request.verb == api::Verb::kCreate && base.empty()}});
       if (done) return object_response(TRY(views.show(call.row, *done)), 201);
       if (!done.error().is(Reason::kConflict)) return done.error();
     }

@@ -20,8 +20,13 @@ class DecidedWrite {
   // Without a result, somebody else was faster and nothing was written: the request has to be executed again.
   using Done = std::function<void(std::optional<Result<api::Response>>)>;
 
-  DecidedWrite(store::Store& store, store::Transaction transaction, Respond respond)
-      : store_(store), transaction_(std::move(transaction)), respond_(std::move(respond)) {}
+  // `conflict_error`: gives the result if somebody else was faster. May be null.
+  DecidedWrite(store::Store& store, store::Transaction transaction, Respond respond,
+               std::function<Error()> conflict_error = nullptr)
+      : store_(store),
+        transaction_(std::move(transaction)),
+        respond_(std::move(respond)),
+        conflict_error_(std::move(conflict_error)) {}
 
   // `done` is called as by Store::commit_then().
   void commit(Done done) &&;
@@ -30,6 +35,7 @@ class DecidedWrite {
   store::Store& store_;
   store::Transaction transaction_;
   Respond respond_;
+  std::function<Error()> conflict_error_;
 };
 
 }  // namespace skerry::registry

@@ -47,14 +47,23 @@ TEST_CASE_FIXTURE(DecidingWorld, "decided write: nothing is written before its c
   CHECK((*get(api::kPods, "default", "p"))->json()["spec"]["nodeName"] == "n");
 }
 
-TEST_CASE_FIXTURE(DecidingWorld, "decided write: if another write was faster, there is no result and no change") {
+TEST_CASE_FIXTURE(DecidingWorld,
+                  "decided write: if another write was faster, a create fails and a patch has to be repeated") {
   auto late_create = decide(api::Verb::kCreate, api::kConfigMaps, "", test::config_map("a", "late"));
   REQUIRE(create(api::kConfigMaps, "default", test::config_map("a", "first")));
-  CHECK(!commit(std::move(late_create)));
+  CHECK(commit(std::move(late_create)).value().error().is(Reason::kAlreadyExists));
   auto late_patch = decide(api::Verb::kPatch, api::kConfigMaps, "a", {{"data", {{"k", "late"}}}});
   REQUIRE(patch(api::kConfigMaps, "default", "a", {{"data", {{"other", "2"}}}}));
   CHECK(!commit(std::move(late_patch)));
   CHECK((*get(api::kConfigMaps, "default", "a"))->json()["data"] == Json{{"k", "first"}, {"other", "2"}});
+}
+
+TEST_CASE_FIXTURE(DecidingWorld, "decided write: an exception in its response becomes that write's error") {
+  store::Transaction transaction;
+  transaction.operations.push_back({store::Operation::Kind::kPut, "/other/key", make_bytes("value")});
+  const auto throws = [](int64_t) -> Result<api::Response> { throw std::runtime_error("on purpose"); };
+  const auto result = commit(DecidedWrite(*store, std::move(transaction), throws));
+  CHECK(result->error().is(Reason::kInternalError));
 }
 
 TEST_CASE_FIXTURE(DecidingWorld, "decided write: large objects, companions and scales are committed at once") {

@@ -7,6 +7,12 @@
 
 namespace skerry::registry {
 
+namespace {
+
+constexpr char kQuotaPrefix[] = "/registry/resourcequotas/";
+
+}  // namespace
+
 struct Quotas::Charged {
   api::ObjectPtr quota;
   Json then;  // as it is after the write
@@ -54,17 +60,16 @@ Result<std::vector<Quotas::Charged>> Quotas::charge(const ObjectWrite& write) co
 Status Quotas::add_to(store::Transaction& transaction, const ObjectWrite& write) const {
   for (Charged& charged : TRY(charge(write))) {
     const Encoded encoded = TRY(encode(charged.then, charged.quota->managed_fields(), {}));
-    transaction.operations.push_back({store::Operation::Kind::kPut, "/registry/resourcequotas/" + charged.quota->key(),
-                                      encoded.bytes, charged.quota->meta().revision});
+    transaction.operations.push_back({store::Operation::Kind::kPut, kQuotaPrefix + charged.quota->key(), encoded.bytes,
+                                      charged.quota->meta().revision});
   }
   return {};
 }
 
-std::unique_lock<Mutex> Quotas::turn(const ObjectWrite& write) const {
-  // Who is refused needs none: he is told when it is tried.
-  const auto charged = charge(write);
-  if (!charged || charged->empty()) return {};
-  const std::string ns = api::split_key(write.key).first;
+std::unique_lock<Mutex> Quotas::turn(const store::Transaction& transaction, std::string_view key) const {
+  const auto is_charge = [](const store::Operation& operation) { return operation.key.starts_with(kQuotaPrefix); };
+  if (std::none_of(transaction.operations.begin() + 1, transaction.operations.end(), is_charge)) return {};
+  const std::string ns = api::split_key(key).first;
   return std::unique_lock(turns_[std::hash<std::string>()(ns) % turns_.size()]);
 }
 

@@ -24,9 +24,9 @@ class Quotas final : public Companion {
   // Forbidden where there is not that much left.
   Status add_to(store::Transaction& transaction, const ObjectWrite& write) const override;
 
-  // To be held until `write` is done, if it changes what is left: it is a condition that nobody else does, and of all
-  // who wait for the disk at the same time one alone would get through. Locks nothing for other writes.
-  std::unique_lock<Mutex> turn(const ObjectWrite& write) const;
+  // To be held until the write of `key` is done, if add_to() has charged a quota for it: it is a condition that nobody
+  // else does, and of all who wait for the disk at the same time one alone would get through. Locks nothing otherwise.
+  std::unique_lock<Mutex> turn(const store::Transaction& transaction, std::string_view key) const;
 
  private:
   struct Charged;

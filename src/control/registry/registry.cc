@@ -433,15 +433,20 @@ void Registry::Impl::delete_expired_events() {
   if (expired <= deleted_events_until) return;
   const Collection& events = collection("events");
   std::vector<store::Operation> batch;
-  bool has_failed = false;
-  const auto flush = [&] { has_failed |= !batch.empty() && !commit_deletions(std::exchange(batch, {})); };
+  bool is_complete = true;
+  // Returns whether it makes sense to go on.
+  const auto flush = [&] {
+    if (batch.empty()) return true;
+    const auto done = commit_deletions(std::exchange(batch, {}));
+    is_complete &= done.has_value();
+    return done || done.error().is(Reason::kConflict);
+  };
   for (const api::ObjectPtr& event : objects_in("events", "")) {
     if (event->meta().revision > expired) continue;
     batch.push_back({store::Operation::Kind::kDelete, events.store_key(event->key()), nullptr, event->meta().revision});
-    if (batch.size() == store::Transaction::kBatch) flush();
+    if (batch.size() == store::Transaction::kBatch && !flush()) return;
   }
-  flush();
-  if (!has_failed) deleted_events_until = expired;
+  if (flush() && is_complete) deleted_events_until = expired;
 }
 
 api::Response object_response(api::ObjectPtr object, int code) {

@@ -81,6 +81,7 @@ struct Deferral {
   enum class Reply { kObject, kCreatedObject, kCreatedStatus };
   const Call* call = nullptr;
   Reply reply = Reply::kObject;
+  bool insists_on_name = false;  // It is a create that fails if the name is taken.
 };
 
 struct PutMode {
