@@ -12,7 +12,7 @@ constexpr size_t npos = std::string_view::npos;
 inline size_t skip_string(std::string_view s, size_t at) {
   const char* const end = s.data() + s.size();
   for (const char* next = s.data() + at + 1;; next += 2) {
-    next = find_byte(next, end, [](auto c) { return (c == '"') | (c == '\\'); });
+    next = find_byte(next, end, kEndsPlainText);
     if (next != end && *next == '"') return static_cast<size_t>(next - s.data()) + 1;
     if (end - next < 2) return npos;
   }

@@ -32,11 +32,15 @@ class StringMarker {
     return inside;
   }
 
+  // Whether the next block begins inside a string, and not with an escaped byte.
+  bool is_in_plain_string() const { return continues_ != 0 && escapes_next_ == 0; }
+
  private:
   uint64_t escapes_next_ = 0;  // 1 if the last block ended with an escaping backslash
   uint64_t continues_ = 0;     // all ones if it ended inside a string
 };
 
+inline constexpr auto kEndsPlainText = [](auto c) { return (c == '"') | (c == '\\'); };
 inline constexpr auto kIsBracket = [](auto c) { return ((c | ' ') == '{') | ((c | ' ') == '}'); };
 inline bool opens_container(char c) { return c == '{' || c == '['; }
 
@@ -48,6 +52,7 @@ size_t find_outside_strings(std::string_view text, size_t at, Test test, Stops s
   StringMarker strings;
   std::array<char, 64> last;
   for (; at < text.size(); at += last.size()) {
+    if (strings.is_in_plain_string()) at = find_byte(text.begin() + at, text.end(), kEndsPlainText) - text.begin();
     const char* block = text.data() + at;
     if (text.size() - at < last.size()) {
       last.fill(' ');
