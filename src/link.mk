@@ -37,7 +37,8 @@ $(foreach f,$(MODULES),$(eval $(call module$(if $(call test_srcs,$f),,_no)_test_
 skerry: $(B)/skerry
 # Of a template or inline function that several units use, the linker keeps the copy that it meets first. So the units that
 # are compiled for speed come first.
-$(B)/skerry.full: LINK_FIRST = $(foreach o,$(foreach m,$(MODULES),$(call lib_objs,$m)),$(if $(filter fast%.o,$(notdir $o)),$o))
+FAST_OBJS := $(foreach o,$(foreach m,$(MODULES),$(call lib_objs,$m)),$(if $(filter fast%.o,$(notdir $o)),$o))
+$(B)/skerry.full: LINK_FIRST = $(FAST_OBJS)
 $(B)/skerry.full: $(call lib_objs,app) $(call libs,$(filter-out app,$(MODULES))) $(call http_libs,$(MODULES))
 	$(link)
 	$(Q)$(CHECK_STATIC) $@
@@ -67,7 +68,7 @@ idle-functions: skerry test-tools ## record the functions that an idle server an
 ifeq ($(ARCH)$(if $(LLD_DIR),-lld),amd64-lld)
 TOGETHER += -Wl,--script=$(B)/idle_constants.ld
 $(B)/skerry.full: $(B)/idle_constants.ld
-$(B)/idle_constants.ld: test/tools/idle_constants.py $(IDLE_FUNCTIONS) $(call lib_objs,app) \
+$(B)/idle_constants.ld: test/tools/idle_constants.py $(IDLE_FUNCTIONS) $(FAST_OBJS) $(call lib_objs,app) \
   $(call libs,$(filter-out app,$(MODULES))) $(call http_libs,$(MODULES))
 	$(Q)$(PYTHON) $^ $(foreach l,c stdc++ ssl crypto nghttp2 bpf,$$($(CXX) -print-file-name=lib$l.a)) >$@
 endif

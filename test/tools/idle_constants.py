@@ -83,7 +83,7 @@ class Program:
 def objects_in(path: Path) -> Iterator[tuple[str, bytes]]:
     data = path.read_bytes()
     if not data.startswith(b"!<arch>\n"):
-        yield f"*/{path.name}", data
+        yield f"*/{path.parent.name}/{path.name}", data
         return
     offset, long_names = 8, b""
     while offset < len(data):
