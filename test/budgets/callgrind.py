@@ -1,4 +1,4 @@
-"""A server under callgrind, and the instructions and allocations of all its threads."""
+"""A process under callgrind, and the instructions and allocations of all its threads."""
 import os
 import re
 import shutil
@@ -44,31 +44,33 @@ def has_usual_cpu() -> bool:
     return {"ssse3", "cx16", "avx2"} <= set(Path("/proc/cpuinfo").read_text().split())
 
 
-class CountedServer(Server):
-    """A server without a node. It starts without valgrind, so that its keys and first objects are made quickly."""
+class CountedProcess:
+    """A process of the executable under callgrind. The caller starts it with command(), and then calls attach()."""
 
-    def __init__(self, *flags: str) -> None:
+    def __init__(self) -> None:
         self.profiles = Path(temp_dir())
         self.pipes = f"--vgdb-prefix={self.profiles}/vgdb"
         self.dumps = 0
-        super().__init__(*flags)
+        self.pid = 0
 
-    def restart_under_callgrind(self) -> None:
+    def command(self) -> list[str]:
+        """What takes the executable's place in a command line."""
         valgrind = shutil.which("valgrind")
         if not valgrind:
             raise FileNotFoundError("valgrind is missing: run make deps")
-        self.stop()
         program = str(self.profiles / "skerry")
         sh("objcopy", "--strip-debug", str(WITH_SYMBOLS), program)
-        self.argv[:1] = ["env", "-i", "OPENSSL_CONF=/dev/null", valgrind, "--tool=callgrind", "--instr-atstart=no", "--demangle=no",
-                         "--separate-recs=1", "--compress-strings=no", "--dump-line=no", self.pipes,
-                         f"--callgrind-out-file={self.profiles}/profile", program]
-        self.start(wait=False)
-        self.wait_ready(SECONDS_TO_WAIT)
+        return ["env", "-i", "OPENSSL_CONF=/dev/null", valgrind, "--tool=callgrind", "--instr-atstart=no", "--demangle=no",
+                "--separate-recs=1", "--compress-strings=no", "--dump-line=no", self.pipes,
+                f"--callgrind-out-file={self.profiles}/profile", program]
+
+    def attach(self, pid: int) -> None:
+        """Counting begins here, so that the start is quick."""
+        self.pid = pid
         self._command("instrumentation", "on")
 
     def _command(self, *words: str) -> None:
-        sh("vgdb", self.pipes, f"--pid={self.process.pid}", *words, timeout=SECONDS_TO_WAIT)
+        sh("vgdb", self.pipes, f"--pid={self.pid}", *words, timeout=SECONDS_TO_WAIT)
 
     def take_counts(self) -> Counts:
         """The counts since the last call."""
@@ -80,14 +82,14 @@ class CountedServer(Server):
         """How often each thread has run, or None unless all of them sleep."""
         activity = []
         try:
-            for thread in os.scandir(f"/proc/{self.process.pid}/task"):
+            for thread in os.scandir(f"/proc/{self.pid}/task"):
                 status = Path(thread.path, "status").read_text()
+                if "\nState:\tZ" in status and thread.name == str(self.pid):
+                    raise RuntimeError("the counted process has ended")
                 if "\nState:\tS" not in status:
                     return None
                 activity.append(status[status.index("voluntary_ctxt_switches"):])
         except (FileNotFoundError, ProcessLookupError):
-            if not self.alive():
-                raise RuntimeError("the server has ended: " + self.tail()) from None
             return None
         return activity
 
@@ -96,6 +98,17 @@ class CountedServer(Server):
         deadline, pause = time.monotonic() + SECONDS_TO_WAIT, 0.002
         while (activity := self._activity()) is None or activity != self._activity():
             if time.monotonic() > deadline:
-                raise TimeoutError("the server does not become idle")
+                raise TimeoutError("the counted process does not become idle")
             time.sleep(pause)
             pause = min(1.5 * pause, 0.05)
+
+
+def restart_under_callgrind(server: Server) -> CountedProcess:
+    """A server first starts without valgrind, so that its keys and first objects are made quickly."""
+    counted = CountedProcess()
+    server.stop()
+    server.argv[:1] = counted.command()
+    server.start(wait=False)
+    server.wait_ready(SECONDS_TO_WAIT)
+    counted.attach(server.process.pid)
+    return counted

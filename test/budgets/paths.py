@@ -1,18 +1,15 @@
 """Instructions and allocations for each request of the main paths, through HTTPS and the real store."""
 import http.client
-import itertools
 import json
-import time
-from collections.abc import Callable
 from typing import Any
 
-from .callgrind import SECONDS_TO_WAIT, CountedServer
-from .comparison import Figures
+from lib import Server
 
-ROUNDS, WRITES_PER_ROUND, READS_PER_ROUND = 5, 8, 20
+from .callgrind import SECONDS_TO_WAIT, restart_under_callgrind
+from .comparison import Figures
+from .meter import Meter
+
 STORED_MAPS, WATCHERS, NODES = 100, 10, 50
-# This must exceed every delay with which the server batches work, such as the flight recorder's.
-SECONDS_FOR_DEFERRED_WORK = 0.3
 NAMESPACE = "/api/v1/namespaces/budgets"
 MAPS, PODS = NAMESPACE + "/configmaps", NAMESPACE + "/pods"
 MERGE_PATCH, STRATEGIC_PATCH, APPLY = (f"application/{name}" for name in ("merge-patch+json", "strategic-merge-patch+json", "apply-patch+yaml"))
@@ -22,7 +19,7 @@ TIME = "2026-01-01T00:00:00Z"
 class Client:
     """One connection, which stays open."""
 
-    def __init__(self, server: CountedServer, certificate: tuple[str, str] | None = None) -> None:
+    def __init__(self, server: Server, certificate: tuple[str, str] | None = None) -> None:
         admin = server.dir + "/data/server/tls/client-admin"
         context = server.context(certificate or (admin + ".crt", admin + ".key"))
         self.connection = http.client.HTTPSConnection(server.host, server.port, context=context, timeout=SECONDS_TO_WAIT)
@@ -63,34 +60,8 @@ def node(name: str) -> object:
             "status": {"capacity": resources, "allocatable": resources, "conditions": [{"type": "Ready", "status": "True"}]}}
 
 
-class Meter:
-    def __init__(self, server: CountedServer) -> None:
-        self.server = server
-        self.figures: Figures = {}
-
-    def _settle(self) -> None:
-        self.server.wait_until_asleep()
-        time.sleep(SECONDS_FOR_DEFERRED_WORK)
-        self.server.wait_until_asleep()
-
-    def measure(self, name: str, request: Callable[[int], object], writes: bool = True) -> None:
-        """Calls request(0), request(1) and so on. The second cheapest round counts, because first uses and periodic timers add work."""
-        numbers, rounds = itertools.count(), []
-        per_round, wait = (WRITES_PER_ROUND, self._settle) if writes else (READS_PER_ROUND, self.server.wait_until_asleep)
-        self._settle()
-        self.server.take_counts()
-        for _ in range(ROUNDS):
-            for number in itertools.islice(numbers, per_round):
-                request(number)
-                wait()
-            rounds.append(self.server.take_counts())
-        print(name, "rounds of", per_round, "requests:", ", ".join(f"{r.instructions} ({r.allocations})" for r in rounds), flush=True)
-        self.figures[name + "_instructions"] = round(sorted(r.instructions for r in rounds)[1] / per_round)
-        self.figures[name + "_allocations"] = sorted(r.allocations for r in rounds)[1] / per_round
-
-
-def measure_config_maps(meter: Meter) -> None:
-    client = Client(meter.server)
+def measure_config_maps(meter: Meter, server: Server) -> None:
+    client = Client(server)
     meter.measure("get", lambda n: client.call("GET", f"{MAPS}/map-{n:03}"), writes=False)
     meter.measure("list", lambda n: client.call("GET", MAPS), writes=False)
     meter.measure("create", lambda n: client.call("POST", MAPS, config_map(f"new-{n:03}")))
@@ -98,10 +69,10 @@ def measure_config_maps(meter: Meter) -> None:
     meter.measure("apply", lambda n: client.call("PATCH", f"{MAPS}/map-{n:03}?fieldManager=applier&force=true", config_map(f"map-{n:03}", 2), APPLY))
 
 
-def measure_watch_events(meter: Meter) -> None:
-    client = Client(meter.server)
+def measure_watch_events(meter: Meter, server: Server) -> None:
+    client = Client(server)
     version = client.call("GET", MAPS + "?limit=1")["metadata"]["resourceVersion"]
-    watchers = [Client(meter.server) for _ in range(WATCHERS)]
+    watchers = [Client(server) for _ in range(WATCHERS)]
     watches = [watcher.begin("GET", f"{MAPS}?watch=1&resourceVersion={version}") for watcher in watchers]
 
     def patch_and_receive(n: int) -> None:
@@ -114,23 +85,23 @@ def measure_watch_events(meter: Meter) -> None:
         watcher.connection.close()
 
 
-def measure_pods(meter: Meter) -> None:
-    client = Client(meter.server)
-    certificate = meter.server.join("box")[2]
+def measure_pods(meter: Meter, server: Server) -> None:
+    client = Client(server)
+    certificate = server.join("box")[2]
     if not certificate:
-        raise RuntimeError("a node cannot join: " + meter.server.tail())
-    box = Client(meter.server, certificate)
+        raise RuntimeError("a node cannot join: " + server.tail())
+    box = Client(server, certificate)
     client.call("POST", "/api/v1/nodes", node("box"))
     meter.measure("pod_create", lambda n: client.call("POST", PODS, pod(f"bound-{n:03}", nodeName="box")))
     meter.measure("pod_status", lambda n: box.call("PATCH", f"{PODS}/bound-{n:03}/status", running_status(), STRATEGIC_PATCH))
 
 
-def measure_scheduling(meter: Meter) -> None:
-    client = Client(meter.server)
+def measure_scheduling(meter: Meter, server: Server) -> None:
+    client = Client(server)
     for n in range(NODES):
         client.call("POST", "/api/v1/nodes", node(f"box-{n:02}"))
-    meter.server.until("the nodes take pods", lambda: not any(n["spec"].get("taints") for n in client.call("GET", "/api/v1/nodes")["items"]))
-    watcher = Client(meter.server)
+    server.until("the nodes take pods", lambda: not any(n["spec"].get("taints") for n in client.call("GET", "/api/v1/nodes")["items"]))
+    watcher = Client(server)
     version = client.call("GET", PODS + "?limit=1")["metadata"]["resourceVersion"]
     watch = watcher.begin("GET", f"{PODS}?watch=1&resourceVersion={version}")
 
@@ -144,15 +115,14 @@ def measure_scheduling(meter: Meter) -> None:
 
 
 def measure_paths() -> Figures:
-    server = CountedServer("--node-monitor-grace-period=24h")
+    server = Server("--node-monitor-grace-period=24h")
     server.namespace("budgets")
     client = Client(server)
     for n in range(STORED_MAPS):
         client.call("POST", MAPS, config_map(f"map-{n:03}"))
     client.connection.close()
-    server.restart_under_callgrind()
-    meter = Meter(server)
+    meter = Meter(restart_under_callgrind(server))
     for measure in (measure_config_maps, measure_watch_events, measure_pods, measure_scheduling):
-        measure(meter)
+        measure(meter, server)
     server.kill()
     return meter.figures
