@@ -10,7 +10,7 @@ def failed(measured, budgets):
 
 
 groups = Budgets.load().groups
-check(sorted(groups) == ["idle", "paths"] and all(groups.values()), "both groups have recorded budgets")
+check(sorted(groups) == ["idle", "ingress", "paths"] and all(groups.values()), "all groups have recorded budgets")
 for group, budgets in groups.items():
     names = [name for name, budget in budgets.items() if budget and not name.endswith("_threads")]
     for factor, advice in ((1.04, None), (1.06, "too high"), (0.91, None), (0.89, "make budgets-record")):
