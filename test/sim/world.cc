@@ -300,10 +300,15 @@ void World::make_trouble(Time until) {
        [&] {
          if (server_ == nullptr) return;
          // In the server's process, so that the threads that this starts are killed with it.
-         const auto set_role = [this, server = server_](store::Role role) {
+         // Two of them that start at the same instant run in any order, so each sets the newest role.
+         const auto set_role = [this, server = server_, newest = std::make_shared<store::Role>()](store::Role role) {
            if (server_ != server) return;
-           start(*server_process_, [this, server, role] {
-             if (server_ == server) server->set_role(role);
+           *newest = role;
+           start(*server_process_, [this, server, newest] {
+             for (std::optional<store::Role> set; server_ == server && set != *newest;) {
+               set = *newest;
+               server->set_role(*set);
+             }
            });
          };
          set_role(store::Role::kFollows);
