@@ -133,6 +133,7 @@ class Intents::Survey {
     std::multimap<std::string, std::string> names;  // by the key under which an owner has it
     for (const api::ObjectPtr& application : applications) {
       const api::Meta& meta = application->meta();
+      if (meta.deleting) dropped_.insert(meta.name);  // its owner has already forgotten it
       names.emplace(child_key("skerry.io/v1", "Application", ns_, meta.name), meta.name);
       if (const api::OwnerReference* owner = meta.controller(); owner != nullptr && owner->kind == "HelmChart")
         names.emplace(child_key("helm.cattle.io/v1", "HelmChart", ns_, owner->name), meta.name);
