@@ -1,5 +1,7 @@
 #include <doctest/doctest.h>
 #include <httplib.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 
 #include <atomic>
 #include <filesystem>
@@ -66,6 +68,63 @@ struct Fixture {
     r.timeout = std::chrono::milliseconds(0);
     return r;
   }
+};
+
+// Relays one connection in small segments through a small buffer, which keeps the client's socket full.
+class NarrowLink {
+ public:
+  explicit NarrowLink(int server_port) : listener_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
+    const int segment = 1400, buffer = 16 << 10;
+    REQUIRE(setsockopt(listener_, IPPROTO_TCP, TCP_MAXSEG, &segment, sizeof segment) == 0);
+    REQUIRE(setsockopt(listener_, SOL_SOCKET, SO_RCVBUF, &buffer, sizeof buffer) == 0);
+    socklen_t size = sizeof address_;
+    REQUIRE(::bind(listener_, reinterpret_cast<sockaddr*>(&address_), size) == 0);
+    REQUIRE(getsockname(listener_, reinterpret_cast<sockaddr*>(&address_), &size) == 0);
+    REQUIRE(::listen(listener_, 1) == 0);
+    relay_ = std::thread([this, server_port] { relay(loopback(server_port)); });
+  }
+  ~NarrowLink() {
+    ::shutdown(listener_, SHUT_RDWR);
+    relay_.join();
+    ::close(listener_);
+  }
+
+  std::string url() const { return "https://127.0.0.1:" + std::to_string(ntohs(address_.sin_port)); }
+  // Of the client, which is in this process and has connected.
+  void set_send_buffer(int bytes) const {
+    for (const auto& entry : std::filesystem::directory_iterator("/proc/self/fd")) {
+      const int fd = std::stoi(entry.path().filename());
+      sockaddr_in peer{};
+      socklen_t size = sizeof peer;
+      if (getpeername(fd, reinterpret_cast<sockaddr*>(&peer), &size) == 0 && peer.sin_port == address_.sin_port)
+        REQUIRE(setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &bytes, sizeof bytes) == 0);
+    }
+  }
+
+ private:
+  static sockaddr_in loopback(int port) {
+    return {AF_INET, htons(static_cast<uint16_t>(port)), {htonl(INADDR_LOOPBACK)}, {}};
+  }
+  static void copy(int from, int to) {
+    char bytes[512];
+    for (ssize_t n = 0; (n = ::read(from, bytes, sizeof bytes)) > 0;)
+      if (::send(to, bytes, static_cast<size_t>(n), MSG_NOSIGNAL) != n) break;
+    ::shutdown(to, SHUT_RDWR);
+  }
+  void relay(const sockaddr_in& to) const {
+    const int client = ::accept(listener_, nullptr, nullptr), server = ::socket(AF_INET, SOCK_STREAM, 0);
+    ::shutdown(listener_, SHUT_RDWR);  // a second connection is refused
+    if (client >= 0 && ::connect(server, reinterpret_cast<const sockaddr*>(&to), sizeof to) == 0) {
+      const std::jthread back([&] { copy(server, client); });
+      copy(client, server);
+    }
+    ::close(client);
+    ::close(server);
+  }
+
+  const int listener_;
+  sockaddr_in address_ = loopback(0);
+  std::thread relay_;
 };
 
 template <class F>
@@ -241,4 +300,41 @@ TEST_CASE("stream client: requests that have ended are not reset, so that thousa
     REQUIRE(client.send(post));
   }
   CHECK(f.connections() == 1);
+}
+
+TEST_CASE("stream client: requests arrive whole and watches go on while the socket is full") {
+  Fixture f;
+  const NarrowLink link(f.server.port());
+  const std::string url = link.url();
+  StreamClient client({.tls = f.client_tls(f.alice)});
+  std::atomic<size_t> watched{0};
+  std::atomic<bool> watch_ended{false};
+  const auto watch = client.start({.url = url + "/watch?w", .timeout = {}},
+                                  {.on_chunk = [&](std::string_view chunk) { watched += chunk.size(); },
+                                   .on_end = [&](const Result<ClientResponse>&) { watch_ended = true; }});
+  eventually([&] { return f.stream("w") != nullptr; });
+  constexpr size_t kRounds = 24, kAtOnce = 60, kEventBytes = 1000;
+  for (size_t round = 0; round < kRounds; round++) {
+    link.set_send_buffer(static_cast<int>(4 + round) << 10);  // so that it is full at different frames
+    std::vector<std::string> bodies(kAtOnce), answers(kAtOnce);
+    std::vector<std::promise<std::string>> errors(kAtOnce);
+    std::vector<std::unique_ptr<StreamClient::Handle>> handles;
+    for (size_t i = 0; i < kAtOnce; i++) {
+      // libcurl buffers frames below 1 KiB, such as the last one here, and sends larger ones directly.
+      const size_t size = i % 10 == 0 ? 0 : i % 4 * (16 << 10) + 900;
+      while (bodies[i].size() < size) bodies[i] += std::to_string(bodies[i].size() + i);
+      ClientRequest request{.url = url + "/", .timeout = std::chrono::seconds(60)};
+      if (size > 0) request.method = "POST", request.body = make_bytes(bodies[i]);
+      const auto ended = [&, i](const Result<ClientResponse>& r) { errors[i].set_value(r ? "" : r.error().message); };
+      handles.push_back(client.start(
+          request, {.on_chunk = [&, i](std::string_view chunk) { answers[i] += chunk; }, .on_end = ended}));
+      f.stream("w")->write(std::string(kEventBytes, 'e'));
+    }
+    for (size_t i = 0; i < kAtOnce; i++) {
+      REQUIRE(errors[i].get_future().get() == "");
+      REQUIRE(answers[i] == "alice" + bodies[i]);
+    }
+  }
+  eventually([&] { return watch_ended || watched == kRounds * kAtOnce * kEventBytes; });
+  CHECK(!watch_ended);
 }
