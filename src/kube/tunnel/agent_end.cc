@@ -23,6 +23,13 @@ constexpr milliseconds kLastedLong = seconds(30);
 
 using HandlePtr = std::unique_ptr<http::StreamClient::Handle>;
 
+Status piece_outcome(const Result<http::ClientResponse>& answer) {
+  if (!answer) return answer.error();
+  if (answer->status == 204) return {};
+  return Error(Reason::kServiceUnavailable,
+               "the server has answered with HTTP status " + std::to_string(answer->status));
+}
+
 }  // namespace
 
 // All but the constructor on the loop. What is posted there names tunnels and pieces by numbers that are never used
@@ -58,9 +65,9 @@ struct AgentEnd::Impl {
   void on_call(uint32_t channel, std::string_view whom);
   void send_soon();
   bool send_piece();
-  void on_answer(uint64_t number, bool taken);
+  void on_answer(uint64_t number, const Status& outcome);
   void close();
-  void give_up(milliseconds pause = {});
+  void give_up(std::string_view why, milliseconds pause = {});
 
   const Parts parts;
   const std::shared_ptr<http::EventLoop> loop = std::make_shared<http::EventLoop>();
@@ -97,9 +104,9 @@ bool AgentEnd::Impl::listen() {
   callbacks.on_chunk = [this, number](std::string_view chunk) {
     loop->post([this, number, bytes = std::string(chunk)] { on_bytes(number, bytes); });
   };
-  callbacks.on_end = [this, number](Result<http::ClientResponse>) {
-    loop->post([this, number] {
-      if (is_current(number)) give_up();
+  callbacks.on_end = [this, number](Result<http::ClientResponse> end) {
+    loop->post([this, number, why = end ? "the server has closed it" : end.error().message] {
+      if (is_current(number)) give_up(why);
     });
   };
   auto handle = parts.start(std::move(request), std::move(callbacks));
@@ -112,9 +119,9 @@ void AgentEnd::Impl::on_head(uint64_t number, int status, const std::string& id)
   if (status == 403 || status == 404) {
     LOG_INFO("tunnel",
              "the server does not accept a tunnel (" << status << "): it has to reach this node by its address");
-    return give_up(kAskOldServerAfter);
+    return give_up("refused", kAskOldServerAfter);
   }
-  if (status != 200 || id.empty()) return give_up();
+  if (status != 200 || id.empty()) return give_up("refused");
   tunnel->id = id;
 }
 
@@ -123,7 +130,7 @@ void AgentEnd::Impl::on_bytes(uint64_t number, std::string_view bytes) {
   tunnel->heard += bytes.size();
   if (const Status fed = tunnel->board->feed(bytes); !fed) {
     LOG_WARN("tunnel", "invalid tunnel data from the server: " << fed.error().message);
-    return give_up();
+    return give_up("invalid data");
   }
   send_soon();
   if (std::exchange(tunnel->ack_timed, true)) return;
@@ -186,20 +193,20 @@ bool AgentEnd::Impl::send_piece() {
   const uint64_t number = ++numbers;
   http::StreamClient::Callbacks callbacks;
   callbacks.on_end = [this, number](Result<http::ClientResponse> end) {
-    loop->post([this, number, taken = end && end->status == 204] { on_answer(number, taken); });
+    loop->post([this, number, outcome = piece_outcome(end)] { on_answer(number, outcome); });
   };
   auto handle = parts.start(std::move(request), std::move(callbacks));
-  if (!handle) return give_up(), false;
+  if (!handle) return give_up(handle.error().message), false;
   t.pieces.push_back({number, std::move(*handle), bytes, heard, loop->now()});
   return true;
 }
 
-void AgentEnd::Impl::on_answer(uint64_t number, bool taken) {
+void AgentEnd::Impl::on_answer(uint64_t number, const Status& outcome) {
   if (!tunnel) return;
   auto& pieces = tunnel->pieces;
   const auto piece = std::ranges::find(pieces, number, &Piece::number);
   if (piece == pieces.end()) return;
-  if (!taken) return give_up();
+  if (!outcome) return give_up(outcome.error().message);
   piece->handle.reset();
   tunnel->pace.note(std::chrono::duration_cast<milliseconds>(loop->now() - piece->sent),
                     std::max(piece->bytes, piece->heard));
@@ -211,7 +218,8 @@ void AgentEnd::Impl::close() {
   if (const auto gone = std::move(tunnel)) gone->board->end();
 }
 
-void AgentEnd::Impl::give_up(milliseconds pause) {
+void AgentEnd::Impl::give_up(std::string_view why, milliseconds pause) {
+  if (!tunnel->board->idle()) LOG_WARN("tunnel", "the tunnel has ended with open streams: " << why);
   if (loop->now() - tunnel->begun > kLastedLong && !tunnel->id.empty()) backoff.reset();
   close();
   timers->after(std::max(pause, backoff.next()), [this, latest = numbers] {
