@@ -175,12 +175,7 @@ Status Account::check_claim(const Json& live) {
   for (const Json& entry : json::list_of(json::find(other, "status"), "objects")) {
     if (ObjectId::from_entry(entry).key() != key) continue;
     // An Application that is about to be removed would delete what it takes, also objects that are held.
-    if (siblings_.gives_up(other, ObjectId::of(live)) && !siblings_.is_dropped(application_)) {
-      // Read after the holder's record, which forgets this Application as soon as its deletion has begun.
-      const auto self = context_.client.get(applications_gvr(), self_.ns, self_.name);
-      if (!self && !self.error().is(Reason::kNotFound)) return self.error();
-      if (!self || !(*self)->meta().deleting) continue;
-    }
+    if (siblings_.gives_up(other, ObjectId::of(live)) && !siblings_.is_going(application_)) continue;
     const bool open = ns == self_.ns && (json::boolean(other, {"spec", "suspend"}) || siblings_.is_undecided(other));
     return Error(Reason::kAlreadyExists, "it belongs to the Application " + owner + (open ? kOwnerMayLetGo : ""));
   }

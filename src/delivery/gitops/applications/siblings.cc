@@ -38,7 +38,14 @@ bool Siblings::drops(const Json& application, const ObjectId& id) {
 bool Siblings::gives_up(const Json& owner, const ObjectId& id) {
   if (ObjectId::of(owner).ns != self_.ns || json::boolean(owner, {"spec", "suspend"})) return false;
   // The Application that holds it prunes it only when its successor is healthy.
-  return !json::find(owner, {"metadata", "deletionTimestamp"}).is_null() || drops(owner, id) || is_dropped(owner);
+  return drops(owner, id) || is_going(owner);
+}
+
+bool Siblings::is_going(const Json& application) {
+  if (is_dropped(application)) return true;
+  // Read after the holder's record, which forgets the Application as soon as its deletion has begun.
+  const auto live = client_.get(applications_gvr(), self_.ns, json::str(application, {"metadata", "name"}));
+  return live && (*live)->meta().deleting;
 }
 
 bool Siblings::is_dropped(const Json& application) {

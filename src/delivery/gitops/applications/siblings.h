@@ -25,13 +25,15 @@ class Siblings {
 
   // Whether the Application `owner` is on its way to be without that object, or to be removed itself.
   bool gives_up(const Json& owner, const ObjectId& id);
-  // Whether the Application that owns this one, or what it was translated from, no longer wants it.
-  bool is_dropped(const Json& application);
+  // Whether an Application of this namespace is being deleted now, or is about to be pruned.
+  bool is_going(const Json& application);
   // Whether it has not read its newest files yet.
   bool is_undecided(const Json& application);
 
  private:
   const std::optional<std::set<std::string>>& wanted_by(const Json& application);  // nothing: not known
+  // Whether the Application that owns this one, or what it was translated from, no longer wants it.
+  bool is_dropped(const Json& application);
   bool drops(const Json& application, const ObjectId& id);
   Json find(const api::Gvr& gvr, const std::string& name);
 

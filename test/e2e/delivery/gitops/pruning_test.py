@@ -1,11 +1,13 @@
 #!/usr/bin/env python3
 """GitOps deletes only what the user removed: holds, undecided Applications, containers, the manifests directory."""
 import pathlib
+import socket
 
 from follower import APPS, CORE, OWN, Follower, config, git, manifest
-from lib import check, done
+from lib import IP, check, done
 
 SOURCES = OWN % "kube-system" + "sources/"
+HOOKS = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations"
 TYPO = "---\ndata: {unclosed\n"
 
 
@@ -65,7 +67,8 @@ s.becomes("a limit that allows it", "Synced", name="site")
 check(count("shop") == 0, "ends the hold")
 
 change("site", pruneLimit=None)
-stuck = manifest("batch/v1", "Job", "stuck", spec={"template": {"spec": {"restartPolicy": "Never", "containers": [{"name": "c", "image": "none"}]}}})
+NEVER_RUNS = {"template": {"spec": {"restartPolicy": "Never", "containers": [{"name": "c", "image": "none"}]}}}
+stuck = manifest("batch/v1", "Job", "stuck", spec=NEVER_RUNS)
 s.becomes("a commit replaces everything and does not become healthy", "Progressing", s.push({"depot/all.yaml": many("store") + stuck}), "site")
 s.becomes("so the next one is held", "PruneHeld", s.push({"depot/all.yaml": many("store") + many("annex")}), "site")
 check(s.gitops("sync", "--prune", "site")[0] == 0 and count("depot") == 0, "until it is confirmed")
@@ -131,12 +134,29 @@ def child(name, path):
     return manifest("skerry.io/v1", "Application", name, ns="kube-system", spec={"source": "repo", "path": path, "targetNamespace": "default"})
 
 
-s.push({"root/child.yaml": child("old", "shop"), "root/own.yaml": config("own")})
+gate = manifest("batch/v1", "Job", "gate", spec={**NEVER_RUNS, "managedBy": "example.com/test"})
+NOON = "2026-01-01T12:00:00Z"
+COMPLETE = {"startTime": NOON, "completionTime": NOON, "succeeded": 1, "conditions": [{"type": kind, "status": "True"} for kind in ("SuccessCriteriaMet", "Complete")]}
+s.push({"root/child.yaml": child("old", "former"), "root/own.yaml": config("own"), "former/all.yaml": config("first") + many("shop")})
 application("root")
 s.becomes("is installed", "Synced", name="root")
-s.becomes("its child is renamed, and the old one not yet pruned", "Synced", s.push({"root/child.yaml": child("new", "shop") + stuck}), "new")
-s.becomes("the new one gets a wrong path", "PruneDeferred", s.push({"root/child.yaml": child("new", "office") + stuck}), "new", says="old wants")
-s.push({"root/child.yaml": child("new", "office")})
+s.becomes("its child is renamed, and the old one not yet pruned", "Synced", s.push({"root/child.yaml": child("new", "shop") + gate}), "new")
+s.becomes("the new one gets a wrong path", "PruneDeferred", s.push({"root/child.yaml": child("new", "office") + gate}), "new", says="old wants")
+# A webhook that does not answer stops a pass of the old one at its first object, so that the pass outlasts the pruning.
+with socket.create_server((IP, 0)) as silent:
+    silent.settimeout(90)
+    s.must("POST", HOOKS, {"metadata": {"name": "silent"}, "webhooks": [{
+        "name": "silent.example.com", "sideEffects": "None", "admissionReviewVersions": ["v1"], "timeoutSeconds": 30, "failurePolicy": "Ignore",
+        "clientConfig": {"url": "https://%s:%d/" % silent.getsockname()}, "matchConditions": [{"name": "first", "expression": "object.metadata.name == 'first'"}],
+        "rules": [{"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["configmaps"]}]}]})
+    s.must("DELETE", CORE + "configmaps/first")
+    with silent.accept()[0]:
+        s.patch("/apis/batch/v1/namespaces/default/jobs/gate/status", {"status": COMPLETE})
+        s.until("the old one is being deleted", lambda: "deletionTimestamp" in s.get(APPS + "old")["metadata"])
+        s.until("and its owner has forgotten it", lambda: all(entry["name"] != "old" for entry in s.get(APPS + "root")["status"]["objects"]))
+        change("new", timeout="20m")
+        s.becomes("the new one leaves no objects to it", "PruneDeferred", name="new", says="old wants")
+        s.must("DELETE", HOOKS + "/silent")
 s.until("the old one is pruned", lambda: not s.get(APPS + "old"))
 s.becomes("the objects are held", "PruneHeld", name="new")
 check(count("shop") == 6, "and were not deleted with the old one")
@@ -155,7 +175,7 @@ s.becomes("an object is rendered before its CRD exists", "Progressing", s.push({
 s.becomes("which another Application brings", "Synced", s.push({"a/base.yaml": CRD + manifest("v1", "Namespace", "shared", MAY_GO)}), "renamed")
 uid = s.until("it is created", lambda: s.get(TILL))["metadata"]["uid"]
 s.becomes("it gets another version", "Synced", s.push({"b/till.yaml": manifest("example.com/v2", "Till", "till") + config("inside", ns="shared")}), "b")
-check(s.get(TILL).get("metadata", {}).get("uid") == uid and "DriftRepaired" not in s.kubectl("get", "events", "-A"), "and is the same object")
+check(s.get(TILL).get("metadata", {}).get("uid") == uid and "DriftRepaired" not in s.kubectl("events", "-n", "kube-system", "--for", "applications.skerry.io/b"), "and is the same object")
 s.becomes("the CRD and a namespace are removed", "Synced", s.push({"a/base.yaml": None}), "renamed")
 for path in "/api/v1/namespaces/shared", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/tills.example.com":
     check("deletionTimestamp" not in s.get(path).get("metadata", {"deletionTimestamp": 1}), path + " stays for another Application's objects")
