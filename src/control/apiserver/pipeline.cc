@@ -116,16 +116,21 @@ Result<api::Response> Pipeline::carry_out(api::Request request, const Passage& p
   } catch (const std::exception& e) {
     LOG_ERROR("apiserver", "internal error: " << e.what());
     if (record != nullptr) record->panicked(e.what());
-    return internal_error(std::string("Internal error occurred: ") + e.what());
+    return registry::internal_error_of(e);
   }
 }
 
 Result<api::Response> Pipeline::to_registry(const api::ResourcePtr& row, api::Request request, const Passage& passage) {
+  registry::Hooks hooks;
+  hooks.warn = [&](const std::vector<std::string>& texts) { passage.warnings.add(texts); };
+  hooks.caught_up = true;
+  hooks.delivery = passage.delivery;
+  hooks.decided = passage.decided;
+  if (request.verb == api::Verb::kGet) return p_.registry.execute(row, std::move(request), hooks);
   // The body goes to the registry; admission looks at the rest.
   Json body = std::move(request.body);
   const api::Request asked = request;
   request.body = std::move(body);
-  registry::Hooks hooks;
   hooks.mutate = [&](api::Verb operation, Json& object, const Json* old, api::ManagedTexts managed) {
     return mutate({asked, *row, operation, &object, old, {}, managed}, object, passage);
   };
@@ -137,10 +142,6 @@ Result<api::Response> Pipeline::to_registry(const api::ResourcePtr& row, api::Re
     create.verb = api::Verb::kCreate;
     return authorize(create);
   };
-  hooks.warn = [&](const std::vector<std::string>& texts) { passage.warnings.add(texts); };
-  hooks.caught_up = true;
-  hooks.delivery = passage.delivery;
-  hooks.decided = passage.decided;
   return p_.registry.execute(row, std::move(request), hooks);
 }
 

@@ -75,11 +75,8 @@ Result<int> serve_metrics(const http::Request& request, http::ResponseWriter& wr
   return 200;
 }
 
-}  // namespace
-
-Result<api::Request> ResourcePaths::make_request(const http::Request& request, const Route& route,
-                                                 const api::UserInfo& user) const {
-  api::Request out = addressed(request, route, user);
+// Completes what addressed() has made.
+Status add_options_and_body(const http::Request& request, const Route& route, api::Request& out) {
   out.user_agent = std::string(request.headers.get("User-Agent"));
   if (!request.raw_query.empty()) out.options = TRY(parse_options(request.query()));
   if (!request.body.empty() && request.headers.has("Content-Encoding"))
@@ -118,8 +115,10 @@ Result<api::Request> ResourcePaths::make_request(const http::Request& request, c
     selector += (selector.empty() ? "metadata.name=" : ",metadata.name=") + out.name;
     out.name.clear();
   }
-  return out;
+  return {};
 }
+
+}  // namespace
 
 Status ResourcePaths::authorize(const http::Request& request, const Route& route, const Asker& asker) const {
   return pipeline_.authorize(addressed(request, route, asker.user), asker.record.get());
@@ -144,12 +143,12 @@ Status ResourcePaths::reserve_for_work(const Route& route, const Json& body, Wor
 
 Result<int> ResourcePaths::serve(const http::Request& request, http::ResponseWriter& writer, const Route& route,
                                  const Asker& asker, UnfinishedWrite& unfinished) {
-  const api::UserInfo& user = asker.user;
+  api::Request asked = addressed(request, route, asker.user);
   // Who may not do it learns nothing else, not even that the body is wrong.
-  TRY(authorize(request, route, asker));
+  TRY(pipeline_.authorize(asked, asker.record.get()));
   if (MetricsApi::serves(route.gvr.group, route.gvr.version))
     return serve_metrics(request, writer, route, asker, pipeline_.metrics());
-  api::ResourcePtr row = TRY(pipeline_.row_of(addressed(request, route, user)));
+  api::ResourcePtr row = TRY(pipeline_.row_of(asked));
   if (const auto warning = deprecation(*row); !warning.empty())
     writer.headers().add("Warning", warning_header(warning));
   Form form = TRY(form_for(request, *row));
@@ -160,7 +159,7 @@ Result<int> ResourcePaths::serve(const http::Request& request, http::ResponseWri
   if (request.query().has("pretty") && request.query().get("pretty") != "false" && request.query().get("pretty") != "0")
     form.pretty = true;
   TRY(asker.memory.resize(cost_to_parse(request.headers.get("Content-Type"), request.body)));
-  api::Request asked = TRY(make_request(request, route, user));
+  TRY(add_options_and_body(request, route, asked));
   TRY(reserve_for_work(route, asked.body, asker.memory));
   if (route.verb == api::Verb::kWatch) return serve_watch(request, writer, std::move(asked), asker);
 

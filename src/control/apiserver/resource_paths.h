@@ -52,7 +52,6 @@ class ResourcePaths {
 
  private:
   friend class WatchSession;
-  Result<api::Request> make_request(const http::Request& request, const Route& route, const api::UserInfo& user) const;
   Status reserve_for_work(const Route& route, const Json& body, WorkBudget::Share& memory) const;
   Result<int> serve_watch(const http::Request& request, http::ResponseWriter& writer, api::Request asked,
                           const Asker& asker);

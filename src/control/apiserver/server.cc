@@ -20,6 +20,7 @@
 #include "control/apiserver/system_paths.h"
 #include "control/apiserver/tunnel_paths.h"
 #include "control/apiserver/usage/metrics_api.h"
+#include "control/registry/messages.h"
 #include "kube/api/node_terms.h"
 #include "kube/api/servers.h"
 #include "kube/auth/node_authorizer.h"
@@ -335,7 +336,7 @@ void Server::State::handle(const http::Request& request, http::ResponseWriter& w
       return dispatch(request, writer, route, unfinished);
     } catch (const std::exception& e) {
       LOG_ERROR("apiserver", request.method << " " << request.raw_path << ": " << e.what());
-      return internal_error(std::string("Internal error occurred: ") + e.what());
+      return registry::internal_error_of(e);
     }
   }();
   if (outcome && !*outcome) return;

@@ -1,6 +1,7 @@
 #include "control/apiserver/unfinished_write.h"
 
 #include "control/apiserver/render.h"
+#include "control/registry/messages.h"
 #include "lib/base/log.h"
 
 namespace skerry::apiserver {
@@ -14,7 +15,7 @@ Result<int> send_written(const Result<api::Response>& response, const Unfinished
   return response->code;
 } catch (const std::exception& e) {
   LOG_ERROR("apiserver", "cannot answer a write: " << e.what());
-  return internal_error(std::string("Internal error occurred: ") + e.what());
+  return registry::internal_error_of(e);
 }
 
 }  // namespace

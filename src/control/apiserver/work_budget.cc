@@ -22,8 +22,7 @@ size_t cost_of_head(const http::Request& request) {
 // Exact only where there are many.
 size_t count_values(std::string_view json) {
   constexpr size_t kFew = 500;
-  const size_t at_most = json::extent_at_most(json).values;
-  return at_most <= kFew ? at_most : json::extent_of_text(json).values;
+  return json::extent_up_to(json, {.values = kFew, .depth = kFew}).values;
 }
 
 // With memchr, which is much faster than std::count where the character is rare.

@@ -3,6 +3,8 @@
 #include <exception>
 #include <string>
 
+#include "control/registry/messages.h"
+
 namespace skerry::registry {
 namespace {
 
@@ -10,7 +12,7 @@ namespace {
 Result<api::Response> respond_safely(const DecidedWrite::Respond& respond, int64_t revision) try {
   return respond(revision);
 } catch (const std::exception& e) {
-  return internal_error(std::string("Internal error occurred: ") + e.what());
+  return internal_error_of(e);
 }
 
 }  // namespace

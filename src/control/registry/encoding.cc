@@ -64,8 +64,7 @@ Result<Encoded> encode(Json& object, std::string_view managed, Selectable select
   e.meta = indexed_meta(object, selectable);
   e.bytes = make_bytes(api::encode_object(object, managed));
   // A request's parts are bounded, not what they become together.
-  json::Extent extent = json::extent_at_most(*e.bytes);
-  if (extent.depth > kMaxStoredDepth || extent.values > kMaxStoredValues) extent = json::extent_of_text(*e.bytes);
+  const json::Extent extent = json::extent_up_to(*e.bytes, {.values = kMaxStoredValues, .depth = kMaxStoredDepth});
   if (extent.depth > kMaxStoredDepth) return Error(Reason::kBadRequest, "the object is nested too deeply");
   if (extent.values > kMaxStoredValues) return json::too_many_values(kMaxStoredValues);
   // It would be listed by another name than it is found by.

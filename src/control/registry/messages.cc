@@ -43,6 +43,10 @@ Error forbidden(const api::Resource& row, std::string_view name, std::string_vie
 
 Error bad_request(std::string message) { return {Reason::kBadRequest, std::move(message)}; }
 
+Error internal_error_of(const std::exception& exception) {
+  return internal_error(std::string("Internal error occurred: ") + exception.what());
+}
+
 Error wrong_method() {
   return Error(Reason::kMethodNotAllowed, "the server does not allow this method on the requested resource");
 }

@@ -1,6 +1,7 @@
 // The Errors of the registry, in Kubernetes' words.
 #pragma once
 
+#include <exception>
 #include <string>
 #include <string_view>
 
@@ -18,6 +19,7 @@ Error stale(const api::Resource& row, std::string_view name);  // "the object ha
 Error forbidden(const api::Resource& row, std::string_view name, std::string_view why);
 Error bad_request(std::string message);
 Error wrong_method();
+Error internal_error_of(const std::exception& exception);
 Error too_old(int64_t asked, int64_t oldest);
 Error too_large(int64_t asked, int64_t current);
 Error without_majority(std::string_view why = "");

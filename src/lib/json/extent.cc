@@ -38,6 +38,11 @@ Extent extent_at_most(std::string_view text) {
   return {.values = values, .keys = values, .bytes = text.size(), .depth = openings};
 }
 
+Extent extent_up_to(std::string_view text, const Extent& enough) {
+  const Extent bound = extent_at_most(text);
+  return bound.values <= enough.values && bound.depth <= enough.depth ? bound : extent_of_text(text);
+}
+
 Extent extent_of(const Json& value) {
   Extent sum{.values = 1};
   auto add = [&](const Json& part) {

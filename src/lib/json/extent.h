@@ -25,6 +25,8 @@ struct Extent {
 Extent extent_of_text(std::string_view text);
 // An upper bound that also counts the punctuation in strings, and takes a fraction of the time.
 Extent extent_at_most(std::string_view text);
+// That upper bound if its values and depth are within `enough`, and otherwise the exact extent.
+Extent extent_up_to(std::string_view text, const Extent& enough);
 Extent extent_of(const Json& value);
 
 // What the body of one request may hold: three times as much as the largest objects that Kubernetes' users have, and no

@@ -63,6 +63,9 @@ TEST_CASE("scan: escapes and brackets in strings count for nothing, wherever a b
     for (const std::string& written : {text, value.dump(1)}) {
       const Extent counted = extent_of_text(written), bound = extent_at_most(written);
       REQUIRE((bound.values >= real.values && bound.keys >= real.keys && bound.depth >= real.depth));
+      REQUIRE(extent_up_to(written, bound).values == bound.values);
+      REQUIRE(extent_up_to(written, {.values = bound.values - 1, .depth = bound.depth}).values == real.values);
+      REQUIRE(extent_up_to(written, {.values = bound.values, .depth = bound.depth - 1}).depth == real.depth);
       REQUIRE(std::tie(counted.values, counted.keys, counted.depth) == std::tie(real.values, real.keys, real.depth));
     }
   }
