@@ -15,12 +15,6 @@ namespace {
 
 constexpr int kTriesAgainstWriters = 5;
 
-Result<Json> value_if_there(const Result<api::ObjectPtr>& found) {
-  if (found) return (*found)->json();
-  if (found.error().is(Reason::kNotFound)) return Json();
-  return found.error();
-}
-
 // The server quotes what it refuses.
 Error without_values(Error error) {
   const bool quotes = error.is(Reason::kInvalid) || error.is(Reason::kBadRequest) ||
@@ -175,7 +169,7 @@ Status Account::check_claim(const Json& live) {
   for (const Json& entry : json::list_of(json::find(other, "status"), "objects")) {
     if (ObjectId::from_entry(entry).key() != key) continue;
     // An Application that is about to be removed would delete what it takes, also objects that are held.
-    if (siblings_.gives_up(other, ObjectId::of(live)) && !siblings_.is_going(application_)) continue;
+    if (TRY(siblings_.gives_up(other, ObjectId::of(live))) && !TRY(siblings_.is_going(application_))) continue;
     const bool open = ns == self_.ns && (json::boolean(other, {"spec", "suspend"}) || siblings_.is_undecided(other));
     return Error(Reason::kAlreadyExists, "it belongs to the Application " + owner + (open ? kOwnerMayLetGo : ""));
   }

@@ -8,14 +8,19 @@
 
 namespace skerry::gitops {
 
+Result<Json> value_if_there(const Result<api::ObjectPtr>& found) {
+  if (found) return (*found)->json();
+  if (found.error().is(Reason::kNotFound)) return Json();
+  return found.error();
+}
+
 bool has_expected_revision(const Json& application, const Json& source) {
   return json::boolean(source, {"spec", "suspend"}) ||
          json::str(application, {"status", "revision"}).ends_with(annotation_in(source, kExpectedRevision));
 }
 
 Json Siblings::find(const api::Gvr& gvr, const std::string& name) {
-  const auto found = client_.get(gvr, self_.ns, name);
-  return found ? (*found)->json() : Json();
+  return value_if_there(client_.get(gvr, self_.ns, name)).value_or(Json());
 }
 
 const std::optional<std::set<std::string>>& Siblings::wanted_by(const Json& application) {
@@ -35,30 +40,31 @@ bool Siblings::drops(const Json& application, const ObjectId& id) {
   return wanted && !wanted->contains(id.key()) && std::any_of(has.begin(), has.end(), is_it);
 }
 
-bool Siblings::gives_up(const Json& owner, const ObjectId& id) {
+Result<bool> Siblings::gives_up(const Json& owner, const ObjectId& id) {
   if (ObjectId::of(owner).ns != self_.ns || json::boolean(owner, {"spec", "suspend"})) return false;
   // The Application that holds it prunes it only when its successor is healthy.
-  return drops(owner, id) || is_going(owner);
+  return drops(owner, id) || TRY(is_going(owner));
 }
 
-bool Siblings::is_going(const Json& application) {
-  if (is_dropped(application)) return true;
+Result<bool> Siblings::is_going(const Json& application) {
+  if (TRY(is_dropped(application))) return true;
   // Read after the holder's record, which forgets the Application as soon as its deletion has begun.
-  const auto live = client_.get(applications_gvr(), self_.ns, json::str(application, {"metadata", "name"}));
-  return live && (*live)->meta().deleting;
+  const std::string name = json::str(application, {"metadata", "name"});
+  const Json live = TRY(value_if_there(client_.get(applications_gvr(), self_.ns, name)));
+  return !json::find(live, {"metadata", "deletionTimestamp"}).is_null();
 }
 
-bool Siblings::is_dropped(const Json& application) {
+Result<bool> Siblings::is_dropped(const Json& application) {
   Json held = application;
   for (const Json& reference : json::list_of(json::find(application, "metadata"), "ownerReferences"))
-    if (json::str(reference, "kind") == "HelmChart") held = find(helm_charts_gvr(), json::str(reference, "name"));
+    if (json::str(reference, "kind") == "HelmChart")
+      held = TRY(value_if_there(client_.get(helm_charts_gvr(), self_.ns, json::str(reference, "name"))));
   if (Json owner = translator_.owner_of(application); !owner.is_null()) held = std::move(owner);
   const std::string mark = annotation_in(held, kApplicationMark);
   const auto [ns, name] = api::split_key(mark);
   if (ns.empty() || name.empty()) return false;
-  const auto holder = client_.get(applications_gvr(), ns, name);
-  return holder && !json::boolean((*holder)->json(), {"spec", "suspend"}) &&
-         drops((*holder)->json(), ObjectId::of(held));
+  const Json holder = TRY(value_if_there(client_.get(applications_gvr(), ns, name)));
+  return !holder.is_null() && !json::boolean(holder, {"spec", "suspend"}) && drops(holder, ObjectId::of(held));
 }
 
 bool Siblings::is_undecided(const Json& application) {

@@ -13,6 +13,9 @@
 
 namespace skerry::gitops {
 
+// Null if the object was not found. Other errors stay errors.
+Result<Json> value_if_there(const Result<api::ObjectPtr>& found);
+
 // On a Source: how the revision ends that it has, or is about to be supplied with. Who supplies several as one change
 // writes it on all of them first.
 inline constexpr char kExpectedRevision[] = "skerry.io/expected-revision";
@@ -24,16 +27,16 @@ class Siblings {
       : client_(client), sources_(sources), releases_(releases), translator_(translator), self_(std::move(self)) {}
 
   // Whether the Application `owner` is on its way to be without that object, or to be removed itself.
-  bool gives_up(const Json& owner, const ObjectId& id);
+  Result<bool> gives_up(const Json& owner, const ObjectId& id);
   // Whether an Application of this namespace is being deleted now, or is about to be pruned.
-  bool is_going(const Json& application);
+  Result<bool> is_going(const Json& application);
   // Whether it has not read its newest files yet.
   bool is_undecided(const Json& application);
 
  private:
   const std::optional<std::set<std::string>>& wanted_by(const Json& application);  // nothing: not known
   // Whether the Application that owns this one, or what it was translated from, no longer wants it.
-  bool is_dropped(const Json& application);
+  Result<bool> is_dropped(const Json& application);
   bool drops(const Json& application, const ObjectId& id);
   Json find(const api::Gvr& gvr, const std::string& name);
 
