@@ -17,7 +17,7 @@ namespace {
 constexpr uint64_t kChunkBytes = 128 << 10;
 constexpr uint64_t kChunksUnderWay = 6;
 // In election time-outs.
-constexpr uint64_t kResendAfter = 2, kPauseAfterFailure = 10, kGiveUpAfter = 60;
+constexpr uint64_t kResendAfter = 2, kLatestResend = 20, kPauseAfterFailure = 10, kGiveUpAfter = 60;
 
 }  // namespace
 
@@ -57,6 +57,7 @@ void Transfers::receive(uint64_t now, MemberId from, Message message) {
   const auto found = out_.find(from);
   if (found == out_.end() || found->second.chunk.round != message.round) return;
   Outgoing& out = found->second;
+  if (out.file) out.due = resend_due(now, out);
   out.heard = now;
   out.failed |= message.rejected != 0;
   out.ended |= message.granted || out.failed;
@@ -64,7 +65,12 @@ void Transfers::receive(uint64_t now, MemberId from, Message message) {
   // Less than before: it has started anew, or the answer is late.
   out.sent = message.offset < out.answered ? message.offset : std::max(out.sent, message.offset);
   out.answered = message.offset;
-  out.due = now + kResendAfter * consensus_.settings().election_ms;
+}
+
+// Twice the last silence. On a slow link a chunk takes seconds, and copies of it would only delay the next ones.
+uint64_t Transfers::resend_due(uint64_t now, const Outgoing& out) const {
+  const uint64_t election_ms = consensus_.settings().election_ms, silence = now - std::min(now, out.heard);
+  return now + std::clamp(2 * silence, kResendAfter * election_ms, kLatestResend * election_ms);
 }
 
 void Transfers::answer(MemberId to, uint64_t round, uint64_t offset, bool done, bool gives_up) {
@@ -168,7 +174,7 @@ void Transfers::send(uint64_t now, MemberId member, Outgoing& out) {
   }
   if (now >= out.due) {  // once all is there, an empty chunk asks whether it has been installed
     out.sent = out.answered;
-    out.due = now + kResendAfter * election_ms;
+    out.due = resend_due(now, out);
   }
   Message chunk = out.chunk;
   chunk.offset = out.sent;

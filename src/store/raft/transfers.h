@@ -60,6 +60,7 @@ class Transfers {
     bool whole = false;
   };
   uint64_t due_of(MemberId member, const Outgoing& out) const;
+  uint64_t resend_due(uint64_t now, const Outgoing& out) const;
   void make(uint64_t now, MemberId member);
   void send(uint64_t now, MemberId member, Outgoing& out);
   void store(uint64_t now, MemberId from, const Message& chunk);
