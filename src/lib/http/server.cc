@@ -43,6 +43,7 @@ void tune(int fd) {
   setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle, sizeof idle);
   setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &interval, sizeof interval);
   setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &count, sizeof count);
+  limit_unsent_bytes(fd);
 }
 
 Result<int> listen_tcp(const std::string& address, uint16_t port) {

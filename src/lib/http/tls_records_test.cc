@@ -350,3 +350,25 @@ TEST_CASE("tls records: an end that arrives with data is announced, and nothing 
   CHECK(pair.server.read(buffer, sizeof buffer, n) == RecordsIo::kEnd);
   CHECK(!pair.server.has_buffered());
 }
+
+TEST_CASE("transport: half a record does not count as buffered, also after a write") {
+  const TestCertificate ca = make_test_ca("ca"), leaf = make_test_certificate(ca, "leaf");
+  int pair[2];
+  REQUIRE(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, pair) == 0);
+  Transport server(pair[0]), client(pair[1]);
+  REQUIRE(server.use_tls(*make_server_context({leaf.cert_pem, leaf.key_pem, ""}), true));
+  REQUIRE(client.use_tls(*make_client_context({ca.cert_pem, "", ""}), false));
+  for (int i = 0; i < 3; i++) {
+    client.handshake();
+    server.handshake();
+  }
+  REQUIRE(client.handshake() == RecordsIo::kDone);
+  const std::string_view half("\x17\x03\x03\x00\x40partial", 12);
+  REQUIRE(::send(server.fd(), half.data(), half.size(), 0) == std::ssize(half));
+  char buffer[64] = {};
+  size_t n = 0;
+  REQUIRE(client.read(buffer, sizeof buffer, n) == RecordsIo::kWantRead);
+  const iovec part{buffer, sizeof buffer};
+  while (client.write(&part, 1, nullptr, n) == RecordsIo::kDone) continue;
+  CHECK(!client.has_buffered());  // or its stream would wake itself until the rest has come
+}

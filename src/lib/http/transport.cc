@@ -1,6 +1,7 @@
 #include "lib/http/transport.h"
 
 #include <arpa/inet.h>
+#include <netinet/tcp.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
@@ -28,10 +29,16 @@ bool is_address(const std::string& name) {
 
 }  // namespace
 
+void limit_unsent_bytes(int fd) {
+  const int bytes = 128 << 10;
+  (void)setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &bytes, sizeof bytes);
+}
+
 Transport::Transport(Transport&& other) noexcept
     : fd_(std::exchange(other.fd_, -1)),
       ssl_(std::exchange(other.ssl_, nullptr)),
-      records_(std::exchange(other.records_, nullptr)) {}
+      records_(std::exchange(other.records_, nullptr)),
+      ssl_awaits_input_(other.ssl_awaits_input_) {}
 
 Transport& Transport::operator=(Transport&& other) noexcept {
   if (this != &other) {
@@ -39,6 +46,7 @@ Transport& Transport::operator=(Transport&& other) noexcept {
     fd_ = std::exchange(other.fd_, -1);
     ssl_ = std::exchange(other.ssl_, nullptr);
     records_ = std::exchange(other.records_, nullptr);
+    ssl_awaits_input_ = other.ssl_awaits_input_;
   }
   return *this;
 }
@@ -117,6 +125,7 @@ Transport::Io Transport::read(char* buffer, size_t capacity, size_t& n) {
   if (ssl_) {
     ERR_clear_error();
     int result = SSL_read(ssl_, buffer, static_cast<int>(std::min<size_t>(capacity, INT_MAX)));
+    ssl_awaits_input_ = result <= 0 && SSL_want_read(ssl_);
     if (result <= 0) return ssl_result(result);
     n = static_cast<size_t>(result);
     return Io::kDone;
@@ -182,7 +191,7 @@ std::string_view Transport::protocol() const {
 bool Transport::has_buffered() const {
   if (records_) return records_->has_buffered();
   // Half a record is pending too, but reading again brings nothing until the socket has the rest.
-  return ssl_ && SSL_has_pending(ssl_) == 1 && !SSL_want_read(ssl_);
+  return ssl_ && SSL_has_pending(ssl_) == 1 && !ssl_awaits_input_;
 }
 
 void Transport::shutdown_write() {

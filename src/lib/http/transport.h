@@ -50,6 +50,11 @@ class Transport {
   // Both are owned, and at most one is set.
   ssl_st* ssl_ = nullptr;
   TlsRecords* records_ = nullptr;
+  bool ssl_awaits_input_ = false;  // OpenSSL's last read found nothing. SSL_want_read() forgets that at a write.
 };
+
+// For the connections of clients. By default the kernel takes megabytes, and has room again only when a third of them
+// is sent: a slow reader then looks like one that reads nothing.
+void limit_unsent_bytes(int fd);
 
 }  // namespace skerry::http

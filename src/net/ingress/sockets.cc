@@ -7,6 +7,8 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "lib/http/transport.h"
+
 namespace skerry::ingress {
 namespace {
 
@@ -33,7 +35,8 @@ Result<os::Fd> open_port(Port port) {
     set_option(fd, both ? IPPROTO_IPV6 : IPPROTO_IP, both ? IPV6_RECVPKTINFO : IP_PKTINFO);
   } else {
     set_option(fd, SOL_SOCKET, SO_REUSEADDR);  // with UDP it would share the port
-    set_option(fd, IPPROTO_TCP, TCP_NODELAY);  // connections inherit it
+    set_option(fd, IPPROTO_TCP, TCP_NODELAY);  // connections inherit both
+    http::limit_unsent_bytes(fd.get());
   }
   const os::SocketAddress address(IpAddress::from_bytes(std::string(both ? 16 : 4, '\0')), port.number);
   if (::bind(fd.get(), address.get(), address.size()) == 0 && (port.udp || ::listen(fd.get(), SOMAXCONN) == 0))
