@@ -429,7 +429,8 @@ KubeletServer::KubeletServer(KubeletServerOptions options, KubeletRoutes routes,
   server.tls = std::move(options.tls);
   server.max_threads = 4;
   server.max_connections = 4000;
-  server.max_waiting_bytes = 32 << 20;  // A route may accept bodies from unauthenticated clients.
+  server.write_timeout = std::chrono::minutes(10);  // The API server relays, and has a shorter one for its client.
+  server.max_waiting_bytes = 32 << 20;              // A route may accept bodies from unauthenticated clients.
   server.error_body = [](int status, std::string_view message) {
     Error error(Reason::kUnknown, std::string(message));
     error.code = status;

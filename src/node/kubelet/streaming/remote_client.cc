@@ -1,5 +1,7 @@
 #include "node/kubelet/streaming/remote_client.h"
 
+#include <atomic>
+
 #include "lib/base/strings.h"
 #include "lib/base/thread.h"
 #include "lib/http/spdy.h"
@@ -9,6 +11,7 @@ namespace skerry::agent {
 namespace {
 
 constexpr size_t kMaxWaiting = 1 << 20;  // output that may wait for the client before the process is held up
+constexpr size_t kBytesPerPong = 64 << 10;
 
 // "v4.channel.k8s.io" and later speak Status objects; older ones plain text, and nothing for success.
 bool speaks_status(std::string_view protocol) { return starts_with(protocol, "v4.") || starts_with(protocol, "v5."); }
@@ -198,11 +201,21 @@ class WsRemote final : public RemoteClient, public std::enable_shared_from_this<
 
   bool write(Channel channel, bool wanted, std::string_view bytes) {
     if (!wanted) return !socket_->stream().closed();
+    count_for_pong(bytes.size());
     return send(channel, bytes) && socket_->stream().wait_pending_at_most(kMaxWaiting);
+  }
+
+  // kubectl gives up after a minute without a pong, and on a slow link its pings and our answers wait behind megabytes
+  // of data. So the data itself brings pongs, which RFC 6455 allows without a ping.
+  void count_for_pong(size_t bytes) {
+    const size_t before = bytes_moved_.fetch_add(bytes);
+    if (before % kBytesPerPong + bytes >= kBytesPerPong && starts_with(socket_->protocol(), "v5."))
+      socket_->send(http::WsOpcode::kPong, "");
   }
 
   void on_message(std::string_view payload) {
     if (payload.empty()) return;
+    count_for_pong(payload.size());
     auto channel = static_cast<uint8_t>(payload[0]);
     std::string decoded;
     payload.remove_prefix(1);
@@ -223,6 +236,7 @@ class WsRemote final : public RemoteClient, public std::enable_shared_from_this<
   Callbacks callbacks_;   // the loop's thread
   ResizeReader resizes_;  // likewise
   const bool base64_;
+  std::atomic<size_t> bytes_moved_{0};  // in both directions
 };
 
 }  // namespace
