@@ -173,6 +173,24 @@ TEST_CASE_FIXTURE(JournalFixture, "journal: records of a burst read back, howeve
   for (const auto& [stamp, text] : written) CHECK(text_at("a", stamp) == text);
 }
 
+TEST_CASE_FIXTURE(JournalFixture, "journal: in a burst, alike records get a base again after unlike ones") {
+  journal->write([](Store& store) { return store.set_burst(true), Status(); });
+  const auto random_text = [](int seed) {
+    std::string text, digest = std::to_string(seed);
+    while (text.size() < 2000) text += base64_encode(digest = crypt::sha256(digest));
+    return text;
+  };
+  const auto bytes_used = [&] {
+    int64_t bytes = 0;
+    journal->write([&](Store& store) { return bytes = store.bytes_used().value(), Status(); });
+    return bytes;
+  };
+  for (int seed = 0; seed < 100; ++seed) CHECK(text_at("a", put("a", random_text(seed))) == random_text(seed));
+  const int64_t before = bytes_used();
+  for (int i = 0; i < 1000; ++i) put("a", random_text(-1) + std::to_string(i));
+  CHECK(bytes_used() - before < 400'000);
+}
+
 TEST_CASE_FIXTURE(JournalFixture, "journal: retention removes old versions, but not the current one") {
   const Stamp old = put("menu", "summer");
   put("menu", "winter");

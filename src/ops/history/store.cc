@@ -38,6 +38,7 @@ constexpr size_t kLargestRecordBytes = 8 << 20;
 constexpr size_t kRowOverheadBytes = 64;
 // A family can alternate between a few shapes, as a pod does between Pending and Running.
 constexpr int64_t kBasesTried = 4;
+constexpr size_t kMisfitsOfUnlikeRecords = 8, kMisfitsPerNewBase = 32;
 constexpr size_t kMostCachedFamilies = 256, kMostCachedBaseBytes = 1 << 20;
 
 // Names are chosen by users, so the hash must resist collisions.
@@ -148,13 +149,13 @@ Status Store::set_large_cache(bool is_large) {
 }
 
 void Store::forget_bases() {
-  bases_.clear();
+  families_.clear();
   cached_base_bytes_ = 0;
 }
 
-Result<std::vector<Store::Base>*> Store::bases_of(std::string_view family) {
-  if (bases_.size() > kMostCachedFamilies || cached_base_bytes_ > kMostCachedBaseBytes) forget_bases();
-  if (const auto known = bases_.find(family); known != bases_.end()) return &known->second;
+Result<Store::Family*> Store::family_named(std::string_view family) {
+  if (families_.size() > kMostCachedFamilies || cached_base_bytes_ > kMostCachedBaseBytes) forget_bases();
+  if (const auto known = families_.find(family); known != families_.end()) return &known->second;
   std::vector<Base> bases;
   Statement rows = TRY(bound(db_, "SELECT id, data FROM bases WHERE family = ? ORDER BY id DESC LIMIT ?",
                              hash_of_name(family), kBasesTried));
@@ -162,21 +163,24 @@ Result<std::vector<Store::Base>*> Store::bases_of(std::string_view family) {
     if (const std::string text = inflate_record(rows.blob(1), {}); !text.empty())
       bases.push_back({rows.integer(0), text, archive::DictionaryId(text), rows.blob(1).size()});
   for (const Base& base : bases) cached_base_bytes_ += base.text.size();
-  return &bases_.emplace(family, std::move(bases)).first->second;
+  return &families_.emplace(family, Family{std::move(bases)}).first->second;
 }
 
 // A base is good enough if the record takes at most three fifths of what it would take alone.
 Result<Store::Packed> Store::pack(std::string_view family, std::string_view text) {
   if (text.empty()) return Packed{};
-  std::vector<Base>& bases = *TRY(bases_of(family));
+  auto& [bases, misfits] = *TRY(family_named(family));
+  // Where new bases have not helped, only an occasional record tries whether that has changed.
+  const bool are_unlike = is_burst_ && ++misfits > kMisfitsOfUnlikeRecords && misfits % kMisfitsPerNewBase != 0;
   for (auto base = bases.begin(); base != bases.end(); ++base) {
     if (base->text.size() + text.size() > archive::kDeflateWindowBytes) continue;
     const size_t alone = base->compressed_bytes * text.size() / base->text.size();  // if they compress alike
-    const size_t most = is_burst_ ? alone : alone * 3 / 5;
+    const size_t most = are_unlike ? 2 * alone : is_burst_ ? alone : alone * 3 / 5;
     const auto matches = find_matches(text, base->text, most);
     if (!matches) continue;
     Packed packed{base->id, archive::deflate_matches(text, *matches, base->dictionary)};
     if (packed.data.size() > most) continue;
+    if (packed.data.size() <= alone) misfits = 0;
     std::rotate(bases.begin(), base, base + 1);
     return packed;
   }

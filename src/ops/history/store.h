@@ -82,7 +82,8 @@ class Store {
   void roll_back();
   // Frees what is kept to compress the next records quickly.
   void forget_bases();
-  // In a burst, a record may take as much space as it would alone, if that saves running zlib.
+  // In a burst, a record may take as much space as it would alone, or twice that in a family of unlike records, if that
+  // saves running zlib.
   void set_burst(bool is_burst) { is_burst_ = is_burst; }
 
   // The indexes are ordered by hashes, so each record changes another page. A larger cache saves many records a second
@@ -129,17 +130,21 @@ class Store {
     archive::DictionaryId dictionary;
     size_t compressed_bytes;
   };
+  struct Family {
+    std::vector<Base> bases;  // the one used last first
+    size_t misfits = 0;       // records in a row for which no base was good enough
+  };
   Status append_text(Stamp stamp, RecordType type, const Subject& subject, std::string_view family,
                      std::string_view text);
   Result<Packed> pack(std::string_view family, std::string_view text);
-  Result<std::vector<Base>*> bases_of(std::string_view family);
+  Result<Family*> family_named(std::string_view family);
   int64_t id_of(const Subject& subject);
   Result<RecordHead> nearest(const char* sql, Stamp at);
 
   store::Database db_;
   store::Statement insert_record_, upsert_object_;
-  std::map<std::string, std::vector<Base>, std::less<>> bases_;  // by family, the one used last first
-  std::pair<Subject, int64_t> last_subject_{};                   // with its ID
+  std::map<std::string, Family, std::less<>> families_;
+  std::pair<Subject, int64_t> last_subject_{};  // with its ID
   size_t cached_base_bytes_ = 0, uncommitted_bytes_ = 0;
   bool is_burst_ = false, has_large_cache_ = false;
 };
