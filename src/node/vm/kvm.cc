@@ -1,7 +1,6 @@
 #include "node/vm/kvm.h"
 
 #include <fcntl.h>
-#include <linux/kvm.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
 
@@ -18,6 +17,10 @@
 
 namespace skerry::vm {
 namespace {
+
+// From <linux/kvm.h>, which cannot be included on 32-bit ARM.
+constexpr unsigned long kGetKvmApiVersion = _IO(0xAE, 0x00);
+constexpr int kKvmApiVersion = 12;
 
 // Some cloud hosts offer a /dev/kvm without hardware support. It runs only specially built guests, and others hang.
 bool has_virtualization_extensions() {
@@ -39,7 +42,7 @@ Status check_kvm() {
                  "the CPU offers neither VT-x nor AMD-V (enable it in the firmware, or enable nested virtualization)");
   const os::Fd kvm(open("/dev/kvm", O_RDWR | O_CLOEXEC));
   if (!kvm) return errno_error("open /dev/kvm", errno);
-  if (ioctl(kvm.get(), KVM_GET_API_VERSION, 0) != KVM_API_VERSION)
+  if (ioctl(kvm.get(), kGetKvmApiVersion, 0) != kKvmApiVersion)
     return Error(Reason::kInvalid, "/dev/kvm is not a KVM device of a known version");
   return {};
 }
