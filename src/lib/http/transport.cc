@@ -30,7 +30,7 @@ bool is_address(const std::string& name) {
 }  // namespace
 
 void limit_unsent_bytes(int fd) {
-  const int bytes = 128 << 10;
+  const int bytes = 512 << 10;  // less would slow down large responses
   (void)setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &bytes, sizeof bytes);
 }
 
