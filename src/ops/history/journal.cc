@@ -66,6 +66,7 @@ Status Journal::start() {
     TRY(os::make_dirs(options_.path.substr(0, options_.path.rfind('/')), 0700));
     store_ = TRY(Store::open(options_.path, options_.max_bytes / 100 * kFilePercent));
   }
+  unprunable_bytes_ = 0;
   const RecordHead last = TRY(store_->at_or_before(kEndOfTime));
   if (last.stamp > stamp_of(WallTime::max())) return Error(Reason::kInvalid, "its last record has an impossible time");
   const Stamp wall = stamp_of(known_time::best(clock_.now()));
@@ -214,11 +215,22 @@ Status Journal::commit() {
     const Stamp cutoff = std::min(by_age, TRY(store_->sample_from_end(options_.retention / kSamplePeriod)));
     if (cutoff - since_ > kDay) TRY(prune(cutoff));
   }
-  while (TRY(store_->bytes_used()) > options_.max_bytes / 100 * kPruneAbovePercent) {
-    const Stamp cutoff = TRY(store_->oldest_part(since_, kPrunedParts));
-    if (cutoff == 0) break;
-    TRY(prune(cutoff));
+  return make_room();
+}
+
+// Each pruning reads the whole file. So the part doubles until it is enough, and if the current versions alone are too
+// large, the file has to grow before the next try.
+Status Journal::make_room() {
+  const int64_t percent = options_.max_bytes / 100, most = kPruneAbovePercent * percent;
+  int64_t used = TRY(store_->bytes_used());
+  if (used <= most) unprunable_bytes_ = 0;
+  if (used <= std::max(most, unprunable_bytes_ + percent)) return {};
+  for (int parts = unprunable_bytes_ > 0 ? 1 : kPrunedParts; parts > 0 && used > most; parts /= 2) {
+    const Stamp cutoff = parts == 1 ? last_ : TRY(store_->oldest_part(since_, parts));
+    if (cutoff > since_) TRY(prune(cutoff));
+    used = TRY(store_->bytes_used());
   }
+  unprunable_bytes_ = used > most ? used : 0;
   return {};
 }
 

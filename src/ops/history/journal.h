@@ -66,6 +66,7 @@ class Journal {
   Status follow_clock();
   Status correct_future_records(Stamp wall, Stamp from);
   Status commit();
+  Status make_room();
   Status prune(Stamp cutoff);
   void fail(const Error& error);
 
@@ -78,7 +79,8 @@ class Journal {
   Backoff retry_delay_{seconds(5), std::chrono::minutes(30)};
   MonoTime retry_at_{}, committed_at_{}, commit_at_{};
   Stamp since_ = 0, last_ = 0, committed_until_ = 0;
-  Stamp anchor_ = 0;  // the record's time at `anchored_at_`
+  int64_t unprunable_bytes_ = 0;  // what the last pruning has left, if that was too much
+  Stamp anchor_ = 0;              // the record's time at `anchored_at_`
   MonoTime anchored_at_{};
   Stamp clock_offset_ = 0;  // the machine's clock minus the monotonic one, at the last write
   Stamp last_gap_ = 0;      // the latest gap's record; 0 if the whole record is from this run

@@ -219,5 +219,26 @@ TEST_CASE_FIXTURE(JournalFixture, "journal: the oldest records make room, and th
   CHECK(text_at("menu", kEndOfTime) == text);
 }
 
+TEST_CASE_FIXTURE(JournalFixture, "journal: it does not prune at every commit if the current versions are too large") {
+  options.max_bytes = 5'000'000;
+  restart("first");
+  const Stamp began = journal->recorded_since();
+  const auto put_and_commit = [&](const std::string& name, const std::string& text) {
+    put(name, text);
+    clock.pass(kHour);
+    journal->maintain();
+  };
+  std::string digest, text;
+  for (int object = 0; journal->recorded_since() == began; ++object) {
+    for (text.clear(); text.size() < 40'000;) text += base64_encode(digest = crypt::sha256(digest));
+    clock.pass(kSecond);
+    put(std::to_string(object), text);
+  }
+  const Stamp pruned_until = journal->recorded_since();
+  for (int version = 0; version < 10; ++version) put_and_commit("menu", std::to_string(version));
+  CHECK(journal->is_recording());
+  CHECK(journal->recorded_since() == pruned_until);
+}
+
 }  // namespace
 }  // namespace skerry::history
