@@ -12,6 +12,8 @@ namespace skerry::bench {
 
 constexpr int kPayload = 1024;
 inline const std::string kConfigMaps = "/api/v1/namespaces/default/configmaps";
+// The flight recorder's pauses, with few other entries.
+inline const std::string kQuietTimeline = "/v1-skerry/history/timeline?namespace=kube-public&types=gap";
 // With kPayload bytes of data.
 std::string config_map(const std::string& name, const std::string& seq);
 

@@ -31,10 +31,14 @@ struct Figure {
 };
 using Figures = std::map<std::string, Figure>;
 
+// Of the ConfigMaps. Skerry's memory and its flight recorder gain from equal data.
+enum class Data { kEqual, kDistinct };
+
 struct Subject {
   Endpoint administrator;
   std::vector<pid_t> pids;
   std::function<Endpoint(const std::string& name)> node;  // a client with that node's identity
+  Data data = Data::kEqual;
 };
 
 struct Answers {
@@ -46,14 +50,17 @@ std::string map_path(int64_t n) { return kLoadMaps + "/" + map_name(n); }
 std::string node_name(int node) { return "box-" + std::to_string(node); }
 std::string pod_name(int64_t n) { return "pod-" + std::to_string(n); }
 
-std::string load_map(int64_t n, int64_t sequence) {
-  static const std::string payload = [] {
-    const std::string_view letters = "abcdefghijklmnopqrstuvwxyz0123456789";
-    std::minstd_rand random;
-    std::string text(kPayload, ' ');
-    for (char& letter : text) letter = letters[random() % letters.size()];
-    return text;
-  }();
+std::string random_payload(int64_t seed) {
+  const std::string_view letters = "abcdefghijklmnopqrstuvwxyz0123456789";
+  std::minstd_rand random(1 + seed);
+  std::string text(kPayload, ' ');
+  for (char& letter : text) letter = letters[random() % letters.size()];
+  return text;
+}
+
+std::string load_map(int64_t n, int64_t sequence, Data data = Data::kEqual) {
+  static const std::string equal_payload = random_payload(0);
+  const std::string payload = data == Data::kEqual ? equal_payload : random_payload(n);
   return R"({"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":")" + map_name(n) +
          R"(","namespace":"load","labels":{"app":"load","shard":"s)" + std::to_string(n % 10) +
          R"("}},"data":{"seq":")" + std::to_string(sequence) + R"(","payload":")" + payload + "\"}}";
@@ -153,8 +160,9 @@ void measure_long_lists(const Subject& subject, const std::string& path, Figures
 
 Answers measure_config_maps(const Subject& subject, Figures& figures) {
   const Endpoint& client = subject.administrator;
-  const auto create_from = [](int64_t first) -> Call {
-    return [first](Connection& x, int64_t n) { return x.request("POST", kLoadMaps, kJson, load_map(first + n, 0)); };
+  const Data data = subject.data;
+  const auto create_from = [data](int64_t first) -> Call {
+    return [=](Connection& x, int64_t n) { return x.request("POST", kLoadMaps, kJson, load_map(first + n, 0, data)); };
   };
   create_unless_present(client, "/api/v1/namespaces", named("Namespace", "load"));
   run(client, kConnections, kFirstObjects, create_from(0));
@@ -168,8 +176,8 @@ Answers measure_config_maps(const Subject& subject, Figures& figures) {
     return x.request("PATCH", map_path(n % kFirstObjects), "application/merge-patch+json",
                      R"({"data":{"seq":")" + std::to_string(n + 1) + "\"}}");
   });
-  figures["put_cpu"] = cpu_per_call(subject, kUpdates, [](Connection& x, int64_t n) {
-    return x.request("PUT", map_path(n % kFirstObjects), kJson, load_map(n % kFirstObjects, n + 1));
+  figures["put_cpu"] = cpu_per_call(subject, kUpdates, [data](Connection& x, int64_t n) {
+    return x.request("PUT", map_path(n % kFirstObjects), kJson, load_map(n % kFirstObjects, n + 1, data));
   });
   measure_long_lists(subject, kLoadMaps, figures);
   figures["memory"] = {rss_mb(subject.pids), "MB"};
@@ -234,30 +242,34 @@ Endpoint join_as_node(test::Cluster& cluster, const std::string& token, const st
 }
 
 // A whole server, with its controllers, scheduler and node. The peer runs none of these.
-Answers measure_skerry(Figures& figures, Figures& floors) {
+Answers measure_skerry(Data data, Figures& figures, Figures& floors) {
   test::Cluster cluster({"--node-monitor-grace-period=1h"});
   const std::string token = cluster.token();
   const Subject subject{.administrator = {cluster.server.netns(), Target::from_kubeconfig(cluster.server.kubeconfig())},
                         .pids = skerry_processes(cluster.server.dir()),
-                        .node = [&](const std::string& name) { return join_as_node(cluster, token, name); }};
+                        .node = [&](const std::string& name) { return join_as_node(cluster, token, name); },
+                        .data = data};
   REQUIRE(!subject.pids.empty());
   const std::string file = cluster.server.dir() + "/bare-sync";
   floors["append"] = bare_sync(file, load_map(0, 0));
   floors["overwrite"] = bare_sync(file, load_map(0, 1));
   Answers answers = measure_config_maps(subject, figures);
-  measure_pod_status(subject, figures);
+  if (data == Data::kEqual) measure_pod_status(subject, figures);
+  // A recorder that has paused has left out work.
+  CHECK(occurrences(fetch(subject.administrator, kQuietTimeline), "Overloaded") == 0);
   return answers;
 }
 
-Figures measure_kubernetes(const std::string& programs) {
+Figures measure_kubernetes(const std::string& programs, Data data) {
   PeerMachine machine;
   const Subject subject{
       .administrator = start_kubernetes(machine, programs),
       .pids = machine.pids(),
-      .node = [&](const std::string& name) { return machine.client("/O=system:nodes/CN=system:node:" + name); }};
+      .node = [&](const std::string& name) { return machine.client("/O=system:nodes/CN=system:node:" + name); },
+      .data = data};
   Figures figures;
   measure_config_maps(subject, figures);
-  measure_pod_status(subject, figures);
+  if (data == Data::kEqual) measure_pod_status(subject, figures);
   return figures;
 }
 
@@ -286,9 +298,15 @@ std::string variable(const char* name) {
 
 TEST_CASE("kubernetes") {
   Figures ours, floors, peer, nginx;
-  const Answers answers = measure_skerry(ours, floors);
+  const Answers answers = measure_skerry(Data::kEqual, ours, floors);
   if (const std::string program = variable("BENCH_NGINX"); !program.empty()) nginx = measure_nginx(program, answers);
-  if (const std::string programs = variable("BENCH_KUBERNETES"); !programs.empty()) peer = measure_kubernetes(programs);
+  if (const std::string programs = variable("BENCH_KUBERNETES"); !programs.empty()) {
+    peer = measure_kubernetes(programs, Data::kEqual);
+    Figures distinct, unused_floors;
+    measure_skerry(Data::kDistinct, distinct, unused_floors);
+    for (const auto& [name, figure] : distinct) ours["distinct_" + name] = figure;
+    for (const auto& [name, figure] : measure_kubernetes(programs, Data::kDistinct)) peer["distinct_" + name] = figure;
+  }
 
   for (const auto& [name, figure] : ours) {
     print_figure(name, "skerry", figure);

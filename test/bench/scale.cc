@@ -6,6 +6,7 @@
 // Deployments it would be over 200 GB.
 #include <doctest/doctest.h>
 
+#include <atomic>
 #include <cstdlib>
 #include <sstream>
 
@@ -54,7 +55,7 @@ int count_in(test::Cluster& c, const std::string& path, const std::string& word)
   return count;
 }
 
-// A user who makes one call of each kind ten times a second, and the server's memory meanwhile.
+// A user who makes one call of each kind ten times a second.
 class Probe {
  public:
   Probe(test::Cluster& c, int nodes)
@@ -64,7 +65,6 @@ class Probe {
     thread_ = {};
     REQUIRE(failure_ == "");
     for (const auto& [verb, latencies] : latencies_) print_latency(prefix + verb, latencies);
-    print(prefix + "pss_most", most_mb_, "MB");
   }
 
  private:
@@ -84,14 +84,12 @@ class Probe {
       call("list", "GET", "/api/v1/namespaces/" + namespace_of(n) + "/pods?labelSelector=app%3D" + app_name(n % nodes));
       call("create", "POST", kConfigMaps, "application/json", config_map(name, "0"));
       call("patch", "PATCH", kConfigMaps + "/" + name, "application/merge-patch+json", R"({"data":{"seq":"1"}})");
-      if (n % 10 == 0) most_mb_ = std::max(most_mb_, pss_mb({c.server.process().pid()}));
     }
   } catch (const std::exception& e) {
     failure_ = e.what();
   }
 
   std::map<std::string, std::vector<double>> latencies_;
-  double most_mb_ = 0;
   std::string failure_;
   std::jthread thread_;
 };
@@ -136,6 +134,11 @@ void measure_cluster(int nodes, int services) {
   end_phase("connect");
   print(prefix + "connect_received", agents.received_mb(), "MB");
 
+  std::atomic<double> most_mb = 0;
+  std::jthread sampler([&](const std::stop_token& stop) {
+    for (; !stop.stop_requested(); std::this_thread::sleep_for(seconds(1)))
+      most_mb = std::max(most_mb.load(), pss_mb(server));
+  });
   Probe probe(c, nodes);
   for_all(c, nodes, [&](Connection& x, int i) {
     const std::string in = "/namespaces/" + namespace_of(i);
@@ -165,6 +168,12 @@ void measure_cluster(int nodes, int services) {
   cpu = cpu_seconds(server);
   wait_until([&] { return seconds_since(begun) > 10; });
   end_phase("idle");
+  // A request ends the flight recorder's pause, and the next one waits until it has compared all objects.
+  count_in(c, kQuietTimeline, R"("failure":)");
+  print(prefix + "recorder_is_full", count_in(c, kQuietTimeline, R"("failure":)"), "bool");
+  end_phase("recorder");
+  print(prefix + "pss_most", std::max(most_mb.load(), pss_mb(server)), "MB");
+  sampler = {};
   c.server.kill_hard();
 }
 
