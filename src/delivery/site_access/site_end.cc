@@ -160,7 +160,7 @@ Status SiteEnd::run_tunnel(const std::string& ticket, const TunnelSignalsPtr& si
   loop->post([loop, handlers = handlers_for(loop, socket_path, signals),
               opened = std::make_shared<http::BlockingConnection>(std::move(*connection))] {
     const auto stream = std::make_shared<http::SocketStream>(loop, tunnel::kStreamBound);
-    stream->attach(opened->release(), std::move(opened->input()), nullptr, http::SocketStream::kClientTimeout);
+    stream->attach(opened->release(), std::move(opened->input()), nullptr);
     Multiplexer::start(loop, stream, std::make_shared<size_t>(tunnel::Switchboard::kSpare), handlers);
   });
 

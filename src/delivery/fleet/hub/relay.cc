@@ -64,7 +64,7 @@ class RelayListener final : public http::EventSource,
     set_socket_option(from_site.fd(), SOL_SOCKET, SO_KEEPALIVE, 1);
     set_socket_option(from_site.fd(), IPPROTO_TCP, TCP_KEEPIDLE, 60);
     const auto site = std::make_shared<http::SocketStream>(loop_, kRelayPendingBytes);
-    site->attach(std::move(from_site), "", shared_from_this(), http::SocketStream::kClientTimeout);
+    site->attach(std::move(from_site), "", shared_from_this());
     sockaddr_storage address{};
     std::memcpy(&address, leader_.get(), leader_.size());
     http::splice(site, http::SocketStream::connect(loop_, address, leader_.size(), nullptr, "", kRelayConnectTimeout,

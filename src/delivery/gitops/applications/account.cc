@@ -205,7 +205,8 @@ Result<Comparison> Account::compare_once(const Release::Item& item, bool secreti
     return out;
   }
   if (Status free = check_claim(out.live); !free) {
-    if (item.id.is_foundation()) return out;  // many may need it; the first one says how it is
+    // Many may need it; the first one says how it is.
+    if (item.id.is_foundation() && free.error().is(Reason::kAlreadyExists)) return out;
     return free.error();
   }
   const Json& rules = json::find(application_, {"spec", "ignore"});

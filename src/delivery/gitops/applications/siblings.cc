@@ -59,7 +59,7 @@ Result<bool> Siblings::is_dropped(const Json& application) {
   for (const Json& reference : json::list_of(json::find(application, "metadata"), "ownerReferences"))
     if (json::str(reference, "kind") == "HelmChart")
       held = TRY(value_if_there(client_.get(helm_charts_gvr(), self_.ns, json::str(reference, "name"))));
-  if (Json owner = translator_.owner_of(application); !owner.is_null()) held = std::move(owner);
+  if (Json owner = TRY(translator_.owner_of(application)); !owner.is_null()) held = std::move(owner);
   const std::string mark = annotation_in(held, kApplicationMark);
   const auto [ns, name] = api::split_key(mark);
   if (ns.empty() || name.empty()) return false;

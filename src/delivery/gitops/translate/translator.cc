@@ -113,10 +113,11 @@ bool Translator::makes_applications(const ObjectId& id) const {
   return subject && subject->kind->makes_applications && is_active(*subject);
 }
 
-Json Translator::owner_of(const Json& generated) {
+Result<Json> Translator::owner_of(const Json& generated) {
   const auto subject = subject_of(annotation_in(generated, kTranslatedFrom));
-  if (!subject) return nullptr;
+  if (!subject) return Json();
   const auto owner = context_.client.get(subject->kind->gvr(), subject->id.ns, subject->id.name);
+  if (!owner && !owner.error().is(Reason::kNotFound)) return owner.error();
   return owner ? (*owner)->json() : Json();
 }
 

@@ -30,7 +30,7 @@ class Translator final : public client::AddOn, client::Reconciler {
   // Whether Skerry translates objects of that kind, and whether it makes Applications of them.
   bool translates(const ObjectId& id) const;
   bool makes_applications(const ObjectId& id) const;
-  Json owner_of(const Json& generated);  // null if there is none
+  Result<Json> owner_of(const Json& generated);  // null if there is none
 
   // An object whose Applications may not be what it says.
   struct Unsettled {
