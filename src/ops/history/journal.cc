@@ -218,14 +218,16 @@ Status Journal::commit() {
   return make_room();
 }
 
-// Each pruning reads the whole file. So the part doubles until it is enough, and if the current versions alone are too
-// large, the file has to grow before the next try.
+// The write-ahead log has room for pruning a small part only, but each pruning reads the whole file. So no part is
+// tiny, and if the current versions alone are too large, the file has to grow before the next try.
 Status Journal::make_room() {
   const int64_t percent = options_.max_bytes / 100, most = kPruneAbovePercent * percent;
   int64_t used = TRY(store_->bytes_used());
   if (used <= most) unprunable_bytes_ = 0;
   if (used <= std::max(most, unprunable_bytes_ + percent)) return {};
-  for (int parts = unprunable_bytes_ > 0 ? 1 : kPrunedParts; parts > 0 && used > most; parts /= 2) {
+  const int64_t percents = TRY(store_->bytes_since(since_)) / std::max<int64_t>(percent, 1);
+  for (int parts = static_cast<int>(std::clamp<int64_t>(percents, 1, kPrunedParts)); parts > 0 && used > most;
+       --parts) {
     const Stamp cutoff = parts == 1 ? last_ : TRY(store_->oldest_part(since_, parts));
     if (cutoff > since_) TRY(prune(cutoff));
     used = TRY(store_->bytes_used());

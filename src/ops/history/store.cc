@@ -357,6 +357,11 @@ Result<Stamp> Store::oldest_part(Stamp since, int parts) {
                       count / parts + 1);
 }
 
+Result<int64_t> Store::bytes_since(Stamp since) {
+  return first_number(db_, "SELECT sum(length(data) + ?) FROM records WHERE stamp >= ?",
+                      static_cast<int64_t>(kRowOverheadBytes), since);
+}
+
 Result<std::string> Store::property(std::string_view name) {
   Statement row = TRY(bound(db_, "SELECT value FROM properties WHERE name = ?", name));
   return TRY(row.step()) ? std::string(row.text(0)) : std::string();

@@ -110,6 +110,8 @@ class Store {
   Result<Stamp> sample_from_end(int64_t count);
   // The time before which lies about the `parts`-th part of the records from `since` on, or 0.
   Result<Stamp> oldest_part(Stamp since, int parts);
+  // About how much the records from `since` on take, without their bases.
+  Result<int64_t> bytes_since(Stamp since);
   Result<std::string> property(std::string_view name);
 
   Result<int64_t> bytes_used() { return db_.bytes_used(); }
