@@ -44,7 +44,7 @@ struct Connecting final : http::EventSource {
 
 StreamPtr stream_on(const std::shared_ptr<http::EventLoop>& loop, os::Fd socket) {
   auto stream = std::make_shared<http::SocketStream>(loop, kStreamBound);
-  stream->attach(http::Transport(socket.release()), "", nullptr);
+  stream->attach(http::Transport(socket.release()), "", nullptr, http::SocketStream::kRelayTimeout);
   return stream;
 }
 

@@ -253,8 +253,7 @@ void SocketStream::advance() {
       if (state_ != State::kOpen) return;
     }
   } else {
-    if (std::exchange(closing_, closes) != closes || progress || !waiting_)
-      loop_->set_deadline(*this, loop_->now() + (closes ? std::min(write_timeout_, kCloseTimeout) : write_timeout_));
+    if (progress || !waiting_) loop_->set_deadline(*this, loop_->now() + write_timeout_);
     waiting_ = true;
   }
   if (owner_) owner_->on_stream_change();

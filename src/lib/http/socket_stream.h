@@ -35,12 +35,12 @@ class SocketStream final : public ByteStream, public EventSource, public std::en
   static std::shared_ptr<SocketStream> over(std::shared_ptr<EventLoop> loop, int fd, SslContext tls,
                                             std::string server_name, std::chrono::seconds timeout, size_t max_pending);
 
-  // How long a peer may read nothing. Within a relayed stream, that is flow control: a command need not read its input,
-  // and the hop that faces the client decides when to give up. After close(), kCloseTimeout is the most.
-  static constexpr std::chrono::seconds kRelayTimeout = std::chrono::hours(4), kCloseTimeout{600}, kClientTimeout{60};
+  // How long a peer may read nothing. A hop within a relayed stream waits longer than its ends: a command need not read
+  // its input at once, and buffers hide a slow reader's progress. connect() and over() make such hops.
+  static constexpr std::chrono::seconds kClientTimeout{60}, kRelayTimeout{600};
   // The loop's thread. Gives it an open socket and what had been read from it; `owner` may be null.
   void attach(Transport transport, std::string input, std::shared_ptr<StreamOwner> owner,
-              std::chrono::seconds write_timeout = kRelayTimeout);
+              std::chrono::seconds write_timeout = kClientTimeout);
   void attach_failed() { finish("connection closed"); }
 
   // The loop's thread: why it was closed; empty if the peer simply ended it.
@@ -91,8 +91,7 @@ class SocketStream final : public ByteStream, public EventSource, public std::en
   Transport transport_;
   std::string input_;  // read before start()
   Callbacks callbacks_;
-  bool started_ = false, waiting_ = false, closing_ = false, finish_told_ = false, half_ended_ = false,
-       peer_ended_ = false;
+  bool started_ = false, waiting_ = false, finish_told_ = false, half_ended_ = false, peer_ended_ = false;
   bool owes_drain_ = false;  // The queue has drained, and on_drain has not been called, for example before start().
   bool registered_ = false;
   uint32_t events_ = 0;

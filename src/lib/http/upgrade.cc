@@ -65,8 +65,9 @@ Result<UpgradeResponse> request_upgrade(const std::shared_ptr<EventLoop>& loop, 
   }
   auto stream = std::make_shared<SocketStream>(loop, request.max_pending);
   auto moved = std::make_shared<Transport>(connection.release());
-  loop->post(
-      [stream, moved, input = std::move(connection.input())] { stream->attach(std::move(*moved), input, nullptr); });
+  loop->post([stream, moved, input = std::move(connection.input())] {
+    stream->attach(std::move(*moved), input, nullptr, SocketStream::kRelayTimeout);
+  });
   response.stream = stream;
   return response;
 }

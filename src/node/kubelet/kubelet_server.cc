@@ -7,6 +7,7 @@
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
 #include "lib/base/thread.h"
+#include "lib/http/socket_stream.h"
 #include "lib/http/websocket.h"
 #include "lib/os/files.h"
 #include "node/kubelet/kubelet_access.h"
@@ -429,8 +430,8 @@ KubeletServer::KubeletServer(KubeletServerOptions options, KubeletRoutes routes,
   server.tls = std::move(options.tls);
   server.max_threads = 4;
   server.max_connections = 4000;
-  server.write_timeout = std::chrono::minutes(10);  // The API server relays, and has a shorter one for its client.
-  server.max_waiting_bytes = 32 << 20;              // A route may accept bodies from unauthenticated clients.
+  server.write_timeout = http::SocketStream::kRelayTimeout;  // The API server has the shorter one for its client.
+  server.max_waiting_bytes = 32 << 20;                       // A route may accept bodies from unauthenticated clients.
   server.error_body = [](int status, std::string_view message) {
     Error error(Reason::kUnknown, std::string(message));
     error.code = status;
