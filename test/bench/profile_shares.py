@@ -9,9 +9,10 @@ from collections import Counter
 PARTS = {
     "TLS": r"aes|gcm|ghash|^(EVP|SSL|ssl|tls|ossl|OSSL|CRYPTO|OPENSSL|BN|bn|ecp|x25519|sha)|RecordCipher|TlsRecords",
     "SQLite": r"^(sqlite3|btree|pager|pcache|wal|vdbe|balance|.*Cell)",
-    "JSON": r"^(\S+ )?(skerry::json::|nlohmann::)|^find_byte|^next_quote",
+    "JSON": r"^(\S+ )?(skerry::json::|nlohmann::)|find_byte|next_quote",
     "locks": r"pthread|futex|__lll_",
-    "memory": r"^(_*mem|_*str[a-z]+|_int_|malloc|c?free|operator (new|delete)|unlink_chunk|keep_or_free)|SmallBlocks|^(\S+ )?std::__cxx11::basic_string<[^:]*std::",
+    "maps": r"^(\S+ )?std::_Rb_tree",
+    "memory": r"^(_*mem|_*str[a-z]+|_int_|_*malloc|c?free|operator (new|delete)|unlink_chunk)|keep_or_free|SmallBlocks|^(\S+ )?std::__cxx11::basic_string<[^:]*std::",
 }
 COLUMNS = ("kernel", *PARTS, "other", "recorder")
 
