@@ -3,16 +3,13 @@
 import base64
 import os
 import subprocess
-import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)) + "/../control/servers")
-from servers import MAPS, PODS, Lan
-
-from lib import check, done, sh
+from lib import Lan, check, done, sh
 
 TOOLS = os.environ.get("TEST_TOOLS", "build/test-tools")
+MAPS, PODS = "/api/v1/namespaces/default/configmaps", "/api/v1/namespaces/default/pods"
 LONGER_THAN_TIMEOUTS = 70
 OVER_SLOW_LINK = LONGER_THAN_TIMEOUTS * 32_000
 MORE_THAN_BUFFERS = 20_000_000
