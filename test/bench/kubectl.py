@@ -67,7 +67,7 @@ def main():
         gone = lambda: subprocess.run([stock, "delete", "configmaps", "-l", "app=bench", "--wait=false"], **quiet)
         measure("apply_500_new", 3, clients, ["apply", "-f", base + "/objects.yaml"], env, gone)
         measure("apply_500_same", 1, clients, ["apply", "-f", base + "/objects.yaml"], env)
-        print(f"kubectl_file {os.path.getsize(skerry) / 1e6:.1f} MB\nstock_kubectl_file {os.path.getsize(stock) / 1e6:.1f} MB")
+        print(f"stock_kubectl_file {os.path.getsize(stock) / 1e6:.1f} MB")
     finally:
         if server:
             server.terminate()
