@@ -139,11 +139,14 @@ Status Installer::remove_others(const tree::Tree& whole) {
   return {};
 }
 
-Result<std::vector<InstalledApplication>> Installer::install(const tree::Tree& whole, const std::string& revision) {
+Result<std::vector<InstalledApplication>> Installer::install(const tree::Tree& whole, const std::string& revision,
+                                                             bool is_rollback) {
   const std::vector<std::string> names = applications_in(whole);
   std::map<std::string, Status> announced;
   bool all_announced = true;
   for (const std::string& name : names) {
+    sources_.set_rolls_back(api::make_key(gitops::kAdministratorsNamespace, std::string(kHubSourcePrefix) + name),
+                            is_rollback);
     const Status& done = announced[name] = announce(name, whole);
     if (!done && !done.error().is(Reason::kAlreadyExists)) return done.error();
     all_announced = all_announced && done;

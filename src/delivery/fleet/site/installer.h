@@ -20,7 +20,8 @@ class Installer {
 
   Result<std::vector<std::string>> installed();
   // Makes what is missing or changed and removes what is left over. Returns the state of each application.
-  Result<std::vector<InstalledApplication>> install(const tree::Tree& whole, const std::string& revision);
+  Result<std::vector<InstalledApplication>> install(const tree::Tree& whole, const std::string& revision,
+                                                    bool is_rollback);
   // Asks a failed Application to try its revision again, and marks it as Progressing.
   Status retry(InstalledApplication& application, WallTime now);
 

@@ -192,7 +192,7 @@ Result<Json> RunningSite::run_taken() {
   if (!taken) return Json::object();
   const Order order = order_in(taken);
   const tree::Tree whole = TRY(store_.load(taken->digest));
-  applications_ = TRY(installer_.install(whole, order.revision));
+  applications_ = TRY(installer_.install(whole, order.revision, order.returns));
   Json report;
   report["tree"] = order.tree;
   report["revision"] = order.revision;

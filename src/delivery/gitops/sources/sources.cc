@@ -227,6 +227,7 @@ class Sources::Impl final : public client::Reconciler {
   tree::Store& store() { return store_; }
 
   decltype(source::Limits::registries) registries;  // set before start()
+  Guarded<std::set<std::string>> rolling_back;
 
  private:
   // Belongs to the reconcile of its key.
@@ -434,6 +435,11 @@ Result<source::Snapshot> Sources::fetch_revision(const std::string& key, const s
 }
 Result<tree::Tree> Sources::fetch_remote(const std::string& key, const render::Remote& remote) {
   return impl_->fetch_remote(key, remote);
+}
+bool Sources::rolls_back(const std::string& key) { return impl_->rolling_back.lock()->contains(key); }
+void Sources::set_rolls_back(const std::string& key, bool rolls_back) {
+  if (rolls_back) impl_->rolling_back.lock()->insert(key);
+  else impl_->rolling_back.lock()->erase(key);
 }
 tree::Store& Sources::store() { return impl_->store(); }
 

@@ -50,6 +50,10 @@ class Sources {
   // it (remote_cache.h). Blocks.
   Result<tree::Tree> fetch_remote(const std::string& key, const render::Remote& remote);
 
+  // Whether the files of a Source are those to which a hub has rolled the site back.
+  bool rolls_back(const std::string& key);
+  void set_rolls_back(const std::string& key, bool rolls_back);
+
   tree::Store& store();
 
  private:
