@@ -7,6 +7,7 @@
 #include <string>
 
 #include "delivery/fleet/protocol/frames.h"
+#include "delivery/fleet/requirements/image_mirror.h"
 #include "kube/client/add_on.h"
 #include "lib/http/server.h"
 
@@ -28,6 +29,9 @@ class HubFeature : public client::AddOn {
   virtual std::optional<Status> serve(const http::Request& /*request*/, http::ResponseWriter& /*writer*/) {
     return std::nullopt;
   }
+
+  // Not null for the one feature that pins and serves images.
+  virtual ImageMirror* image_mirror() { return nullptr; }
 };
 
 using MakeHubFeature = std::function<Result<std::unique_ptr<HubFeature>>(client::AddOnContext&)>;
