@@ -93,6 +93,7 @@ spec:
                     notAfter: {type: string, format: date-time}
                     expiring: {type: boolean, description: "Less than 30 days, and less than a quarter of its lifetime, are left."}
               held: {type: string, description: Why it has said "not now".}
+              heldUntil: {type: string, description: When that hold ends.}
               waiting: {type: string, description: Why it has not taken a tree that it has fetched.}
               problem: {type: string, description: What it has failed to do.}
               version: {type: string, description: Of its Skerry.}

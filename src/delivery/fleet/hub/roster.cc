@@ -108,6 +108,7 @@ void Roster::welcome(const VisitPtr& visit) {
   Json has;
   has["rules"] = site->rules ? site->rules->digest : "";
   has["room"] = tree::digest_of(site->room);
+  if (Json hold = site->hold(); !hold.is_null()) has["hold"] = std::move(hold);
   site->heartbeat = std::max(visit->heartbeat, kHeartbeat);
   site->key_ids = visit->key_ids;
   if (!site->key_ids.empty()) {
@@ -214,7 +215,9 @@ Status Roster::take_news(Entry& site, const Frame& frame) {
   } else if (frame.type == FrameType::kReport) {
     if (frame.body.size() > kMaxReportBytes) return Error(Reason::kRequestEntityTooLarge, "a report is too large");
     if (site.report.empty() && !site.due) set_due(site, now);
+    const std::string offered = site.offer.content;
     site.take_report(TRY(json::parse_json(frame.body)), clock_.now());
+    if (site.offer.content != offered) site.offer_is_stored = false;
     if (!std::exchange(site.online, true)) site.seen = clock_.now();
     site.visit->reported = site.has_reported = true;
     tell(site);
@@ -419,7 +422,7 @@ Result<client::Outcome> Roster::reconcile(const client::Key& name) {
   auto found = sites_.find(name);
   if (found == sites_.end()) return client::Outcome{};
   const Entry was = found->second;
-  const bool is_unknown = state_of(was) == kStateUnknown;
+  const bool is_unknown = state_of(was) == kStateUnknown && was.state() == kSiteHealthy;
   lock.unlock();
 
   if (was.rules) TRY(shelf_.share(*was.rules));

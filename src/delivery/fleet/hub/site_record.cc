@@ -91,10 +91,16 @@ bool SiteRecord::take_report(const Json& said, WallTime now) {
                         : word == kSiteDegraded ? SiteHealth::kUnhealthy
                                                 : SiteHealth::kProgressing;
   if (tree != taken || is != health) since = now;
+  // A replacement machine gets what the site ran, and not an offer that the site was keeping out.
+  if (tree.empty() && !taken.empty() && taken == offer.before && (paused || not_now || waits)) {
+    offer.content = offer.before;
+    offer.revision = offer.before_revision;
+  }
   taken = tree;
   health = is;
   complaint = complaint_in_report(bounded);
-  not_now = bounded.contains("held");
+  // Its first report may be older than the hold that it inherits.
+  not_now = bounded.contains("held") || (not_now && tree.empty() && !offer.content.empty());
   waits = bounded.contains("waiting");
   failed = applications_in_state(bounded, kSiteDegraded);
   progressing = applications_in_state(bounded, kSiteProgressing);
@@ -102,6 +108,7 @@ bool SiteRecord::take_report(const Json& said, WallTime now) {
   if (omits_applications && progressing.empty()) failed.clear();  // The degraded ones are listed first.
   excused = bounded.contains("excused");
   degraded = health_of_site(bounded) == kSiteDegraded;
+  is_unknown = health_of_site(bounded) == "Unknown";
   seen = reported = now;
   return true;
 }
@@ -111,6 +118,7 @@ std::string_view SiteRecord::state() const {
   if (report.empty()) return "Pending";
   if (!online) return "Offline";
   if (degraded) return kSiteDegraded;
+  if (is_unknown) return "Unknown";
   if (not_now || waits || paused) return "Held";
   if (taken.empty() && offer.content.empty()) return "Pending";
   const bool has_arrived = offer.content.empty() || offer.content == taken;
@@ -143,8 +151,17 @@ Json SiteRecord::status() const {
   return status;
 }
 
+Json SiteRecord::hold() const {
+  if (!not_now || taken.empty()) return {};
+  constexpr std::string_view kPrefix = "not now: ";
+  const Json said = json::parse_json(report).value_or(Json());
+  const std::string held = json::str(said, "held");
+  return {{"reason", held.substr(held.starts_with(kPrefix) ? kPrefix.size() : 0)},
+          {"until", json::str(said, "heldUntil")}};
+}
+
 Order SiteRecord::order(const RolloutPolicy& policy) const {
-  if (paused || offer.content.empty()) return {};
+  if ((paused && !taken.empty()) || offer.content.empty()) return {};
   const bool returns = offer.content == offer.before;
   Order order{
       .tree = offer.content,

@@ -18,6 +18,8 @@ struct SiteRecord : WaveSite {
   SiteProfile profile() const { return {name, labels, rules}; }
   bool takes_part() const { return !report.empty() && !revoked; }
   std::string_view state() const;
+  // The hold that it has reported, for a machine that replaces it; null if there is none.
+  Json hold() const;
   // Of its offer, but for the size.
   Order order(const RolloutPolicy& policy) const;
 
@@ -26,8 +28,9 @@ struct SiteRecord : WaveSite {
   bool revoked = false, paused = false;
   int64_t attempt = 0;
 
-  std::string report{};   // bounded and encoded; "": it has never spoken
-  bool degraded = false;  // as a whole; `health` is that of its revision
+  std::string report{};     // bounded and encoded; "": it has never spoken
+  bool degraded = false;    // as a whole; `health` is that of its revision
+  bool is_unknown = false;  // It lacks the information to tell its health.
   std::string room{};
   std::shared_ptr<const SiteRules> rules{};
   WallTime seen{}, reported{};

@@ -117,7 +117,7 @@ Json bounded_report(const Json& said) {
   report["health"] = health == kSiteHealthy || health == kSiteDegraded ? health : kSiteProgressing;
   if (json::boolean(said, "excused")) report["excused"] = true;
   copy_report_texts(said, report, {"tree", "revision", "version"}, kReportedName);
-  copy_report_texts(said, report, {"held", "waiting", "problem"}, kReportedText);
+  copy_report_texts(said, report, {"held", "heldUntil", "waiting", "problem"}, kReportedText);
   const Json& applications = json::find(said, "applications");
   report["applications"] = report_counts(applications, "healthy");
   copy_report_list(applications, report["applications"], "others", kReportedApplications, copy_reported_application);

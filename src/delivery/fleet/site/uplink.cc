@@ -5,6 +5,7 @@
 
 #include "delivery/fleet/layout/site_profile.h"
 #include "delivery/fleet/protocol/report.h"
+#include "delivery/fleet/site/inherited_hold.h"
 #include "kube/auth/tokens.h"
 #include "lib/base/backoff.h"
 #include "lib/base/log.h"
@@ -52,7 +53,8 @@ struct Uplink::Talk {
 };
 
 Uplink::Uplink(client::AddOnContext& context, const SiteOptions& options, tree::Store& store, Handlers handlers)
-    : options_(options),
+    : client_(context.client),
+      options_(options),
       folder_(context.server_dir + "/site"),
       store_(store),
       random_(context.random),
@@ -275,6 +277,7 @@ Status Uplink::hear(Talk& talk, const Frame& frame) {
   }
   if (frame.type == FrameType::kWelcome) {
     const Json has = TRY(json::parse_json(frame.body));
+    if (!store_.root("taken")) TRY(inherit_hold(client_, json::find(has, "hold")));
     talk.rules = json::str(has, "rules");
     talk.room = json::str(has, "room");
     prober_.connected(json::str(has, "term"), dialer_.connect_time());

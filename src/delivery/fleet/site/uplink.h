@@ -68,6 +68,7 @@ class Uplink final : HubLink {
   Status fetch(Talk& talk, const Frame& frame);
   void note_link(const std::string& trouble);
 
+  client::Client& client_;
   const SiteOptions& options_;
   const std::string folder_;
   tree::Store& store_;
