@@ -1,5 +1,6 @@
 #include "app/config/fleet_settings.h"
 
+#include "app/config/image_settings.h"
 #include "app/config/layout_settings.h"
 #include "app/config/module_settings.h"
 #include "app/config/settings.h"
@@ -17,6 +18,9 @@
 #include "kube/auth/tokens.h"
 #include "lib/base/strings.h"
 #include "lib/base/time_zone.h"
+#include "ops/hub_images/hub_end.h"
+#include "ops/hub_images/protocol.h"
+#include "ops/hub_images/site_end.h"
 #include "ops/status/log_filter.h"
 
 namespace skerry::app {
@@ -82,6 +86,19 @@ fleet::HubOptions hub_settings(const Options& options) {
   return hub;
 }
 
+hub_images::MirrorSettings image_mirror_settings(const Options& options) {
+  hub_images::MirrorSettings settings{options.list("hub-images"), options.list("hub-image-architectures"),
+                                      options.text("private-registry"), registry_options(options)};
+  if (settings.architectures.empty()) settings.architectures = {"amd64", "arm64", "arm"};
+  return settings;
+}
+
+// Through these, the routes of the API reach the site while it runs.
+struct SiteSlots {
+  std::shared_ptr<fleet::LiveStatusSlot> live = std::make_shared<fleet::LiveStatusSlot>("the site");
+  std::shared_ptr<hub_images::SiteEndSlot> images = std::make_shared<hub_images::SiteEndSlot>("the site");
+};
+
 // Flags of a later version are left out.
 Result<Options> with_site_flags(Options options, const std::vector<std::string>& flags) {
   std::vector<std::string> args{"--config=/dev/null"};
@@ -92,28 +109,28 @@ Result<Options> with_site_flags(Options options, const std::vector<std::string>&
 }
 
 Result<std::unique_ptr<client::AddOn>> start_site(client::AddOnContext& context, gitops::Sources& sources,
-                                                  fleet::SiteOptions site,
-                                                  std::shared_ptr<fleet::LiveStatusSlot> live) {
-  site.live_status = std::move(live);
+                                                  fleet::SiteOptions site, const SiteSlots& slots) {
+  site.live_status = slots.live;
+  site.features[hub_images::kFeatureName] = hub_images::site_feature(slots.images);
   return fleet::make_site(context, sources, std::move(site));
 }
 
 // For a server without the site's settings: it runs the site if another server has stored them.
 void add_site_of_cluster(const Options& own, AddOnRow& gitops_row, std::vector<gitops::Guest>& guests,
-                         const std::shared_ptr<fleet::LiveStatusSlot>& live) {
+                         const SiteSlots& slots) {
   const std::string server = node_name(own);
   gitops_row.settings_secret = fleet::kRegistrationSecret;
   gitops_row.stored_settings = [server](const api::Object& secret) {
     return join(fleet::stored_site_settings(secret.json(), server), " ");
   };
   guests.push_back(
-      [own = std::make_shared<const Options>(own), server, live](
+      [own = std::make_shared<const Options>(own), server, slots](
           client::AddOnContext& context, gitops::Sources& sources) -> Result<std::unique_ptr<client::AddOn>> {
         const Json secret = TRY(fleet::read_or_new(context.client, api::kSecrets, fleet::kRegistrationSecret));
         const std::vector<std::string> flags = fleet::stored_site_settings(secret, server);
         if (flags.empty()) return std::unique_ptr<client::AddOn>();
         const Options options = TRY(with_site_flags(*own, flags));
-        return start_site(context, sources, TRY(site_settings(options)), live);
+        return start_site(context, sources, TRY(site_settings(options)), slots);
       });
 }
 
@@ -155,21 +172,22 @@ Status check_fleet_settings(const Options& options) {
       return wrong_for_fleet("hub-advertise-url", "it must be one URL, such as https://HOST:7443, or none");
   if (!options.text("gitops-age-key-file").empty())
     return wrong_for_fleet("gitops-age-key-file", "a hub decrypts nothing. Set the keys on its sites instead");
-  return {};
+  return image_mirror_settings(options).check();
 }
 
 void add_fleet(const Options& options, AddOnRow& gitops_row, std::vector<gitops::Guest>& guests) {
   using Made = Result<std::unique_ptr<client::AddOn>>;
-  const auto live = std::make_shared<fleet::LiveStatusSlot>("the site");
-  gitops_row.routes.push_back(fleet::live_status_route(live));
+  const SiteSlots slots;
+  gitops_row.routes.push_back(fleet::live_status_route(slots.live));
+  gitops_row.routes.push_back(hub_images::site_route(slots.images));
   if (options.has("hub") && !options.text("hub").empty()) {
     gitops_row.at_once = true;
     guests.push_back(
-        [site = site_settings(options), live](client::AddOnContext& context, gitops::Sources& sources) -> Made {
-          return start_site(context, sources, TRY(site), live);
+        [site = site_settings(options), slots](client::AddOnContext& context, gitops::Sources& sources) -> Made {
+          return start_site(context, sources, TRY(site), slots);
         });
   } else if (options.has("hub") && shares_store(options)) {
-    add_site_of_cluster(options, gitops_row, guests, live);
+    add_site_of_cluster(options, gitops_row, guests, slots);
   }
   if (!is_hub(options)) return;
   gitops_row.at_once = true;
@@ -182,6 +200,8 @@ void add_fleet(const Options& options, AddOnRow& gitops_row, std::vector<gitops:
   fleet::HubOptions hub = hub_settings(options);
   gitops_row.routes.push_back(fleet::hub_keys_route(hub.slot));
   add_access_to_sites(hub, gitops_row);
+  if (!options.list("hub-images").empty())
+    hub.features.push_back(hub_images::hub_feature(image_mirror_settings(options)));
   add_hub_features(options, hub, gitops_row);
   guests.push_back([desk, hub](client::AddOnContext& context, gitops::Sources& sources) -> Made {
     return desk->attend(TRY(fleet::Hub::make(context, sources, hub)), sources, context.client);

@@ -269,6 +269,8 @@ const std::vector<Option> kServer = {
      "File of age identities that decrypt SOPS files in the GitOps source", "FILE"},
     {"gitops-kinds", 0, kList, "", "GitOps",
      "Install the CRDs of flux or argo-cd at startup (default: when a repository first uses them)", "TOOL"},
+    {"gitops-webhook-address", 0, kString, "", "GitOps",
+     "Address on which to accept Git webhooks over plain HTTP, such as 0.0.0.0:9292 (default: none)", "IP:PORT"},
 };
 
 const std::vector<Option> kSite = {
@@ -294,6 +296,11 @@ const std::vector<Option> kHubOnly = {
     {"hub-advertise-url", 0, kString, "", "Fleet",
      "URL of this hub that sites learn for failover, or none (default: the advertise address and hub-port)", "URL"},
     {"hub-bind-address", 0, kString, "0.0.0.0", "Fleet", "IP address on which a hub listens for its sites", "ADDRESS"},
+    {"hub-images", 0, kList, "", "Fleet",
+     "Registry or repository prefix whose images the hub pins to digests and serves to its sites, or * for all",
+     "PREFIX"},
+    {"hub-image-architectures", 0, kList, "", "Fleet",
+     "Architecture for which the hub stores images (default: amd64, arm64 and arm)", "ARCH"},
     {"hub-port", 0, kInt, "7443", "Fleet", "Port on which a hub listens for its sites", "PORT"},
 };
 

@@ -15,6 +15,7 @@
 #include "app/config/proxy_settings.h"
 #include "app/config/runtime_settings.h"
 #include "app/config/settings.h"
+#include "app/config/site_access_settings.h"
 #include "app/config/uplink_settings.h"
 #include "app/node/lifecycle.h"
 #include "app/node/swapping.h"
@@ -144,9 +145,12 @@ Status NodeProcess::start_components() {
 
 Status NodeProcess::create_runtime(const UplinkAllowance& allowance) {
   const uint64_t bandwidth = TRY(pull_bandwidth(options_));
-  image_puller_ = std::make_unique<supply::Supply>(
-      supply::SupplyOptions{config_.name, bandwidth, allowance, config_.server_in_use, client_tls(config_.identity)},
-      clock_);
+  auto api_server = config_.server_in_use;
+  if (!api_server) api_server = [url = own_api_url(options_)] { return url; };
+  image_puller_ =
+      std::make_unique<supply::Supply>(supply::SupplyOptions{config_.name, bandwidth, allowance, config_.server_in_use,
+                                                             client_tls(config_.identity), api_server},
+                                       clock_);
   runtime::RuntimeOptions settings;
   settings.data_dir = layout_.data_dir;
   settings.run_dir = layout_.run_dir;

@@ -1,5 +1,6 @@
 #include "control/admission/plugin.h"
 
+#include "control/admission/image_pins.h"
 #include "control/admission/network_policies.h"
 #include "control/admission/plugins.h"
 #include "control/admission/storage_protection.h"
@@ -61,6 +62,7 @@ Chain make_default_chain(const Reader& reader, Random& random, const auth::Autho
   chain.add(make_claim_resize(reader));
   chain.add(make_pod_resize_validator(reader));
   chain.add(make_runtime_class(reader));
+  chain.add(make_image_pins(reader));
   chain.add(make_network_policy_stamp(reader));
   chain.add(make_default_ingress_class(reader));
   chain.add(make_device_access(reader));

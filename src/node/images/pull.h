@@ -38,6 +38,12 @@ struct Supply::Pull {
                                                   const runtime::ArtifactBlob& blob);
   Result<runtime::ImageInfo> take_offered_artifact(const Offer& offer);
 
+  // from_hub.cc
+  Result<runtime::ImageInfo> from_hub(const runtime::PullWays& ways, int parallel_downloads);
+  Result<runtime::ImageInfo> from_hub_or_registry(const runtime::RegistryOptions& options,
+                                                  const std::vector<runtime::RegistryAuth>& auths,
+                                                  const runtime::PullWays& ways);
+
   // from_differences.cc
   Result<std::string> fetch_difference(const runtime::Resolved& resolved, size_t layer,
                                        const runtime::RegistryEndpoint& endpoint, const runtime::RegistryAuth& auth);

@@ -126,8 +126,7 @@ Result<runtime::ImageInfo> Supply::Pull::run(const runtime::RegistryOptions& opt
     resolved = true;
     return blob_from_neighbours(artifact, blob);
   };
-  auto image =
-      runtime::pull_image(store, options, ref.str(), auths, {&supply.pace_, urgent, otherwise, blob_otherwise});
+  auto image = from_hub_or_registry(options, auths, {&supply.pace_, urgent, otherwise, blob_otherwise});
   if (image || resolved || here) return image;
   // A registry that refuses has the last word on what came from it with credentials.
   const Error& why = image.error();

@@ -24,6 +24,8 @@ struct SupplyOptions {
   // The URL of the server in use, which may make differences. Null: it is on this side of the uplink.
   std::function<std::string()> server{};
   http::ClientTls server_tls{};
+  // The URL of the API server, wherever that is. At a site, it serves the hub's images. May be null.
+  std::function<std::string()> api_server{};
 };
 
 class Supply final : public runtime::Puller {

@@ -282,6 +282,11 @@ Result<ImageInfo> pull_image(ImageStore& store, const RegistryOptions& options, 
   return prefixed(last, "failed to pull and unpack image \"" + ref.str() + "\": ");
 }
 
+Result<ImageInfo> pull_image_from(ImageStore& store, RegistryClient& registry, const RegistryEndpoint& endpoint,
+                                  const Reference& reference, const PullWays& ways, int parallel_downloads) {
+  return pull_from(store, registry, {reference, endpoint, RegistryAuth(), ways, parallel_downloads});
+}
+
 bool is_in_a_registry(const RegistryOptions& options, const ImageInfo& image) {
   for (const std::string& name : image.repo_digests) {
     if (const auto url = parse_url_image(name); url && is_at_its_url(options, *url, image)) return true;

@@ -46,6 +46,10 @@ struct PullWays {
 Result<ImageInfo> pull_image(ImageStore& store, const RegistryOptions& options, const std::string& reference,
                              const std::vector<RegistryAuth>& auths, const PullWays& ways = {});
 
+// The same from one endpoint, whose client needs none of a pod's credentials.
+Result<ImageInfo> pull_image_from(ImageStore& store, RegistryClient& registry, const RegistryEndpoint& endpoint,
+                                  const Reference& reference, const PullWays& ways, int parallel_downloads);
+
 // Who pulls in a runtime's place, because he knows more ways to an image (src/node/images).
 class Puller {
  public:

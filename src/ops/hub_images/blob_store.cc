@@ -1,0 +1,95 @@
+#include "ops/hub_images/blob_store.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <cerrno>
+
+#include "lib/base/log.h"
+#include "lib/base/strings.h"
+#include "lib/crypto/sha256.h"
+#include "lib/os/files.h"
+#include "node/runtime/unpack_bounds.h"
+
+namespace skerry::hub_images {
+namespace {
+
+constexpr int kDeepestIndex = 4;
+
+}  // namespace
+
+Result<std::string> BlobStore::add(runtime::RegistryClient& registry, const std::string& selector, int depth) {
+  if (depth > kDeepestIndex) return Error(Reason::kInvalid, "its indexes are nested too deeply");
+  const bool is_stored = runtime::is_digest(selector) && os::exists(path_of(selector));
+  std::string text;
+  if (is_stored) text = TRY(os::read_file(path_of(selector)));
+  else text = TRY(registry.manifest(selector)).text;
+  const std::string digest = crypt::sha256_digest(text);
+  const runtime::Manifest manifest = TRY(runtime::parse_manifest(text));
+  TRY(os::make_dirs(folder_, 0700));
+  if (!is_stored) TRY(os::write_file_atomic(path_of(digest), text, 0600));
+  if (!manifest.is_index) {
+    TRY(add_blob(registry, manifest.config));
+    for (const runtime::Descriptor& layer : manifest.layers) TRY(add_blob(registry, layer));
+    return digest;
+  }
+  std::set<std::string> chosen;
+  for (const std::string& architecture : architectures_)
+    if (const auto entry = runtime::select_platform(manifest, architecture)) chosen.insert(entry->digest);
+  if (chosen.empty()) return Error(Reason::kNotFound, "it has no image for Linux on " + join(architectures_, ", "));
+  for (const std::string& image : chosen) TRY(add(registry, image, depth + 1));
+  return digest;
+}
+
+// The URLs of a foreign layer are not followed, because an image must not choose where the hub connects to.
+Status BlobStore::add_blob(runtime::RegistryClient& registry, const runtime::Descriptor& blob) {
+  if (!runtime::is_digest(blob.digest)) return Error(Reason::kInvalid, "a blob has no SHA-256 digest");
+  const std::string path = path_of(blob.digest), partial = path + ".partial";
+  if (os::exists(path)) return {};
+  TRY(runtime::check_room(folder_, blob.size));
+  TRY(registry.download(blob.digest, blob.size, partial));
+  const os::Fd file(::open(partial.c_str(), O_RDONLY | O_CLOEXEC));
+  if (::fsync(file.get()) != 0) return errno_error("sync " + partial, errno);
+  TRY(os::rename_file(partial, path));
+  return os::sync_directory(folder_);
+}
+
+Result<os::Fd> BlobStore::open(const std::string& digest) const {
+  if (!runtime::is_digest(digest)) return Error(Reason::kNotFound, "the hub serves images only by digest");
+  os::Fd file(::open(path_of(digest).c_str(), O_RDONLY | O_CLOEXEC));
+  if (file.get() >= 0) return file;
+  return errno == ENOENT ? Error(Reason::kNotFound, "the hub does not have " + digest)
+                         : errno_error("open " + digest, errno);
+}
+
+Status BlobStore::mark(const std::string& digest, std::set<std::string>& used) const {
+  if (!runtime::is_digest(digest) || !os::exists(path_of(digest)) || !used.insert(digest).second) return {};
+  const std::string text = TRY(os::read_file(path_of(digest)));
+  const runtime::Manifest manifest = TRY(runtime::parse_manifest(text));
+  used.insert(manifest.config.digest);
+  for (const runtime::Descriptor& layer : manifest.layers) used.insert(layer.digest);
+  for (const runtime::Descriptor& entry : manifest.entries) TRY(mark(entry.digest, used));
+  return {};
+}
+
+Status BlobStore::keep_only(const std::set<std::string>& images) {
+  std::set<std::string> used;
+  for (const std::string& image : images) TRY(mark(image, used));
+  for (const std::string& name : os::list_directory(folder_).value_or(std::vector<std::string>()))
+    if (name.starts_with("sha256:") && !used.contains(name)) TRY(os::remove_file(path_of(name)));
+  return {};
+}
+
+std::vector<std::string> BlobStore::digests() const {
+  std::vector<std::string> names = os::list_directory(folder_).value_or(std::vector<std::string>());
+  std::erase_if(names, [](const std::string& name) { return !runtime::is_digest(name); });
+  return names;
+}
+
+Status BlobStore::remove_if_damaged(const std::string& digest) {
+  if (TRY(crypt::sha256_of_file(path_of(digest))) == digest) return {};
+  LOG_WARN("hub", "the image file " << path_of(digest) << " is damaged, and is downloaded again");
+  return os::remove_file(path_of(digest));
+}
+
+}  // namespace skerry::hub_images
