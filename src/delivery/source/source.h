@@ -49,6 +49,7 @@ struct Origin {
   // Git: what must be signed by one of `keys` (armoured OpenPGP keys, lines with SSH keys).
   bool verify_commit = false, verify_tag = false;
   Secret keys{};
+  bool submodules = false;  // Git: the tree includes them, recursively
 };
 
 // What makes the next fetch from the same origin cheap. Nothing is wrong without it.
@@ -75,6 +76,8 @@ struct Limits {
   std::function<bool()> cancelled{};  // asked about once a second; may be null
   // The mirrors, credentials and CAs of registries.yaml, for oci://. Null: none.
   std::function<Result<std::shared_ptr<const oci::RegistryOptions>>()> registries{};
+  // Replaces may_reach for a submodule on another server, because a file chose that address. Null: may_reach applies.
+  decltype(may_reach) submodule_may_reach{};
 };
 
 inline constexpr int kSignatureRefused = 412;  // Error::code
