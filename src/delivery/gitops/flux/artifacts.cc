@@ -15,12 +15,13 @@ constexpr char kForwardedRequest[] = "skerry.io/forwarded-request";
 
 bool is_repository(const std::string& kind) { return kind == "GitRepository" || kind == "OCIRepository"; }
 
-Artifact::Part repository_part(const Json& repository) {
-  const bool is_root = is_root_source(repository);
-  return {.ns = generated_namespace(repository),
-          .name = is_root ? kRoot : generated_name(ObjectId::of(repository)),
-          .filter = json::str(repository, {"spec", "layerSelector", "operation"}) != "copy",
-          .ignore = json::str(repository, {"spec", "ignore"})};
+Result<Artifact::Part> repository_part(Lookup& lookup, const Json& repository) {
+  std::string name = generated_name(ObjectId::of(repository));
+  if (is_root_source(repository)) name = TRY(root_source_name(lookup));
+  return Artifact::Part{.ns = generated_namespace(repository),
+                        .name = std::move(name),
+                        .filter = json::str(repository, {"spec", "layerSelector", "operation"}) != "copy",
+                        .ignore = json::str(repository, {"spec", "ignore"})};
 }
 
 // "@alias/path"
@@ -72,14 +73,15 @@ Result<Artifact::Part> Artifacts::part_of(const Json& holder, const Json& refere
     return Error(Reason::kInvalid,
                  "Skerry cannot combine the " + id.text() +
                      " with other sources: only a GitRepository without include, or an OCIRepository");
-  return repository_part(repository);
+  return repository_part(lookup_, repository);
 }
 
 Result<Artifact> Artifacts::of_repository(const Json& repository) {
   api::IgnoredFields reported_by_repository;
   if (const auto spec = repository_spec(repository, reported_by_repository); !spec)
     return Error(Reason::kInvalid, ObjectId::of(repository).text() + ": " + spec.error().message);
-  Artifact out{.parts = {repository_part(repository)}};
+  Artifact out;
+  out.parts.push_back(TRY(repository_part(lookup_, repository)));
   for (const Json& include : json::list_of(json::find(repository, "spec"), "include")) {
     if (out.copy.is_null()) out.copy.push_back({{"source", 0}, {"from", "**"}, {"to", ""}});
     const std::string name = json::str(include, {"repository", "name"});

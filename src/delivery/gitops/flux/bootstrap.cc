@@ -60,6 +60,11 @@ void note_what_flags_override(const Json& repository, const Json& root, api::Ign
 
 }  // namespace
 
+Result<std::string> root_source_name(Lookup& lookup) {
+  const Json root = TRY(lookup.get(applications_gvr(), kAdministratorsNamespace, kRoot));
+  return json::str(root, {"spec", "source"}, kRoot);
+}
+
 bool is_root_source(const Json& repository) {
   return has_bootstrap_name(ObjectId::of(repository)) && is_applied_by_root(repository);
 }
@@ -72,12 +77,19 @@ Result<bool> is_root_kustomization(Lookup& lookup, const Json& kustomization) {
 Status steer_root(Lookup& lookup, const Json& object, const Json& spec, api::IgnoredFields& ignored) {
   const bool is_source = spec.is_null();
   const api::Gvr gvr = is_source ? sources_gvr() : applications_gvr();
-  const Json root = TRY(lookup.get(gvr, kAdministratorsNamespace, kRoot));
+  const std::string source_name = TRY(root_source_name(lookup)), name = is_source ? source_name : kRoot;
+  const Json source = TRY(lookup.get(sources_gvr(), kAdministratorsNamespace, source_name));
+  const bool is_supplied = !json::find(source, {"spec", "supplied"}).is_null();
+  const Json root = TRY(lookup.get(gvr, kAdministratorsNamespace, name));
   if (root.is_null()) return Error(Reason::kNotFound, "it stands for --gitops, which is not set");
-  if (is_source) note_what_flags_override(object, root, ignored);
+  if (is_source && !is_supplied) note_what_flags_override(object, root, ignored);
 
-  Json wanted = new_generated(is_source ? "Source" : "Application", kAdministratorsNamespace, kRoot, Json::object());
-  if (json::boolean(object, {"spec", "suspend"})) wanted["spec"]["suspend"] = true;
+  Json wanted = new_generated(is_source ? "Source" : "Application", kAdministratorsNamespace, name, Json::object());
+  if (json::boolean(object, {"spec", "suspend"})) {
+    // Neither a later commit nor a rollback could resume the site.
+    if (is_supplied) ignored.add("spec.suspend", "the hub decides when a site is updated");
+    else wanted["spec"]["suspend"] = true;
+  }
   for (const char* field : {"flux", "waitFor", "rollback", "prune", "timeout", "ignore"})
     if (spec.contains(field)) wanted["spec"][field] = spec[field];
   if (!is_source) wanted["spec"]["flux"]["cluster"] = true;
@@ -96,7 +108,7 @@ Status steer_root(Lookup& lookup, const Json& object, const Json& spec, api::Ign
   apply.patch_type = api::PatchType::kApply;
   apply.gvr = gvr;
   apply.ns = kAdministratorsNamespace;
-  apply.name = kRoot;
+  apply.name = name;
   apply.options.field_manager = "skerry-flux";
   apply.options.force = true;
   apply.body = wanted;
@@ -104,7 +116,7 @@ Status steer_root(Lookup& lookup, const Json& object, const Json& spec, api::Ign
 
   TRY(forward_request(lookup, wanted, annotation_in(object, kRequestedAt)));
   if (wanted["metadata"].contains("annotations"))
-    TRY(lookup.context.client.patch(gvr, kAdministratorsNamespace, kRoot, api::PatchType::kMerge,
+    TRY(lookup.context.client.patch(gvr, kAdministratorsNamespace, name, api::PatchType::kMerge,
                                     {{"metadata", {{"annotations", wanted["metadata"]["annotations"]}}}}));
   return {};
 }
@@ -155,7 +167,8 @@ Status add_bootstrap_objects(const Json& application, render::Rendered& rendered
   const Json& spec = json::find(application, "spec");
   if (!has_source) {
     const Json source = TRY(client.get(sources_gvr(), kAdministratorsNamespace, json::str(spec, "source")))->json();
-    add(kind, {{"url", json::str(source, {"status", "url"})}, {"interval", json::str(source, {"spec", "interval"})}});
+    add(kind,
+        {{"url", json::str(source, {"status", "url"})}, {"interval", json::str(source, {"spec", "interval"}, "1m")}});
   }
   // With it the root is rendered as Flux would, which must not lose objects that only Skerry reads.
   const bool is_skerrys = rendered.format == render::Format::kHelm || spec.contains("variables") ||

@@ -7,6 +7,8 @@
 
 namespace skerry::gitops::flux {
 
+// The Source that the root Application follows. At a site, the hub supplies it.
+Result<std::string> root_source_name(Lookup& lookup);
 bool is_root_source(const Json& repository);
 Result<bool> is_root_kustomization(Lookup& lookup, const Json& kustomization);
 
