@@ -7,7 +7,7 @@ namespace skerry::source {
 
 namespace {
 
-constexpr size_t kLargestIndex = 512 << 20, kLargestIndexEntry = 32 << 10;
+constexpr size_t kLargestIndex = 512 << 20, kLargestIndexEntry = 32 << 10, kLargestParsedIndex = 1 << 20;
 
 std::string_view yaml_key_of(std::string_view line) {
   const std::string_view key = trim(take_until(line, ':'));
@@ -19,6 +19,16 @@ std::string_view yaml_key_of(std::string_view line) {
 Status ChartIndex::add(std::string_view bytes) {
   if ((size_ += bytes.size()) > kLargestIndex)
     return Error(Reason::kRequestEntityTooLarge, "the repository's index is larger than 512 MiB");
+  if (scanned_) scanned_ = scan(bytes);
+  if (size_ <= kLargestParsedIndex) {
+    text_ += bytes;
+    return {};
+  }
+  std::string().swap(text_);
+  return scanned_;
+}
+
+Status ChartIndex::scan(std::string_view bytes) {
   if (!has_begun_) {
     bytes.remove_prefix(std::min(bytes.find_first_not_of("\xef\xbb\xbf \t\r\n"), bytes.size()));  // also a BOM
     has_begun_ = !bytes.empty();
@@ -60,7 +70,7 @@ Status ChartIndex::read_line(std::string_view line) {
   if (field_column_ == 0) field_column_ = column;
   if (column == field_column_ && line[column] != '-') {
     const std::string_view key = yaml_key_of(line.substr(column));
-    in_needed_field_ = key == "version" || key == "urls" || key == "digest" || key.starts_with('{');
+    in_needed_field_ = key == "version" || key == "urls" || key == "digest" || key == "<<" || key.starts_with('{');
   }
   if (in_needed_field_) entry_.append(column, ' ').append(line.substr(column)).push_back('\n');
   if (entry_.size() > kLargestIndexEntry)
@@ -84,7 +94,7 @@ void ChartIndex::offer(const Json& entry) {
   best_ = Entry{version, urls[0], digest.empty() || digest.starts_with("sha256:") ? digest : "sha256:" + digest};
 }
 
-Result<std::optional<ChartIndex::Entry>> ChartIndex::finish() {
+Status ChartIndex::finish_scan() {
   if (!is_json_) {
     TRY(read_line(line_));
     TRY(end_entry());
@@ -92,6 +102,22 @@ Result<std::optional<ChartIndex::Entry>> ChartIndex::finish() {
     has_entries_ = json_.is_complete_index();
   }
   if (!has_entries_) return Error(Reason::kInvalid, "index.yaml is not the index of a chart repository");
+  return {};
+}
+
+bool ChartIndex::parse_whole_text() {
+  const auto index = json::parse_yaml(text_, json::DuplicateKeys::kLastWins);
+  if (!index || !json::find(*index, "entries").is_object()) return false;
+  for (const Json& entry : json::list_of(json::find(*index, "entries"), chart_)) offer(entry);
+  return true;
+}
+
+Result<std::optional<ChartIndex::Entry>> ChartIndex::finish() {
+  if (scanned_) scanned_ = finish_scan();
+  if ((scanned_ && best_) || parse_whole_text()) return best_;
+  if (!scanned_ && size_ > kLargestParsedIndex)
+    scanned_.error().message += "; above 1 MiB, it must be JSON, or YAML in block style";
+  if (!scanned_) return scanned_.error();
   return best_;
 }
 

@@ -1,6 +1,6 @@
 // ChartIndex: finds one version of one chart in the index.yaml of a repository while it is downloaded. Such a file may
 // have tens of megabytes; only three fields of one entry are held at a time. It reads JSON, and YAML in block style, as
-// the tools write it.
+// the tools write it. If that finds nothing in a small index, the whole text is parsed, so that any YAML works.
 #pragma once
 
 #include "delivery/source/job.h"
@@ -25,6 +25,9 @@ class ChartIndex {
   bool looks_complete() const { return is_json_ || !in_entries_ || (has_generated_ && line_.empty()); }
 
  private:
+  Status scan(std::string_view bytes);
+  Status finish_scan();
+  bool parse_whole_text();
   Status read_line(std::string_view line);
   Status end_entry();
   void offer(const Json& entry);
@@ -34,6 +37,8 @@ class ChartIndex {
   JsonIndexScanner json_;
   std::optional<Entry> best_;
   uint64_t size_ = 0;
+  std::string text_;  // all of it, while it is small
+  Status scanned_;
   std::string line_, entry_;
   bool has_begun_ = false, is_json_ = false, has_entries_ = false, in_entries_ = false, in_chart_ = false,
        in_needed_field_ = false, has_generated_ = false;

@@ -75,10 +75,20 @@ TEST_CASE_FIXTURE(Repository, "git: trees that lead out, lack a file or multiply
 }
 
 TEST_CASE_FIXTURE(Repository, "fetch: no URL names a file, a program or an option") {
-  for (const char* url : {"/etc", "file:///etc", "git://h/r", "ext::sh -c x", "-oProxyCommand=x:r", "h:-u", "h:a';id'",
-                          "ssh://h/a%27", "http://a\\b/"})
+  for (const char* url : {"/etc", "file:///etc", "git://h/r", "ext::sh -c x", "-oProxyCommand=x:r", "h:-u", "h:a\\b",
+                          "ssh://h/a%0a", "http://a\\b/"})
     for (const auto kind : {Origin::Kind::kGit, Origin::Kind::kArchive, Origin::Kind::kOci})
       CHECK_MESSAGE(fetch({.kind = kind, .url = url}, store).error().is(Reason::kBadRequest), std::string(url));
+}
+
+TEST_CASE("ssh: a path may have any printable characters, and is quoted as by git") {
+  for (const auto& row : {std::pair{"ssh://h/Troms%C3%B8/Shop(EU)", "'/Tromsø/Shop(EU)'"},
+                          {"git+ssh://h:2/Tromsø R&D/C#", "'/Tromsø R&D/C#'"},
+                          {"git@h:it's $5!", R"('it'\''s $5'\!'')"}}) {
+    const auto address = parse_ssh_address(row.first);
+    REQUIRE(address);
+    CHECK(upload_pack_command(*address) == "git-upload-pack "s + row.second);
+  }
 }
 
 TEST_CASE("known_hosts: ports, patterns, and keys that are revoked") {
@@ -143,6 +153,19 @@ generated: now)";
   CHECK(found(json, "~1.1") == "h");
   CHECK(found(json, ">=2") == "none");
   CHECK(found(json.substr(0, json.size() - 3), "") == "error");
+  for (const char* styled :
+       {"{apiVersion: v1, entries: {web: [{version: 1.0.0, urls: [i]}]}}",
+        "# generated\n---\n{'entries': {'web': [{'version': '1.0.0', 'urls': ['i']}]}}",
+        R"({"entries": {"web": [{"version": 1.0.0, "urls": [i]}]}})", "entries: {web: [{version: 1.0.0, urls: [i]}]}",
+        "entries:\n  web: [{version: 1.0.0, urls: [i]},\n    {version: 0.9.0, urls: [x]}]",
+        "  apiVersion: v1\n  entries:\n    web:\n    - {version: 1.0.0, urls: [i]}",
+        "entries:\n  web:\n  - {version: 0.9.0, urls: [x], sources: &u [i]}\n  - version: 1.0.0\n    urls: *u",
+        "a: &a {urls: [i]}\nentries:\n  web:\n  - <<: *a\n    version: 1.0.0\n  - {version: 0.9.0, urls: [x]}"}) {
+    CAPTURE(std::string(styled));
+    CHECK(found(styled, "") == "i");
+    CHECK(found(styled, "2.x") == "none");
+  }
+  CHECK(found("{entries: {web: [{version: 1.0.0, urls: [i]}", "") == "error");
   CHECK(found("<html>", "") == "error");
 }
 

@@ -61,7 +61,7 @@ class SshLink final : public GitLink {
       const int code = libssh2_channel_setenv(channel_, "GIT_PROTOCOL", "version=2");
       return code == LIBSSH2_ERROR_CHANNEL_REQUEST_DENIED ? 0 : code;
     }));
-    const std::string command = "git-upload-pack '" + address_.path + "'";
+    const std::string command = upload_pack_command(address_);
     TRY(call([&] { return libssh2_channel_exec(channel_, command.c_str()); }));
     return {};
   }

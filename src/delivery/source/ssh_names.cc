@@ -20,6 +20,12 @@ bool is_plain_word(std::string_view text, std::string_view also) {
   return !text.empty() && text[0] != '-' && std::all_of(text.begin(), text.end(), plain);
 }
 
+// A leading colon is Git's "transport::address". Some shells interpret a backslash even between single quotes.
+bool is_repository_path(std::string_view path) {
+  const auto is_unsafe = [](unsigned char c) { return c < ' ' || c == 0x7f || c == '\\'; };
+  return !path.empty() && path[0] != '-' && path[0] != ':' && std::ranges::none_of(path, is_unsafe);
+}
+
 bool names_host(std::string_view patterns, const std::string& host) {
   if (patterns.starts_with("|1|")) {
     patterns.remove_prefix(3);
@@ -44,22 +50,36 @@ bool names_host(std::string_view patterns, const std::string& host) {
 
 Result<SshAddress> parse_ssh_address(const std::string& text) {
   SshAddress address;
-  if (text.find("://") == text.npos) {
+  const size_t scheme = text.find("://");
+  const size_t path_start = scheme == text.npos ? 0 : std::min(text.find('/', scheme + 3), text.size());
+  if (scheme == text.npos) {
     std::string_view path = text, host = take_until(path, ':');
     if (host.find('@') != host.npos) address.user = take_until(host, '@');
     address.host = host;
     address.path = path;
-  } else if (const auto url = Url::parse(text); url && url->scheme == "ssh") {
-    address = {url->user_info, url->host, url->port, url_decode(url->path).value_or("")};
+  } else if (const auto url = Url::parse(text.substr(0, path_start));
+             url && (url->scheme == "ssh" || url->scheme == "git+ssh")) {
+    // As in Git, the path may have spaces, and has no query or fragment.
+    const std::string path = text.substr(path_start);
+    address = {url->user_info, url->host, url->port, url_decode(path).value_or(path)};
     if (address.path.starts_with("/~")) address.path.erase(0, 1);
   }
   if (address.user.empty()) address.user = "git";
   if (address.port.empty()) address.port = "22";
   if (!is_plain_word(address.user, "._-@+") || !is_plain_word(address.host, "._-:") ||
-      !is_plain_word(address.path, "._-/~+@%=, "))
+      !is_repository_path(address.path))
     return Error(Reason::kBadRequest,
                  in_quotes(url_to_show(text)) + " is not https://, http://, ssh://user@host/path or user@host:path");
   return address;
+}
+
+std::string upload_pack_command(const SshAddress& address) {
+  std::string command = "git-upload-pack '";
+  for (const char c : address.path) {
+    if (c == '\'' || c == '!') command += {'\'', '\\', c, '\''};
+    else command += c;
+  }
+  return command + "'";
 }
 
 std::vector<std::string_view> words_of(std::string_view line) {
