@@ -16,31 +16,18 @@ namespace {
 
 constexpr char kNoHelmCharts[] = "helmCharts is not supported by Flux: use a HelmRelease";
 
-constexpr std::string_view kBootstrapFile = "flux-system/gotk-sync.yaml";
-
 // The directories of the clusters that `path` may mean: itself, or for the top of a repository all that it has.
 std::vector<std::string> bootstrapped_clusters(const tree::Tree& files, const std::string& path) {
   if (!kustomization_in(files, path).empty() || files.has(path_from(path, "Chart.yaml"))) return {};
   std::vector<std::string> found;
   for (const tree::File& file : files.below(path)) {
-    if (!("/" + file.path).ends_with("/" + std::string(kBootstrapFile))) continue;
+    if (!("/" + file.path).ends_with("/" + std::string(kFluxSyncFile))) continue;
     const std::string directory = path_from(file.path, "../..");
     if (kustomization_in(files, path_from(directory, "flux-system")).empty()) continue;
     if (directory == path) return {path};
     if (path.empty()) found.push_back(directory);
   }
   return found;
-}
-
-Result<std::string> cluster_directory(const tree::Tree& files, const std::string& path) {
-  if (!path.empty() && path_from(path, "../" + std::string(kBootstrapFile)) == path + "/gotk-sync.yaml" &&
-      files.has(path + "/gotk-sync.yaml"))
-    return path_from(path, "..");
-  const std::vector<std::string> clusters = bootstrapped_clusters(files, path);
-  if (clusters.size() > 1)
-    return Error(Reason::kInvalid,
-                 "this Flux repository has several clusters; choose one with --gitops-path: " + join(clusters, ", "));
-  return clusters.empty() ? path : clusters[0];
 }
 
 // Every YAML file below `directory`, but a directory with a kustomization in place of its files.
@@ -58,6 +45,14 @@ Json scanned_resources(const tree::Tree& files, const std::string& directory) {
   return resources;
 }
 
+// The name and the version are replaced separately.
+void override_flux_image(Json& image, const Json& with) {
+  if (!image.is_object() || !with.is_object()) return;
+  if (with.contains("newTag") || with.contains("digest"))
+    for (const char* field : {"newTag", "digest"}) image.erase(field);
+  image.update(with);
+}
+
 void add_to_kustomization(Json& kustomization, const Json& additions) {
   for (const auto& item : json::object_or_empty(additions).items()) {
     Json& field = kustomization[item.key()];
@@ -70,64 +65,17 @@ void add_to_kustomization(Json& kustomization, const Json& additions) {
         return item.key() == "images" && json::find(other, "name") == json::find(entry, "name");
       });
       if (same_image == field.end()) field.push_back(entry);
-      else *same_image = entry;
+      else override_flux_image(*same_image, entry);
     }
   }
 }
 
-Result<Rendered> build_for_flux(Reading& reading, const std::string& path, const Json& options,
-                                const Cluster& cluster) {
-  const tree::Tree& files = reading.tree;
-  if (!files.has_folder(path))
-    return Error(Reason::kNotFound, (path.empty() ? "." : path) + ": there is no such directory");
-  std::string file = kustomization_in(files, path);
-  Json kustomization = Json::object(), additions = json::object_or_empty(json::find(options, "kustomize"));
-  if (file.empty()) {
-    file = path_from(path, "kustomization.yaml");
-    kustomization["resources"] = scanned_resources(files, path);
-  } else {
-    const auto text = TRY(reading.read(file));
-    auto parsed = json::parse_yaml(text, json::DuplicateKeys::kLastWins);
-    if (!parsed) return error_at(file, parsed.error().message);
-    if (!parsed->is_object()) return error_at(file, "it is no kustomization");
-    kustomization = std::move(*parsed);
-  }
-  if (json::boolean(options, "ignoreMissingComponents")) {
-    std::vector<std::string> components = json::strings(json::find(additions, "components"));
-    std::erase_if(components, [&](const std::string& one) { return !files.has_folder(path_from(path, one)); });
-    additions["components"] = components;
-  }
-  add_to_kustomization(kustomization, additions);
-  if (json::list_of(kustomization, "resources").empty() && !kustomization.contains("namespace"))
-    kustomization["namePrefix"] = "";  // or kustomize would refuse it as empty
-
-  const tree::Tree changed = tree::mount(files, "", tree::Tree::of({{file, json::dump_yaml(kustomization)}}));
-  Reading inner(changed, cluster);
-  inner.load_restrictions = false;
-  inner.refuses_helm_charts = kNoHelmCharts;
-  Rendered out = TRY(read_original(inner, path, Format::kKustomize)).content;
-  reading.paths.merge(inner.paths);
-  reading.has_encrypted |= inner.has_encrypted;
-  return out;
-}
-
-// On the object as YAML, so that a value can become a number or a map.
 Status substitute_for_flux(Rendered& out, const Json& variables) {
   if (variables.empty()) return {};
   Rendered done;
   size_t weight = 0;
   for (size_t i = 0; i < out.objects.size(); ++i) {
-    Json& object = out.objects[i];
-    const auto disables = [&](const char* place) {
-      return json::str(object, {"metadata", place, "kustomize.toolkit.fluxcd.io/substitute"}) == "disabled";
-    };
-    const std::string text = disables("labels") || disables("annotations") ? "" : json::dump_yaml(object);
-    if (text.find('$') != text.npos) {
-      const auto expanded = envsubst(text, variables);
-      auto parsed = expanded ? json::parse_yaml(*expanded, json::DuplicateKeys::kLastWins) : expanded.error();
-      if (!parsed) return error_at(identity_of(object), "postBuild: " + parsed.error().message);
-      object = std::move(*parsed);
-    }
+    Json object = TRY(substitute_flux_variables(std::move(out.objects[i]), variables));
     if ((weight += weight_of(object)) > kMaxWeight)
       return error_at(out.origins[i], "the objects are too large together");
     TRY(add_object({std::move(object), out.origins[i]}, done));
@@ -207,6 +155,81 @@ Result<Rendered> release_for_flux(Reading& reading, std::string path, const Reci
 
 }  // namespace
 
+Result<std::string> flux_cluster_directory(const tree::Tree& files, const std::string& path) {
+  if (!path.empty() && path_from(path, "../" + std::string(kFluxSyncFile)) == path + "/gotk-sync.yaml" &&
+      files.has(path + "/gotk-sync.yaml"))
+    return path_from(path, "..");
+  const std::vector<std::string> clusters = bootstrapped_clusters(files, path);
+  if (clusters.size() > 1)
+    return Error(Reason::kInvalid,
+                 "this Flux repository has several clusters; choose one with --gitops-path: " + join(clusters, ", "));
+  return clusters.empty() ? path : clusters[0];
+}
+
+Result<Rendered> build_for_flux(Reading& reading, const std::string& path, const Json& options,
+                                const Cluster& cluster) {
+  const tree::Tree& files = reading.tree;
+  if (!files.has_folder(path))
+    return Error(Reason::kNotFound, (path.empty() ? "." : path) + ": there is no such directory");
+  std::string file = kustomization_in(files, path);
+  Json kustomization = Json::object(), additions = json::object_or_empty(json::find(options, "kustomize"));
+  if (file.empty()) {
+    file = path_from(path, "kustomization.yaml");
+    kustomization["resources"] = scanned_resources(files, path);
+  } else {
+    const auto text = TRY(reading.read(file));
+    auto parsed = json::parse_yaml(text, json::DuplicateKeys::kLastWins);
+    if (!parsed) return error_at(file, parsed.error().message);
+    if (!parsed->is_object()) return error_at(file, "it is no kustomization");
+    kustomization = std::move(*parsed);
+  }
+  if (json::boolean(options, "ignoreMissingComponents")) {
+    std::vector<std::string> components = json::strings(json::find(additions, "components"));
+    std::erase_if(components, [&](const std::string& one) { return !files.has_folder(path_from(path, one)); });
+    additions["components"] = components;
+  }
+  add_to_kustomization(kustomization, additions);
+  if (json::list_of(kustomization, "resources").empty() && !kustomization.contains("namespace"))
+    kustomization["namePrefix"] = "";  // or kustomize would refuse it as empty
+
+  const tree::Tree changed = tree::mount(files, "", tree::Tree::of({{file, json::dump_yaml(kustomization)}}));
+  Reading inner(changed, cluster);
+  inner.load_restrictions = false;
+  inner.refuses_helm_charts = kNoHelmCharts;
+  Rendered out = TRY(read_original(inner, path, Format::kKustomize)).content;
+  reading.paths.merge(inner.paths);
+  reading.has_encrypted |= inner.has_encrypted;
+  return out;
+}
+
+// On the object as YAML, so that a value can become a number or a map.
+Result<Json> substitute_flux_variables(Json object, const Json& variables) {
+  const auto disables = [&](const char* place) {
+    return json::str(object, {"metadata", place, "kustomize.toolkit.fluxcd.io/substitute"}) == "disabled";
+  };
+  if (variables.empty() || disables("labels") || disables("annotations")) return object;
+  const std::string text = json::dump_yaml(object);
+  if (text.find('$') == text.npos) return object;
+  const auto expanded = envsubst(text, variables);
+  auto parsed = expanded ? json::parse_yaml(*expanded, json::DuplicateKeys::kLastWins) : expanded.error();
+  if (!parsed) return error_at(identity_of(object), "postBuild: " + parsed.error().message);
+  return parsed;
+}
+
+Status post_build_for_flux(Rendered& out, const Json& options) {
+  TRY(substitute_for_flux(out, json::object_or_empty(json::find(options, "substitute"))));
+  for (Json& object : out.objects)
+    for (const char* field : {"labels", "annotations"})
+      for (const auto& item : json::object_or_empty(json::find(options, field)).items()) {
+        if (out.format == Format::kHelm && is_helm_hook(object)) continue;
+        Json& map = object["metadata"][field];
+        if (!map.is_null() && !map.is_object())
+          return error_at(identity_of(object), std::string(field) + " must be a map");
+        map[item.key()] = item.value();
+      }
+  return {};
+}
+
 bool is_for_flux(const tree::Tree& files, const Recipe& recipe) {
   return recipe.flux.is_object() ||
          (recipe.format == Format::kDetect && !bootstrapped_clusters(files, path_from("", recipe.path)).empty());
@@ -217,22 +240,13 @@ Result<Rendered> render_for_flux(const tree::Tree& files, const Recipe& recipe, 
   const bool is_chart = recipe.format == Format::kHelm;
   const tree::Tree artifact = TRY(flux_artifact(files, options));
   std::string path = path_from("", recipe.path);
-  if (options.is_null() || json::boolean(options, "cluster")) path = TRY(cluster_directory(artifact, path));
+  if (options.is_null()) path = TRY(flux_cluster_directory(artifact, path));
   Reading reading(artifact, cluster);
   Rendered out = TRY(is_chart ? release_for_flux(reading, path, recipe, cluster)
                               : build_for_flux(reading, path, options, cluster));
-  TRY(substitute_for_flux(out, json::object_or_empty(json::find(options, "substitute"))));
-  for (Json& object : out.objects)
-    for (const char* field : {"labels", "annotations"})
-      for (const auto& item : json::object_or_empty(json::find(options, field)).items()) {
-        if (is_chart && is_helm_hook(object)) continue;
-        Json& map = object["metadata"][field];
-        if (!map.is_null() && !map.is_object())
-          return error_at(identity_of(object), std::string(field) + " must be a map");
-        map[item.key()] = item.value();
-      }
+  TRY(post_build_for_flux(out, options));
   std::erase_if(reading.paths, [&](const std::string& read) { return options.is_null() && !files.has(read); });
-  if (options.is_null()) reading.paths.insert(path_from(path, std::string(kBootstrapFile)));
+  if (options.is_null()) reading.paths.insert(path_from(path, std::string(kFluxSyncFile)));
   return conclude(reading, std::move(out), recipe.target_namespace, cluster);
 }
 

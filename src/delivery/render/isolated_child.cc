@@ -6,6 +6,7 @@
 
 #include "delivery/render/channel.h"
 #include "delivery/render/isolated.h"
+#include "delivery/render/redaction.h"
 #include "lib/base/small_blocks.h"
 #include "lib/base/strings.h"
 #include "lib/os/confinement.h"
@@ -97,24 +98,6 @@ Cluster cluster_of_job(const Json& job) {
           .describes_release = json::boolean(job, "describesRelease")};
 }
 
-// What has been put in is not searched again: secrets that are parts of "(hidden)" would multiply it.
-std::string without_secrets(std::string_view text, const std::vector<std::string>& secrets) {
-  constexpr size_t kTellingStart = 32;  // a chart's long message is cut off, perhaps within a secret
-  std::vector<bool> hidden(text.size());
-  for (const std::string_view secret : secrets) {
-    if (secret.size() <= 3) continue;
-    for (size_t at = 0; (at = text.find(secret.substr(0, kTellingStart), at)) != text.npos; ++at)
-      if (const std::string_view there = text.substr(at, secret.size()); secret.starts_with(there))
-        std::fill_n(hidden.begin() + static_cast<ptrdiff_t>(at), there.size(), true);
-  }
-  std::string out;
-  for (size_t i = 0; i < text.size(); ++i) {
-    if (!hidden[i]) out += text[i];
-    else if (i == 0 || !hidden[i - 1]) out += "(hidden)";
-  }
-  return out;
-}
-
 Status tell_result(Rendered out) {
   for (size_t i = 0; i < out.objects.size(); ++i) {
     Json message;
@@ -143,7 +126,7 @@ Status do_job(int argc, char** argv) {
   const tree::Tree files = TRY(tree_of_job(job));
   job.erase("listing");
   Result<Rendered> out = render(files, recipe_of_job(job), cluster_of_job(job));
-  if (!out) return Error(out.error().reason, without_secrets(out.error().message, json::strings(job["secrets"])));
+  if (!out) return Error(out.error().reason, redact_secrets(out.error().message, json::strings(job["secrets"])));
   return tell_result(std::move(*out));
 }
 

@@ -4,6 +4,7 @@
 
 #include "delivery/render/argo_cd.h"
 #include "delivery/render/flux.h"
+#include "delivery/render/flux_root.h"
 #include "delivery/render/objects.h"
 #include "delivery/render/original.h"
 #include "delivery/render/rancher_fleet.h"
@@ -42,36 +43,8 @@ std::string app_of_apps(const tree::Tree& files, const Recipe& recipe) {
   return before.empty() || std::ranges::count(before, *charts.begin() + "/Chart.yaml") > 0 ? *charts.begin() : "";
 }
 
-}  // namespace
-
-Result<Recipe> Recipe::from_spec(const Json& spec) {
-  const Json& helm = json::find(spec, "helm");
-  Recipe recipe{.path = json::str(spec, "path"),
-                .target_namespace = json::str(spec, "targetNamespace"),
-                .variables = json::find(spec, "variables"),
-                .argo_cd = json::find(spec, "argoCD"),
-                .fleet = json::find(spec, "fleet"),
-                .release_name = json::str(helm, "releaseName"),
-                .values = json::find(helm, "values"),
-                .integer_values = json::strings(json::find(helm, "integerValues"))};
-  recipe.flux = json::find(spec, "flux");
-  const std::string format = json::str(spec, "format");
-  if (format == "Manifests") recipe.format = Format::kManifests;
-  else if (format == "Kustomize") recipe.format = Format::kKustomize;
-  else if (format == "Helm") recipe.format = Format::kHelm;
-  else if (!format.empty()) return error_at("format", in_quotes(format) + " is none of Manifests, Kustomize and Helm");
-  for (const std::string& file : json::strings(json::find(helm, "valuesFiles")))
-    recipe.values_files.push_back(clean_path("./" + recipe.path + "/" + file));
-  return recipe;
-}
-
-Result<Rendered> render(const tree::Tree& files, const Recipe& recipe, const Cluster& cluster) {
-  Reading reading(files, cluster);
-  reading.known_manifests = {recipe.known_manifests.begin(), recipe.known_manifests.end()};
-  if (!recipe.argo_cd.is_null()) return render_argo_cd(reading, recipe, cluster);
-  if (is_rancher_fleet(files, recipe)) return render_rancher_fleet(reading, recipe, cluster);
-  if (is_for_flux(files, recipe)) return render_for_flux(files, recipe, cluster);
-  const std::string apps = app_of_apps(files, recipe);
+Result<Rendered> render_plainly(Reading& reading, const Recipe& recipe, const Cluster& cluster) {
+  const std::string apps = app_of_apps(reading.tree, recipe);
   Original original = TRY(read_original(reading, apps.empty() ? recipe.path : apps, recipe.format));
   Rendered out = std::move(original.content);
   if (original.chart) {
@@ -102,6 +75,48 @@ Result<Rendered> render(const tree::Tree& files, const Recipe& recipe, const Clu
   out.files.assign(reading.paths.begin(), reading.paths.end());
   out.has_encrypted = reading.has_encrypted;
   return out;
+}
+
+Result<Rendered> read_without_rendering(Reading& reading, const Recipe& recipe) {
+  Rendered out = TRY(read_original(reading, recipe.path, recipe.format)).content;
+  out.files.assign(reading.paths.begin(), reading.paths.end());
+  out.has_encrypted = reading.has_encrypted;
+  return out;
+}
+
+}  // namespace
+
+Result<Recipe> Recipe::from_spec(const Json& spec) {
+  const Json& helm = json::find(spec, "helm");
+  Recipe recipe{.path = json::str(spec, "path"),
+                .target_namespace = json::str(spec, "targetNamespace"),
+                .variables = json::find(spec, "variables"),
+                .argo_cd = json::find(spec, "argoCD"),
+                .fleet = json::find(spec, "fleet"),
+                .release_name = json::str(helm, "releaseName"),
+                .values = json::find(helm, "values"),
+                .integer_values = json::strings(json::find(helm, "integerValues"))};
+  recipe.flux = json::find(spec, "flux");
+  const std::string format = json::str(spec, "format");
+  if (format == "Manifests") recipe.format = Format::kManifests;
+  else if (format == "Kustomize") recipe.format = Format::kKustomize;
+  else if (format == "Helm") recipe.format = Format::kHelm;
+  else if (!format.empty()) return error_at("format", in_quotes(format) + " is none of Manifests, Kustomize and Helm");
+  for (const std::string& file : json::strings(json::find(helm, "valuesFiles")))
+    recipe.values_files.push_back(clean_path("./" + recipe.path + "/" + file));
+  return recipe;
+}
+
+Result<Rendered> render(const tree::Tree& files, const Recipe& recipe, const Cluster& cluster) {
+  Reading reading(files, cluster);
+  reading.known_manifests = {recipe.known_manifests.begin(), recipe.known_manifests.end()};
+  if (recipe.only_reads) return read_without_rendering(reading, recipe);
+  if (!recipe.argo_cd.is_null()) return render_argo_cd(reading, recipe, cluster);
+  if (is_rancher_fleet(files, recipe)) return render_rancher_fleet(reading, recipe, cluster);
+  if (is_root_recipe(recipe))
+    return render_root(files, recipe, cluster, [&] { return render_plainly(reading, recipe, cluster); });
+  if (is_for_flux(files, recipe)) return render_for_flux(files, recipe, cluster);
+  return render_plainly(reading, recipe, cluster);
 }
 
 }  // namespace skerry::render

@@ -39,6 +39,9 @@ struct Recipe {
 
   Json flux{};  // not null: it is rendered as Flux would (flux.h)
 
+  // The objects are returned as they are read, without variables and namespaces. A chart is only loaded.
+  bool only_reads = false;
+
   // From the spec of an Application, whose other fields are ignored: {path, format: Manifests|Kustomize|Helm,
   // targetNamespace, variables, helm: {releaseName, valuesFiles, values, integerValues}}. There valuesFiles are from
   // `path`.
@@ -49,7 +52,7 @@ struct Recipe {
 struct Remote {
   std::string kind{};  // "chart", "git", "archive" or "file"
   std::string url{};
-  std::string name{};     // of a chart in the repository at `url`
+  std::string name{};     // of a chart in the repository at `url`; for git, any name leaves out the submodules
   std::string version{};  // of a chart, also a range; for git a commit, branch or tag
 };
 using FetchRemote = std::function<Result<tree::Tree>(const Remote&)>;

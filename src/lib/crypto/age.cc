@@ -110,7 +110,12 @@ Result<std::string> open_age_header(std::string_view& file, const std::vector<Ag
 
 Result<std::vector<AgeKey>> parse_age_keys(std::string_view text) {
   std::vector<AgeKey> keys;
+  bool in_pgp_key = false;  // Flux keeps both kinds of key in one Secret
   for (const auto& [number, line] : TRY(user_lines(text))) {
+    if (in_pgp_key || trim(line).starts_with("-----BEGIN PGP ")) {
+      in_pgp_key = !trim(line).starts_with("-----END PGP ");
+      continue;
+    }
     auto key = read_age_key(trim(line));
     if (!key)
       return Error(Reason::kBadRequest, "line " + std::to_string(number) + " is no age key (AGE-SECRET-KEY-1...)");

@@ -45,7 +45,8 @@ Result<std::string> sops_data_key(const Json& metadata, const std::vector<AgeKey
   for (const std::string& one : wrapped)
     if (auto key = age_decrypt(one.substr(0, kLongestWrappedKey), keys)) return key;
   return Error(Reason::kForbidden, wrapped.empty()
-                                       ? "SOPS: the file has no age recipient; PGP and key services are not supported"
+                                       ? "SOPS: the file has no age recipient; PGP and key services are not supported: "
+                                         "add an age recipient with `sops rotate --in-place --add-age RECIPIENT FILE`"
                                        : "SOPS: the file is encrypted for none of the age keys");
 }
 

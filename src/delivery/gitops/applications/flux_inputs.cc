@@ -1,9 +1,7 @@
 #include "delivery/gitops/applications/flux_inputs.h"
 
-#include <algorithm>
-#include <cctype>
-
 #include "delivery/helm/chart.h"
+#include "delivery/render/flux_options.h"
 #include "delivery/render/objects.h"
 #include "lib/base/strings.h"
 #include "lib/json/extent.h"
@@ -55,11 +53,6 @@ Status add_values_at_paths(Account& account, const std::string& ns, Inputs& in) 
   return {};
 }
 
-bool is_variable_name(const std::string& name) {
-  return !name.empty() && !std::isdigit(static_cast<unsigned char>(name[0])) &&
-         std::ranges::all_of(name, [](unsigned char c) { return std::isalnum(c) || c == '_'; });
-}
-
 Status add_substitutions(Account& account, const std::string& ns, Inputs& in) {
   Json variables = Json::object();
   for (const Json& reference : json::list_of(in.recipe.flux, "substituteFrom")) {
@@ -72,14 +65,7 @@ Status add_substitutions(Account& account, const std::string& ns, Inputs& in) {
       return Error(Reason::kInvalid, "postBuild.substituteFrom: the combined variables are too large");
   }
   variables.update(json::object_or_empty(json::find(in.recipe.flux, "substitute")));
-  for (const auto& item : variables.items()) {
-    if (!is_variable_name(item.key()))
-      return Error(Reason::kInvalid, "postBuild: " + in_quotes(item.key()) + " is not a valid variable name");
-    std::string text = json::str(variables, item.key());
-    std::erase(text, '\n');
-    item.value() = std::move(text);
-  }
-  in.recipe.flux["substitute"] = std::move(variables);
+  in.recipe.flux["substitute"] = TRY(render::normalize_flux_variables(std::move(variables)));
   return {};
 }
 

@@ -4,6 +4,7 @@
 
 #include "delivery/gitops/flux/artifacts.h"
 #include "delivery/gitops/flux/kinds.h"
+#include "delivery/render/flux_root.h"
 #include "kube/client/tenant_calls.h"
 #include "lib/base/strings.h"
 
@@ -17,34 +18,18 @@ bool is_applied_by_root(const Json& object) {
 
 bool has_bootstrap_name(const ObjectId& id) { return id.ns == kHome && id.name == kHome; }
 
-bool has_same_path(const Json& one, const Json& other) {
-  return clean_path("./" + json::str(one, {"spec", "path"})) == clean_path("./" + json::str(other, {"spec", "path"}));
-}
-
-// Whether a Kustomization among the root's objects stands for the root itself.
 bool stands_for_root(const Json& kustomization, const Json& root) {
-  const ObjectId id = ObjectId::of(kustomization);
-  const Json& source = json::find(kustomization, {"spec", "sourceRef"});
-  return json::str(source, "namespace", id.ns) == kHome && json::str(source, "name") == kHome &&
-         json::str(source, "kind").ends_with("Repository") &&
-         (has_bootstrap_name(id) || has_same_path(kustomization, root));
+  return render::is_flux_root_kustomization(kustomization, json::str(root, {"spec", "path"}));
 }
 
-// The kind under which it refers to the source flux-system, or empty.
-std::string bootstrap_source_kind(const Json& object) {
+bool installs_controller(const Json& object) {
   const ObjectId id = ObjectId::of(object);
-  if (!is_flux_object(id, id.kind)) return "";
-  const Json& spec = json::find(object, "spec");
-  Json references = json::list_of(spec, "sources");
-  references.push_back(json::find(spec, "sourceRef"));
-  references.push_back(json::find(spec, {"chart", "spec", "sourceRef"}));
-  for (const Json& reference : references) {
-    const std::string kind = json::str(reference, "kind");
-    if (json::str(reference, "namespace", id.ns) == kHome && json::str(reference, "name") == kHome &&
-        (kind == "GitRepository" || kind == "OCIRepository"))
-      return kind;
-  }
-  return "";
+  const bool is_crd = id.is("apiextensions.k8s.io", "CustomResourceDefinition") && id.name.ends_with(".fluxcd.io");
+  if (!is_crd && !id.is("apps", "Deployment") && !id.is("", "Service")) return false;
+  const Json& labels = json::find(object, {"metadata", "labels"});
+  const std::string component = json::str(labels, "app.kubernetes.io/component");
+  return json::str(labels, "app.kubernetes.io/part-of") == "flux" &&
+         (component.ends_with("-controller") || component == "source-watcher");
 }
 
 void note_what_flags_override(const Json& repository, const Json& root, api::IgnoredFields& ignored) {
@@ -90,6 +75,8 @@ Status steer_root(Lookup& lookup, const Json& object, const Json& spec, api::Ign
     if (is_supplied) ignored.add("spec.suspend", "the hub decides when a site is updated");
     else wanted["spec"]["suspend"] = true;
   }
+  if (json::boolean(object, {"spec", "recurseSubmodules"}) && json::find(root, "spec").contains("git"))
+    wanted["spec"]["git"]["submodules"] = true;
   for (const char* field : {"flux", "waitFor", "rollback", "prune", "timeout", "ignore"})
     if (spec.contains(field)) wanted["spec"][field] = spec[field];
   if (!is_source) wanted["spec"]["flux"]["cluster"] = true;
@@ -127,18 +114,12 @@ void drop_controllers(const Json& application, render::Rendered& rendered) {
     const ObjectId id = ObjectId::of(object);
     return is_flux_object(id, id.kind);
   };
-  if (rendered.format == render::Format::kHelm ||
-      (json::find(application, {"spec", "flux"}).is_null() && std::ranges::none_of(rendered.objects, is_of_flux)))
-    return;
+  if (json::find(application, {"spec", "flux"}).is_null() && std::ranges::none_of(rendered.objects, is_of_flux)) return;
   for (size_t i = rendered.objects.size(); i-- > 0;) {
-    const ObjectId id = ObjectId::of(rendered.objects[i]);
-    const bool is_crd = id.is("apiextensions.k8s.io", "CustomResourceDefinition") && id.name.ends_with(".fluxcd.io");
-    if (!is_crd && !id.is("apps", "Deployment") && !id.is("", "Service")) continue;
-    const Json& labels = json::find(rendered.objects[i], {"metadata", "labels"});
-    if (json::str(labels, "app.kubernetes.io/part-of") != "flux" || !labels.contains("app.kubernetes.io/component"))
-      continue;
-    const std::string component = json::str(labels, "app.kubernetes.io/component");
-    if (!component.ends_with("-controller") && component != "source-watcher") continue;
+    const Json& object = rendered.objects[i];
+    if (render::is_flux_instance(object))
+      rendered.notes.push_back(ObjectId::of(object).text() + " is skipped: Skerry replaces Flux's controllers");
+    else if (rendered.format == render::Format::kHelm || !installs_controller(object)) continue;
     rendered.objects.erase(rendered.objects.begin() + static_cast<ptrdiff_t>(i));
     rendered.origins.erase(rendered.origins.begin() + static_cast<ptrdiff_t>(i));
   }
@@ -150,9 +131,8 @@ Status add_bootstrap_objects(const Json& application, render::Rendered& rendered
   bool has_source = false, has_kustomization = false;
   for (const Json& object : rendered.objects) {
     const ObjectId id = ObjectId::of(object);
-    if (kind.empty()) kind = bootstrap_source_kind(object);
-    has_source |=
-        has_bootstrap_name(id) && (is_flux_object(id, "GitRepository") || is_flux_object(id, "OCIRepository"));
+    if (kind.empty()) kind = render::flux_root_source_kind(object);
+    has_source |= render::is_flux_root_source(object);
     has_kustomization |=
         is_flux_object(id, "Kustomization") && (has_bootstrap_name(id) || stands_for_root(object, application));
   }
@@ -171,11 +151,7 @@ Status add_bootstrap_objects(const Json& application, render::Rendered& rendered
         {{"url", json::str(source, {"status", "url"})}, {"interval", json::str(source, {"spec", "interval"}, "1m")}});
   }
   // With it the root is rendered as Flux would, which must not lose objects that only Skerry reads.
-  const bool is_skerrys = rendered.format == render::Format::kHelm || spec.contains("variables") ||
-                          std::ranges::any_of(rendered.origins, [](const std::string& origin) {
-                            return origin.find(".json:") != std::string::npos;
-                          });
-  if (!has_kustomization && !is_skerrys)
+  if (!has_kustomization && !spec.contains("variables") && !render::needs_own_format(rendered))
     add("Kustomization", {{"interval", "10m"},
                           {"path", json::str(spec, "path")},
                           {"prune", json::boolean(spec, "prune")},

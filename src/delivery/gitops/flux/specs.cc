@@ -1,5 +1,6 @@
 #include "delivery/gitops/flux/specs.h"
 
+#include "delivery/render/flux_options.h"
 #include "lib/base/strings.h"
 #include "lib/tree/tree.h"
 
@@ -7,22 +8,8 @@ namespace skerry::gitops::flux {
 namespace {
 
 using api::FieldPlace;
-
-void copy_text(Json& to, const char* field, const FieldPlace& from) {
-  if (const std::string text = from.text(); !text.empty()) to[field] = text;
-}
-
-// The list, with only those members of its items that are named.
-Json copy_list(const FieldPlace& from, std::string_view members) {
-  Json list = Json::array();
-  for (const FieldPlace& item : from.items()) {
-    item.only(members);
-    Json& entry = list.emplace_back(Json::object());
-    for (std::string_view member : split(members, ' '))
-      if (item[member]) entry[std::string(member)] = item[member].value();
-  }
-  return list;
-}
+using render::copy_list;
+using render::copy_text;
 
 Status refuse_field(const FieldPlace& spec, const char* field, const char* consequence) {
   if (!spec[field]) return {};
@@ -41,12 +28,14 @@ Json common_source_spec(const FieldPlace& spec) {
 }
 
 Json git_origin(const FieldPlace& spec) {
-  spec.only("url ref secretRef interval timeout suspend provider ignore include verify gitImplementation");
+  spec.only(
+      "url ref secretRef interval timeout suspend provider ignore include verify gitImplementation recurseSubmodules");
   spec["ref"].only("branch tag semver name commit");
   Json git = Json::object();
   for (const char* field : {"branch", "tag", "semver", "commit"}) copy_text(git, field, spec["ref"][field]);
   copy_text(git, "ref", spec["ref"]["name"]);
   if (git.empty()) git["branch"] = "master";
+  if (spec["recurseSubmodules"].boolean()) git["submodules"] = true;
   if (const FieldPlace verify = spec["verify"]) {
     const std::string mode = verify["mode"].one_of("HEAD head Tag TagAndHEAD", "HEAD");
     git["verify"]["mode"] = mode == "Tag" ? "Tag" : mode == "TagAndHEAD" ? "TagAndCommit" : "Commit";
@@ -67,7 +56,7 @@ Json oci_origin(const FieldPlace& spec) {
 }
 
 // What Kustomizations and HelmReleases have in common.
-Result<Json> common_application_spec(const Json& object, const FieldPlace& spec, const std::string& label_prefix) {
+Result<Json> common_application_spec(const Json& object, const FieldPlace& spec) {
   TRY(refuse_field(spec, "kubeConfig", "nothing is applied"));
   if (spec["serviceAccountName"] && !spec["serviceAccountName"].value().is_string())
     return Error(Reason::kInvalid, "spec.serviceAccountName is not a string");
@@ -81,26 +70,6 @@ Result<Json> common_application_spec(const Json& object, const FieldPlace& spec,
   out["deletionPolicy"] = keeps_objects(object) ? "Orphan" : "Delete";
   const std::string limit = json::str(object, {"metadata", "annotations", "skerry.io/prune-limit"}, "100%");
   out["pruneLimit"] = parse_int(limit) ? Json(parse_int(limit).value_or(0)) : Json(limit);
-
-  Json& options = out["flux"];
-  spec["commonMetadata"].only("labels annotations");
-  for (const char* field : {"labels", "annotations"})
-    if (const Json& map = spec["commonMetadata"][field].value(); map.is_object()) options[field] = map;
-  options["labels"][label_prefix + "/name"] = id.name;
-  options["labels"][label_prefix + "/namespace"] = id.ns;
-  return out;
-}
-
-Json kustomize_additions(const FieldPlace& from) {
-  Json out = Json::object();
-  if (from["patches"]) out["patches"] = copy_list(from["patches"], "patch target");
-  if (from["images"]) out["images"] = copy_list(from["images"], "name newName newTag digest");
-  for (const FieldPlace& patch : from["patchesStrategicMerge"].items())
-    out["patchesStrategicMerge"].push_back(json::dump(patch.value()));
-  for (Json patch : copy_list(from["patchesJson6902"], "patch target")) {
-    patch["patch"] = json::dump(patch["patch"]);
-    out["patchesJson6902"].push_back(std::move(patch));
-  }
   return out;
 }
 
@@ -200,7 +169,8 @@ Result<Json> kustomization_spec(const Json& object, api::IgnoredFields& ignored)
       "serviceAccountName targetNamespace namePrefix nameSuffix commonMetadata components ignoreMissingComponents "
       "patches patchesStrategicMerge patchesJson6902 images postBuild decryption ignore validation");
   const std::string ns = ObjectId::of(object).ns;
-  Json out = TRY(common_application_spec(object, spec, "kustomize.toolkit.fluxcd.io"));
+  Json out = TRY(common_application_spec(object, spec));
+  out["flux"].update(TRY(render::flux_kustomization_options(object, spec)));
   out["format"] = "Kustomize";
   copy_text(out, "path", spec["path"]);
   out["prune"] = spec["prune"].boolean();
@@ -216,25 +186,6 @@ Result<Json> kustomization_spec(const Json& object, api::IgnoredFields& ignored)
     if (decryption["secretRef"])
       out["decryption"] = {{"secretName", decryption["secretRef"]["name"].text()}, {"namespace", ns}};
   }
-
-  Json& options = out["flux"];
-  Json& kustomize = options["kustomize"] = kustomize_additions(spec);
-  copy_text(kustomize, "namespace", spec["targetNamespace"]);
-  for (const char* field : {"namePrefix", "nameSuffix"}) copy_text(kustomize, field, spec[field]);
-  for (const FieldPlace& component : spec["components"].items()) kustomize["components"].push_back(component.text());
-  for (const char* field : {"ignoreMissingComponents", "force"})
-    if (spec[field].boolean()) options[field] = true;
-  const FieldPlace post_build = spec["postBuild"];
-  post_build.only("substitute substituteFrom");
-  for (const auto& item : json::object_or_empty(post_build["substitute"].value()).items()) {
-    if (!item.value().is_string())
-      return Error(Reason::kInvalid, "spec.postBuild.substitute." + item.key() + " is not a string: put it in quotes");
-    options["substitute"][item.key()] = item.value();
-  }
-  for (Json reference : copy_list(post_build["substituteFrom"], "kind name optional")) {
-    reference["namespace"] = ns;
-    options["substituteFrom"].push_back(std::move(reference));
-  }
   return out;
 }
 
@@ -245,7 +196,8 @@ Result<Json> helm_release_spec(const Json& object, api::IgnoredFields& ignored) 
       "storageNamespace maxHistory persistentClient commonMetadata values valuesFrom postRenderers driftDetection "
       "install upgrade test rollback uninstall");
   const ObjectId id = ObjectId::of(object);
-  Json out = TRY(common_application_spec(object, spec, "helm.toolkit.fluxcd.io"));
+  Json out = TRY(common_application_spec(object, spec));
+  out["flux"].update(render::flux_metadata_options(object, spec));
   out["format"] = "Helm";
   out["helm"]["releaseName"] = default_release_name(spec["targetNamespace"].text(), id.name);
   copy_text(out["helm"], "releaseName", spec["releaseName"]);
@@ -258,7 +210,7 @@ Result<Json> helm_release_spec(const Json& object, api::IgnoredFields& ignored) 
   for (const FieldPlace& renderer : spec["postRenderers"].items()) {
     renderer.only("kustomize");
     renderer["kustomize"].only("patches patchesStrategicMerge patchesJson6902 images");
-    out["flux"]["postRenderers"].push_back(kustomize_additions(renderer["kustomize"]));
+    out["flux"]["postRenderers"].push_back(render::kustomize_additions(renderer["kustomize"]));
   }
   return out;
 }

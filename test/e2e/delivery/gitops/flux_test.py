@@ -12,7 +12,7 @@ from lib import check, done, poll
 VERSIONS = {"GitRepository": "source.toolkit.fluxcd.io/v1", "HelmRepository": "source.toolkit.fluxcd.io/v1beta2",
             "Kustomization": "kustomize.toolkit.fluxcd.io/v1", "HelmRelease": "helm.toolkit.fluxcd.io/v2",
             "OCIRepository": "source.toolkit.fluxcd.io/v1",
-            "ArtifactGenerator": "source.extensions.fluxcd.io/v1beta1", "Alert": "notification.toolkit.fluxcd.io/v1beta3"}
+            "ArtifactGenerator": "source.extensions.fluxcd.io/v1beta1", "Bucket": "source.toolkit.fluxcd.io/v1"}
 CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/"
 ROOT = {"kind": "GitRepository", "name": "flux-system"}
 TEMPLATE = """apiVersion: v1
@@ -119,7 +119,7 @@ commit = push({
                       images=[{"name": "till", "newTag": "2"}], components=["../extra"],
                       postBuild={"substitute": {"site": "north"}, "substituteFrom": [{"kind": "ConfigMap", "name": "settings"}]}),
         kustomization("apps", sourceRef={"kind": "ExternalArtifact", "name": "apps"}, path="./moved", wait=True, dependsOn=[{"name": "base"}]),
-        flux("HelmRepository", "charts", url=git.base), flux("Alert", "chat"),
+        flux("HelmRepository", "charts", url=git.base), flux("Bucket", "files"),
         manifest("v1", "ConfigMap", "settings", ns="flux-system", data={"site": "overridden", "count": "3"})]),
     "base/objects.yaml": manifest("v1", "Namespace", "shop") + config("site", "${site^}-${absent:=x}-$${kept}") + config("mover") + config("goner"),
     "base/till.yaml": documents(workload("till", "default")).replace('"spec": {"sel', '"spec": {"replicas": "${count}", "sel'),
@@ -134,7 +134,7 @@ reports("a Kustomization without wait is ready although its Deployment is not", 
 reports("the cluster's own Kustomization is ready", "Kustomization", "flux-system", says=commit)
 check(not s.get("/apis/apps/v1/namespaces/flux-system/deployments")["items"], "no controller is installed")
 reports("--gitops takes the place of the GitRepository's URL", "GitRepository", "flux-system", says="spec.url", condition="IgnoredFields")
-reports("a kind without effect says so", "Alert", "chat", says="Alert", condition="Unsupported")
+reports("a kind without effect says so", "Bucket", "files", says="Bucket", condition="Unsupported")
 check(s.value("site", "shop") == "North-x-${kept}", "variables are substituted")
 till = s.get("/apis/apps/v1/namespaces/shop/deployments/till")
 check(till["spec"]["replicas"] == 3 and till["spec"]["template"]["spec"]["containers"][0]["image"] == "till:2", "also as a number, and images are set")
