@@ -40,6 +40,7 @@ spec:
                   semver: {type: string, maxLength: 255, description: "The highest tag in this range, as 1.x."}
                   ref: {type: string, maxLength: 255, description: "Any reference, as refs/pull/7/head, or a branch or tag."}
                   commit: {type: string, pattern: '^([0-9a-f]{40}|[0-9a-f]{64})$', description: The whole id of a commit.}
+                  submodules: {type: boolean, description: "Include the files of submodules, recursively."}
                   verify:
                     description: Take only what one of these keys has signed.
                     type: object
@@ -121,6 +122,7 @@ spec:
                     message: {type: string, description: The first line of the commit message.}
                     author: {type: string}
                     time: {type: string, format: date-time, description: "When the revision was made or, if its origin does not say, fetched."}
+              fetchedBy: {type: string, description: "Set to hub if a site got the files from its hub."}
               lastHandledSync: {type: string, description: The value of the annotation skerry.io/sync at the last attempt.}
               conditions:
                 description: Ready tells how the last attempt went. The files stay when it is False.

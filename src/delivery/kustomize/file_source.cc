@@ -40,7 +40,7 @@ Result<std::string> FileSource::fetch(const std::string& url) {
   return Error(Reason::kBadRequest, "fetching " + url + " is not possible here: only files can be read");
 }
 
-Result<std::string> FileSource::checkout(const std::string& url, const std::string&) {
+Result<std::string> FileSource::checkout(const std::string& url, const std::string&, bool) {
   return Error(Reason::kBadRequest, "the Git repository " + url + " cannot be fetched here");
 }
 

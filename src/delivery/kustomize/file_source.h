@@ -29,7 +29,7 @@ class FileSource {
   virtual Result<std::string> fetch(const std::string& url);
   // Returns the directory of this source that holds a revision of a Git repository, for a remote base. An empty `ref`
   // means HEAD. Sources without a network answer with an Error.
-  virtual Result<std::string> checkout(const std::string& url, const std::string& ref);
+  virtual Result<std::string> checkout(const std::string& url, const std::string& ref, bool submodules);
 };
 
 // The real file system.

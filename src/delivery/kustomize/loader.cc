@@ -77,7 +77,7 @@ Result<std::string> Loader::chart_directory(const std::string& path, const std::
 }
 
 Result<Loader> Loader::remote(const RemoteBase& base) const {
-  const std::string checkout = TRY(files_->checkout(base.url, base.ref));
+  const std::string checkout = TRY(files_->checkout(base.url, base.ref, base.submodules));
   const std::string repository = TRY(files_->resolve(checkout));
   auto root = confirmed_folder(join_path(repository, base.directory), base.directory);
   if (!root) return bad("must build at directory: " + root.error().message);

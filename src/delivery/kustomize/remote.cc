@@ -23,6 +23,12 @@ std::string ref_in_query(std::string_view query) {
   return ref.empty() ? version : ref;
 }
 
+bool submodules_in_query(std::string_view query) {
+  for (std::string_view pair : split(query, '&'))
+    if (take_prefix(pair, "submodules=")) return parse_bool(pair).value_or(true);
+  return true;
+}
+
 // Takes "name@" from the front, and returns it.
 std::string take_user(std::string_view& text) {
   const size_t at = text.find('@');
@@ -74,9 +80,11 @@ std::optional<RemoteBase> parse_remote_base(std::string_view text) {
   if (host.empty() || !length || *length == 0) return std::nullopt;
   const std::string directory = clean_path("./" + std::string(path.substr(*length)));
   if (directory == ".." || directory.starts_with("../")) return std::nullopt;
+  const std::string_view query = question == std::string_view::npos ? "" : text.substr(question + 1);
   return RemoteBase{.url = host + std::string(path.substr(0, *length)),
-                    .ref = question == std::string_view::npos ? "" : ref_in_query(text.substr(question + 1)),
-                    .directory = directory == "." ? "" : directory};
+                    .ref = ref_in_query(query),
+                    .directory = directory == "." ? "" : directory,
+                    .submodules = submodules_in_query(query)};
 }
 
 }  // namespace skerry::kustomize

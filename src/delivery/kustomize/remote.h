@@ -11,6 +11,7 @@ struct RemoteBase {
   std::string url;        // of the repository, as Git takes it
   std::string ref;        // a branch, a tag or a commit; empty: HEAD
   std::string directory;  // in the repository; empty: its root
+  bool submodules = true;
 };
 
 // Reads "https://host/org/repo//dir?ref=v1", "github.com/org/repo/dir", "git@host:org/repo.git/dir" and the like.

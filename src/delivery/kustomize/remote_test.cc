@@ -11,8 +11,8 @@ namespace {
 
 // Every repository is the directory "/clone".
 struct OneRepository : MemoryFiles {
-  Result<std::string> checkout(const std::string& url, const std::string& ref) override {
-    asked = url + " " + ref;
+  Result<std::string> checkout(const std::string& url, const std::string& ref, bool submodules) override {
+    asked = url + " " + ref + (submodules ? "" : " without submodules");
     return std::string("/clone");
   }
   std::string asked;

@@ -36,11 +36,13 @@ Result<std::string> RemoteFiles::fetch(const std::string& url) {
   return files.read(files.files().front().path);
 }
 
-Result<std::string> RemoteFiles::checkout(const std::string& url, const std::string& ref) {
+Result<std::string> RemoteFiles::checkout(const std::string& url, const std::string& ref, bool submodules) {
+  const std::string name = submodules ? "" : "without submodules";
   // The URL may hold a password, and paths are shown in messages.
-  const std::string directory = "/.remote-" + tree::digest_of(url + "\n" + ref).substr(0, 32);
+  const std::string directory = "/.remote-" + tree::digest_of(url + "\n" + ref + name).substr(0, 32);
   if (checkouts_.contains(directory)) return directory;
-  tree::Tree files = TRY(reading_.fetch({.kind = "git", .url = url, .version = ref == "HEAD" ? "" : ref}));
+  tree::Tree files =
+      TRY(reading_.fetch({.kind = "git", .url = url, .name = name, .version = ref == "HEAD" ? "" : ref}));
   checkouts_.emplace(directory, std::move(files));
   return directory;
 }

@@ -21,7 +21,7 @@ class RemoteFiles final : public kustomize::FileSource {
   Result<std::string> read(const std::string& path) override;
   Result<std::string> resolve(const std::string& path) override;
   Result<std::string> fetch(const std::string& url) override;
-  Result<std::string> checkout(const std::string& url, const std::string& ref) override;
+  Result<std::string> checkout(const std::string& url, const std::string& ref, bool submodules) override;
 
   // Returns the checkout that holds `path`, and the path in it. The tree is null for a local path.
   std::pair<const tree::Tree*, std::string> locate(const std::string& path) const;

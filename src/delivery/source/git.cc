@@ -1,6 +1,7 @@
 #include "delivery/source/commit_summary.h"
 #include "delivery/source/git_objects.h"
 #include "delivery/source/git_remote.h"
+#include "delivery/source/git_submodules.h"
 #include "delivery/source/signatures.h"
 #include "delivery/source/spool.h"
 #include "lib/base/strings.h"
@@ -21,7 +22,63 @@ Result<std::string> signer_of(const std::string& what, const SignedText& text, c
   return signer;
 }
 
-Result<Snapshot> check_out(const Origin& origin, const GitRef& ref, GitObjects& objects) {
+Result<std::unique_ptr<GitLink>> link_to_repository(const Job& job) {
+  const std::string url = to_lower(job.origin.url);
+  if (url.starts_with("https://") || url.starts_with("http://")) return link_by_http(job);
+  return link_by_ssh(job);
+}
+
+// Submodules share the job's objects, so its size limits cover them, and an unchanged one is not fetched again.
+class SubmoduleFetcher {
+ public:
+  SubmoduleFetcher(const Job& job, GitObjects& objects) : job_(job), objects_(objects), origins_{{"", job.origin}} {}
+
+  Result<bool> operator()(const GitObjects::Gitlink& link) {
+    Result<bool> added = add(link);
+    if (!added)
+      added.error().message = "submodule " + one_line(link.repository + link.path) + ": " + added.error().message +
+                              " (to skip it, set update = none for it in .gitmodules)";
+    return added;
+  }
+
+ private:
+  Result<bool> add(const GitObjects::Gitlink& link) {
+    if (link.gitmodules.empty()) return false;
+    if (std::exchange(gitmodules_, link.gitmodules) != link.gitmodules)
+      urls_ = TRY(parse_gitmodules(TRY(objects_.read(link.gitmodules, GitType::kBlob))));
+    if (!urls_.contains(link.path)) return false;
+    if (++count_ > kMaxSubmodules)
+      return Error(Reason::kRequestEntityTooLarge,
+                   "a commit may have at most " + std::to_string(kMaxSubmodules) + " submodules");
+    Origin origin = TRY(submodule_origin(origins_[link.repository], urls_[link.path], link.commit));
+    if (objects_.find(link.commit) == nullptr) TRY(download(origin));
+    origins_[link.repository + link.path + "/"] = std::move(origin);
+    return true;
+  }
+
+  Status download(const Origin& origin) {
+    Limits limits = job_.limits;
+    if (limits.submodule_may_reach && !is_same_git_server(job_.origin.url, origin.url))
+      limits.may_reach = limits.submodule_may_reach;
+    const Job job{origin, job_.store, job_.memo, limits, job_.deadline};
+    const std::unique_ptr<GitLink> link = TRY(link_to_repository(job));
+    GitRemote remote(*link);
+    TRY(remote.find(origin));
+    Spool pack(job);
+    TRY(remote.fetch(origin.pin, "", pack.sink()));
+    return read_pack(job, pack.fd(), objects_);
+  }
+
+  const Job& job_;
+  GitObjects& objects_;
+  std::map<std::string, Origin> origins_;  // by Gitlink::repository
+  std::string gitmodules_;                 // the id of the file from which urls_ was read
+  std::map<std::string, std::string> urls_;
+  size_t count_ = 0;
+};
+
+Result<Snapshot> check_out(const Job& job, const GitRef& ref, GitObjects& objects) {
+  const Origin& origin = job.origin;
   Snapshot snapshot{.revision = ref.revision()};
   if (origin.verify_tag) {
     if (ref.id == ref.commit) return not_verified(snapshot.revision, "is not a signed tag");
@@ -39,14 +96,14 @@ Result<Snapshot> check_out(const Origin& origin, const GitRef& ref, GitObjects& 
   snapshot.message = summary.subject;
   snapshot.author = summary.author;
   snapshot.time = summary.time;
-  snapshot.tree = TRY(objects.files_of(git_header(text.payload, "tree")));
+  GitObjects::FetchSubmodule submodules;
+  if (origin.submodules) submodules = SubmoduleFetcher(job, objects);
+  snapshot.tree = TRY(objects.files_of(git_header(text.payload, "tree"), submodules));
   return snapshot;
 }
 
 Result<Fetched> fetch_commit(const Job& job, bool incremental) {
-  const std::string url = to_lower(job.origin.url);
-  std::unique_ptr<GitLink> link =
-      url.starts_with("https://") || url.starts_with("http://") ? link_by_http(job) : TRY(link_by_ssh(job));
+  std::unique_ptr<GitLink> link = TRY(link_to_repository(job));
   GitRemote remote(*link);
   const GitRef ref = TRY(remote.find(job.origin));
   if (ref.revision() == job.memo.revision) return Fetched{};
@@ -60,7 +117,7 @@ Result<Fetched> fetch_commit(const Job& job, bool incremental) {
       link.reset();
       TRY(read_pack(job, pack.fd(), objects));
     }
-    return check_out(job.origin, ref, objects);
+    return check_out(job, ref, objects);
   }();
   if (snapshot) return Fetched{.snapshot = std::move(*snapshot), .objects = objects.take_used()};
   Error& error = snapshot.error();

@@ -2,11 +2,12 @@
 
 #include "lib/base/hash.h"
 #include "lib/base/strings.h"
-#include "lib/tree/builder.h"
 
 namespace skerry::source {
 
 namespace {
+
+constexpr char kSubmoduleCommit[] = "submodule";  // in the kept table, in place of the type
 
 const char* git_type_name(GitType type) {
   static constexpr const char* kNames[] = {"commit", "tree", "blob", "tag"};
@@ -30,6 +31,11 @@ GitObjects::GitObjects(const Job& job, size_t id_digits, const tree::Tree& kept)
   for (const tree::File& file : kept.files()) {
     std::string_view name = file.path;
     const std::string id(take_until(name, '.'));
+    if (id.size() == id_digits && name == kSubmoduleCommit)
+      objects_[id] = {.digest = file.digest,
+                      .size = static_cast<uint32_t>(file.size),
+                      .type = GitType::kCommit,
+                      .of_submodule = true};
     for (const GitType type : {GitType::kCommit, GitType::kTree, GitType::kBlob, GitType::kTag})
       if (id.size() == id_digits && name == git_type_name(type))
         objects_[id] = {file.digest, static_cast<uint32_t>(file.size), type};
@@ -43,7 +49,7 @@ const GitObjects::Object* GitObjects::find(const std::string& id) const {
 
 std::string GitObjects::any_commit() const {
   for (const auto& [id, object] : objects_)
-    if (object.type == GitType::kCommit) return id;
+    if (object.type == GitType::kCommit && !object.of_submodule) return id;
   return "";
 }
 
@@ -74,9 +80,11 @@ Result<std::string> GitObjects::read(const std::string& id, GitType type) {
   return job_.store.get(TRY(use(id, type))->digest);
 }
 
-Result<tree::Tree> GitObjects::files_of(const std::string& tree_id) {
-  tree::Builder builder(&job_.store, job_.limits.bounds);
-  for (std::vector<std::pair<std::string, std::string>> waiting{{"", tree_id}}; !waiting.empty();) {
+Result<std::vector<GitObjects::Gitlink>> GitObjects::add_files(tree::Builder& builder, const std::string& directory,
+                                                               const std::string& tree_id) {
+  std::vector<Gitlink> links;
+  std::string gitmodules;
+  for (std::vector<std::pair<std::string, std::string>> waiting{{directory, tree_id}}; !waiting.empty();) {
     const auto folder = std::move(waiting.back());
     waiting.pop_back();
     const std::string entries = TRY(read(folder.second, GitType::kTree));
@@ -88,14 +96,31 @@ Result<tree::Tree> GitObjects::files_of(const std::string& tree_id) {
       if (mode.starts_with("100")) {
         const Object* blob = TRY(use(id, GitType::kBlob));
         TRY(builder.add(tree::File{path, blob->digest, blob->size}));
+        if (folder.first == directory && name == ".gitmodules") gitmodules = id;
       } else if (mode == "120000") {
         const std::string target = TRY(read(id, GitType::kBlob));
         TRY(builder.link(path, target));
       } else {  // a folder, or a submodule
         TRY(builder.count(path));
         if (mode.ends_with("40000")) waiting.emplace_back(path + "/", id);
+        else if (mode == "160000") links.push_back({directory, path.substr(directory.size()), id});
       }
     }
+  }
+  for (Gitlink& link : links) link.gitmodules = gitmodules;
+  return links;
+}
+
+Result<tree::Tree> GitObjects::files_of(const std::string& tree_id, const FetchSubmodule& fetch_submodule) {
+  tree::Builder builder(&job_.store, job_.limits.bounds);
+  std::vector<Gitlink> links = TRY(add_files(builder, "", tree_id));
+  for (size_t i = 0; fetch_submodule && i < links.size(); ++i) {
+    const Gitlink link = links[i];
+    if (!TRY(fetch_submodule(link))) continue;
+    const std::string commit = TRY(read(link.commit, GitType::kCommit));
+    objects_[link.commit].of_submodule = true;
+    const auto nested = TRY(add_files(builder, link.repository + link.path + "/", git_header(commit, "tree")));
+    links.insert(links.end(), nested.begin(), nested.end());
   }
   return builder.finish();
 }
@@ -105,7 +130,8 @@ tree::Tree GitObjects::take_used() {
   files.reserve(objects_.size());
   for (auto it = objects_.begin(); it != objects_.end(); it = objects_.erase(it))
     if (Object& object = it->second; object.used)
-      files.push_back({it->first + "." + git_type_name(object.type), std::move(object.digest), object.size});
+      files.push_back({it->first + "." + (object.of_submodule ? kSubmoduleCommit : git_type_name(object.type)),
+                       std::move(object.digest), object.size});
   return job_.store.tree(std::move(files));
 }
 

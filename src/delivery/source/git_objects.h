@@ -3,6 +3,7 @@
 #pragma once
 
 #include "delivery/source/job.h"
+#include "lib/tree/builder.h"
 
 namespace skerry::source {
 
@@ -19,23 +20,37 @@ class GitObjects {
     uint32_t size = 0;
     GitType type = GitType::kBlob;
     bool used = false;
+    bool of_submodule = false;  // set for commits only
   };
+  // A submodule's entry in a tree.
+  struct Gitlink {
+    std::string repository{};  // the directory of the repository that has it: empty, or with a final slash
+    std::string path{};        // from there
+    std::string commit{};
+    std::string gitmodules{};  // the id of that repository's .gitmodules; empty if it has none
+  };
+  // Adds the objects of the submodule's commit. Returns false to leave the submodule out.
+  using FetchSubmodule = std::function<Result<bool>(const Gitlink&)>;
+
   // `id_digits`: 40 or 64.
   GitObjects(const Job& job, size_t id_digits, const tree::Tree& kept);
 
   size_t id_bytes() const { return id_digits_ / 2; }
   const Object* find(const std::string& id) const;
-  std::string any_commit() const;  // empty: none
+  std::string any_commit() const;  // not of a submodule; empty: none
   Result<const Object*> add(GitType type, std::string_view content);
 
   // Gone if an object is missing.
   Result<std::string> read(const std::string& id, GitType type);
-  Result<tree::Tree> files_of(const std::string& tree_id);
+  Result<tree::Tree> files_of(const std::string& tree_id, const FetchSubmodule& fetch_submodule = nullptr);
   // What these two have needed. Leaves nothing.
   tree::Tree take_used();
 
  private:
   Result<const Object*> use(const std::string& id, GitType type);
+  // Adds the files of one repository below `directory`, and returns its submodules.
+  Result<std::vector<Gitlink>> add_files(tree::Builder& builder, const std::string& directory,
+                                         const std::string& tree_id);
 
   const Job& job_;
   const size_t id_digits_;

@@ -30,12 +30,13 @@ Status run_git(const std::string& directory, const std::vector<std::string>& arg
   return plain_error("failed to run 'git " + join(args, " ") + "': " + std::string(trim(result.output)));
 }
 
-Status check_out_revision(const std::string& directory, const std::string& url, const std::string& ref) {
+Status check_out_revision(const std::string& directory, const std::string& url, const std::string& ref,
+                          bool submodules) {
   TRY(run_git(directory, {"init", "--quiet"}));
   TRY(run_git(directory, {"remote", "add", "--", "origin", url}));
   TRY(run_git(directory, {"fetch", "--depth=1", "--", url, ref.empty() ? "HEAD" : ref}));
   TRY(run_git(directory, {"checkout", "--quiet", "FETCH_HEAD"}));
-  if (::access((directory + "/.gitmodules").c_str(), F_OK) != 0) return {};
+  if (!submodules || ::access((directory + "/.gitmodules").c_str(), F_OK) != 0) return {};
   return run_git(directory, {"submodule", "update", "--init", "--recursive"});
 }
 
@@ -45,17 +46,17 @@ GitCheckouts::~GitCheckouts() {
   for (const auto& [revision, directory] : directories_) (void)os::remove_tree(directory);
 }
 
-Result<std::string> GitCheckouts::get(const std::string& url, const std::string& ref) {
-  if (const auto known = directories_.find({url, ref}); known != directories_.end()) return known->second;
+Result<std::string> GitCheckouts::get(const std::string& url, const std::string& ref, bool submodules) {
+  if (const auto known = directories_.find({url, ref, submodules}); known != directories_.end()) return known->second;
   const char* temporary = std::getenv("TMPDIR");
   std::string directory =
       std::string(temporary != nullptr && *temporary != 0 ? temporary : "/tmp") + "/kustomize-XXXXXX";
   if (::mkdtemp(directory.data()) == nullptr) return plain_error("cannot create the directory " + directory);
-  if (Status done = check_out_revision(directory, url, ref); !done) {
+  if (Status done = check_out_revision(directory, url, ref, submodules); !done) {
     (void)os::remove_tree(directory);
     return done.error();
   }
-  return directories_[{url, ref}] = directory;
+  return directories_[{url, ref, submodules}] = directory;
 }
 
 }  // namespace skerry::kubectl

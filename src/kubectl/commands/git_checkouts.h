@@ -4,7 +4,7 @@
 
 #include <map>
 #include <string>
-#include <utility>
+#include <tuple>
 
 #include "lib/base/result.h"
 
@@ -18,10 +18,10 @@ class GitCheckouts {
   ~GitCheckouts();  // removes the directories
 
   // Returns a temporary directory with the files of that revision. An empty `ref` means HEAD.
-  Result<std::string> get(const std::string& url, const std::string& ref);
+  Result<std::string> get(const std::string& url, const std::string& ref, bool submodules);
 
  private:
-  std::map<std::pair<std::string, std::string>, std::string> directories_;
+  std::map<std::tuple<std::string, std::string, bool>, std::string> directories_;
 };
 
 }  // namespace skerry::kubectl

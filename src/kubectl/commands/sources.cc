@@ -171,8 +171,8 @@ Result<std::string> fetch_url(const std::string& url) {
 class ClientFiles : public kustomize::DiskFiles {
  public:
   Result<std::string> fetch(const std::string& url) override { return fetch_url(url); }
-  Result<std::string> checkout(const std::string& url, const std::string& ref) override {
-    return checkouts_.get(url, ref);
+  Result<std::string> checkout(const std::string& url, const std::string& ref, bool submodules) override {
+    return checkouts_.get(url, ref, submodules);
   }
 
  private:

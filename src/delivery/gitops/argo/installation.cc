@@ -150,6 +150,7 @@ Result<std::string> ArgoInstallation::add_source(const std::string& url, const s
   const Json settings = repository(url);
   if (json::str(settings, "insecureOCIForceHttp") == "true" && !spec.contains("git")) spec.front()["plainHTTP"] = true;
   if (json::str(settings, "insecure") == "true") spec["insecureSkipTLSVerify"] = true;
+  if (spec.contains("git")) spec["git"]["submodules"] = true;
   spec["interval"] = "3m";
   if (Json data = TRY(credentials(url, settings)); !data.empty()) {
     add("v1", "Secret", "data", std::move(data));

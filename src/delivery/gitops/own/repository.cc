@@ -35,6 +35,15 @@ Result<Json> repository_credentials(const RepositorySettings& settings) {
   return secret;
 }
 
+// A Source that exists keeps its setting: new files, or a submodule that cannot be fetched, must not come with an
+// upgrade.
+Status choose_submodules(client::Client& client, Json& git) {
+  const auto stored = client.get(sources_gvr(), kAdministratorsNamespace, "gitops");
+  if (!stored && !stored.error().is(Reason::kNotFound)) return stored.error();
+  if (!stored || json::boolean((*stored)->json(), {"spec", "git", "submodules"})) git["submodules"] = true;
+  return {};
+}
+
 Status write_repository(client::Client& client, const RepositorySettings& settings) {
   Json source, application, signers, age;
   Json& origin = source["spec"][settings.origin()];
@@ -46,6 +55,7 @@ Status write_repository(client::Client& client, const RepositorySettings& settin
            : commit                     ? "commit"
                                         : "ref"] = ref;
   }
+  if (settings.origin() == "git") TRY(choose_submodules(client, origin));
   source["spec"]["interval"] = settings.interval;
   application["spec"]["source"] = "gitops";
   application["spec"]["path"] = settings.path;

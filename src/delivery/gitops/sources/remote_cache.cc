@@ -30,10 +30,12 @@ RemoteCache::RemoteCache(tree::Store& store, const Clock& clock, const std::stri
       most_bytes_(most_bytes) {}
 
 Result<tree::Tree> RemoteCache::get(const source::Origin& origin, const Fetch& fetch) {
+  const bool omits_submodules = origin.kind == source::Origin::Kind::kGit && !origin.submodules;
   const std::string name =
       prefix_ + tree::digest_of(join({owner_, std::to_string(static_cast<int>(origin.kind)), origin.url, origin.chart,
                                       origin.pin, origin.ref, origin.semver},
-                                     "\n"));
+                                     "\n") +
+                                (omits_submodules ? "\nwithout submodules" : ""));
   std::optional<tree::Tree> files;
   Json note = Json::object();
   if (const auto root = store_.root(name)) {

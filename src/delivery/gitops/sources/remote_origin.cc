@@ -65,7 +65,7 @@ Result<source::Origin> origin_of_remote(const render::Remote& remote) {
   if (remote.kind == "file")
     return source::Origin{.kind = Kind::kArchive, .url = remote.url, .media_type = "text/plain"};
   if (remote.kind != "git") return Error(Reason::kBadRequest, in_quotes(remote.kind) + " is not a kind of origin");
-  source::Origin origin{.kind = Kind::kGit, .url = remote.url};
+  source::Origin origin{.kind = Kind::kGit, .url = remote.url, .submodules = remote.name.empty()};
   (source::is_git_id(remote.version) ? origin.pin : origin.ref) = remote.version;
   return origin;
 }

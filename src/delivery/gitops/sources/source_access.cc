@@ -12,6 +12,13 @@ Status guard_fetch(client::Client& client, const Json& source, const source::Ori
   limits.may_reach = [guard](const std::string& host, const std::string& address) {
     return guard.may_connect(host, IpAddress::parse(address).value_or(IpAddress()));
   };
+  if (origin.submodules && !by_tenant) {
+    source::Limits strict;
+    Json as_tenant = source;
+    as_tenant["metadata"]["annotations"][client::kWrittenByTenant] = "true";
+    TRY(guard_fetch(client, as_tenant, origin, strict));
+    limits.submodule_may_reach = std::move(strict.may_reach);
+  }
   limits.locate = [guard](const std::string& host) -> Result<std::string> {
     const api::ObjectPtr service = TRY(guard.service_named(host));
     if (!service) return std::string();

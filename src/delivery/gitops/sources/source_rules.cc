@@ -78,6 +78,7 @@ source::Origin origin_of_source(const Json& spec) {
       if (!tag.empty()) origin.ref = git ? "refs/tags/" + tag : tag;
       else if (!branch.empty()) origin.ref = "refs/heads/" + branch;
     }
+    origin.submodules = json::boolean(part, "submodules");
     origin.chart = json::str(part, "name");
     origin.media_type = json::str(part, "mediaType");
     origin.plain_http = json::boolean(part, "plainHTTP");

@@ -1,0 +1,78 @@
+#!/usr/bin/env python3
+"""Git submodules under --gitops, Flux, Argo CD and remote bases, with the rules for hosts and credentials."""
+import base64
+import pathlib
+
+from follower import OWN, Follower, config, git, manifest
+from git_server import GitServer
+from lib import check, done, temp_dir
+
+other = GitServer(temp_dir(), "127.0.0.2")
+SOURCE = OWN % "kube-system" + "sources/gitops"
+
+
+def link(repo, path, url, commit, more=""):
+    """Stages the repository's only submodule, and returns the files to commit with it."""
+    pathlib.Path(git.folder(repo), path).mkdir(parents=True, exist_ok=True)
+    git.git("update-index", "--add", "--cacheinfo", f"160000,{commit},{path}", repo=repo)
+    return {".gitmodules": f'[submodule "one"]\n\tpath = {path}\n\turl = {url}\n{more}'}
+
+
+def fails(what, path, says):
+    s.until(what, lambda: any(c["status"] == "False" and says in c["message"] for c in s.get(path).get("status", {}).get("conditions", [])))
+
+
+def flux(name, **spec):
+    return (manifest("source.toolkit.fluxcd.io/v1", "GitRepository", name, ns="kube-system",
+                     spec={"url": git.url("common"), "ref": {"branch": "main"}, "secretRef": {"name": "gitops-credentials"}, **spec})
+            + manifest("kustomize.toolkit.fluxcd.io/v1", "Kustomization", name, ns="kube-system",
+                       spec={"sourceRef": {"kind": "GitRepository", "name": name}, "targetNamespace": "default", "namePrefix": name + "-"}))
+
+
+inner = other.commit({"inner.yaml": config("inner", "pinned")})
+other.commit({"inner.yaml": config("inner", "newer")})
+common = git.commit({"common.yaml": config("common"), **link("common", "inner", other.url(), inner)}, repo="common")
+git.commit(link("repo", "site/common", "../common.git", common))
+git.authorization = "Basic " + base64.b64encode(b"git:token").decode()
+token = pathlib.Path(temp_dir(), "token")
+token.write_text("token")
+s = Follower("--gitops", git.url(), "--gitops-path", "site", "--gitops-token-file", str(token))
+s.becomes("--gitops applies a repository with submodules", "Synced")
+check(s.value("common") and s.value("inner") == "pinned", "relative and nested submodules have the recorded commits")
+check(other.requests and not any("Authorization" in one["headers"] for one in other.requests), "another server gets no credentials")
+
+other.requests.clear()
+common = git.commit({"common.yaml": config("common", "2")}, repo="common")
+s.becomes("a submodule is updated", "Synced", s.push(link("repo", "site/common", "../common.git", common)))
+check(s.value("common") == "2" and not other.requests, "and an unchanged one is not fetched again")
+
+git.commit({"kustomization.yaml": "resources: [inner/inner.yaml]", **link("base", "inner", other.url(), inner)}, repo="base")
+git.commit({"kustomization.yaml": "resources: [a.yaml]", "a.yaml": config("a"), **link("broken", "inner", "../gone.git", inner)}, repo="broken")
+s.push({"site/tools.yaml": flux("with", recurseSubmodules=True) + flux("without") + manifest("argoproj.io/v1alpha1", "Application", "inner", ns="argocd", spec={
+            "project": "default", "source": {"repoURL": git.url(), "path": "site/common/inner"}, "syncPolicy": {"automated": {}},
+            "destination": {"name": "in-cluster", "namespace": "kube-public"}}),
+        "overlay/kustomization.yaml": f"namePrefix: base-\nresources:\n- {git.url('base')}\n- {git.url('broken')}?submodules=false\n"})
+s.make("Application", "overlay", source="gitops", path="overlay", targetNamespace="default")
+s.until("a GitRepository has submodules with recurseSubmodules", lambda: s.value("with-inner"))
+s.becomes("one without it is applied", "Synced", name="ks.kube-system.without")
+check(s.value("without-common") and not s.value("without-inner"), "and has none")
+s.until("an Argo CD Application has them", lambda: s.value("inner", "kube-public"))
+s.until("a remote base has them unless its URL says otherwise", lambda: s.value("base-inner") and s.value("base-a"))
+
+s.must("POST", "/api/v1/namespaces", {"metadata": {"name": "team", "annotations": {"skerry.io/source-hosts": "127.0.0.1"}}})
+git.authorization = None
+s.make("Source", "common", "team", git={"url": git.url("common"), "submodules": True})
+fails("a namespace's allowed hosts apply to submodules", OWN % "team" + "sources/common", "may not call 127.0.0.2")
+
+s.push(link("repo", "site/common", "../gone.git", "1" * 40))
+fails("a submodule that cannot be fetched is named", SOURCE, "submodule site/common: ")
+check(s.value("common") == "2", "and nothing is pruned")
+commit = s.push(link("repo", "site/common", "../gone.git", "1" * 40, "\tupdate = none\n"))
+s.until("update = none skips it", lambda: commit in s.get(SOURCE)["status"]["revision"])
+
+s.patch(SOURCE, {"spec": {"git": {"submodules": None}, "interval": "7h"}})
+s.stop()
+s.start()
+s.until("the flags are written again at a start", lambda: s.get(SOURCE).get("spec", {}).get("interval", "7h") != "7h")
+check(not s.get(SOURCE)["spec"]["git"].get("submodules"), "and a Source without submodules stays so")
+done()
