@@ -37,10 +37,9 @@ class ChildProcess {
   pid_t pid_;
 };
 
-Json job_message(const tree::Tree& files, const Recipe& recipe, const Cluster& cluster,
-                 const std::vector<std::string>& secrets) {
+Json job_message(const Recipe& recipe, const Cluster& cluster, const std::vector<std::string>& secrets) {
   Json job;
-  job["listing"] = files.listing();
+  job["onlyReads"] = recipe.only_reads;
   job["path"] = recipe.path;
   job["format"] = static_cast<int>(recipe.format);
   job["targetNamespace"] = recipe.target_namespace;
@@ -145,8 +144,50 @@ bool IsolatedRenderer::stopped() const {
   return ::poll(&stop, 1, 0) > 0;
 }
 
+struct IsolatedRenderer::Child {
+  Child(pid_t pid, os::Fd end) : process(pid), socket(std::move(end)) {}
+
+  ChildProcess process;
+  const os::Fd socket;
+  const std::chrono::steady_clock::time_point started = std::chrono::steady_clock::now();
+};
+
+class IsolatedRenderer::Session final : public Renderer {
+ public:
+  explicit Session(const IsolatedRenderer& parent) : Renderer(parent.limits()), parent_(parent) {}
+
+  Result<Rendered> render(const tree::Tree& files, const Recipe& recipe, const Cluster& cluster,
+                          const std::vector<std::string>& secrets) const override {
+    if (std::exchange(files_, files.digest()) != files.digest() || is_old()) child_.reset();
+    const bool is_reused = child_ != nullptr;
+    Result<Rendered> out = parent_.render_in(child_, files, recipe, cluster, secrets);
+    // An earlier job may have used up a limit, or the thread that started the process may have ended.
+    if (is_reused && !child_) return parent_.render_in(child_, files, recipe, cluster, secrets);
+    if (is_old()) child_.reset();
+    return out;
+  }
+  // Ends only the process. The next rendering starts another.
+  void stop() override { child_.reset(); }
+  bool stopped() const override { return parent_.stopped(); }
+
+ private:
+  // The limit on CPU time counts for the whole process.
+  bool is_old() const { return child_ && std::chrono::steady_clock::now() - child_->started > seconds(2); }
+
+  const IsolatedRenderer& parent_;
+  mutable std::unique_ptr<Child> child_;
+  mutable tree::Digest files_;
+};
+
+std::unique_ptr<Renderer> IsolatedRenderer::session() const { return std::make_unique<Session>(*this); }
+
 Result<Rendered> IsolatedRenderer::render(const tree::Tree& files, const Recipe& recipe, const Cluster& cluster,
                                           const std::vector<std::string>& secrets) const {
+  std::unique_ptr<Child> child;
+  return render_in(child, files, recipe, cluster, secrets);
+}
+
+Result<std::unique_ptr<IsolatedRenderer::Child>> IsolatedRenderer::start_child() const {
   int ends[2];
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) return errno_error("socketpair", errno);
   os::Fd ours(ends[0]), theirs(ends[1]);
@@ -154,17 +195,27 @@ Result<Rendered> IsolatedRenderer::render(const tree::Tree& files, const Recipe&
   os::SpawnOptions options{.program = "", .argv = command_, .env = {}, .stdin_fd = theirs.get(), .new_session = true};
   options.argv.push_back(std::to_string(limits_.memory_bytes));
   options.argv.push_back(std::to_string(limits_.processor_time.count()));
-  ChildProcess process(TRY(os::spawn(options)));
-  theirs.reset();
+  const pid_t pid = TRY(os::spawn(options));
+  return std::make_unique<Child>(pid, std::move(ours));
+}
 
+Result<Rendered> IsolatedRenderer::render_in(std::unique_ptr<Child>& child, const tree::Tree& files,
+                                             const Recipe& recipe, const Cluster& cluster,
+                                             const std::vector<std::string>& secrets) const {
+  Json job = job_message(recipe, cluster, secrets);
+  if (!child) {
+    child = TRY(start_child());
+    job["listing"] = files.listing();
+  }
+  const int socket = child->socket.get();
   const auto deadline = std::chrono::steady_clock::now() + limits_.time;
-  Channel child(ours.get(), [&](short events) { return wait(ours.get(), events, deadline); });
+  Channel channel(socket, [&](short events) { return wait(socket, events, deadline); });
   Rendered out;
-  const Status sent = child.send(job_message(files, recipe, cluster, secrets));
+  const Status sent = channel.send(std::exchange(job, nullptr));
   // One that has ended may have said why.
   const bool listen = sent || sent.error().is(Reason::kGone);
-  const Result<Json> last = listen ? attend(child, files, cluster, limits_.weight, out) : sent.error();
-  if (!last) return explain(last.error(), process.end());
+  const Result<Json> last = listen ? attend(channel, files, cluster, limits_.weight, out) : sent.error();
+  if (!last) return explain(last.error(), std::exchange(child, nullptr)->process.end());
   if (last->contains("error")) return error_in(*last);
   complete(out, *last);
   return out;

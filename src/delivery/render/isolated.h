@@ -1,8 +1,8 @@
 // render() in a process of its own, which the kernel bounds (lib/os/confinement.h): for files that may be hostile.
 //
-// The process is this executable, started for one rendering. It has a socket (channel.h) and nothing else:
+// The process is this executable, started for one rendering or session. It has a socket (channel.h) and nothing else:
 //
-//   server: the job, with the tree's listing
+//   server: the job, with the tree's listing unless the child has it from an earlier job
 //   child:  {ask: file, remote, lookup or namespaced, words}   server: {value} or {error}   any number of times
 //   child:  {object, origin} for each, and then the rest of Rendered; or {error}
 //
@@ -42,6 +42,9 @@ class Renderer {
   // Renderings fail at once, those that run and all later ones.
   virtual void stop() = 0;
   virtual bool stopped() const = 0;
+  // A renderer for one thread at a time that may keep its process while the files are the same. Its renderings can
+  // see each other's inputs, so they must have no secrets. It does not outlive this one. Null: use this one.
+  virtual std::unique_ptr<Renderer> session() const { return nullptr; }
 
  protected:
   const Limits limits_;
@@ -56,8 +59,16 @@ class IsolatedRenderer final : public Renderer {
                           const std::vector<std::string>& secrets = {}) const override;
   void stop() override;
   bool stopped() const override;
+  std::unique_ptr<Renderer> session() const override;
 
  private:
+  struct Child;
+  class Session;
+
+  // Starts `child` if it is null, and ends it unless it has answered.
+  Result<Rendered> render_in(std::unique_ptr<Child>& child, const tree::Tree& files, const Recipe& recipe,
+                             const Cluster& cluster, const std::vector<std::string>& secrets) const;
+  Result<std::unique_ptr<Child>> start_child() const;
   Status wait(int socket, short events, std::chrono::steady_clock::time_point deadline) const;
   Error explain(const Error& trouble, int exit_code) const;
 

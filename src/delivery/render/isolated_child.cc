@@ -38,15 +38,22 @@ class ServersContents final : public tree::Contents {
     for (const tree::File& file : files) paths_[file.digest] = file.path;
   }
   Result<std::string> get(const tree::Digest& digest) const override {
+    if (const auto known = kept_.find(digest); known != kept_.end()) return known->second;
     std::vector<std::string> words{paths_.at(digest)};
     if (!remote_.empty()) words.push_back(remote_);
     Json content = TRY(ask_server("file", words));
-    return std::move(content.get_ref<std::string&>());
+    std::string& text = content.get_ref<std::string&>();
+    if (remote_.empty() && (read_bytes_ += text.size()) <= kKeptBytes) kept_[digest] = text;
+    return std::move(text);
   }
 
  private:
+  static constexpr size_t kKeptBytes = 2 << 20;  // for the later jobs of a session
+
   const std::string remote_;  // the index of a fetched tree; empty: the job's
   std::map<std::string, std::string> paths_;
+  mutable std::map<tree::Digest, std::string> kept_;
+  mutable size_t read_bytes_ = 0;
 };
 
 // Of the job, or of the answer to a fetch.
@@ -74,7 +81,8 @@ Recipe recipe_of_job(Json& job) {
           .values_files = json::strings(job["valuesFiles"]),
           .values = std::move(job["values"]),
           .integer_values = json::strings(job["integerValues"]),
-          .flux = std::move(job["flux"])};
+          .flux = std::move(job["flux"]),
+          .only_reads = json::boolean(job, "onlyReads")};
 }
 
 Cluster cluster_of_job(const Json& job) {
@@ -117,7 +125,7 @@ Status tell_result(Rendered out) {
   return tell_server(last);
 }
 
-Status do_job(int argc, char** argv) {
+Status do_jobs(int argc, char** argv) {
   const auto memory = argc == 4 ? parse_int(argv[2]) : std::nullopt, time = memory ? parse_int(argv[3]) : std::nullopt;
   if (!time) return Error(Reason::kBadRequest, "its limits are missing");
   if (const Status confined = os::confine(static_cast<uint64_t>(*memory), seconds(*time)); !confined)
@@ -125,9 +133,16 @@ Status do_job(int argc, char** argv) {
   Json job = TRY(hear_server());
   const tree::Tree files = TRY(tree_of_job(job));
   job.erase("listing");
-  Result<Rendered> out = render(files, recipe_of_job(job), cluster_of_job(job));
-  if (!out) return Error(out.error().reason, redact_secrets(out.error().message, json::strings(job["secrets"])));
-  return tell_result(std::move(*out));
+  for (;;) {
+    Result<Rendered> out = render(files, recipe_of_job(job), cluster_of_job(job));
+    if (out) TRY(tell_result(std::move(*out)));
+    else
+      TRY(tell_server(
+          error_message({out.error().reason, redact_secrets(out.error().message, json::strings(job["secrets"]))})));
+    Result<Json> next = hear_server();
+    if (!next) return {};
+    job = std::move(*next);
+  }
 }
 
 }  // namespace
@@ -139,7 +154,7 @@ void child_main(int argc, char** argv) {
   const SmallBlocks blocks;
   Status done;
   try {
-    done = do_job(argc, argv);
+    done = do_jobs(argc, argv);
   } catch (const std::bad_alloc&) {
     _exit(kExitOutOfMemory);
   } catch (const std::exception&) {  // its text may quote a secret

@@ -98,9 +98,6 @@ Status read_kustomization(Reading& reading, const std::string& path, Rendered& o
   auto built = kustomize::build_output(all, "/" + path, options);
   if (allowance.exceeded()) return error_at(origin, "it takes too much memory");
   if (!built) return files.unreadable.value_or(error_at(origin, built.error().message));
-  // A hub builds a kustomization once for all sites, and has no seed that would keep their passwords.
-  if (!charts.is_repeatable() && reading.cluster().keep_encrypted)
-    return error_at(origin, "a chart of helmCharts uses random values or the time, which a hub does not support");
   out.repeatable = charts.is_repeatable();
   for (const std::string& warning : built->warnings) out.warnings.push_back(origin + ": " + warning);
   for (const std::string& warning : charts.warnings()) out.warnings.push_back(origin + ": " + warning);
