@@ -39,8 +39,10 @@ spec:
             type: object
             properties:
               observedGeneration: {type: integer}
-              state: {type: string, description: "Complete, Degraded (all waves have finished, but some sites are not healthy), Unknown, Progressing, Paused, Stopped, or Failed (the commit cannot be read; sites keep what they have)."}
+              state: {type: string, description: "Complete, Degraded (all waves have finished, but some sites are not healthy or some objects reach none), Unknown, Progressing, Paused, Stopped, or Failed (the commit cannot be read; sites keep what they have)."}
               message: {type: string}
+              undelivered: {type: array, items: {type: string}, description: "Objects of the commit that reach no site, each with the reason."}
+              notes: {type: array, items: {type: string}, description: "Selectors that match no site, and what the hub leaves to the sites to fetch or check."}
               revision: {type: string, description: The commit that is rolled out.}
               stableRevision: {type: string, description: The last one that has passed all waves.}
               attempt: {type: integer}

@@ -8,6 +8,7 @@
 
 #include "delivery/fleet/plan/report.h"
 #include "delivery/fleet/plan/what_if.h"
+#include "harness/process.h"
 #include "lib/json/yaml.h"
 #include "lib/tree/tree.h"
 #include "measure.h"
@@ -150,11 +151,14 @@ std::vector<fleet::PlannedSite> sites() {
 TEST_CASE("plan") {
   const auto all = sites();
   const tree::Tree before = commit(0);
+  const render::IsolatedRenderer renderer(render::Limits::for_memory(2ULL << 30),
+                                          {test::skerry(), render::kChildCommand});
   for (const auto& [name, every] : {std::pair{"plan_five_applications", 10}, {"plan_all_applications", 1}}) {
     const tree::Tree after = commit(every);
     const TimePoint began = now();
-    const Json report = fleet::what_if("after", **fleet::Layout::read(after), all,
-                                       [&](const std::string&) { return fleet::Layout::read(before); });
+    const Json report =
+        fleet::what_if("after", **fleet::Layout::read(after, "fleet.yaml", &renderer), all,
+                       [&](const std::string&) { return fleet::Layout::read(before, "fleet.yaml", &renderer); });
     const std::string text = fleet::plan_as_text(report);
     print(name, seconds_since(began), "s");
     REQUIRE_MESSAGE(text.starts_with("after: 10000 of 10000 sites would change, 100 would break"),

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """One hub, SITES (10,000) simulated sites with 50 applications each, and a real one. Prints "name value unit".
 
-Every site has its own TLS connection and, by one application, its own tree. To save time they share what they fetch of the
+Every site has its own TLS connection and, by one application, its own tree. That has a HelmChart with a remote chart of 200 kB
+and values of the site. To save time they share what they fetch of the
 first commit; of the commit that is timed each fetches all that it lacks.
 """
 import os, resource, select, sys, threading
@@ -9,6 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 sys.path.insert(1, os.path.dirname(os.path.abspath(__file__)) + "/../e2e/delivery/fleet")
 from fleet import *
 from simulated import *
+from remote_charts import TEMPLATE, Charts
 
 COUNT, GROUPS, HEARTBEAT = int(os.environ.get("SITES", 10000)), 5, 50
 resource.setrlimit(resource.RLIMIT_NOFILE, 2 * resource.getrlimit(resource.RLIMIT_NOFILE)[1:])
@@ -69,6 +71,10 @@ def all_run_it():
 
 hub = Hub(fleet_file("low") | {name + "/a.yaml": config_map(name, secrets.token_hex(500)) for name in NAMES}
           | {"app-0/b.yaml": config_map("own", "${site.name}: ${values.price}")})
+charts = Charts()
+charts.publish("1.0.0", TEMPLATE + "{{/* %s */}}" % secrets.token_hex(100000))
+hub.push({"app-0/chart.yaml": charts.helm_chart("till", "1.x", "${site.name}")})
+hub.reaches("Complete")
 real = Site(hub, "real", hub.token("real"), heartbeat=None)
 hub.sees("real", "Healthy")
 tell("site_first_kb", real.traffic() / 1000, "kB")

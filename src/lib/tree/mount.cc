@@ -30,4 +30,12 @@ Tree mount(const Tree& base, const std::string& directory, const Tree& other) {
   return {std::move(files), std::make_shared<MountedContents>(base, other)};
 }
 
+Tree filter(const Tree& all, const std::function<bool(const File&)>& keeps) {
+  std::vector<File> files;
+  for (const File& file : all.files())
+    if (keeps(file)) files.push_back(file);
+  if (files.size() == all.files().size()) return all;
+  return {std::move(files), all.contents()};
+}
+
 }  // namespace skerry::tree

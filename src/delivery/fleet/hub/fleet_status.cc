@@ -75,7 +75,7 @@ WaveState state_asked_for(const Json& fleet) {
 }
 
 Json fleet_status(const Json& fleet, const WavePlan& plan, std::span<const SiteRecord* const> sites,
-                  const std::string& trouble) {
+                  const std::string& trouble, const DeliveryReport& delivery) {
   int updated = 0, faulty = 0;
   std::map<std::string_view, int> in_state;
   std::string fault;
@@ -116,6 +116,7 @@ Json fleet_status(const Json& fleet, const WavePlan& plan, std::span<const SiteR
                name_sites_in_state(sites, "Offline", "offline sites");
   if (faulty > 0) message += "; sites left out: " + std::to_string(faulty) + " (" + short_line(fault, 500) + ")";
   status["message"] = message;
+  delivery.add_to(status);
   status["revision"] = plan.state.revision;
   status["stableRevision"] = plan.state.complete_revision;
   status["progress"] = plan.state.to_json();

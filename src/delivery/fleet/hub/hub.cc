@@ -1,5 +1,6 @@
 #include "delivery/fleet/hub/hub.h"
 
+#include "delivery/fleet/commits/intake.h"
 #include "delivery/fleet/hub/fleet_status.h"
 #include "delivery/fleet/hub/key_rotation.h"
 #include "delivery/fleet/hub/roster.h"
@@ -10,6 +11,7 @@
 #include "kube/client/events.h"
 #include "lib/base/log.h"
 #include "lib/os/files.h"
+#include "lib/os/memory_limit.h"
 
 namespace skerry::fleet {
 namespace {
@@ -17,6 +19,15 @@ namespace {
 constexpr seconds kSilenceLook{2}, kRestoredLook{10}, kHubUpkeep{3600};
 constexpr char kQueuedRenderings[] =
     "queued renderings";  // the planner's other key, which takes turns with the fleet's
+
+constexpr char kEndRenderers[] = "end renderers";  // a third key
+constexpr seconds kRendererRest{5};
+
+ImageMirror* image_mirror_among(const HubFeatures& features) {
+  for (const auto& feature : features)
+    if (ImageMirror* mirror = feature->image_mirror()) return mirror;
+  return nullptr;
+}
 
 bool differs_beyond_status(const api::ObjectPtr& before, const api::ObjectPtr& after) {
   return !before || !after || before->meta().uid != after->meta().uid ||
@@ -51,12 +62,19 @@ class RunningHub final : public Hub, client::Reconciler {
         shared_commits_(context.client, "hub"),
         hubs_(context.client, context.prompt, api::kConfigMaps,
               {kSharedNamespace, "", std::string("metadata.name=") + kHubsMap}),
-        publisher_(context.server_dir + "/hub/commits", replicates_ ? &shared_commits_ : nullptr),
+        commits_(context.server_dir + "/hub/commits", replicates_ ? &shared_commits_ : nullptr, &context.client),
+        origins_(context.client, sources),
+        renderer_(render::Limits::for_memory(os::memory_limit())),
+        services_{commits_, &origins_, image_mirror_among(features_)},
+        tools_{&context, &renderer_},
+        publisher_(services_, tools_),
         roster_(
             context, lock_, keyring_, publisher_, features_, replicates_, kind_of_start(options_, snapshot_),
             [this] { plan_soon(); }, [this] { planner_.enqueue(kQueuedRenderings); }),
         events_(context.client, context.executor, "skerry-hub"),
         planner_("fleet", *this, planning_),
+        intake_(
+            services_, tools_, [this] { return profiles(); }, [this] { planner_.enqueue(kFleetName); }),
         door_(context, keyring_, options_, features_, [this](const VisitPtr& visit, std::vector<Frame> frames) {
           post([this, visit, frames = std::move(frames)] {
             roster_.hear(visit, frames);
@@ -79,7 +97,9 @@ class RunningHub final : public Hub, client::Reconciler {
     return repository_of(TRY(context_.client.get(fleets_gvr(), "", kFleetName))->json());
   }
   std::vector<PlannedSite> planned_sites() const override;
-  Result<std::unique_ptr<Layout>> layout_at(const std::string& revision) override { return publisher_.read(revision); }
+  Result<std::unique_ptr<Layout>> layout_at(const std::string& revision) override;
+  Result<std::unique_ptr<Layout>> preview(const source::Snapshot& commit, const std::vector<PlannedSite>& sites,
+                                          const std::function<bool()>& goes_on) override;
   Json keys() const override;
   Status rotate_keys() override;
   Status retire_keys(bool force) override;
@@ -90,7 +110,10 @@ class RunningHub final : public Hub, client::Reconciler {
   void plan_soon();
   Result<client::Outcome> reconcile(const client::Key& key) override;
   Status make_fleet();
-  Status take_commit(const Json& fleet);
+  Status offer_commit(const Json& fleet);
+  Status follow_intake();
+  std::vector<SiteProfile> profiles() const;
+  Result<DeliveryReport> delivery_report(const std::vector<const SiteRecord*>& sites);
   std::string trouble(const Json& fleet) const;
   bool offer_to_newcomer(Roster::Entry& site, const WaveState& state);
   Result<client::Outcome> roll_out(const api::Object& object, const Json& fleet);
@@ -112,17 +135,24 @@ class RunningHub final : public Hub, client::Reconciler {
   std::atomic<bool> may_have_new_commit_{true}, has_started_{false};
   SharedTrees shared_commits_;
   client::Cache hubs_;
+  CommitStore commits_;
+  HubOrigins origins_;
+  render::IsolatedRenderer renderer_;
+  const Commit::Services services_;
+  const CommitReader::Tools tools_;
 
   mutable Mutex lock_;  // guards all in this group
   Publisher publisher_;
   Roster roster_;
   bool made_fleet_ = false, plan_is_due_ = false;
   bool has_planned_ = false;
-  std::string file_;       // by which the roster's commit was read
-  std::string not_taken_;  // why the Source's commit is not the roster's
+  Intake::State taken_;       // `current` is the roster's commit
+  uint64_t corrections_ = 0;  // of that commit
+  std::string not_taken_;     // why the Source has no commit to offer
 
   client::EventRecorder events_;
   client::Controller planner_;
+  Intake intake_;
   Door door_;
 };
 
@@ -166,6 +196,7 @@ void RunningHub::start() {
   post([this] {  // after all Sites have been read
     planner_.enqueue(kFleetName);
     planner_.start();
+    intake_.start();
     door_.open();
     LOG_INFO("hub", "listening for sites on port " << options_.port);
   });
@@ -177,10 +208,13 @@ void RunningHub::start() {
 void RunningHub::stop() {
   if (has_started_.exchange(false) && options_.slot) options_.slot->clear();
   hubs_.stop();
+  roster_.stop();  // first, so that a rendering that is cut off is not stored as the fault of a site
+  if (services_.images != nullptr) services_.images->cancel();
+  renderer_.stop();
+  intake_.stop();
   planner_.stop();
   executor_.stop();
   planning_.stop();
-  roster_.stop();
   for (const auto& feature : features_) feature->stop();
   door_.stop();
   events_.stop();
@@ -215,6 +249,11 @@ Status RunningHub::make_fleet() {
 
 Result<client::Outcome> RunningHub::reconcile(const client::Key& key) {
   const std::lock_guard lock(lock_);
+  if (key == kEndRenderers) {
+    publisher_.rest();
+    return client::Outcome{};
+  }
+  planner_.enqueue_after(kEndRenderers, kRendererRest);
   if (key == kQueuedRenderings) return client::Outcome{roster_.render_queued()};
   plan_is_due_ = false;
   if (!made_fleet_) TRY(make_fleet());
@@ -225,8 +264,13 @@ Result<client::Outcome> RunningHub::reconcile(const client::Key& key) {
   const Json fleet = object->json();
   const Json& status = json::find(fleet, "status");
 
+  if (!taken_.current) {
+    const auto stored = publisher_.open(json::str(status, "revision"));
+    if (stored) intake_.resume(*stored);
+    else if (stored.error().is(Reason::kServiceUnavailable)) return stored.error();
+  }
   if (may_have_new_commit_.exchange(false)) {
-    const Status taken = take_commit(fleet);
+    const Status taken = offer_commit(fleet);
     // A new leader continues with the last commit while its Source fetches for the first time.
     const bool is_fetching = !taken && taken.error().is(Reason::kNotFound) &&
                              !sources_.current(repository_of(fleet).source) && !json::str(status, "revision").empty();
@@ -236,14 +280,19 @@ Result<client::Outcome> RunningHub::reconcile(const client::Key& key) {
       planner_.enqueue_after(kFleetName, seconds(10));
     }
   }
-  if (roster_.revision().empty() && !roster_.follow(json::str(status, "revision"))) {
+  const Status followed = follow_intake();
+  if (!followed) planner_.enqueue_after(kFleetName, seconds(10));
+  if (roster_.revision().empty()) {
+    const std::string problem = followed ? trouble(fleet) : followed.error().message;
+    const bool is_checking = problem.empty() && !taken_.pending.empty();
     Json failed = status;
-    failed["state"] = "Failed";
-    failed["message"] = trouble(fleet);
+    failed["state"] = is_checking ? "Progressing" : "Failed";
+    failed["message"] = is_checking ? "fetching what " + taken_.pending + " refers to" : problem;
     TRY(write_status_without_plan(*object, std::move(failed)));
     return client::Outcome{};
   }
   if (!roster_.render_some()) return client::Outcome{milliseconds(1)};
+  if (renderer_.stopped()) return client::Outcome{};  // Its failures must not stop the rollout.
   if (!has_planned_ && roster_.awaits_sites(state_asked_for(fleet))) {
     Json waiting = status;
     const std::string problem = trouble(fleet);
@@ -277,15 +326,65 @@ Status RunningHub::write_status_without_plan(const api::Object& object, Json sta
                         with_doubts(std::move(status), doubts()));
 }
 
-Status RunningHub::take_commit(const Json& fleet) {
+Status RunningHub::offer_commit(const Json& fleet) {
   const auto [source, file] = repository_of(fleet);
   const source::Snapshot commit = TRY(sources_.current(source));
-  const std::string revision = fleet_revision(commit.revision);
-  if (revision == roster_.revision() && file == file_) return {};
-  if (Status added = publisher_.add(revision, commit.tree, file); !added)
-    return Error(added.error().reason, revision + " is not rolled out: " + added.error().message);
-  file_ = file;
-  return roster_.follow(revision);
+  // `skerry hub retry` and a webhook both ask for another look.
+  const api::ObjectPtr object = context_.caches.of(gitops::sources_gvr()).get(source);
+  const std::string attempt = json::dump(json::find(fleet, {"spec", "attempt"})) +
+                              (object ? json::str(object->json(), {"status", "lastHandledSync"}) : "");
+  // A hub that has lost its files takes the revision that it had, with the same versions of further repositories.
+  const std::string newest = fleet_revision(commit.revision), last = json::str(fleet, {"status", "revision"});
+  intake_.offer({commit_of_revision(last) == newest ? last : newest, file, commit.tree}, attempt);
+  return {};
+}
+
+Status RunningHub::follow_intake() {
+  const Intake::State before = std::exchange(taken_, intake_.state());
+  if (!taken_.current) return {};
+  const Commit& commit = *taken_.current->commit;
+  const uint64_t corrections = commit.corrections();
+  const bool is_corrected = std::exchange(corrections_, corrections) != corrections;
+  if (taken_.current == before.current && roster_.revision() == commit.revision() && !is_corrected) return {};
+  publisher_.add(taken_.current);
+  return roster_.follow(commit.revision());
+}
+
+std::vector<SiteProfile> RunningHub::profiles() const {
+  const std::lock_guard lock(lock_);
+  std::vector<SiteProfile> all;
+  for (const auto& [name, site] : roster_.sites())
+    if (site.takes_part() && !site.paused) all.push_back(site.profile());
+  return all;
+}
+
+Result<DeliveryReport> RunningHub::delivery_report(const std::vector<const SiteRecord*>& sites) {
+  Remarks remarks = taken_.current->remarks();
+  if (!taken_.pending.empty() && taken_.failure.empty())
+    remarks.notes.insert("fetching what " + taken_.pending + " refers to");
+  std::vector<Target> targets = TRY(publisher_.targets(roster_.revision()));
+  return DeliveryReport::of(remarks, std::move(targets), sites);
+}
+
+Result<std::unique_ptr<Layout>> RunningHub::layout_at(const std::string& revision) {
+  const auto commit = std::make_shared<ResolvedCommit>(TRY(Commit::open(services_, revision)));
+  return TRY(CommitReader::make(commit, tools_, CommitReader::Network::kNone))->layout().twin();
+}
+
+Result<std::unique_ptr<Layout>> RunningHub::preview(const source::Snapshot& commit,
+                                                    const std::vector<PlannedSite>& sites,
+                                                    const std::function<bool()>& goes_on) {
+  const std::string file = TRY(repository()).file;
+  const auto current = intake_.state().current;
+  const auto draft = std::make_shared<Commit>(
+      Commit::Services{commits_, &origins_},
+      Commit::Draft{fleet_revision(commit.revision), file, commit.tree, current ? current->commit->revision() : ""});
+  const auto reader =
+      TRY(CommitReader::make(std::make_shared<ResolvedCommit>(draft), tools_, CommitReader::Network::kAllowed));
+  std::vector<SiteProfile> profiles;
+  for (const PlannedSite& site : sites) profiles.push_back(site.profile);
+  TRY(reader->check(std::move(profiles), goes_on));
+  return reader->layout().twin();
 }
 
 std::string RunningHub::trouble(const Json& fleet) const {
@@ -293,7 +392,9 @@ std::string RunningHub::trouble(const Json& fleet) const {
                                           json::str(fleet, {"spec", "source"}));
   if (!source) return source.error().message;
   const Json ready = api::find_condition((*source)->json(), "Ready");
-  return json::str(ready, "status") == "False" ? "the repository: " + json::str(ready, "message") : not_taken_;
+  if (json::str(ready, "status") == "False") return "the repository: " + json::str(ready, "message");
+  if (!not_taken_.empty()) return not_taken_;
+  return !taken_.failure.empty() || taken_.unreachable.empty() ? taken_.failure : *taken_.unreachable.begin();
 }
 
 // While a commit is on trial, it begins with the last one that went through. False: that is still to be rendered.
@@ -324,8 +425,9 @@ Result<client::Outcome> RunningHub::roll_out(const api::Object& object, const Js
   }
   WavePlan plan =
       plan_waves(roster_.policy(), state, roster_.revision(), sites, json::boolean(fleet, {"spec", "paused"}), now);
+  const DeliveryReport delivery = TRY(delivery_report(all));
   TRY(write_status(object, json::find(fleet, "status"),
-                   with_doubts(fleet_status(fleet, plan, all, trouble(fleet)), doubts())));
+                   with_doubts(fleet_status(fleet, plan, all, trouble(fleet), delivery), doubts())));
 
   // An offer is written before it is sent, so those of connected sites go first.
   std::stable_partition(plan.offers.begin(), plan.offers.end(),
@@ -377,6 +479,9 @@ void RunningHub::upkeep() {
   if (!fleet) return;
   const WaveState state = state_asked_for((*fleet)->json());
   std::set<std::string> needed{roster_.revision(), state.revision, state.complete_revision};
+  // A commit that becomes pending later is not saved before this returns, because its check needs the lock.
+  const Intake::State intake = intake_.state();
+  needed.insert({intake.pending, intake.current ? intake.current->commit->revision() : ""});
   for (const auto& [name, site] : roster_.sites()) needed.insert({site.offer.revision, site.offer.before_revision});
   if (Status kept = publisher_.keep_only(needed); !kept)
     LOG_WARN("hub", "cannot remove old commits: " << kept.error().message);

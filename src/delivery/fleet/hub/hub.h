@@ -42,6 +42,9 @@ class Hub : public client::AddOn {
   virtual std::vector<PlannedSite> planned_sites() const = 0;
   // Of a revision that planned_sites() has named.
   virtual Result<std::unique_ptr<Layout>> layout_at(const std::string& revision) = 0;
+  // Of a commit that is not rolled out. It fetches what these sites need, and fails if that would stop the commit.
+  virtual Result<std::unique_ptr<Layout>> preview(const source::Snapshot& commit, const std::vector<PlannedSite>& sites,
+                                                  const std::function<bool()>& goes_on) = 0;
 
   // See key_rotation.h.
   virtual Json keys() const = 0;

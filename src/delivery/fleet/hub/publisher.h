@@ -11,12 +11,10 @@
 #include <set>
 #include <string>
 
+#include "delivery/fleet/commits/references.h"
 #include "delivery/fleet/hub/recent.h"
-#include "delivery/fleet/layout/layout.h"
 #include "delivery/fleet/protocol/frames.h"
-#include "delivery/fleet/replication/shared_trees.h"
 #include "lib/base/thread.h"
-#include "lib/tree/store.h"
 
 namespace skerry::fleet {
 
@@ -25,17 +23,18 @@ inline bool needs_rendering(const Result<tree::Tree>& index) { return !index && 
 
 class Publisher {
  public:
-  // With `shared`, which outlives it, the commits are also kept for the other hubs, and taken from them.
-  explicit Publisher(std::string directory, SharedTrees* shared = nullptr)
-      : commits_(std::move(directory)), shared_(shared) {}
+  Publisher(Commit::Services services, CommitReader::Tools tools) : services_(services), tools_(tools) {}
 
-  // Keeps it, unless its fleet's file is wrong.
-  Status add(const std::string& revision, const tree::Tree& commit, const std::string& file);
+  // The newest commit, which is saved. Also after a correction of it.
+  void add(std::shared_ptr<ResolvedCommit> commit);
+  Result<std::shared_ptr<ResolvedCommit>> open(const std::string& revision);
   Status keep_only(const std::set<std::string>& revisions);
-  Result<std::unique_ptr<Layout>> read(const std::string& revision);  // this alone: any thread
+  // Ends the processes that render. On the thread that calls add().
+  void rest();
 
+  Result<std::vector<Target>> targets(const std::string& revision);
   Result<RolloutPolicy> policy(const std::string& revision);
-  // A file for each application, with digest and size of its listing. It has no contents. Renders nothing:
+  // A file for each application and remote, with digest and size of its listing. It has no contents. Renders nothing:
   // see needs_rendering().
   Result<tree::Tree> index(const std::string& revision, const SiteProfile& site);
   // The same, but it renders what is missing, one application each time that `goes_on` says yes; a later call takes
@@ -48,7 +47,7 @@ class Publisher {
 
  private:
   static constexpr size_t kTreeBytes = 32 << 20, kPackedBytes = 8 << 20;
-  using Layouts = std::list<std::pair<std::string, std::unique_ptr<Layout>>>;  // a few, the last used first
+  using Layouts = std::list<std::pair<std::string, std::unique_ptr<CommitReader>>>;  // a few, the last used first
   // There is one for each application of each site that has values of its own: hence no strings.
   using Inputs = std::array<char, 32>;
   struct Listed {
@@ -57,16 +56,18 @@ class Publisher {
     uint32_t used = 0;  // commits_added_ at that time
   };
 
-  Status share(const std::string& revision, const tree::Tree& commit, const std::string& file);
-  Status synchronize(const std::set<std::string>& revisions);
-  Result<Layout*> layout(Layouts& among, const std::string& revision);
-  Result<tree::Tree> index_by(Layout& commit, const SiteProfile& site, Mutex* held,
+  Result<CommitReader*> reader(Layouts& among, const std::string& revision);
+  Result<tree::Tree> render_entry(const std::string& revision, const SiteProfile& site, const std::string& name);
+  Result<tree::Tree> index_by(CommitReader& commit, const SiteProfile& site, Mutex* held,
                               const std::function<bool()>& goes_on);
-  void keep_recent(const tree::Tree& made);
-  Result<tree::Tree> recent_tree(const tree::Digest& digest, const std::function<Result<tree::Tree>()>& render);
+  void keep_recent(const tree::Tree& made, bool is_in_memory);
+  Result<tree::Tree> recent_tree(const tree::Digest& digest, bool is_in_memory,
+                                 const std::function<Result<tree::Tree>()>& render);
 
-  tree::Store commits_;
-  SharedTrees* const shared_;
+  const Commit::Services services_;
+  const CommitReader::Tools tools_;
+  std::shared_ptr<ResolvedCommit> newest_;
+  std::list<std::shared_ptr<ResolvedCommit>> older_;  // a few, the last used first
   uint32_t commits_added_ = 0;
   Layouts layouts_;
   Layouts preparing_;  // prepare()'s own
@@ -75,6 +76,7 @@ class Publisher {
   // What sites have lately asked for, or are about to.
   Recent<tree::Tree> trees_{kTreeBytes};
   Recent<std::string> chunks_{kPackedBytes};
+  Recent<std::string> large_files_{kTreeBytes};  // or each chunk would read its whole file again
 };
 
 }  // namespace skerry::fleet

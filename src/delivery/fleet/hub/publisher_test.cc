@@ -14,7 +14,7 @@ std::string new_folder() {
 
 struct Published {
   explicit Published(std::map<std::string, std::string> files) {
-    REQUIRE(publisher.add("a", tree::Tree::of(std::move(files)), "fleet.yaml"));
+    REQUIRE(Commit({store}, {"a", "fleet.yaml", tree::Tree::of(std::move(files))}).save());
   }
   ~Published() { std::filesystem::remove_all(folder); }
   Result<tree::Tree> prepare(const SiteProfile& site) {
@@ -24,7 +24,8 @@ struct Published {
 
   const std::string folder = new_folder();
   Mutex lock;
-  Publisher publisher{folder};
+  CommitStore store{folder};
+  Publisher publisher{{store}, {}};
 };
 
 std::string config_map(const std::string& text) {

@@ -41,7 +41,8 @@ constexpr FileField kFileFields[] = {
     {"file", "groups", Shape::kList, "groups"},
     {"file", "sites", Shape::kMap, "sites"},
     {"file", "siteValues", Shape::kText},
-    {"file", "applications", Shape::kList, "applications", true},
+    {"file", "applications", Shape::kList, "applications"},
+    {"file", "clusters", Shape::kList, "clusters"},
     {"file", "rollout", Shape::kFields, "rollout"},
     {"groups", "*", Shape::kFields, "group"},
     {"group", "name", Shape::kName},
@@ -49,6 +50,11 @@ constexpr FileField kFileFields[] = {
     {"group", "values", Shape::kValues, "", true},
     {"sites", "*", Shape::kFields, "site"},
     {"site", "values", Shape::kValues, "", true},
+    {"clusters", "*", Shape::kFields, "cluster"},
+    {"cluster", "path", Shape::kText, "", true},
+    {"cluster", "sites", Shape::kSelector},
+    {"cluster", "pruneLimit", Shape::kShare},
+    {"cluster", "timeout", Shape::kDuration},
     {"applications", "*", Shape::kFields, "application"},
     {"application", "name", Shape::kName, "", true},
     {"application", "sites", Shape::kSelector},
@@ -109,10 +115,11 @@ const FileField* file_field(std::string_view in, std::string_view name) {
   return nullptr;
 }
 
-// Of 3 or "3%"; negative for anything else.
+// Of 3, "3" or "3%"; negative for anything else.
 int amount_of_share(const Json& value) {
   if (value.is_number_integer()) return static_cast<int>(std::clamp<int64_t>(value.get<int64_t>(), -1, 1'000'000));
   const std::string text = value.is_string() ? value.get<std::string>() : "";
+  if (const auto number = parse_int(text)) return amount_of_share(*number);
   const int64_t percent = text.ends_with('%') ? parse_int(text.substr(0, text.size() - 1)).value_or(-1) : -1;
   return percent >= 0 && percent <= 100 ? static_cast<int>(percent) : -1;
 }
@@ -136,7 +143,7 @@ std::string misfit(const FileField& field, const Json& value) {
     case Shape::kShare:
       return amount_of_share(value) >= 0 ? "" : "a number or a percentage, like 3 or 10%";
     case Shape::kPercent:
-      return amount_of_share(value) >= 1 && amount_of_share(value) <= 100 ? "" : "from 1 to 100";
+      return amount_of_share(value) >= 1 && amount_of_share(value) <= 100 ? "" : "a whole number from 1 to 100";
     case Shape::kTime:
       return time_of_day(text) ? "" : "a time of day in quotes, like \"22:30\"";
     case Shape::kWord:
@@ -218,7 +225,7 @@ RolloutPolicy policy_of_entry(const Json& entry, Mistakes& mistakes) {
   }
   if (const Json& share = json::find(entry, "maxUnhealthy"); !share.is_null()) {
     policy.max_unhealthy = amount_of_share(share);
-    policy.max_unhealthy_is_percent = share.is_string();
+    policy.max_unhealthy_is_percent = json::str(entry, "maxUnhealthy").ends_with('%');
   }
   policy.returns = json::str(entry, "onFailure") != "Stop";
   policy.health_timeout = duration_in(entry, "healthTimeout", policy.health_timeout);
@@ -232,14 +239,22 @@ std::vector<FleetFile::Application> applications_of_entries(const Json& entries,
   for (const Json& entry : entries) by_name.emplace(json::str(entry, "name"), &entry);
   std::vector<FleetFile::Application> out;
   for (const auto& [name, entry] : by_name) {
-    FleetFile::Application one{name, sites_of_entry(*entry), json::boolean(*entry, "renderAtSite"),
-                               json::strings(json::find(*entry, "dependsOn")), *entry};
-    for (const char* key : {"name", "sites", "renderAtSite"}) one.spec.erase(key);
+    FleetFile::Application one{name,
+                               sites_of_entry(*entry),
+                               json::boolean(*entry, "renderAtSite"),
+                               json::strings(json::find(*entry, "dependsOn")),
+                               *entry,
+                               json::boolean(*entry, "isCluster")};
+    for (const char* key : {"name", "sites", "renderAtSite", "isCluster"}) one.spec.erase(key);
+    if (const auto count = parse_int(json::str(one.spec, "pruneLimit"))) one.spec["pruneLimit"] = *count;
     one.spec.emplace("targetNamespace", "default");
     one.spec.emplace("createNamespace", true);
     if (!out.empty() && out.back().name == name &&
         (out.back().sites.empty() || out.back().sites.to_string() == one.sites.to_string()))
-      mistakes.push_back("applications[" + name + "] appears twice, and the first leaves no sites to the second");
+      mistakes.push_back(one.is_cluster
+                             ? "clusters: an earlier entry, or the application gitops, leaves no sites to " +
+                                   json::str(*entry, "path")
+                             : "applications[" + name + "] appears twice, and the first leaves no sites to the second");
     out.push_back(std::move(one));
   }
   return out;
@@ -276,6 +291,8 @@ Result<FleetFile> FleetFile::parse(const std::string& name, std::string_view tex
   Json& top = documents->front();
   Mistakes mistakes;
   check_file_fields("file", top, "", mistakes);
+  if (!top.contains("applications") && !top.contains("clusters"))
+    mistakes.insert(mistakes.begin(), "applications is missing");
   if (!mistakes.empty()) return wrong(join(mistakes, "; "));
 
   FleetFile file;
@@ -285,6 +302,10 @@ Result<FleetFile> FleetFile::parse(const std::string& name, std::string_view tex
   if (file.site_values == ".") mistakes.push_back("siteValues must be a directory of its own");
   for (const Json& group : json::list_of(top, "groups"))
     file.groups.push_back({sites_of_entry(group), group["values"]});
+  for (Json cluster : Json(json::list_of(top, "clusters"))) {
+    cluster.update({{"name", "gitops"}, {"isCluster", true}});  // the name that --gitops gives it
+    top["applications"].push_back(std::move(cluster));
+  }
   file.applications = applications_of_entries(top["applications"], mistakes);
   file.rollout = policy_of_entry(top["rollout"], mistakes);
   check_dependencies(file.applications, mistakes);

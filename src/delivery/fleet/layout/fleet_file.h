@@ -18,7 +18,8 @@ struct FleetFile {
     api::LabelSelector sites{};
     bool renders_at_site = false;
     std::vector<std::string> depends_on{};
-    Json spec{};  // of the kind Application, with ${variables}
+    Json spec{};              // of the kind Application, with ${variables}
+    bool is_cluster = false;  // an entry of `clusters`
   };
 
   // Invalid, with every mistake and its place. `name`: of the file, for those.

@@ -2,11 +2,13 @@
 
 #include <algorithm>
 
+#include "delivery/gitops/applications/names.h"
 #include "delivery/render/application_set.h"
 #include "delivery/render/composition.h"
 #include "delivery/render/fleet_bundle.h"
 #include "delivery/render/manifests.h"
 #include "delivery/render/objects.h"
+#include "lib/base/strings.h"
 #include "lib/tree/tree.h"
 
 namespace skerry::fleet {
@@ -27,9 +29,10 @@ class RancherFleetLayout final : public Layout {
 
   std::unique_ptr<Layout> twin(const Layout*) const override { return std::make_unique<RancherFleetLayout>(*this); }
   const RolloutPolicy& rollout() const override { return rollout_; }
+  tree::Tree repository() override { return commit_; }
 
   Result<std::vector<Assignment>> assignments(const SiteProfile& site) override {
-    return std::vector<Assignment>{{"fleet", tree::digest_of(commit_.digest() + json::dump(spec_for(site)))}};
+    return std::vector<Assignment>{{"fleet", tree::digest_of(commit_.digest() + json::dump(spec_for(site))), true}};
   }
 
   Result<PackagePtr> package(const SiteProfile& site, const std::string&) override {
@@ -71,20 +74,26 @@ class RancherFleetLayout final : public Layout {
 
 class ArgoCdLayout final : public Layout {
  public:
-  ArgoCdLayout(std::vector<RenderedObjectPtr> objects, std::vector<std::string> warnings)
-      : objects_(std::move(objects)), warnings_(std::move(warnings)) {
+  ArgoCdLayout(tree::Tree commit, std::vector<RenderedObjectPtr> objects, std::vector<std::string> warnings,
+               std::vector<Target> targets)
+      : commit_(std::move(commit)),
+        targets_(std::move(targets)),
+        objects_(std::move(objects)),
+        warnings_(std::move(warnings)) {
     for (const RenderedObjectPtr& object : objects_) digests_.push_back(tree::digest_of(json::dump(object->value)));
   }
 
   std::unique_ptr<Layout> twin(const Layout*) const override { return std::make_unique<ArgoCdLayout>(*this); }
+  std::vector<Target> targets() const override { return targets_; }
   const RolloutPolicy& rollout() const override { return rollout_; }
+  tree::Tree repository() override { return commit_; }
 
   Result<std::vector<Assignment>> assignments(const SiteProfile& site) override {
     const Json cluster = render::site_as_cluster(site.name, labels_of_site(site));
     std::string inputs = json::dump(cluster);
     for (size_t i = 0; i < objects_.size(); ++i)
       if (is_for(objects_[i]->value, cluster)) inputs += digests_[i];
-    return std::vector<Assignment>{{"argo-cd", tree::digest_of(inputs)}};
+    return std::vector<Assignment>{{"argo-cd", tree::digest_of(inputs), true}};
   }
 
   Result<PackagePtr> package(const SiteProfile& site, const std::string&) override {
@@ -106,6 +115,8 @@ class ArgoCdLayout final : public Layout {
     return json::str(object, "kind") != "Application" || render::is_destined_for(object, cluster);
   }
 
+  const tree::Tree commit_;
+  const std::vector<Target> targets_;
   const std::vector<RenderedObjectPtr> objects_;
   const std::vector<std::string> warnings_;
   std::vector<std::string> digests_;
@@ -129,28 +140,76 @@ Result<bool> mentions_argo_cd(const tree::Tree& commit, const std::string& direc
   return false;
 }
 
+bool is_of_argo_cd(const Json& object) {
+  return json::str(object, "apiVersion").starts_with("argoproj.io/") && json::str(object, "kind").starts_with("App");
+}
+
+bool is_local_destination(const Json& application) {
+  return render::is_destined_for(application, {{"name", "in-cluster"}, {"server", "https://kubernetes.default.svc"}});
+}
+
+// In such a repository, what is for Argo CD's own cluster is meant for the management cluster, and not for each site.
+bool addresses_other_clusters(const Json& object) {
+  if (!is_of_argo_cd(object)) return false;
+  const Json& application =
+      json::str(object, "kind") == "ApplicationSet" ? json::find(object, {"spec", "template"}) : object;
+  return json::str(object, "kind") != "AppProject" && !is_local_destination(application);
+}
+
+std::optional<Target> target_of_object(const Json& object) {
+  const gitops::ObjectId id = gitops::ObjectId::of(object);
+  if (gitops::annotation_in(object, "skerry.io/health") == "ignore" || (id.is("", "Namespace") && id.name == "argocd"))
+    return std::nullopt;
+  if (!is_of_argo_cd(object))
+    return Target{id.text(), "it is not Argo CD's, and a repository for several clusters has no destination for it"};
+  if (id.kind != "Application") return std::nullopt;
+  return Target::of_destination(id.text(), json::find(object, {"spec", "destination"}));
+}
+
 }  // namespace
 
-Result<std::unique_ptr<Layout>> read_foreign_layout(const tree::Tree& commit, const std::string& directory) {
+Target Target::of_destination(const std::string& subject, const Json& destination) {
+  const std::string server = json::str(destination, "server"), name = json::str(destination, "name");
+  Target target{.subject = subject,
+                .why_not = "its destination " + in_quotes(server.empty() ? name : server) + " is not a site"};
+  const size_t start = sizeof "https://" - 1, end = server.rfind(".site.invalid");
+  const std::string site = server.empty()                      ? name
+                           : end != server.npos && end > start ? server.substr(start, end - start)
+                                                               : "";
+  Json application;
+  application["spec"]["destination"] = destination;
+  if (render::is_destined_for(application, render::site_as_cluster(site, {}))) target.site = site;
+  return target;
+}
+
+Result<std::unique_ptr<Layout>> read_foreign_layout(const tree::Tree& commit, const std::string& directory,
+                                                    const LayoutTools& tools) {
   // A file without any field of Rancher's may be a hub's own with a mistake. It must not replace all applications.
   const tree::File* top = commit.find(render::path_from(directory, "fleet.yaml"));
   if (top != nullptr && !has_rancher_field(commit, top->path)) return nullptr;
   if (render::has_fleet_bundles(commit, directory)) return std::make_unique<RancherFleetLayout>(commit, directory);
   if (top != nullptr || !TRY(mentions_argo_cd(commit, directory))) return nullptr;
-  render::Rendered rendered =
-      TRY(render::render(commit, {.path = directory, .target_namespace = "argocd"}, {.keep_encrypted = true}));
+  UsedRemotes used;
+  auto read = tools.render(commit, {.path = directory, .target_namespace = "argocd"}, {}, used);
+  if (!read && used.has_failed) return Error(Reason::kServiceUnavailable, read.error().message);
+  // A single cluster reads more layouts. If it cannot read this one either, the expansion reports that.
+  if (!read && !read.error().is(Reason::kInvalid)) return read.error();
+  if (!read || std::ranges::none_of(read->objects, addresses_other_clusters)) return nullptr;
+  render::Rendered& rendered = *read;
+  std::vector<Target> targets;
   std::vector<RenderedObjectPtr> objects;
   std::vector<std::string> warnings;
   for (size_t i = 0; i < rendered.objects.size(); ++i) {
     Json& object = rendered.objects[i];
     const std::string kind = json::str(object, "kind");
-    if (json::str(object, "apiVersion").starts_with("argoproj.io/") && kind.starts_with("App"))
+    if (auto target = target_of_object(object)) targets.push_back(std::move(*target));
+    if (is_of_argo_cd(object))
       objects.push_back(
           std::make_shared<const RenderedObject>(RenderedObject{std::move(object), rendered.origins[i], true}));
     else warnings.push_back(rendered.origins[i] + ": the " + kind + " is not Argo CD's, and is not sent to sites");
   }
-  if (objects.empty()) return nullptr;
-  return std::make_unique<ArgoCdLayout>(std::move(objects), std::move(warnings));
+
+  return std::make_unique<ArgoCdLayout>(commit, std::move(objects), std::move(warnings), std::move(targets));
 }
 
 }  // namespace skerry::fleet

@@ -2,14 +2,15 @@
 //
 // A site gets one application. For Fleet that has the files of the bundles that are for the site, and the site renders
 // them. For Argo CD it has the Applications for the site, all ApplicationSets and AppProjects, and a cluster Secret
-// with the site's name and labels; the site fetches their repositories itself.
+// with the site's name and labels.
 #pragma once
 
 #include "delivery/fleet/layout/layout.h"
 
 namespace skerry::fleet {
 
-// Null if the directory has neither bundles nor objects of Argo CD.
-Result<std::unique_ptr<Layout>> read_foreign_layout(const tree::Tree& commit, const std::string& directory);
+// Null if the directory has neither bundles nor objects of Argo CD that are for other clusters than its own.
+Result<std::unique_ptr<Layout>> read_foreign_layout(const tree::Tree& commit, const std::string& directory,
+                                                    const LayoutTools& tools);
 
 }  // namespace skerry::fleet

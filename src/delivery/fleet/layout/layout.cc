@@ -5,9 +5,11 @@
 #include "delivery/fleet/layout/foreign_layout.h"
 #include "delivery/fleet/layout/material.h"
 #include "delivery/fleet/layout/memo.h"
+#include "delivery/gitops/applications/inputs.h"
 #include "delivery/render/composition.h"
 #include "delivery/render/variables.h"
 #include "lib/base/strings.h"
+#include "lib/tree/mount.h"
 
 namespace skerry::fleet {
 namespace {
@@ -22,7 +24,7 @@ struct Variant {
   std::shared_ptr<const Material> material{};
   std::vector<std::shared_ptr<const Material>> values_files{};
   VariableNames variables{};
-  bool has_encrypted = false;
+  bool has_encrypted = false, lacks_remote = false;
   std::string digest{};  // of all that
   mutable std::vector<std::weak_ptr<const RenderedObject>> last_objects{};
 };
@@ -60,8 +62,8 @@ bool may_name(std::string_view pattern, std::string_view path) {
 
 class CommitLayout final : public Layout {
  public:
-  CommitLayout(tree::Tree commit, std::string file_name, FleetFile file)
-      : commit_(std::move(commit)), file_name_(std::move(file_name)), file_(std::move(file)) {
+  CommitLayout(tree::Tree commit, std::string file_name, FleetFile file, const LayoutTools& tools)
+      : commit_(std::move(commit)), tools_(tools), file_name_(std::move(file_name)), file_(std::move(file)) {
     for (FleetFile::Application& application : file_.applications) {
       VariableNames& names = in_places_.emplace_back();
       for (const Json* place : places_in_spec(application.spec)) collect_site_variables(*place, names);
@@ -71,12 +73,32 @@ class CommitLayout final : public Layout {
   }
 
   std::unique_ptr<Layout> twin(const Layout* beside) const override {
-    auto made = std::make_unique<CommitLayout>(commit_, file_name_, file_);
-    if (beside) made->last_values_ = static_cast<const CommitLayout*>(beside)->last_values_;
+    auto made = std::make_unique<CommitLayout>(commit_, file_name_, file_, tools_);
+    if (const auto* other = dynamic_cast<const CommitLayout*>(beside)) made->last_values_ = other->last_values_;
     return made;
   }
 
   const RolloutPolicy& rollout() const override { return file_.rollout; }
+  bool is_implied() const override { return !commit_.has(file_name_); }
+  void rest() override { tools_.rest(); }
+
+  std::vector<Target> targets() const override {
+    std::vector<Target> all;
+    const auto add = [&](const std::string& subject, const api::LabelSelector& sites) {
+      if (!sites.empty()) all.push_back({subject, "no site has " + sites.to_string(), sites});
+    };
+    for (const FleetFile::Application& one : file_.applications)
+      add(one.is_cluster ? "cluster " + json::str(one.spec, "path") : "application " + one.name, one.sites);
+    for (const FleetFile::Group& group : file_.groups) add("a group of values", group.sites);
+    for (const MaintenanceWindow& window : file_.rollout.windows) add("a maintenance window", window.sites);
+    return all;
+  }
+
+  tree::Tree repository() override {
+    if (!repository_)
+      repository_ = tree::filter(commit_, [&](const tree::File& file) { return !has_values_of_sites(file.path); });
+    return *repository_;
+  }
 
   Result<std::vector<Assignment>> assignments(const SiteProfile& site) override {
     TRY(turn_to(site));
@@ -88,7 +110,11 @@ class CommitLayout final : public Layout {
         if (!index_of(other, site))
           return render::error_at(file_name_,
                                   application.name + " depends on " + other + ", which is not assigned to this site");
-      out.push_back({application.name, inputs_of(*variant(i), site)});
+      if (application.is_cluster && !takes_remotes(site))
+        return Error(Reason::kInvalid, "this site's version cannot receive a whole repository: upgrade it");
+      const auto made_of = variant(i);
+      const bool refers = application.is_cluster || (made_of->material && made_of->material->refers);
+      out.push_back({application.name, inputs_of(*made_of, site), refers, made_of->lacks_remote});
     }
     return out;
   }
@@ -148,6 +174,10 @@ class CommitLayout final : public Layout {
       if (!text) return render::error_at(file_name_, text.error().message);
       *place = std::move(*text);
     }
+    if (application.is_cluster) {
+      out.digest = repository().digest();
+      return {};
+    }
     render::Recipe& recipe = out.recipe = TRY(render::Recipe::from_spec(out.spec));
     if (!is_dns_label(recipe.target_namespace))
       return render::error_at(
@@ -156,7 +186,7 @@ class CommitLayout final : public Layout {
     collect_site_variables(recipe.values, out.variables);
     out.material = TRY(use(
         "at " + json::str(out.spec, "format") + " " + recipe.target_namespace + " " + recipe.path,
-        [&] { return Material::of_application(commit_, recipe); }, out));
+        [&] { return Material::of_application(commit_, recipe, tools_); }, out));
     if (out.spec.contains("helm") && !out.material->chart)
       return render::error_at(recipe.path, "`helm` is given, but there is no Chart.yaml");
     for (const std::string& path : recipe.values_files)
@@ -178,6 +208,7 @@ class CommitLayout final : public Layout {
       material = read();
       materials_.keep(key, material, 1 + std::max(material->objects.size(), material->paths.size()));
     }
+    by.lacks_remote = !material->status && material->remotes.has_failed;
     TRY(material->status);
     by.digest += material->digest;
     by.variables.insert(material->variables.begin(), material->variables.end());
@@ -185,9 +216,13 @@ class CommitLayout final : public Layout {
     return material;
   }
 
+  bool has_values_of_sites(const std::string& path) const {
+    return path == file_name_ || (!file_.site_values.empty() && may_name(file_.site_values, path));
+  }
+
   // Of a file in a chart's folder: people keep their sites' values there.
   bool is_for_others(const std::string& path, const render::Recipe& recipe) const {
-    if (path == file_name_ || (!file_.site_values.empty() && may_name(file_.site_values, path))) return true;
+    if (has_values_of_sites(path)) return true;
     if (std::ranges::none_of(values_files_, [&](const std::string& pattern) { return may_name(pattern, path); }))
       return false;
     return path != clean_path("./" + recipe.path + "/Chart.yaml") &&
@@ -196,28 +231,35 @@ class CommitLayout final : public Layout {
 
   // Whether it would come out the same at the site.
   Result<bool> add_release(const Variant& variant, Json values, const SiteProfile& site, Package& package) {
-    render::Cluster cluster{.seed = "what is made with this never leaves the hub"};
+    render::Cluster cluster;
     if (site.rules) {
       cluster.kube_version = site.rules->kube_version;
       cluster.api_versions = site.rules->api_versions;
     }
-    auto release =
-        TRY(render::render_chart(*variant.material->chart, variant.recipe, std::move(values), cluster, &documents_));
-    const render::Placement placement(release.objects);
-    for (size_t i = 0; i < release.objects.size(); ++i) {
-      placement.place(release.objects[i], variant.recipe.target_namespace, cluster);
+    const render::Recipe recipe{.path = variant.recipe.path,
+                                .format = variant.recipe.format,
+                                .target_namespace = variant.recipe.target_namespace,
+                                .release_name = variant.recipe.release_name,
+                                .values = std::move(values)};
+    UsedRemotes as_in_material;
+    auto release = TRY(tools_.render(commit_, recipe, std::move(cluster), as_in_material));
+    for (size_t i = 0; i < release.objects.size(); ++i)
       package.objects.push_back(std::make_shared<const RenderedObject>(
           RenderedObject{std::move(release.objects[i]), std::move(release.origins[i])}));
-    }
     return release.repeatable && !variant.material->asks_for_history;
   }
 
   Result<Package> make_package(const FleetFile::Application& application, const Variant& variant,
                                const SiteProfile& site) {
+    if (application.is_cluster)
+      return Package{.spec = variant.spec,
+                     .sources = {{"digest", repository().digest()}},
+                     .objects_known = false,
+                     .is_repository = true};
     const Json variables = site_->pick(variant.variables);
     const render::Recipe& recipe = variant.recipe;
     Package package{.spec = variant.spec, .warnings = variant.material->warnings};
-    bool at_site = application.renders_at_site || variant.has_encrypted ||
+    bool at_site = application.renders_at_site || variant.has_encrypted || !variant.material->repeatable ||
                    !json::find(variant.spec, {"helm", "valuesFrom"}).empty();
     if (variant.material->chart) {
       Json values = Json::object();
@@ -244,6 +286,9 @@ class CommitLayout final : public Layout {
       for (const std::string& path : variant.material->paths)
         if (!variant.material->chart || !is_for_others(path, recipe)) package.sources[path] = TRY(commit_.read(path));
       for (const std::string& path : recipe.values_files) package.sources[path] = TRY(commit_.read(path));
+      package.remotes = variant.material->remotes.trees;
+      for (const auto& [origin, files] : package.remotes)
+        if (variant.material->remotes.has_range) package.sources[gitops::kRemoteVersionsFile] += files.digest() + "\n";
     }
     if (package.sources.empty()) {
       for (const char* key : {"path", "helm", "decryption", "variables"}) package.spec.erase(key);
@@ -253,6 +298,8 @@ class CommitLayout final : public Layout {
   }
 
   const tree::Tree commit_;
+  const LayoutTools tools_;
+  std::optional<tree::Tree> repository_;
   const std::string file_name_;
   FleetFile file_;
   std::vector<VariableNames> in_places_;  // for each application, in its places_in_spec()
@@ -262,9 +309,23 @@ class CommitLayout final : public Layout {
   std::optional<SiteVariables> site_;   // of the last site that was asked about
   Memo materials_{kKeptMaterial}, packages_{kKeptRendered};
   Recurrence recurrence_;
-  helm::KnownDocuments documents_;
+
   std::shared_ptr<LastValuesFile> last_values_ = std::make_shared<LastValuesFile>();
 };
+
+bool is_manifest_file(const tree::Tree& commit, const std::string& path) {
+  const auto documents = render::parse_documents(path, commit.read(path).value_or(""));
+  return documents && !documents->empty() && documents->front().value.contains("apiVersion") &&
+         documents->front().value.contains("metadata");
+}
+
+Result<std::unique_ptr<Layout>> implied_layout(const tree::Tree& commit, const std::string& missing_file,
+                                               const std::string& path, const LayoutTools& tools) {
+  Json file;
+  file["clusters"][0]["path"] = path;
+  FleetFile parsed = TRY(FleetFile::parse(missing_file, json::dump(file)));
+  return std::make_unique<CommitLayout>(commit, missing_file, std::move(parsed), tools);
+}
 
 }  // namespace
 
@@ -281,10 +342,16 @@ std::map<std::string, std::string> Package::files() const {
   return out;
 }
 
-Result<std::unique_ptr<Layout>> Layout::read(const tree::Tree& commit, const std::string& file) {
-  if (("/" + file).ends_with("/fleet.yaml"))
-    if (auto foreign = TRY(read_foreign_layout(commit, render::path_from(file, "..")))) return foreign;
+Result<std::unique_ptr<Layout>> Layout::read(const tree::Tree& commit, const std::string& file,
+                                             const LayoutTools& tools) {
   const tree::File* found = commit.find(file);
+  if (("/" + file).ends_with("/fleet.yaml")) {
+    const std::string directory = render::path_from(file, "..");
+    if (auto foreign = TRY(read_foreign_layout(commit, directory, tools))) return foreign;
+    if (!found) return implied_layout(commit, file, directory.empty() ? "." : directory, tools);
+  } else if (found && is_manifest_file(commit, file)) {
+    return implied_layout(commit, "", found->path, tools);
+  }
   if (!found)
     return render::error_at(file,
                             "the repository has no such file; add it to define which sites run which applications");
@@ -292,7 +359,7 @@ Result<std::unique_ptr<Layout>> Layout::read(const tree::Tree& commit, const std
   FleetFile parsed = TRY(FleetFile::parse(file, text));
   if (!parsed.site_values.empty() && !commit.has_folder(parsed.site_values))
     return render::error_at(file, "siteValues: there is no directory " + parsed.site_values);
-  return std::make_unique<CommitLayout>(commit, found->path, std::move(parsed));
+  return std::make_unique<CommitLayout>(commit, found->path, std::move(parsed), tools);
 }
 
 }  // namespace skerry::fleet

@@ -1,5 +1,6 @@
 #include "delivery/fleet/layout/material.h"
 
+#include "delivery/gitops/expansion/expansion.h"
 #include "delivery/render/variables.h"
 
 namespace skerry::fleet {
@@ -8,30 +9,47 @@ namespace {
 void note_reading(render::Reading& reading, Material& material) {
   std::string listing = material.status ? "" : material.status.error().message;
   for (const std::string& path : reading.paths) listing += "\n" + reading.tree.find(path)->digest + path;
+  for (const auto& [origin, files] : material.remotes.trees) listing += "\n" + origin + files.digest();
   material.digest = tree::digest_of(listing);
   material.paths = std::move(reading.paths);
   material.has_encrypted = reading.has_encrypted;
 }
 
-Result<bool> mentions_history(const render::Reading& chart) {
-  for (const std::string& path : chart.paths) {
-    if (path.ends_with(".txt") || path.ends_with(".md")) continue;
-    const std::string text = TRY(chart.tree.read(path));
-    for (const char* word : {".Release.IsUpgrade", ".Release.IsInstall", ".Release.Revision"})
-      if (text.find(word) != text.npos) return true;
-  }
-  return false;
+Status search_chart_file(const tree::Tree& files, const std::string& path, Material& material) {
+  if (path.ends_with(".txt") || path.ends_with(".md")) return {};
+  const std::string text = TRY(files.read(path));
+  for (const char* word : {".Release.IsUpgrade", ".Release.IsInstall", ".Release.Revision"})
+    material.asks_for_history |= text.find(word) != text.npos;
+  for (const char* word : {"skerry.io/v", "helm.cattle.io/", ".fluxcd.io/v", "argoproj.io/v"})
+    material.refers |= text.find(word) != text.npos;
+  material.refers |= path.ends_with(".tgz");
+  return {};
 }
 
-Status read_application(render::Reading& reading, const render::Recipe& recipe, Material& material) {
-  auto [content, chart] = TRY(render::read_original(reading, recipe.path, recipe.format));
-  material.chart = std::move(chart);
-  if (material.chart) material.asks_for_history = TRY(mentions_history(reading));
+Status search_chart(const render::Reading& chart, Material& material) {
+  for (const std::string& path : chart.paths) TRY(search_chart_file(chart.tree, path, material));
+  for (const auto& [origin, files] : material.remotes.trees)
+    for (const tree::File& file : files.files()) TRY(search_chart_file(files, file.path, material));
+  return {};
+}
+
+Status read_application(render::Reading& reading, const render::Recipe& recipe, const LayoutTools& tools,
+                        Material& material) {
+  const render::Recipe as_it_is{.path = recipe.path, .format = recipe.format, .only_reads = true};
+  render::Rendered content = TRY(tools.render(reading.tree, as_it_is, {}, material.remotes));
+  for (const std::string& path : content.files)
+    if (reading.tree.has(path)) reading.paths.insert(path);
+  reading.has_encrypted = content.has_encrypted;
+  material.chart = content.format == render::Format::kHelm;
+  material.repeatable = content.repeatable;
+  material.refers = !material.remotes.trees.empty();
+  if (material.chart) TRY(search_chart(reading, material));
   material.warnings = std::move(content.notes);
   material.placement = render::Placement(content.objects);
   const Json no_variables = SiteVariables().pick({});
   for (size_t i = 0; i < content.objects.size(); ++i) {
     RenderedObject object{std::move(content.objects[i]), std::move(content.origins[i])};
+    material.refers |= gitops::refers_to_files(object.value) || json::str(object.value, "kind") == "BackupSchedule";
     VariableNames names;
     collect_site_variables(object.value, names);
     object.common = names.empty();
@@ -50,11 +68,12 @@ Status read_application(render::Reading& reading, const render::Recipe& recipe, 
 
 }  // namespace
 
-std::shared_ptr<Material> Material::of_application(const tree::Tree& commit, const render::Recipe& recipe) {
+std::shared_ptr<Material> Material::of_application(const tree::Tree& commit, const render::Recipe& recipe,
+                                                   const LayoutTools& tools) {
   const render::Cluster without_keys{.keep_encrypted = true};
   render::Reading reading(commit, without_keys);
   auto material = std::make_shared<Material>();
-  material->status = read_application(reading, recipe, *material);
+  material->status = read_application(reading, recipe, tools, *material);
   note_reading(reading, *material);
   return material;
 }

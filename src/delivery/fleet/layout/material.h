@@ -10,7 +10,8 @@ namespace skerry::fleet {
 
 struct Material {
   // Manifests, a kustomization or a chart; or a file of a chart's values.
-  static std::shared_ptr<Material> of_application(const tree::Tree& commit, const render::Recipe& recipe);
+  static std::shared_ptr<Material> of_application(const tree::Tree& commit, const render::Recipe& recipe,
+                                                  const LayoutTools& tools);
   static std::shared_ptr<Material> of_values(const tree::Tree& commit, const std::string& path);
 
   // Not for a chart.
@@ -22,7 +23,10 @@ struct Material {
   bool has_encrypted = false;
   VariableNames variables{};
 
-  std::optional<helm::Chart> chart{};
+  UsedRemotes remotes{};
+  bool refers = false;     // as in Assignment
+  bool repeatable = true;  // as in render::Rendered
+  bool chart = false;
   bool asks_for_history = false;  // the chart: whether it is installed or upgraded, which only a site knows
   Json values{};
   std::vector<RenderedObjectPtr> objects{};  // finished if they are `common`, else as they were read

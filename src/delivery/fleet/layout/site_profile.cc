@@ -17,7 +17,8 @@ Result<std::shared_ptr<const SiteRules>> SiteRules::parse(std::string text) {
     rules.api_versions.push_back(it.key());
     for (const std::string& kind : json::strings(*it)) rules.api_versions.push_back(it.key() + "/" + kind);
   }
-  rules.api_digest = tree::digest_of(json::dump(kinds) + rules.kube_version);
+  rules.takes_remotes = json::boolean(told, "remotes");
+  rules.api_digest = tree::digest_of(json::dump(kinds) + rules.kube_version + (rules.takes_remotes ? "+" : ""));
   rules.text = std::move(text);
   return std::make_shared<const SiteRules>(std::move(rules));
 }

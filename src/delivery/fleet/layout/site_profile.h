@@ -17,7 +17,8 @@ struct SiteRules {
   std::string text{}, digest{};
   std::string kube_version{};
   std::vector<std::string> api_versions{};  // as in render::Cluster
-  std::string api_digest{};                 // of those two
+  std::string api_digest{};                 // of those two and the next
+  bool takes_remotes = false;               // protocol/remotes.h
 };
 
 struct SiteProfile {
@@ -25,5 +26,7 @@ struct SiteProfile {
   api::Labels labels{};                      // they decide what it gets: never of its own choosing
   std::shared_ptr<const SiteRules> rules{};  // null: it has not told yet
 };
+
+inline bool takes_remotes(const SiteProfile& site) { return !site.rules || site.rules->takes_remotes; }
 
 }  // namespace skerry::fleet

@@ -98,16 +98,16 @@ class PlanDesk::Attended final : public client::AddOn {
     const auto fetched = sources_.fetch_revision(repository.source, asked);
     if (!fetched) return with_hint_at_short_hash(fetched.error(), asked);
     const source::Snapshot& commit = *fetched;
-    const auto layout = Layout::read(commit.tree, repository.file);
-    std::vector<PlannedSite> all = hub_->planned_sites();
-    const auto warnings = layout ? warnings_of_empty_waves((*layout)->rollout(), all) : std::vector<Json>();
-    const std::vector<PlannedSite> sites = TRY(sites_in_question(std::move(all), question));
-    if (!layout) return report_of_wrong_file(commit.revision, layout.error(), sites);
+    const std::vector<PlannedSite> all = hub_->planned_sites(), sites = TRY(sites_in_question(all, question));
     const SystemClock clock;
     const MonoTime end = clock.mono() + kLongestPlan;
+    const auto goes_on = [&] { return !stopping_ && clock.mono() < end; };
+    const auto layout = hub_->preview(commit, sites, goes_on);
+    if (!layout) return report_of_wrong_file(commit.revision, layout.error(), sites);
+    const auto warnings = warnings_of_empty_waves((*layout)->rollout(), all);
     Json report = what_if(
         commit.revision, **layout, sites, [&](const std::string& revision) { return hub_->layout_at(revision); },
-        [&] { return !stopping_ && clock.mono() < end; });
+        goes_on);
     if (!report.is_null()) {
       for (const Json& warning : warnings) report["findings"].push_back(warning);
       return report;

@@ -23,6 +23,7 @@ Json bare_rule(const api::Object& object) {
 Result<std::string> gather_rules(client::Client& client, const admission::PodSecurityOptions& pod_security) {
   Json rules;
   rules["version"] = api::kKubernetesVersion;
+  rules["remotes"] = true;
   for (const api::Resource& row : api::Catalog::builtin())
     if (row.stored) rules["kinds"][row.api_version()].push_back(row.kind);
   const api::List definitions = TRY(client.list(api::kCustomResourceDefinitions));

@@ -9,6 +9,9 @@
 namespace skerry::fleet {
 
 inline constexpr char kSpecFile[] = "spec.json";  // of the Application
+// In its place, and alone, if the application's files are among the bundle's remotes. An older version, after a
+// downgrade, then finds no spec, and does not apply an empty tree.
+inline constexpr char kRepositorySpecFile[] = "repository-spec.json";
 
 tree::Tree make_parcel(std::string spec, const std::map<std::string, std::string>& files);
 Result<tree::Tree> files_of_parcel(const tree::Tree& parcel);  // in memory

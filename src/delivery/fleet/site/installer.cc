@@ -2,6 +2,8 @@
 
 #include "delivery/fleet/protocol/parcel.h"
 #include "delivery/fleet/protocol/report.h"
+#include "delivery/fleet/requirements/requirements.h"
+#include "delivery/fleet/site/descendants.h"
 #include "delivery/fleet/site/transfer.h"
 #include "delivery/gitops/applications/siblings.h"
 #include "delivery/gitops/own/chore.h"
@@ -14,7 +16,7 @@ namespace {
 // "commit/package": the commit with which this package first came, and the beginning of its digest.
 constexpr char kHubRevision[] = "skerry.io/hub-revision";
 constexpr char kHubSpec[] = "skerry.io/hub-spec";  // a digest
-constexpr std::string_view kHubSourcePrefix = "hub-";
+constexpr char kSiteAgeKeys[] = "gitops-age";      // as --gitops-age-key-file creates it
 
 std::string hub_note(const Json& object, const char* key) {
   return json::str(object, {"metadata", "annotations", key});
@@ -24,22 +26,6 @@ std::string package_mark(const tree::Digest& digest) { return "/" + digest.subst
 
 std::string spec_version(const api::ObjectPtr& object) {
   return object ? object->meta().uid + std::to_string(object->meta().generation) : "";
-}
-
-InstalledApplication state_of_installed(const std::string& name, const Json& application) {
-  const Json& status = json::find(application, "status");
-  const std::string revision = hub_note(application, kHubRevision), phase = json::str(status, "phase");
-  const std::string_view state = application_verdict(application, revision);
-  // Until the controller has seen a new revision or a retry, the status still describes the last failure.
-  if (state == kSiteProgressing && (phase == "Failed" || phase == "RolledBack")) return {name, revision, state};
-  const std::string reason = json::str(api::find_condition(application, "Ready"), "reason");
-  return {.name = name,
-          .revision = revision,
-          .state = state,
-          .phase = phase,
-          .message = state == kSiteProgressing && reason == "Synced" ? "" : json::str(status, "message"),
-          .cause = json::str(status, {"progress", "cause"}),
-          .is_about_health = reason == "Unhealthy" || reason == "HealthCheckFailed" || reason == "RolledBack"};
 }
 
 }  // namespace
@@ -73,10 +59,55 @@ Result<std::vector<std::string>> Installer::installed() {
   return names;
 }
 
+Status Installer::pin_remotes(const tree::Tree& whole, const std::string& revision,
+                              const std::function<tree::Tree()>& former, bool is_rollback) {
+  if (const std::string bundle = whole.digest() + (is_rollback ? "<" : ""); bundle != pinned_) {
+    const BundleRemotes remotes = TRY(BundleRemotes::from_entries(whole.subtree(kRemotes)));
+    requirements_ = remotes.requirements;
+    TRY(install_requirements(client_, Requirements::from_json(requirements_)));
+    // A hub that sends no pins, such as an older one, leaves all fetching to the site.
+    std::vector<gitops::Pin> pins;
+    if (!remotes.pins.empty())
+      pins = BundleRemotes::from_entries(former().subtree(kRemotes)).value_or(BundleRemotes()).pins;
+    std::erase_if(pins, [](const gitops::Pin& pin) { return !pin.files; });
+    repositories_.clear();
+    for (const std::string& name : applications_in(whole)) {
+      const std::string source = api::make_key(gitops::kAdministratorsNamespace, hub_source_name(name));
+      pins.push_back({source});
+      for (const gitops::Pin& pin : remotes.pins)
+        if (pin.source == source && pin.origin.empty() && pin.files) repositories_[name] = pin.files->tree;
+    }
+    pins.insert(pins.end(), remotes.pins.begin(), remotes.pins.end());
+    for (gitops::Pin& pin : pins)
+      if (pin.files && pin.files->revision.empty())
+        pin.files->revision = revision + package_mark(pin.files->tree.digest());
+    sources_.hub_link().set_pins(pins, is_rollback);
+    pinned_ = bundle;
+    return {};
+  }
+  return install_requirements(client_, Requirements::from_json(requirements_));
+}
+
+tree::Digest Installer::digest_of_package(const std::string& name, const tree::Tree& whole) const {
+  const tree::Digest& listing = whole.find(kListings + name)->digest;
+  const auto repository = repositories_.find(name);
+  return repository == repositories_.end() ? listing : tree::digest_of(listing + repository->second.digest());
+}
+
+Result<std::string> Installer::spec_of_repository(const tree::Tree& package) {
+  const std::string text = TRY(package.read(kRepositorySpecFile));
+  Json spec = json::object_or_empty(TRY(json::parse_json(text)));
+  const Json keys =
+      TRY(gitops::value_if_there(client_.get(api::kSecrets, gitops::kAdministratorsNamespace, kSiteAgeKeys)));
+  if (!keys.is_null())
+    spec["decryption"] = {{"secretName", kSiteAgeKeys}, {"namespace", gitops::kAdministratorsNamespace}};
+  return json::dump(spec);
+}
+
 // Makes its Source, which tells the other Applications what is coming.
 Status Installer::announce(const std::string& name, const tree::Tree& whole) {
-  const std::string source_name = std::string(kHubSourcePrefix) + name;
-  const std::string mark = package_mark(whole.find(kListings + name)->digest);
+  const std::string source_name = hub_source_name(name);
+  const std::string mark = package_mark(digest_of_package(name, whole));
   TRY(find_own(gitops::applications_gvr(), name));
   const api::ObjectPtr source = TRY(find_own(gitops::sources_gvr(), source_name));
   if (source && hub_note(source->json(), gitops::kExpectedRevision) == mark) return {};
@@ -89,16 +120,24 @@ Status Installer::announce(const std::string& name, const tree::Tree& whole) {
 
 Result<api::ObjectPtr> Installer::install_one(const std::string& name, const tree::Tree& whole,
                                               const std::string& revision) {
-  const std::string source_name = std::string(kHubSourcePrefix) + name;
-  const tree::Digest& digest = whole.find(kListings + name)->digest;
+  const std::string source_name = hub_source_name(name);
+  const tree::Digest digest = digest_of_package(name, whole);
+  const auto repository = repositories_.find(name);
+  const bool is_repository = repository != repositories_.end();
+  std::string spec;
+  if (is_repository) spec = TRY(spec_of_repository(whole.subtree(kPackages + name)));
   api::ObjectPtr application = TRY(find_own(gitops::applications_gvr(), name));
   api::ObjectPtr source = TRY(client_.get(gitops::sources_gvr(), gitops::kAdministratorsNamespace, source_name));
-  const auto all_of_it = [&] { return digest + spec_version(application) + spec_version(source); };
+  const auto all_of_it = [&, spec] { return digest + spec + spec_version(application) + spec_version(source); };
   if (done_[name] == all_of_it() || (application && application->meta().deleting)) return application;
 
   const tree::Tree package = whole.subtree(kPackages + name);
-  const tree::Tree files = TRY(files_of_parcel(package));
-  const std::string spec = TRY(package.read(kSpecFile)), mark = package_mark(digest);
+  tree::Tree files = is_repository ? repository->second : tree::Tree();
+  if (!is_repository) {
+    files = TRY(files_of_parcel(package));
+    spec = TRY(package.read(kSpecFile));
+  }
+  const std::string mark = package_mark(digest);
   const Json before = application ? application->json() : Json();
   const std::string since =
       hub_note(before, kHubRevision).ends_with(mark) ? hub_note(before, kHubRevision) : revision + mark;
@@ -139,14 +178,11 @@ Status Installer::remove_others(const tree::Tree& whole) {
   return {};
 }
 
-Result<std::vector<InstalledApplication>> Installer::install(const tree::Tree& whole, const std::string& revision,
-                                                             bool is_rollback) {
+Result<std::vector<InstalledApplication>> Installer::install(const tree::Tree& whole, const std::string& revision) {
   const std::vector<std::string> names = applications_in(whole);
   std::map<std::string, Status> announced;
   bool all_announced = true;
   for (const std::string& name : names) {
-    sources_.set_rolls_back(api::make_key(gitops::kAdministratorsNamespace, std::string(kHubSourcePrefix) + name),
-                            is_rollback);
     const Status& done = announced[name] = announce(name, whole);
     if (!done && !done.error().is(Reason::kAlreadyExists)) return done.error();
     all_announced = all_announced && done;
@@ -156,7 +192,8 @@ Result<std::vector<InstalledApplication>> Installer::install(const tree::Tree& w
   std::vector<InstalledApplication> states;
   for (const std::string& name : names) {
     const auto made = announced[name] ? install_one(name, whole, revision) : announced[name].error();
-    if (made) states.push_back(state_of_installed(name, (*made)->json()));
+    const Json application = made ? (*made)->json() : Json();
+    if (made) states.push_back(state_of_application(name, application, hub_note(application, kHubRevision)));
     else states.push_back({.name = name, .state = kSiteDegraded, .message = made.error().message});
   }
   TRY(std::move(removed));
@@ -166,8 +203,9 @@ Result<std::vector<InstalledApplication>> Installer::install(const tree::Tree& w
 Status Installer::retry(InstalledApplication& application, WallTime now) {
   Json patch;
   patch["metadata"]["annotations"][gitops::kSyncRequested] = "retry-" + format_rfc3339(now, 6);
-  TRY(client_.patch(gitops::applications_gvr(), gitops::kAdministratorsNamespace, application.name,
-                    api::PatchType::kMerge, std::move(patch)));
+  const auto key = api::split_key(application.name);
+  TRY(client_.patch(gitops::applications_gvr(), key.first.empty() ? gitops::kAdministratorsNamespace : key.first,
+                    key.second, api::PatchType::kMerge, std::move(patch)));
   LOG_INFO("site", "retrying the application " << application.name);
   application = {application.name, application.revision, kSiteProgressing};
   return {};

@@ -4,6 +4,7 @@
 
 #include "delivery/fleet/protocol/report.h"
 #include "delivery/fleet/site/decisions.h"
+#include "delivery/fleet/site/descendants.h"
 #include "delivery/fleet/site/health_monitor.h"
 #include "delivery/fleet/site/installer.h"
 #include "delivery/fleet/site/pull_retries.h"
@@ -28,6 +29,25 @@ Order order_in(const Result<tree::Store::Root>& root) {
   return note ? Order::from_json(*note) : Order();
 }
 
+std::vector<std::string> earlier_trees(const Result<tree::Store::Root>& taken) {
+  return json::strings(json::find(json::parse_json(taken ? taken->note : "").value_or(Json()), "earlier"));
+}
+
+std::string note_with_history(const Order& order, const Result<tree::Store::Root>& taken) {
+  constexpr size_t kMostEarlierTrees = 32;
+  std::vector<std::string> earlier = earlier_trees(taken);
+  if (taken) earlier.insert(earlier.begin(), order_in(taken).tree);
+  earlier.resize(std::min(earlier.size(), kMostEarlierTrees));
+  Json note = order.to_json();
+  note["earlier"] = earlier;
+  return json::dump(note);
+}
+
+// For a site that has missed the tree to which the hub rolls back, that tree is an upgrade.
+bool has_run_before(const tree::Store::Root& taken) {
+  return std::ranges::count(earlier_trees(taken), order_in(taken).tree) > 0;
+}
+
 client::Outcome run_again_after(std::chrono::nanoseconds wait) {
   return {std::max(std::chrono::ceil<milliseconds>(wait), kGatherChanges)};
 }
@@ -40,6 +60,7 @@ class RunningSite final : public client::AddOn, client::Reconciler {
         options_(std::move(options)),
         store_(context.server_dir + "/site/trees"),
         installer_(client_, sources),
+        descendants_(client_, sources),
         pull_retries_(std::min(options_.heartbeat, kHeartbeat)),
         pacer_(options_.heartbeat),
         controller_("site", *this, context.executor),
@@ -49,10 +70,10 @@ class RunningSite final : public client::AddOn, client::Reconciler {
         uplink_(context, options_, store_,
                 {.ordered = [this](const Order& order, const tree::Tree* whole) { return note_order(order, whole); },
                  .trouble_changed = [this] { note_trouble(); }}) {
-    const auto changed = [this](const api::ObjectPtr& before, const api::ObjectPtr& after) {
-      if ((after ? after : before)->meta().ns == gitops::kAdministratorsNamespace)
-        controller_.enqueue_after(kInstallKey, kGatherChanges);
+    const auto changed = [this](const api::ObjectPtr&, const api::ObjectPtr&) {
+      controller_.enqueue_after(kInstallKey, kGatherChanges);
     };
+    context.caches.of(gitops::sources_gvr()).add_handler(changed);
     context.caches.of(gitops::applications_gvr()).add_handler(changed);
     hold_.add_handler(changed);
   }
@@ -98,6 +119,7 @@ class RunningSite final : public client::AddOn, client::Reconciler {
 
   // The reconciler's.
   Installer installer_;
+  Descendants descendants_;
   std::vector<InstalledApplication> applications_;
   Json delivery_;  // the fields of the report that the last installation has set
   std::optional<int64_t> handled_attempt_;
@@ -142,6 +164,7 @@ client::Outcome RunningSite::install() {
 
   delivery_ = running ? *running : Json::object();
   delivery_["held"] = hold.why;
+  if (hold.until) delivery_["heldUntil"] = format_rfc3339(*hold.until);
   if (delay && hold.why.empty()) delivery_["waiting"] = delay->why;
   const Status requested = running ? retry_on_request() : Status();
   const auto next_retry = retry_failed_pulls(hold, delivery_);
@@ -156,6 +179,7 @@ client::Outcome RunningSite::install() {
   std::chrono::nanoseconds wait = ReportPacer::kBeatsPerPeriod * std::min(options_.heartbeat, kHeartbeat);
   if (!json::str(delivery_, "problem").empty() || json::str(delivery_, "health") == kSiteDegraded)
     wait = std::min<decltype(wait)>(wait, options_.heartbeat);
+  if (descendants_.is_catching_up()) wait = std::min<decltype(wait)>(wait, kGatherHealthChanges);
   if (hold.until) wait = std::min(wait, *hold.until - clock_.now());
   if (delay && delay->until) wait = std::min(wait, *delay->until - clock_.now());
   if (next_retry && *next_retry) wait = std::min(wait, **next_retry - clock_.mono());
@@ -178,7 +202,7 @@ Result<Delay> RunningSite::take_next(const Delay& hold) {
       return delay;
     if (taken)
       if (const auto former = store_.load(taken->digest)) TRY(store_.set_root(kFormerTree, *former, taken->note));
-    TRY(store_.set_root(kTakenTree, whole, next->note));
+    TRY(store_.set_root(kTakenTree, whole, note_with_history(order, taken)));
     LOG_INFO("site", "taking " << order.revision);
   }
   TRY(store_.remove_root(kNextTree));
@@ -192,7 +216,12 @@ Result<Json> RunningSite::run_taken() {
   if (!taken) return Json::object();
   const Order order = order_in(taken);
   const tree::Tree whole = TRY(store_.load(taken->digest));
-  applications_ = TRY(installer_.install(whole, order.revision, order.returns));
+  const auto former = [&] {
+    return store_.load(store_.root(kFormerTree).value_or(tree::Store::Root()).digest).value_or(tree::Tree());
+  };
+  TRY(installer_.pin_remotes(whole, order.revision, former, order.returns && has_run_before(*taken)));
+  applications_ = TRY(installer_.install(whole, order.revision));
+  TRY(descendants_.add_to(applications_, order.tree));
   Json report;
   report["tree"] = order.tree;
   report["revision"] = order.revision;

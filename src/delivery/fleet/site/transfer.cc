@@ -73,18 +73,21 @@ Status Transfer::take(std::string_view packed) {
 
 Status Transfer::has_come(const Piece& piece) {
   const auto& [order, application, path, offset] = piece.want;
+  const bool is_remote = is_remote_entry(application);
+  tree::Bounds& left = is_remote ? left_for_remotes_ : left_;
   if (!path.empty()) {
-    files_.push_back({kPackages + application + "/" + path, piece.digest, piece.size});
+    files_.push_back({(is_remote ? kRemotes : kPackages) + application + "/" + path, piece.digest, piece.size});
     return {};
   }
   const std::string listing = TRY(store_.get(piece.digest));
-  files_.push_back({application.empty() ? "index" : kListings + application, piece.digest, listing.size()});
-  const std::vector<tree::File> entries = TRY(tree::parse_listing(listing, left_));
+  files_.push_back({application.empty() ? "index" : (is_remote ? kRemoteListings : kListings) + application,
+                    piece.digest, listing.size()});
+  const std::vector<tree::File> entries = TRY(tree::parse_listing(listing, left));
   for (const tree::File& entry : entries) {
     if (application.empty() && !is_dns_subdomain(entry.path))
       return Error(Reason::kInvalid, in_quotes(entry.path) + " is not a valid application name");
-    --left_.files;
-    left_.bytes -= entry.size;
+    --left.files;
+    left.bytes -= entry.size;
     const Want want = application.empty() ? Want{0, entry.path} : Want{0, application, entry.path};
     missing_.push_back({want, entry.digest, entry.size});
   }

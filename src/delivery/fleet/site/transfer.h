@@ -8,12 +8,15 @@
 
 #include "delivery/fleet/protocol/frames.h"
 #include "delivery/fleet/protocol/order.h"
+#include "delivery/fleet/protocol/remotes.h"
 #include "lib/tree/store.h"
 
 namespace skerry::fleet {
 
 // In a site's whole tree. Both have an entry for each application.
 inline constexpr char kListings[] = "listings/", kPackages[] = "packages/";
+// The same for the entries of protocol/remotes.h, which an older version must not take for applications.
+inline constexpr char kRemoteListings[] = "remote-listings/", kRemotes[] = "remotes/";
 
 class Transfer {
  public:
@@ -39,7 +42,7 @@ class Transfer {
   const std::string parts_;
   std::deque<Piece> missing_, asked_;
   std::vector<tree::File> files_;
-  tree::Bounds left_;
+  tree::Bounds left_, left_for_remotes_ = kRemoteBounds;
 };
 
 }  // namespace skerry::fleet

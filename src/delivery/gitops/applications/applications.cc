@@ -33,6 +33,7 @@ class ApplicationController final : public client::AddOn, client::Reconciler {
         intents_(context, sources, translator_, [this](const std::string& key) { wake(key); }),
         renderer_(std::move(renderer)),
         shared_{context, sources, releases_, interests_, intents_, events_, *renderer_, translator_} {
+    sources.hub_link().backlog = [this](const std::string& ns) { return intents_.backlog(ns); };
     cache_.add_handler([this](const api::ObjectPtr& before, const api::ObjectPtr& after) {
       const std::string key = (after ? after : before)->key();
       if (!before || !after || asks_for_pass(*before, *after)) queue_of(key).enqueue(key);

@@ -10,10 +10,10 @@ namespace skerry::gitops {
 namespace {
 
 // Decoded. Null if it is optional and missing.
-Result<Json> data_of_reference(Account& account, const ObjectId& id, bool optional) {
+Result<Json> data_of_reference(const ReadObject& read, const ObjectId& id, bool optional) {
   if (id.kind != "ConfigMap" && id.kind != "Secret")
     return Error(Reason::kInvalid, in_quotes(id.kind) + " is neither ConfigMap nor Secret");
-  const Json holder = TRY(account.get(id));
+  const Json holder = TRY(read(id));
   if (holder.is_null()) return optional ? Result<Json>(Json()) : Error(Reason::kNotFound, "there is no " + id.text());
   Json data = json::object_or_empty(json::find(holder, "data"));
   if (id.kind == "Secret")
@@ -31,12 +31,12 @@ Json value_at_path(std::string_view text) {
   return helm::parse_set_value(quoted ? text.substr(1, text.size() - 2) : text, quoted);
 }
 
-Status add_values_at_paths(Account& account, const std::string& ns, Inputs& in) {
+Status add_values_at_paths(const ReadObject& read, const std::string& ns, Inputs& in) {
   for (const Json& reference : json::list_of(in.recipe.flux, "valuesAt")) {
     const ObjectId id = id_of_reference(reference, ns);
     const bool optional = json::boolean(reference, "optional");
     const std::string key = json::str(reference, "key"), path = json::str(reference, "targetPath");
-    const Json data = TRY(data_of_reference(account, id, optional));
+    const Json data = TRY(data_of_reference(read, id, optional));
     if (!data.contains(key)) {
       if (optional) continue;
       return Error(Reason::kNotFound, id.text() + " has no key " + key);
@@ -53,11 +53,11 @@ Status add_values_at_paths(Account& account, const std::string& ns, Inputs& in) 
   return {};
 }
 
-Status add_substitutions(Account& account, const std::string& ns, Inputs& in) {
+Status add_substitutions(const ReadObject& read, const std::string& ns, Inputs& in) {
   Json variables = Json::object();
   for (const Json& reference : json::list_of(in.recipe.flux, "substituteFrom")) {
     const ObjectId id = id_of_reference(reference, ns);
-    const Json data = json::object_or_empty(TRY(data_of_reference(account, id, json::boolean(reference, "optional"))));
+    const Json data = json::object_or_empty(TRY(data_of_reference(read, id, json::boolean(reference, "optional"))));
     variables.update(data);
     if (id.kind == "Secret")
       for (const auto& item : data.items()) in.secret_values.emplace_back(trim(json::str(data, item.key())));
@@ -71,14 +71,14 @@ Status add_substitutions(Account& account, const std::string& ns, Inputs& in) {
 
 }  // namespace
 
-Status add_flux_inputs(Account& account, const std::string& ns, Inputs& inputs) {
+Status add_flux_inputs(const ReadObject& read, const std::string& ns, Inputs& inputs) {
   constexpr size_t kMostReferences = 64;
   const Json& options = inputs.recipe.flux;
   if (!options.is_object()) return {};
   if (json::list_of(options, "valuesAt").size() + json::list_of(options, "substituteFrom").size() > kMostReferences)
     return Error(Reason::kInvalid, "at most 64 ConfigMaps and Secrets can be named");
-  TRY(add_values_at_paths(account, ns, inputs));
-  return add_substitutions(account, ns, inputs);
+  TRY(add_values_at_paths(read, ns, inputs));
+  return add_substitutions(read, ns, inputs);
 }
 
 }  // namespace skerry::gitops

@@ -7,6 +7,6 @@
 namespace skerry::gitops {
 
 // Reads them as the Application's account, into the recipe. After all other values: those at a path win.
-Status add_flux_inputs(Account& account, const std::string& ns, Inputs& inputs);
+Status add_flux_inputs(const ReadObject& read, const std::string& ns, Inputs& inputs);
 
 }  // namespace skerry::gitops

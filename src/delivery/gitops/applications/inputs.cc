@@ -30,10 +30,10 @@ std::string line_of_error(const std::string& message) {
   return end == start + 5 ? "" : message.substr(start, end - start) + ": ";
 }
 
-Result<Json> values_from(Account& account, const std::string& ns, const Json& reference) {
+Result<Json> values_from(const ReadObject& read, const std::string& ns, const Json& reference) {
   const ObjectId id{"v1", json::str(reference, "kind"), json::str(reference, "namespace", ns),
                     json::str(reference, "name")};
-  const Json holder = TRY(account.get(id));
+  const Json holder = TRY(read(id));
   const std::string key = json::str(reference, "key"), target = json::str(reference, "targetPath");
   if (!json::find(holder, {"data", key}).is_string()) {
     if (json::boolean(reference, "optional")) return Json::object();
@@ -57,6 +57,10 @@ Result<Json> values_from(Account& account, const std::string& ns, const Json& re
 }  // namespace
 
 Result<Inputs> Inputs::gather(Account& account, const Json& application) {
+  return gather([&](const ObjectId& id) { return account.get(id); }, application);
+}
+
+Result<Inputs> Inputs::gather(const ReadObject& read, const Json& application) {
   const Json& spec = json::find(application, "spec");
   const ObjectId self = ObjectId::of(application);
   Inputs in;
@@ -70,7 +74,7 @@ Result<Inputs> Inputs::gather(Account& account, const Json& application) {
   Json values = Json::object();
   size_t weight = 0;
   for (const Json& reference : json::list_of(json::find(spec, "helm"), "valuesFrom")) {
-    Json more = TRY(values_from(account, self.ns, reference));
+    Json more = TRY(values_from(read, self.ns, reference));
     if ((weight += render::weight_of(more)) > render::kMaxValuesWeight)
       return Error(Reason::kInvalid, "helm.valuesFrom: the combined values are too large");
     if (json::str(reference, "kind") == "Secret") collect_scalars(more, in.secret_values);
@@ -79,12 +83,12 @@ Result<Inputs> Inputs::gather(Account& account, const Json& application) {
   }
   if (in.recipe.values.is_object()) helm::merge_values(values, in.recipe.values);
   in.recipe.values = std::move(values);
-  TRY(add_flux_inputs(account, self.ns, in));
+  TRY(add_flux_inputs(read, self.ns, in));
 
   const Json& keys = json::find(spec, "decryption");
   if (const ObjectId id{"v1", "Secret", json::str(keys, "namespace", self.ns), json::str(keys, "secretName")};
       !id.name.empty()) {
-    const Json secret = TRY(account.get(id));
+    const Json secret = TRY(read(id));
     if (secret.is_null()) return Error(Reason::kNotFound, "there is no " + id.text());
     for (const auto& [key, value] : json::object_or_empty(json::find(secret, "data")).items()) {
       if (!value.is_string()) continue;
@@ -110,7 +114,8 @@ std::string Inputs::text(const tree::Tree& files, const std::vector<std::string>
   const bool moved = recipe.flux.contains("copy") || recipe.flux.contains("cluster");
   std::string out = text() + files.subtree(moved ? "" : recipe.path).digest();
   for (const tree::File& file : files.files())
-    if (!recipe.flux.is_null() && file.path.ends_with(".sourceignore")) out += file.path + file.digest;
+    if ((!recipe.flux.is_null() && file.path.ends_with(".sourceignore")) || file.path == kRemoteVersionsFile)
+      out += file.path + file.digest;
   for (const std::string& path : read) out += files.has(path) ? files.find(path)->digest : "-";
   // A chart elsewhere in the tree is a dependency, which may have gained a file.
   const std::string own = clean_path("./" + recipe.path);

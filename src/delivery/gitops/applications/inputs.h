@@ -9,6 +9,14 @@
 
 namespace skerry::gitops {
 
+// A hub adds this file to a tree whose remote bases or dependencies are not exact versions. It changes when they do.
+inline constexpr char kRemoteVersionsFile[] = ".skerry-remote-versions";
+
+// The files of an Application's Source, with those of the Sources that it includes.
+Result<source::Snapshot> files_of_application(SourceFiles& sources, const std::string& ns, const Json& spec);
+
+using ReadObject = std::function<Result<Json>(const ObjectId&)>;  // null if there is none
+
 struct Inputs {
   render::Recipe recipe{};
   std::string age_keys{};
@@ -16,6 +24,7 @@ struct Inputs {
 
   // Reads the ConfigMaps and Secrets that the spec names.
   static Result<Inputs> gather(Account& account, const Json& application);
+  static Result<Inputs> gather(const ReadObject& read, const Json& application);
 
   // Differs whenever they do. As secret as they are.
   std::string text() const;

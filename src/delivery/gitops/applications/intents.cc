@@ -223,6 +223,8 @@ class Intents::Survey {
         json::integer(object, {"metadata", "generation"}) != json::integer(object, {"status", "observedGeneration"}))
       return doubt("is being fetched", true);
     if (ready_field(object, "status") == "False" || !source.files) return doubt("is failing", false);
+    if (json::str(object, {"status", "fetchedBy"}) == "hub" && !all_.sources_.is_up_to_date(object))
+      return doubt("is being fetched", true);
     if (const std::string origin = origin_text(object); !origin.empty() && revisions_of(origin).size() > 1)
       doubt("is at another revision than a Source of the same origin", false);
   }
@@ -350,6 +352,21 @@ std::string Intents::user_of(const std::string& application, const Candidate& ca
     if (it->second != application && !goes_too) return it->second;
   }
   return "";
+}
+
+Result<Backlog> Intents::backlog(const std::string& ns) {
+  Backlog backlog{.serves_charts = serves_charts_};
+  const std::vector<Translator::Unsettled> unsettled = TRY(translator_.unsettled(ns));
+  for (const Translator::Unsettled& object : unsettled) {
+    if (object.failed) backlog.refused[object.id.key()] = object.why;
+    else backlog.untranslated.insert(object.id.key());
+  }
+  std::lock_guard lock(mutex_);
+  Namespace copy;
+  if (const auto space = namespaces_.find(ns); space != namespaces_.end()) copy.intents = space->second.intents;
+  TRY(Survey(*this, ns, copy).run());
+  for (const auto& entry : copy.outdated) backlog.applications.insert(entry.first);
+  return backlog;
 }
 
 Result<Intents::Answer> Intents::ask(const std::string& application, const std::vector<Candidate>& candidates) {

@@ -73,6 +73,8 @@ class Intents {
   };
   // `application` has published. After an answer with a doubt it is woken when the answer may be another.
   Result<Answer> ask(const std::string& application, const std::vector<Candidate>& candidates);
+  // As it is now, whatever the last survey found.
+  Result<Backlog> backlog(const std::string& ns);
 
  private:
   struct Doubt {

@@ -44,12 +44,17 @@ std::optional<std::string> ApplicationPass::state_of_included() {
 }
 
 Result<source::Snapshot> ApplicationPass::snapshot_of(const std::string& source) {
+  return files_of_application(shared_.sources, api::split_key(source).first, spec_);
+}
+
+Result<source::Snapshot> files_of_application(SourceFiles& sources, const std::string& ns, const Json& spec) {
   source::Snapshot snapshot{.revision = kNoRevision};
-  if (json::str(spec_, "source") != kNoSource) snapshot = TRY(shared_.sources.current(source));
-  for (const Json& entry : json::list_of(spec_, "include")) {
+  if (json::str(spec, "source") != kNoSource)
+    snapshot = TRY(sources.current(api::make_key(ns, json::str(spec, "source"))));
+  for (const Json& entry : json::list_of(spec, "include")) {
     const std::string at = json::str(entry, "at");
     if (!tree::is_path(at)) return Error(Reason::kInvalid, "include: " + at + " is not a relative path");
-    const source::Snapshot other = TRY(shared_.sources.current(api::make_key(self_.ns, json::str(entry, "source"))));
+    const source::Snapshot other = TRY(sources.current(api::make_key(ns, json::str(entry, "source"))));
     snapshot.tree = tree::mount(snapshot.tree, at, other.tree);
   }
   return snapshot;

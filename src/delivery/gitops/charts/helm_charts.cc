@@ -103,20 +103,7 @@ class HelmCharts final : public client::AddOn, client::Reconciler {
   Status add_credentials(const std::string& ns, const Json& spec, std::map<std::string, std::string>& out) {
     const std::string account = api::account_of_application(ns, Json());
     const auto limited = account.empty() ? nullptr : context_.as_user(client::service_account_identity(ns, account));
-    auto data_of = [&](const api::Gvr& gvr, const char* field) -> Result<Json> {
-      const std::string name = json::str(spec, {field, "name"});
-      return name.empty() ? Json() : TRY((limited ? *limited : client_).get(gvr, ns, name))->json()["data"];
-    };
-    for (const char* field : {"authSecret", "dockerRegistrySecret"}) {
-      const Json data = TRY(data_of(api::kSecrets, field));
-      for (const char* key : {"username", "password", "tls.crt", "tls.key", ".dockerconfigjson"})
-        if (data.contains(key)) out[key] = base64_decode(json::str(data, key)).value_or("");
-    }
-    std::string authorities = json::str(spec, "repoCA");
-    const Json more = TRY(data_of(api::kConfigMaps, "repoCAConfigMap"));
-    for (const Json& text : more) authorities += "\n" + text.get<std::string>();
-    if (!authorities.empty()) out["ca.crt"] = authorities;
-    return {};
+    return add_chart_credentials(limited ? *limited : client_, ns, spec, out);
   }
 
   Status supply(const std::string& ns, const Json& spec, const ChartTranslation& wanted) {
@@ -125,10 +112,8 @@ class HelmCharts final : public client::AddOn, client::Reconciler {
                                     : TRY(os::read_file(context_.server_dir + "/static/" + wanted.static_file));
     const std::string key = api::make_key(ns, wanted.name), revision = "sha256:" + tree::digest_of(archive);
     if (const auto held = sources_.current(key); held && held->revision == revision) return {};
-    const auto files = tree::from_tar(archive, kInlineChartBounds);
-    if (!files || files->empty())
-      return Error(Reason::kBadRequest, "it is not a chart archive" + (files ? "" : ": " + files.error().message));
-    return sources_.supply(key, {files->subtree(split(files->files()[0].path, '/')[0]), revision});
+    const tree::Tree files = TRY(unpack_inline_chart(archive));
+    return sources_.supply(key, {files, revision});
   }
 
   // Makes `field` of the chart's own object so. An update that changes nothing writes nothing.
@@ -162,6 +147,31 @@ class HelmCharts final : public client::AddOn, client::Reconciler {
 };
 
 }  // namespace
+
+Status add_chart_credentials(client::Client& client, const std::string& ns, const Json& spec, source::Secret& out) {
+  auto data_of = [&](const api::Gvr& gvr, const char* field) -> Result<Json> {
+    const std::string name = json::str(spec, {field, "name"});
+    return name.empty() ? Json() : TRY(client.get(gvr, ns, name))->json()["data"];
+  };
+  for (const char* field : {"authSecret", "dockerRegistrySecret"}) {
+    const Json data = TRY(data_of(api::kSecrets, field));
+    for (const char* key : {"username", "password", "tls.crt", "tls.key", ".dockerconfigjson"})
+      if (data.contains(key)) out[key] = base64_decode(json::str(data, key)).value_or("");
+  }
+  std::string authorities = json::str(spec, "repoCA");
+  const Json more = TRY(data_of(api::kConfigMaps, "repoCAConfigMap"));
+  for (const Json& text : more)
+    if (text.is_string()) authorities += "\n" + text.get<std::string>();
+  if (!authorities.empty()) out["ca.crt"] = authorities;
+  return {};
+}
+
+Result<tree::Tree> unpack_inline_chart(const std::string& archive) {
+  const auto files = tree::from_tar(archive, kInlineChartBounds);
+  if (!files || files->empty())
+    return Error(Reason::kBadRequest, "it is not a chart archive" + (files ? "" : ": " + files.error().message));
+  return files->subtree(split(files->files()[0].path, '/')[0]);
+}
 
 api::Gvr helm_charts_gvr() { return {"helm.cattle.io", "v1", "helmcharts"}; }
 api::Gvr helm_chart_configs_gvr() { return {"helm.cattle.io", "v1", "helmchartconfigs"}; }

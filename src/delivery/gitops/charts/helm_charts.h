@@ -13,4 +13,8 @@ api::Gvr helm_chart_configs_gvr();
 
 Result<std::unique_ptr<client::AddOn>> make_helm_charts(client::AddOnContext& context, Sources& sources);  // a Guest
 
+// Adds the credentials and CAs that the spec of a HelmChart names.
+Status add_chart_credentials(client::Client& client, const std::string& ns, const Json& spec, source::Secret& out);
+Result<tree::Tree> unpack_inline_chart(const std::string& archive);
+
 }  // namespace skerry::gitops

@@ -15,11 +15,11 @@ constexpr int64_t kUseRecordedEverySeconds = 86'400;
 
 std::string prefix_of_remotes(const std::string& source_key) { return "sources/" + source_key + "/remotes/"; }
 
+}  // namespace
+
 bool names_one_revision(const source::Origin& origin) {
   return !origin.pin.empty() || (split(origin.semver, '.').size() >= 3 && SemanticVersion::parse(origin.semver));
 }
-
-}  // namespace
 
 RemoteCache::RemoteCache(tree::Store& store, const Clock& clock, const std::string& source_key, std::string owner,
                          uint64_t most_bytes)

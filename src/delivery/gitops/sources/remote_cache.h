@@ -11,6 +11,9 @@
 
 namespace skerry::gitops {
 
+// Whether it names a commit, a digest or an exact version.
+bool names_one_revision(const source::Origin& origin);
+
 class RemoteCache {
  public:
   // `owner`: the uid of the Source. The least recently used trees are removed beyond `most_bytes`.

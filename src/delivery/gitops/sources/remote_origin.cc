@@ -70,6 +70,18 @@ Result<source::Origin> origin_of_remote(const render::Remote& remote) {
   return origin;
 }
 
+void select_revision(source::Origin& origin, const std::string& revision) {
+  origin.verify_commit = origin.verify_tag = false;
+  origin.pin = origin.ref = origin.semver = "";
+  const bool git = origin.kind == source::Origin::Kind::kGit;
+  // Also as the status has it: "main@sha1:...".
+  const std::string id = revision.substr(revision.rfind(git ? ':' : '@') + 1);
+  if (origin.kind == source::Origin::Kind::kChart) origin.semver = revision.substr(0, revision.find('@'));
+  else if (git ? source::is_git_id(id) : id.starts_with("sha256:") || origin.kind == source::Origin::Kind::kArchive)
+    origin.pin = id;
+  else origin.ref = revision;
+}
+
 Status add_remote_credentials(client::Client& client, const Json& source, source::Origin& origin) {
   const std::string ns = json::str(source, {"metadata", "namespace"});
   const Json& own = json::find(source, "spec");

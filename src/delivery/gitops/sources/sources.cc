@@ -8,7 +8,6 @@
 #include "delivery/gitops/sources/source_access.h"
 #include "delivery/gitops/sources/source_rules.h"
 #include "delivery/gitops/sources/source_shelf.h"
-#include "delivery/source/git_objects.h"
 #include "kube/client/cache.h"
 #include "kube/client/events.h"
 #include "kube/client/tenant_calls.h"
@@ -26,8 +25,14 @@ constexpr char kNamespaceOfOwnSources[] = "kube-system";
 constexpr size_t kOwnFetches = 3, kTenantFetches = 4, kFetchesOfOneTenant = 2;
 constexpr tree::Bounds kTenantTreeBounds{.files = 20000, .file_bytes = 8 << 20, .bytes = 64 << 20};
 constexpr char kCollectTrees[] = "collect";  // a key of the queue that is no Source's
+constexpr char kFetchedByHub[] = "hub";      // status.fetchedBy
+constexpr seconds kLongestRemoteFetch{120};  // a rendering waits for it
 
 bool is_supplied_source(const Json& object) { return !json::find(object, {"spec", "supplied"}).is_null(); }
+
+std::string key_of_source(const Json& object) {
+  return api::make_key(json::str(object, {"metadata", "namespace"}), json::str(object, {"metadata", "name"}));
+}
 
 std::string owner_of_tree(const Json& object) {
   return is_supplied_source(object) ? "" : json::str(object, {"metadata", "uid"});
@@ -135,6 +140,11 @@ class Sources::Impl final : public client::Reconciler {
       TRY(tell(*object, value, supplied));
       return client::Outcome{};
     }
+    if (const std::optional<Status> pinned = take_from_hub(*object, value)) {
+      state_.lock()->progress.erase(key);
+      TRY(tell(*object, value, *pinned, kFetchedByHub));
+      return client::Outcome{*pinned ? seconds(0) : seconds(10)};
+    }
     Progress& progress = state_.lock()->progress[key];
     if (const std::string occasion = occasion_to_fetch(value); occasion != progress.occasion) {
       progress.occasion = occasion;
@@ -186,15 +196,7 @@ class Sources::Impl final : public client::Reconciler {
     const Json object = TRY(get(key));
     if (is_supplied_source(object)) return Error(Reason::kBadRequest, "the Source " + key + " has no other revisions");
     source::Origin origin = TRY(origin_with_secrets(object));
-    origin.verify_commit = origin.verify_tag = false;
-    origin.pin = origin.ref = origin.semver = "";
-    const bool git = origin.kind == source::Origin::Kind::kGit;
-    // Also as the status has it: "main@sha1:...".
-    const std::string id = revision.substr(revision.rfind(git ? ':' : '@') + 1);
-    if (origin.kind == source::Origin::Kind::kChart) origin.semver = revision.substr(0, revision.find('@'));
-    else if (git ? source::is_git_id(id) : id.starts_with("sha256:") || origin.kind == source::Origin::Kind::kArchive)
-      origin.pin = id;
-    else origin.ref = revision;
+    select_revision(origin, revision);
     const source::Limits limits = TRY(limits_of(object, origin));
     source::Memo memo;
     if (note_of(key, object)) memo.objects = [&] { return shelf_.git_objects(key); };
@@ -204,30 +206,49 @@ class Sources::Impl final : public client::Reconciler {
   }
 
   Result<tree::Tree> fetch_remote(const std::string& key, const render::Remote& remote) {
-    constexpr seconds kLongestRemoteFetch{120};  // a rendering waits for it
     Json object = TRY(get(key));
     source::Origin origin = TRY(origin_of_remote(remote));
+    if (const auto pin = hub_link.pinned(key, origin)) return pin->tree;
     const bool is_own = json::str(object, {"metadata", "namespace"}) == kNamespaceOfOwnSources;
     RemoteCache cache(store_, clock_, key, json::str(object, {"metadata", "uid"}),
                       is_own ? tree::Bounds().bytes : kTenantTreeBounds.bytes);
     return cache.get(origin, [&](const source::Memo& memo) -> Result<source::Fetched> {
       TRY(add_remote_credentials(client_, object, origin));
-      // Whoever wrote the Source, it is the author of a file who chose this URL.
-      object["metadata"]["annotations"][client::kWrittenByTenant] = "true";
-      source::Limits limits = TRY(limits_of(object, origin));
-      limits.timeout = std::min<milliseconds>(limits.timeout, kLongestRemoteFetch);
-      const Absence away;
-      auto fetched = source::fetch(origin, store_, memo, limits);
-      if (!fetched || fetched->snapshot) collect_after(seconds(600));
-      return fetched;
+      return fetch_named_origin(object, origin, memo);
     });
+  }
+
+  Result<source::Fetched> fetch_named_origin(Json object, const source::Origin& origin, const source::Memo& memo) {
+    // Whoever wrote the Source, it is the author of a file who chose this URL.
+    object["metadata"]["annotations"][client::kWrittenByTenant] = "true";
+    source::Limits limits = TRY(limits_of(object, origin));
+    limits.timeout = std::min<milliseconds>(limits.timeout, kLongestRemoteFetch);
+    const Absence away;
+    auto fetched = source::fetch(origin, store_, memo, limits);
+    if (!fetched || fetched->snapshot) collect_after(seconds(600));
+    return fetched;
+  }
+
+  bool is_up_to_date(const Json& object) {
+    const Json& spec = json::find(object, "spec");
+    const std::string key = key_of_source(object);
+    const auto held = note_of(key, object);
+    if (!held || is_supplied_source(object) || json::boolean(spec, "suspend")) return held.has_value();
+    if (const auto pin = hub_link.pinned(key, origin_of_source(spec)))
+      return json::str(held->told, "digest") == pin->tree.digest() &&
+             json::str(held->told, "revision") == pin->revision;
+    if (held->origin == digest_of_origin(spec, {})) return true;
+    const auto origin = origin_with_secrets(object);
+    return origin && held->origin == digest_of_origin(spec, origin->keys);
   }
 
   void on_change(std::function<void(const std::string&)> handler) { handlers_.lock()->push_back(std::move(handler)); }
   tree::Store& store() { return store_; }
 
   decltype(source::Limits::registries) registries;  // set before start()
-  Guarded<std::set<std::string>> rolling_back;
+  HubLink hub_link{[this] {
+    for (const api::ObjectPtr& object : cache_.all()) controller_.enqueue(object->key());
+  }};
 
  private:
   // Belongs to the reconcile of its key.
@@ -316,7 +337,8 @@ class Sources::Impl final : public client::Reconciler {
     const std::string key = object.key();
     const source::Origin origin = TRY(origin_with_secrets(value));
     source::Limits limits = TRY(limits_of(value, origin));
-    limits.cancelled = [&] { return is_outdated(object); };
+    const auto is_obsolete = [&] { return is_outdated(object) || hub_link.pinned(key, origin).has_value(); };
+    limits.cancelled = is_obsolete;
     const std::string asked = digest_of_origin(json::find(value, "spec"), origin.keys);
     const uint64_t losses = store_.losses();
     source::Memo memo;
@@ -329,7 +351,7 @@ class Sources::Impl final : public client::Reconciler {
     }
     const Absence away;
     const source::Fetched fetched = TRY(source::fetch(origin, store_, memo, limits));
-    if (is_outdated(object)) return Error(Reason::kConflict, "the Source changed during the request");
+    if (is_obsolete()) return Error(Reason::kConflict, "the Source changed during the request");
     if (fetched.snapshot) {
       const SourceShelf::Note note{object.meta().uid, asked, fetched.etag};
       TRY(shelf_.put(key, *fetched.snapshot, note, fetched.objects));
@@ -337,6 +359,27 @@ class Sources::Impl final : public client::Reconciler {
     }
     progress.etag = fetched.etag;
     return {};
+  }
+
+  // Nothing if the Source is to be fetched from its origin.
+  std::optional<Status> take_from_hub(const api::Object& object, const Json& value) {
+    const std::string key = object.key();
+    const Json& spec = json::find(value, "spec");
+    const source::Origin origin = origin_of_source(spec);
+    const std::string asked = digest_of_origin(spec, {});
+    const auto held = note_of(key, value);
+    if (const auto pin = hub_link.pinned(key, origin)) {
+      if (held && held->origin == asked && is_up_to_date(value) && shelf_.is_whole(*held)) return Status();
+      const auto stored = shelf_.put(key, *pin, {object.meta().uid, asked});
+      if (!stored) return Status(stored.error());
+      announce(key);
+      return Status();
+    }
+    // Otherwise it would resolve a range again while its bundle is being replaced, or after a restore.
+    if (json::str(value, {"status", "fetchedBy"}) != kFetchedByHub || !hub_link.holds_back(key, origin))
+      return std::nullopt;
+    if (!held) return Status(Error(Reason::kServiceUnavailable, "the hub has not sent its files yet"));
+    return held->origin == asked ? std::optional(Status()) : std::nullopt;
   }
 
   // With supplying_ held.
@@ -379,11 +422,12 @@ class Sources::Impl final : public client::Reconciler {
 
   void collect_after(milliseconds delay) { controller_.enqueue_after(kCollectTrees, delay); }
 
-  Status tell(const api::Object& object, Json value, const Status& attempt) {
+  Status tell(const api::Object& object, Json value, const Status& attempt, const char* fetched_by = nullptr) {
     const auto held = note_of(object.key(), value);
     if (!held && !held.error().is(Reason::kNotFound)) return held.error();
-    const Json before = json::find(value, "status"),
-               status = source_status(value, held ? held->told : Json(), attempt, clock_.now());
+    const Json before = json::find(value, "status");
+    Json status = source_status(value, held ? held->told : Json(), attempt, clock_.now());
+    if (fetched_by != nullptr) status["fetchedBy"] = fetched_by;
     if (status == before) return {};
     value["status"] = status;
     TRY(client_.update_status(sources_gvr(), object.meta().ns, std::move(value)));
@@ -436,10 +480,14 @@ Result<source::Snapshot> Sources::fetch_revision(const std::string& key, const s
 Result<tree::Tree> Sources::fetch_remote(const std::string& key, const render::Remote& remote) {
   return impl_->fetch_remote(key, remote);
 }
-bool Sources::rolls_back(const std::string& key) { return impl_->rolling_back.lock()->contains(key); }
-void Sources::set_rolls_back(const std::string& key, bool rolls_back) {
-  if (rolls_back) impl_->rolling_back.lock()->insert(key);
-  else impl_->rolling_back.lock()->erase(key);
+HubLink& Sources::hub_link() { return impl_->hub_link; }
+bool Sources::has_pin(const Json& source) {
+  return hub_link().pinned(key_of_source(source), origin_of_source(json::find(source, "spec"))).has_value();
+}
+bool Sources::is_up_to_date(const Json& source) { return impl_->is_up_to_date(source); }
+Result<source::Fetched> Sources::fetch_origin(const std::string& ns, const source::Origin& origin,
+                                              const source::Memo& memo) {
+  return impl_->fetch_named_origin({{"metadata", {{"namespace", ns}}}}, origin, memo);
 }
 tree::Store& Sources::store() { return impl_->store(); }
 

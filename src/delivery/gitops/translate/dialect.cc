@@ -4,9 +4,15 @@
 
 namespace skerry::gitops {
 
+bool Lookup::watch(const api::Gvr& gvr, const std::string& key) {
+  if (interests_ == nullptr) return true;
+  if (!context.catalog.find(gvr)) return false;
+  interests_->note(key_, gvr, key);
+  return true;
+}
+
 Result<Json> Lookup::get(const api::Gvr& gvr, const std::string& ns, const std::string& name) {
-  if (name.empty() || !context.catalog.find(gvr)) return Json();
-  interests_.note(key_, gvr, api::make_key(ns, name));
+  if (name.empty() || !watch(gvr, api::make_key(ns, name))) return Json();
   const auto found = context.client.get(gvr, ns, name);
   if (!found) return found.error().is(Reason::kNotFound) ? Result<Json>(Json()) : found.error();
   generations[(*found)->meta().uid] = (*found)->meta().generation;
@@ -15,8 +21,7 @@ Result<Json> Lookup::get(const api::Gvr& gvr, const std::string& ns, const std::
 
 Result<std::vector<Json>> Lookup::list(const api::Gvr& gvr, const std::string& ns) {
   std::vector<Json> objects;
-  if (!context.catalog.find(gvr)) return objects;
-  interests_.note(key_, gvr, Interests::kAny);
+  if (!watch(gvr, Interests::kAny)) return objects;
   const api::List all = TRY(context.client.list(gvr, ns));
   for (const api::ObjectPtr& object : all.items) objects.push_back(object->json());
   return objects;

@@ -30,18 +30,22 @@ struct ForeignKind {
 // Reads with all rights, not from a cache. The object is translated again when something that was read changes.
 class Lookup {
  public:
-  Lookup(client::AddOnContext& context, Sources& sources, Interests& interests, std::string key)
-      : context(context), sources(sources), interests_(interests), key_(std::move(key)) {}
+  Lookup(client::AddOnContext& context, SourceFiles& sources, Interests& interests, std::string key)
+      : context(context), sources(sources), interests_(&interests), key_(std::move(key)) {}
+  // For a client that serves every kind, and whose objects do not change.
+  Lookup(client::AddOnContext& context, SourceFiles& sources) : context(context), sources(sources) {}
 
   Result<Json> get(const api::Gvr& gvr, const std::string& ns, const std::string& name);  // null: none
   Result<std::vector<Json>> list(const api::Gvr& gvr, const std::string& ns = "");  // empty if the kind is not served
 
   client::AddOnContext& context;
-  Sources& sources;
+  SourceFiles& sources;
   std::map<std::string, int64_t> generations;  // of what get() has found, by uid
 
  private:
-  Interests& interests_;
+  bool watch(const api::Gvr& gvr, const std::string& key);  // false if the kind is not served
+
+  Interests* const interests_ = nullptr;
   const std::string key_;
 };
 

@@ -148,7 +148,7 @@ Result<std::vector<Translator::Unsettled>> Translator::unsettled(const std::stri
                         std::ranges::any_of(known->second.generations, has_changed);
     if ((unread || known->second.failed) &&
         subject.dialect->namespace_of_applications(object->json()) == namespace_of_applications)
-      found.push_back({subject.id, !unread});
+      found.push_back({subject.id, !unread, unread ? "" : known->second.warning});
   }
   return found;
 }

@@ -36,6 +36,7 @@ class Translator final : public client::AddOn, client::Reconciler {
   struct Unsettled {
     ObjectId id{};
     bool failed = false;  // else it has not been read yet
+    std::string why{};    // if it has failed
   };
   Result<std::vector<Unsettled>> unsettled(const std::string& namespace_of_applications);
   // Before start(). Called when unsettled() may have changed.

@@ -4,7 +4,7 @@ import json
 
 from fleet import Hub, Site, config_map
 from git_server import GitServer
-from lib import IP, check, done, temp_dir
+from lib import check, done, temp_dir
 
 hub = Hub({"till/fleet.yaml": json.dumps({"targetCustomizations": [{"clusterSelector": {"matchLabels": {"env": "prod"}}, "yaml": {"overlays": ["prod"]}}]}),
            "till/a.yaml": config_map("till", "plain"), "till/overlays/prod/a_patch.yaml": "data: {text: prod}",
@@ -14,7 +14,7 @@ hub.until("a site gets Fleet's customization for its labels", lambda: oslo.text(
 hub.sees("oslo", "Healthy")
 check(oslo.text("lab") is None, "and no bundle for other clusters")
 
-work = GitServer(str(temp_dir()), address=IP)
+work = GitServer(str(temp_dir()))
 work.commit({"prod/a.yaml": config_map("from-argo", "prod")})
 template = {"metadata": {"name": "{{name}}-till"}, "spec": {
     "project": "default", "source": {"repoURL": work.url(), "path": "{{metadata.labels.env}}"},
@@ -27,5 +27,6 @@ bergen = Site(hub, "bergen", hub.token("bergen", env="prod"))
 hub.until("the cluster generator finds a site by its labels", lambda: bergen.text("from-argo") == "prod")
 applications = bergen.must("GET", "/apis/argoproj.io/v1alpha1/applications")["items"]
 check([one["metadata"]["name"] for one in applications] == ["bergen-till"], "and the site has only its own Applications")
+check("Application argocd/far-till" in hub.status()["undelivered"][0], "the hub names the one that no site gets")
 check(oslo.text("till") == "prod", "a site keeps what it has until its removal is confirmed")
 done()

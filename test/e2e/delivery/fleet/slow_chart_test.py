@@ -8,7 +8,7 @@ APPLICATIONS = [{"name": "till", "path": "till"}]
 
 def ticks():
     with open("/proc/%d/stat" % hub.process.pid) as file:
-        return int(file.read().split()[13])
+        return int(file.read().split()[15])  # of the processes that have rendered
 
 
 hub = Hub({"fleet.yaml": json.dumps({"applications": APPLICATIONS}), "till/a.yaml": config_map("till", "one")})
@@ -20,7 +20,7 @@ hub.sees("quick", "Healthy")
 idle = ticks()
 hub.push({"fleet.yaml": json.dumps({"applications": APPLICATIONS + [{"name": "keys-%d" % n, "path": "keys", "sites": "pace=slow"} for n in range(999)]}),
           "keys/Chart.yaml": "{apiVersion: v2, name: keys, version: 1.0.0}", "keys/templates/a.yaml": '{{range until 4}}{{$_ := genCA "a" 1}}{{end}}'})
-hub.until("the hub is rendering", lambda: ticks() > idle + 200)
+hub.until("the hub is rendering", lambda: ticks() > idle + 100)
 
 quick.report(health="Degraded")
 hub.sees("quick", "Degraded")

@@ -1,0 +1,220 @@
+#include "delivery/fleet/commits/commit.h"
+
+#include "delivery/fleet/protocol/remotes.h"
+#include "delivery/gitops/sources/remote_cache.h"
+#include "delivery/gitops/sources/remote_origin.h"
+
+namespace skerry::fleet {
+namespace {
+
+using gitops::FetchRequest;
+using gitops::FetchResult;
+
+constexpr char kImagesPart[] = "images";
+
+bool falls_back_to_sites(const FetchRequest& request, const Origins::Attempt& attempt) {
+  const Error& error = attempt.fetched.error();
+  if (request.fallback != FetchRequest::Fallback::kWithoutCredentials)
+    return request.fallback == FetchRequest::Fallback::kAlways;
+  const bool uses_ssh = request.origin.kind == source::Origin::Kind::kGit && !request.origin.url.starts_with("http");
+  return error.is(Reason::kUnauthorized) || (uses_ssh && !attempt.had_credentials);
+}
+
+}  // namespace
+
+Result<std::shared_ptr<Commit>> Commit::open(Services services, const std::string& revision) {
+  const auto root = services.store.get(revision);
+  if (!root) return Error(root.error().reason, "the hub does not have the files of " + revision);
+  auto commit = std::make_shared<Commit>(services, Draft{revision, root->note, root->files});
+  commit->is_saved_ = true;
+  if (services.images == nullptr) return commit;
+  const MutexLock lock(commit->mutex_);
+  commit->images_ = TRY(stored_images(services.store, revision));
+  return commit;
+}
+
+// The commit itself is last, so that it is never found without its parts.
+Status Commit::save() {
+  forget_failures();
+  const MutexLock fetching(fetching_);
+  const MutexLock lock(mutex_);
+
+  for (const auto& entry : parts_) TRY(store(entry.second));
+  if (!images_.empty()) TRY(store_images(images_));
+  TRY(services_.store.put(revision(), {files(), file()}));
+  is_saved_ = true;
+  return {};
+}
+
+std::string Commit::key_of(const FetchRequest& request) {
+  const Json access = Json::array(
+      {request.tenant, static_cast<int>(request.fallback), request.interval.count() > 0, request.origin.keys});
+  return tree::digest_of(gitops::origin_key(request.origin) + json::dump(access)).substr(0, 32);
+}
+
+std::optional<Commit::Part> Commit::known_part(const std::string& key) const {
+  const MutexLock lock(mutex_);
+  const auto known = parts_.find(key);
+  return known == parts_.end() ? std::nullopt : std::optional(known->second);
+}
+
+Result<Commit::Part> Commit::load(const std::string& of_revision, const FetchRequest& request) const {
+  const CommitStore::Entry entry = TRY(services_.store.get(CommitStore::part_name(of_revision, key_of(request))));
+  const Json note = TRY(json::parse_json(entry.note));
+  if (note.contains("own")) return Part{request, FetchResult{source::Snapshot{files()}}, true};
+  if (note.contains("whyNot")) return Part{request, FetchResult{.why_not = json::str(note, "whyNot")}};
+  return Part{request, FetchResult{described_snapshot(note, entry.files)}};
+}
+
+Status Commit::store(const Part& part) const {
+  const std::string name = CommitStore::part_name(revision(), key_of(part.request));
+  const auto& files = part.result->files;
+  if (part.is_own) return services_.store.put(name, {.note = R"({"own":true})"});
+  if (!files) return services_.store.put(name, {.note = json::dump(Json{{"whyNot", part.result->why_not}})});
+  const std::string description = json::dump(describe_snapshot(*files));
+  if (!gitops::names_one_revision(part.request.origin))
+    TRY(services_.store.record_version(revision(), key_of(part.request), description));
+  return services_.store.put(name, {files->tree, description});
+}
+
+// The hub has lost the files, but the sites must keep their version.
+Result<Commit::Part> Commit::download_again(const FetchRequest& request, const Json& description) const {
+  FetchRequest exact = request;
+  gitops::select_revision(exact.origin, json::str(description, "revision"));
+  const source::Fetched fetched = TRY(services_.origins->fetch(exact, "").fetched);
+  return Part{request, FetchResult{described_snapshot(description, fetched.snapshot.value().tree)}};
+}
+
+Result<Commit::Part> Commit::download(const FetchRequest& request) const {
+  if (const auto moved = about_.moved.find(key_of(request)); moved != about_.moved.end())
+    return Part{request, FetchResult{moved->second}};
+  if (services_.origins == nullptr) return Error(Reason::kInvalid, "nothing can be fetched here");
+  if (request.tenant.empty() && TRY(services_.origins->is_own(request.origin, files())))
+    return Part{request, FetchResult{source::Snapshot{files()}}, true};
+
+  const std::string recorded = TRY(services_.store.recorded_version(revision(), key_of(request)));
+  if (!recorded.empty()) return download_again(request, TRY(json::parse_json(recorded)));
+
+  Result<Part> earlier = load(about_.previous, request);
+  const bool has_earlier = earlier && !earlier->is_own && earlier->result->files;
+  if (has_earlier && (!about_.moved.empty() || gitops::names_one_revision(request.origin))) return earlier;
+  const Origins::Attempt attempt =
+      services_.origins->fetch(request, has_earlier ? earlier->result->files->revision : "");
+  if (attempt.fetched)
+    return attempt.fetched->snapshot ? Part{request, FetchResult{attempt.fetched->snapshot}} : earlier;
+  if (!falls_back_to_sites(request, attempt)) return attempt.fetched.error();
+  if (!has_earlier) return Part{request, FetchResult{.why_not = "the hub cannot: " + attempt.fetched.error().message}};
+  // The sites have relied on the hub for it so far, and may have no way to fetch it.
+  return request.fallback == FetchRequest::Fallback::kAlways ? earlier : attempt.fetched.error();
+}
+
+Result<FetchResult> Commit::resolve(const FetchRequest& request) {
+  Result<Part> part = load(revision(), request);
+  if (!part && part.error().is(Reason::kNotFound)) {
+    part = download(request);
+    if (const Status stored = part && is_saved_ ? store(*part) : Status(); !stored) part = stored.error();
+  }
+  const std::string key = key_of(request);
+  const MutexLock lock(mutex_);
+  const bool had_failed = parts_.contains(key) && !parts_[key].result;
+  if (had_failed && !part) return part.error();  // Its first error stays, because digests depend on the text.
+  parts_[key] = part ? *part : Part{request, part.error()};
+  if (missed_.erase(key) > 0 || had_failed) ++corrections_;
+  return parts_[key].result;
+}
+
+Result<FetchResult> Commit::fetch(const FetchRequest& request) {
+  const std::string key = key_of(request);
+  if (const auto part = known_part(key)) return part->result;
+  const MutexLock fetching(fetching_);
+  if (const auto part = known_part(key)) return part->result;
+  return resolve(request);
+}
+
+Result<FetchResult> Commit::find(const FetchRequest& request) {
+  const std::string key = key_of(request);
+  if (const auto part = known_part(key)) return part->result;
+  const Result<Part> stored = load(revision(), request);
+  const MutexLock lock(mutex_);
+  if (stored) parts_.emplace(key, *stored);
+  if (parts_.contains(key)) return parts_[key].result;
+  missed_.insert(key);
+  return Error(Reason::kTimeout, "it has not been fetched yet");
+}
+
+Result<api::ImagePins> Commit::stored_images(CommitStore& store, const std::string& revision) {
+  const auto entry = store.get(CommitStore::part_name(revision, kImagesPart));
+  if (entry) return api::image_pins_from(TRY(json::parse_json(entry->note)));
+  return entry.error().is(Reason::kNotFound) ? Result<api::ImagePins>(api::ImagePins()) : entry.error();
+}
+
+Status Commit::store_images(const api::ImagePins& pins) const {
+  return services_.store.put(CommitStore::part_name(revision(), kImagesPart), {.note = json::dump(Json(pins))});
+}
+
+Status Commit::resolve_image(const std::string& reference) {
+  const Result<api::ImagePins> found = services_.images->pin({reference});
+  const MutexLock lock(mutex_);
+  api::ImagePins all = images_;
+  if (found) all.insert(found->begin(), found->end());
+  Status outcome = !found ? found.error() : is_saved_ && all != images_ ? store_images(all) : Status();
+  if (outcome) images_ = std::move(all);
+  asked_images_[reference] = outcome;
+  return outcome;
+}
+
+Result<api::ImagePins> Commit::pin_images(const std::set<std::string>& references) {
+  std::set<std::string> missing;
+  {
+    const MutexLock lock(mutex_);
+    for (const std::string& reference : references) {
+      if (const auto asked = asked_images_.find(reference); asked != asked_images_.end()) TRY(asked->second);
+      else if (!images_.contains(reference)) missing.insert(reference);
+    }
+  }
+  for (const std::string& reference : missing) {
+    const MutexLock fetching(fetching_);
+    TRY(resolve_image(reference));
+  }
+  const MutexLock lock(mutex_);
+  return images_;
+}
+
+void Commit::forget_failures() {
+  const MutexLock lock(mutex_);
+  std::erase_if(parts_, [](const auto& entry) { return !entry.second.result; });
+  std::erase_if(asked_images_, [](const auto& entry) { return !entry.second; });
+}
+
+bool Commit::retry_failures() {
+  std::vector<FetchRequest> requests;
+  std::vector<std::string> images;
+  {
+    const MutexLock lock(mutex_);
+    for (const auto& [key, part] : parts_)
+      if (!part.result) requests.push_back(part.request);
+    for (const auto& [reference, outcome] : asked_images_)
+      if (!outcome) images.push_back(reference);
+  }
+  if (requests.empty() && images.empty()) return false;
+  const MutexLock fetching(fetching_);
+  bool any = false;
+  for (const FetchRequest& request : requests) any |= resolve(request).has_value();
+  for (const std::string& reference : images) any |= resolve_image(reference).has_value();
+  if (any) ++corrections_;
+  return any;
+}
+
+std::map<std::string, Commit::Followed> Commit::followed() const {
+  std::map<std::string, Followed> all;
+  const MutexLock lock(mutex_);
+  for (const auto& [key, part] : parts_) {
+    const source::Origin& origin = part.request.origin;
+    const bool may_move = origin.kind != source::Origin::Kind::kChart && origin.pin.empty() && origin.semver.empty();
+    if (may_move && part.request.interval.count() > 0 && !part.is_own && part.result && part.result->files)
+      all[key] = {part.request, *part.result->files};
+  }
+  return all;
+}
+
+}  // namespace skerry::fleet

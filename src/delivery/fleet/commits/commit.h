@@ -1,0 +1,91 @@
+// Commit: one revision of the fleet's repository, with everything that was fetched for it. Thread-safe.
+//
+// An origin is fetched once, when the first site needs it. The result is stored, so that every site gets the same
+// version however late it comes, and a rollback needs no network. A draft keeps all in memory until save().
+#pragma once
+
+#include <atomic>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "delivery/fleet/commits/commit_store.h"
+#include "delivery/fleet/commits/origins.h"
+#include "delivery/fleet/requirements/image_mirror.h"
+
+namespace skerry::fleet {
+
+class Commit {
+ public:
+  struct Services {
+    CommitStore& store;
+    Origins* origins = nullptr;     // null: nothing can be fetched
+    ImageMirror* images = nullptr;  // null: images are not pinned
+  };
+  using Snapshots = std::map<std::string, source::Snapshot>;  // by the keys of followed()
+  struct Draft {
+    std::string revision{}, file{};
+    tree::Tree files{};
+    std::string previous{};  // the revision from which it takes the exact versions that were fetched before
+    Snapshots moved{};       // not empty: it is `previous` again, with only these origins changed
+  };
+
+  Commit(Services services, Draft draft) : services_(services), about_(std::move(draft)) {}
+  static Result<std::shared_ptr<Commit>> open(Services services, const std::string& revision);
+  Status save();
+
+  const std::string& revision() const { return about_.revision; }
+  const std::string& file() const { return about_.file; }
+  const tree::Tree& files() const { return about_.files; }
+
+  // Blocks the first time. A failure is kept until retry_failures().
+  Result<gitops::FetchResult> fetch(const gitops::FetchRequest& request);
+  // The same without the network.
+  Result<gitops::FetchResult> find(const gitops::FetchRequest& request);
+  bool pins_images() const { return services_.images != nullptr; }
+  Result<api::ImagePins> pin_images(const std::set<std::string>& references);
+  static Result<api::ImagePins> stored_images(CommitStore& store, const std::string& revision);
+
+  // Blocks. Returns whether any has succeeded.
+  bool retry_failures();
+  void forget_failures();  // of a draft that nobody reads
+  // Changes when an error that one of these functions has returned no longer holds.
+  uint64_t corrections() const { return corrections_; }
+
+  // The branches, tags and archives that a cluster would poll.
+  struct Followed {
+    gitops::FetchRequest request{};
+    source::Snapshot snapshot{};
+  };
+  std::map<std::string, Followed> followed() const;
+
+ private:
+  struct Part {
+    gitops::FetchRequest request{};
+    Result<gitops::FetchResult> result = gitops::FetchResult();
+    bool is_own = false;
+  };
+
+  static std::string key_of(const gitops::FetchRequest& request);
+  std::optional<Part> known_part(const std::string& key) const;
+  Result<Part> load(const std::string& revision, const gitops::FetchRequest& request) const;
+  Status store(const Part& part) const;
+  Result<Part> download_again(const gitops::FetchRequest& request, const Json& description) const;
+  Result<Part> download(const gitops::FetchRequest& request) const;
+  Result<gitops::FetchResult> resolve(const gitops::FetchRequest& request) REQUIRES_LOCK(fetching_);
+  Status resolve_image(const std::string& reference) REQUIRES_LOCK(fetching_);
+  Status store_images(const api::ImagePins& pins) const;
+
+  const Services services_;
+  const Draft about_;
+  std::atomic<bool> is_saved_{false};
+  std::atomic<uint64_t> corrections_{0};
+  Mutex fetching_;  // held across the network, and taken before mutex_
+  mutable Mutex mutex_;
+  std::map<std::string, Part> parts_ GUARDED_BY(mutex_);
+  std::set<std::string> missed_ GUARDED_BY(mutex_);  // keys for which an error was returned
+  api::ImagePins images_ GUARDED_BY(mutex_);
+  std::map<std::string, Status> asked_images_ GUARDED_BY(mutex_);
+};
+
+}  // namespace skerry::fleet

@@ -1,0 +1,197 @@
+#include "delivery/gitops/expansion/trial_renderer.h"
+
+#include <algorithm>
+
+#include "delivery/gitops/expansion/expansion.h"
+#include "delivery/gitops/expansion/site_values.h"
+#include "delivery/gitops/sources/remote_origin.h"
+#include "delivery/render/objects.h"
+#include "kube/client/tenant_calls.h"
+#include "lib/base/strings.h"
+
+namespace skerry::gitops {
+namespace {
+
+constexpr size_t kKeptTrialWeight = 32 << 20, kWeightOfTrial = 4096;
+constexpr size_t kSampledSites = 32;
+
+// Notes what one rendering reads. The renderer asks on the calling thread.
+class ObservedContents final : public tree::Contents {
+ public:
+  explicit ObservedContents(tree::Tree files) : files_(std::move(files)) {}
+
+  Result<std::string> get(const tree::Digest& digest) const override {
+    std::string text = TRY(files_.contents()->get(digest));
+    digests.insert(digest);
+    has_encrypted = has_encrypted || text.find(kEncryptedValue) != text.npos;
+    return text;
+  }
+
+  mutable std::set<tree::Digest> digests;
+  mutable bool has_encrypted = false;
+
+ private:
+  const tree::Tree files_;
+};
+
+// Sets `lacks_inputs` if the Application reads a ConfigMap or a Secret that the repository does not have.
+Result<Inputs> inputs_without_site(const MemoryCluster& cluster, Json application, bool& lacks_inputs) {
+  Json& spec = application["spec"];
+  if (!spec.is_object()) return Error(Reason::kInvalid, "spec is missing");
+  spec.erase("decryption");
+  const ReadObject read = [&](const ObjectId& id) -> Result<Json> {
+    const Json& found = cluster.find(id);
+    lacks_inputs = lacks_inputs || found.is_null();
+    return found.is_null() ? Json::object() : found;
+  };
+  if (auto inputs = Inputs::gather(read, application)) return inputs;
+  lacks_inputs = true;
+  if (json::find(spec, "helm").is_object()) spec["helm"].erase("valuesFrom");
+  if (json::find(spec, "flux").is_object()) spec["flux"].erase("valuesAt");
+  return Inputs::gather(read, application);
+}
+
+bool renders_chart(const tree::Tree& files, const render::Recipe& recipe) {
+  const auto names_chart = [](const Json& source) { return !json::str(source, "chart").empty(); };
+  return recipe.format == render::Format::kHelm || files.has(recipe.path + "/Chart.yaml") ||
+         recipe.fleet.contains("chart") || std::ranges::any_of(json::list_of(recipe.argo_cd, "sources"), names_chart);
+}
+
+}  // namespace
+
+bool is_media_file(const tree::File& file) {
+  const std::string path = to_lower(file.path);
+  for (const char* ending :
+       {".png", ".jpg", ".jpeg", ".gif", ".webp", ".svg", ".pdf", ".mp4", ".mov", ".webm", ".drawio"})
+    if (path.ends_with(ending)) return true;
+  return false;
+}
+
+void TrialRenderer::take(Json object, TrialRendering& into) const {
+  const ObjectId id = ObjectId::of(object);
+  const Json& spec = json::find(object, "spec");
+  if (kinds_.resource_of(id) != nullptr) {
+    mask_encrypted_values(object);
+    into.objects.push_back(std::move(object));
+  } else if (id.is("apiextensions.k8s.io", "CustomResourceDefinition")) {
+    for (const Json& version : json::list_of(spec, "versions")) {
+      const std::string api_version = json::str(spec, "group") + "/" + json::str(version, "name");
+      into.api_versions.insert({api_version, api_version + "/" + json::str(spec, {"names", "kind"})});
+    }
+  } else if (id.kind == "ClusterRoleBinding" && json::str(object, {"roleRef", "name"}) == "cluster-admin") {
+    for (const Json& subject : json::list_of(object, "subjects"))
+      into.administrators.insert(api::make_key(json::str(subject, "namespace"), json::str(subject, "name")));
+  } else {
+    collect_(object, into.facts);
+  }
+}
+
+TrialPtr TrialRenderer::render(const Job& job) {
+  bool lacks_inputs = false;
+  Result<Inputs> inputs = inputs_without_site(job.cluster, job.application, lacks_inputs);
+  if (!inputs) {
+    TrialPtr& failed = renderings_[inputs.error().message];
+    if (!failed)
+      failed = std::make_shared<TrialRendering>(TrialRendering{.status = inputs.error(), .is_certain = false});
+    return failed;
+  }
+  // The expansion reports the Applications of a set that are for other clusters.
+  if (inputs->recipe.argo_cd.is_object()) inputs->recipe.argo_cd.erase("site");
+  // The CRDs differ between sites and grow during an expansion, and few charts fail without them.
+  TrialPtr first = cached(job, *inputs, lacks_inputs, {});
+  if (first->status || !first->is_chart || !first->is_certain) return first;
+  return cached(job, *inputs, lacks_inputs, {job.api_versions.begin(), job.api_versions.end()});
+}
+
+void TrialRenderer::trim() {
+  counted_.clear();
+  if (weight_ <= kKeptTrialWeight) return;
+  renderings_.clear();
+  weight_ = 0;
+}
+
+TrialPtr TrialRenderer::cached(const Job& job, const Inputs& inputs, bool lacks_inputs,
+                               const std::vector<std::string>& api_versions) {
+  const std::string place = job.files.digest() + ObjectId::of(job.application).ns + "/" + inputs.recipe.path;
+  TrialPtr& known = renderings_[tree::digest_of(place + inputs.text() + json::dump(inputs.recipe.owner) +
+                                                join(api_versions, " ") + (lacks_inputs ? "?" : ""))];
+  if (known) return known;
+  weight_ += kWeightOfTrial;
+  if (const auto chart = charts_.find(place); chart != charts_.end() && chart->second.count > kSampledSites)
+    return known = chart->second.last;
+
+  known = std::make_shared<TrialRendering>(attempt(job, inputs, lacks_inputs, api_versions));
+  for (const Json& object : known->objects) weight_ += render::weight_of(object);
+  if (!known->is_chart) return known;
+  Repeats& repeats = charts_[place];
+  if (repeats.varies || !known->facts.empty() || std::ranges::any_of(known->objects, refers_to_files)) {
+    repeats = {.varies = true};
+  } else if (known->status && counted_.insert(place).second) {
+    // Without its ConfigMaps and Secrets, which have the values of one site.
+    repeats = {repeats.count + 1, false,
+               std::make_shared<TrialRendering>(TrialRendering{.is_chart = true,
+                                                               .api_versions = known->api_versions,
+                                                               .contents = known->contents,
+                                                               .remotes = known->remotes})};
+  }
+  return known;
+}
+
+void TrialRenderer::define_missing_variables(const tree::Tree& files, render::Recipe& recipe,
+                                             const render::Cluster& cluster) const {
+  Json variables = std::exchange(recipe.flux["substitute"], Json::object());
+  std::set<std::string> names;
+  if (const auto plain = renderer_.render(files, recipe, cluster))
+    for (const Json& object : plain->objects) collect_flux_variables(json::dump(object), names);
+  for (const std::string& name : names) variables.emplace(name, kSiteValue);
+  recipe.flux["substitute"] = std::move(variables);
+}
+
+Status TrialRenderer::adapt(const Job& job, render::Rendered& rendered) const {
+  if (ObjectId::of(job.application).ns == kAdministratorsNamespace && !client::is_written_by_tenant(job.application))
+    for (const auto& dialect : kinds_.dialects()) TRY(dialect->adapt(job.application, rendered, job.cluster));
+  return {};
+}
+
+TrialRendering TrialRenderer::attempt(const Job& job, Inputs inputs, bool lacks_inputs,
+                                      const std::vector<std::string>& api_versions) {
+  TrialRendering trial{.is_chart = renders_chart(job.files, inputs.recipe),
+                       .is_certain = !lacks_inputs && !has_site_value(inputs.text())};
+  const auto observed = std::make_shared<ObservedContents>(job.files);
+  const tree::Tree files({job.files.files().begin(), job.files.files().end()}, observed);
+  bool has_all_remotes = true;
+
+  render::Cluster cluster{.keep_encrypted = true, .api_versions = api_versions, .seed = "never leaves the hub"};
+  using Text = const std::string&;
+  cluster.lookup = [&](Text, Text, Text, Text) -> Result<Json> {
+    trial.is_certain = false;
+    return Json::object();
+  };
+  cluster.fetch = [&](const render::Remote& remote) -> Result<tree::Tree> {
+    const source::Origin origin = TRY(origin_of_remote(remote));
+    const FetchResult result = TRY(trial.remotes.emplace_back(origin, job.fetch(origin)).second);
+    if (result.files) return result.files->tree;
+    has_all_remotes = false;
+    return Error(Reason::kNotFound, result.why_not);
+  };
+  if (lacks_inputs && inputs.recipe.flux.contains("substituteFrom"))
+    define_missing_variables(files, inputs.recipe, cluster);
+
+  Result<render::Rendered> rendered = renderer_.render(files, inputs.recipe, cluster, inputs.secret_values);
+  trial.status = rendered ? adapt(job, *rendered) : rendered.error();
+  trial.is_certain = trial.is_certain && has_all_remotes && !observed->has_encrypted;
+  if (!rendered && !trial.is_certain && has_all_remotes && files.has("Chart.yaml")) {
+    // No value can repair a chart that does not load.
+    const auto loaded = renderer_.render(files, {.format = render::Format::kHelm, .only_reads = true}, cluster);
+    trial.is_certain = !loaded;
+    if (!loaded) trial.status = loaded.error();
+  }
+  for (const tree::File& file : files.files())
+    if (is_media_file(file) && observed->digests.contains(file.digest)) trial.contents.insert(file.digest);
+  if (!trial.status) return trial;
+  trial.is_empty = rendered->objects.empty();
+  for (Json& object : rendered->objects) take(std::move(object), trial);
+  return trial;
+}
+
+}  // namespace skerry::gitops

@@ -1,0 +1,64 @@
+// HubLink: what a site and its GitOps controllers tell each other. Thread-safe.
+//
+// A hub fetches the origins of a site's Sources, and sends their files with the bundle. The site registers them here as
+// pins, and a Source that has one does not use the network. A pin belongs to one Source, so a tenant does not get a
+// private repository by naming its URL.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "delivery/source/source.h"
+#include "lib/base/thread.h"
+
+namespace skerry::gitops {
+
+// Identifies the files that an origin asks for. Hubs and sites of different versions must agree on it.
+std::string origin_key(const source::Origin& origin);
+
+struct Pin {
+  std::string source{};                     // "namespace/name"
+  std::string origin{};                     // origin_key() of its spec or of a remote that its files name; may be empty
+  std::optional<source::Snapshot> files{};  // none: the hub leaves it to the site
+};
+
+// The work that the controllers have not finished in one namespace.
+struct Backlog {
+  std::set<std::string> applications{};  // that have not read their newest files and values, by name
+  std::set<std::string> untranslated{};  // objects of Flux and Argo CD that have not been read, by ObjectId::key()
+  std::map<std::string, std::string> refused{};  // those that cannot be translated, with the reason
+  bool serves_charts = false;                    // HelmCharts are not left to another controller
+};
+
+class HubLink {
+ public:
+  explicit HubLink(std::function<void()> changed) : changed_(std::move(changed)) {}
+
+  // This server is a site, whose bundle is not known before set_pins().
+  void expect_pins();
+  // Of two pins for the same Source and origin, the later counts.
+  void set_pins(const std::vector<Pin>& pins, bool is_rollback);
+
+  std::optional<source::Snapshot> pinned(const std::string& source, const source::Origin& origin) const;
+  // Whether a Source that got its files from the hub, and has no pin now, must not fetch them by itself.
+  bool holds_back(const std::string& source, const source::Origin& origin) const;
+  bool rolls_back(const std::string& source) const;
+
+  // The Application controller sets it before anything starts.
+  std::function<Result<Backlog>(const std::string& ns)> backlog;
+
+ private:
+  using ByOrigin = std::map<std::string, std::optional<source::Snapshot>>;
+
+  const std::function<void()> changed_;
+  mutable Mutex mutex_;
+  std::map<std::string, ByOrigin> pins_ GUARDED_BY(mutex_);
+  bool hub_fetches_ GUARDED_BY(mutex_) = false;
+  bool is_rollback_ GUARDED_BY(mutex_) = false;
+};
+
+}  // namespace skerry::gitops
