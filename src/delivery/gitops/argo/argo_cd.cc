@@ -5,6 +5,7 @@
 #include "delivery/gitops/argo/status.h"
 #include "delivery/gitops/argo/translation.h"
 #include "delivery/gitops/sources/sources.h"
+#include "lib/base/strings.h"
 
 namespace skerry::gitops {
 namespace {
@@ -71,6 +72,16 @@ bool is_argo_component(const Json& object) {
   return !configures && json::str(object, {"metadata", "labels", "app.kubernetes.io/part-of"}) == "argocd";
 }
 
+// Whether the directory holds an Argo CD Application for that same directory.
+bool manages_own_directory(const Json& application, const render::Rendered& rendered) {
+  const auto path_in = [](const Json& holder) { return clean_path("./" + json::str(holder, "path")); };
+  return std::ranges::any_of(rendered.objects, [&](const Json& object) {
+    const Json& source = json::find(object, {"spec", "source"});
+    return ObjectId::of(object).is("argoproj.io", "Application") && source.contains("path") &&
+           path_in(source) == path_in(json::find(application, "spec"));
+  });
+}
+
 class ArgoCd final : public Dialect {
  public:
   ArgoCd() {
@@ -134,7 +145,8 @@ class ArgoCd final : public Dialect {
       const auto defines = [&](const ForeignKind& kind) { return id.name == kind.gvr().group_resource(); };
       return id.is_foundation() && std::ranges::any_of(kinds, defines);
     };
-    if (json::find(application, {"spec", "argoCD"}).is_null() || std::ranges::none_of(rendered.objects, is_own_crd))
+    if (std::ranges::none_of(rendered.objects, is_own_crd)) return {};
+    if (json::find(application, {"spec", "argoCD"}).is_null() && !manages_own_directory(application, rendered))
       return {};
     for (size_t i = rendered.objects.size(); i-- > 0;) {
       if (!is_own_crd(rendered.objects[i]) && !is_argo_component(rendered.objects[i])) continue;
