@@ -77,7 +77,7 @@ Status steer_root(Lookup& lookup, const Json& object, const Json& spec, api::Ign
   }
   if (json::boolean(object, {"spec", "recurseSubmodules"}) && json::find(root, "spec").contains("git"))
     wanted["spec"]["git"]["submodules"] = true;
-  for (const char* field : {"flux", "waitFor", "rollback", "prune", "timeout", "ignore"})
+  for (const char* field : {"flux", "waitFor", "healthCheckExprs", "rollback", "prune", "timeout", "ignore"})
     if (spec.contains(field)) wanted["spec"][field] = spec[field];
   if (!is_source) wanted["spec"]["flux"]["cluster"] = true;
   // --gitops-age-key-file wins, and a Secret that is missing must not keep the root from following the repository.

@@ -1,5 +1,6 @@
 #include "delivery/gitops/flux/flux.h"
 
+#include "delivery/gitops/applications/health_expressions.h"
 #include "delivery/gitops/flux/artifacts.h"
 #include "delivery/gitops/flux/bootstrap.h"
 #include "delivery/gitops/flux/kinds.h"
@@ -73,11 +74,24 @@ class ObjectTranslator {
     return chart;
   }
 
+  // As in Flux, the expression replaces the built-in readiness check.
+  Status check_ready_expression(const std::string& expression, const ObjectId& id, const Json& dependency, Json& spec) {
+    if (id.ns != id_.ns && client::is_written_by_tenant(object_))
+      return Error(Reason::kForbidden, "spec.dependsOn: a tenant's readyExpr cannot read another namespace");
+    const std::string why = TRY(unmet_dependency(expression, object_, dependency));
+    if (!why.empty()) spec["unmetDependency"] = id.text() + " " + why;
+    return {};
+  }
+
   Status add_dependencies(Json& spec) {
     for (const api::FieldPlace& reference : spec_["dependsOn"].items()) {
-      reference.only("name namespace");
+      reference.only("name namespace readyExpr");
       const ObjectId id{id_.api_version, id_.kind, reference["namespace"].text(id_.ns), reference["name"].text()};
       const Json other = TRY(lookup_.get(find_kind(id.kind)->gvr(), id.ns, id.name));
+      if (const std::string expression = reference["readyExpr"].text(); !expression.empty()) {
+        TRY(check_ready_expression(expression, id, other, spec));
+        continue;
+      }
       const bool is_root = TRY(is_root_kustomization(lookup_, other));
       const std::string own = generated_namespace(object_), name = is_root ? kRoot : generated_name(id);
       const std::string ns = is_root ? kAdministratorsNamespace : other.is_null() ? own : generated_namespace(other);
