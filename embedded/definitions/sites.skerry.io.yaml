@@ -46,14 +46,14 @@ spec:
             description: Written when something changes, not by heartbeats.
             type: object
             properties:
-              state: {type: string, description: "Healthy, Progressing, Degraded, Held (it has said not now, or waits for its window), Pending (it has been given nothing yet), Unknown (this hub has not heard from it yet), Offline or Revoked."}
+              state: {type: string, description: "Healthy, Progressing, Degraded, Held (it has said not now, or waits for its window), Pending (it has been given nothing yet), Unknown (this hub has not heard from it yet, or it cannot check its health), Offline or Revoked."}
               message: {type: string}
               seen: {type: string, format: date-time, description: "When it last had news; if it is Offline, when it was last heard."}
               wave: {type: string, description: Its wave in roll-outs.}
               revision: {type: string, description: The commit that brought what it runs.}
               tree: {type: string, description: The digest of what it runs.}
               reported: {type: string, format: date-time, description: When its report last changed.}
-              health: {type: string, description: "Of the whole site, as last reported: Healthy, Progressing or Degraded."}
+              health: {type: string, description: "Of the whole site, as last reported: Healthy, Progressing, Degraded or Unknown."}
               revisionHealth: {type: string, description: "The same for the hub's applications alone. Only this stops rollouts."}
               excused: {type: boolean, description: "Its applications lack pods while a node is down, which does not count against the commit."}
               since: {type: string, format: date-time, description: When tree or revisionHealth last changed.}
@@ -63,7 +63,9 @@ spec:
                 items:
                   type: object
                   properties:
-                    severity: {type: string, description: "Critical, Warning or Info. The first two make the site Degraded."}
+                    severity: {type: string, description: "Critical, Warning, Unknown or Info. The first two make the site Degraded."}
+                    since: {type: string, format: date-time, description: "When it began, or else when the site first saw it."}
+                    application: {type: string, description: The Application that the log belongs to.}
                     reason: {type: string}
                     kind: {type: string}
                     namespace: {type: string}

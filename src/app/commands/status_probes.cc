@@ -14,11 +14,11 @@
 #include "app/config/module_settings.h"
 #include "app/config/proxy_settings.h"
 #include "control/cluster/membership.h"
-#include "delivery/fleet/site/causes.h"
 #include "delivery/fleet/site/site.h"
 #include "kube/api/request.h"
 #include "kube/api/servers.h"
 #include "kube/client/server_name.h"
+#include "kube/health/cluster.h"
 #include "lib/base/ip_address.h"
 #include "lib/base/strings.h"
 #include "lib/base/url.h"
@@ -90,9 +90,9 @@ class ProbeTarget {
       const std::string body = TRY(get(path + "?limit=500&continue=" + url_encode(next)));
       Json page = TRY(json::parse_json(body));
       for (Json& item : page["items"]) {
-        for (const char* key : {"managedFields", "annotations"}) item["metadata"].erase(key);
+        item["metadata"].erase("managedFields");
         if (item.contains("spec"))
-          for (const char* key : {"containers", "initContainers", "volumes", "tolerations", "template"})
+          for (const char* key : {"containers", "volumes", "tolerations", "template", "jobTemplate"})
             item["spec"].erase(key);
         items.push_back(std::move(item));
       }
@@ -180,16 +180,6 @@ void probe_agent(const StatusInstance& instance, milliseconds timeout, status::F
   if (facts.server_probe) facts.nodes = node ? Json::array({*node}) : Json::array();
 }
 
-// The same checks as for a site's report to its hub.
-Result<Json> causes_in(const Result<Json>& objects, std::optional<fleet::Cause> (*judge)(const Json&)) {
-  if (!objects) return objects.error();
-  Json causes = Json::array();
-  for (const Json& object : *objects)
-    if (const auto cause = judge(object); cause && cause->severity != fleet::Severity::kInfo)
-      causes.push_back(cause->to_json());
-  return causes;
-}
-
 void probe_server(const StatusInstance& instance, milliseconds timeout, status::Facts& facts) {
   const auto credentials = own_server(instance.options, instance.layout);
   if (!credentials) {
@@ -202,10 +192,13 @@ void probe_server(const StatusInstance& instance, milliseconds timeout, status::
       "https://" + url_host(own_listen_address(instance.options)) + ":" + instance.options.text("https-listen-port");
   const ProbeTarget server(url, admin, timeout);
   PendingReply ping = server.text("/ping"), ready = server.text("/readyz?verbose");
-  PendingReply claims = server.list("/api/v1/persistentvolumeclaims");
-  PendingReply backups = server.list("/apis/skerry.io/v1/backupschedules");
   std::vector<std::pair<Result<Json>*, PendingReply>> reads;
   reads.emplace_back(&facts.api_endpoints, server.object(kApiEndpointsPath));
+  reads.emplace_back(&facts.datastore, server.object(health::kDatastorePath));
+  reads.emplace_back(&facts.claims, server.list("/api/v1/persistentvolumeclaims"));
+  reads.emplace_back(&facts.backup_schedules, server.list("/apis/skerry.io/v1/backupschedules"));
+  reads.emplace_back(&facts.jobs, server.list("/apis/batch/v1/jobs"));
+  reads.emplace_back(&facts.cron_jobs, server.list("/apis/batch/v1/cronjobs"));
   reads.emplace_back(&facts.nodes, server.list("/api/v1/nodes"));
   reads.emplace_back(&facts.pods, server.list("/api/v1/pods"));
   reads.emplace_back(&facts.deployments, server.list("/apis/apps/v1/deployments"));
@@ -226,9 +219,6 @@ void probe_server(const StatusInstance& instance, milliseconds timeout, status::
   facts.responds = success_of(
       facts.has_node && (!facts.local_pods || !facts.server_start_error.empty()) ? facts.local_pods : ping.wait());
   facts.api_ready = success_of(ready.wait());
-  facts.claims = claims.wait();
-  facts.volume_faults = causes_in(facts.claims, fleet::claim_cause);
-  facts.backup_faults = causes_in(backups.wait(), fleet::backup_cause);
 }
 
 }  // namespace

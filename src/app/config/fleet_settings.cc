@@ -95,6 +95,7 @@ hub_images::MirrorSettings image_mirror_settings(const Options& options) {
 
 // Through these, the routes of the API reach the site while it runs.
 struct SiteSlots {
+  std::function<Json()> probe_datastore;
   std::shared_ptr<fleet::LiveStatusSlot> live = std::make_shared<fleet::LiveStatusSlot>("the site");
   std::shared_ptr<hub_images::SiteEndSlot> images = std::make_shared<hub_images::SiteEndSlot>("the site");
 };
@@ -111,6 +112,7 @@ Result<Options> with_site_flags(Options options, const std::vector<std::string>&
 Result<std::unique_ptr<client::AddOn>> start_site(client::AddOnContext& context, gitops::Sources& sources,
                                                   fleet::SiteOptions site, const SiteSlots& slots) {
   site.live_status = slots.live;
+  site.probe_datastore = slots.probe_datastore;
   site.features[hub_images::kFeatureName] = hub_images::site_feature(slots.images);
   return fleet::make_site(context, sources, std::move(site));
 }
@@ -175,9 +177,10 @@ Status check_fleet_settings(const Options& options) {
   return image_mirror_settings(options).check();
 }
 
-void add_fleet(const Options& options, AddOnRow& gitops_row, std::vector<gitops::Guest>& guests) {
+void add_fleet(const Options& options, AddOnRow& gitops_row, std::vector<gitops::Guest>& guests,
+               const std::function<Json()>& probe_datastore) {
   using Made = Result<std::unique_ptr<client::AddOn>>;
-  const SiteSlots slots;
+  const SiteSlots slots{probe_datastore};
   gitops_row.routes.push_back(fleet::live_status_route(slots.live));
   gitops_row.routes.push_back(hub_images::site_route(slots.images));
   if (options.has("hub") && !options.text("hub").empty()) {

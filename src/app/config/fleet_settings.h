@@ -14,6 +14,7 @@ bool shares_store(const Options& options);
 std::vector<std::string> site_flags(const Options& options);
 
 Status check_fleet_settings(const Options& options);
-void add_fleet(const Options& options, AddOnRow& gitops_row, std::vector<gitops::Guest>& guests);
+void add_fleet(const Options& options, AddOnRow& gitops_row, std::vector<gitops::Guest>& guests,
+               const std::function<Json()>& probe_datastore);
 
 }  // namespace skerry::app

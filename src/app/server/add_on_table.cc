@@ -39,7 +39,8 @@ gitops::Guest use_registries_file(const Options& options) {
 
 }  // namespace
 
-std::vector<AddOnRow> add_on_table(const Options& options, const Layout& layout) {
+std::vector<AddOnRow> add_on_table(const Options& options, const Layout& layout,
+                                   const std::function<Json()>& probe_datastore) {
   std::vector<AddOnRow> rows;
 
   // Sources and Applications.
@@ -74,7 +75,7 @@ std::vector<AddOnRow> add_on_table(const Options& options, const Layout& layout)
   add_dialect("flux", gitops::make_flux);
 
   // The fleet.
-  add_fleet(options, gitops_row, guests);
+  add_fleet(options, gitops_row, guests, probe_datastore);
 
   gitops_row.make = [guests, dialects](client::AddOnContext& context) {
     return gitops::make_part(context, guests, dialects);

@@ -41,6 +41,7 @@ struct AddOnRow {
 };
 
 // Disabled ones too. It only makes rows: the settings are checked with it. The rows outlive both arguments.
-std::vector<AddOnRow> add_on_table(const Options& options, const Layout& layout);
+std::vector<AddOnRow> add_on_table(const Options& options, const Layout& layout,
+                                   const std::function<Json()>& probe_datastore = {});
 
 }  // namespace skerry::app

@@ -25,7 +25,8 @@ struct AddOnOptions {
   apiserver::ServiceEndpoints endpoints;
 };
 // Those that the settings leave on.
-std::vector<AddOnRow> enabled_add_ons(const Options& options, const Layout& layout);
+std::vector<AddOnRow> enabled_add_ons(const Options& options, const Layout& layout,
+                                      const std::function<Json()>& probe_datastore = {});
 
 class AddOns final : public ClusterWork::AllAddOns, client::Reconciler {
  public:

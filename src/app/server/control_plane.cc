@@ -18,6 +18,7 @@
 #include "app/config/settings.h"
 #include "app/node/lifecycle.h"
 #include "app/server/add_ons.h"
+#include "app/server/datastore_probe.h"
 #include "app/server/fleet_member.h"
 #include "app/server/server_replacement.h"
 #include "control/apiserver/defaults.h"
@@ -34,6 +35,7 @@
 #include "embedded/version.h"
 #include "kube/api/node.h"
 #include "kube/client/server_away.h"
+#include "kube/health/cluster.h"
 #include "lib/base/ip_families.h"
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
@@ -254,7 +256,9 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   server.commands["/v1-skerry/secrets-encryption"] = [&encryption = *p->encryption_](const Json& body) -> Result<Json> {
     return body.is_null() ? Result<Json>(encryption.status()) : encryption.carry_out(json::str(body, "action"));
   };
-  AddOnOptions add_ons{enabled_add_ons(options, layout),
+  const auto datastore = std::make_shared<DatastoreProbe>(*p->store_, !alone);
+  server.commands[health::kDatastorePath] = [datastore](const Json&) -> Result<Json> { return datastore->check(); };
+  AddOnOptions add_ons{enabled_add_ons(options, layout, [datastore] { return datastore->check(); }),
                        layout.server_dir(),
                        {*p->registry_, p->control_plane_->pipeline().tunnels(), random}};
   for (AddOnRow& row : add_ons.rows) {

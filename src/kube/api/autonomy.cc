@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "kube/api/pod.h"
+#include "kube/api/pod_conditions.h"
 #include "kube/api/toleration.h"
 #include "lib/base/duration.h"
 
@@ -56,6 +57,10 @@ std::optional<seconds> promise_in(const Json& pod_status) {
   for (const Json& condition : json::list_of(pod_status, "conditions")) {
     if (json::str(condition, "type") != kSelfFencing || json::str(condition, "status") != "True") continue;
     const std::string message = json::str(condition, "message");
+    for (const Json& deadline : json::list_of(pod_status, "conditions"))
+      if (json::str(deadline, "type") == kFencingDeadlineCondition && json::str(deadline, "message") == message)
+        return whole_seconds(json::str(deadline, "reason"));
+    // An older node publishes the deadline only in the message, and an older server reads it only there.
     if (message.starts_with(kPromiseBegins)) return whole_seconds(message.substr(kPromiseBegins.size()));
   }
   return {};

@@ -31,7 +31,8 @@ Facts healthy_server() {
   f.disk = DiskInfo{1000, 500, 1000, 500};
   f.nodes = yaml("[{metadata: {name: a}, status: {conditions: [{type: Ready, status: 'True'}]}}]");
   f.pods = f.local_pods = f.sources = f.applications = f.sites = f.fleets = Json::array();
-  f.deployments = f.services = f.volume_faults = f.backup_faults = Json::array();
+  f.deployments = f.services = f.claims = f.backup_schedules = f.jobs = f.cron_jobs = Json::array();
+  f.datastore = Json::object();
   f.api_endpoints = f.upgrade_plans = f.site_status = Error(Reason::kNotFound, "");
   return f;
 }
@@ -135,7 +136,7 @@ TEST_CASE("status: each fault shows in its section, with its cause") {
          f.nodes->at(0)["status"]["conditions"].push_back(yaml("{type: DiskPressure, status: 'True'}"));
        }},
       {"++--", "optional features: no eBPF", [](Facts& f) { degrade_host(f, "no eBPF"); }},
-      {"!+--", "its pod network: no tunnel", [](Facts& f) { degrade_host(f, "no eBPF; pod network: no tunnel"); }},
+      {"!+--", "PodNetworkFault", [](Facts& f) { degrade_host(f, "no eBPF; pod network: no tunnel"); }},
       {"!?!-", "test fails: dropped",
        [](Facts& f) {
          as_agent(f).server_probe = timed_out();
@@ -159,11 +160,16 @@ TEST_CASE("status: each fault shows in its section, with its cause") {
       {"+!--", "NodeNotRegistered", [](Facts& f) { f.nodes->clear(); }},
       {"+?--", "pods not checked", [](Facts& f) { f.pods = timed_out(); }},
       {"+!--", "UpgradeStopped", [](Facts& f) { f.upgrade_plans = object_with("status: {state: Stopped}"); }},
-      {"+!--", "describe backupschedule -n shop daily",
-       [](Facts& f) {
-         f.backup_faults = yaml("[{reason: BackupStale, kind: BackupSchedule, namespace: shop, name: daily}]");
-       }},
-      {"+?--", "volumes not checked", [](Facts& f) { f.volume_faults = timed_out(); }},
+      {"+!--", "describe backupschedule -n ns x",
+       [](Facts& f) { f.backup_schedules = object_with("status: {stale: true}"); }},
+      {"+?--", "volumes not checked", [](Facts& f) { f.claims = timed_out(); }},
+      {"+?--", "Jobs not checked", [](Facts& f) { f.jobs = timed_out(); }},
+      {"+!--", "describe cronjob -n ns x",
+       [](Facts& f) { f.cron_jobs = object_with("status: {lastScheduleTime: '2030-01-01T11:00:00Z'}"); }},
+      {"+?--", "datastore does not respond", [](Facts& f) { f.datastore = yaml("seconds: 1"); }},
+      {"+!--", "datastore fails: I/O error", [](Facts& f) { f.datastore = yaml("{seconds: 10, error: I/O error}"); }},
+      {"+++?", "SiteHealthUnknown", [](Facts& f) { as_hub(f).sites = object_with("status: {state: Unknown}"); }},
+      {"+++!", "cannot roll out", [](Facts& f) { as_hub(f).fleets = object_with("status: {state: Failed}"); }},
       {"+!??", "ServerNotReady", [](Facts& f) { f.api_ready = timed_out(); }},
       {"++--", "3/3 members up", [](Facts& f) { as_member(f, "heard", "heard"); }},
       {"+!--", "Member c", [](Facts& f) { as_member(f, "heard", "silent"); }},
@@ -213,14 +219,15 @@ TEST_CASE("status: a pod is a problem if it fails, or is not ready in time") {
       {"++--", "0/1 pods", "metadata: {creationTimestamp: '2030-01-01T11:59:00Z'}, status: {phase: Pending}"},
       {"+!--", "pending for 10m", "metadata: {creationTimestamp: '2030-01-01T11:50:00Z'}, status: {phase: Pending}"},
       {"+!--", "terminating for 10m", "metadata: {deletionTimestamp: '2030-01-01T11:50:00Z'}"},
+      {"++--", "0/1 pods", "metadata: {annotations: {skerry.io/health: ignore}}, status: {phase: Running}"},
       {"+!--", "PodNotReady", "status: {phase: Running}"},
       {"+!--", "scheduled: no CPU",
        "status: {conditions: [{type: PodScheduled, reason: Unschedulable, message: no CPU}]}"},
-      {"+!--", "(ErrImagePull)", "status: {initContainerStatuses: [{state: {waiting: {reason: ErrImagePull}}}]}"},
+      {"+!--", "(ImagePullFailed)", "status: {initContainerStatuses: [{state: {waiting: {reason: ErrImagePull}}}]}"},
       {"+!--", "-c 'a;b'", "status: {containerStatuses: [{name: a;b, state: {waiting: {reason: CrashLoopBackOff}}}]}"},
       {"+!--", "ran out of memory",
        "status: {conditions: [{type: Ready, status: 'True'}], containerStatuses: [{restartCount: 2, lastState: "
-       "{terminated: {exitCode: 137, reason: OOMKilled, finishedAt: '2030-01-01T11:59:00Z'}}}]}"},
+       "{terminated: {exitCode: 137, reason: OOMKilled}}, state: {running: {startedAt: '2030-01-01T11:59:59Z'}}}]}"},
   };
   for (const ObjectCase& row : cases) {
     Facts facts = healthy_server();

@@ -32,10 +32,18 @@ bool was_read(const Facts& facts, const Result<Json>& reply, const std::string& 
   if (reply) return true;
   if (reply.error().is(Reason::kNotFound)) return false;
   section.summarize(what + " not checked");
-  section.add({"NotChecked", "Cannot read the " + what, reply.error().message, "Try again with more time",
-               facts.commands.status + " --timeout 30s"},
+  section.add(finding_for(health::not_checked(what, reply.error()), "Try again with more time",
+                          facts.commands.status + " --timeout 30s"),
               State::kUnknown);
   return false;
+}
+
+Finding finding_for(const health::Cause& cause, std::string advice, std::string command) {
+  return {cause.reason, cause.summary, cause.detail, std::move(advice), std::move(command)};
+}
+
+State state_for(const health::Cause& cause) {
+  return health::is_fault(cause.severity) ? State::kProblem : State::kUnknown;
 }
 
 Finding see_log(const Facts& facts, std::string reason, std::string cause, std::string detail) {

@@ -3,15 +3,12 @@
 
 #include <set>
 #include <string>
-#include <string_view>
 
+#include "kube/health/cause.h"
 #include "ops/status/facts.h"
 #include "ops/status/report.h"
 
 namespace skerry::status {
-
-// Starts the last item of the condition HostDegraded while the node cannot set up part of its pod network.
-inline constexpr std::string_view kPodNetworkFault = "pod network: ";
 
 Section assess_machine(const Facts& facts);
 Section assess_cluster(const Facts& facts);
@@ -31,6 +28,9 @@ std::string api_obstacle(const Facts& facts);
 Section unchecked_section(const std::string& obstacle);
 // Whether `reply` has a value. Any error but NotFound is added to the section.
 bool was_read(const Facts& facts, const Result<Json>& reply, const std::string& what, Section& section);
+Finding finding_for(const health::Cause& cause, std::string advice, std::string command);
+// The outcome of what is still in progress is unknown.
+State state_for(const health::Cause& cause);
 // Completes a finding whose explanation is in Skerry's log.
 Finding see_log(const Facts& facts, std::string reason, std::string cause, std::string detail = "");
 

@@ -4,6 +4,10 @@
 #include "kube/api/pod.h"
 #include "kube/api/replication_status.h"
 #include "kube/api/servers.h"
+#include "kube/health/cluster.h"
+#include "kube/health/jobs.h"
+#include "kube/health/storage.h"
+#include "kube/health/workloads.h"
 #include "lib/base/strings.h"
 #include "ops/status/checks.h"
 #include "ops/status/wording.h"
@@ -48,18 +52,16 @@ void check_api_endpoints(const Facts& facts, Section& section) {
   const Json& slice = *facts.api_endpoints;
   const auto servers = api::servers_in(json::str(slice, {"metadata", "annotations", api::kServersAnnotation}));
   if (servers.size() < 2) return;
-  std::set<std::string> serving;
-  for (const Json& endpoint : json::list_of(slice, "endpoints"))
-    for (const std::string& address : json::strings(json::find(endpoint, "addresses")))
-      serving.insert("https://" + (address.find(':') == std::string::npos ? address : "[" + address + "]"));
-  size_t up = 0;
-  for (const std::string& url : servers) {
-    if (serving.contains(url.substr(0, url.rfind(':')))) ++up;
-    else
-      section.add({"ServerDown", "Server " + url + " is not serving", "", "Check its power and network, and run there",
-                   "skerry status"});
-  }
-  section.summarize(ratio(up, servers.size(), "servers up"));
+  const health::Causes down = health::server_causes(slice, facts.nodes.value_or(Json()));
+  for (const health::Cause& cause : down)
+    section.add(finding_for(cause, "Check its power and network, and run there", "skerry status"));
+  section.summarize(ratio(servers.size() - down.size(), servers.size(), "servers up"));
+}
+
+void check_datastore(const Facts& facts, Section& section) {
+  if (!was_read(facts, facts.datastore, "datastore's state", section)) return;
+  if (const auto cause = health::datastore_cause(*facts.datastore, facts.now))
+    section.add(see_log(facts, cause->reason, cause->summary, cause->detail), state_for(*cause));
 }
 
 // Returns the nodes that are not ready. The conditions of this machine's own node belong to the section "Machine".
@@ -79,47 +81,29 @@ std::set<std::string> check_nodes(const Facts& facts, Section& section) {
   return down;
 }
 
-void check_upgrade_plans(const Facts& facts, Section& section) {
-  if (!was_read(facts, facts.upgrade_plans, "UpgradePlans", section)) return;
-  for (const Json& plan : *facts.upgrade_plans)
-    if (json::str(plan, {"status", "state"}) == "Stopped")
-      section.add({"UpgradeStopped", "UpgradePlan " + object_name(plan) + " has stopped",
-                   json::str(plan, {"status", "message"}), "Fix the cause, then change the plan",
-                   facts.commands.kubectl + " edit upgradeplan " + object_arguments(plan)});
+void add_object_finding(const Facts& facts, const health::Cause& cause, Section& section) {
+  const std::string object =
+      to_lower(cause.kind) + (cause.ns.empty() ? "" : " -n " + shell_word(cause.ns)) + " " + shell_word(cause.name);
+  const std::string& kubectl = facts.commands.kubectl;
+  if (cause.kind == "UpgradePlan")
+    section.add(finding_for(cause, "Fix the cause, then change the plan", kubectl + " edit " + object));
+  else if (cause.kind == "Deployment")
+    section.add(finding_for(cause, "See its conditions", kubectl + " get " + object + " -o yaml"));
+  else section.add(finding_for(cause, "See its status and events", kubectl + " describe " + object));
 }
 
-// A pod that a quota or an admission rule rejects never appears in the list of pods.
-void check_deployments(const Facts& facts, Section& section) {
-  if (!was_read(facts, facts.deployments, "Deployments", section)) return;
-  for (const Json& deployment : *facts.deployments)
-    if (api::condition_is_true(deployment, "ReplicaFailure"))
-      section.add({"ReplicaFailure", "Deployment " + object_name(deployment) + " cannot scale",
-                   json::str(api::find_condition(deployment, "ReplicaFailure"), "message"), "See its conditions",
-                   facts.commands.kubectl + " get deployment " + object_arguments(deployment) + " -o yaml"});
+void check_objects(const Facts& facts, const Result<Json>& objects, const std::string& what,
+                   std::optional<health::Cause> (*judge)(const Json&), Section& section) {
+  if (!was_read(facts, objects, what, section)) return;
+  for (const Json& object : *objects)
+    if (const auto cause = judge(object); cause && health::is_fault(cause->severity))
+      add_object_finding(facts, *cause, section);
 }
 
-void check_load_balancers(const Facts& facts, Section& section) {
-  if (!was_read(facts, facts.services, "Services", section)) return;
-  for (const Json& service : *facts.services) {
-    const Json& condition = api::find_condition(service, "skerry.io/LoadBalancer");
-    const bool has_address = !json::find(service, {"status", "loadBalancer", "ingress"}).empty();
-    if (json::str(condition, "status") == "False" && !has_address)
-      section.add({"LoadBalancerPending", "Service " + object_name(service) + " has no external IP",
-                   json::str(condition, "message"), "See its events",
-                   facts.commands.kubectl + " describe service " + object_arguments(service)});
-  }
-}
-
-void check_faults(const Facts& facts, const Result<Json>& faults, const std::string& what, Section& section) {
-  if (!was_read(facts, faults, what, section)) return;
-  for (const Json& fault : *faults) {
-    const std::string kind = json::str(fault, "kind"), ns = json::str(fault, "namespace"),
-                      name = json::str(fault, "name");
-    section.add(
-        {json::str(fault, "reason"), kind + " " + ns + "/" + name + " needs attention", json::str(fault, "message"),
-         "See its status",
-         facts.commands.kubectl + " describe " + to_lower(kind) + " -n " + shell_word(ns) + " " + shell_word(name)});
-  }
+void check_jobs(const Facts& facts, Section& section) {
+  if (!was_read(facts, facts.jobs, "Jobs", section) || !was_read(facts, facts.cron_jobs, "CronJobs", section)) return;
+  for (const health::Cause& cause : health::job_causes(*facts.cron_jobs, *facts.jobs, facts.now))
+    add_object_finding(facts, cause, section);
 }
 
 void check_local_pods(const Facts& facts, Section& section) {
@@ -146,25 +130,16 @@ void check_node_conditions(const Facts& facts, const Json& node, Section& sectio
   const bool on_agent = facts.role == Role::kAgent;
   const std::string advice = on_agent ? "For details, run on a server" : "See its conditions and events";
   const std::string describe = facts.commands.kubectl + " describe node " + object_arguments(node);
-  const Json& ready = api::find_condition(node, "Ready");
-  const std::string duration = for_how_long(json::str(ready, "lastTransitionTime"), facts.now);
-  if (json::str(ready, "status") == "Unknown" && object_name(node) != facts.name) {
-    section.add({"NodeNotReady", subject + " has been marked unreachable" + duration, "",
-                 "Check its power and network, and run there", "skerry status"});
-    return;  // its other conditions are stale
+  for (const health::Cause& cause : health::node_causes(node)) {
+    Finding finding = finding_for(cause, advice, describe);
+    const std::string duration = for_how_long(cause, facts.now);
+    if (health::is_unreachable(node) && cause.name != facts.name)
+      finding = {cause.reason, subject + " has been marked unreachable" + duration, "",
+                 "Check its power and network, and run there", "skerry status"};
+    else if (cause.reason == health::reason::kNodeNotReady) finding.cause = subject + " has not been ready" + duration;
+    else if (cause.reason == health::reason::kNodePressure) finding.reason = cause.condition;
+    section.add(std::move(finding));
   }
-  const std::string degraded = json::str(api::find_condition(node, "HostDegraded"), "message");
-  if (json::str(ready, "status") != "True")
-    section.add(
-        {"NodeNotReady", subject + " has not been ready" + duration, json::str(ready, "message"), advice, describe});
-  else if (const size_t fault = degraded.find(kPodNetworkFault); fault != std::string::npos)
-    section.add({"PodNetworkFault", subject + " has a fault in its pod network",
-                 degraded.substr(fault + kPodNetworkFault.size()), advice, describe});
-  for (const char* type :
-       {"DiskPressure", "MemoryPressure", "PIDPressure", "NetworkUnavailable", "ServerEstranged", "UplinkBudgetUsedUp"})
-    if (api::condition_is_true(node, type))
-      section.add({type, subject + " reports " + type, json::str(api::find_condition(node, type), "message"), advice,
-                   describe});
 }
 
 std::vector<VolumeCopies> synchronous_volumes(const Facts& facts) {
@@ -182,6 +157,7 @@ Section assess_cluster(const Facts& facts) {
   Section section;
   const bool has_started = facts.server_start_error.empty();
   const bool has_quorum = !has_started || !facts.is_member || check_members(facts, section);
+  if (has_started && has_quorum) check_datastore(facts, section);
   if (!has_started || !facts.api_ready) {
     section.state = State::kProblem;
     section.summarize(has_quorum ? "API server not ready" : "no quorum");
@@ -194,11 +170,12 @@ Section assess_cluster(const Facts& facts) {
   const std::set<std::string> down_nodes = check_nodes(facts, section);
   if (was_read(facts, facts.pods, "pods", section))
     check_pods(facts, *facts.pods, down_nodes, facts.commands.kubectl, section);
-  check_deployments(facts, section);
-  check_load_balancers(facts, section);
-  check_upgrade_plans(facts, section);
-  check_faults(facts, facts.volume_faults, "volumes", section);
-  check_faults(facts, facts.backup_faults, "backups", section);
+  check_objects(facts, facts.deployments, "Deployments", health::deployment_cause, section);
+  check_jobs(facts, section);
+  check_objects(facts, facts.services, "Services", health::service_cause, section);
+  check_objects(facts, facts.upgrade_plans, "UpgradePlans", health::upgrade_cause, section);
+  check_objects(facts, facts.claims, "volumes", health::claim_cause, section);
+  check_objects(facts, facts.backup_schedules, "backups", health::backup_cause, section);
   return section;
 }
 

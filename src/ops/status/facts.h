@@ -83,8 +83,9 @@ struct Facts {
   Result<Json> pods = not_checked(), upgrade_plans = not_checked();
   Result<Json> deployments = not_checked(), services = not_checked();
   Result<Json> sources = not_checked(), applications = not_checked();
-  Result<Json> volume_faults = not_checked(), backup_faults = not_checked();  // as the causes in a Site's status
-  Result<Json> claims = not_checked();
+  Result<Json> jobs = not_checked(), cron_jobs = not_checked();
+  Result<Json> claims = not_checked(), backup_schedules = not_checked();
+  Result<Json> datastore = not_checked();  // the answer of health::kDatastorePath
   Result<Json> fleets = not_checked(), sites = not_checked();
 
   // On a site. The stored status outlives the controller that wrote it, so only `live_site` shows the link.

@@ -1,18 +1,19 @@
 // The section "GitOps": Sources, Applications, and the delivery from a hub to its sites.
 #include "kube/api/pod.h"
+#include "kube/health/delivery.h"
 #include "ops/status/checks.h"
 #include "ops/status/wording.h"
 
 namespace skerry::status {
 namespace {
 
-Finding gitops_finding(const Facts& facts, const std::string& kind, const Json& object) {
-  const Json& ready = api::find_condition(object, "Ready");
-  const std::string reason = json::str(ready, "reason"), name = object_name(object);
-  const std::string target = shell_word(name) + facts.commands.flags;
-  Finding finding{kind + "NotReady", kind + " " + name + " is not ready (" + reason + ")", json::str(ready, "message"),
-                  "See its objects", "skerry gitops status " + target};
-  if (kind == "Source") {
+Finding gitops_finding(const Facts& facts, const health::Cause& cause, const Json& object) {
+  if (!health::is_fault(cause.severity))
+    return finding_for(cause, "See its progress", "skerry gitops status" + facts.commands.flags);
+  const std::string reason = json::str(api::find_condition(object, "Ready"), "reason");
+  const std::string target = shell_word(object_name(object)) + facts.commands.flags;
+  Finding finding = finding_for(cause, "See its objects", "skerry gitops status " + target);
+  if (cause.kind == "Source") {
     finding.advice = "Check its URL and credentials";
     finding.command = facts.commands.kubectl + " describe sources.skerry.io " + object_arguments(object);
   } else if (reason == "SyncRequired" || reason == "PruneHeld") {
@@ -26,21 +27,10 @@ void check_gitops_objects(const Facts& facts, const std::string& kind, const Res
   if (!was_read(facts, objects, kind + "s", section) || objects->empty()) return;
   size_t ready = 0, suspended = 0;
   for (const Json& object : *objects) {
-    const std::string reason = json::str(api::find_condition(object, "Ready"), "reason");
-    const bool is_current =
-        json::integer(object, {"status", "observedGeneration"}) == json::integer(object, {"metadata", "generation"});
-    if (json::boolean(object, {"spec", "suspend"})) {
-      ++suspended;
-    } else if (!is_current || reason.empty() || reason == "Waiting" || reason == "Progressing") {
-      section.add({"Reconciling", kind + " " + object_name(object) + " is still being reconciled",
-                   is_current ? json::str(api::find_condition(object, "Ready"), "message") : "", "See its progress",
-                   "skerry gitops status" + facts.commands.flags},
-                  State::kUnknown);
-    } else if (api::condition_is_true(object, "Ready")) {
-      ++ready;
-    } else {
-      section.add(gitops_finding(facts, kind, object));
-    }
+    if (const auto cause = health::reconcile_cause(kind, object))
+      section.add(gitops_finding(facts, *cause, object), state_for(*cause));
+    else if (json::boolean(object, {"spec", "suspend"})) ++suspended;
+    else ++ready;
   }
   section.summarize(ratio(ready, objects->size(), kind + "s ready"));
   if (suspended > 0) section.summary += " (" + std::to_string(suspended) + " suspended)";
@@ -51,17 +41,17 @@ void check_fleet(const Facts& facts, Section& section) {
     for (const Json& fleet : *facts.fleets) {
       const std::string state = json::str(fleet, {"status", "state"}, "Pending");
       section.summarize("rollout " + state);
-      if (state == "Stopped" || state == "Failed")
-        section.add({"RolloutFailed", "The rollout to the sites did not complete",
-                     json::str(fleet, {"status", "message"}), "See its waves",
+      if (const auto cause = health::fleet_cause(fleet))
+        section.add({"RolloutFailed", cause->summary, cause->detail, "See its waves",
                      "skerry hub status" + facts.commands.flags});
     }
   }
   if (!was_read(facts, facts.sites, "sites", section)) return;
   for (const Json& site : *facts.sites)
-    if (json::str(site, {"status", "state"}) == "Degraded")
-      section.add({"SiteDegraded", "Site " + object_name(site) + " is degraded", json::str(site, {"status", "message"}),
-                   "See its report", facts.commands.kubectl + " describe sites.skerry.io " + object_arguments(site)});
+    if (const auto cause = health::site_cause(site))
+      section.add(finding_for(*cause, "See its report",
+                              facts.commands.kubectl + " describe sites.skerry.io " + object_arguments(site)),
+                  state_for(*cause));
 }
 
 void check_delivery_to_site(const Facts& facts, Section& section) {

@@ -34,6 +34,10 @@ std::string for_how_long(const std::string& timestamp, WallTime now) {
   return since && *since > WallTime() && *since <= now ? " for " + api::human_duration(now - *since) : "";
 }
 
+std::string for_how_long(const health::Cause& cause, WallTime now) {
+  return cause.since ? for_how_long(format_rfc3339(*cause.since), now) : "";
+}
+
 std::string ratio(size_t part, size_t total, const std::string& what) {
   return std::to_string(part) + "/" + std::to_string(total) + " " + what;
 }

@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "kube/health/cause.h"
 #include "lib/base/clock.h"
 #include "lib/json/json.h"
 
@@ -16,6 +17,7 @@ std::string object_name(const Json& object);
 std::string object_arguments(const Json& object);
 // " for 5m", or empty if `timestamp` is not an RFC 3339 time in the past.
 std::string for_how_long(const std::string& timestamp, WallTime now);
+std::string for_how_long(const health::Cause& cause, WallTime now);
 // "2/3 nodes ready"
 std::string ratio(size_t part, size_t total, const std::string& what);
 

@@ -18,10 +18,8 @@ std::string complaint_in_report(const Json& report) {
   const std::string name = json::str(others[0], "name");
   const std::string message = json::str(others[0], "message", json::str(others[0], "state"));
   for (const Json& cause : json::list_of(report, "causes")) {
-    const std::string subject = json::str(cause, "name");
-    const bool is_related =
-        json::str(cause, "kind") == "Pod" ? message.find(subject + ": ") != std::string::npos : subject == name;
-    if (is_related && cause.contains("log")) return name + ": " + message + last_log_line(cause);
+    if (is_about_application(cause, others[0]) && cause.contains("log"))
+      return name + ": " + message + last_log_line(cause);
   }
   return name + ": " + message;
 }

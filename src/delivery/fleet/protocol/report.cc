@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kube/health/cause.h"
 #include "lib/base/clock.h"
 
 namespace skerry::fleet {
@@ -52,9 +53,9 @@ void copy_reported_trouble(const Json& from, Json& to) {
 }
 
 void copy_reported_cause(const Json& from, Json& to) {
-  const std::string severity = json::str(from, "severity");
-  to["severity"] = severity == kCriticalCause || severity == kInfoCause ? severity : kWarningCause;
-  copy_report_texts(from, to, {"reason", "kind", "namespace", "name"}, kReportedName);
+  to["severity"] = health::severity_name(health::severity_of(from));
+  copy_report_time(from, to, "since");
+  copy_report_texts(from, to, {"reason", "kind", "namespace", "name", "application"}, kReportedName);
   copy_report_texts(from, to, {"message"}, kReportedCauseText);
   for (const std::string& line : json::strings(json::find(from, "log")))
     if (json::find(to, "log").size() < kReportedLogLines) to["log"].push_back(short_line(line, kReportedLogLine));
@@ -136,9 +137,19 @@ Json bounded_report(const Json& said) {
 }
 
 std::string health_of_site(const Json& report) {
-  const auto degrades = [](const Json& cause) { return json::str(cause, "severity") != kInfoCause; };
-  if (std::ranges::any_of(json::list_of(report, "causes"), degrades)) return kSiteDegraded;
-  return json::str(report, "health");
+  health::Severity worst = health::Severity::kInfo;
+  for (const Json& cause : json::list_of(report, "causes")) worst = std::min(worst, health::severity_of(cause));
+  const std::string of_revision = json::str(report, "health");
+  if (health::is_fault(worst) || of_revision == kSiteDegraded) return kSiteDegraded;
+  return worst == health::Severity::kUnknown ? kSiteUnknown : of_revision;
+}
+
+bool is_about_application(const Json& cause, const Json& application) {
+  const std::string name = json::str(application, "name"), subject = json::str(cause, "name");
+  if (cause.contains("application")) return json::str(cause, "application") == name;
+  // An older site names the pod only in the application's message.
+  if (json::str(cause, "kind") != "Pod") return subject == name;
+  return json::str(application, "message").find(subject + ": ") != std::string::npos;
 }
 
 }  // namespace skerry::fleet

@@ -4,7 +4,7 @@
 
 #include "delivery/fleet/protocol/report.h"
 #include "delivery/gitops/applications/names.h"
-#include "delivery/gitops/applications/pod_fault.h"
+#include "kube/health/pod_fault.h"
 #include "lib/base/strings.h"
 
 namespace skerry::fleet {
@@ -37,7 +37,7 @@ std::vector<std::string> secrets_used_by(const Json& pod) {
 Result<std::vector<std::string>> read_crash_log(client::AddOnContext& context, const Json& pod,
                                                 const LogFilter& filter) {
   std::vector<std::string> lines;
-  const auto fault = gitops::pod_fault(pod, context.clock.now());
+  const auto fault = health::pod_fault(pod, context.clock.now());
   if (!filter || !fault || fault->container.empty() || gitops::annotation_in(pod, "skerry.io/report-logs") == "false")
     return lines;
 

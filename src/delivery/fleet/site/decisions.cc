@@ -3,9 +3,9 @@
 #include "delivery/fleet/protocol/report.h"
 #include "delivery/fleet/waves/windows.h"
 #include "delivery/gitops/applications/names.h"
-#include "delivery/gitops/applications/pod_fault.h"
 #include "delivery/gitops/sources/sources.h"
 #include "kube/api/pod.h"
+#include "kube/health/reasons.h"
 
 namespace skerry::fleet {
 
@@ -22,8 +22,8 @@ std::optional<WallTime> closed_window(const Order& order, WallTime now) {
 }
 
 Delay delay_of(const Order& order, const std::vector<std::string>& applications, const SiteNow& site) {
-  if (!site.hold.why.empty() && !(order.returns && site.degraded)) return site.hold;
   if (site.applications.empty()) return {};
+  if (!site.hold.why.empty() && !(order.returns && site.degraded)) return site.hold;
   if (!order.confirmed && order.made < site.last_made)
     return {order.revision +
             " is older than what runs here: the hub may have been restored, or its clock set back. To apply it anyway: "
@@ -45,8 +45,11 @@ std::string_view application_verdict(const Json& application, const std::string&
   if (json::str(status, "revision") != revision ||
       json::integer(status, "observedGeneration") != json::integer(application, {"metadata", "generation"}))
     return kSiteProgressing;
-  if (api::condition_is_true(application, "Ready")) return kSiteHealthy;
   const std::string phase = json::str(status, "phase"), health = json::str(status, "health");
+  if (api::condition_is_true(application, "Ready")) {  // One that does not wait for its objects is ready regardless.
+    if (health == "Degraded" || health == "Missing") return kSiteDegraded;
+    return health == "Progressing" ? kSiteProgressing : kSiteHealthy;
+  }
   if (phase == "Progressing" || phase == "Waiting") return kSiteProgressing;
   const std::string sync = gitops::annotation_in(application, gitops::kSyncRequested);
   const bool is_retried = !sync.empty() && sync != json::str(status, "lastHandledSync");
@@ -64,7 +67,7 @@ bool InstalledApplication::has_failed() const {
 }
 
 bool InstalledApplication::lacks_image() const {
-  return has_failed() && is_about_health && gitops::fault::needs_network(cause);
+  return has_failed() && is_about_health && health::reason::needs_network(cause);
 }
 
 Json summarize_applications(const std::vector<InstalledApplication>& applications) {
@@ -89,7 +92,7 @@ bool may_be_due_to_node(const std::vector<InstalledApplication>& applications) {
   bool any = false;
   for (const InstalledApplication& application : applications) {
     if (application.state != kSiteDegraded) continue;
-    const bool lacks_pods = application.cause.empty() || application.cause == gitops::fault::kUnschedulable;
+    const bool lacks_pods = application.cause.empty() || application.cause == health::reason::kUnschedulable;
     if (!application.is_about_health || !lacks_pods) return false;
     any = true;
   }

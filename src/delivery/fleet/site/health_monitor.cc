@@ -7,10 +7,14 @@
 #include "delivery/fleet/protocol/report.h"
 #include "delivery/fleet/site/decisions.h"
 #include "delivery/gitops/applications/names.h"
-#include "delivery/gitops/applications/pod_fault.h"
+#include "delivery/gitops/sources/sources.h"
 #include "kube/api/pod.h"
 #include "kube/auth/certificates.h"
 #include "kube/auth/rotation.h"
+#include "kube/health/delivery.h"
+#include "kube/health/jobs.h"
+#include "kube/health/pod_fault.h"
+#include "kube/health/storage.h"
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
 
@@ -32,18 +36,54 @@ void add_cause(HealthMonitor::Assessment& out, std::optional<Cause> cause) {
   if (cause) out.causes.push_back(std::move(*cause));
 }
 
-bool is_failed_pull(const std::string& reason) {
-  namespace fault = gitops::fault;
-  return reason == fault::kImageNotFound || reason == fault::kRegistryUnreachable ||
-         reason == fault::kImagePullDenied || reason == fault::kImagePullFailed;
+void add_causes(HealthMonitor::Assessment& out, const Causes& causes) {
+  out.causes.insert(out.causes.end(), causes.begin(), causes.end());
+}
+
+std::string node_version(const Json& node) {
+  const std::string runtime = json::str(node, {"status", "nodeInfo", "containerRuntimeVersion"});
+  return runtime.substr(runtime.rfind('/') + 1);
+}
+
+// Leaves out the bulk of each object, because a site may keep thousands of Jobs.
+Json without_templates(const client::Cache& cache) {
+  Json objects = Json::array();
+  for (const api::ObjectPtr& stored : cache.all()) {
+    Json& object = objects.emplace_back(stored->json());
+    object["metadata"].erase("managedFields");
+    for (const char* key : {"template", "jobTemplate"}) object["spec"].erase(key);
+  }
+  return objects;
+}
+
+// The Application that has applied the object or one of its controllers, as a report names it. Empty if there is none.
+std::string application_of_object(client::AddOnContext& context, const api::Object& object, int max_owners = 3) {
+  const auto [ns, name] = api::split_key(gitops::annotation_in(object.json(), gitops::kApplicationMark));
+  if (!name.empty()) return reported_application_name(ns, name);
+  const api::OwnerReference* owner = object.meta().controller();
+  const api::ResourcePtr resource = owner ? context.catalog.find_kind(owner->api_version, owner->kind) : nullptr;
+  if (owner == nullptr || !resource || max_owners == 0) return "";
+  const auto found = context.client.get(resource->gvr(), object.meta().ns, owner->name);
+  return found ? application_of_object(context, **found, max_owners - 1) : "";
 }
 
 // The reason in `troubles`, which has the kubelet's names.
 std::string kubelet_reason(const std::string& reason) {
-  return gitops::fault::is_crash(reason) ? "CrashLoopBackOff" : is_failed_pull(reason) ? "ImagePullBackOff" : reason;
+  return health::reason::is_crash(reason)         ? "CrashLoopBackOff"
+         : health::reason::is_failed_pull(reason) ? "ImagePullBackOff"
+                                                  : reason;
 }
 
-void add_lifetime(std::vector<CertificateLifetime>& all, std::string name, std::string_view pem) {
+void add_trouble(HealthMonitor::Assessment& out, const Cause& cause, WallTime now) {
+  const bool is_due = !cause.may_be_brief || cause.since <= now - CauseTimer::kReportDelay;
+  if (!is_due || !health::is_fault(cause.severity)) return;
+  Json& trouble = out.fields["troubles"].emplace_back();
+  trouble["namespace"] = cause.ns;
+  trouble["name"] = cause.name;
+  trouble["reason"] = kubelet_reason(cause.reason);
+}
+
+void add_lifetime(std::vector<health::CertificateLifetime>& all, std::string name, std::string_view pem) {
   if (const auto info = auth::parse_certificate(pem))
     all.push_back({std::move(name), info->not_before, info->not_after});
 }
@@ -58,9 +98,15 @@ HealthMonitor::HealthMonitor(client::AddOnContext& context, LogFilter log_filter
       pods_(context.caches.of(api::kPods)),
       claims_(context.caches.of(api::kPersistentVolumeClaims)),
       applications_(context.caches.of(gitops::applications_gvr())),
+      sources_(context.caches.of(gitops::sources_gvr())),
+      deployments_(context.caches.of(api::kDeployments)),
+      services_(context.caches.of(api::kServices)),
+      jobs_(context.caches.of(api::kJobs)),
+      cron_jobs_(context.caches.of(api::kCronJobs)),
       api_endpoints_(context.client, context.prompt, api::kEndpointSlices, {"default", "", "metadata.name=kubernetes"}),
       tls_secrets_(context.client, context.prompt, api::kSecrets, {"", "", "type=kubernetes.io/tls"}) {
-  for (client::Cache* cache : {&nodes_, &pods_, &claims_, &applications_, &api_endpoints_, &tls_secrets_})
+  for (client::Cache* cache : {&nodes_, &pods_, &claims_, &applications_, &sources_, &deployments_, &services_, &jobs_,
+                               &cron_jobs_, &api_endpoints_, &tls_secrets_})
     cache->add_handler([this](const api::ObjectPtr&, const api::ObjectPtr&) { changed_(); });
 }
 
@@ -77,22 +123,25 @@ void HealthMonitor::stop() {
 
 HealthMonitor::Assessment HealthMonitor::assess(Causes of_hub_applications) {
   Assessment out{.causes = std::move(of_hub_applications)};
-  assess_nodes(out);
-  assess_pods(out);
   assess_local_applications(out);
-  for (const api::ObjectPtr& claim : claims_.all()) add_cause(out, claim_cause(claim->json()));
-  for (const api::ObjectPtr& plan : objects_of_optional_kind(upgrade_plans_resource()))
-    add_cause(out, upgrade_cause(plan->json()));
+  assess_pods(assess_nodes(out), out);
+  assess_workloads(out);
+  for (const api::ObjectPtr& claim : claims_.all()) add_cause(out, health::claim_cause(claim->json()));
+  for (const api::ObjectPtr& plan : objects_of_optional_kind("upgradeplans", out))
+    add_cause(out, health::upgrade_cause(plan->json()));
   assess_backups(out);
   assess_certificates(out);
-  sort_worst_first(out.causes);
+  recheck_at(out, timer_.update(out.causes, context_.clock.now()));
+  health::sort_worst_first(out.causes);
+  out.has_node_down = std::ranges::count(out.causes, health::reason::kNodeNotReady, &Cause::reason) > 0;
   add_logs_to_applications(out.causes);
   last_causes_ = out.causes;
   return out;
 }
 
 // The kind is watched once it is served. The list does not wait for that watch, so the first report is complete.
-std::vector<api::ObjectPtr> HealthMonitor::objects_of_optional_kind(const api::Gvr& gvr) {
+std::vector<api::ObjectPtr> HealthMonitor::objects_of_optional_kind(const std::string& resource, Assessment& out) {
+  const api::Gvr gvr{"skerry.io", "v1", resource};
   if (!context_.catalog.find(gvr)) return {};
   std::unique_ptr<client::Cache>& cache = optional_kinds_[gvr];
   if (!cache) {
@@ -100,11 +149,16 @@ std::vector<api::ObjectPtr> HealthMonitor::objects_of_optional_kind(const api::G
     cache->add_handler([this](const api::ObjectPtr&, const api::ObjectPtr&) { changed_(); });
     cache->start();
   }
-  return cache->synced() ? cache->all() : context_.client.list(gvr).value_or(api::List()).items;
+  if (cache->synced()) return cache->all();
+  const auto listed = context_.client.list(gvr);
+  if (listed) return listed->items;
+  add_cause(out, health::not_checked(resource, listed.error()));
+  return {};
 }
 
-void HealthMonitor::assess_nodes(Assessment& out) {
-  std::vector<Json> nodes;
+std::set<std::string> HealthMonitor::assess_nodes(Assessment& out) {
+  std::set<std::string> unreachable;
+  Json nodes = Json::array();
   for (const api::ObjectPtr& node : nodes_.all()) nodes.push_back(node->json());
   std::stable_partition(nodes.begin(), nodes.end(),
                         [](const Json& node) { return !api::condition_is_true(node, "Ready"); });
@@ -118,70 +172,64 @@ void HealthMonitor::assess_nodes(Assessment& out) {
       const int64_t others = json::integer(out.fields, {"versions", version});
       out.fields["versions"][version] = others + 1;
     }
-    std::optional<WallTime> recheck;
-    auto cause = node_cause(node, context_.clock.now(), recheck);
-    out.has_node_down = out.has_node_down || (cause && cause->severity == Severity::kCritical);
-    add_cause(out, std::move(cause));
-    recheck_at(out, recheck);
+    if (health::is_unreachable(node)) unreachable.insert(json::str(entry, "name"));
+    add_causes(out, health::node_causes(node));
   }
-  if (const auto slice = context_.client.get(api::kEndpointSlices, "default", "kubernetes"))
-    for (Cause& cause : server_causes((*slice)->json(), nodes)) out.causes.push_back(std::move(cause));
+  const auto slice = context_.client.get(api::kEndpointSlices, "default", "kubernetes");
+  if (slice) add_causes(out, health::server_causes((*slice)->json(), nodes));
+  else if (!slice.error().is(Reason::kNotFound)) add_cause(out, health::not_checked("servers", slice.error()));
+  return unreachable;
 }
 
 std::optional<HealthMonitor::KnownFault> HealthMonitor::steady_fault(const std::string& uid, const Json& pod,
-                                                                     const PodVerdict& verdict) const {
+                                                                     const health::PodVerdict& verdict) const {
   const MonoTime now = context_.clock.mono();
   if (const auto found = pod_faults_.find(uid); found != pod_faults_.end()) {
     const KnownFault& known = found->second;
     const std::string reason = verdict.cause ? verdict.cause->reason : "";
-    const bool is_same = reason == known.cause.reason ||
-                         (gitops::fault::is_crash(reason) && gitops::fault::is_crash(known.cause.reason));
+    const bool is_same = (reason == known.cause.reason && verdict.cause->severity == known.cause.severity) ||
+                         (health::reason::is_crash(reason) && health::reason::is_crash(known.cause.reason));
     if (is_same && now < known.since + kFaultRefresh) return known;
     // During each new attempt to pull, the pod's status says only that it is waiting.
-    const bool shows_no_error = reason.empty() || reason == gitops::fault::kImagePulling || reason == "PodNotReady";
-    if (is_failed_pull(known.cause.reason) && shows_no_error && json::str(pod, {"status", "phase"}) == "Pending" &&
-        !api::is_pod_deleting(pod))
+    const bool shows_no_error =
+        reason.empty() || reason == health::reason::kImagePulling || reason == health::reason::kNotReady;
+    if (health::reason::is_failed_pull(known.cause.reason) && shows_no_error &&
+        json::str(pod, {"status", "phase"}) == "Pending" && !api::is_pod_deleting(pod) && !health::is_ignored(pod))
       return known;
   }
   if (!verdict.cause) return std::nullopt;
   return KnownFault{*verdict.cause, now};
 }
 
-void HealthMonitor::assess_pods(Assessment& out) {
+void HealthMonitor::assess_pods(const std::set<std::string>& unreachable_nodes, Assessment& out) {
   int total = 0, ready = 0;
   size_t with_logs = 0;
   std::map<std::string, KnownFault> faults;
   std::set<std::string> reported;  // one pod stands for the replicas that have the same fault
   for (const api::ObjectPtr& object : pods_.all()) {
     const api::Meta& meta = object->meta();
-    if (!meta.deleting && gitops::is_plainly_healthy(*object)) {
+    const bool node_is_down = !unreachable_nodes.empty() && unreachable_nodes.contains(api::node_of_pod(*object));
+    if (!meta.deleting && !node_is_down && health::is_plainly_healthy(*object)) {
       ++total;
       ++ready;
       continue;
     }
     const Json pod = object->json();
-    const PodVerdict verdict = judge_pod(pod, context_.clock.now());
+    const health::PodVerdict verdict = health::judge_pod(pod, context_.clock.now(), node_is_down);
     recheck_at(out, verdict.recheck);
-    if (api::is_pod_active(pod)) {
+    if (verdict.should_run && api::is_pod_active(pod)) {
       ++total;
       ready += verdict.is_ready;
     }
     auto steady = steady_fault(meta.uid, pod, verdict);
-    if (!steady) continue;
+    if (!steady || steady->cause.reason == health::reason::kVolumeUnavailable) continue;  // Its claim reports that.
     KnownFault& fault = faults[meta.uid] = std::move(*steady);
     Cause& cause = fault.cause;
-    Json& trouble = out.fields["troubles"].emplace_back();
-    trouble["namespace"] = meta.ns;
-    trouble["name"] = meta.name;
-    trouble["reason"] = kubelet_reason(cause.reason);
+    add_trouble(out, cause, context_.clock.now());
     if (!reported.insert((meta.controller() ? meta.controller()->uid : meta.uid) + cause.reason).second) continue;
 
-    const bool has_log = gitops::fault::is_crash(cause.reason) || cause.reason == gitops::fault::kFailed;
-    if (has_log && with_logs++ < kPodsWithLogs && cause.log.empty() && fault.log_attempts < kLogAttempts) {
-      ++fault.log_attempts;
-      cause.log = read_crash_log(context_, pod, log_filter_).value_or(std::vector<std::string>());
-      if (cause.log.empty()) recheck_at(out, context_.clock.now() + seconds(2));
-    }
+    const bool has_log = health::reason::is_crash(cause.reason) || cause.reason == health::reason::kFailed;
+    if (has_log && with_logs++ < kPodsWithLogs) add_log(*object, fault, out);
     out.causes.push_back(cause);
   }
   pod_faults_ = std::move(faults);
@@ -189,10 +237,32 @@ void HealthMonitor::assess_pods(Assessment& out) {
   out.fields["pods"]["ready"] = ready;
 }
 
+void HealthMonitor::add_log(const api::Object& pod, KnownFault& fault, Assessment& out) {
+  if (!fault.cause.log.empty() || fault.log_attempts == kLogAttempts) return;
+  ++fault.log_attempts;
+  fault.cause.application = application_of_object(context_, pod);
+  fault.cause.log = read_crash_log(context_, pod.json(), log_filter_).value_or(std::vector<std::string>());
+  if (fault.cause.log.empty()) recheck_at(out, context_.clock.now() + seconds(2));
+}
+
+void HealthMonitor::assess_workloads(Assessment& out) {
+  for (const api::ObjectPtr& deployment : deployments_.all())
+    add_cause(out, health::deployment_cause(deployment->json()));
+  for (const api::ObjectPtr& service : services_.all()) add_cause(out, health::service_cause(service->json()));
+  add_causes(out, health::job_causes(without_templates(cron_jobs_), without_templates(jobs_), context_.clock.now()));
+}
+
+// So far, `out` has only the causes of the hub's Applications and of those that were generated from them.
 void HealthMonitor::assess_local_applications(Assessment& out) {
+  std::set<std::string> judged;
+  for (const Cause& cause : out.causes) judged.insert(api::make_key(cause.ns, cause.name));
+  for (const api::ObjectPtr& source : sources_.all())
+    if (auto cause = health::reconcile_cause("Source", source->json()); cause && health::is_fault(cause->severity))
+      add_cause(out, std::move(cause));
   for (const api::ObjectPtr& object : applications_.all()) {
     const api::Meta& meta = object->meta();
     if (meta.ns == gitops::kAdministratorsNamespace && api::find_label(meta.labels, kFromHub) != nullptr) continue;
+    if (judged.contains(object->key())) continue;
     const Json application = object->json();
     const Json& status = json::find(application, "status");
     if (application_verdict(application, json::str(status, "revision")) == kSiteDegraded)
@@ -203,7 +273,7 @@ void HealthMonitor::assess_local_applications(Assessment& out) {
 
 void HealthMonitor::assess_backups(Assessment& out) {
   std::vector<Json> schedules;
-  for (const api::ObjectPtr& schedule : objects_of_optional_kind(backup_schedules_resource()))
+  for (const api::ObjectPtr& schedule : objects_of_optional_kind("backupschedules", out))
     schedules.push_back(schedule->json());
   std::stable_partition(schedules.begin(), schedules.end(), [](const Json& schedule) {
     return json::boolean(schedule, {"status", "stale"});
@@ -212,7 +282,7 @@ void HealthMonitor::assess_backups(Assessment& out) {
     Json& entry = out.fields["backups"].emplace_back();
     for (const char* key : {"namespace", "name"}) entry[key] = json::find(schedule, {"metadata", key});
     for (const char* key : {"lastSuccessTime", "stale", "message"}) entry[key] = json::find(schedule, {"status", key});
-    add_cause(out, backup_cause(schedule));
+    add_cause(out, health::backup_cause(schedule));
   }
 }
 
@@ -229,19 +299,19 @@ void HealthMonitor::assess_certificates(Assessment& out) {
       for (const std::string name : names)
         add_lifetime(certificates_, name, os::read_file(context_.server_dir + "/tls/" + name + ".crt").value_or(""));
     for (const api::ObjectPtr& object : secrets)
-      if (const Json secret = object->json(); gitops::annotation_in(secret, "skerry.io/health") != "ignore")
+      if (const Json secret = object->json(); !health::is_ignored(secret))
         add_lifetime(certificates_, object->key(), base64_decode(json::str(secret, {"data", "tls.crt"})).value_or(""));
-    std::ranges::stable_sort(certificates_, {}, &CertificateLifetime::not_after);
+    std::ranges::stable_sort(certificates_, {}, &health::CertificateLifetime::not_after);
   }
   const WallTime now = context_.clock.now();
   std::stable_partition(certificates_.begin(), certificates_.end(),
-                        [&](const CertificateLifetime& one) { return one.is_expiring(now); });
-  for (const CertificateLifetime& certificate : certificates_) {
+                        [&](const health::CertificateLifetime& one) { return one.is_expiring(now); });
+  for (const health::CertificateLifetime& certificate : certificates_) {
     Json& entry = out.fields["certificates"].emplace_back();
     entry["name"] = certificate.name;
     entry["notAfter"] = format_rfc3339(certificate.not_after);
     entry["expiring"] = certificate.is_expiring(now);
-    add_cause(out, certificate_cause(certificate, now));
+    add_cause(out, health::certificate_cause(certificate, now));
   }
 }
 
@@ -249,10 +319,9 @@ void HealthMonitor::assess_certificates(Assessment& out) {
 void HealthMonitor::add_logs_to_applications(Causes& causes) const {
   for (Cause& cause : causes) {
     if (cause.reason != "ApplicationRolledBack") continue;
-    for (const Cause& earlier : last_causes_) {
-      const bool is_its_pod = earlier.kind == "Pod" && cause.message.find(earlier.name + ": ") != std::string::npos;
-      if (!earlier.log.empty() && (is_its_pod || earlier.message == cause.message)) cause.log = earlier.log;
-    }
+    cause.application = reported_application_name(cause.ns, cause.name);
+    for (const Cause& earlier : last_causes_)
+      if (!earlier.log.empty() && earlier.application == cause.application) cause.log = earlier.log;
   }
 }
 

@@ -7,11 +7,14 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "delivery/fleet/site/causes.h"
 #include "delivery/fleet/site/crash_logs.h"
+#include "kube/health/cluster.h"
+#include "kube/health/workloads.h"
 
 namespace skerry::fleet {
 
@@ -39,10 +42,13 @@ class HealthMonitor {
     int log_attempts = 0;
   };
 
-  std::vector<api::ObjectPtr> objects_of_optional_kind(const api::Gvr& gvr);
-  void assess_nodes(Assessment& out);
-  void assess_pods(Assessment& out);
-  std::optional<KnownFault> steady_fault(const std::string& uid, const Json& pod, const PodVerdict& verdict) const;
+  std::vector<api::ObjectPtr> objects_of_optional_kind(const std::string& resource, Assessment& out);
+  std::set<std::string> assess_nodes(Assessment& out);  // Returns the unreachable ones.
+  void assess_pods(const std::set<std::string>& unreachable_nodes, Assessment& out);
+  void add_log(const api::Object& pod, KnownFault& fault, Assessment& out);
+  void assess_workloads(Assessment& out);
+  std::optional<KnownFault> steady_fault(const std::string& uid, const Json& pod,
+                                         const health::PodVerdict& verdict) const;
   void assess_local_applications(Assessment& out);
   void assess_backups(Assessment& out);
   void assess_certificates(Assessment& out);
@@ -51,14 +57,15 @@ class HealthMonitor {
   client::AddOnContext& context_;
   const LogFilter log_filter_;
   const std::function<void()> changed_;
-  client::Cache &nodes_, &pods_, &claims_, &applications_;
+  client::Cache &nodes_, &pods_, &claims_, &applications_, &sources_, &deployments_, &services_, &jobs_, &cron_jobs_;
   client::Cache api_endpoints_, tls_secrets_;
   std::map<api::Gvr, std::unique_ptr<client::Cache>> optional_kinds_;
 
   std::map<std::string, KnownFault> pod_faults_;  // by UID
+  CauseTimer timer_;
   Causes last_causes_;
-  std::vector<CertificateLifetime> certificates_;  // those that expire first come first
-  std::vector<int64_t> certificates_read_from_;    // the revisions of the Secrets
+  std::vector<health::CertificateLifetime> certificates_;  // those that expire first come first
+  std::vector<int64_t> certificates_read_from_;            // the revisions of the Secrets
   MonoTime reread_certificates_{};
 };
 

@@ -6,6 +6,7 @@
 #include "delivery/fleet/site/decisions.h"
 #include "delivery/fleet/site/pull_retries.h"
 #include "delivery/fleet/site/report_pacer.h"
+#include "delivery/fleet/site/report_watchdog.h"
 #include "lib/json/yaml.h"
 
 namespace skerry::fleet::health_test {
@@ -13,97 +14,46 @@ namespace skerry::fleet::health_test {
 using namespace std::chrono_literals;
 
 Json yaml(const std::string& text) { return json::parse_yaml(text).value(); }
-Json object(const std::string& fields) { return yaml("{metadata: {namespace: shop, name: x}, " + fields + "}"); }
-std::string reason_of(const std::optional<Cause>& cause) { return cause ? cause->reason : ""; }
 WallTime noon() { return *parse_rfc3339("2030-01-01T12:00:00Z"); }
 
-TEST_CASE("causes: a pod may take a while to start, but not to crash") {
-  const Json unready =
-      object("status: {conditions: [{type: Ready, status: 'False', lastTransitionTime: '2030-01-01T12:00:00Z'}]}");
-  CHECK((judge_pod(unready, noon() + 1min).recheck == noon() + 5min));
-  CHECK(reason_of(judge_pod(unready, noon() + 1min).cause).empty());
-  CHECK(reason_of(judge_pod(unready, noon() + 5min).cause) == "PodNotReady");
-
-  const PodVerdict between_crashes = judge_pod(
-      object(
-          "status: {conditions: [{type: Ready, status: 'True'}], containerStatuses: [{name: c, restartCount: 2, state: "
-          "{running: {startedAt: '2030-01-01T12:00:00Z'}}, lastState: {terminated: {exitCode: 7}}}]}"),
-      noon());
-  CHECK(!between_crashes.is_ready);
-  CHECK(between_crashes.cause.value().message == "Pod shop/x: container c exited with code 7");
-
-  Json evicted = object("status: {phase: Failed, message: evicted}");
-  CHECK(reason_of(judge_pod(evicted, noon()).cause) == "PodFailed");
-  evicted["metadata"]["ownerReferences"] = yaml("[{kind: ReplicaSet}]");
-  CHECK(reason_of(judge_pod(evicted, noon()).cause).empty());
+TEST_CASE("cause timer: a cause keeps its start time, and one that may be brief is delayed") {
+  CauseTimer timer;
+  const Causes found{{.reason = "CrashLoop"}, {.reason = "Unschedulable", .since = noon() + 9h, .may_be_brief = true}};
+  Causes causes = found;
+  CHECK((timer.update(causes, noon()) == noon() + 30s));
+  CHECK(causes.size() == 1);
+  causes = found;
+  CHECK(!timer.update(causes, noon() + 30s));
+  REQUIRE(causes.size() == 2);
+  CHECK((causes[0].since == noon()));
 }
 
-TEST_CASE("causes: nodes and servers") {
-  const auto of_node = [](const std::string& conditions, WallTime now) {
-    std::optional<WallTime> recheck;
-    return reason_of(node_cause(object("status: {conditions: [" + conditions + "]}"), now, recheck));
+TEST_CASE("report watchdog: a hung datastore degrades the last report, and a stale report is unknown") {
+  struct SetClock final : Clock {
+    WallTime now() const override { return noon() + passed; }
+    MonoTime mono() const override { return MonoTime() + passed; }
+    seconds passed{0};
+  } clock;
+  Json probe, sent;
+  ReportWatchdog watchdog(
+      clock, 50s, [&] { return probe; }, [&](const std::string& report, const PlanFacts&) { sent = yaml(report); });
+  const auto health_after = [&](const std::string& answer) {
+    probe = yaml(answer);
+    watchdog.check();
+    return health_of_site(sent);
   };
-  const std::string starting = "{type: Ready, status: 'False', lastTransitionTime: '2030-01-01T12:00:00Z'}";
-  CHECK(of_node(starting, noon()).empty());
-  CHECK(of_node(starting, noon() + 1min) == "NodeNotReady");
-  CHECK(of_node("{type: Ready, status: Unknown}", noon()) == "NodeNotReady");
-  CHECK(of_node("{type: Ready, status: 'True'}, {type: DiskPressure, status: 'True'}", noon()) == "NodePressure");
-
-  const Causes down =
-      server_causes(yaml("{metadata: {annotations: {skerry.io/servers: 'https://[::1]:6443,https://[::2]:6443'}}, "
-                         "endpoints: [{addresses: ['::1']}]}"),
-                    {object("status: {addresses: [{address: '::2'}]}")});
-  REQUIRE(down.size() == 1);
-  CHECK(down[0].message.starts_with("Server x is down"));
-}
-
-TEST_CASE("causes: backups, upgrades and certificates") {
-  CHECK(reason_of(backup_cause(object("status: {state: Retrying, message: no bucket}"))).empty());
-  CHECK(reason_of(backup_cause(object("status: {state: Retrying, stale: true}"))) == "BackupStale");
-  CHECK(reason_of(backup_cause(object("status: {state: RestoreRequired}"))) == "BackupFailed");
-
-  const auto of_plan = [](const std::string& state) {
-    return reason_of(
-        upgrade_cause(object("apiVersion: skerry.io/v1, kind: UpgradePlan, status: {state: " + state + "}")));
-  };
-  CHECK(of_plan("Complete").empty());
-  CHECK(of_plan("Waiting") == "UpgradeInProgress");
-  CHECK(of_plan("Stopped") == "UpgradeStopped");
-
-  const auto of_certificate = [](int lifetime_days, int days_left) {
-    const WallTime end = noon() + std::chrono::days(days_left);
-    return reason_of(certificate_cause({"c", end - std::chrono::days(lifetime_days), end}, noon()));
-  };
-  CHECK(of_certificate(365, 31).empty());
-  CHECK(of_certificate(365, 29) == "CertificateExpiring");
-  CHECK(of_certificate(90, 29).empty());
-  CHECK(of_certificate(90, -1) == "CertificateExpired");
-}
-
-TEST_CASE("causes: a synchronous volume is a warning unless its missing copy is catching up") {
-  const auto cause_with = [](const std::string& conditions) {
-    return claim_cause(object("status: {conditions: [{type: Replicated, message: b Offline}" + conditions + "]}"));
-  };
-  CHECK(!cause_with(""));
-  CHECK(cause_with(", {type: Degraded, status: 'True', reason: Syncing}").value().severity == Severity::kInfo);
-  const std::string degraded = ", {type: Degraded, status: 'True', reason: CopyNotInSync}";
-  CHECK(reason_of(cause_with(degraded)) == "VolumeDegraded");
-  CHECK(cause_with(degraded).value().severity == Severity::kWarning);
-  const Cause last = cause_with(degraded + ", {type: LastCopy, status: 'True'}").value();
-  CHECK(last.reason == "VolumeLastCopy");
-  CHECK(last.message.ends_with("b Offline"));
-}
-
-TEST_CASE("causes: what explains other faults comes first") {
-  Causes causes{{Severity::kInfo, "ApplicationProgressing"},
-                {Severity::kWarning, "BackupStale"},
-                {Severity::kCritical, "ApplicationFailed"},
-                {Severity::kCritical, "CrashLoop"},
-                {Severity::kCritical, "ServerDown"}};
-  sort_worst_first(causes);
-  std::string order;
-  for (const Cause& cause : causes) order += cause.reason + " ";
-  CHECK(order == "ServerDown CrashLoop ApplicationFailed BackupStale ApplicationProgressing ");
+  const Json healthy = yaml("{tree: t, health: Healthy}");
+  watchdog.send(healthy, {});
+  CHECK(health_after("{seconds: 2}") == "Healthy");
+  CHECK(health_after("{seconds: 10}") == "Degraded");
+  CHECK(json::str(sent, "health") == "Healthy");  // The commit is not to blame.
+  watchdog.send(healthy, {});
+  CHECK(health_of_site(sent) == "Degraded");
+  CHECK(health_after("{}") == "Healthy");
+  clock.passed = 361s;
+  CHECK(health_after("{}") == "Unknown");
+  watchdog.send(healthy, {});
+  CHECK(health_after("{}") == "Healthy");
 }
 
 TEST_CASE("site: a node that is down excuses missing pods, but not a crash or a rejected object") {
@@ -142,17 +92,19 @@ TEST_CASE("report: the largest one fits into 8 kB with its worst cause, and boun
   CHECK(json::dump(bounded_report(report)) == json::dump(report));
 }
 
-TEST_CASE("report pacer: a new fault is urgent, its details are not, and flapping is slowed down") {
+TEST_CASE("report pacer: a new fault is urgent, its message follows soon, and flapping is slowed down") {
   const auto report = [](const std::string& health, const std::string& cause = "") {
     return yaml("{tree: t, health: " + health + ", causes: [" + cause + "]}");
   };
   ReportPacer pacer(50s);
   MonoTime now = MonoTime() + 1h;
   pacer.sent(report("Healthy"), now);
-  CHECK((pacer.due(report("Healthy", "{severity: Info}"), now) == now + 300s));
+  CHECK((pacer.due(report("Healthy", "{severity: Info}"), now) == now + 3s));
+  CHECK((pacer.due(yaml("{tree: t, health: Healthy, pods: {ready: 7}}"), now) == now + 300s));
+  CHECK((pacer.due(yaml("{tree: t, health: Healthy, applications: {others: [{message: a}]}}"), now) == now + 3s));
   CHECK((pacer.due(report("Healthy", "{reason: CrashLoop}"), now) == now));
   pacer.sent(report("Healthy", "{reason: CrashLoop, message: one}"), now);
-  CHECK((pacer.due(report("Healthy", "{reason: CrashLoop, message: two}"), now) == now + 300s));
+  CHECK((pacer.due(report("Healthy", "{reason: CrashLoop, message: two}"), now) == now + 3s));
 
   int sent = 0;
   for (int second = 0; second < 1000; ++second, now += 1s) {

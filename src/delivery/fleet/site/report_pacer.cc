@@ -24,6 +24,13 @@ Json urgent_part(const Json& report) {
   return urgent;
 }
 
+Json messages_in_report(const Json& report) {
+  Json messages;
+  messages.push_back(json::find(report, {"applications", "others"}));
+  for (const Json& cause : json::list_of(report, "causes")) messages.push_back(json::str(cause, "message"));
+  return messages;
+}
+
 }  // namespace
 
 ReportPacer::ReportPacer(seconds heartbeat)
@@ -32,17 +39,23 @@ ReportPacer::ReportPacer(seconds heartbeat)
 
 MonoTime ReportPacer::due(const Json& report, MonoTime now) const {
   const Json urgent = urgent_part(report);
-  if (urgent == urgent_) return next_period_;
+  if (urgent == urgent_) {
+    const MonoTime next_period = last_sent_ + period_;
+    if (messages_in_report(report) == messages_) return next_period;
+    return std::min<MonoTime>(next_period,
+                              std::max<MonoTime>(last_sent_ + kHubReportInterval, paid_until_ - kBurst / 2 * cost_));
+  }
   if (urgent["tree"] != json::find(urgent_, "tree")) return now;
   return std::max(now, paid_until_ - kBurst * cost_);
 }
 
 void ReportPacer::sent(const Json& report, MonoTime now) {
-  Json urgent = urgent_part(report);
+  Json urgent = urgent_part(report), messages = messages_in_report(report);
   if (urgent["tree"] != json::find(urgent_, "tree")) paid_until_ = now;  // a rollout waits for what follows
-  if (urgent != urgent_) paid_until_ = std::max(paid_until_, now) + cost_;
+  if (urgent != urgent_ || messages != messages_) paid_until_ = std::max(paid_until_, now) + cost_;
   urgent_ = std::move(urgent);
-  next_period_ = now + period_;
+  messages_ = std::move(messages);
+  last_sent_ = now;
 }
 
 }  // namespace skerry::fleet

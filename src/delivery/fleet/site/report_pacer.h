@@ -1,8 +1,8 @@
 // ReportPacer: when a site sends its report. Each report is a write at the hub, and traffic that may be metered. Pure.
 //
-// A change of revision or health, a new or ended fault and a node's new version are urgent. Details, such as messages
-// and counts, wait for the periodic report. A site whose health flaps uses up a burst, and then sends one report for
-// each heartbeat.
+// A change of revision or health, a new or ended fault and a node's new version are urgent. A changed message follows
+// after a few seconds, and counts wait for the periodic report. A site whose health flaps uses up a burst, and then
+// sends one report for each heartbeat. Messages may use only half of the burst, so that they never delay a fault.
 #pragma once
 
 #include <string>
@@ -24,8 +24,8 @@ class ReportPacer {
 
  private:
   const seconds period_, cost_;
-  Json urgent_;  // of the last report that was sent
-  MonoTime next_period_{}, paid_until_{};
+  Json urgent_, messages_;  // of the last report that was sent
+  MonoTime last_sent_{}, paid_until_{};
 };
 
 }  // namespace skerry::fleet

@@ -9,6 +9,7 @@
 #include "delivery/fleet/site/installer.h"
 #include "delivery/fleet/site/pull_retries.h"
 #include "delivery/fleet/site/report_pacer.h"
+#include "delivery/fleet/site/report_watchdog.h"
 #include "delivery/fleet/site/uplink.h"
 #include "delivery/gitops/own/chore.h"
 #include "kube/client/controller.h"
@@ -69,7 +70,8 @@ class RunningSite final : public client::AddOn, client::Reconciler {
               {gitops::kAdministratorsNamespace, "", std::string("metadata.name=") + kHoldMap}),
         uplink_(context, options_, store_,
                 {.ordered = [this](const Order& order, const tree::Tree* whole) { return note_order(order, whole); },
-                 .trouble_changed = [this] { note_trouble(); }}) {
+                 .trouble_changed = [this] { note_trouble(); }}),
+        watchdog_(clock_, options_.heartbeat, options_.probe_datastore, std::bind_front(&Uplink::tell, &uplink_)) {
     const auto changed = [this](const api::ObjectPtr&, const api::ObjectPtr&) {
       controller_.enqueue_after(kInstallKey, kGatherChanges);
     };
@@ -86,9 +88,11 @@ class RunningSite final : public client::AddOn, client::Reconciler {
     controller_.enqueue(kInstallKey);
     controller_.start();
     uplink_.start();
+    watchdog_.start();
   }
   void stop() override {
     if (options_.live_status) options_.live_status->clear();
+    watchdog_.stop();
     uplink_.stop();
     hold_.stop();
     controller_.stop();
@@ -131,6 +135,7 @@ class RunningSite final : public client::AddOn, client::Reconciler {
   HealthMonitor monitor_;
   client::Cache hold_;
   Uplink uplink_;
+  ReportWatchdog watchdog_;
 };
 
 Status RunningSite::note_order(const Order& order, const tree::Tree* whole) {
@@ -293,7 +298,7 @@ client::Outcome RunningSite::report() {
     auto facts = gather_plan_facts(client_, options_.pod_security);
     Json sent = report;
     if (!facts) sent["problem"] = facts.error().message;
-    uplink_.tell(json::dump(bounded_report(sent)), facts ? std::move(*facts) : PlanFacts());
+    watchdog_.send(sent, facts ? std::move(*facts) : PlanFacts());
   }
   std::chrono::nanoseconds wait = pacer_.due(report, clock_.mono()) - clock_.mono();
   if (assessment.recheck) wait = std::min(wait, *assessment.recheck - clock_.now());

@@ -27,6 +27,7 @@ struct SiteOptions {
   std::map<std::string, MakeSiteFeature> features{};  // the hub is told their names
   LogFilter log_filter{};                             // without one, reports have no log lines
   std::shared_ptr<LiveStatusSlot> live_status{};
+  std::function<Json()> probe_datastore{};  // see health::kDatastorePath
 };
 
 // ConfigMaps in kube-system. While the first is there and has a `reason`, the site takes nothing new, at most `until`.

@@ -3,6 +3,8 @@
 #include "delivery/gitops/applications/names.h"
 #include "kube/api/pod.h"
 #include "kube/api/volume_data.h"
+#include "kube/health/cluster.h"
+#include "kube/health/pod_fault.h"
 #include "lib/base/strings.h"
 
 namespace skerry::gitops {
@@ -88,14 +90,12 @@ Health pod_health(const Json& o) {
   const std::string phase = json::str(o, {"status", "phase"});
   if (phase == "Succeeded") return {};
   if (phase == "Failed") return given_up(json::str(o, {"status", "message"}, "it has failed"));
-  for (const char* list : {"initContainerStatuses", "containerStatuses"})
-    for (const Json& container : json::list_of(json::find(o, "status"), list)) {
-      const std::string reason = json::str(container, {"state", "waiting", "reason"});
-      if (reason == api::volume_data::kWaitingReason)
-        return {Health::kDegraded, json::str(container, {"state", "waiting", "message"})};
-      if (reason.ends_with("BackOff") || reason.find("Err") != std::string::npos)
-        return {Health::kDegraded, json::str(container, "name") + ": " + reason};
-    }
+  if (const auto fault = health::pod_fault(o)) {
+    const bool may_pass = fault->reason == health::reason::kRestarted ||
+                          fault->reason == health::reason::kImagePulling ||
+                          fault->reason == health::reason::kUnschedulable;
+    return {may_pass ? Health::kProgressing : Health::kDegraded, fault->message};
+  }
   return condition_is(o, "Ready", "True") ? Health() : on_its_way("it is not ready");
 }
 
@@ -149,16 +149,10 @@ Health conventional_health(const Json& o) {
 
 // Downloads, maintenance windows and trial runs take longer than any timeout that suits workloads.
 Health upgrade_plan_health(const Json& o) {
-  const Json& status = json::find(o, "status");
-  const std::string state = json::str(status, "state"), message = json::str(status, "message");
-  const std::string subject = "the upgrade to " + json::str(o, {"spec", "version"});
-  if (state == "Complete") return {};
-  if (state == "Stopped") return {Health::kDegraded, subject + " has stopped: " + message, true, kUpgradeStopped, true};
-  return {.state = Health::kProgressing,
-          .message = subject + " has reached " + std::to_string(json::integer(status, "upgraded")) + " of " +
-                     std::to_string(json::integer(status, "nodes")) + " nodes" +
-                     (message.empty() ? "" : "; " + message),
-          .has_no_timeout = true};
+  const auto cause = health::upgrade_cause(o);
+  if (!cause) return {};
+  if (health::is_fault(cause->severity)) return {Health::kDegraded, cause->detail, true, cause->reason, true};
+  return {.state = Health::kProgressing, .message = cause->detail, .has_no_timeout = true};
 }
 
 Health backup_schedule_health(const Json& o) {
@@ -199,7 +193,7 @@ const char* Health::name() const {
 
 Health health_of(const Json& object) {
   if (!json::find(object, {"metadata", "deletionTimestamp"}).is_null()) return on_its_way("it is being deleted");
-  if (annotation_in(object, "skerry.io/health") == "ignore") return {};
+  if (health::is_ignored(object)) return {};
   const Json& status = json::find(object, "status");  // a Rollout writes the number as text
   const int64_t seen =
       parse_int(json::str(status, "observedGeneration")).value_or(json::integer(status, "observedGeneration"));

@@ -7,14 +7,12 @@
 
 namespace skerry::gitops {
 
-inline constexpr char kUpgradeStopped[] = "UpgradeStopped";
-
 struct Health {
   enum State { kHealthy, kPaused, kProgressing, kMissing, kDegraded };  // each worse than the one before
   State state = kHealthy;
   std::string message{};
   bool final = false;  // degraded, and waiting will not help
-  // Names the cause for programs, where it is known: a reason of pod_fault.h, or kUpgradeStopped.
+  // Names the cause for programs, where it is known: a reason of kube/health/reasons.h.
   std::string reason{};
   // Its controller decides when it has failed, so the Application's timeout does not apply.
   bool has_no_timeout = false;

@@ -3,9 +3,10 @@
 #include <algorithm>
 
 #include "delivery/gitops/applications/pass.h"
-#include "delivery/gitops/applications/pod_fault.h"
 #include "kube/api/pod.h"
 #include "kube/api/selector.h"
+#include "kube/health/cause.h"
+#include "kube/health/pod_fault.h"
 #include "lib/base/duration.h"
 
 namespace skerry::gitops {
@@ -28,25 +29,25 @@ bool is_pod_of(const api::Object& pod, const ObjectId& workload) {
   return owner->kind == "ReplicaSet" && owner->name.substr(0, owner->name.rfind('-')) == workload.name;
 }
 
-}  // namespace
-
 // The pods that may have a fault, newest first. An account that may not list pods sees none.
-std::vector<Json> ApplicationPass::doubtful_pods(const Json& workload) {
+Result<std::vector<Json>> list_doubtful_pods(const Json& workload, client::Client& client, Interests& interests,
+                                             const std::string& application) {
+  std::vector<Json> pods;
   const ObjectId id = ObjectId::of(workload);
-  if (id.is("", "Pod")) return {workload};
-  if (!controls_pods_itself(id) && !controls_replica_sets(id)) return {};
+  if (id.is("", "Pod")) return std::vector<Json>(1, workload);
+  if (!controls_pods_itself(id) && !controls_replica_sets(id)) return pods;
   const auto selector = api::LabelSelector::from_json(json::find(workload, {"spec", "selector"}));
-  if (!selector || selector->matches_nothing()) return {};
+  if (!selector || selector->matches_nothing()) return pods;
   api::Options options;
   options.label_selector = selector->to_string();
-  const auto listed = account_.client().list(api::kPods, id.ns, options);
-  if (!listed) return {};
+  const auto listed = client.list(api::kPods, id.ns, options);
+  if (!listed && listed.error().is(Reason::kForbidden)) return pods;
+  if (!listed) return listed.error();
 
-  std::vector<Json> pods;
   for (const api::ObjectPtr& pod : listed->items) {
     if (!is_pod_of(*pod, id)) continue;
-    shared_.interests.note(api::make_key(self_.ns, self_.name), api::kPods, pod->key());
-    if (is_plainly_healthy(*pod)) continue;
+    interests.note(application, api::kPods, pod->key());
+    if (health::is_plainly_healthy(*pod)) continue;
     // Other controllers replace a pod that has failed, as after an eviction.
     if (id.is("batch", "Job") || api::phase_of_pod(*pod) != "Failed") pods.push_back(pod->json());
   }
@@ -56,23 +57,31 @@ std::vector<Json> ApplicationPass::doubtful_pods(const Json& workload) {
   return pods;
 }
 
+}  // namespace
+
 Health ApplicationPass::with_pod_faults(const Json& live, Health health) {
   const ObjectId id = ObjectId::of(live);
   const bool is_complete = id.is("batch", "Job") && health.state == Health::kHealthy;
-  if (is_complete || health.state == Health::kPaused || annotation_in(live, "skerry.io/health") == "ignore")
-    return health;
+  if (is_complete || health.state == Health::kPaused || health::is_ignored(live)) return health;
   const WallTime now = shared_.context.clock.now();
-  for (const Json& pod : doubtful_pods(live)) {
-    const auto found = pod_fault(pod, now);
+  const auto pods = list_doubtful_pods(live, account_.client(), shared_.interests, api::make_key(self_.ns, self_.name));
+  if (!pods) {
+    retry_ = true;
+    if (health.state != Health::kHealthy) return health;
+    return {Health::kProgressing, "cannot read its pods: " + pods.error().message, false, health::reason::kNotChecked};
+  }
+  for (const Json& pod : *pods) {
+    const auto found = health::pod_fault(pod, now);
     // The workload's own status names the claim.
-    if (!found || found->reason == fault::kVolumeUnavailable) continue;
+    if (!found || found->reason == health::reason::kVolumeUnavailable) continue;
     if (found->until) again_in(*found->until - now);
     const std::string subject = id.is("", "Pod") ? "" : "pod " + json::str(pod, {"metadata", "name"}) + ": ";
     // The count of pods says how many have found a node. With other faults it may change at each restart.
-    const bool adds_to_fault = health.state == Health::kDegraded || found->reason == fault::kUnschedulable;
+    const bool adds_to_fault = health.state == Health::kDegraded || found->reason == health::reason::kUnschedulable;
     const bool keeps_message = adds_to_fault && !health.message.empty() && !id.is("", "Pod");
     health.message = (keeps_message ? health.message + "; " : "") + subject + found->message;
-    health.state = std::max(health.state, fault::is_crash(found->reason) ? Health::kDegraded : Health::kProgressing);
+    health.state =
+        std::max(health.state, health::reason::is_crash(found->reason) ? Health::kDegraded : Health::kProgressing);
     health.reason = found->reason;
     break;
   }

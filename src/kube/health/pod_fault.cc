@@ -1,12 +1,14 @@
-#include "delivery/gitops/applications/pod_fault.h"
+#include "kube/health/pod_fault.h"
 
 #include <algorithm>
 
-#include "delivery/gitops/applications/names.h"
 #include "kube/api/pod.h"
+#include "kube/api/pod_conditions.h"
 #include "kube/api/volume_data.h"
+#include "kube/health/cause.h"
+#include "kube/health/older_nodes.h"
 
-namespace skerry::gitops {
+namespace skerry::health {
 namespace {
 
 // A container that exits after a longer run is not in a crash loop.
@@ -30,43 +32,29 @@ std::string describe_exit(const Json& exit) {
   return "exited with code " + code;
 }
 
-// The kubelet API has one reason for all failed pulls, so the cause is in the message.
-PodFault failed_pull(const std::string& image, const std::string& waiting_reason, const std::string& message) {
-  if (waiting_reason == "ErrImageNeverPull")
-    return {fault::kImageNotFound, "image not found: " + image + " is not on the node, and its pull policy is Never"};
-  // The error of the last endpoint comes first, and then those of the mirrors that were tried before it.
-  const std::string error = message.substr(0, message.find("; before, ")), of_mirrors = message.substr(error.size());
-  const bool mirror_lacks_it = mentions(of_mirrors, ": not found");
-  // A registry without TLS is configured as its own mirror, and the attempt with TLS then fails.
-  const bool is_own_mirror = mentions(of_mirrors, "; before, " + image.substr(0, image.find('/')) + ": ");
-  if (error.ends_with(": not found") || (mirror_lacks_it && is_own_mirror))
-    return {fault::kImageNotFound, "image not found: " + image};
-  if (mentions(error, "pull access denied") || mentions(error, "failed to authorize: the registry"))
-    return {fault::kImagePullDenied, "image not found or access denied: " + image};
-
-  const bool got_no_response =
-      (mentions(error, "GET http") || mentions(error, "HEAD http")) && !mentions(error, "certificate");
-  if (got_no_response || (mentions(error, "unexpected status") && mentions(error, ": 50")))
-    return {fault::kRegistryUnreachable, "registry unreachable: cannot pull " + image + " (" +
-                                             error.substr(error.rfind(": ") + 2) + ")" +
-                                             (mirror_lacks_it ? "; image not found on its mirror" : "")};
-  const size_t after_reference = error.rfind("\": ");
-  const std::string detail = after_reference == std::string::npos ? error : error.substr(after_reference + 3);
-  return {fault::kImagePullFailed, "cannot pull " + image + ": " + detail};
+// The kubelet API has one reason for all failed pulls, so the node publishes the cause in a condition.
+PodFault pull_fault(const Json& pod, const std::string& image, const std::string& message) {
+  if (const Json& published = api::find_condition(pod, api::kImagePullCondition); !published.is_null())
+    return {json::str(published, "reason"), json::str(published, "message")};
+  const FailedPull pull = older_nodes::failed_pull(image, message);
+  return {pull.reason, pull.describe(image)};
 }
 
-std::optional<PodFault> waiting_fault(const Json& container) {
+std::optional<PodFault> waiting_fault(const Json& pod, const Json& container) {
   const Json& waiting = json::find(container, {"state", "waiting"});
   const std::string reason = json::str(waiting, "reason"), message = json::str(waiting, "message");
   const std::string image = json::str(container, "image");
   for (const char* usual : {"", "ContainerCreating", "PodInitializing", "CrashLoopBackOff", "RestartingAllContainers"})
     if (reason == usual) return std::nullopt;
-  if (reason == api::volume_data::kWaitingReason) return PodFault{fault::kVolumeUnavailable, message};
+  if (reason == api::volume_data::kWaitingReason) return PodFault{reason::kVolumeUnavailable, message};
   if (reason == "WaitingForCheapHours" || reason == "UplinkBudgetUsedUp")
-    return PodFault{fault::kImagePulling, "the pull of " + image + " is postponed: " + message};
-  if (reason.starts_with("ErrImage") || reason == "ImagePullBackOff") return failed_pull(image, reason, message);
-  return PodFault{fault::kCannotStart, "container " + json::str(container, "name") + " cannot start (" + reason + ")" +
-                                           (message.empty() ? "" : ": " + message)};
+    return PodFault{reason::kImagePulling, "the pull of " + image + " is postponed: " + message};
+  if (reason == "ErrImageNeverPull")
+    return PodFault{reason::kImageNotFound,
+                    "image not found: " + image + " is not on the node, and its pull policy is Never"};
+  if (reason == "ErrImagePull" || reason == "ImagePullBackOff") return pull_fault(pod, image, message);
+  return PodFault{reason::kCannotStart, "container " + json::str(container, "name") + " cannot start (" + reason + ")" +
+                                            (message.empty() ? "" : ": " + message)};
 }
 
 // `may_finish`: the container is not restarted if it exits with code 0.
@@ -76,21 +64,22 @@ std::optional<PodFault> exit_fault(const Json& pod, const Json& container, bool 
   const Json& exit = json::find(container, {has_exited ? "state" : "lastState", "terminated"});
   const std::string reason = json::str(exit, "reason"), name = json::str(container, "name");
   const bool succeeded = json::integer(exit, "exitCode") == 0;
+  const bool backs_off = json::str(state, {"waiting", "reason"}) == "CrashLoopBackOff";
+  if (backs_off && exit.is_null()) return PodFault{reason::kCrashLoop, "container " + name + " is backing off", name};
   // A container whose exit is unknown ended with its node.
   if (exit.is_null() || reason.ends_with("Unknown") || (succeeded && may_finish)) return std::nullopt;
 
-  PodFault found{reason == "OOMKilled" ? fault::kOomKilled : fault::kCrashLoop,
+  PodFault found{reason == "OOMKilled" ? reason::kOomKilled : reason::kCrashLoop,
                  "container " + name + " " + describe_exit(exit), name, is_running};
   if (api::is_pod_terminal(pod) || json::str(pod, {"spec", "restartPolicy"}) == "Never") {
-    found.reason = fault::kFailed;
+    found.reason = reason::kFailed;
     return found;
   }
   const int64_t exits = json::integer(container, "restartCount") + (is_running ? 0 : 1);
   const auto run = reason == "StartError" ? seconds(0) : time_field(exit, "finishedAt") - time_field(exit, "startedAt");
-  const bool is_loop =
-      json::str(state, {"waiting", "reason"}) == "CrashLoopBackOff" || (exits > 1 && run < kLongestRunOfCrashLoop);
+  const bool is_loop = backs_off || (exits > 1 && run < kLongestRunOfCrashLoop);
   if (!is_loop && (succeeded || run >= kLongestRunOfCrashLoop)) return std::nullopt;
-  if (!is_loop) found.reason = fault::kRestarted;
+  if (!is_loop) found.reason = reason::kRestarted;
   if (!is_running) return found;
   const WallTime started = time_field(json::find(state, "running"), "startedAt");
   found.until = started + kRecoveryMargin + (is_loop ? 2 * run : seconds(0));
@@ -109,7 +98,7 @@ std::optional<PodFault> pull_in_progress(const Json& pod, WallTime now) {
     if (json::boolean(container, "ready")) continue;
     const Json& waiting = json::find(container, {"state", "waiting"});
     if (waiting.is_object() && !waiting.contains("message") && json::str(container, "imageID").empty())
-      return PodFault{fault::kImagePulling, "waiting for image " + json::str(container, "image")};
+      return PodFault{reason::kImagePulling, "waiting for image " + json::str(container, "image")};
     if (!is_initialized) break;  // the next init container waits for this one
   }
   return std::nullopt;
@@ -126,27 +115,27 @@ bool is_sidecar_of(const Json& pod, const std::string& name) {
 std::optional<PodFault> pod_fault(const Json& pod, WallTime now) {
   const Json& status = json::find(pod, "status");
   const std::string phase = json::str(status, "phase");
-  if (phase == "Succeeded" || api::is_pod_deleting(pod) || annotation_in(pod, "skerry.io/health") == "ignore")
-    return std::nullopt;
-  if (phase == "Failed" && status.contains("message")) return PodFault{fault::kFailed, json::str(status, "message")};
+  if (phase == "Succeeded" || api::is_pod_deleting(pod) || is_ignored(pod)) return std::nullopt;
+  if (phase == "Failed" && status.contains("message")) return PodFault{reason::kFailed, json::str(status, "message")};
 
   const bool restarts_always = json::str(pod, {"spec", "restartPolicy"}, "Always") == "Always";
   std::optional<PodFault> restarted;
   for (const bool init : {true, false})
     for (const Json& container : json::list_of(status, init ? "initContainerStatuses" : "containerStatuses")) {
       const bool may_finish = init ? !is_sidecar_of(pod, json::str(container, "name")) : !restarts_always;
-      auto found = waiting_fault(container);
+      auto found = waiting_fault(pod, container);
       if (!found) found = exit_fault(pod, container, may_finish, now);
-      if (found && found->reason != fault::kRestarted) return found;
+      if (found && found->reason != reason::kRestarted) return found;
       if (found) restarted = std::move(found);
     }
   if (restarted) return restarted;
-  if (phase == "Failed") return PodFault{fault::kFailed, "it has failed"};
+  if (phase == "Failed") return PodFault{reason::kFailed, "it has failed"};
 
   const Json& scheduled = api::find_condition(pod, "PodScheduled");
   if (json::str(scheduled, "reason") != "Unschedulable") return pull_in_progress(pod, now);
   const std::string message = json::str(scheduled, "message");
-  return PodFault{fault::kUnschedulable, "it cannot be scheduled: " + message.substr(0, message.find(" preemption: "))};
+  return PodFault{reason::kUnschedulable,
+                  "it cannot be scheduled: " + message.substr(0, message.find(" preemption: "))};
 }
 
 bool is_plainly_healthy(const api::Object& pod) {
@@ -155,4 +144,4 @@ bool is_plainly_healthy(const api::Object& pod) {
   return mentions(text, R"("status":"True","type":"Ready")") && !mentions(text, R"("lastState":{"terminated")");
 }
 
-}  // namespace skerry::gitops
+}  // namespace skerry::health

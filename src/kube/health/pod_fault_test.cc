@@ -1,10 +1,10 @@
-#include "delivery/gitops/applications/pod_fault.h"
+#include "kube/health/pod_fault.h"
 
 #include <doctest/doctest.h>
 
 #include "lib/json/yaml.h"
 
-namespace skerry::gitops {
+namespace skerry::health {
 namespace {
 
 WallTime at_minute(const std::string& minute_and_second) {
@@ -60,7 +60,14 @@ TEST_CASE("pod_fault: only repeated, short runs are a crash loop") {
             .empty());
 }
 
-TEST_CASE("pod_fault: a failed pull is named by its cause") {
+TEST_CASE("pod_fault: the cause that a node publishes counts, whatever the message says") {
+  Json pod = pod_with_container("state: {waiting: {reason: ErrImagePull, message: 'GET http://r: not found'}}");
+  pod["status"]["conditions"] =
+      json::parse_yaml("[{type: skerry.io/ImagePullFailed, reason: ImagePullDenied, message: denied}]").value();
+  CHECK(fault_as_text(pod) == "ImagePullDenied: denied");
+}
+
+TEST_CASE("pod_fault: the failed pull of an older node is classified by its message") {
   const std::pair<std::string, std::string> cases[] = {
       {"not found", "ImageNotFound: image not found: db:1"},
       {"not found; before, mirror: GET https://mirror/v2/: EOF", "ImageNotFound: image not found: db:1"},
@@ -105,4 +112,4 @@ TEST_CASE("pod_fault: a ready pod that has restarted is not plainly healthy") {
 }
 
 }  // namespace
-}  // namespace skerry::gitops
+}  // namespace skerry::health

@@ -1,0 +1,151 @@
+#include <doctest/doctest.h>
+
+#include "kube/api/autonomy.h"
+#include "kube/health/cluster.h"
+#include "kube/health/jobs.h"
+#include "kube/health/storage.h"
+#include "kube/health/workloads.h"
+#include "lib/json/yaml.h"
+
+namespace skerry::health::cause_test {
+
+using namespace std::chrono_literals;
+
+Json yaml(const std::string& text) { return json::parse_yaml(text).value(); }
+Json object(const std::string& fields) { return yaml("{metadata: {namespace: shop, name: x}, " + fields + "}"); }
+std::string reason_of(const std::optional<Cause>& cause) { return cause ? cause->reason : ""; }
+WallTime noon() { return *parse_rfc3339("2030-01-01T12:00:00Z"); }
+std::string reasons_of(const Causes& causes) {
+  std::string reasons;
+  for (const Cause& cause : causes) reasons += (reasons.empty() ? "" : " ") + cause.reason;
+  return reasons;
+}
+
+TEST_CASE("causes: a pod may take a while to start, but not to crash") {
+  const Json unready = yaml("metadata: {creationTimestamp: '2030-01-01T12:00:00Z'}");
+  CHECK((judge_pod(unready, noon() + 1min).recheck == noon() + 2min));
+  CHECK(reason_of(judge_pod(unready, noon() + 1min).cause).empty());
+  CHECK(reason_of(judge_pod(unready, noon() + 2min).cause) == "PodNotReady");
+
+  const PodVerdict between_crashes = judge_pod(
+      object(
+          "status: {conditions: [{type: Ready, status: 'True'}], containerStatuses: [{name: c, restartCount: 2, state: "
+          "{running: {startedAt: '2030-01-01T12:00:00Z'}}, lastState: {terminated: {exitCode: 7}}}]}"),
+      noon());
+  CHECK(!between_crashes.is_ready);
+  CHECK(between_crashes.cause.value().message() == "Pod shop/x: container c exited with code 7");
+
+  Json evicted = object("status: {phase: Failed, message: evicted}");
+  CHECK(reason_of(judge_pod(evicted, noon()).cause) == "PodFailed");
+  evicted["metadata"]["ownerReferences"] = yaml("[{kind: ReplicaSet}]");
+  CHECK(reason_of(judge_pod(evicted, noon()).cause).empty());
+}
+
+TEST_CASE("causes: nodes and servers") {
+  const auto of_node = [](const std::string& conditions) {
+    return node_causes(object("status: {conditions: [" + conditions + "]}"));
+  };
+  const std::string ready = "{type: Ready, status: 'True'}", pressure = ", {type: DiskPressure, status: 'True'}";
+  CHECK(of_node(ready).empty());
+  CHECK(of_node("").at(0).may_be_brief);
+  CHECK(reasons_of(of_node("{type: Ready, status: Unknown}" + pressure)) == "NodeNotReady");
+  CHECK(reasons_of(of_node(ready + pressure)) == "NodePressure");
+  CHECK(reasons_of(of_node(ready + ", {type: HostDegraded, reason: PodNetworkFault}")) == "PodNetworkFault");
+
+  const Causes down =
+      server_causes(yaml("{metadata: {annotations: {skerry.io/servers: 'https://[::1]:6443,https://[::2]:6443'}}, "
+                         "endpoints: [{addresses: ['::1']}]}"),
+                    Json::array({object("status: {addresses: [{address: '::2'}]}")}));
+  REQUIRE(down.size() == 1);
+  CHECK(down[0].message().starts_with("Server x is down"));
+}
+
+TEST_CASE("causes: backups, upgrades and certificates") {
+  CHECK(reason_of(backup_cause(object("status: {state: Retrying, message: no bucket}"))).empty());
+  CHECK(reason_of(backup_cause(object("status: {state: Retrying, stale: true}"))) == "BackupStale");
+  CHECK(reason_of(backup_cause(object("status: {state: RestoreRequired}"))) == "BackupFailed");
+
+  const auto of_plan = [](const std::string& state) {
+    return reason_of(
+        upgrade_cause(object("apiVersion: skerry.io/v1, kind: UpgradePlan, status: {state: " + state + "}")));
+  };
+  CHECK(of_plan("Complete").empty());
+  CHECK(of_plan("Waiting") == "UpgradeInProgress");
+  CHECK(of_plan("Stopped") == "UpgradeStopped");
+
+  const auto of_certificate = [](int lifetime_days, int days_left) {
+    const WallTime end = noon() + std::chrono::days(days_left);
+    return reason_of(certificate_cause({"c", end - std::chrono::days(lifetime_days), end}, noon()));
+  };
+  CHECK(of_certificate(365, 31).empty());
+  CHECK(of_certificate(365, 29) == "CertificateExpiring");
+  CHECK(of_certificate(90, 29).empty());
+  CHECK(of_certificate(90, -1) == "CertificateExpired");
+}
+
+TEST_CASE("causes: a synchronous volume is a warning unless its missing copy is catching up") {
+  const auto cause_with = [](const std::string& conditions) {
+    return claim_cause(object("status: {conditions: [{type: Replicated, message: b Offline}" + conditions + "]}"));
+  };
+  CHECK(!cause_with(""));
+  CHECK(cause_with(", {type: Degraded, status: 'True', reason: Syncing}").value().severity == Severity::kInfo);
+  const std::string degraded = ", {type: Degraded, status: 'True', reason: CopyNotInSync}";
+  CHECK(reason_of(cause_with(degraded)) == "VolumeDegraded");
+  CHECK(cause_with(degraded).value().severity == Severity::kWarning);
+  const Cause last = cause_with(degraded + ", {type: LastCopy, status: 'True'}").value();
+  CHECK(last.reason == "VolumeLastCopy");
+  CHECK(last.message().ends_with("b Offline"));
+}
+
+TEST_CASE("causes: what explains other faults comes first") {
+  Causes causes{{Severity::kInfo, "ApplicationProgressing"},
+                {Severity::kWarning, "BackupStale"},
+                {Severity::kCritical, "ApplicationFailed"},
+                {Severity::kCritical, "CrashLoop"},
+                {Severity::kCritical, "ServerDown"}};
+  sort_worst_first(causes);
+  CHECK(reasons_of(causes) == "ServerDown CrashLoop ApplicationFailed BackupStale ApplicationProgressing");
+}
+
+TEST_CASE("causes: a CronJob is failing from a failed run until a success, with or without its Jobs") {
+  const std::string ran = "lastScheduleTime: '2030-01-01T11:00:00Z'", runs = ran + ", active: [{}]";
+  const std::string owned = "metadata: {ownerReferences: [{uid: c, controller: true}]";
+  const std::string failure =
+      "status: {conditions: [{type: Failed, status: 'True', lastTransitionTime: '2030-01-01T10:01:00Z'}]}";
+  const std::string marked = "{" + owned + ", annotations: {" + kFailingSince + ": '2030-01-01T10:00:00Z'}}}";
+  const struct {
+    std::string status, jobs, reasons;
+  } cases[] = {
+      {"", "", ""},
+      {runs, "", ""},
+      {ran, "", "CronJobFailed"},
+      {ran + ", lastSuccessfulTime: '2030-01-01T11:00:00Z'", "", ""},
+      {ran + ", lastSuccessfulTime: '2030-01-01T10:00:00Z'", "", "CronJobFailed"},
+      {runs, "{" + owned + "}, " + failure + "}", "CronJobFailed"},
+      {runs, marked, "CronJobFailed"},
+      {runs, marked + ", {" + owned + "}, status: {completionTime: '2030-01-01T11:30:00Z'}}", ""},
+      {runs, "{" + owned + "}, status: {startTime: '2030-01-01T11:00:00Z'}}", "JobCannotStart"},
+      {runs, "{" + owned + "}, status: {startTime: '2030-01-01T11:00:00Z', active: 1}}", ""},
+      {"", "{" + failure + "}", "JobFailed"},
+      {"", "{metadata: {annotations: {skerry.io/application: a/b}}, " + failure + "}", ""},
+  };
+  for (const auto& row : cases) {
+    const Json cron_jobs = yaml("[{metadata: {uid: c}, status: {" + row.status + "}}]");
+    CHECK_MESSAGE(reasons_of(job_causes(cron_jobs, yaml("[" + row.jobs + "]"), noon())) == row.reasons, row.status,
+                  row.jobs);
+  }
+  CHECK(job_causes(yaml("[{spec: {suspend: true}, status: {" + ran + "}}]"), Json::array(), noon()).empty());
+}
+
+TEST_CASE("older nodes: the fencing deadline is read from the message only if the data is absent or stale") {
+  Json status = yaml(
+      "conditions: [{type: skerry.io/SelfFencing, status: 'True', message: any words}, "
+      "{type: skerry.io/FencingDeadline, reason: 80s, message: any words}]");
+  CHECK((api::promise_in(status) == 80s));
+  status["conditions"][0]["message"] = "Without its server the node stops this pod within 13m0s";
+  CHECK((api::promise_in(status) == 780s));
+  status["conditions"].erase(0);
+  CHECK(!api::promise_in(status));
+}
+
+}  // namespace skerry::health::cause_test

@@ -1,0 +1,126 @@
+#include "kube/health/cluster.h"
+
+#include <algorithm>
+#include <set>
+
+#include "kube/api/object.h"
+#include "kube/api/pod.h"
+#include "kube/api/servers.h"
+#include "kube/health/older_nodes.h"
+
+namespace skerry::health {
+namespace {
+
+constexpr std::chrono::days kCertificateNotice{30};
+
+std::string server_name(const std::string& address, const Json& nodes) {
+  for (const Json& node : nodes)
+    for (const Json& entry : json::list_of(json::find(node, "status"), "addresses"))
+      if (json::str(entry, "address") == address) return json::str(node, {"metadata", "name"});
+  return address;
+}
+
+}  // namespace
+
+bool is_unreachable(const Json& node) { return json::str(api::find_condition(node, "Ready"), "status") == "Unknown"; }
+
+bool has_pod_network_fault(const Json& node) {
+  const Json& degraded = api::find_condition(node, "HostDegraded");
+  return json::str(degraded, "reason") == reason::kPodNetworkFault ||
+         older_nodes::has_pod_network_fault(json::str(degraded, "message"));
+}
+
+Causes node_causes(const Json& node) {
+  Causes causes;
+  const auto add = [&](Severity severity, const std::string& name, const std::string& predicate,
+                       const std::string& type) -> Cause& {
+    return causes.emplace_back(cause_from_condition(node, "Node", severity, name, predicate, type));
+  };
+  if (is_unreachable(node)) {
+    add(Severity::kCritical, reason::kNodeNotReady, "is unreachable", "Ready").detail.clear();
+    return causes;
+  }
+  if (!api::condition_is_true(node, "Ready")) {
+    add(Severity::kCritical, reason::kNodeNotReady, "is not ready", "Ready").may_be_brief = true;
+  } else if (has_pod_network_fault(node)) {
+    Cause& cause = add(Severity::kWarning, reason::kPodNetworkFault, "has a fault in its pod network", "HostDegraded");
+    cause.since.reset();  // The condition may have been true for another reason before.
+    cause.may_be_brief = true;
+  }
+  for (const std::string type : {"DiskPressure", "MemoryPressure", "PIDPressure", "NetworkUnavailable"})
+    if (api::condition_is_true(node, type)) add(Severity::kWarning, reason::kNodePressure, "reports " + type, type);
+  for (const std::string type : {"ServerEstranged", "UplinkBudgetUsedUp"})
+    if (api::condition_is_true(node, type)) add(Severity::kWarning, type, "reports " + type, type);
+  return causes;
+}
+
+Causes server_causes(const Json& slice, const Json& nodes) {
+  std::set<std::string> serving;
+  for (const Json& endpoint : json::list_of(slice, "endpoints"))
+    for (const std::string& address : json::strings(json::find(endpoint, "addresses"))) serving.insert(address);
+  const auto urls = api::servers_in(json::str(slice, {"metadata", "annotations", api::kServersAnnotation}));
+  Causes causes;
+  if (urls.size() < 2) return causes;
+  for (const std::string& url : urls) {
+    std::string address = url.substr(0, url.rfind(':'));
+    address.erase(0, address.rfind('/') + 1);
+    std::erase_if(address, [](char c) { return c == '[' || c == ']'; });
+    if (serving.contains(address)) continue;
+    const std::string name = server_name(address, nodes);
+    causes.push_back({Severity::kCritical, "ServerDown", "Server", "", name,
+                      "Server " + name + " is down (" + url + " does not serve the API)"});
+  }
+  return causes;
+}
+
+std::optional<Cause> datastore_cause(const Json& probe, WallTime now) {
+  if (!probe.contains("seconds")) return std::nullopt;
+  const seconds duration(json::integer(probe, "seconds"));
+  return Cause{.severity = duration < kDatastoreTimeout ? Severity::kUnknown : Severity::kCritical,
+               .reason = reason::kDatastoreUnavailable,
+               .kind = "Datastore",
+               .summary = probe.contains("error") ? "The datastore fails" : "The datastore does not respond",
+               .detail = json::str(probe, "error"),
+               .since = now - duration};
+}
+
+std::optional<Cause> upgrade_cause(const Json& plan) {
+  const Json& status = json::find(plan, "status");
+  const std::string state = json::str(status, "state"), message = json::str(status, "message");
+  const std::string subject = "the upgrade to " + json::str(plan, {"spec", "version"});
+  const auto in_progress = [&](const std::string& detail) {
+    return cause_about(plan, "UpgradePlan", Severity::kInfo, "UpgradeInProgress", "", detail);
+  };
+  if (is_ignored(plan)) return std::nullopt;
+  if (json::integer(status, "observedGeneration") < json::integer(plan, {"metadata", "generation"}))
+    return in_progress("its controller has not seen it yet");
+  if (state == "Complete") return std::nullopt;
+  if (state == "Stopped")
+    return cause_about(plan, "UpgradePlan", Severity::kCritical, reason::kUpgradeStopped, "",
+                       subject + " has stopped: " + message);
+  return in_progress(subject + " has reached " + std::to_string(json::integer(status, "upgraded")) + " of " +
+                     std::to_string(json::integer(status, "nodes")) + " nodes" +
+                     (message.empty() ? "" : "; " + message));
+}
+
+bool CertificateLifetime::is_expiring(WallTime now) const {
+  // In seconds, because a lifetime of centuries overflows nanoseconds.
+  const auto end = std::chrono::floor<seconds>(not_after);
+  const seconds lifetime = end - std::chrono::floor<seconds>(not_before);
+  return end - std::chrono::floor<seconds>(now) <= std::clamp<seconds>(lifetime / 4, seconds(0), kCertificateNotice);
+}
+
+std::optional<Cause> certificate_cause(const CertificateLifetime& certificate, WallTime now) {
+  if (!certificate.is_expiring(now)) return std::nullopt;
+  const bool has_expired = certificate.not_after <= now;
+  const auto [ns, name] = api::split_key(certificate.name);
+  return Cause{has_expired ? Severity::kCritical : Severity::kWarning,
+               has_expired ? "CertificateExpired" : "CertificateExpiring",
+               ns.empty() ? "Certificate" : "Secret",
+               ns,
+               name,
+               (ns.empty() ? "The server's certificate " : "The certificate in Secret ") + certificate.name +
+                   (has_expired ? " expired at " : " expires at ") + format_rfc3339(certificate.not_after)};
+}
+
+}  // namespace skerry::health

@@ -1,0 +1,37 @@
+// The causes of nodes, servers, the datastore, upgrades and certificates.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "kube/health/cause.h"
+
+namespace skerry::health {
+
+// What such a node and its pods last reported is stale.
+bool is_unreachable(const Json& node);
+bool has_pod_network_fault(const Json& node);
+Causes node_causes(const Json& node);
+
+// `slice` is the EndpointSlice default/kubernetes. The array `nodes` gives names to its addresses.
+Causes server_causes(const Json& slice, const Json& nodes);
+
+// A GET returns {} if the datastore has answered a probe. Otherwise it returns `seconds`, the time since the first
+// probe that did not succeed, and `error` if a probe has failed.
+inline constexpr char kDatastorePath[] = "/v1-skerry/datastore";
+// Until then the severity is Unknown, because the disk may only be slow.
+inline constexpr seconds kDatastoreTimeout{10};
+std::optional<Cause> datastore_cause(const Json& probe, WallTime now);
+
+std::optional<Cause> upgrade_cause(const Json& plan);
+
+struct CertificateLifetime {
+  std::string name{};  // of a server's certificate, or "NAMESPACE/NAME" of a Secret
+  WallTime not_before{}, not_after{};
+
+  // It has less than 30 days left, and less than a quarter of its lifetime, so its renewal is overdue.
+  bool is_expiring(WallTime now) const;
+};
+std::optional<Cause> certificate_cause(const CertificateLifetime& certificate, WallTime now);
+
+}  // namespace skerry::health

@@ -1,0 +1,39 @@
+#include "kube/health/delivery.h"
+
+#include "kube/api/pod.h"
+
+namespace skerry::health {
+
+std::optional<Cause> reconcile_cause(const std::string& kind, const Json& object) {
+  if (json::boolean(object, {"spec", "suspend"})) return std::nullopt;
+  const Json& ready = api::find_condition(object, "Ready");
+  const std::string why = json::str(ready, "reason");
+  const bool is_current =
+      json::integer(object, {"status", "observedGeneration"}) == json::integer(object, {"metadata", "generation"});
+  if (!is_current || why.empty() || why == "Waiting" || why == "Progressing")
+    return cause_about(object, kind, Severity::kInfo, "Reconciling", "is still being reconciled",
+                       is_current ? json::str(ready, "message") : "");
+  if (json::str(ready, "status") == "True") return std::nullopt;
+  Cause cause =
+      cause_from_condition(object, kind, Severity::kWarning, kind + "NotReady", "is not ready (" + why + ")", "Ready");
+  cause.may_be_brief = true;
+  return cause;
+}
+
+std::optional<Cause> site_cause(const Json& site) {
+  const std::string state = json::str(site, {"status", "state"}), detail = json::str(site, {"status", "message"});
+  if (state == "Degraded") return cause_about(site, "Site", Severity::kWarning, "SiteDegraded", "is degraded", detail);
+  if (state != "Unknown") return std::nullopt;
+  return cause_about(site, "Site", Severity::kUnknown, "SiteHealthUnknown", "is in an unknown state", detail);
+}
+
+std::optional<Cause> fleet_cause(const Json& fleet) {
+  const std::string state = json::str(fleet, {"status", "state"}), detail = json::str(fleet, {"status", "message"});
+  if (state == "Stopped")
+    return cause_about(fleet, "Fleet", Severity::kCritical, reason::kRolloutStopped, "has stopped its rollout", detail);
+  if (state != "Failed") return std::nullopt;
+  return cause_about(fleet, "Fleet", Severity::kCritical, reason::kFleetFailed, "cannot roll out its repository",
+                     detail);
+}
+
+}  // namespace skerry::health

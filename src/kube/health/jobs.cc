@@ -1,0 +1,102 @@
+#include "kube/health/jobs.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "kube/api/pod.h"
+#include "kube/health/workloads.h"
+
+namespace skerry::health {
+namespace {
+
+WallTime status_time(const Json& object, const char* field) {
+  return parse_rfc3339(json::str(object, {"status", field})).value_or(WallTime());
+}
+
+// The epoch if it has not failed.
+WallTime job_failure_time(const Json& job) {
+  return api::condition_is_true(job, "Failed") ? transition_time(job, "Failed").value_or(WallTime()) : WallTime();
+}
+
+bool has_job_finished(const Json& job) {
+  return api::condition_is_true(job, "Failed") || api::condition_is_true(job, "Complete");
+}
+
+std::string controller_uid(const Json& object) {
+  for (const Json& owner : json::list_of(json::find(object, "metadata"), "ownerReferences"))
+    if (json::boolean(owner, "controller")) return json::str(owner, "uid");
+  return "";
+}
+
+// A Job has no condition that says that a quota or an admission rule rejects its pods.
+bool job_lacks_pods(const Json& job, WallTime now) {
+  const Json& status = json::find(job, "status");
+  for (const char* count : {"active", "succeeded", "failed", "terminating"})
+    if (json::integer(status, count) > 0) return false;
+  if (!json::find(status, "uncountedTerminatedPods").empty() || has_job_finished(job)) return false;
+  const bool is_paused = json::boolean(job, {"spec", "suspend"}) || json::integer(job, {"spec", "parallelism"}, 1) == 0;
+  return !is_paused && status.contains("startTime") && now >= status_time(job, "startTime") + kPodGrace;
+}
+
+std::optional<Cause> job_cause(const Json& job, WallTime now) {
+  if (is_ignored(job)) return std::nullopt;
+  if (job_lacks_pods(job, now)) {
+    Cause cause = cause_about(job, "Job", Severity::kWarning, "JobCannotStart", "has not created any pod");
+    cause.since = status_time(job, "startTime");
+    return cause;
+  }
+  const Json& annotations = json::find(job, {"metadata", "annotations"});
+  const bool has_owner = !controller_uid(job).empty() || annotations.contains("skerry.io/application") ||
+                         annotations.contains("helm.sh/hook");
+  if (has_owner || !api::condition_is_true(job, "Failed")) return std::nullopt;
+  return cause_from_condition(job, "Job", Severity::kWarning, "JobFailed", "has failed", "Failed");
+}
+
+// The message names no Job, so that it does not change with each run.
+std::optional<Cause> cron_job_cause(const Json& cron_job, const std::vector<Json>& jobs) {
+  const auto since = failing_since(cron_job, jobs);
+  if (!since || is_ignored(cron_job) || json::boolean(cron_job, {"spec", "suspend"})) return std::nullopt;
+  const std::string success = json::str(cron_job, {"status", "lastSuccessfulTime"});
+  Cause cause =
+      cause_about(cron_job, "CronJob", Severity::kWarning, "CronJobFailed",
+                  "is failing, and " + (success.empty() ? "has never succeeded" : "last succeeded at " + success));
+  cause.since = since;
+  const auto newest = std::ranges::max_element(jobs, {}, job_failure_time);
+  if (newest != jobs.end() && job_failure_time(*newest) >= *since)
+    cause.detail = json::str(api::find_condition(*newest, "Failed"), "message");
+  return cause;
+}
+
+}  // namespace
+
+std::optional<WallTime> failing_since(const Json& cron_job, const std::vector<Json>& jobs) {
+  WallTime success = status_time(cron_job, "lastSuccessfulTime");
+  for (const Json& job : jobs) success = std::max(success, status_time(job, "completionTime"));
+
+  std::optional<WallTime> first;
+  const auto note_failure = [&](WallTime time) {
+    if (time > success) first = std::min(first.value_or(time), time);
+  };
+  for (const Json& job : jobs) {
+    note_failure(job_failure_time(job));
+    note_failure(parse_rfc3339(json::str(job, {"metadata", "annotations", kFailingSince})).value_or(WallTime()));
+  }
+  if (json::find(cron_job, {"status", "active"}).empty()) note_failure(status_time(cron_job, "lastScheduleTime"));
+  return first;
+}
+
+Causes job_causes(const Json& cron_jobs, const Json& jobs, WallTime now) {
+  Causes causes;
+  std::map<std::string, std::vector<Json>> by_controller;
+  for (const Json& job : jobs) {
+    if (auto cause = job_cause(job, now)) causes.push_back(std::move(*cause));
+    if (const std::string uid = controller_uid(job); !uid.empty()) by_controller[uid].push_back(job);
+  }
+  for (const Json& cron_job : cron_jobs)
+    if (auto cause = cron_job_cause(cron_job, by_controller[json::str(cron_job, {"metadata", "uid"})]))
+      causes.push_back(std::move(*cause));
+  return causes;
+}
+
+}  // namespace skerry::health

@@ -1,0 +1,23 @@
+// The causes of Jobs and CronJobs.
+//
+// A CronJob is failing from a failed run until the next success, even if a TTL or a history limit has deleted the Job.
+// Between runs its status shows that. During a run the new Job does, because the controller annotates it.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "kube/health/cause.h"
+
+namespace skerry::health {
+
+// On a Job: the result of failing_since() when its CronJob created it.
+inline constexpr char kFailingSince[] = "skerry.io/cronjob-failing-since";
+
+// The time of the first known failure after the last success. `jobs` are the CronJob's own.
+std::optional<WallTime> failing_since(const Json& cron_job, const std::vector<Json>& jobs);
+
+// Both are arrays. A failed Job of an Application, of a Helm hook or of another controller is reported by its owner.
+Causes job_causes(const Json& cron_jobs, const Json& jobs, WallTime now);
+
+}  // namespace skerry::health

@@ -1,0 +1,16 @@
+// The adapter for nodes that publish a cause only in a message. Their releases are fixed, and so are their messages.
+#pragma once
+
+#include <string>
+
+#include "kube/health/failed_pull.h"
+
+namespace skerry::health::older_nodes {
+
+// `message` is that of a container that waits with the reason ErrImagePull or ImagePullBackOff.
+FailedPull failed_pull(const std::string& image, const std::string& message);
+
+// `message` is that of the condition HostDegraded.
+bool has_pod_network_fault(const std::string& message);
+
+}  // namespace skerry::health::older_nodes

@@ -1,0 +1,50 @@
+#include "kube/health/storage.h"
+
+#include "kube/api/pod.h"
+#include "kube/api/replication_status.h"
+#include "kube/api/volume_data.h"
+
+namespace skerry::health {
+
+std::optional<Cause> claim_cause(const Json& claim) {
+  namespace data = api::volume_data;
+  namespace replication = api::replication;
+  const auto field = [&](std::string_view type, const char* key) {
+    return json::str(api::find_condition(claim, type), key);
+  };
+  const auto about = [&](Severity severity, const char* name, std::string_view type, const std::string& detail) {
+    Cause cause = cause_about(claim, "PersistentVolumeClaim", severity, name, "", detail);
+    cause.summary = "In namespace " + cause.ns + ", claim " + cause.name;
+    cause.since = parse_rfc3339(field(type, "lastTransitionTime"));
+    return cause;
+  };
+  if (json::str(claim, {"status", "phase"}) == "Lost")
+    return about(Severity::kCritical, reason::kVolumeUnavailable, data::kUnavailable, "its volume is lost");
+  if (api::condition_is_true(claim, data::kUnavailable))
+    return about(field(data::kUnavailable, "reason") == data::kBeingRestored ? Severity::kInfo : Severity::kCritical,
+                 reason::kVolumeUnavailable, data::kUnavailable, field(data::kUnavailable, "message"));
+  if (api::condition_is_true(claim, data::kNotReplicated))
+    return about(Severity::kWarning, "VolumeNotReplicated", data::kNotReplicated,
+                 field(data::kNotReplicated, "message"));
+  const std::string copies = field(replication::kReplicated, "message");
+  if (api::condition_is_true(claim, replication::kLastCopy))
+    return about(Severity::kWarning, "VolumeLastCopy", replication::kLastCopy, "it runs on its last copy. " + copies);
+  if (api::condition_is_true(claim, replication::kDegraded))
+    return about(
+        field(replication::kDegraded, "reason") == replication::kSyncing ? Severity::kInfo : Severity::kWarning,
+        "VolumeDegraded", replication::kDegraded, copies);
+  return std::nullopt;
+}
+
+std::optional<Cause> backup_cause(const Json& schedule) {
+  const Json& status = json::find(schedule, "status");
+  const std::string state = json::str(status, "state"), detail = json::str(status, "message");
+  if (state == "RestoreRequired" || state == "Invalid")
+    return cause_about(schedule, "BackupSchedule", Severity::kWarning, "BackupFailed", "makes no backups", detail);
+  if (!json::boolean(status, "stale")) return std::nullopt;
+  const std::string last = json::str(status, "lastSuccessTime");
+  return cause_about(schedule, "BackupSchedule", Severity::kWarning, "BackupStale",
+                     "is stale, and " + (last.empty() ? "has never succeeded" : "last succeeded at " + last), detail);
+}
+
+}  // namespace skerry::health
