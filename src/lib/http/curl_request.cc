@@ -9,6 +9,7 @@
 #include <mutex>
 #include <utility>
 
+#include "lib/base/error_cause.h"
 #include "lib/base/strings.h"
 #include "lib/base/url.h"
 #include "lib/http/certificate_dates.h"
@@ -306,6 +307,8 @@ Result<ClientResponse> CurlRequest::result(CURLcode code) {
   // An answer that the server broke off says nothing of the connection, which has others on it.
   if (code == CURLE_OPERATION_TIMEDOUT || code == CURLE_HTTP2_STREAM) return Error(Reason::kTimeout, message);
   if (code == CURLE_URL_MALFORMAT || code == CURLE_UNSUPPORTED_PROTOCOL) return Error(Reason::kBadRequest, message);
+  if (code == CURLE_PEER_FAILED_VERIFICATION)
+    return with_cause(Error(Reason::kServiceUnavailable, message), kUntrustedCertificate);
   return Error(Reason::kServiceUnavailable, message);
 }
 

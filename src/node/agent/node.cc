@@ -161,7 +161,11 @@ Json node_status(const AgentOptions& options, const NodeFacts& facts, const Node
     // Skerry's own condition, so that a fleet shows which of its machines are not as they could be (skerry
     // check-config).
     const bool degraded = !health.host_lacks->empty();
-    add("HostDegraded", degraded, degraded ? "HostLacksFeatures" : "HostHasAllFeatures",
+    const bool has_network_fault = health.network_ready && !health.network_trouble.empty();
+    add("HostDegraded", degraded,
+        has_network_fault ? "PodNetworkFault"
+        : degraded        ? "HostLacksFeatures"
+                          : "HostHasAllFeatures",
         degraded ? skerry::join(*health.host_lacks, "; ") : "the host has everything that Skerry relies on");
   }
   const bool estranged = health.estrangement.why != Likeness::kSame;

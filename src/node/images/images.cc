@@ -119,6 +119,7 @@ Images::Answer Images::ensure(const Json& pod, const Json& container, uint32_t a
   if (want.waits_until && now < *want.waits_until && want.urgent == is_urgent(pod)) return waits();
   const std::string backoff_key = uid + "/" + image;
   if (const milliseconds left = backoff_.left(backoff_key, now); want.failed && left.count() > 0) {
+    answer.pull_error = want.pull_error;
     // The failure itself is told once, with its own reason; after that the pod waits.
     if (!want.told_backoff) {
       want.told_backoff = true;
@@ -236,6 +237,7 @@ void Images::pull(const Pull& what, const std::vector<runtime::RegistryAuth>& au
         const bool bad_name = !runtime::check_image_name(image);
         want.error_reason = bad_name ? "InvalidImageName" : "ErrImagePull";
         want.error = result.error().message;
+        want.pull_error = result.error();
         want.failed = true;
         want.told_backoff = false;
         backoff_.next(backoff_key, now);

@@ -41,6 +41,7 @@ class Images {
     runtime::ImageInfo image;
     std::string reason, message;  // kFailed: ErrImagePull, ImagePullBackOff, ErrImageNeverPull, InvalidImageName
     std::chrono::milliseconds retry_after{0};
+    std::optional<Error> pull_error;  // ErrImagePull and ImagePullBackOff have it
   };
   // An event about one container of a pod: type, reason, message.
   using Tell = std::function<void(const std::string& type, const std::string& reason, const std::string& message)>;
@@ -63,6 +64,7 @@ class Images {
     bool told_backoff = false;
     MonoTime backoff_event_at{};  // not at each pass of the pod: every event is a write
     std::string error_reason, error;
+    Error pull_error;  // if `failed`
     Tell tell;
     MonoTime asked_at{};
     std::optional<MonoTime> waits_until;  // for the uplink's allowance; `error` says why

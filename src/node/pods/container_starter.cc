@@ -17,6 +17,8 @@
 #include "node/pods/container_form.h"
 #include "node/pods/machine_config.h"
 #include "node/pods/pod_setup.h"
+#include "node/pods/pull_failure.h"
+#include "node/runtime/url_image.h"
 #include "node/volumes/silence.h"
 #include "node/volumes/uses.h"
 
@@ -45,7 +47,9 @@ Images::Tell pull_event_recorder(const PodSync& sync, const std::string& contain
   };
 }
 
-bool check_pull(PodSync& sync, const Images::Answer& answer, const std::string& waiter) {
+bool check_pull(PodSync& sync, const Json& user, const Images::Answer& answer, const std::string& waiter) {
+  if (answer.pull_error)
+    note_pull_failure(sync.pull_failure, runtime::image_to_show(json::str(user, "image")), *answer.pull_error);
   if (answer.state == Images::Answer::State::kFailed) {
     sync.waiting[waiter] = {answer.reason, answer.message};
     sync.requeue_after(answer.retry_after);
@@ -198,7 +202,8 @@ bool ContainerStarter::pull_once(PodSync& sync, const Json& user, const std::str
   if (!handler && handler.error().is(Reason::kServiceUnavailable)) return false;  // Its arrival queues a sync.
   if (needs_no_image(handler.value_or(""), user)) return true;
   if (!check_image_allowed(sync, handler.value_or(""), user, waiter)) return false;
-  return check_pull(sync, images_.ensure(sync.pod, user, 0, sync.deps.lookup(), pull_event_recorder(sync, "")), waiter);
+  return check_pull(sync, user, images_.ensure(sync.pod, user, 0, sync.deps.lookup(), pull_event_recorder(sync, "")),
+                    waiter);
 }
 
 bool ContainerStarter::gather_devices(PodSync& sync, Attempt& attempt) {
@@ -217,7 +222,7 @@ bool ContainerStarter::gather_images(PodSync& sync, Attempt& attempt) {
     if (!check_image_allowed(sync, handler, attempt.container, attempt.name)) return false;
     Images::Answer answer = images_.ensure(sync.pod, attempt.container, attempt.number, sync.deps.lookup(),
                                            pull_event_recorder(sync, attempt.name));
-    if (!check_pull(sync, answer, attempt.name)) return false;
+    if (!check_pull(sync, attempt.container, answer, attempt.name)) return false;
     attempt.image = std::move(answer.image);
   }
   for (const Json& mount : json::list_of(attempt.container, "volumeMounts")) {

@@ -58,6 +58,7 @@ struct PodSync {
 
   // The results of the current round. Each round starts without those of the previous one.
   std::map<std::string, Waiting> waiting;  // Why a container does not run, by its name.
+  std::optional<Waiting> pull_failure;
   std::optional<milliseconds> requeue;
   bool defer_status = false;  // The status is about to change again, so this one is not worth a write.
 };

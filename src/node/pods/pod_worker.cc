@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "kube/api/pod_conditions.h"
 #include "kube/api/standby.h"
 #include "node/common/node_metrics.h"
 #include "node/pods/pod_cleanup.h"
@@ -102,6 +103,7 @@ PodWorker::SyncResult PodWorker::run(PodSync& sync) {
 Plan PodWorker::converge(PodSync& sync) {
   for (int round = 1;; ++round) {
     sync.waiting.clear();
+    sync.pull_failure.reset();
     sync.requeue.reset();
     sync.defer_status = false;
     observe(sync);
@@ -257,6 +259,7 @@ Json PodWorker::build_status(const PodSync& sync, const Plan& plan) const {
   resize_.add_status(sync, status);
   StopRequests::add_status(sync, failure_, status);
   fencing_.add_status(sync, status);
+  set_pod_condition(status, sync.old_status, api::kImagePullCondition, sync.pull_failure, 0, sync.deps.clock.now());
   return status;
 }
 

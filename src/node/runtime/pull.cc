@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "lib/base/disk_info.h"
+#include "lib/base/error_cause.h"
 #include "lib/base/for_all.h"
 #include "lib/base/guarded.h"
 #include "lib/base/log.h"
@@ -16,6 +17,7 @@
 #include "node/runtime/manifest.h"
 #include "node/runtime/origins.h"
 #include "node/runtime/pace.h"
+#include "node/runtime/pull_causes.h"
 #include "node/runtime/registry_client.h"
 #include "node/runtime/unpack_bounds.h"
 #include "node/runtime/url_download.h"
@@ -204,7 +206,8 @@ Result<Resolved> resolve(RegistryClient& registry, const Reference& ref, std::st
   auto top = registry.manifest(ref.selector());
   if (!top) {
     std::string what = top.error().is(Reason::kNotFound) ? name + ": " : "";
-    return prefixed(top.error(), "failed to resolve reference \"" + name + "\": " + what);
+    const Error error = prefixed(top.error(), "failed to resolve reference \"" + name + "\": " + what);
+    return error.is(Reason::kNotFound) ? with_cause(error, kManifestUnknown) : error;
   }
   Resolved out;
   out.manifests.push_back(top->text);
@@ -241,6 +244,7 @@ Result<ImageInfo> pull_image(ImageStore& store, const RegistryOptions& options, 
   std::string before;  // what went wrong at the endpoints before the last
   std::map<std::string, Error> refusals;
   std::optional<Error> mirror_outage;
+  const char* earlier_cause = nullptr;
   const auto endpoints = endpoints_of(options, ref);
   for (size_t i = 0; i < endpoints.size(); ++i) {
     const RegistryEndpoint& endpoint = endpoints[i];
@@ -264,8 +268,12 @@ Result<ImageInfo> pull_image(ImageStore& store, const RegistryOptions& options, 
     if (i + 1 == endpoints.size() || (endpoints[i + 1].is_plain_fallback && was_answered)) break;
     LOG_WARN("images", "pull of " << reference << " from " << endpoint.base << ": " << last.message);
     before += "; before, " + endpoint.host + ": " + last.message;
+    // A registry without TLS is configured as its own first endpoint, and the attempt with TLS then fails.
+    if (has_cause(last, kManifestUnknown))
+      earlier_cause = endpoint.is_mirror ? kManifestUnknownToMirror : kManifestUnknown;
   }
   last.message += before;
+  if (earlier_cause != nullptr && oci::is_unavailable(last)) last = with_cause(last, earlier_cause);
   const std::optional<ImageInfo> stored = store.find(ref.str());
   const auto refusal = refusal_of_stored(stored, auths, refusals);
   // The registry does not know an image that only its mirror has. It says so with 404, or to anonymous clients with

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "kube/api/autonomy.h"
+#include "kube/api/pod_conditions.h"
 #include "lib/base/log.h"
 #include "lib/json/patch.h"
 
@@ -15,9 +16,9 @@ std::string note_key(const std::string& uid) { return state_keys::kPodStatuses +
 
 bool is_nodes_condition(const Json& condition) {
   const std::string type = json::str(condition, "type");
-  for (const char* own :
-       {"PodReadyToStartContainers", "Initialized", "AllContainersRestarting", "Ready", "ContainersReady",
-        "PodScheduled", "PodResizePending", "PodResizeInProgress", api::kSelfFencing})
+  for (const char* own : {"PodReadyToStartContainers", "Initialized", "AllContainersRestarting", "Ready",
+                          "ContainersReady", "PodScheduled", "PodResizePending", "PodResizeInProgress",
+                          api::kSelfFencing, api::kFencingDeadlineCondition, api::kImagePullCondition})
     if (type == own) return true;
   return type == "DisruptionTarget" && json::str(condition, "reason") == "TerminationByKubelet";
 }

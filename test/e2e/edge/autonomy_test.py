@@ -78,6 +78,7 @@ s.must("POST", "/apis/apps/v1/namespaces/default/statefulsets", {"metadata": {"n
     "template": {"metadata": {"labels": {"app": "db"}, "annotations": {WORD: "evict"}}, "spec": spec("db")}}})
 s.wait("the pods run", lambda: all(is_ready(p) and lines(p) for p in ("kept", "goes")) and is_ready("db-0") and lines("db"))
 s.wait("the node promises to stop the StatefulSet's", lambda: "within 4s" in condition(PODS, "db-0", "skerry.io/SelfFencing").get("message", ""))
+check(condition(PODS, "db-0", "skerry.io/FencingDeadline").get("reason") == "4s", "and publishes the deadline as data")
 check(not condition(PODS, "kept", "skerry.io/SelfFencing"), "and nothing of what is kept")
 
 # What a node hears of its own pod while the server does not hear the node.

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "kube/api/autonomy.h"
+#include "kube/api/pod_conditions.h"
 #include "kube/api/storage.h"
 
 namespace skerry::agent {
@@ -132,6 +133,8 @@ void Fencing::add_status(const PodSync& sync, Json& status) const {
   if (state_ && state_->decision.promise)
     condition = Waiting{"Promised", api::promise_message(*state_->decision.promise)};
   set_pod_condition(status, sync.old_status, api::kSelfFencing, condition, 0, sync.deps.clock.now());
+  if (condition) condition->reason = std::to_string(state_->decision.promise->count()) + "s";
+  set_pod_condition(status, sync.old_status, api::kFencingDeadlineCondition, condition, 0, sync.deps.clock.now());
 }
 
 }  // namespace skerry::agent

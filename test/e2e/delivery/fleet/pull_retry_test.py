@@ -62,4 +62,7 @@ hub.until("retry reaches a site that has kept the commit", lambda: images() == [
 
 site.must("POST", "/apis/apps/v1/namespaces/default/deployments", json.loads(deployment("other", "true", image="127.0.0.1:9/other:1")))
 hub.sees("shop", "Degraded", "registry unreachable: cannot pull 127.0.0.1:9/other:1")
+pod = site.must("GET", "/api/v1/namespaces/default/pods?labelSelector=app%3Dother")["items"][0]["metadata"]["name"]
+hub.until("the node publishes the cause as data", lambda: ("skerry.io/ImagePullFailed", "RegistryUnreachable") in [
+    (one["type"], one.get("reason")) for one in site.must("GET", "/api/v1/namespaces/default/pods/" + pod)["status"]["conditions"]])
 done()
