@@ -10,6 +10,7 @@
 #include "control/controllers/runtime_classes.h"
 #include "kube/api/pod.h"
 #include "kube/client/server_away.h"
+#include "kube/health/jobs.h"
 #include "lib/base/strings.h"
 
 namespace skerry::controllers {
@@ -49,6 +50,13 @@ struct CronController::Run {
     status["active"] = std::move(left);
     return was_there;
   }
+  // The new Job carries the failure on, because the one that failed may be deleted while it runs.
+  void mark_if_failing(Json& job) const {
+    Json current;
+    current["status"] = status;
+    if (const auto since = health::failing_since(current, jobs))
+      job["metadata"]["annotations"][health::kFailingSince] = format_rfc3339(*since);
+  }
 };
 
 CronController::CronController(Context& context)
@@ -64,8 +72,28 @@ CronController::CronController(Context& context)
     if (auto* owner = meta.controller(); owner && owner->kind == "CronJob")
       queue_.enqueue(api::make_key(meta.ns, owner->name));
   };
+  cache(api::kJobs).add_handler([this](auto& before, auto& after) { note_success(*(after ? after : before)); });
   cache(api::kJobs).add_handler(wake_owner);
   cache(api::kPods).add_handler(wake_owner);
+}
+
+// A TTL can delete a Job before its CronJob is reconciled, and the run would then count as failed.
+void CronController::note_success(const api::Object& job) {
+  const api::OwnerReference* owner = job.meta().controller();
+  if (owner == nullptr || owner->kind != "CronJob") return;
+  const std::string completed = json::str(job.json(), {"status", "completionTime"});
+  if (completed.empty()) return;
+  std::lock_guard l(mutex_);
+  Success& last = successes_[api::make_key(job.meta().ns, owner->name)];
+  if (completed > last.time) last = {owner->uid, completed};
+}
+
+void CronController::take_noted_success(Run& run) {
+  std::lock_guard l(mutex_);
+  const auto last = successes_.find(run.object.key());
+  if (last == successes_.end() || last->second.cron_job_uid != run.meta.uid) return;
+  if (last->second.time > json::str(run.status, "lastSuccessfulTime"))
+    run.status["lastSuccessfulTime"] = last->second.time;
 }
 
 void CronController::watch_calendar() {
@@ -86,6 +114,7 @@ Result<Outcome> CronController::reconcile(const Key& key) {
     std::lock_guard l(mutex_);
     if (!object) {
       written_.erase(key);
+      successes_.erase(key);
       return Outcome{};
     }
     if (auto it = written_.find(key); it != written_.end() && it->second > cache(api::kCronJobs).revision())
@@ -97,6 +126,7 @@ Result<Outcome> CronController::reconcile(const Key& key) {
   for (auto& job : beyond_history(run.cron_job, run.jobs)) TRY(remove_job(run, job));
   TRY(follow_jobs(run));
   TRY(forget_missing(run));
+  take_noted_success(run);
   TRY(find_standby(run));
   const auto started = run.meta.deleting ? Outcome{} : run.waits ? Outcome{kLookAtStandby} : start_job(run);
   TRY(write(run));
@@ -218,6 +248,7 @@ Result<Outcome> CronController::start_job(Run& run) {
       TRY(remove_job(run, (*job)->json()));
     }
   }
+  run.mark_if_failing(wanted);
   auto job = client().create(api::kJobs, run.meta.ns, wanted);
   if (job) {
     events_.record(run.about(), "Normal", "SuccessfulCreate", "Created job " + name);

@@ -18,6 +18,11 @@ class CronController final : public Part {
  private:
   // A CronJob, what it has made, and its status as it is to become.
   struct Run;
+  struct Success {
+    std::string cron_job_uid, time;
+  };
+  void note_success(const api::Object& job);
+  void take_noted_success(Run& run);
   // The calendar is what counts here, and it may be set: then the times of all are other ones.
   void watch_calendar();
   Status follow_jobs(Run& run);
@@ -32,6 +37,7 @@ class CronController final : public Part {
   std::chrono::nanoseconds calendar_{};  // the calendar less the steady clock, when it was looked at last
   Mutex mutex_;                          // guards the rest
   std::map<Key, int64_t> written_;       // the revision of the last status: older ones say less than is known
+  std::map<Key, Success> successes_;
 };
 
 }  // namespace skerry::controllers
