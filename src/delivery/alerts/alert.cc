@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "delivery/fleet/protocol/report.h"
+#include "kube/health/delivery.h"
 #include "lib/base/strings.h"
 
 namespace skerry::alerts {
@@ -21,7 +22,7 @@ std::optional<std::string> describe_degradation(const Json& status) {
   const Json& causes = json::list_of(status, "causes");
   for (const Json& cause : causes) {
     const std::string reason = json::str(cause, "reason");
-    if (json::str(cause, "severity") == fleet::kInfoCause || reason == kBackupStale.name ||
+    if (!health::is_fault(health::severity_of(cause)) || reason == kBackupStale.name ||
         reason == kCertificateExpiring.name)
       continue;
     const std::vector<std::string> log = json::strings(json::find(cause, "log"));
@@ -49,6 +50,11 @@ const Rule* find_rule(std::string_view name) {
   return found == kRules.end() ? nullptr : &*found;
 }
 
+bool is_fleet_alert(std::string_view name) {
+  const Rule* rule = find_rule(name);
+  return rule != nullptr && rule->is_about_fleet;
+}
+
 std::optional<SiteCondition> evaluate_site(const api::Object& site) {
   const Json object = site.json();
   const Json& status = json::find(object, "status");
@@ -61,6 +67,11 @@ std::optional<SiteCondition> evaluate_site(const api::Object& site) {
   };
   if (!condition.online) raise(kSiteOffline, "The hub last heard from the site at " + json::str(status, "seen"));
   if (const auto description = describe_degradation(status)) raise(kSiteDegraded, *description);
+  const Json& causes = json::list_of(status, "causes");
+  const auto unknown = std::find_if(causes.begin(), causes.end(), [](const Json& cause) {
+    return health::severity_of(cause) == health::Severity::kUnknown;
+  });
+  if (unknown != causes.end()) raise(kSiteHealthUnknown, json::str(*unknown, "message"));
 
   std::vector<std::string> stale, expiring;
   for (const Json& backup : json::list_of(status, "backups")) {
@@ -80,9 +91,10 @@ std::optional<SiteCondition> evaluate_site(const api::Object& site) {
 
 AlertPtr evaluate_fleet(const api::Object& fleet) {
   const Json object = fleet.json();
-  const Json& status = json::find(object, "status");
-  if (json::str(status, "state") != "Stopped") return nullptr;
-  return make_alert(kRolloutStopped, fleet::short_line(json::str(status, "revision"), 64), json::str(status, "message"),
+  const auto cause = health::fleet_cause(object);
+  if (!cause) return nullptr;
+  if (cause->reason == health::reason::kFleetFailed) return make_alert(kFleetFailed, cause->name, cause->detail, {});
+  return make_alert(kRolloutStopped, fleet::short_line(json::str(object, {"status", "revision"}), 64), cause->detail,
                     {});
 }
 

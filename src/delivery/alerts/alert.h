@@ -16,19 +16,23 @@ namespace skerry::alerts {
 struct Rule {
   std::string_view name;
   std::string_view severity;  // Fixed, because Alertmanager identifies an alert by its labels.
+  bool is_about_fleet = false;
 };
 
 inline constexpr Rule kSiteOffline{"SiteOffline", "critical"}, kSiteDegraded{"SiteDegraded", "warning"},
     kBackupStale{"BackupStale", "warning"}, kCertificateExpiring{"CertificateExpiring", "warning"},
-    kRolloutStopped{"RolloutStopped", "critical"};
-inline constexpr std::array kRules{kSiteOffline, kSiteDegraded, kBackupStale, kCertificateExpiring, kRolloutStopped};
+    kRolloutStopped{"RolloutStopped", "critical", true}, kFleetFailed{"FleetFailed", "critical", true},
+    kSiteHealthUnknown{"SiteHealthUnknown", "warning"};
+inline constexpr std::array kRules{kSiteOffline,    kSiteDegraded, kBackupStale,      kCertificateExpiring,
+                                   kRolloutStopped, kFleetFailed,  kSiteHealthUnknown};
 
 // Returns null for an unknown name.
 const Rule* find_rule(std::string_view name);
+bool is_fleet_alert(std::string_view name);
 
 struct Alert {
   std::string_view name{};    // of a rule
-  std::string subject{};      // a site's name, or the revision of a stopped rollout
+  std::string subject{};      // the name of a site or the Fleet, or the revision of a stopped rollout
   std::string description{};  // one line of printable ASCII
   api::Labels site_labels{};
 
@@ -47,7 +51,7 @@ struct SiteCondition {
 // Returns nothing for a site that is revoked or has never reported. An offline site keeps the alerts of its last
 // report, because nothing shows that they have ended.
 std::optional<SiteCondition> evaluate_site(const api::Object& site);
-// Returns null unless the rollout has stopped.
+// Returns null unless the rollout has stopped or the Fleet has failed.
 AlertPtr evaluate_fleet(const api::Object& fleet);
 
 }  // namespace skerry::alerts

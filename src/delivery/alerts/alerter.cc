@@ -129,7 +129,7 @@ Result<client::Outcome> Alerter::notify(const std::string& name, const std::shar
   if (!receiver) notifiers_.erase(name);
   if (!receiver || stopped_) return client::Outcome{};
   std::shared_ptr<Notifier>& entry = notifiers_[name];
-  if (!entry) entry = std::make_shared<Notifier>(context_.client, context_.clock);
+  if (!entry) entry = std::make_shared<Notifier>(context_.client, context_.clock, sites_);
   const std::shared_ptr<Notifier> notifier = entry;
   lock.unlock();
   const auto earlier = std::ranges::count_if(receivers_.all(), [&](const auto& o) { return o->meta().name < name; });
@@ -141,7 +141,8 @@ std::string Alerter::metrics() const {
   const MutexLock lock(mutex_);
   if (!firing_) return "";
   add_site_metrics(conditions_, out);
-  out.add("skerry_fleet_rollout_stopped", {}, rollout_ ? 1 : 0);
+  out.add("skerry_fleet_rollout_stopped", {}, rollout_ && rollout_->name == kRolloutStopped.name ? 1 : 0);
+  out.add("skerry_fleet_failed", {}, rollout_ && rollout_->name == kFleetFailed.name ? 1 : 0);
   for (const auto& [name, notifier] : notifiers_) {
     const ReceiverReport report = notifier->report();
     const Exposition::Labels labels{{"receiver", name}};
@@ -160,12 +161,12 @@ Result<Json> Alerter::list_alerts(const api::LabelSelector& sites) const {
   Json list = Json::array();
   const MutexLock events_lock(events_mutex_);
   for (const AlertPtr& alert : *firing) {
-    const bool is_about_fleet = alert->name == kRolloutStopped.name;
+    const bool is_about_fleet = is_fleet_alert(alert->name);
     if (!is_about_fleet && !sites.matches(alert->site_labels)) continue;
     Json& entry = list.emplace_back();
     entry["name"] = alert->name;
     entry["severity"] = find_rule(alert->name)->severity;
-    entry[is_about_fleet ? "revision" : "site"] = alert->subject;
+    if (alert->name != kFleetFailed.name) entry[is_about_fleet ? "revision" : "site"] = alert->subject;
     entry["description"] = alert->description;
     const auto started = event_dispatcher_ ? event_dispatcher_->started(*alert) : std::nullopt;
     entry["startsAt"] = format_rfc3339(started.value_or(context_.clock.now()));

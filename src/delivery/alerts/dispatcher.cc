@@ -21,7 +21,7 @@ WallTime saved_time(const Json& object, std::string_view key) {
 
 bool is_routed(const Routing& routing, const Alert& alert) {
   return (routing.alerts.empty() || routing.alerts.contains(alert.name)) &&
-         (alert.name == kRolloutStopped.name || routing.sites.matches(alert.site_labels));
+         (is_fleet_alert(alert.name) || routing.sites.matches(alert.site_labels));
 }
 
 }  // namespace
@@ -36,10 +36,8 @@ std::string label_name(std::string_view key) {
 
 LabelMap Dispatcher::group_of(const Alert& alert) const {
   LabelMap labels{{"alertname", std::string(alert.name)}};
-  if (alert.name == kRolloutStopped.name) {
-    labels["revision"] = alert.subject;
-    return labels;
-  }
+  if (alert.name == kRolloutStopped.name) labels["revision"] = alert.subject;
+  if (is_fleet_alert(alert.name)) return labels;
   for (const std::string& key : routing_.group_by) {
     if (key == "site") labels[key] = alert.subject;
     else if (const std::string* value = api::find_label(alert.site_labels, key); value != nullptr && !value->empty())

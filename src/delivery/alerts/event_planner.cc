@@ -26,6 +26,7 @@ std::vector<PlannedEvent> EventPlanner::plan(const Notification& notification, M
     const std::string message =
         has_ended ? "The alert that started at " + format_rfc3339(notice.started) + " is resolved" : notice.description;
     if (name == kRolloutStopped.name) add("", has_ended, notice.subject + ": " + message);
+    else if (is_fleet_alert(name)) add("", has_ended, message);
     else if (take_from_budget(now)) add(notice.subject, has_ended, message);
     else (has_ended ? resolved : firing).push_back(notice.subject);
   }

@@ -42,6 +42,12 @@ Status post_body(http::Client& http, const Endpoint& endpoint, milliseconds time
                endpoint.origin + " answered with HTTP status " + std::to_string(response->status));
 }
 
+std::string selector_warning(const api::LabelSelector& selector, const client::Cache& sites) {
+  const std::string text = selector.to_string();
+  const auto matches = [&](const api::ObjectPtr& site) { return selector.matches(site->meta().labels); };
+  return text.empty() || std::ranges::any_of(sites.all(), matches) ? "" : "spec.sites (" + text + ") matches no site";
+}
+
 }  // namespace
 
 Result<milliseconds> Notifier::run(const api::Object& receiver, const std::shared_ptr<const Alerts>& firing,
@@ -57,7 +63,7 @@ Result<milliseconds> Notifier::run(const api::Object& receiver, const std::share
   {
     const MutexLock lock(mutex_);
     report_.state = !wait ? "Invalid" : failure_.empty() ? "Ready" : "Failing";
-    report_.message = fleet::short_line(wait ? failure_ : wait.error().message, 400);
+    report_.message = fleet::short_line(!wait ? wait.error().message : failure_.empty() ? warning_ : failure_, 400);
     report_.pending = dispatcher_->pending();
   }
   const Status saved = save_dispatcher(client_, &receiver, *dispatcher_);
@@ -72,6 +78,7 @@ Result<milliseconds> Notifier::run(const api::Object& receiver, const std::share
 Result<milliseconds> Notifier::notify(const api::Object& receiver, const std::shared_ptr<const Alerts>& firing) {
   const Json object = receiver.json();
   const ReceiverSettings settings = TRY(parse_receiver(object));
+  warning_ = selector_warning(settings.routing.sites, sites_);
   const bool has_new_spec = std::exchange(generation_, receiver.meta().generation) != receiver.meta().generation;
   if (has_new_spec) {
     backoff_.reset();

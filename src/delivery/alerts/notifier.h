@@ -6,6 +6,7 @@
 #include <string>
 
 #include "delivery/alerts/receiver_settings.h"
+#include "kube/client/cache.h"
 #include "kube/client/client.h"
 #include "lib/base/backoff.h"
 #include "lib/base/thread.h"
@@ -22,7 +23,8 @@ struct ReceiverReport {
 
 class Notifier {
  public:
-  Notifier(client::Client& client, const Clock& clock) : client_(client), clock_(clock) {}
+  Notifier(client::Client& client, const Clock& clock, const client::Cache& sites)
+      : client_(client), clock_(clock), sites_(sites) {}
 
   // Sends what is due, and returns when to run again. It blocks while the receiver is slow. One thread at a time.
   // A receiver that is not `within_limit` only gets a status that says so.
@@ -41,6 +43,7 @@ class Notifier {
 
   client::Client& client_;
   const Clock& clock_;
+  const client::Cache& sites_;
 
   // Used only by run().
   std::optional<Dispatcher> dispatcher_;
@@ -50,6 +53,7 @@ class Notifier {
   Backoff backoff_{seconds(1), seconds(60)};
   MonoTime retry_at_{};
   std::string failure_;  // of the last attempt
+  std::string warning_;
 
   mutable Mutex mutex_;
   ReceiverReport report_ GUARDED_BY(mutex_);

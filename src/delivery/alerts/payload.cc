@@ -11,7 +11,7 @@ namespace {
 constexpr std::chrono::hours kAlertLifetime{1};
 constexpr size_t kNamedSites = 10;
 
-bool is_about_rollout(const LabelMap& group) { return group.at("alertname") == kRolloutStopped.name; }
+bool is_fleet_group(const LabelMap& group) { return is_fleet_alert(group.at("alertname")); }
 
 LabelMap common_labels(const ReceiverSettings& receiver, const LabelMap& group) {
   LabelMap labels = group;
@@ -23,12 +23,33 @@ LabelMap common_labels(const ReceiverSettings& receiver, const LabelMap& group) 
 Json alert_json(const LabelMap& labels, const Notice& notice) {
   Json alert;
   alert["labels"] = labels;
-  if (!is_about_rollout(labels)) alert["labels"]["site"] = notice.subject;
+  if (!is_fleet_group(labels)) alert["labels"]["site"] = notice.subject;
   alert["annotations"]["summary"] = labels.at("alertname") + ": " + notice.subject;
   if (!notice.description.empty()) alert["annotations"]["description"] = notice.description;
   alert["startsAt"] = format_rfc3339(notice.started);
   if (notice.ended) alert["endsAt"] = format_rfc3339(*notice.ended);
   return alert;
+}
+
+// As Alertmanager computes it: 64-bit FNV-1a over the sorted names and values, each followed by the byte 0xff.
+std::string label_fingerprint(const Json& labels) {
+  uint64_t hash = 0xcbf29ce484222325;
+  for (const auto& label : labels.items())
+    for (const unsigned char byte : label.key() + '\xff' + label.value().get<std::string>() + '\xff')
+      hash = (hash ^ byte) * 0x100000001b3;
+  std::string bytes;
+  for (int shift = 56; shift >= 0; shift -= 8) bytes += static_cast<char>(hash >> shift);
+  return hex_encode(bytes);
+}
+
+// The labels or annotations that all alerts have with the same value.
+Json shared_by_alerts(const Json& alerts, const char* field) {
+  Json shared = Json::object();
+  for (const auto& entry : json::find(alerts.front(), field).items()) {
+    const auto has_it = [&](const Json& alert) { return json::find(alert, {field, entry.key()}) == entry.value(); };
+    if (std::all_of(alerts.begin(), alerts.end(), has_it)) shared[entry.key()] = entry.value();
+  }
+  return shared;
 }
 
 // Chat services interpret markup and mentions in this line, so it has only names and label values, which cannot hold
@@ -39,7 +60,7 @@ std::string headline(const LabelMap& group, const std::vector<const Notice*>& no
   std::string text = group.at("alertname");
   for (const auto& [name, value] : group)
     if (name != "alertname") text.append(" ").append(name).append("=").append(value);
-  if (is_about_rollout(group)) return text + (firing.empty() ? ": resolved" : ": firing");
+  if (is_fleet_group(group)) return text + (firing.empty() ? ": resolved" : ": firing");
   if (!firing.empty()) parts.push_back("firing for " + count_sites(firing));
   if (!resolved.empty()) parts.push_back("resolved for " + count_sites(resolved));
   return text + ": " + join(parts, "; ");
@@ -52,7 +73,7 @@ std::vector<std::string> webhook_bodies(const ReceiverSettings& receiver, const 
     if (receiver.send_resolved || !notice.ended) notices.push_back(&notice);
   const auto is_news = [](const Notice* notice) { return notice->is_news; };
   const bool has_left_out = notices.size() < notification.notices.size();
-  if (has_left_out && std::ranges::none_of(notices, is_news)) return {};
+  if (notices.empty() || (has_left_out && std::ranges::none_of(notices, is_news))) return {};
   std::stable_partition(notices.begin(), notices.end(), is_news);
 
   const LabelMap labels = common_labels(receiver, notification.group);
@@ -65,8 +86,6 @@ std::vector<std::string> webhook_bodies(const ReceiverSettings& receiver, const 
   body["text"] = headline(notification.group, notices);
   body["groupLabels"] = notification.group;
   body["groupKey"] = receiver.name + ":" + json::dump(body["groupLabels"]);
-  body["commonLabels"] = labels;
-  body["commonAnnotations"]["summary"] = body["text"];
   body["externalURL"] = "";
   body["truncatedAlerts"] = notices.size() - std::min(notices.size(), kMaxWebhookAlerts);
   notices.resize(std::min(notices.size(), kMaxWebhookAlerts));
@@ -74,8 +93,13 @@ std::vector<std::string> webhook_bodies(const ReceiverSettings& receiver, const 
     Json alert = alert_json(labels, *notice);
     alert["status"] = notice->ended ? "resolved" : "firing";
     if (!notice->ended) alert["endsAt"] = "0001-01-01T00:00:00Z";
+    alert["fingerprint"] = label_fingerprint(alert["labels"]);
+    alert["generatorURL"] = "";
     body["alerts"].push_back(std::move(alert));
   }
+  body["commonLabels"] = shared_by_alerts(body["alerts"], "labels");
+  body["commonAnnotations"] = shared_by_alerts(body["alerts"], "annotations");
+  body["commonAnnotations"]["summary"] = body["text"];
   return {json::dump(body)};
 }
 

@@ -13,7 +13,9 @@ NORTH = ["north-1", "north-2", "north-3"]
 QUICK = {"groupWait": "1s", "groupInterval": "1s"}
 TEXT = '<!channel> {{ .Bad }} "x\\y"'
 
-hub = Hub({"fleet.yaml": json.dumps({"applications": [{"name": "menu", "path": "menu"}]}), "menu/a.yaml": config_map("menu", "one")})
+LAYOUT = json.dumps({"applications": [{"name": "menu", "path": "menu"}]})
+
+hub = Hub({"fleet.yaml": LAYOUT, "menu/a.yaml": config_map("menu", "one")})
 chat, outages, manager = Webhook(tls=True, authorization="Bearer letmein"), Webhook(), Alertmanager()
 silent = socket.create_server(("127.0.0.1", 0))
 
@@ -47,7 +49,7 @@ check("No alerts are firing" in hub.do("alerts"), "a new hub has no alerts")
 check(hub.admin("POST", RECEIVERS, receiver("bad", url="ftp://127.0.0.1"))[0] == 422, "a URL that is not HTTP is refused")
 check(hub.call("GET", "/v1-skerry/hub/alerts", token=hub.account_token())[0] == 403, "alerts need the right to list Sites")
 
-hub.push({"hub/chat.yaml": json.dumps(receiver("chat", secretRef={"name": "chat"}, **QUICK))})
+hub.push({"hub/chat.yaml": json.dumps(receiver("chat", secretRef={"name": "chat"}, labels={"hub": "test"}, **QUICK))})
 hub.must("POST", "/apis/skerry.io/v1/namespaces/kube-system/applications",
          {"apiVersion": "skerry.io/v1", "kind": "Application", "metadata": {"name": "hub"}, "spec": {"source": "gitops", "path": "hub"}})
 receiver_is("chat", "Invalid", "Secret kube-system/chat")
@@ -80,6 +82,10 @@ for alert, words in FAULTS.items():
     check(message["text"] == f"{alert} region=south: firing for 1 site (south-1)", "and a headline without the site's text")
     found = hub.until("it reaches Alertmanager", lambda alert=alert: at_alertmanager(alert))[0]
     check(found["labels"] == {"alertname": alert, "site": "south-1", "region": "south", "severity": "warning", "hub": "test"}, "with its labels")
+    real = hub.until("Alertmanager calls its own webhook", lambda alert=alert: manager.webhook.about(alert))[0]
+    check(set(message) == {*real, "text"} and set(message["alerts"][0]) == set(real["alerts"][0]), "the hub's webhook has the same fields")
+    check(message["alerts"][0]["fingerprint"] == real["alerts"][0]["fingerprint"] and message["commonLabels"] == real["commonLabels"]
+          and message["commonAnnotations"]["description"] == real["commonAnnotations"]["description"], "and the same fingerprint and common values")
     hub.until("it is an event", lambda alert=alert: events(alert) == ["south-1"])
     check(has_metric(f'skerry_site_alert{{alert="{alert}",site="south-1"}} 1'), "and a metric")
 check(has_metric('skerry_site_backup_timestamp_seconds{site="south-1"} 1577836800'), "the backup's time is a metric")
@@ -124,7 +130,18 @@ for alert in FAULTS:
 hub.until("Alertmanager resolves everything", lambda: manager.alerts() == [])
 hub.until("and passes that on", lambda: "resolved" in dict(manager.webhook.summaries("SiteOffline")))
 
-hub.push({"menu/a.yaml": config_map("menu", "two")})
+south.report(causes=[{"severity": "Unknown", "reason": "NotChecked", "message": "Cannot read the servers"}])
+hub.sees("south-1", "Unknown", "Cannot read the servers")
+hub.until("missing information is an alert", lambda: chat.about("SiteHealthUnknown"))
+south.report(causes=[])
+hub.must("POST", RECEIVERS, receiver("typo", url=outages.url, sites="region=nort"))
+receiver_is("typo", "Ready", "matches no site")
+
+hub.push({"fleet.yaml": "applications: 7"})
+hub.until("a Failed Fleet is sent with its cause", lambda: hub.revision in json.dumps(chat.about("FleetFailed")) and at_alertmanager("FleetFailed"))
+check(has_metric("skerry_fleet_failed 1") and has_metric("skerry_fleet_rollout_stopped 0"), "and is a metric")
+hub.push({"fleet.yaml": LAYOUT, "menu/a.yaml": config_map("menu", "two")})
+hub.until("a valid commit resolves it", lambda: chat.about("FleetFailed")[-1]["status"] == "resolved")
 hub.reaches("Progressing")
 hub.do("abort")
 message = hub.until("a stopped rollout is sent", lambda: chat.about("RolloutStopped"))[0]
