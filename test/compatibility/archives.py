@@ -5,6 +5,7 @@ An archive is a .tar.xz of the stored files and of expected.json, which has the 
 import hashlib
 import json
 import os
+import random
 import re
 import shutil
 import sqlite3
@@ -18,11 +19,12 @@ from typing import Any
 from compatibility import sample
 from compatibility.machines import skerry
 from compatibility.objects import check_whole, lost_values, read_all, read_settled
-from lib import Lan, Machine, check, sh, temp_dir
+from e2e.ops.backup.s3_server import S3
+from lib import IP, Lan, Machine, check, sh, temp_dir
 
 NODE_NAME = "server"
-# Preallocated space, which the server creates again.
-RESERVE = "state.db-reserve"
+# Preallocated space, and the list of imported image archives. Skerry creates them again.
+LEFT_OUT = ("state.db-reserve", "agent/reserve", "agent/image-folder.json")
 
 
 def pack(archive: Path, files: dict[str, Path], expected: dict[str, Any]) -> None:
@@ -30,7 +32,7 @@ def pack(archive: Path, files: dict[str, Path], expected: dict[str, Any]) -> Non
     record.write_text(json.dumps(expected, indent=1, sort_keys=True))
     with tarfile.open(archive, "w:xz") as tar:
         for name, path in {**files, record.name: record}.items():
-            tar.add(path, name, filter=lambda member: None if member.name.endswith(RESERVE) else member)
+            tar.add(path, name, filter=lambda member: None if member.name.endswith(LEFT_OUT) else member)
 
 
 def unpack(archive: Path) -> tuple[Path, Any]:
@@ -151,9 +153,47 @@ def check_snapshot(lan: Lan, archive: Path) -> None:
     check_cluster(archive.name, server, expected)
 
 
+# ---- The flight recorder
+
+HISTORY = "/v1-skerry/history"
+LONGEST_RETENTION = ("--flight-recorder-days", "3650")
+
+
+def recorded_changes(server: Machine) -> Any:
+    return server.must("GET", f"{HISTORY}/timeline?resource=configmaps&namespace={sample.NAMESPACE}&name=prices&types=change")
+
+
+def write_history(lan: Lan, executable: str, archive: Path) -> None:
+    server = start_with_lasting_cas(lan, executable, *LONGEST_RETENTION)
+    server.namespace(sample.NAMESPACE)
+    server.must("POST", sample.CONFIG_MAPS, {"metadata": {"name": "prices"}})
+    past = {}
+    for price in ("one euro", "two euros", "three euros"):
+        server.patch(sample.CONFIG_MAPS + "/prices", {"data": {"tea": price}})
+        lan.until("the change is recorded", lambda: price in json.dumps(recorded_changes(server)))
+        past[recorded_changes(server)["now"]] = price
+        lan.until("that moment has passed", lambda: recorded_changes(server)["now"] not in past)
+    entries = recorded_changes(server)["entries"]
+    server.stop()
+    pack(archive, {name: Path(server.data, name) for name in ("server", "history")}, {"entries": entries, "past": past})
+
+
+def check_history(lan: Lan, archive: Path) -> None:
+    directory, expected = unpack(archive)
+    server = machine_at_first_address(lan)
+    for name in ("server", "history"):
+        shutil.move(directory / name, server.data)
+    server.run("server", *LONGEST_RETENTION)
+    lost = list(lost_values(expected["entries"], recorded_changes(server)["entries"]))
+    check(not lost, f"{archive.name}: the timeline has all {len(expected['entries'])} changes {lost or ''}")
+    past = {time: server.must("GET", f"{HISTORY}/objects{sample.CONFIG_MAPS}/prices?at={time}")["data"]["tea"] for time in expected["past"]}
+    check(past == expected["past"], f"{archive.name}: an object can be read as it was at each moment")
+
+
 # ---- Backups of a namespace
 
 CLAIMS = f"/api/v1/namespaces/{sample.NAMESPACE}/persistentvolumeclaims"
+PASSPHRASE = ("--s3-passphrase", "a passphrase for this test")
 # A backup leaves these to the controllers and allocators of the cluster that it is restored into.
 NOT_RESTORED = ("v1/events/", "v1/endpoints/", "coordination.k8s.io/", "discovery.k8s.io/", f"v1/configmaps/{sample.NAMESPACE}/kube-root-ca.crt",
                 f"v1/configmaps/{sample.NAMESPACE}/terminating")
@@ -213,6 +253,31 @@ def write_backup(lan: Lan, executable: str, archive: Path) -> None:
 def check_backup(lan: Lan, archive: Path) -> None:
     directory, expected = unpack(archive)
     check_restored_namespace(archive.name, lan, expected, str(directory / "backup.tar.gz"))
+
+
+def write_incremental_backup(lan: Lan, executable: str, archive: Path) -> None:
+    """Packs a bucket with two backups. The second needs the chunks of the first."""
+    server = machine_at_first_address(lan).run("server", node=True, executable=executable)
+    expected, s3 = record_namespace(server), S3(IP, temp_dir())
+    table = volume_directory(server) / "table"
+    table.write_bytes(b"".join(random.Random(n).randbytes(64) * 64 for n in range(150)))
+    for row in (b"first", b"second"):
+        with table.open("ab") as file:
+            file.write(row)
+        name = skerry(server, "backup", "create", sample.NAMESPACE, "--kubeconfig", server.kubeconfig, *s3.flags, *PASSPHRASE).split()[1]
+    sizes = [len(s3.objects[key]) for key in s3.names(".pack")]
+    check(len(sizes) == 2 and min(sizes) < 0.8 * max(sizes), f"the second backup stores only what has changed: {sizes}")
+    bucket = Path(temp_dir())
+    for key, content in s3.objects.items():
+        (bucket / key).parent.mkdir(parents=True, exist_ok=True)
+        (bucket / key).write_bytes(content)
+    pack(archive, {"bucket": bucket}, {**expected, "files": describe_files(table.parent), "name": name})
+
+
+def check_incremental_backup(lan: Lan, archive: Path) -> None:
+    directory, expected = unpack(archive)
+    (index,) = directory.rglob(expected["name"] + ".tar.sealed")
+    check_restored_namespace(archive.name, lan, expected, str(index), *PASSPHRASE)
 
 
 def check_restored_namespace(what: str, lan: Lan, expected: Any, *source: str) -> None:

@@ -137,7 +137,7 @@ def build(commit: str, directory: Path = REPOSITORY / "build/releases") -> Path:
     for name in ("MAKEFLAGS", "MAKELEVEL", "MFLAGS", "O", "ARCH", "UNIT", "SKERRY_THIRD_PARTY_DIR"):
         os.environ.pop(name, None)
     with contextlib.chdir(clone):
-        if "UNIT kilobytes" in Path("Makefile").read_text():
+        if any("UNIT kilobytes" in path.read_text() for path in (Path("Makefile"), *Path("src").glob("*.mk"))):
             make("UNIT=550", "skerry")
         else:
             build_in_units(NOT_IN_SERVER if commit in SERVER_ONLY else ())

@@ -14,30 +14,12 @@ Objects = dict[str, Any]  # By "GROUP/VERSION/RESOURCE/NAMESPACE/NAME".
 # The API computes these on request, or serves them as a second view of the same stored objects.
 NOT_STORED = ("v1/componentstatuses", "metrics.k8s.io/", "events.k8s.io/")
 EVENT_LIFETIME_SECONDS = 3600
-SCHEMA = "spec.versions.schema.openAPIV3Schema.properties."
+SCHEMA = "spec.versions.schema.openAPIV3Schema."
 
 # Fields that a running cluster updates, by prefix of the object's key. They may differ only if the object has a later revision.
 UPDATED = {
     "": ["metadata.resourceVersion"],
     "apiextensions.k8s.io/v1/customresourcedefinitions/": ["status"],
-    # Between builds of one version number, each installs its own schema of Skerry's CRDs. These are the differences from 31cf7654.
-    "apiextensions.k8s.io/v1/customresourcedefinitions//applications.skerry.io": [
-        "metadata.generation", "metadata.labels.skerry.io/built-in",
-        *("spec.versions.schema.openAPIV3Schema.properties." + path for path in [
-            "spec.properties.flux", "spec.properties.waitFor", "spec.properties.decryption.properties.namespace",
-            "spec.properties.helm.properties.valuesFrom.items.properties.namespace",
-            "spec.properties.helm.properties.integerValues", "status.properties.objects.items.properties.held",
-            "status.properties.objects.items.properties.leaving", "status.properties.pruneToken.description",
-            "spec.properties.manual", "spec.properties.include", "spec.properties.argoCD", "spec.properties.fleet", "status.properties.notes"])],
-    "apiextensions.k8s.io/v1/customresourcedefinitions//sources.skerry.io": [
-        "metadata.generation", "metadata.labels.skerry.io/built-in",
-        *("spec.versions.schema.openAPIV3Schema.properties.spec.properties." + field for field in ["certSecretRef", "secretNamespace"])],
-    "apiextensions.k8s.io/v1/customresourcedefinitions//fleets.skerry.io": [
-        "metadata.generation", "metadata.labels.skerry.io/built-in",
-        *(SCHEMA + field + ".description" for field in ["spec.properties.attempt", "status.properties.state"])],
-    "apiextensions.k8s.io/v1/customresourcedefinitions//sites.skerry.io": [
-        "metadata.generation", "metadata.labels.skerry.io/built-in",
-        *(f"{SCHEMA}status.properties.{field}.description" for field in ["health", "since", "state"])],
     "apps/v1/statefulsets/": ["status"],
     "coordination.k8s.io/v1/leases/kube-": ["spec.renewTime"],
     "discovery.k8s.io/v1/endpointslices/default/kubernetes": ["endpoints", "metadata.generation", "metadata.annotations.skerry.io/servers"],
@@ -48,29 +30,13 @@ UPDATED = {
     "v1/events/": ["count", "lastTimestamp"],
     "v1/nodes/": ["status"],
     "v1/persistentvolume": ["status.phase"],
-    # A node's condition Initialized waits on the claim until a server of this version moves it to the volume.
-    "v1/persistentvolumeclaims/": ["status.conditions", "metadata.managedFields.kubelet Update status"],
 }
-# A node writes the status of its pods as a whole, and one of 31cf7654 does not report these fields.
-UPDATED_AT_NODE_ROLLBACK = {
-    **UPDATED,
-    "v1/pods/": ["status.resources", "status.containerStatuses.user", "status.containerStatuses.volumeMounts",
-                 "metadata.managedFields.kubelet Update status.f:status.f:resources"],
-}
-# Fields and permissions that 31cf7654 does not have. After a rollback it prunes them, even from objects that it has not written.
+# Fields that the last release does not have. After a rollback it prunes them, even from objects that it has not written.
 UNKNOWN_TO_LAST_RELEASE = {
-    "apiextensions.k8s.io/v1/customresourcedefinitions//fleets.skerry.io": [
-        SCHEMA + "status.properties.history", SCHEMA + "status.properties.sites.properties.unknown"],
-    "apiextensions.k8s.io/v1/customresourcedefinitions//sites.skerry.io": [
-        SCHEMA + "spec.properties.attempt",
-        *(f"{SCHEMA}status.properties.{field}" for field in ["backups", "causes", "certificates", "excused", "moreCauses", "reported",
-                                                             "nodes.items.properties.version", "revisionHealth", "versions"])],
-    "apiextensions.k8s.io/v1/customresourcedefinitions//sources.skerry.io": [SCHEMA + "status.properties.history"],
-    "rbac.authorization.k8s.io/v1/clusterroles/": [
-        f"rules.{verb} {kind} *" for kind in ["skerry.io backupschedules", "snapshot.storage.k8s.io volumesnapshots"]
-        for verb in ["create", "delete", "deletecollection", "get", "list", "patch", "update", "watch"]],
-    "skerry.io/v1/sites/": ["status.reported", "status.revisionHealth", "metadata.managedFields.skerry-gitops Update status"],
-    "skerry.io/v1/sources/": ["status.history"],
+    "skerry.io/v1/applications/": ["metadata.managedFields.skerry-gitops Update status.f:status.f:progress"],
+    "skerry.io/v1/fleets/": ["status.notes", "status.undelivered"],
+    "skerry.io/v1/sites/": ["status.causes.application", "status.causes.since", "status.heldUntil"],
+    "skerry.io/v1/sources/": ["status.fetchedBy"],
 }
 
 
@@ -151,11 +117,17 @@ def _revision(item: Any) -> int:
     return int(item["metadata"].get("resourceVersion", 0))
 
 
+def _with_enum_as_set(schema: dict[str, Any]) -> dict[str, Any]:
+    return {**schema, "enum": dict.fromkeys(map(json.dumps, schema["enum"]))} if isinstance(schema.get("enum"), list) else schema
+
+
 def _as_sets(key: str, item: Any) -> Any:
-    """Turns the lists that an update may extend or reorder into maps: field managers, and a ClusterRole's permissions."""
+    """Turns the lists that an update may extend or reorder into maps: field managers, the enums of Skerry's CRDs, and a ClusterRole's permissions."""
     managers = {f"{entry['manager']} {entry['operation']} {entry.get('subresource', '')}": entry.get("fieldsV1")
                 for entry in item["metadata"].get("managedFields", [])}
     item = {**item, "metadata": {**item["metadata"], "managedFields": managers}}
+    if key.endswith(".skerry.io"):
+        return json.loads(json.dumps(item), object_hook=_with_enum_as_set)
     if "/clusterroles/" not in key:
         return item
     permissions = {" ".join(permission): True for rule in item.get("rules") or [] for permission in itertools.product(
@@ -163,7 +135,16 @@ def _as_sets(key: str, item: Any) -> Any:
     return {**item, "rules": permissions}
 
 
-def differences(before: Objects, after: Objects, may_differ: dict[str, list[str]] = UPDATED, rolled_back: bool = False) -> list[str]:
+def _is_new_schema(key: str, path: str, change: str, rolled_back: bool) -> bool:
+    """Each build installs its own schemas of Skerry's CRDs. They may differ in descriptions, and the later one may add fields."""
+    if "/customresourcedefinitions/" not in key or not key.endswith(".skerry.io"):
+        return False
+    if path.startswith(SCHEMA):
+        return path.endswith(".description") or (rolled_back and change == "is missing")
+    return path in ("metadata.generation", "metadata.labels.skerry.io/built-in")
+
+
+def differences(before: Objects, after: Objects, rolled_back: bool = False) -> list[str]:
     found = []
     for key, item in before.items():
         if key not in after:
@@ -171,15 +152,16 @@ def differences(before: Objects, after: Objects, may_differ: dict[str, list[str]
                 found.append(f"{key} is missing")
             continue
         updated = _revision(after[key]) > _revision(item)
-        allowed = tuple(field + "." for prefix, fields in may_differ.items() if updated and key.startswith(prefix) for field in fields)
+        allowed = tuple(field + "." for prefix, fields in UPDATED.items() if updated and key.startswith(prefix) for field in fields)
         if rolled_back:
             allowed += tuple(field + "." for prefix, fields in UNKNOWN_TO_LAST_RELEASE.items() if key.startswith(prefix) for field in fields)
         pair = (_as_sets(key, item), _as_sets(key, after[key])) if updated else (item, after[key])
-        found += [f"{key}: {path} {what}" for path, what in lost_values(*pair) if not (path + ".").startswith(allowed)]
+        found += [f"{key}: {path} {what}" for path, what in lost_values(*pair)
+                  if not (path + ".").startswith(allowed) and not (updated and _is_new_schema(key, path, what, rolled_back))]
     return found
 
 
-def check_whole(what: str, before: Objects, server: Server, may_differ: dict[str, list[str]] = UPDATED, rolled_back: bool = False) -> None:
+def check_whole(what: str, before: Objects, server: Server, rolled_back: bool = False) -> None:
     """Checks that the server has every field of every object of `before`."""
-    found = differences(before, read_all(server), may_differ, rolled_back)
+    found = differences(before, read_all(server), rolled_back)
     check(before and not found, f"{what}: all {len(before)} objects are intact" + "".join("\n        " + line for line in found[:40]))

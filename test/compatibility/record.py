@@ -9,10 +9,10 @@ from collections.abc import Callable
 from functools import partial
 from pathlib import Path
 
-from compatibility import archives, interface
+from compatibility import archives, interface, volumes
 from compatibility.build_commit import build
 from compatibility.machines import start_hub
-from lib import Lan, done
+from lib import Lan, done, own_mounts
 
 DATA = Path(__file__).resolve().parent / "data"
 
@@ -35,6 +35,11 @@ WRITERS: dict[str, Callable[[Lan, str, Path], None]] = {
     "31cf7654-raft.tar.xz": archives.write_raft_log,
     "31cf7654-snapshot.tar.xz": partial(archives.write_snapshot, flags=["--secrets-encryption"]),
     "31cf7654-backup.tar.xz": archives.write_backup,
+    "7a9bd3d9-interface.json": write_interface,
+    "7a9bd3d9-store.tar.xz": partial(archives.write_store, crash=True),
+    "7a9bd3d9-history.tar.xz": archives.write_history,
+    "7a9bd3d9-incremental.tar.xz": archives.write_incremental_backup,
+    "7a9bd3d9-volumes.tar.xz": volumes.write_volumes,
 }
 
 
@@ -43,6 +48,7 @@ def main(names: list[str]) -> None:
         sys.exit(f"{__doc__}\nFILE is one of: {' '.join(WRITERS)}")
     # Builds may download, so they run before this process enters its own network namespace.
     executables = {name: str(build(name.split("-")[0])) for name in names}
+    own_mounts()
     lan = Lan()
     for name in names:
         WRITERS[name](lan, executables[name], DATA / name)

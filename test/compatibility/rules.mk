@@ -1,5 +1,5 @@
 # The last release, with which stored data and protocols must work in both directions. README.md says what to do at a release.
-LAST_VERSION := 31cf7654
+LAST_VERSION := 7a9bd3d9
 
 # A script builds that release, because make would run a $(MAKE) line here even in a dry run.
 .PHONY: test-last-version compatibility-data

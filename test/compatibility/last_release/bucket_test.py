@@ -11,7 +11,6 @@ LAST = os.environ["LAST"]
 
 lan = Lan()
 s3 = S3(IP, temp_dir())
-s3.object_lock = False  # 31cf7654 cannot write to a bucket with Object Lock.
 bucket = [*s3.flags, "--s3-passphrase", "a passphrase for this test"]
 
 old = archives.machine_at_first_address(lan).run("server", executable=LAST)

@@ -13,7 +13,6 @@ lan = Lan()
 for server_version, server_executable in VERSIONS.items():
     server = lan.machine().run("server", executable=server_executable)
     for name, client in VERSIONS.items():
-        # Servers of 31cf7654 merge this selector, and later ones replace it.
         for labels in {"a": "1"}, {"a": "1", "b": "2"}, {"a": "3", "b": "2"}, {"b": "2"}:
             budget = {"apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": {"name": name},
                       "spec": {"minAvailable": 1, "selector": {"matchLabels": labels}}}

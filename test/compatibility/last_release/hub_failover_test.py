@@ -41,20 +41,18 @@ lan.until("another leader has the keys and the commit of the old hub", lambda: m
 first.start()
 hubs.alive.append(first)
 hubs.git.down = False
-roll_out("an old site reaches the leader through the only hub that it knows", site, late)
+roll_out("an old site reaches the leader", site, late)
 
 # ---- Keys
 hubs.do("keys", "rotate")
-lan.until("the old site is listed as lacking the new keys", lambda: lacking() == {"shop": "NeedsUpgrade"})
-check(run(first, "hub", "keys", "retire")[0] == 1, "so the old keys are not retired")
+lan.until("both sites have the new keys", lambda: not lacking())
 roll_out("both sites work during the rotation", site, late)
 restart(late, LAST)
 roll_out("and so does a site that is rolled back", site, late)
 restart(late, CURRENT)
-hubs.do("keys", "retire", "--force")
-hubs.sees("shop", "Offline")
-restart(site, CURRENT)
-roll_out("an upgrade brings back a site that was cut off", site, late)
+hubs.do("keys", "retire")
+restart(site, LAST)
+roll_out("the old site connects with the new keys", site, late)
 
 # ---- Back to one hub of the last release
 for hub in hubs.alive:

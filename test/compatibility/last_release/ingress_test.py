@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The last release ($LAST) opens the ingress ports itself. Neither an upgrade from it nor a rollback to it leaves them blocked."""
+"""Neither an upgrade from the last release ($LAST) nor a rollback to it blocks the ingress ports or closes a connection."""
 import os
 import socket
 import time

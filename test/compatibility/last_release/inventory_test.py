@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""Fleet queries name a site of the last release ($LAST), and list its objects once it is upgraded."""
+"""Fleet queries list the objects of a site of the last release ($LAST), before and after its upgrade."""
 import os
 
 from compatibility.machines import CURRENT, restart
 from e2e.delivery.fleet.hubs import Hubs, url_of
-from lib import Lan, check, done
+from lib import Lan, done
 
 LAST = os.environ["LAST"]
 
@@ -12,7 +12,8 @@ lan = Lan()
 hubs = Hubs(lan, 1)
 site = hubs.start_site("shop", url_of(hubs.alive[0]), "--hub-heartbeat", "1s", executable=LAST)
 hubs.sees("shop", "Healthy")
-check("reports no inventory: shop" in hubs.do("get", "applications"), "the old site is named")
+lan.until("the old site reports", lambda: hubs.do("get", "applications", "menu", "-o", "name") == "shop/kube-system/application/menu")
 restart(site, CURRENT)
-lan.until("the upgraded site reports", lambda: hubs.do("get", "applications", "menu", "-o", "name") == "shop/kube-system/application/menu")
+site.kubectl("create", "deployment", "till", "--image", "till", "--replicas", "0")
+lan.until("the upgraded site reports", lambda: hubs.do("get", "deployments", "till", "-o", "name") == "shop/default/deployment/till")
 done()

@@ -5,7 +5,7 @@ import os
 
 from compatibility import sample
 from compatibility.machines import CURRENT, executable_of, restart, skerry, use
-from compatibility.objects import UPDATED, UPDATED_AT_NODE_ROLLBACK, check_whole, differences, read_settled
+from compatibility.objects import check_whole, differences, read_settled
 from compatibility.workload import PODS, Workload
 from lib import Lan, check, done, sh
 
@@ -28,7 +28,7 @@ for step, machine, executable in [("new server, old agent", server, CURRENT), ("
     workload.add(server, server)
     agent_pods.append(workload.add(server, agent))
     workload.check_undisturbed(step, server)
-    check_whole(step, before, server, UPDATED_AT_NODE_ROLLBACK if executable == LAST else UPDATED, rolled_back=executable == LAST)
+    check_whole(step, before, server, rolled_back=executable == LAST)
 
 newcomer = lan.agent(server, name="newcomer", executable=LAST)
 workload.add(server, newcomer)
