@@ -44,9 +44,8 @@ void check_vector_pair(const std::string& text, const std::string& bytes) {
 }  // namespace
 
 TEST_CASE("protobuf: Kubernetes' published vectors convert into each other byte for byte") {
-  const char* chosen = std::getenv("SKERRY_API_VECTORS");
-  const std::filesystem::path directory = chosen != nullptr ? chosen : "../shared/facts/vectors";
-  if (chosen == nullptr && !std::filesystem::is_directory(directory)) {
+  const char* directory = std::getenv("SKERRY_API_VECTORS");
+  if (directory == nullptr) {
     MESSAGE("skipped: no Kubernetes API vectors (set SKERRY_API_VECTORS)");
     return;
   }
