@@ -4,6 +4,7 @@
 #include "app/commands/history.h"
 #include "app/commands/hub_access.h"
 #include "app/commands/hub_alerts.h"
+#include "app/commands/hub_client.h"
 #include "app/commands/hub_get.h"
 #include "app/commands/hub_keys.h"
 #include "app/commands/hub_plan.h"
@@ -170,7 +171,6 @@ std::vector<Command> cluster_commands() {
        {.forms = {{"status", "", "Show the keys, and the sites that lack the newest ones (the default)"},
                   {"rotate", "", "Create a new CA and signing key, and send them to the sites"},
                   {"retire", "", "Start using the new keys, and delete the old ones"}},
-        .notes = "Run this on any running hub.",
         .settings = kFindsServer,
         .first_argument = FirstArgument::kOptionalSubcommand}},
       {"hub kubeconfig",
@@ -186,7 +186,7 @@ std::vector<Command> cluster_commands() {
        "",
        run_hub_kubectl,
        "Run a kubectl command at a site",
-       hub_kubectl_options,
+       hub_client_options,
        {.forms = {{"", "[FLAGS] SITE COMMAND..."}},
         .notes = "Everything after SITE is passed to kubectl. The site must allow access with hub-access.",
         .settings = kFindsServer}},

@@ -5,16 +5,15 @@
 
 #include "app/commands/command_line.h"
 #include "app/commands/command_table.h"
+#include "app/commands/hub_client.h"
 #include "app/commands/hub_sites.h"
-#include "app/commands/own_server.h"
 #include "app/commands/usage.h"
 #include "app/config/layout_settings.h"
-#include "delivery/fleet/hub/keyring.h"
-#include "delivery/fleet/hub/registrar.h"
-#include "kube/auth/tokens.h"
+#include "delivery/fleet/hub/command_routes.h"
+#include "delivery/fleet/hub/site_tokens.h"
 #include "kubectl/output/tab_writer.h"
-#include "lib/base/duration.h"
 #include "lib/base/strings.h"
+#include "lib/base/terminal_text.h"
 
 namespace skerry::app {
 namespace {
@@ -23,7 +22,7 @@ Error hub_misuse(const std::string& why) { return Error(Reason::kBadRequest, why
 
 class HubCommand {
  public:
-  HubCommand(const Options& options, client::Client& client)
+  HubCommand(const Options& options, HubClient& client)
       : options_(options),
         client_(client),
         verb_(options.rest().front()),
@@ -41,7 +40,10 @@ class HubCommand {
   }
 
  private:
-  void row(const std::vector<std::string>& cells) { out_.write(join(cells, "\t") + "\n"); }
+  void row(const std::vector<std::string>& cells) { out_.write(escape_for_terminal(join(cells, "\t")) + "\n"); }
+  void section(const std::string& title, const Json& lines);
+  Result<Json> ask_for_tokens(const Json& request);
+  Status patch_spec(const api::Gvr& gvr, const std::string& name, const Json& spec);
   Status tokens();
   Status create_token(const std::string& site);
   Result<std::vector<api::ObjectPtr>> chosen_sites();
@@ -52,33 +54,46 @@ class HubCommand {
   Status change_fleet();
 
   const Options& options_;
-  client::Client& client_;
+  HubClient& client_;
   const std::string verb_;
   const Args words_;
   output::TabWriter out_ = output::TabWriter::for_tables();
 };
 
-Status HubCommand::create_token(const std::string& site) {
-  if (!is_dns_label(site.ends_with('*') ? site.substr(0, site.size() - 1) + "0" : site))
-    return hub_misuse("invalid site name " + in_quotes(site) + ": use at most 63 of a-z, 0-9 and '-'");
-  const auto lifetime = TRY(parse_duration(options_.text("ttl")));
-  if (lifetime.count() < 0 || options_.number("uses") < 0) return hub_misuse("--ttl and --uses cannot be negative");
+void HubCommand::section(const std::string& title, const Json& lines) {
+  if (lines.empty()) return;
+  row({"\n" + title});
+  for (const std::string& line : json::strings(lines)) row({"  " + line});
+}
+
+// On the hub's own host this needs no leader, and also works while an earlier version still runs there.
+Result<Json> HubCommand::ask_for_tokens(const Json& request) {
+  if (client_.access() == HubAccess::kKubeconfig) return client_.ask(fleet::kHubTokensPath, request);
   SystemRandom random;
-  const auto text = auth::LimitedTokenText::make(random);
-  fleet::SiteToken token{.site = site};
-  token.limits.id = text.id;
-  token.limits.hash = auth::hash_secret(text.secret, random);
-  if (lifetime.count() > 0) token.limits.expires = SystemClock().now() + lifetime;
-  if (options_.number("uses") > 0) token.limits.uses = options_.number("uses");
+  return fleet::answer_token_request(request, client_, layout_of(options_).server_dir(), SystemClock().now(), random);
+}
+
+// A user who may not patch the object may still have the narrower right to control rollouts.
+Status HubCommand::patch_spec(const api::Gvr& gvr, const std::string& name, const Json& spec) {
+  Json body = json::object_of("spec", spec);
+  const auto patched = client_.patch(gvr, "", name, api::PatchType::kMerge, body);
+  if (patched) return {};
+  if (!patched.error().is(Reason::kForbidden) || !fleet::only_controls_rollout(spec)) return patched.error();
+  if (gvr == fleet::sites_gvr()) body["site"] = name;
+  TRY(client_.ask(fleet::kHubRolloutPath, body));
+  return {};
+}
+
+Status HubCommand::create_token(const std::string& site) {
+  Json request =
+      json::object_of("action", "create", "site", site, "ttl", options_.text("ttl"), "uses", options_.number("uses"));
   for (const std::string& label : options_.list("label")) {
     const auto parts = split(label, '=');
     if (parts.size() != 2 || !is_qualified_name(parts[0]) || !is_label_value(parts[1]))
       return hub_misuse("--label must be KEY=VALUE, not " + in_quotes(label));
-    token.labels[std::string(parts[0])] = parts[1];
+    request["labels"][std::string(parts[0])] = parts[1];
   }
-  const std::string card = TRY(fleet::current_hub_card(client_, layout_of(options_).server_dir()));
-  TRY(client_.create(api::kSecrets, "kube-system", token.to_secret()));
-  row({auth::JoinToken{auth::sha256_hex(card), "site", text.format()}.format()});
+  row({json::str(TRY(ask_for_tokens(request)), "token")});
   return {};
 }
 
@@ -89,31 +104,25 @@ Status HubCommand::tokens() {
   if (words_.size() >= 2 && words_[0] == "delete") {
     for (size_t i = 1; i < words_.size(); ++i) {
       const std::string text = words_[i].substr(words_[i].rfind(':') + 1), id = text.substr(0, text.find('.'));
-      TRY(client_.remove(api::kSecrets, "kube-system", fleet::SiteToken::secret_name(id)));
+      TRY(ask_for_tokens(json::object_of("action", "delete", "id", id)));
       row({"deleted " + id});
     }
     return {};
   }
   if (words_ != Args{"list"}) return wrong_arguments("hub", options_.rest());
-  api::Options of_type;
-  of_type.field_selector = std::string("type=") + fleet::SiteToken::kType;
-  const api::List secrets = TRY(client_.list(api::kSecrets, "kube-system", of_type));
+  const Json answer = TRY(ask_for_tokens(json::object_of("action", "list")));
   row({"TOKEN\tSITE\tEXPIRES\tUSES\tLABELS"});
-  for (const api::ObjectPtr& secret : secrets.items)
-    if (const auto token = fleet::SiteToken::from_secret(secret->json())) {
-      const auth::LimitedToken& limits = token->limits;
-      row({limits.id, token->site, limits.expires ? format_rfc3339(*limits.expires) : "never",
-           limits.uses ? std::to_string(*limits.uses) : "any",
-           api::LabelSelector::from_map(token->labels).to_string()});
-    }
+  for (const Json& token : json::list_of(answer, "items"))
+    row({json::str(token, "id"), json::str(token, "site"), json::str(token, "expires", "never"),
+         token.contains("uses") ? std::to_string(json::integer(token, "uses")) : "any",
+         api::LabelSelector::from_map(json::find(token, "labels")).to_string()});
   return {};
 }
 
 Result<std::vector<api::ObjectPtr>> HubCommand::chosen_sites() {
-  api::Options chosen;
-  chosen.label_selector = options_.text("selector");
-  if (words_.empty()) return TRY(client_.list(fleet::sites_gvr(), "", chosen)).items;
-  if (!chosen.label_selector.empty()) return hub_misuse("give either site names or --selector, not both");
+  const std::string selector = options_.text("selector");
+  if (words_.empty()) return client_.list_sites(selector);
+  if (!selector.empty()) return hub_misuse("give either site names or --selector, not both");
   std::vector<api::ObjectPtr> sites;
   for (const std::string& name : words_) sites.push_back(TRY(client_.get(fleet::sites_gvr(), "", name)));
   return sites;
@@ -126,25 +135,24 @@ Status HubCommand::show_sites() {
   for (const api::ObjectPtr& object : objects) sites.push_back(object->json());
   const WallTime now = SystemClock().now();
   std::fputs(format_site_table(sites, options_.text("output") == "wide", now).c_str(), stdout);
+  if (const std::string selector = options_.text("selector"); sites.empty() && !selector.empty())
+    std::fprintf(stderr, "Warning: %s\n", no_site_matches(selector).c_str());
   if (words_.size() == 1) std::fputs(format_site_details(sites.front(), now).c_str(), stdout);
   return {};
 }
 
 Status HubCommand::change_sites() {
-  Json patch;
-  Json& spec = patch["spec"];
+  Json spec;
   if (verb_ == "pause" || verb_ == "resume") spec["paused"] = verb_ == "pause";
   else if (verb_ == "revoke") spec["revoked"] = true;
   else if (verb_ == "reset") spec["revoked"] = spec["keyHash"] = nullptr;
   else if (verb_ != "confirm" && verb_ != "retry") return wrong_arguments("hub", options_.rest());
   const auto sites = TRY(chosen_sites());
-  if (sites.empty())
-    return Error(Reason::kNotFound, "no site matches " + in_quotes(options_.text("selector")) +
-                                        ". Run `skerry hub sites` for their labels");
+  if (sites.empty()) return Error(Reason::kNotFound, no_site_matches(options_.text("selector")));
   for (const api::ObjectPtr& site : sites) {
     if (verb_ == "confirm") spec["confirmedTree"] = json::str(site->json(), {"status", "offer", "content"});
     if (verb_ == "retry") spec["attempt"] = json::integer(site->json(), {"spec", "attempt"}) + 1;
-    TRY(client_.patch(fleet::sites_gvr(), "", site->meta().name, api::PatchType::kMerge, patch));
+    TRY(patch_spec(fleet::sites_gvr(), site->meta().name, spec));
     row({site->meta().name + ": done"});
   }
   return {};
@@ -173,6 +181,8 @@ Status HubCommand::show_fleet() {
   for (const Json& wave : json::list_of(status, "waves"))
     row({json::str(wave, "name"), count(wave, "sites"), count(wave, "updated"), count(wave, "healthy"),
          count(wave, "degraded")});
+  section("Objects that reach no site:", json::list_of(status, "undelivered"));
+  section("Notes:", json::list_of(status, "notes"));
   if (options_.text("output") != "wide") return {};
   std::fputs(out_.flush().c_str(), stdout);
   row({"\nREVISION\tSTATE\tSTARTED\tFINISHED\tMESSAGE"});
@@ -185,8 +195,7 @@ Status HubCommand::show_fleet() {
 Status HubCommand::change_fleet() {
   const Json now = TRY(fleet());
   const std::string phase = json::str(now, {"status", "progress", "phase"});
-  Json patch;
-  Json& spec = patch["spec"];
+  Json spec;
   if (verb_ == "pause" || verb_ == "resume") {
     spec["paused"] = verb_ == "pause";
   } else if (verb_ == "abort") {
@@ -204,25 +213,20 @@ Status HubCommand::change_fleet() {
   } else {
     return wrong_arguments("hub", options_.rest());
   }
-  TRY(client_.patch(fleet::fleets_gvr(), "", fleet::kFleetName, api::PatchType::kMerge, std::move(patch)));
+  TRY(patch_spec(fleet::fleets_gvr(), fleet::kFleetName, spec));
   row({"done: `skerry hub status` shows the progress"});
   return {};
 }
 
 Status execute_hub_command(const Options& options) {
-  const Layout layout = layout_of(options);
-  if (!fleet::HubIdentity::exists(layout.server_dir()))
-    return Error(Reason::kNotFound, "no hub has run in " + layout.data_dir +
-                                        ", or you cannot read it. Run this as root on the hub, or set --data-dir");
-  SystemClock clock;
-  client::RemoteClient client(TRY(own_server(options, layout)), clock);
-  return HubCommand(options, client).run();
+  const auto hub = TRY(HubClient::connect_for_changes(options));
+  return HubCommand(options, *hub).run();
 }
 
 }  // namespace
 
 std::vector<Option> hub_command_options() {
-  std::vector<Option> out = all_options();
+  std::vector<Option> out = hub_client_options();
   for (Option& option : out)
     if (option.letter == 'o') option.letter = 0;
   out.push_back({"output", 'o', OptionType::kString, "text", "Fleet",
@@ -238,11 +242,12 @@ std::vector<Option> hub_command_options() {
   return out;
 }
 
-int run_hub(const Args& args) {
+int run_hub(const Args& given) {
+  const Args args = with_hub_subcommand_first(given);
   if (args.empty() || args[0].starts_with('-')) return run_as_server("hub", hub_options(), args);
   if (const Command* own = find_command("hub " + args[0])) return own->run({args.begin() + 1, args.end()});
-  return run_command({.name = "hub", .table = hub_command_options(), .takes_words = true, .run = execute_hub_command},
-                     args);
+  return run_hub_client_command(
+      {.name = "hub", .table = hub_command_options(), .takes_words = true, .run = execute_hub_command}, args);
 }
 
 }  // namespace skerry::app

@@ -8,14 +8,12 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstdio>
-#include <sstream>
 
 #include "app/commands/command_line.h"
+#include "app/commands/hub_client.h"
 #include "app/commands/own_server.h"
 #include "app/commands/usage.h"
 #include "app/config/layout_settings.h"
-#include "delivery/fleet/hub/hub.h"
-#include "delivery/fleet/hub/identity.h"
 #include "kube/kubeconfig/client_config.h"
 #include "kubectl/commands/main.h"
 #include "lib/base/strings.h"
@@ -26,7 +24,6 @@
 namespace skerry::app {
 namespace {
 
-constexpr std::string_view kSitesPath = "/apis/skerry.io/v1/sites";
 // With these, kubectl would reach something other than the site.
 constexpr std::string_view kOtherServerFlags[] = {"--kubeconfig", "--context", "--cluster", "--server", "-s"};
 
@@ -51,24 +48,18 @@ Result<HubEntries> entries_of_kubeconfig(const Options& options) {
   const std::string name = options.text("context").empty() ? config.current_context : options.text("context");
   const Json& context = config.contexts[name].value;
   HubEntries hub{config.clusters[json::str(context, "cluster")].value, config.users[json::str(context, "user")].value};
-  std::string server = json::str(hub.cluster, "server");
+  const std::string server = json::str(hub.cluster, "server");
+  if (server.empty() && name.empty()) return no_hub_found();
   if (server.empty())
-    return Error(Reason::kNotFound, name.empty() ? "no hub found. Run this as root on the hub, or set --kubeconfig"
-                                                 : "the kubeconfig has no server for the context " + in_quotes(name));
-  server = server.substr(0, server.find(kSitesPath));  // The context may be that of a site already.
-  while (server.ends_with('/')) server.pop_back();
-  hub.cluster["server"] = server;
+    return Error(Reason::kNotFound, "the kubeconfig has no server for the context " + in_quotes(name));
+  hub.cluster["server"] = hub_url_of(server);
   hub.cluster.erase("extensions");  // They list the hub's other servers, without a site's path.
   return hub;
 }
 
-bool uses_own_hub(const Options& options) {
-  return !options.given("kubeconfig") && !options.given("context") &&
-         fleet::HubIdentity::exists(layout_of(options).server_dir());
-}
-
 Result<HubEntries> find_hub(const Options& options) {
-  return uses_own_hub(options) ? entries_of_own_hub(options, layout_of(options)) : entries_of_kubeconfig(options);
+  const bool is_own = choose_hub_access(options) == HubAccess::kOwnHost;
+  return is_own ? entries_of_own_hub(options, layout_of(options)) : entries_of_kubeconfig(options);
 }
 
 // Has a context for each pair of a name and the path below the hub's URL. The first is the current one.
@@ -115,8 +106,9 @@ Status check_kubectl_args(const Args& args) {
 }
 
 Result<int> execute_hub_kubectl(const Args& args) {
-  Options options(hub_kubectl_options());
+  Options options(hub_client_options());
   options.end_flags_after(1);
+  if (::geteuid() != 0) options.forgive_files();
   TRY(options.load(args, process_environment()));
   const Args& words = options.rest();
   if (words.size() < 2)
@@ -124,24 +116,18 @@ Result<int> execute_hub_kubectl(const Args& args) {
   const std::string path = TRY(proxy_path_of(words.front()));
   Args rest(words.begin() + 1, words.end());
   TRY(check_kubectl_args(rest));
-  const HubEntries hub = TRY(find_hub(options));
+  HubEntries hub = TRY(find_hub(options));
+  hub.cluster["server"] = TRY(HubClient::connect(options))->url();
   std::ios::sync_with_stdio(false);
   return run_kubectl_below_hub(hub, words.front(), path, std::move(rest), {std::cin, std::cout, std::cerr});
 }
 
-// kubectl lists them, because it knows all kinds of credentials that a kubeconfig may have.
-Result<Args> select_site_names(const HubEntries& hub, const std::string& selector) {
-  std::ostringstream names, errors;
-  const Args list{"get", "sites.skerry.io", "--selector=" + selector, "--output=name"};
-  if (TRY(run_kubectl_below_hub(hub, "hub", "", list, {std::cin, names, errors})) != 0)
-    return Error(Reason::kServiceUnavailable, "cannot list the sites: " + std::string(trim(errors.str())));
+Result<Args> select_site_names(const Options& options) {
+  const auto hub = TRY(HubClient::connect(options));
+  const auto objects = TRY(hub->list_sites(options.text("selector")));
+  if (objects.empty()) return Error(Reason::kNotFound, no_site_matches(options.text("selector")));
   Args sites;
-  const std::string lines = names.str();
-  for (const std::string_view line : split(lines, '\n'))
-    if (!line.empty()) sites.emplace_back(line.substr(line.find('/') + 1));
-  if (sites.empty())
-    return Error(Reason::kNotFound,
-                 selector.empty() ? "the hub has no sites" : "no site matches " + in_quotes(selector));
+  for (const api::ObjectPtr& site : objects) sites.push_back(site->meta().name);
   return sites;
 }
 
@@ -157,7 +143,7 @@ Status check_hub_kubeconfig(const Options& options) {
 Status print_site_kubeconfig(const Options& options) {
   HubEntries hub = TRY(find_hub(options));
   Args sites = options.rest();
-  if (sites.empty()) sites = TRY(select_site_names(hub, options.text("selector")));
+  if (sites.empty()) sites = TRY(select_site_names(options));
   std::vector<std::pair<std::string, std::string>> paths;
   for (const std::string& site : sites) paths.emplace_back(site, TRY(proxy_path_of(site)));
   if (const std::string address = options.text("address"); !address.empty()) {
@@ -170,27 +156,8 @@ Status print_site_kubeconfig(const Options& options) {
 
 }  // namespace
 
-Result<Json> ask_hub(const Options& options, const std::string& path) {
-  if (uses_own_hub(options)) return ask_own_server(options, path, Json());
-  const HubEntries hub = TRY(entries_of_kubeconfig(options));
-  std::ostringstream body, errors;
-  if (TRY(run_kubectl_below_hub(hub, "hub", "", {"get", "--raw", path}, {std::cin, body, errors})) != 0)
-    return Error(Reason::kServiceUnavailable,
-                 "cannot ask the hub at " + json::str(hub.cluster, "server") + ": " + std::string(trim(errors.str())));
-  return json::parse_json(body.str());
-}
-
-std::vector<Option> hub_kubectl_options() {
-  std::vector<Option> table = all_options();
-  table.push_back({"kubeconfig", 0, OptionType::kString, "", "Hub",
-                   "Kubeconfig for the hub (default: on a hub its administrator's, elsewhere that of kubectl)",
-                   "FILE"});
-  table.push_back({"context", 0, OptionType::kString, "", "Hub", "The hub's context in that kubeconfig", "NAME"});
-  return table;
-}
-
 std::vector<Option> hub_kubeconfig_options() {
-  std::vector<Option> table = hub_kubectl_options();
+  std::vector<Option> table = hub_client_options();
   table.push_back({"selector", 'l', OptionType::kString, "", "Hub", "Label selector for the sites", "SELECTOR"});
   table.push_back({"address", 0, OptionType::kString, "", "Hub",
                    "Address of the hub to write into the kubeconfig, for use on another host", "HOST[:PORT]"});
@@ -198,7 +165,7 @@ std::vector<Option> hub_kubeconfig_options() {
 }
 
 int run_hub_kubectl(const Args& args) {
-  Options own(hub_kubectl_options());
+  Options own(hub_client_options());
   own.end_flags_after(1);
   if (!own.check_flags(args) || own.help_wanted())
     if (const auto code = handle_usage("hub kubectl", args)) return *code;
@@ -209,12 +176,12 @@ int run_hub_kubectl(const Args& args) {
 }
 
 int run_hub_kubeconfig(const Args& args) {
-  return run_command({.name = "hub kubeconfig",
-                      .table = hub_kubeconfig_options(),
-                      .takes_words = true,
-                      .check = check_hub_kubeconfig,
-                      .run = print_site_kubeconfig},
-                     args);
+  return run_hub_client_command({.name = "hub kubeconfig",
+                                 .table = hub_kubeconfig_options(),
+                                 .takes_words = true,
+                                 .check = check_hub_kubeconfig,
+                                 .run = print_site_kubeconfig},
+                                args);
 }
 
 }  // namespace skerry::app

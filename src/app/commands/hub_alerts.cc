@@ -4,7 +4,7 @@
 #include <cstdio>
 
 #include "app/commands/command_line.h"
-#include "app/commands/hub_access.h"
+#include "app/commands/hub_client.h"
 #include "delivery/alerts/route.h"
 #include "kube/api/selector.h"
 #include "kube/api/table.h"
@@ -42,6 +42,7 @@ std::string format_alert_table(Json alerts, WallTime now) {
 }
 
 std::string format_receiver_table(const Json& receivers, WallTime now) {
+  if (receivers.is_null()) return "The receivers are not shown, because you may not get alertreceivers/state.\n";
   if (receivers.empty()) return "No notifications are sent, because the hub has no AlertReceiver.\n";
   output::TabWriter out = output::TabWriter::for_tables();
   write_alert_row(out, {"RECEIVER", "TYPE", "STATE", "PENDING", "LAST SENT", "MESSAGE"});
@@ -59,13 +60,16 @@ Status check_hub_alerts(const Options& options) {
 }
 
 Status execute_hub_alerts(const Options& options) {
-  const std::string path = std::string(alerts::kAlertsPath) + "?labelSelector=" + url_encode(options.text("selector"));
-  const Json answer = TRY(ask_hub(options, path));
+  const std::string selector = options.text("selector");
+  const auto hub = TRY(HubClient::connect(options));
+  const Json answer = TRY(hub->ask(std::string(alerts::kAlertsPath) + "?labelSelector=" + url_encode(selector)));
+  if (!selector.empty() && TRY(hub->list_sites(selector, 1)).empty())
+    std::fprintf(stderr, "Warning: %s\n", no_site_matches(selector).c_str());
   const WallTime now = SystemClock().now();
   const std::string text = options.text("output") == "json"
                                ? json::dump(answer) + "\n"
                                : format_alert_table(json::list_of(answer, "alerts"), now) + "\n" +
-                                     format_receiver_table(json::list_of(answer, "receivers"), now);
+                                     format_receiver_table(json::find(answer, "receivers"), now);
   std::fputs(text.c_str(), stdout);
   return {};
 }
@@ -73,7 +77,7 @@ Status execute_hub_alerts(const Options& options) {
 }  // namespace
 
 std::vector<Option> hub_alerts_options() {
-  std::vector<Option> table = hub_kubectl_options();
+  std::vector<Option> table = hub_client_options();
   for (Option& option : table)
     if (option.letter == 'o' || option.letter == 'l') option.letter = 0;
   table.push_back({"selector", 'l', OptionType::kString, "", "Fleet",
@@ -83,7 +87,7 @@ std::vector<Option> hub_alerts_options() {
 }
 
 int run_hub_alerts(const Args& args) {
-  return run_command(
+  return run_hub_client_command(
       {.name = "hub alerts", .table = hub_alerts_options(), .check = check_hub_alerts, .run = execute_hub_alerts},
       args);
 }

@@ -5,7 +5,7 @@
 #include <set>
 
 #include "app/commands/command_line.h"
-#include "app/commands/hub_access.h"
+#include "app/commands/hub_client.h"
 #include "app/commands/usage.h"
 #include "delivery/inventory/route.h"
 #include "kubectl/output/tab_writer.h"
@@ -146,10 +146,11 @@ Status execute_hub_get(const Options& options) {
   add("labelSelector", options.text("object-selector"));
   add("fieldSelector", options.text("field-selector"));
 
+  const auto hub = TRY(HubClient::connect(options));
   Json sites;
   std::string next;
   do {
-    const Json page = TRY(ask_hub(options, path + "&continue=" + next));
+    const Json page = TRY(hub->ask(path + "&continue=" + next));
     if (next.empty()) sites = json::find(page, "sites");
     else merge_coverage(sites, page);
     printer.print(page);
@@ -160,6 +161,11 @@ Status execute_hub_get(const Options& options) {
     std::fputs("No site matches. Run `skerry hub sites` to list them.\n", stderr);
   else if (printer.count() == 0 && !printer.is_document())
     std::fprintf(stderr, "No %s found.\n", kind.gvr.resource.c_str());
+  if (const auto keys = json::strings(json::find(sites, "unknownLabels")); printer.count() == 0 && !keys.empty())
+    std::fprintf(stderr, "No site has the label %s, so it was looked for on the objects.\n",
+                 join(keys, " or ").c_str());
+  if (json::boolean(sites, "restricted") && printer.count() == 0)
+    std::fputs("Only the sites that your roles cover were searched.\n", stderr);
   warn_about_coverage(sites);
   return {};
 }
@@ -168,7 +174,7 @@ Status execute_hub_get(const Options& options) {
 
 std::vector<Option> hub_get_options() {
   using enum OptionType;
-  std::vector<Option> table = hub_kubectl_options();
+  std::vector<Option> table = hub_client_options();
   for (Option& option : table)
     if (option.letter == 'o' || option.letter == 'l' || option.letter == 'n' || option.letter == 'A') option.letter = 0;
   table.insert(table.end(),
@@ -191,12 +197,12 @@ std::vector<Option> hub_get_options() {
 }
 
 int run_hub_get(const Args& args) {
-  return run_command({.name = "hub get",
-                      .table = hub_get_options(),
-                      .takes_words = true,
-                      .check = check_hub_get,
-                      .run = execute_hub_get},
-                     args);
+  return run_hub_client_command({.name = "hub get",
+                                 .table = hub_get_options(),
+                                 .takes_words = true,
+                                 .check = check_hub_get,
+                                 .run = execute_hub_get},
+                                args);
 }
 
 }  // namespace skerry::app

@@ -3,9 +3,8 @@
 #include <cstdio>
 
 #include "app/commands/command_line.h"
-#include "app/commands/own_server.h"
+#include "app/commands/hub_client.h"
 #include "app/commands/usage.h"
-#include "app/config/layout_settings.h"
 #include "delivery/fleet/hub/key_rotation.h"
 #include "kubectl/output/tab_writer.h"
 
@@ -36,17 +35,14 @@ Status check_hub_keys(const Options& options) {
 }
 
 Status execute_hub_keys(const Options& options) {
-  const Layout layout = layout_of(options);
-  if (!fleet::HubIdentity::exists(layout.server_dir()))
-    return Error(Reason::kNotFound, "no hub has run in " + layout.data_dir +
-                                        ", or you cannot read it. Run this as root on the hub, or set --data-dir");
+  const auto hub = TRY(HubClient::connect_for_changes(options));
   const std::string action = options.rest().empty() ? "status" : options.rest().front();
   Json request;
   if (action != "status") {
     request["action"] = action;
     request["force"] = options.flag("force");
   }
-  const Json status = TRY(ask_own_server(options, fleet::kHubKeysPath, request));
+  const Json status = TRY(hub->ask(fleet::kHubKeysPath, request));
   std::string text = format_key_status(status);
   if (options.text("output") == "json") text = json::dump(status) + "\n";
   else if (action == "rotate")
@@ -61,7 +57,7 @@ Status execute_hub_keys(const Options& options) {
 }  // namespace
 
 std::vector<Option> hub_keys_options() {
-  std::vector<Option> table = all_options();
+  std::vector<Option> table = hub_client_options();
   table.push_back(
       {"force", 0, OptionType::kBool, "false", "Fleet", "Retire the old keys even if some sites lack the new ones"});
   table.push_back({"output", 0, OptionType::kString, "text", "Fleet", "Output format of the status", "text|json"});
@@ -69,12 +65,12 @@ std::vector<Option> hub_keys_options() {
 }
 
 int run_hub_keys(const Args& args) {
-  return run_command({.name = "hub keys",
-                      .table = hub_keys_options(),
-                      .takes_words = true,
-                      .check = check_hub_keys,
-                      .run = execute_hub_keys},
-                     args);
+  return run_hub_client_command({.name = "hub keys",
+                                 .table = hub_keys_options(),
+                                 .takes_words = true,
+                                 .check = check_hub_keys,
+                                 .run = execute_hub_keys},
+                                args);
 }
 
 }  // namespace skerry::app

@@ -3,47 +3,25 @@
 #include <cstdio>
 
 #include "app/commands/command_line.h"
-#include "app/commands/own_server.h"
+#include "app/commands/hub_client.h"
 #include "app/commands/usage.h"
-#include "app/config/layout_settings.h"
 #include "delivery/fleet/plan/desk.h"
 #include "delivery/fleet/plan/report.h"
-#include "kube/kubeconfig/client_config.h"
-#include "kube/kubeconfig/credentials.h"
+#include "kube/kubeconfig/environment.h"
 
 namespace skerry::app {
 namespace {
 
-Result<kubeconfig::RestConfig> way_to_hub(const Options& options, const kubeconfig::Environment& environment) {
-  if (!options.given("kubeconfig") && environment.get("KUBECONFIG").empty())
-    if (const auto own = own_server(options, layout_of(options)))
-      return kubeconfig::RestConfig{.server = own->server, .tls = own->tls};
-  return kubeconfig::ClientConfig({.kubeconfig = options.text("kubeconfig")}, environment).rest_config();
-}
-
 Result<Json> ask_for_plan(const Options& options) {
-  const auto environment = kubeconfig::Environment::of_process();
-  kubeconfig::RestConfig hub = TRY(way_to_hub(options, environment));
-  const SystemClock clock;
-  const kubeconfig::Access access = TRY(kubeconfig::Credentials(hub, environment, clock).access());
-  hub.tls = access.tls;
+  // Pipelines rely on KUBECONFIG taking precedence over a hub on the same host.
+  const bool has_variable = !kubeconfig::Environment::of_process().get("KUBECONFIG").empty();
+  const auto hub =
+      TRY(has_variable ? HubClient::connect(options, HubAccess::kKubeconfig) : HubClient::connect(options));
   Json question;
   question["revision"] = options.rest()[0];
   question["selector"] = options.text("selector");
   question["sites"] = options.list("site");
-  http::ClientRequest request;
-  request.method = "POST";
-  request.url = hub.server + fleet::kPlanPath;
-  request.headers = access.headers;
-  request.headers.set("Content-Type", "application/json");
-  request.body = make_bytes(json::dump(question));
-  request.timeout = std::chrono::minutes(15);
-  const http::ClientResponse response = TRY(http::Client(kubeconfig::client_options(hub)).send(request));
-  if (response.status == 405)
-    return Error(Reason::kNotFound, hub.host() + " is not a hub. Pass the hub's kubeconfig with --kubeconfig");
-  if (response.status != 200)
-    return api::error_from_status(json::parse_json(response.body).value_or(Json()), response.status);
-  return json::parse_json(response.body);
+  return hub->ask(fleet::kPlanPath, question, std::chrono::minutes(15));
 }
 
 Status check_hub_plan(const Options& options) {
@@ -70,10 +48,10 @@ std::vector<Option> hub_plan_options() {
       {"output", 'o', OptionType::kString, "text", "",
        "Output format of the plan; markdown suits a pull request comment", "text|json|markdown"},
       {"selector", 'l', OptionType::kString, "", "", "Label selector for the sites to check", "SELECTOR"},
-      {"site", 0, OptionType::kList, "", "", "Name of a site to check", "NAME"},
-      {"kubeconfig", 0, OptionType::kString, "", "",
-       "Kubeconfig of the hub (default: KUBECONFIG, then this host's hub, then ~/.kube/config)", "FILE"}};
-  for (Option option : all_options()) {
+      {"site", 0, OptionType::kList, "", "", "Name of a site to check", "NAME"}};
+  for (Option option : hub_client_options()) {
+    if (option.name == "kubeconfig")
+      option.help = "Kubeconfig of the hub (default: KUBECONFIG, then this host's hub, then ~/.kube/config)";
     if (option.letter == 'o' || option.letter == 'l') option.letter = 0;
     table.push_back(option);
   }

@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "app/commands/command_table.h"
+#include "app/commands/hub_client.h"
 #include "app/commands/standard_streams.h"
 #include "app/commands/usage.h"
 #include "app/node/memory.h"
@@ -55,7 +56,8 @@ int main(int argc, char** argv) {
   // kubectl decides for each command, and also prints the completions of its own arguments.
   const std::string_view first = argc > 1 ? argv[1] : "";
   const bool runs_kubectl =
-      first == "kubectl" || (first == "hub" && argc > 2 && std::string_view(argv[2]) == "kubectl");
+      first == "kubectl" ||
+      (first == "hub" && argc > 2 && with_hub_subcommand_first(Args(argv + 2, argv + argc))[0] == "kubectl");
   if (!runs_kubectl && !first.starts_with("__complete")) escape_standard_streams();
   if (argc < 2) {
     std::cerr << command_list();

@@ -21,7 +21,7 @@ rules:
 - {verbs: *read, apiGroups: [networking.k8s.io], resources: [ingresses]}
 - {verbs: *read, apiGroups: [metrics.k8s.io], resources: [nodes, pods]}
 - {verbs: *read, apiGroups: [skerry.io], resources: [sources, applications, sites, fleets]}
-- {verbs: [get], apiGroups: [skerry.io], resources: [sites/proxy, sites/inventory]}
+- {verbs: [get], apiGroups: [skerry.io], resources: [sites/proxy, sites/inventory, alertreceivers/state]}
 - {verbs: *read, apiGroups: [argoproj.io], resources: [rollouts]}
 )";
 constexpr char kUiBinding[] = R"(

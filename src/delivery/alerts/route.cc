@@ -18,7 +18,10 @@ Status serve_alerts(const client::RouteCall& call, Alerter::Slot& slot) {
   if (call.request.method != "GET") return Error(Reason::kMethodNotAllowed, "use GET");
   TRY(call.authorize(list_request(fleet::sites_gvr())));
   const api::LabelSelector sites = TRY(api::LabelSelector::parse(call.request.query().get("labelSelector")));
-  const bool shows_receivers = call.is_allowed(list_request(receivers_gvr()));
+  api::Request state;  // This right does not reveal a receiver's URL, which may be a credential.
+  state.gvr = receivers_gvr();
+  state.subresource = "state";
+  const bool shows_receivers = call.is_allowed(state) || call.is_allowed(list_request(receivers_gvr()));
   const Json answer = TRY(slot.call([&](Alerter& alerter) -> Result<Json> {
     Json found;
     found["alerts"] = TRY(alerter.list_alerts(sites));

@@ -39,16 +39,19 @@ Result<Sites> readable_sites(const Collector& collector, const client::RouteCall
   return sites;
 }
 
-// A requirement of `selector` applies to sites if any site has its key, and otherwise to objects.
-Status apply_selectors(const http::Query& query, Sites& sites, ObjectFilter& filter) {
+// A requirement of `selector` applies to sites if any site has its key, and otherwise to objects. Returns the
+// keys that no site has.
+Result<std::vector<std::string>> apply_selectors(const http::Query& query, Sites& sites, ObjectFilter& filter) {
   std::vector<api::LabelSelector> of_sites = TRY(split_selector(query.get("siteSelector")));
   filter.labels = TRY(split_selector(query.get("labelSelector")));
   const std::vector<api::LabelSelector> of_either = TRY(split_selector(query.get("selector")));
+  std::vector<std::string> unknown;
   for (const api::LabelSelector& part : of_either) {
     const bool is_site_label = std::ranges::any_of(sites, [&](const api::ObjectPtr& site) {
       return api::find_label(site->meta().labels, part.requirements().front().key) != nullptr;
     });
     (is_site_label ? of_sites : filter.labels).push_back(part);
+    if (!is_site_label) unknown.push_back(part.requirements().front().key);
   }
   const std::string name = query.get("site");
   std::erase_if(sites, [&](const api::ObjectPtr& site) {
@@ -56,7 +59,7 @@ Status apply_selectors(const http::Query& query, Sites& sites, ObjectFilter& fil
            !std::ranges::all_of(of_sites,
                                 [&](const api::LabelSelector& part) { return part.matches(site->meta().labels); });
   });
-  return {};
+  return unknown;
 }
 
 // The sites whose part of an answer is not current or not complete.
@@ -107,7 +110,7 @@ Status serve_query(Collector& collector, const client::RouteCall& call) {
   ObjectFilter filter{TRY(find_kind(query.get("resource", "pods"))), query.get("namespace"), query.get("name")};
   TRY(filter.set_fields(query.get("fieldSelector")));
   TRY(filter.set_image(query.get("image")));
-  TRY(apply_selectors(query, sites, filter));
+  const std::vector<std::string> unknown_labels = TRY(apply_selectors(query, sites, filter));
   const int64_t limit = parse_int(query.get("limit", "0")).value_or(-1);
   if (limit < 0) return Error(Reason::kBadRequest, "limit must be a number that is not negative");
   const auto from = base64url_decode(query.get("continue"));
@@ -120,7 +123,10 @@ Status serve_query(Collector& collector, const client::RouteCall& call) {
   if (from->empty())
     for (const api::ObjectPtr& site : sites) lists.note(site->meta().name, collector.coverage(*site));
   const std::string next = TRY(fill_answer(collector, sites, filter, *from, *answer, lists));
-  std::string body = "{\"sites\":" + json::dump(lists.describe(sites.size())) + ",";
+  Json coverage = lists.describe(sites.size());
+  if (!unknown_labels.empty()) coverage["unknownLabels"] = unknown_labels;
+  if (!call.is_allowed(inventory_access())) coverage["restricted"] = true;
+  std::string body = "{\"sites\":" + json::dump(coverage) + ",";
   if (!next.empty()) body += "\"continue\":\"" + base64url_encode(next) + "\",";
   body += answer->finish() + "}";
   call.writer.send(200, "application/json", std::move(body));

@@ -12,13 +12,24 @@ constexpr char kSiteRoles[] = R"(
     annotations: &annotations {rbac.authorization.kubernetes.io/autoupdate: "true"}
   rules:
   - &fleet {verbs: [get, list, watch], apiGroups: [skerry.io], resources: [sites, fleets]}
-  - &inventory {verbs: [get], apiGroups: [skerry.io], resources: [sites/inventory]}
+  - &inventory {verbs: [get], apiGroups: [skerry.io], resources: [sites/inventory, alertreceivers/state]}
   - {verbs: [get], apiGroups: [skerry.io], resources: [sites/proxy]}
 - metadata: {name: "skerry:site-operator", annotations: *annotations}
   rules:
   - *fleet
   - *inventory
-  - {verbs: [create, get], apiGroups: [skerry.io], resources: [sites/proxy]}
+  - &proxy {verbs: [create, get], apiGroups: [skerry.io], resources: [sites/proxy]}
+  - &rollout {verbs: [update], apiGroups: [skerry.io], resources: [sites/rollout, fleets/rollout]}
+- metadata: {name: "skerry:fleet-admin", annotations: *annotations}
+  rules:
+  - *fleet
+  - *inventory
+  - *proxy
+  - *rollout
+  - {verbs: [post], nonResourceURLs: [/v1-skerry/hub/plan]}
+  - {verbs: [create, update, patch, delete], apiGroups: [skerry.io], resources: [sites]}
+  - {verbs: [create, list, delete], apiGroups: [skerry.io], resources: [sites/tokens]}
+  - {verbs: [update], apiGroups: [skerry.io], resources: [fleets/keys]}
 )";
 
 }  // namespace

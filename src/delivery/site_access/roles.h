@@ -1,4 +1,4 @@
-// The ClusterRoles skerry:site-viewer and skerry:site-operator, which exist only at a hub.
+// The ClusterRoles skerry:site-viewer, skerry:site-operator and skerry:fleet-admin, which exist only at a hub.
 #pragma once
 
 #include "kube/client/client.h"

@@ -35,7 +35,12 @@ Result<Json> answer_key_request(const client::RouteCall& call, client::AddOnSlot
   write.gvr = api::kSecrets;
   write.ns = kSharedNamespace;
   write.name = kHubIdentitySecret;
-  TRY(call.authorize(write));
+  api::Request rotate;  // This right gives no access to the keys themselves.
+  rotate.verb = api::Verb::kUpdate;
+  rotate.gvr = fleets_gvr();
+  rotate.name = kFleetName;
+  rotate.subresource = "keys";
+  TRY(call.authorize(call.is_allowed(write) ? write : rotate));
   const Json body = TRY(json::parse_json(request.body));
   const std::string action = json::str(body, "action");
   if (action != "rotate" && action != "retire") return Error(Reason::kBadRequest, "action must be rotate or retire");
