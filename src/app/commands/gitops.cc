@@ -152,10 +152,11 @@ class GitopsCommand {
     return client_.patch(gvr, id.ns, id.name, api::PatchType::kMerge, patch);
   }
 
-  bool has_answered(const Json& object) const {
+  // A webhook may have replaced this command's request with a later one.
+  static bool has_answered(const Json& object) {
     const std::string reason = gitops_ready(object, "reason");
-    return json::str(object, {"status", "lastHandledSync"}) == request_ && reason != "Progressing" &&
-           reason != "HookRunning" && reason != "DependencyNotReady";
+    return json::str(object, {"status", "lastHandledSync"}) == gitops::annotation_in(object, gitops::kSyncRequested) &&
+           reason != "Progressing" && reason != "HookRunning" && reason != "DependencyNotReady";
   }
 
   // Whether all are ready in the end; `objects` become what they are then.

@@ -15,6 +15,7 @@
 #include "delivery/gitops/argo/argo_cd.h"
 #include "delivery/gitops/charts/helm_charts.h"
 #include "delivery/gitops/flux/flux.h"
+#include "delivery/gitops/notifications/notifier.h"
 #include "delivery/gitops/own/manifests.h"
 #include "delivery/rollouts/delivery.h"
 #include "kube/api/ingress.h"
@@ -73,6 +74,7 @@ std::vector<AddOnRow> add_on_table(const Options& options, const Layout& layout,
   };
   add_dialect("argo-cd", gitops::make_argo_cd);
   add_dialect("flux", gitops::make_flux);
+  if (!dialects.back().disabled) guests.emplace_back(gitops::notifications::make_notifier);
 
   // The fleet.
   add_fleet(options, gitops_row, guests, probe_datastore);

@@ -21,6 +21,7 @@
 #include "app/server/datastore_probe.h"
 #include "app/server/fleet_member.h"
 #include "app/server/server_replacement.h"
+#include "app/server/webhook_wiring.h"
 #include "control/apiserver/defaults.h"
 #include "control/apiserver/node_names.h"
 #include "control/apiserver/usage/measurements.h"
@@ -338,6 +339,7 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
     p->server_->add_health_check({"member", [membership] { return membership->health(); }});
   }
   p->shown_ = p->pki_->serving().cert_pem;
+  p->webhooks_ = TRY(start_webhook_listener(options, p->control_plane_->client("system:skerry-server"), *p->executor_));
   TRY(p->server_->start());
   TRY(p->write_files(options, layout));
   if (options.flag("lan-discovery") && !server.bind_address.starts_with("127.") && server.bind_address != "::1")
@@ -565,6 +567,7 @@ ControlPlaneProcess::~ControlPlaneProcess() {
   if (work_) work_->stop();
   if (own_node_) own_node_->stop();
   if (server_) server_->stop();
+  webhooks_.reset();
   page_.reset();
   recorder_.reset();
   if (control_plane_) control_plane_->follow();

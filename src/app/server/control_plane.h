@@ -31,6 +31,8 @@
 
 namespace skerry::app {
 
+class WebhookListener;
+
 class ControlPlaneProcess {
  public:
   // Opens everything and serves the API; controllers follow. `majority`: as in Presence::Handlers; may be empty.
@@ -103,7 +105,8 @@ class ControlPlaneProcess {
   std::unique_ptr<web::Page> page_;              // may be null
   std::shared_ptr<history::Recorder> recorder_;  // may be null
   std::unique_ptr<apiserver::Server> server_;
-  std::unique_ptr<lan::Responder> lan_;  // may be null
+  std::shared_ptr<WebhookListener> webhooks_;  // may be null
+  std::unique_ptr<lan::Responder> lan_;        // may be null
   std::unique_ptr<client::Client> snapshot_client_;
   std::unique_ptr<client::EventRecorder> snapshot_events_;
   std::unique_ptr<backup::SnapshotKeeper> snapshot_keeper_;

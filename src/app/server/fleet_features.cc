@@ -2,6 +2,8 @@
 
 #include "app/server/alerts_wiring.h"
 #include "app/server/inventory_wiring.h"
+#include "app/server/webhook_wiring.h"
+#include "delivery/fleet/hub/command_routes.h"
 #include "delivery/fleet/site/link_events.h"
 
 namespace skerry::app {
@@ -9,6 +11,8 @@ namespace skerry::app {
 void add_hub_features([[maybe_unused]] const Options& options, fleet::HubOptions& hub, AddOnRow& row) {
   add_hub_alerts(hub, row);
   add_inventory_to_hub(hub, row);
+  hub.features.push_back(fleet::add_command_routes(row.routes));
+  hub.features.emplace_back(make_hub_webhooks);
 }
 
 void add_site_features(const Options& options, fleet::SiteOptions& site) {

@@ -1,5 +1,6 @@
 #include "delivery/fleet/hub/door.h"
 
+#include "delivery/gitops/webhooks/endpoint.h"
 #include "lib/base/strings.h"
 #include "lib/base/time_zone.h"
 
@@ -16,7 +17,7 @@ http::ServerOptions door_options(const HubOptions& hub) {
   options.port = hub.port;
   options.max_connections = 50000;
   options.max_head_bytes = 4 << 10;
-  options.max_body_bytes = 0;
+  gitops::accept_webhook_bodies(options);
   options.max_waiting_bytes = 64 << 20;
   options.handshake_timeout = seconds(60);  // for links of some kilobits, and for all coming back at once
   options.idle_timeout = seconds(60);

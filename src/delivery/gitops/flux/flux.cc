@@ -6,6 +6,7 @@
 #include "delivery/gitops/flux/kinds.h"
 #include "delivery/gitops/flux/specs.h"
 #include "delivery/gitops/flux/status.h"
+#include "delivery/gitops/notifications/status.h"
 #include "delivery/gitops/translate/generated.h"
 #include "kube/client/tenant_calls.h"
 #include "lib/base/strings.h"
@@ -24,7 +25,8 @@ class ObjectTranslator {
         artifacts_(lookup, object, ignored_) {}
 
   Result<Translation> run() {
-    if (!find_kind(id_.kind)->translated) ignored_.add(id_.kind, "Skerry does not support this kind");
+    if (notifications::is_notification_kind(id_.kind)) notifications::note_ignored_fields(object_, ignored_);
+    else if (!find_kind(id_.kind)->translated) ignored_.add(id_.kind, "Skerry does not support this kind");
     else if (id_.kind == "Kustomization" || id_.kind == "HelmRelease") TRY(application());
     else if (id_.kind == "HelmRepository") helm_repository_spec(object_, ignored_);
     else if (id_.kind == "ArtifactGenerator") TRY(generator());
@@ -168,6 +170,8 @@ class FluxDialect final : public Dialect {
 
   Json status(const Json& object, const Result<Translation>& outcome, Lookup& lookup) override {
     const WallTime now = lookup.context.clock.now();
+    if (notifications::is_notification_kind(json::str(object, "kind")))
+      return notifications::notification_status(object, lookup, now);
     if (!find_kind(json::str(object, "kind"))->translated) return unsupported_status(object, now);
     Result<Json> status = outcome ? status_of_translated(object, *outcome, lookup, now) : outcome.error();
     if (!status) return failed_status(object, status.error(), now);
