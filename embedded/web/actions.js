@@ -35,9 +35,18 @@ const PATCHES = {
   }),
 };
 
-async function carryOut(what, path, body) {
+// Returns [path, options] for a request that makes the change and that the user may send.
+function requestFor(kind, metadata, patch) {
+  const {namespace, name} = metadata, subresource = patch.status && 'status';
+  if (may('patch', kind, {namespace, name, subresource}))
+    return [objectPath(kind, metadata, subresource), {method: 'PATCH', body: patch, headers: {'Content-Type': 'application/merge-patch+json'}}];
+  return ['sites', 'fleets'].includes(kind.plural) && may('update', kind, {name, subresource: 'rollout'}) &&
+    ['/v1-skerry/hub/rollout', {method: 'POST', body: {...patch, site: kind.plural === 'sites' ? name : undefined}}];
+}
+
+async function carryOut(what, request) {
   if (!confirm(`${what}?`)) return;
-  const outcome = await call(path, {method: 'PATCH', body, headers: {'Content-Type': 'application/merge-patch+json'}}).then(
+  const outcome = await call(...request).then(
     () => ({tone: 'good', text: `${what}: asked for.`}),
     error => ({tone: 'bad', text: error.code ? error.message : `${what}: no answer. It may or may not have happened.`}));
   changes.outcome = {...outcome, until: Date.now() + 8000};
@@ -46,13 +55,12 @@ async function carryOut(what, path, body) {
 
 export function actions(kind, object) {
   if (!changes.allowed) return null;
-  const {namespace, name} = object.metadata;
+  const {name} = object.metadata;
   return h('.actions', Object.entries(PATCHES[kind.plural]?.(object) ?? {}).filter(([, patch]) => patch).map(([label, patch]) => {
-    const subresource = patch.status && 'status', allowed = may('patch', kind, {namespace, name, subresource});
-    const path = objectPath(kind, object.metadata, subresource);
+    const request = requestFor(kind, object.metadata, patch);
     return h('button', {
-      disabled: !allowed, title: !allowed && 'Your rights do not allow this',
-      onclick: () => carryOut(`${label} ${kind.kind.toLowerCase()} ${name}${site() && !kind.atHub ? ` at ${site()}` : ''}`, path, patch),
+      disabled: !request, title: !request && 'Your rights do not allow this',
+      onclick: () => carryOut(`${label} ${kind.kind.toLowerCase()} ${name}${site() && !kind.atHub ? ` at ${site()}` : ''}`, request),
     }, label);
   }));
 }

@@ -9,7 +9,7 @@ import {siteMap} from './map.js';
 import {href, rootHref, site} from './route.js';
 import {badge, bar, card, empty, facts, labelLinks, maybeLink, named, table} from './widgets.js';
 
-const SEVERITY_TONES = {__proto__: null, Critical: 'bad', Warning: 'warn', Info: 'busy'};
+const SEVERITY_TONES = {__proto__: null, Critical: 'bad', Warning: 'warn', Unknown: 'warn', Info: 'busy'};
 const CERTIFICATE_WARNING_MS = 30 * 864e5;
 
 const isStale = ({status}) => ['Offline', 'Revoked'].includes(status?.state);

@@ -85,8 +85,8 @@ export const filterBox = placeholder => h('input.filter', {
 });
 
 // Only so many rows are in the document, however many there are.
-export function paged(heads, items, cells, step = 50) {
-  const rows = Math.max(step, +param('rows') || 0);
+export function paged(heads, items, cells, step = 50, setting = 'rows') {
+  const rows = Math.max(step, +param(setting) || 0);
   return [table(heads, items.slice(0, rows).map(cells)),
-    items.length > rows && h('button.more', {onclick: () => setParams({rows: rows + 100})}, `Show more · ${count(rows)} of ${count(items.length)}`)];
+    items.length > rows && h('button.more', {onclick: () => setParams({[setting]: rows + 100})}, `Show more · ${count(rows)} of ${count(items.length)}`)];
 }
