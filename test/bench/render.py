@@ -10,7 +10,7 @@ of several runs, each figure is the median.
     {{reached NAME LIMIT ...}}  the same for at least its limit
     {{below NAME OTHER ...}}    the same if each figure is less than the other one
     {{CLAIM or CLAIM}}          "yes" if one of these claims holds
-    {{run NAME}}                the date, machine and version of the last run that measured the figure
+    {{run NAME}}                the date and commit of the last run that measured the figure
 
 In a claim, each side is a number or a name, and may have a divisor, as in NAME/2.
 """
@@ -25,6 +25,7 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 FIELD = re.compile(r"\{\{([^}]*)\}\}")
 RESULT = re.compile(r"([a-z0-9_]+) (-?[0-9.]+) [A-Za-z/%0-9]+")
+RUN = re.compile(r"(\S+)T.*\(([0-9a-f]{8}).*")
 NAME = re.compile(r"\b[a-z][a-z0-9_]*")
 CLAIMS = {"kept": operator.le, "reached": operator.ge, "below": operator.lt}
 NOT_MEASURED = "(not measured)"
@@ -37,7 +38,7 @@ class Results:
         run = "not recorded"
         for line in lines:
             if line.startswith("#") and "processors" in line:
-                run = line[1:].strip()
+                run = RUN.sub(r"\1 with commit \2", line[1:].strip())
             elif result := RESULT.fullmatch(line.strip()):
                 samples.setdefault(result[1], []).append(float(result[2]))
                 count = len(samples[result[1]])
