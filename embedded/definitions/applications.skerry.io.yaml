@@ -42,6 +42,20 @@ spec:
                     kind: {type: string}
                     namespace: {type: string}
                     name: {type: string, minLength: 1}
+              healthCheckExprs:
+                type: array
+                maxItems: 64
+                description: "CEL expressions that decide the health of a kind, as in Flux."
+                items:
+                  type: object
+                  required: [apiVersion, current]
+                  properties:
+                    apiVersion: {type: string}
+                    kind: {type: string}
+                    current: {type: string}
+                    inProgress: {type: string}
+                    failed: {type: string}
+              unmetDependency: {type: string, description: "While this is set, nothing new is applied. It is set for a Flux dependency whose readyExpr is not true."}
               path: {type: string, description: A folder or a file of the Source. Default is all of it.}
               format: {type: string, enum: [Manifests, Kustomize, Helm], description: Default is what the files at the path suggest.}
               variables: {type: object, x-kubernetes-preserve-unknown-fields: true, description: "What ${name} stands for in the files."}
@@ -97,6 +111,18 @@ spec:
                     paths: {type: array, maxItems: 64, items: {type: string, pattern: '^/'}, description: "JSON pointers (`/spec/replicas`)."}
               timeout: {type: string, default: 5m, pattern: '^([0-9]{1,5}(ms|s|m|h)){1,3}$', description: How long a wave or a hook may take to become healthy.}
               rollback: {type: boolean, default: true, description: Returns to the last healthy state when a new one does not become healthy.}
+              retry:
+                type: object
+                description: Repeats a run that has failed, with its hooks.
+                properties:
+                  limit: {type: integer, description: "The number of retries. Default is 0, and a negative number means no limit."}
+                  installLimit: {type: integer, description: Replaces `limit` until a run has succeeded.}
+                  backoff:
+                    type: object
+                    properties:
+                      duration: {type: string, pattern: '^([0-9]{1,5}(s|m|h)){1,3}$', description: The first delay. Default is 5s.}
+                      factor: {type: integer, minimum: 1, description: Multiplies the delay after each retry. Default is 2.}
+                      maxDuration: {type: string, pattern: '^([0-9]{1,5}(s|m|h)){1,3}$', description: "The longest delay, up to 24h. Default is 3m."}
               deletionPolicy: {type: string, enum: [Delete, Orphan], default: Delete, description: What becomes of the objects when the Application is deleted. Those that hold data stay.}
               manual: {type: boolean, description: A new revision is applied only on `skerry gitops sync APP`.}
               include:
@@ -138,6 +164,8 @@ spec:
                     name: {type: string}
                     excused: {type: boolean, description: "Not waited for: it was unhealthy before, and this revision does not change it."}
                     onTrial: {type: boolean, description: Made for a revision that has not been healthy yet.}
+                    adopted: {type: boolean, description: "It existed before the Application had it, so a rollback does not delete it."}
+                    unrestored: {type: boolean, description: The rollback has not been able to write it yet.}
                     leaving: {type: boolean, description: The Source no longer has it.}
                     held: {type: boolean, description: "Not removed until that is confirmed: more would vanish than pruneLimit allows."}
                     health: {type: string, description: Left out where it is healthy.}

@@ -1,8 +1,10 @@
 #include "delivery/gitops/applications/account.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "delivery/gitops/applications/difference.h"
+#include "delivery/gitops/applications/job_results.h"
 #include "delivery/gitops/applications/prune.h"
 #include "delivery/gitops/applications/tolerance.h"
 #include "delivery/render/objects.h"
@@ -62,6 +64,11 @@ bool is_partial_manifest(const Json& wanted) {
     if (json::find(wanted, "data").empty() && json::find(wanted, "binaryData").empty()) return true;
   const std::string policy = to_lower(annotation_in(wanted, "kustomize.toolkit.fluxcd.io/ssa"));
   return !policy.empty() && policy != "override";
+}
+
+bool is_scaled_by_other(const api::ManagedEntries& owners) {
+  return std::ranges::any_of(owners,
+                             [](const api::ManagedEntry& entry) { return entry.manager.subresource == "scale"; });
 }
 
 Json patch_operation(const char* name, const std::string& path, Json value) {
@@ -176,32 +183,46 @@ Status Account::check_claim(const Json& live) {
   return {};
 }
 
+void Account::use_release(const Release& release, const std::string& occasion) {
+  rolls_back_ = occasion == "rollback";
+  autoscaled_.clear();
+  for (const Release::Item& item : release.items) {
+    if (!item.id.is("autoscaling", "HorizontalPodAutoscaler") && !item.id.is("keda.sh", "ScaledObject")) continue;
+    const Json target = json::find(item.object(), {"spec", "scaleTargetRef"});
+    autoscaled_.insert(
+        ObjectId{"", json::str(target, "kind", "Deployment"), item.id.ns, json::str(target, "name")}.text());
+  }
+}
+
 bool Account::is_autoscaled(const ObjectId& id) {
+  if (autoscaled_.contains(id.text())) return true;
   const api::Gvr autoscalers{"autoscaling", "v2", "horizontalpodautoscalers"};
   const api::List all = context_.client.list(autoscalers, id.ns).value_or(api::List());
   for (const api::ObjectPtr& autoscaler : all.items) {
     const ObjectId target = ObjectId::from_entry(json::find(autoscaler->json(), {"spec", "scaleTargetRef"}));
     if (target.kind != id.kind || target.name != id.name) continue;
+    const Json live = autoscaler->json();
+    if (owns(live) && !is_kept(live) && json::boolean(application_, {"spec", "prune"})) continue;  // It is pruned.
     interests_.note(key_, autoscalers, autoscaler->key());
     return true;
   }
   return false;
 }
 
-Result<Comparison> Account::compare(const Release::Item& item, bool secretive, bool mend) {
+Result<Comparison> Account::compare(const Release::Item& item, bool secretive, bool mend, bool creates) {
   for (int tries = 1;; ++tries) {
-    auto result = compare_once(item, secretive, mend);
+    auto result = compare_once(item, secretive, mend, creates);
     if (result || !result.error().is(Reason::kConflict) || tries == kTriesAgainstWriters) return result;
   }
 }
 
-Result<Comparison> Account::compare_once(const Release::Item& item, bool secretive, bool mend) {
+Result<Comparison> Account::compare_once(const Release::Item& item, bool secretive, bool mend, bool creates) {
   Comparison out;
   const Result<api::ObjectPtr> stored = read(item.id);
   out.live = TRY(value_if_there(stored));
   if (out.live.is_null()) {
     out.verdict = Comparison::kMissing;
-    if (mend) out.live = TRY(apply(item.object(), secretive));
+    if (mend && creates) out.live = TRY(apply(with_extended_ttl(item.object()), secretive));
     return out;
   }
   if (Status free = check_claim(out.live); !free) {
@@ -220,18 +241,26 @@ Result<Comparison> Account::compare_once(const Release::Item& item, bool secreti
   Json wanted = item.object();
   if (json::find(application_, "spec").contains("flux") && is_left_alone_by_flux(wanted, out.live)) return out;
   leave_to_others(wanted, out.live, rules);
+  const api::ManagedEntries owners = api::read_managed((*stored)->managed_fields());
+  if (rules_of(application_).keeps_injected_values) drop_filled_placeholders(wanted, owners);
+  if (has_extended_ttl(out.live)) wanted = with_extended_ttl(std::move(wanted));
   const Json &said = json::find(wanted, {"spec", "replicas"}), &running = json::find(out.live, {"spec", "replicas"});
-  const bool autoscaled = said.is_number() && said != running && is_autoscaled(item.id);
+  // A manifest that drops its replicas would reset them to one. An autoscaler does not start from zero.
+  const bool may_be_scaled =
+      running.is_number() && said != running && (running != 0 || (said.is_number() && is_scaled_by_other(owners)));
+  const bool autoscaled = may_be_scaled && json::find(wanted, "spec").is_object() && is_autoscaled(item.id);
   if (autoscaled) wanted["spec"]["replicas"] = running;
   wanted["metadata"]["resourceVersion"] = version;  // what was copied and compared is of this one
   const char* strategy = strategy_in_the_way(wanted, out.live);
   Json trial = wanted;
   if (strategy) trial["spec"].erase(strategy);
-  Trial tried = try_to_apply(out.live, api::read_managed((*stored)->managed_fields()), trial, secretive);
+  Trial tried = try_to_apply(out.live, owners, trial, secretive);
   Result<Json>& would_be = tried.would_be;
   if (!would_be) {
-    if (!would_be.error().is(Reason::kInvalid) || !may_be_replaced(application_, wanted, out.live))
-      return would_be.error();
+    // The annotation that allows it may have come with the change that is rolled back.
+    const bool replaces = may_be_replaced(application_, wanted, out.live) ||
+                          (rolls_back_ && may_be_replaced(application_, out.live, out.live));
+    if (!would_be.error().is(Reason::kInvalid) || !replaces) return would_be.error();
     TRY(try_to_create(item.object(), secretive));
     out.verdict = Comparison::kToReplace;
     if (mend) TRY(remove(out.live));
@@ -407,6 +436,14 @@ Status Account::remove(const Json& live) {
       return gone.error();
     version = json::str(newer, {"metadata", "resourceVersion"});
   }
+}
+
+Status Account::set_job_ttl(const Json& live, int64_t ttl_seconds) {
+  Json operations = Json::array();
+  operations.push_back(patch_operation("test", "/metadata/uid", json::find(live, {"metadata", "uid"})));
+  operations.push_back(patch_operation("replace", std::string("/spec/") + kJobTtl, ttl_seconds));
+  TRY(send(json_patch_request(std::move(operations)), live, true));
+  return {};
 }
 
 Status Account::ensure_namespace(const std::string& name) {

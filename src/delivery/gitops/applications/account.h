@@ -43,6 +43,8 @@ class Account {
   // From here on, writes drop the fields that a kind does not have, as Helm 3 does. Otherwise they are refused.
   void ignore_unknown_fields() { ignores_unknown_fields_ = true; }
   std::string ignored_fields() const;  // so far, for a message
+  // Names the release whose items are compared from here on.
+  void use_release(const Release& release, const std::string& occasion);
 
   Result<Json> get(const ObjectId& id);                         // null if there is none, or no such kind
   Result<Json> lookup(const ObjectId& id, size_t most_weight);  // as a chart asks; wakes nobody
@@ -55,13 +57,14 @@ class Account {
   Status check_claim(const Json& live);
 
   // By a dry run, where the object exists. With `mend` what differs is written, and `live` is what became of it.
-  // `secretive`: no values in fields and errors.
-  Result<Comparison> compare(const Release::Item& item, bool secretive, bool mend);
+  // `secretive`: no values in fields and errors. Without `creates`, a missing object stays missing.
+  Result<Comparison> compare(const Release::Item& item, bool secretive, bool mend, bool creates = true);
   // Whether it could be made if it were not there.
   Status try_to_create(Json object, bool secretive);
   Result<Json> apply(Json object, bool secretive, bool dry_run = false);
   // Conflict if it has got another owner or a guard against pruning since `live` was read.
   Status remove(const Json& live);
+  Status set_job_ttl(const Json& live, int64_t ttl_seconds);
   Status ensure_namespace(const std::string& name);
 
  private:
@@ -81,7 +84,7 @@ class Account {
   void drop_unknown_fields(const api::Resource& row, Json& object);
   Result<Json> write_with_repeated_entries(const api::Resource& row, const Json& object, api::Request apply,
                                            bool secretive);
-  Result<Comparison> compare_once(const Release::Item& item, bool secretive, bool mend);
+  Result<Comparison> compare_once(const Release::Item& item, bool secretive, bool mend, bool creates);
   bool is_autoscaled(const ObjectId& id);
 
   client::AddOnContext& context_;
@@ -95,6 +98,8 @@ class Account {
   const Previous previous_;
   std::unique_ptr<client::Client> limited_;
   client::Client* client_ = nullptr;
+  bool rolls_back_ = false;
+  std::set<std::string> autoscaled_;  // ObjectId::text() of the targets of the release's autoscalers
   bool ignores_unknown_fields_ = false;
   std::set<std::string> ignored_fields_;
 };

@@ -38,6 +38,8 @@ std::string ObjectId::key() const { return std::string(api::split_api_version(ap
 
 std::string ObjectId::text() const { return kind + " " + api::make_key(ns, name); }
 
+bool is_being_deleted(const Json& object) { return !json::find(object, {"metadata", "deletionTimestamp"}).is_null(); }
+
 std::string annotation_in(const Json& object, std::string_view key) {
   return json::str(object, {"metadata", "annotations", key});
 }

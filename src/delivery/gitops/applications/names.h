@@ -31,6 +31,7 @@ struct ObjectId {
   std::string text() const;  // "Deployment shop/till"
 };
 
+bool is_being_deleted(const Json& object);
 std::string annotation_in(const Json& object, std::string_view key);  // empty if absent
 // Whether an annotation, a list with commas, has that word.
 bool annotation_lists(const Json& object, std::string_view key, std::string_view word);

@@ -30,6 +30,7 @@ ApplicationPass::ApplicationPass(const Shared& shared, Memory& memory, const api
       memory_(memory),
       application_(application.json()),
       spec_(json::find(application_, "spec")),
+      rules_(rules_of(application_)),
       self_(client::reference_to(applications_gvr(), "Application", application)),
       now_(shared.context.clock.mono()),
       asked_(!annotation_in(application_, kSyncRequested).empty() &&
@@ -46,11 +47,13 @@ ApplicationPass::ApplicationPass(const Shared& shared, Memory& memory, const api
 Result<client::Outcome> ApplicationPass::run() {
   TRY(shared_.releases.unlock());
   if (auto current = shared_.releases.load(self_.uid, record_.current)) current_ = std::move(*current);
+  if (current_) current_->interpret(rules_named(record_.tool));
   if (current_ && !current_->helm.name.empty()) account_.ignore_unknown_fields();
   Status done = json::find(application_, {"metadata", "deletionTimestamp"}).is_null() ? keep() : dismantle();
   publish_intent(done.has_value());
   if (!waits_for_others_) memory_.waits_since.reset();
   TRY(std::move(done));
+  restore_job_ttls();
   if (retry_) again_in(memory_.retries.next());
   else memory_.retries.reset();
   return outcome_;
@@ -64,6 +67,7 @@ Status ApplicationPass::keep() {
   }
   latest_ = newest_release();
   if (!latest_ && shared_.renderer.stopped()) return {};  // a rendering that was cut off is no fault to report
+  if (latest_) latest_->interpret(record_.latest == record_.current ? rules_named(record_.tool) : rules_);
   if (latest_ && !latest_->helm.name.empty()) account_.ignore_unknown_fields();
   const bool hook_was_running = hook_is_running();
   if (latest_) TRY(consider(*latest_));
@@ -78,12 +82,22 @@ Status ApplicationPass::keep() {
   else if (current_) note_extras(*current_, drift_);
   status_["differences"] = pending_.is_null() ? drift_ : pending_;
   findings_.differences = status_["differences"].size();
-  degrade_if_overdue();
+  settle_health();
   status_["health"] = findings_.health.name();
   if (record_.failed.empty()) record_.cause = findings_.health.reason;
   for (Record::Entry& entry : record_.objects)
     if (const auto it = unhealthy_.find(entry.id.key()); it != unhealthy_.end()) entry.health = it->second;
   return report(summarize(record_, findings_));
+}
+
+void ApplicationPass::settle_health() {
+  if (findings_.health.state == Health::kHealthy) {
+    findings_.health = uncounted_health_;
+    findings_.health_counts = false;
+  }
+  degrade_if_overdue();
+  if (!findings_.unrestored.empty() || !record_.failed_rollback_hook.empty())
+    findings_.health.state = Health::kDegraded;
 }
 
 Status ApplicationPass::set_finalizer(bool wanted) {
@@ -198,41 +212,44 @@ void ApplicationPass::show_notes(const std::vector<std::string>& notes) {
 }
 
 Status ApplicationPass::consider(const Release& latest) {
+  const bool is_current = record_.latest == record_.current;
+  const bool repeats_rollback = asked_ && is_current && !record_.failed_rollback_hook.empty();
+  const bool is_retry = !asked_ && retry_is_due();
   const bool once_more =
-      asked_ && (!record_.failed.empty() || annotation_in(application_, kSyncRequested).starts_with(kSyncOperation));
-  if (record_.latest == record_.current && !once_more) {
+      is_retry || repeats_rollback ||
+      (asked_ && (!record_.failed.empty() || annotation_in(application_, kSyncRequested).starts_with(kSyncOperation)));
+  if (is_current && !once_more) {
     if (!current_) current_ = latest;  // its file was lost
-    if (record_.has_returned()) record_.forget_failure();
+    if (record_.has_returned()) {
+      record_.retries = 0;
+      record_.forget_failure();
+    }
+    record_.generation = json::integer(application_, {"metadata", "generation"});
     status_["appliedRevision"] = memory_.revision;
     return {};
   }
-  const char* occasion = occasion_for(latest);
+  const bool undoes =
+      repeats_rollback || (!is_current && current_ && record_.latest != record_.failed && is_told_to_roll_back());
+  // An installation that has never succeeded still needs its install hooks.
+  const std::string occasion = undoes && !record_.healthy.empty() ? "rollback" : occasion_for(latest);
   Rehearsal rehearsal = rehearse(account_, application_, latest, occasion);
   pending_ = std::move(rehearsal.differences);
   for (const Release::Item& item : latest.items)
     if (rehearsal.changes.all.contains(item.id.key())) note_unapplied(item.id);
   if (record_.latest == record_.failed && !once_more) return {};
-  if (!dependencies_are_ready()) {
-    memory_.rendered_early = (spec_.contains("flux") && json::str(spec_, "format") == "Helm") ||
-                             (latest.looked_up && record_.healthy.empty());
-    return {};
-  }
-  if (std::exchange(memory_.rendered_early, false)) {  // the chart may look for their kinds and objects
-    memory_.rendered_for = record_.inputs = "";
-    again_in(milliseconds(1));
-    hinder("DependencyNotReady", "its dependencies have just become ready", false);
-  } else if (!rehearsal.refusal.empty()) {
-    retry_ = true;
-    const bool fault = !rehearsal.refusal.ends_with(kOwnerMayLetGo);
-    hinder(fault ? "DryRunFailed" : "DependencyNotReady", rehearsal.refusal, fault);
-  } else if (json::boolean(spec_, "manual") && !asked_) {
+  if (occasion != "rollback" && !may_begin(latest, undoes ? "" : rehearsal.refusal)) return {};
+  if (json::boolean(spec_, "manual") && !asked_ && !is_retry) {
     hinder("SyncRequired", "to apply it: skerry gitops sync " + api::make_key(self_.ns, self_.name), false);
-  } else if (hook_is_running()) {  // a migration is not cut short
+  } else if (hook_is_running() && (!undoes || record_.is_rolling_back())) {  // a migration is not cut short
     hinder("HookRunning", "a hook of the previous revision has not finished yet", false);
     sync_is_postponed_ = json::boolean(spec_, "manual");
   } else if (!findings_.suspended) {
+    if (hook_is_running())
+      tell(true, "HookNotRemoved",
+           "the rollback does not wait for the hook " + current_steps()[record_.step].items[0]->id.text());
     pending_ = nullptr;
     intent_.doubt.clear();  // the steps tell what they leave unapplied
+    record_.retries = is_retry ? record_.retries + 1 : 0;
     record_.forget_failure();
     status_["appliedRevision"] = memory_.revision;
     if (const std::string fields = account_.ignored_fields(); !fields.empty())
@@ -242,7 +259,31 @@ Status ApplicationPass::consider(const Release& latest) {
   return {};
 }
 
+// The conditions that a rollback does not wait for. If one is not met, the obstacle is noted.
+bool ApplicationPass::may_begin(const Release& latest, const std::string& refusal) {
+  if (!dependencies_are_ready()) {
+    memory_.rendered_early = (spec_.contains("flux") && json::str(spec_, "format") == "Helm") ||
+                             (latest.looked_up && record_.healthy.empty());
+    return false;
+  }
+  if (std::exchange(memory_.rendered_early, false)) {  // the chart may look for their kinds and objects
+    memory_.rendered_for = record_.inputs = "";
+    again_in(milliseconds(1));
+    hinder("DependencyNotReady", "its dependencies have just become ready", false);
+    return false;
+  }
+  if (refusal.empty()) return true;
+  retry_ = true;
+  const bool fault = !refusal.ends_with(kOwnerMayLetGo);
+  hinder(fault ? "DryRunFailed" : "DependencyNotReady", refusal, fault);
+  return false;
+}
+
 bool ApplicationPass::dependencies_are_ready() {
+  if (spec_.contains("unmetDependency")) {
+    hinder("DependencyNotReady", json::str(spec_, "unmetDependency"), false);
+    return false;
+  }
   for (const std::string& name : json::strings(json::find(spec_, "dependsOn"))) {
     const auto [ns, own_name] = api::split_key(name);
     const Json other = account_.neighbour(applications_gvr(), own_name, ns).value_or(Json());
@@ -255,8 +296,11 @@ bool ApplicationPass::dependencies_are_ready() {
       behind = !has_expected_revision(other, files) ||
                (!ns.empty() && revision != json::str(files, {"status", "revision"}, revision));
     }
-    if (!behind && status_is_current(other) && json::str(api::find_condition(other, "Ready"), "status") == "True")
-      continue;
+    // An Application that a rollback brings back would wait forever for one that cannot be rolled back completely.
+    const bool is_ready =
+        api::condition_is_true(other, "Ready") ||
+        (json::str(api::find_condition(other, "Ready"), "reason") == "RollbackIncomplete" && hub_rolls_back());
+    if (!behind && status_is_current(other) && is_ready) continue;
     hinder("DependencyNotReady", "the Application " + name + (other.is_null() ? " does not exist" : " is not ready"),
            false);
     return false;
@@ -268,7 +312,11 @@ Status ApplicationPass::begin(const std::string& id, Release release, const std:
                               const ChangedObjects& changes) {
   if (current_ && (current_->helm.name != release.helm.name || current_->helm.ns != release.helm.ns))
     remove_helm_records(*current_);
+  release.interpret(rules_);
+  forget_jobs_that_run_again(release, occasion);
   record_.begin(id, release, occasion, changes);
+  record_.tool = rules_.name;
+  record_.generation = json::integer(application_, {"metadata", "generation"});
   current_ = std::move(release);
   status_["appliedAt"] = format_rfc3339(shared_.context.clock.now());
   status_["health"] = "Progressing";

@@ -2,9 +2,11 @@
 //
 // pass.cc chooses the release, pass_steps.cc carries it out and holds it, pass_removal.cc takes objects away,
 // pass_sources.cc finds the files, pass_hooks.cc runs hooks, pass_pods.cc looks at the pods of workloads,
-// pass_intent.cc tells the other Applications what this one wants, pass_helm.cc keeps Helm's release records.
+// pass_intent.cc tells the other Applications what this one wants, pass_helm.cc keeps Helm's release records,
+// pass_jobs.cc keeps the results of Jobs, pass_rollback.cc handles failures.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -72,6 +74,8 @@ class ApplicationPass {
   Result<Release> render(const Inputs& inputs, const std::string& source, Result<Release> last);
   void show_notes(const std::vector<std::string>& notes);
   Status consider(const Release& latest);
+  bool may_begin(const Release& latest, const std::string& refusal);
+  void settle_health();
   bool dependencies_are_ready();
   Status begin(const std::string& id, Release release, const std::string& occasion, const ChangedObjects& changes);
   void hinder(const char* reason, const std::string& message, bool fault);
@@ -80,29 +84,57 @@ class ApplicationPass {
   void tell(bool warning, std::string_view reason, const std::string& message);
   void again_in(std::chrono::nanoseconds delay);
 
+  std::vector<ReleaseStep> current_steps() const;
   Status walk();
   bool awaits_rendering_after_restore();
   bool hook_is_running() const;
-  Result<Health> take_step(const ReleaseStep& step);
-  Health apply_wave(const ReleaseStep& step);
-  Result<bool> fail(const ReleaseStep& step, const Health& why);
+  bool waits_for_health(const std::vector<ReleaseStep>& steps) const;
+  Result<Health> take_step(const std::vector<ReleaseStep>& steps);
+  Health limit_by_timeout(Health health);
+  Health apply_wave(const std::vector<ReleaseStep>& steps);
+  struct Applied {
+    Health health{};
+    bool is_written = false;
+    bool is_awaited = true;
+  };
+  Applied apply_item(const Release::Item& item);
   void hold(const Release::Item& item, bool reached);
-  Health health_that_counts(const Json& live);
+  Health health_of_live(const Json& live);
+  Health counted_health(const ObjectId& id, const Health& health);
   void observe_named_objects();
   Health trouble(const Error& error);
+  Health note_health(const ObjectId& id, Health health);
   Health observe(const ObjectId& id, Health health);
 
-  std::vector<Json> doubtful_pods(const Json& workload);
   Health with_pod_faults(const Json& live, Health health);
   void degrade_if_overdue();
 
   Json hook_object(const Release::Item& item, int64_t run) const;
   Result<Health> run_hook(Json object, const std::string& step, bool secretive, bool failed);
+  bool must_delete_earlier_hook(const Json& object, const Json& live);
   Health run_hook_of_step(const Release::Item& item, size_t step);
   void start_hooks_beside(const std::vector<ReleaseStep>& steps);
   Status clear_hook(const Json& object, bool succeeded);
   Status clear_hooks(const ReleaseStep& step, bool succeeded);
   Status run_failure_hooks();
+  void clear_hooks_after_failure(const std::vector<ReleaseStep>& steps);
+
+  std::set<std::string> job_digests(const Release& release) const;
+  void forget_jobs_that_run_again(const Release& next, const std::string& occasion);
+  std::optional<Health> recorded_job_result(const ObjectId& id) const;
+  std::optional<Health> result_of_deleted_job(const Release::Item& item, bool reached);
+  Result<Comparison> compare_item(const Release::Item& item, bool mend);
+  void note_finished_job(const Json& manifest, const Json& live);
+  void restore_job_ttls();
+
+  Result<bool> fail(const std::vector<ReleaseStep>& steps, const Health& why);
+  void schedule_retry();
+  bool retry_is_due();
+  bool is_told_to_roll_back();
+  bool hub_rolls_back() const;
+  bool parent_rolls_back();
+  void roll_back_admission();
+  void note_rollback_of(const ObjectId& id, const Result<Comparison>& found);
 
   Json ready_source(const std::string& name);
   std::optional<std::string> state_of_included();
@@ -122,13 +154,15 @@ class ApplicationPass {
   struct Leftover {
     std::string key;  // of its entry
     Json live;
+    bool is_undone = false;  // It came with the revision that is rolled back, so pruneLimit does not apply.
   };
   std::vector<Leftover> find_leftovers(std::set<std::string>& settled);
-  std::optional<Intents::Answer> ask_others(const std::vector<Leftover>& leftovers);
+  std::optional<Intents::Answer> ask_others(const std::vector<Leftover>& leftovers, std::string& delay);
   bool is_confirmed(const std::string& token);
   std::string how_to_confirm() const;
   bool may_prune(const std::vector<Leftover>& leftovers, const std::string& doubt);
-  void prune();
+  std::string prune(const std::function<bool(const Json& live)>& only = nullptr);
+  void prune_blockers();
   Result<bool> may_dismantle();
   void note_extras(const Release& wanted, Json& differences) const;
   Status dismantle();
@@ -138,6 +172,7 @@ class ApplicationPass {
   Memory& memory_;
   const Json application_;
   const Json& spec_;
+  const ToolRules rules_;
   const client::ObjectReference self_;
   const MonoTime now_;
   const bool asked_;  // to sync
@@ -150,8 +185,12 @@ class ApplicationPass {
   std::optional<std::map<std::string, std::string>> previous_;  // the objects of the last healthy release, by key
   Intent intent_;
   bool waits_for_others_ = false;
-  bool sync_is_postponed_ = false;  // the request stays open until the Source has been fetched
-  bool skips_health_ = false;       // the wave is done when it is applied
+  bool sync_is_postponed_ = false;      // the request stays open until the Source has been fetched
+  bool timed_out_ = false;              // the current step
+  std::vector<Json> blocked_services_;  // manifests that wait for the address of another Service
+  bool new_workload_is_unschedulable_ = false;
+  std::vector<std::pair<Json, int64_t>> finished_jobs_;  // each with the TTL of its manifest
+  Health uncounted_health_;                              // the worst of the objects that spec.waitFor leaves out
   Findings findings_;
   std::set<std::string> spared_;             // keys of the entries that stay when the Application is deleted
   std::map<std::string, Health> unhealthy_;  // by key

@@ -9,8 +9,6 @@ namespace skerry::gitops {
 namespace {
 
 constexpr char kHookRun[] = "skerry.io/run";  // on a hook: for which step of which run it was made
-constexpr char kHookLifetime[] = "ttlSecondsAfterFinished";
-constexpr int64_t kShortestHookLifetime = 60;  // seconds; so that its end is seen
 
 bool has_moment(const Release::Item& item, const char* moment) { return std::ranges::count(item.hooks, moment) > 0; }
 
@@ -31,20 +29,32 @@ Result<Health> ApplicationPass::run_hook(Json object, const std::string& step, b
   const std::string run = self_.uid + "/" + step;
   const Json live = TRY(account_.get(id));
   if (annotation_in(live, kHookRun) == run) {
-    const Health health = health_of_hook(live);
+    const std::optional<Health> result = result_of_job(live);
+    if (result) note_finished_job(object, live);
+    const Health health = result.value_or(health_of_hook(live));
     return health.state == Health::kHealthy ? health : with_pod_faults(live, health);
   }
   if (failed) return Health{Health::kDegraded, "it has failed", true};
+  if (!live.is_null() && record_.occasion == "restore" && !runs_to_completion(id)) return Health();
   TRY(account_.check_claim(live));
-  const bool runs = id.is("batch", "Job") || id.is("", "Pod");
-  if (!live.is_null() && (runs || !is_kept(live))) {
+  if (!live.is_null() && must_delete_earlier_hook(object, live)) {
     TRY(account_.remove(live));
     return Health{Health::kProgressing, "the hook of an earlier run is being deleted"};
   }
   object["metadata"]["annotations"][kHookRun] = run;
-  if (json::integer(object, {"spec", kHookLifetime}, kShortestHookLifetime) < kShortestHookLifetime)
-    object["spec"][kHookLifetime] = kShortestHookLifetime;
+  if (live.is_null()) object = with_extended_ttl(std::move(object));
   return health_of_hook(TRY(account_.apply(std::move(object), secretive)));
+}
+
+// Helm fails until somebody deletes a Job that has failed or cannot be updated. An unattended site has nobody to do so.
+bool ApplicationPass::must_delete_earlier_hook(const Json& object, const Json& live) {
+  if (is_being_deleted(live)) return true;
+  if (!runs_to_completion(ObjectId::of(live))) return hook_is_replaced(object, rules_) && !is_kept(live);
+  if (rules_.reruns_completed_hooks || hook_is_replaced(object, rules_) || hook_is_removed(object, true, rules_))
+    return true;
+  if (health_of_hook(live).state != Health::kHealthy) return true;
+  const Result<Json> updated = account_.apply(object, /*secretive=*/true, /*dry_run=*/true);
+  return !updated && updated.error().is(Reason::kInvalid);
 }
 
 Health ApplicationPass::run_hook_of_step(const Release::Item& item, size_t step) {
@@ -56,7 +66,7 @@ Health ApplicationPass::run_hook_of_step(const Release::Item& item, size_t step)
 }
 
 // Argo CD starts the Sync hooks of a wave together with its objects, which may need them to become healthy. Each hook
-// is judged when its own step comes, so one that would be gone by then is not started early.
+// is judged when its own step comes, and keeps its extended TTL until then.
 void ApplicationPass::start_hooks_beside(const std::vector<ReleaseStep>& steps) {
   const ReleaseStep& wave = steps[record_.step];
   if (wave.kind != ReleaseStep::kWave || wave.items.empty() || record_.step == 0 || !record_.failed.empty()) return;
@@ -64,18 +74,30 @@ void ApplicationPass::start_hooks_beside(const std::vector<ReleaseStep>& steps) 
   for (size_t i = record_.step + 1; i < steps.size() && steps[i].kind == ReleaseStep::kHook; ++i) {
     const Release::Item& item = *steps[i].items[0];
     if (!has_moment(item, "sync") || item.wave != wave.items[0]->wave) return;
-    if (json::find(item.object(), {"spec", kHookLifetime}).is_null()) run_hook_of_step(item, i);
+    const size_t finished = finished_jobs_.size();
+    run_hook_of_step(item, i);
+    finished_jobs_.resize(finished);
   }
 }
 
 Status ApplicationPass::clear_hook(const Json& object, bool succeeded) {
   const Json live = TRY(account_.get(ObjectId::of(object)));
-  return account_.owns(live) && hook_is_removed(live, succeeded) && !is_kept(live) ? account_.remove(live) : Status();
+  return account_.owns(live) && hook_is_removed(live, succeeded, rules_) && !is_kept(live) ? account_.remove(live)
+                                                                                           : Status();
 }
 
 Status ApplicationPass::clear_hooks(const ReleaseStep& step, bool succeeded) {
   for (const Release::Item* item : step.items) TRY(clear_hook(hook_object(*item, record_.run), succeeded));
   return {};
+}
+
+// The hook of the current step has failed. After a timeout it may still be running, and need the hooks before it.
+void ApplicationPass::clear_hooks_after_failure(const std::vector<ReleaseStep>& steps) {
+  Status cleared = clear_hooks(steps[record_.step], false);
+  if (rules_.deletes_earlier_hooks_on_failure && !timed_out_)
+    for (size_t i = record_.step; cleared && i > 0 && steps[i - 1].kind == ReleaseStep::kHook; --i)
+      cleared = clear_hooks(steps[i - 1], true);
+  if (!cleared) tell(true, "HookNotRemoved", cleared.error().message);
 }
 
 // The SyncFail hooks of the release that has failed, one after the other, whatever becomes of each.

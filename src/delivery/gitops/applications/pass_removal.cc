@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "delivery/gitops/applications/blockers.h"
 #include "delivery/gitops/applications/pass.h"
 #include "delivery/gitops/applications/prune.h"
 #include "delivery/gitops/applications/rehearsal.h"
@@ -19,11 +20,9 @@ std::vector<ApplicationPass::Leftover> ApplicationPass::find_leftovers(std::set<
   std::vector<Leftover> leftovers;
   for (auto entry = record_.objects.rbegin(); entry != record_.objects.rend(); ++entry) {
     const ObjectId& id = entry->id;
-    entry->leaving = !wanted.contains(id.key());
-    if (!entry->leaving) {
-      entry->on_trial = entry->excused = entry->held = false;
-      continue;
-    }
+    if (wanted.contains(id.key())) continue;
+    const bool is_undone = record_.is_rolling_back() && entry->on_trial && !entry->held;
+    const bool was_adopted = record_.is_rolling_back() && entry->adopted && !entry->held && hub_rolls_back();
     Result<Json> live = account_.get(id);
     // As after a restart in the middle of pruning: what has gone must not make the next removal look small.
     if (live && live->is_null() && record_.before > 0) --record_.before;
@@ -34,18 +33,18 @@ std::vector<ApplicationPass::Leftover> ApplicationPass::find_leftovers(std::set<
       findings_.unpruned = id.text() + ": " + trouble(live.error()).message;
     } else if (!account_.owns(*live) || hooks.contains(id.key()) || same.contains(account_.canonical(id).key())) {
       settled.insert(id.key());
-    } else if (vital || is_kept(*live) || containers.contains(container_name(*live))) {
+    } else if (vital || was_adopted || is_kept(*live) || containers.contains(container_name(*live))) {
       tell(false, "Kept", id.text() + " is no longer in the Source, and is left as it is");
       settled.insert(id.key());
-    } else if (json::boolean(spec_, "prune") && (!record_.has_returned() || (entry->on_trial && !entry->held))) {
-      leftovers.push_back({id.key(), std::move(*live)});
+    } else if (json::boolean(spec_, "prune") && (!record_.has_returned() || is_undone)) {
+      leftovers.push_back({id.key(), std::move(*live), is_undone});
     }
   }
   return leftovers;
 }
 
-// Nothing while the answer is expected soon; the findings then say what is waited for.
-std::optional<Intents::Answer> ApplicationPass::ask_others(const std::vector<Leftover>& leftovers) {
+// Nothing while the answer is expected soon; `delay` then says what is waited for.
+std::optional<Intents::Answer> ApplicationPass::ask_others(const std::vector<Leftover>& leftovers, std::string& delay) {
   constexpr seconds kLongestWait{120}, kAskAgain{30};
   std::vector<Intents::Candidate> candidates;
   candidates.reserve(leftovers.size());
@@ -54,7 +53,7 @@ std::optional<Intents::Answer> ApplicationPass::ask_others(const std::vector<Lef
   publish_intent(true);
   Result<Intents::Answer> answer = shared_.intents.ask(api::make_key(self_.ns, self_.name), candidates);
   if (!answer) {
-    findings_.waits_for = trouble(answer.error()).message;
+    delay = trouble(answer.error()).message;
     return std::nullopt;
   }
   if (!answer->doubt_is_brief) return std::move(*answer);
@@ -62,7 +61,7 @@ std::optional<Intents::Answer> ApplicationPass::ask_others(const std::vector<Lef
   again_in(kAskAgain);
   if (!memory_.waits_since) memory_.waits_since = now_;
   if (now_ - *memory_.waits_since > kLongestWait) return std::move(*answer);  // as a doubt that needs somebody's help
-  findings_.waits_for = "nothing is removed yet: " + answer->doubt;
+  delay = "nothing is removed yet: " + answer->doubt;
   return std::nullopt;
 }
 
@@ -80,9 +79,9 @@ std::string ApplicationPass::how_to_confirm() const {
 // All or none: pruneLimit can only be judged when it is known how many of them move elsewhere.
 bool ApplicationPass::may_prune(const std::vector<Leftover>& leftovers, const std::string& doubt) {
   std::set<std::string> keys;
-  for (const Leftover& leftover : leftovers) keys.insert(leftover.key);
-  if (doubt.empty() && (record_.has_returned() ||
-                        record_.allows_removal(keys, object_keys(*current_).size(), json::find(spec_, "pruneLimit"))))
+  for (const Leftover& leftover : leftovers)
+    if (!leftover.is_undone || !doubt.empty()) keys.insert(leftover.key);
+  if (doubt.empty() && record_.allows_removal(keys, object_keys(*current_).size(), json::find(spec_, "pruneLimit")))
     return true;
   if (is_confirmed(record_.prune_token(keys))) return true;
   const std::string count = std::to_string(keys.size());
@@ -96,14 +95,17 @@ bool ApplicationPass::may_prune(const std::vector<Leftover>& leftovers, const st
   return false;
 }
 
-// When the current release is through: until then old pods may need the old objects.
-void ApplicationPass::prune() {
+// Removes the leftovers that `only` accepts, or all. pruneLimit is always judged for all of them.
+// Returns a message while other Applications are waited for.
+std::string ApplicationPass::prune(const std::function<bool(const Json& live)>& only) {
+  const auto is_chosen = [&](const Leftover& leftover) { return !only || only(leftover.live); };
   std::set<std::string> settled;
   std::vector<Leftover> leftovers = find_leftovers(settled);
   // A newer revision that is not applied, or cannot be read, may have them again.
   const bool newest = latest_ && (record_.latest == record_.current || record_.latest == record_.failed);
   std::optional<Intents::Answer> answer;
-  if (newest && !leftovers.empty()) answer = ask_others(leftovers);
+  std::string delay;
+  if (newest && std::ranges::any_of(leftovers, is_chosen)) answer = ask_others(leftovers, delay);
   if (!answer) leftovers.clear();
   std::erase_if(leftovers, [&](const Leftover& leftover) {
     const ObjectId id = ObjectId::of(leftover.live);
@@ -115,7 +117,13 @@ void ApplicationPass::prune() {
     settled.insert(leftover.key);
     return true;
   });
-  if (!leftovers.empty() && !may_prune(leftovers, answer->doubt)) leftovers.clear();
+  if (!leftovers.empty() && !may_prune(leftovers, answer->doubt)) {
+    // A webhook of the failed revision holds no data, and may be what keeps the undecided Application from recovering.
+    std::erase_if(leftovers, [&](const Leftover& leftover) {
+      return !leftover.is_undone || (!answer->doubt.empty() && !controls_admission(ObjectId::of(leftover.live)));
+    });
+  }
+  std::erase_if(leftovers, std::not_fn(is_chosen));
 
   std::vector<std::string> names;
   for (const Leftover& leftover : leftovers) {
@@ -130,6 +138,18 @@ void ApplicationPass::prune() {
   }
   if (!names.empty()) tell(false, "Pruned", join(names, ", "));
   std::erase_if(record_.objects, [&](const Record::Entry& entry) { return settled.contains(entry.id.key()); });
+  return delay;
+}
+
+// Before all steps are done, removes the leftovers that hold what a new object needs.
+void ApplicationPass::prune_blockers() {
+  // With a doubt, a later wave has an Application that may want them.
+  if ((blocked_services_.empty() && !new_workload_is_unschedulable_) || !intent_.doubt.empty()) return;
+  prune([&](const Json& live) {
+    const auto needs_address = [&](const Json& service) { return share_service_address(live, service); };
+    return std::ranges::any_of(blocked_services_, needs_address) ||
+           (new_workload_is_unschedulable_ && is_long_running_workload(ObjectId::of(live)));
+  });
 }
 
 void ApplicationPass::note_extras(const Release& wanted, Json& differences) const {
@@ -150,7 +170,7 @@ Result<bool> ApplicationPass::may_dismantle() {
   }
   status_.erase("pruneToken");
   if (leftovers.empty()) return true;
-  const std::optional<Intents::Answer> answer = ask_others(leftovers);
+  const std::optional<Intents::Answer> answer = ask_others(leftovers, findings_.waits_for);
   if (!answer) {
     TRY(report({"Deleting", "Deleting", findings_.waits_for}));
     return false;
@@ -168,8 +188,8 @@ Result<bool> ApplicationPass::may_dismantle() {
   return true;
 }
 
-// What fails is told and passed over. Only an undecided Application of the namespace makes it wait, and none is left
-// when the namespace is deleted.
+// What fails is told, and does not keep the Application. Only an undecided Application of the namespace makes it wait,
+// and none is left when the namespace is deleted.
 Status ApplicationPass::dismantle() {
   bool ours = false, orphans = findings_.suspended || json::str(spec_, "deletionPolicy") == "Orphan";
   for (const std::string& finalizer : json::strings(json::find(application_, {"metadata", "finalizers"}))) {
@@ -196,12 +216,17 @@ Status ApplicationPass::dismantle() {
     record_.begin(record_.current, Release(), "delete", {});
     TRY(report({"Deleting", "Deleting", "its objects are being removed"}));
   }
-  for (const std::vector<ReleaseStep> steps = steps_of(*current_, "delete"); record_.step < steps.size();
-       ++record_.step) {
-    const Health health = TRY(take_step(steps[record_.step]));
+  for (const std::vector<ReleaseStep> steps = current_steps(); record_.step < steps.size(); ++record_.step) {
+    const Health health = TRY(take_step(steps));
     if (health.state == Health::kHealthy) continue;
     if (!health.final) return report({"Deleting", "Deleting", health.message});
     tell(true, "DeletionIncomplete", health.message);
+    if (steps[record_.step].kind == ReleaseStep::kHook && rules_.failed_hook_stops_deletion) {
+      clear_hooks_after_failure(steps);
+      if (record_.objects.empty()) break;
+      tell(true, "Kept", "its objects stay, because a pre-delete hook has failed");
+      return set_finalizer(false);
+    }
     if (steps[record_.step].kind != ReleaseStep::kWave) continue;
     record_.objects.pop_back();  // the others get their time, too
     memory_.step_since = now_;

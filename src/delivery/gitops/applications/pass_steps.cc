@@ -1,27 +1,26 @@
+#include <algorithm>
 #include <tuple>
 
+#include "delivery/gitops/applications/blockers.h"
+#include "delivery/gitops/applications/health_expressions.h"
 #include "delivery/gitops/applications/pass.h"
 #include "delivery/gitops/applications/rehearsal.h"
+#include "kube/health/reasons.h"
 #include "lib/base/duration.h"
 
 namespace skerry::gitops {
 namespace {
 
-constexpr char kJobLifetime[] = "ttlSecondsAfterFinished";
 constexpr size_t kLongestHealthMessage = 400;
 constexpr MonoTime kWhenItGoesOn = MonoTime::max();  // after a pause, the time of a step begins anew
-
-bool vanishes_when_done(const Release::Item& item) {
-  return item.id.is("batch", "Job") && json::find(item.object(), {"spec", kJobLifetime}).is_number();
-}
 
 std::string namespace_to_create(const Json& spec) {
   return json::boolean(spec, "createNamespace") ? json::str(spec, "targetNamespace") : "";
 }
 
-// Argo CD waits only between waves and before hooks, and Rancher Fleet only with helm.atomic.
-bool ends_when_applied(const Json& spec) {
-  return spec.contains("argoCD") || (json::boolean(spec, {"fleet", "bundle"}) && !json::boolean(spec, "rollback"));
+bool has_step_after(const std::vector<ReleaseStep>& steps, size_t index, ReleaseStep::Kind kind) {
+  return std::any_of(steps.begin() + index + 1, steps.end(),
+                     [&](const ReleaseStep& step) { return step.kind == kind; });
 }
 
 void keep_worse(Health& worst, const Health& other) {
@@ -33,36 +32,45 @@ void keep_worse(Health& worst, const Health& other) {
 
 }  // namespace
 
+std::vector<ReleaseStep> ApplicationPass::current_steps() const {
+  return steps_of(*current_, record_.occasion, rules_named(record_.tool));
+}
+
 // Holds what the steps that are done have made, and goes on with the others.
 Status ApplicationPass::walk() {
-  const std::vector<ReleaseStep> steps = steps_of(*current_, record_.occasion);
+  const std::vector<ReleaseStep> steps = current_steps();
+  account_.use_release(*current_, record_.occasion);
   if (findings_.suspended) memory_.step_since = kWhenItGoesOn;
+  else if (record_.is_rolling_back() && record_.step < steps.size()) roll_back_admission();
   for (size_t i = 0; i < steps.size(); ++i) {
     if (i != record_.step || findings_.suspended) {
       if (steps[i].kind == ReleaseStep::kWave)
         for (const Release::Item* item : steps[i].items) hold(*item, i < record_.step);
       continue;
     }
-    skips_health_ = i + 1 == steps.size() && ends_when_applied(spec_);
-    Health health = TRY(take_step(steps[i]));
+    Health health = TRY(take_step(steps));
     if (health.state == Health::kHealthy && steps[i].restores && awaits_rendering_after_restore())
       health = {Health::kProgressing, "its chart has to look up what was restored"};
     if (health.state != Health::kHealthy && !health.final) start_hooks_beside(steps);
-    // A return brings back all that it can.
-    if (health.state == Health::kHealthy || (health.final && record_.occasion == "rollback")) {
+    // A rollback brings back all that it can.
+    if (health.state == Health::kHealthy || (health.final && record_.is_rolling_back())) {
+      if (health.final && steps[i].kind == ReleaseStep::kHook) record_.failed_rollback_hook = health.message;
       ++record_.step;
       if (!record_.has_returned()) record_.forget_failure();
-    } else if (health.final && TRY(fail(steps[i], health))) {
+    } else if (health.final && TRY(fail(steps, health))) {
       return walk();
     } else {
       findings_.waits_for = health.message;
     }
   }
-  if (record_.step < steps.size()) return {};
-  record_.healthy = record_.current;
+  if (record_.step < steps.size()) {
+    prune_blockers();
+    return {};
+  }
+  record_.complete(*current_);
   status_["healthyRevision"] = json::str(status_, "appliedRevision");
   observe_named_objects();
-  if (!findings_.suspended) prune();
+  if (!findings_.suspended) findings_.waits_for = prune();
   return {};
 }
 
@@ -77,12 +85,22 @@ bool ApplicationPass::awaits_rendering_after_restore() {
 
 bool ApplicationPass::hook_is_running() const {
   if (!current_ || record_.failed == record_.current) return false;
-  const std::vector<ReleaseStep> steps = steps_of(*current_, record_.occasion);
+  const std::vector<ReleaseStep> steps = current_steps();
   return record_.step < steps.size() && steps[record_.step].kind == ReleaseStep::kHook;
 }
 
+// Whether the objects of the current wave have to become healthy before the next step.
+bool ApplicationPass::waits_for_health(const std::vector<ReleaseStep>& steps) const {
+  if (has_step_after(steps, record_.step, ReleaseStep::kWave)) return !record_.is_rolling_back();
+  if (rules_.waits == ToolRules::Wait::kAlways || steps[record_.step].restores) return true;
+  const bool has_crds = record_.step == 0;
+  return (has_crds || rules_.waits == ToolRules::Wait::kBeforeHooks) &&
+         has_step_after(steps, record_.step, ReleaseStep::kHook);
+}
+
 // Healthy: it is done. Final: it has failed, or its time is up.
-Result<Health> ApplicationPass::take_step(const ReleaseStep& step) {
+Result<Health> ApplicationPass::take_step(const std::vector<ReleaseStep>& steps) {
+  const ReleaseStep& step = steps[record_.step];
   if (const auto here = std::pair(record_.run, record_.step); memory_.step != here) {
     memory_.step = here;
     memory_.step_since = now_;
@@ -91,7 +109,7 @@ Result<Health> ApplicationPass::take_step(const ReleaseStep& step) {
   if (memory_.step_since == kWhenItGoesOn) memory_.step_since = now_;
   Health health;
   if (step.kind == ReleaseStep::kWave) {
-    health = record_.occasion == "delete" ? remove_objects() : apply_wave(step);
+    health = record_.occasion == "delete" ? remove_objects() : apply_wave(steps);
   } else {
     if (static_cast<int64_t>(record_.step) != json::integer(saved_status_, {"progress", "step"}))
       TRY(save());  // or a hook that has ended and is gone would run again after a crash
@@ -101,96 +119,108 @@ Result<Health> ApplicationPass::take_step(const ReleaseStep& step) {
       health = trouble(cleared.error());
     }
   }
+  return limit_by_timeout(std::move(health));
+}
+
+Health ApplicationPass::limit_by_timeout(Health health) {
+  timed_out_ = false;
   if (health.state == Health::kPaused || health.has_no_timeout) memory_.step_since = kWhenItGoesOn;
   if (health.state <= Health::kPaused || health.has_no_timeout || health.final) return health;
   const std::string timeout = json::str(spec_, "timeout");
   const auto left = memory_.step_since + parse_duration(timeout).value_or(seconds(300)) - now_;
-  if (left.count() <= 0)
-    return Health{Health::kDegraded, "after " + timeout + ": " + health.message, true, health.reason};
+  timed_out_ = left.count() <= 0;
+  if (timed_out_) return Health{Health::kDegraded, "after " + timeout + ": " + health.message, true, health.reason};
   again_in(left);
   return health;
 }
 
-Health ApplicationPass::apply_wave(const ReleaseStep& step) {
-  if (Status made = account_.ensure_namespace(namespace_to_create(spec_)); !made) {
+Health ApplicationPass::apply_wave(const std::vector<ReleaseStep>& steps) {
+  const ReleaseStep& step = steps[record_.step];
+  const bool rolls_back = record_.is_rolling_back(), waits = waits_for_health(steps);
+  if (Status made = account_.ensure_namespace(namespace_to_create(spec_)); !made && !rolls_back) {
     for (const Release::Item* item : step.items) note_unapplied(item->id);
     return trouble(made.error());
   }
   Health worst;
+  bool all_written = true;
   for (const Release::Item* item : step.items) {
-    const std::string key = item->id.key();
-    // What was written in this step and differs again has drifted.
-    const bool again = memory_.written.contains(key);
-    const milliseconds pause = again ? memory_.repairs.left(key, now_) : milliseconds(0);
-    const bool mend = !again || (pause.count() == 0 && !vanishes_when_done(*item));
-    if (pause.count() > 0) again_in(pause);
-    const Result<Comparison> found = account_.compare(*item, current_->secretive, mend);
-    if (!found) note_unapplied(item->id);
-    else if (!found->takeover.empty()) tell(false, "TakenOver", item->id.text() + " " + found->takeover);
-    Health health;
-    if (!found) {
-      health = trouble(found.error());
-    } else if (found->verdict == Comparison::kToReplace) {
-      health = {Health::kProgressing, "it is being replaced"};
-    } else if (found->live.is_null()) {
-      if (!vanishes_when_done(*item)) health = {Health::kMissing, "it does not exist"};
-    } else {
-      if (mend && found->verdict != Comparison::kSame && !memory_.written.insert(key).second)
-        memory_.repairs.next(key, now_);
-      if (!account_.is_itself(item->id)) health = health_that_counts(found->live);
-      // What was broken before may be cured by the other objects. Without a timeout, that wait would not end.
-      health.final = health.final && (memory_.written.contains(key) || health.has_no_timeout);
-    }
-    health = observe(item->id, health);
-    // The bundles of Rancher Fleet are independent: one that fails does not roll back the others.
-    const bool applied = found && found->verdict != Comparison::kToReplace && !found->live.is_null();
-    if (applied && (skips_health_ || json::boolean(found->live, {"spec", "fleet", "bundle"}))) continue;
-    if (health.state != Health::kHealthy && !record_.excuses(item->id)) keep_worse(worst, health);
+    const Applied applied = apply_item(*item);
+    const Health health = observe(item->id, applied.health);
+    all_written = all_written && applied.is_written;
+    const bool restores_volumes = step.restores && health.has_no_timeout;
+    const bool blocks = applied.is_written ? (waits && applied.is_awaited) || restores_volumes : !rolls_back;
+    if (blocks && health.state != Health::kHealthy && !record_.excuses(item->id)) keep_worse(worst, health);
   }
-  return worst;
+  const bool prunes = rolls_back || (rules_.prunes_before_waiting && all_written);
+  // The wave of Namespaces and CRDs comes before the hooks, even if no other wave follows.
+  if (!prunes || record_.step == 0 || step.restores || has_step_after(steps, record_.step, ReleaseStep::kWave))
+    return worst;
+  const std::string delay =
+      prune([&](const Json& live) { return rolls_back || !has_sync_option(live, "PruneLast=true"); });
+  if (delay.empty() || worst.state != Health::kHealthy) return worst;
+  return {.state = Health::kProgressing, .message = delay, .has_no_timeout = true};
 }
 
-// True if the return to the last healthy release has begun. Else the step is still waited for.
-Result<bool> ApplicationPass::fail(const ReleaseStep& step, const Health& why) {
-  if (record_.failed != record_.current) {
-    record_.failed = record_.current;
-    record_.failure = why.message;
-    record_.cause = why.reason;
-    record_.failed_run = record_.run;
-    record_.failure_step = 0;
-    if (step.kind == ReleaseStep::kHook) {
-      TRY(save());
-      if (Status cleared = clear_hooks(step, false); !cleared) tell(true, "HookNotRemoved", cleared.error().message);
-    }
+ApplicationPass::Applied ApplicationPass::apply_item(const Release::Item& item) {
+  if (const std::optional<Health> result = result_of_deleted_job(item, false)) return {*result, true};
+  const std::string key = item.id.key();
+  // What was written in this step and differs again has drifted.
+  const bool again = memory_.written.contains(key);
+  const milliseconds pause = again ? memory_.repairs.left(key, now_) : milliseconds(0);
+  const bool mend = !again || (pause.count() == 0 && (asked_ || json::str(spec_, "drift") == "Repair"));
+  if (pause.count() > 0) again_in(pause);
+  const Result<Comparison> found = compare_item(item, mend);
+  if (!found) {
+    note_unapplied(item.id);
+    const bool is_blocked = awaits_service_address(account_, application_, *current_, item, found.error());
+    if (is_blocked) blocked_services_.push_back(item.object());
+    const Error error = is_blocked ? Error(Reason::kConflict, found.error().message) : found.error();
+    note_rollback_of(item.id, error);
+    return {trouble(error)};
   }
-  findings_.health.state = Health::kDegraded;
-  if (!json::boolean(spec_, "rollback") || record_.healthy == record_.current) return false;
-  Result<Release> healthy = shared_.releases.load(self_.uid, record_.healthy);
-  if (!healthy) return false;
-  status_["appliedRevision"] = json::str(status_, "healthyRevision");
-  findings_.health = {};
-  unhealthy_.clear();
-  drift_.clear();
-  again_in(milliseconds(1));  // for what differs from the Source now
-  TRY(begin(record_.healthy, std::move(*healthy), "rollback", {}));
-  return true;
+  note_rollback_of(item.id, found);
+  if (!found->takeover.empty()) tell(false, "TakenOver", item.id.text() + " " + found->takeover);
+  if (found->verdict == Comparison::kToReplace) return {{Health::kProgressing, "it is being replaced"}};
+  if (found->live.is_null()) {
+    if (json::str(spec_, "drift") != "Repair" && memory_.written.erase(key) > 0) retry_ = true;
+    return {{Health::kMissing, "it does not exist"}};
+  }
+  if (mend && found->verdict != Comparison::kSame && !memory_.written.insert(key).second)
+    memory_.repairs.next(key, now_);
+  Health health = account_.is_itself(item.id) ? Health() : counted_health(item.id, health_of_live(found->live));
+  // What was broken before may be cured by the other objects. Without a timeout, that wait would not end.
+  health.final = health.final && (memory_.written.contains(key) || health.has_no_timeout || item.id.is("batch", "Job"));
+  if (health.reason == health::reason::kUnschedulable && is_long_running_workload(item.id))
+    if (const Record::Entry* entry = record_.find(item.id); entry != nullptr && entry->on_trial)
+      new_workload_is_unschedulable_ = true;
+  // An object that is still being deleted has to be created again.
+  const bool is_deleting = is_being_deleted(found->live);
+  // The bundles of Rancher Fleet are independent: one that fails does not roll back the others.
+  return {health, !is_deleting, !json::boolean(found->live, {"spec", "fleet", "bundle"})};
 }
 
 // `reached`: its step is done; else it is only looked at.
 void ApplicationPass::hold(const Release::Item& item, bool reached) {
+  if (const std::optional<Health> result = result_of_deleted_job(item, reached)) {
+    observe(item.id, *result);
+    return;
+  }
   const std::string key = item.id.key();
-  const bool repairs = reached && !findings_.suspended && (asked_ || json::str(spec_, "drift") == "Repair");
-  const milliseconds pause = asked_ ? milliseconds(0) : memory_.repairs.left(key, now_);
-  const bool transient = reached && vanishes_when_done(item), mend = repairs && pause.count() == 0 && !transient;
+  const Record::Entry* entry = record_.is_rolling_back() ? record_.find(item.id) : nullptr;
+  const bool unrestored = entry != nullptr && entry->unrestored;
+  const bool repairs =
+      reached && !findings_.suspended && (asked_ || unrestored || json::str(spec_, "drift") == "Repair");
+  const milliseconds pause = asked_ || unrestored ? milliseconds(0) : memory_.repairs.left(key, now_);
+  const bool mend = repairs && pause.count() == 0;
   const Status housed = mend ? account_.ensure_namespace(namespace_to_create(spec_)) : Status();
-  const Result<Comparison> found = housed ? account_.compare(item, current_->secretive, mend) : housed.error();
+  const Result<Comparison> found = housed ? compare_item(item, mend) : housed.error();
+  if (unrestored && mend) note_rollback_of(item.id, found);
   if (!reached && (!found || found->verdict != Comparison::kSame)) note_unapplied(item.id);
   if (!found) {
     note_difference(drift_, item.id, "Changed");
     if (reached) observe(item.id, trouble(found.error()));
     return;
   }
-  if (transient && found->live.is_null()) return;
   if (found->verdict != Comparison::kSame && mend) {
     memory_.repairs.next(key, now_);
     const std::string what =
@@ -200,17 +230,24 @@ void ApplicationPass::hold(const Release::Item& item, bool reached) {
     note_difference(drift_, item.id, *found);
     if (repairs && pause.count() > 0) again_in(pause);
   }
-  if (!found->live.is_null() && !account_.is_itself(item.id)) observe(item.id, health_that_counts(found->live));
+  if (!found->live.is_null() && !account_.is_itself(item.id))
+    observe(item.id, counted_health(item.id, health_of_live(found->live)));
   else if (found->live.is_null() && reached) observe(item.id, {Health::kMissing, "it does not exist"});
   else if (found->live.is_null()) unhealthy_[key] = {Health::kMissing, "it is waiting for an earlier sync wave"};
 }
 
+Health ApplicationPass::health_of_live(const Json& live) {
+  if (const std::optional<Health> custom = health_by_expressions(spec_, live)) return *custom;
+  return with_pod_faults(live, result_of_job(live).value_or(health_of(live)));
+}
+
 // Whatever waitFor says, other objects cannot be applied before a Namespace or CRD is there, or before a BackupSchedule
 // has restored their volumes.
-Health ApplicationPass::health_that_counts(const Json& live) {
-  const ObjectId id = ObjectId::of(live);
-  if (spec_.contains("waitFor") && !id.is_foundation() && !id.is("skerry.io", "BackupSchedule")) return {};
-  return with_pod_faults(live, health_of(live));
+Health ApplicationPass::counted_health(const ObjectId& id, const Health& health) {
+  if (!spec_.contains("waitFor") || id.is_foundation() || id.is("skerry.io", "BackupSchedule")) return health;
+  if (rules_.reports_health_beyond_wait_for && health.state > Health::kPaused)
+    keep_worse(uncounted_health_, note_health(id, health));
+  return {};
 }
 
 void ApplicationPass::observe_named_objects() {
@@ -220,8 +257,8 @@ void ApplicationPass::observe_named_objects() {
     retry_ |= !account_.serves(id);  // nothing is watched that would tell of its CRD
     const Result<Json> live = account_.get(id);
     observe(id, !live             ? trouble(live.error())
-                : live->is_null() ? Health{Health::kProgressing, "it does not exist"}
-                                  : with_pod_faults(*live, health_of(*live)));
+                : live->is_null() ? recorded_job_result(id).value_or(Health{Health::kProgressing, "it does not exist"})
+                                  : health_of_live(*live));
   }
 }
 
@@ -232,11 +269,17 @@ Health ApplicationPass::trouble(const Error& error) {
 }
 
 // Notes it for the status, and gives it back with the object's name.
-Health ApplicationPass::observe(const ObjectId& id, Health health) {
-  if (health.state == Health::kHealthy) return health;
+Health ApplicationPass::note_health(const ObjectId& id, Health health) {
   health.message = shortened(health.message, kLongestHealthMessage);
   unhealthy_[id.key()] = health;
   health.message = id.text() + ": " + health.message;
+  return health;
+}
+
+// Likewise, and it counts for the Ready condition.
+Health ApplicationPass::observe(const ObjectId& id, Health health) {
+  if (health.state == Health::kHealthy) return health;
+  health = note_health(id, std::move(health));
   keep_worse(findings_.health, health);
   return health;
 }

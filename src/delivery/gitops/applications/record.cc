@@ -11,9 +11,17 @@ namespace skerry::gitops {
 namespace {
 
 constexpr std::pair<const char*, std::string Record::*> kRecordTexts[] = {
-    {"latest", &Record::latest},     {"current", &Record::current}, {"healthy", &Record::healthy},
-    {"failed", &Record::failed},     {"inputs", &Record::inputs},   {"failure", &Record::failure},
-    {"occasion", &Record::occasion}, {"cause", &Record::cause}};
+    {"latest", &Record::latest},
+    {"current", &Record::current},
+    {"healthy", &Record::healthy},
+    {"failed", &Record::failed},
+    {"inputs", &Record::inputs},
+    {"failure", &Record::failure},
+    {"occasion", &Record::occasion},
+    {"cause", &Record::cause},
+    {"tool", &Record::tool},
+    {"retryAt", &Record::retry_at},
+    {"failedRollbackHook", &Record::failed_rollback_hook}};
 
 size_t count_in(const Json& object, const char* key) { return static_cast<size_t>(json::integer(object, key)); }
 
@@ -32,6 +40,14 @@ bool is_held_among(const Record& record, const std::set<std::string>& keys) {
                              [&](const Record::Entry& entry) { return entry.held && keys.contains(entry.id.key()); });
 }
 
+std::string gaps_of_rollback(const Record& record, const Findings& findings) {
+  std::vector<std::string> gaps;
+  if (!findings.unrestored.empty()) gaps.push_back("cannot roll back " + join(findings.unrestored, "; "));
+  if (!record.failed_rollback_hook.empty())
+    gaps.push_back("a rollback hook has failed: " + record.failed_rollback_hook);
+  return join(gaps, "; ");
+}
+
 }  // namespace
 
 Record Record::from_status(const Json& status) {
@@ -41,12 +57,17 @@ Record Record::from_status(const Json& status) {
   record.run = json::integer(progress, "run") & 0x3fffffff;
   record.step = static_cast<size_t>(json::integer(progress, "step"));
   record.failed_run = json::integer(progress, "failedRun");
+  record.retries = json::integer(progress, "retries") & 0x3fffffff;
+  record.generation = json::integer(progress, "generation");
+  record.applied = json::strings(json::find(progress, "applied"));
+  record.jobs = JobResults::from_json(json::find(progress, "jobs"));
   record.failure_step = count_in(progress, "failureStep");
   record.before = static_cast<size_t>(json::integer(progress, "before"));
   for (const Json& entry : json::list_of(status, "objects"))
     record.objects.push_back({ObjectId::from_entry(entry), json::boolean(entry, "onTrial"),
                               json::boolean(entry, "excused"), entry.contains("health"),
-                              json::boolean(entry, "leaving"), json::boolean(entry, "held")});
+                              json::boolean(entry, "leaving"), json::boolean(entry, "held"),
+                              json::boolean(entry, "adopted"), json::boolean(entry, "unrestored")});
   const Json& hold = json::find(progress, "hold");
   record.hold = {json::integer(hold, "run"), count_in(hold, "vanishing"), count_in(hold, "before"),
                  count_in(hold, "after")};
@@ -62,6 +83,10 @@ void Record::to_status(Json& status) const {
   progress["run"] = run;
   progress["step"] = step;
   progress["before"] = before;
+  progress["generation"] = generation;
+  if (retries > 0) progress["retries"] = retries;
+  if (!applied.empty()) progress["applied"] = applied;
+  if (Json results = jobs.to_json(); !results.empty()) progress["jobs"] = std::move(results);
   if (failed_run > 0) progress.update({{"failedRun", failed_run}, {"failureStep", failure_step}});
   if (std::ranges::any_of(objects, &Entry::held))
     progress["hold"] = {
@@ -73,10 +98,22 @@ void Record::to_status(Json& status) const {
     if (object.excused) entry["excused"] = true;
     if (object.leaving) entry["leaving"] = true;
     if (object.held) entry["held"] = true;
+    if (object.adopted) entry["adopted"] = true;
+    if (object.unrestored) entry["unrestored"] = true;
     if (object.health.state == Health::kHealthy) continue;
     entry["health"] = object.health.name();
     entry["message"] = object.health.message;
   }
+}
+
+bool Record::has_applied_latest() const {
+  return latest == healthy || std::ranges::count(applied, latest) > 0 || std::ranges::count(applied, inputs) > 0;
+}
+
+Record::Entry* Record::find(const ObjectId& id) {
+  const auto entry = std::ranges::find_if(
+      objects, [&](const Entry& one) { return one.id.name == id.name && one.id.key() == id.key(); });
+  return entry == objects.end() ? nullptr : &*entry;
 }
 
 bool Record::excuses(const ObjectId& id) const {
@@ -87,7 +124,8 @@ bool Record::excuses(const ObjectId& id) const {
 
 void Record::forget_failure() {
   failed.clear();
-  failure.clear();
+  if (retries == 0) failure.clear();  // It is reported until a retry succeeds.
+  retry_at.clear();
   failed_run = 0;
 }
 
@@ -108,21 +146,49 @@ void Record::begin(const std::string& id, const Release& release, const std::str
     const std::string key = item.id.key();
     Entry& entry = all.emplace_back(Entry{.id = item.id, .on_trial = changes.missing.contains(key)});
     const auto old = known.find(key);
+    entry.adopted = old == known.end() ? changes.all.contains(key) && !entry.on_trial : old->second->adopted;
     if (old == known.end()) continue;
     entry.on_trial = entry.on_trial || old->second->on_trial;
     entry.excused = (current == healthy ? old->second->ailed : old->second->excused) && !changes.all.contains(key);
     entry.leaving = old->second->leaving;  // this release may yet be rolled back
     entry.held = old->second->held;
   }
-  for (const Entry& entry : objects)
-    if (!wanted.contains(entry.id.key()))
-      all.push_back({.id = entry.id, .on_trial = entry.on_trial, .leaving = true, .held = entry.held});
+  for (const Entry& entry : objects) {
+    if (wanted.contains(entry.id.key())) continue;
+    // The hub may roll back a release that has been healthy.
+    const bool is_undone = why == "rollback" && id != healthy && !entry.leaving && !entry.adopted;
+    all.push_back({.id = entry.id,
+                   .on_trial = entry.on_trial || is_undone,
+                   .leaving = true,
+                   .held = entry.held,
+                   .adopted = entry.adopted});
+  }
+  failed_rollback_hook.clear();
   current = id;
   occasion = why;
   ++run;
   step = 0;
   before = still_leaving ? std::min(before, objects.size()) : objects.size() - deferred;
   objects = std::move(all);
+}
+
+void Record::complete(const Release& release) {
+  constexpr size_t kMostAppliedDigests = 8;
+  healthy = current;
+  if (!has_returned()) {
+    retries = 0;
+    forget_failure();
+  }
+  for (const std::string& digest : {current, latest == current ? inputs : ""}) {
+    std::erase(applied, digest);
+    if (!digest.empty()) applied.insert(applied.begin(), digest);
+  }
+  applied.resize(std::min(applied.size(), kMostAppliedDigests));
+  const std::set<std::string> wanted = object_keys(release);
+  for (Entry& entry : objects) {
+    entry.leaving = !wanted.contains(entry.id.key());
+    if (!entry.leaving) entry.on_trial = entry.excused = entry.held = false;
+  }
 }
 
 bool Record::allows_removal(const std::set<std::string>& keys, size_t after, const Json& limit) {
@@ -155,12 +221,18 @@ Summary summarize(const Record& record, const Findings& f) {
   if (f.obstacle == "SyncRequired") return {"OutOfSync", f.obstacle, f.obstacle_message};
   if (!f.obstacle.empty())
     return {f.obstacle_is_fault ? "Failed" : "Waiting", f.obstacle, f.obstacle_message, false, f.obstacle_is_fault};
-  if (record.has_returned()) return {"RolledBack", "RolledBack", record.failure, false, true};
-  if (!record.failed.empty()) return {"Failed", "HealthCheckFailed", record.failure, false, true};
-  if (!f.waits_for.empty()) return {"Progressing", "Progressing", f.waits_for};
+  const auto also = [](const std::string& more) { return more.empty() ? more : "; " + more; };
+  const std::string gaps = gaps_of_rollback(record, f);
+  const std::string failure =
+      record.failure + (record.retries > 0 ? " (retry " + std::to_string(record.retries) + ")" : "");
+  if (record.has_returned()) return {"RolledBack", "RolledBack", failure + also(gaps), false, true};
+  if (!record.failed.empty() || record.retries > 0)
+    return {"Failed", "HealthCheckFailed", failure + also(f.unpruned), false, true};
+  if (!f.waits_for.empty()) return {"Progressing", "Progressing", f.waits_for + also(f.unpruned)};
+  if (!gaps.empty()) return {"OutOfSync", "RollbackIncomplete", gaps, false, true};
   const bool well = f.health.state == Health::kHealthy;
   if (!f.unpruned.empty()) return {"OutOfSync", "PruneHeld", f.unpruned, false, true};
-  if (!well)
+  if (!well && f.health_counts)
     return {f.differences > 0 ? "OutOfSync" : "Synced", "Unhealthy", f.health.message, false,
             f.health.state >= Health::kMissing};
   // Ready, because the undecided Application may be waiting for this one, as in a later wave of their owner.
@@ -168,7 +240,7 @@ Summary summarize(const Record& record, const Findings& f) {
   if (f.differences > 0)
     return {"OutOfSync", "Drifted", "objects that differ from the Source: " + std::to_string(f.differences), true,
             true};
-  return {"Synced", "Synced", "applied and healthy", true};
+  return {"Synced", "Synced", well ? "applied and healthy" : "applied; " + f.health.message, true};
 }
 
 }  // namespace skerry::gitops

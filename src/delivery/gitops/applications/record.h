@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "delivery/gitops/applications/health.h"
+#include "delivery/gitops/applications/job_results.h"
 #include "delivery/gitops/applications/release.h"
 
 namespace skerry::gitops {
@@ -19,28 +20,37 @@ struct ChangedObjects {
 struct Record {
   struct Entry {
     ObjectId id{};
-    bool on_trial = false;  // made for a release that has not been healthy: a return takes it away again
-    bool excused = false;   // was unhealthy before this run, which does not touch it and so does not wait for it
-    bool ailed = false;     // at the last pass
-    bool leaving = false;   // a release no longer had it, and no healthy one has had it since
-    bool held = false;      // likewise, and pruneLimit has refused to remove it
+    bool on_trial = false;    // made for a release that has not been healthy: a return takes it away again
+    bool excused = false;     // was unhealthy before this run, which does not touch it and so does not wait for it
+    bool ailed = false;       // at the last pass
+    bool leaving = false;     // a release no longer had it, and no healthy one has had it since
+    bool held = false;        // likewise, and pruneLimit has refused to remove it
+    bool adopted = false;     // existed before the Application had it, so a rollback does not delete it
+    bool unrestored = false;  // the rollback has not been able to write it yet
     Health health{};
   };
   std::vector<Entry> objects{};  // in the order in which they are applied; then those that are to go
 
   // Ids of releases; empty: none.
-  std::string latest{};     // rendered last
-  std::string current{};    // being applied, or held
-  std::string healthy{};    // the last one that came through all its steps
-  std::string failed{};     // did not; it is begun again only on request
-  std::string inputs{};     // digest of what `latest` was made from
-  std::string failure{};    // why `failed` did
-  std::string cause{};      // Health::reason of that failure, or else of the worst object
-  int64_t failed_run = 0;   // in which it did, until its SyncFail hooks have ended
-  size_t failure_step = 0;  // so many of them have
+  std::string latest{};                // rendered last
+  std::string current{};               // being applied, or held
+  std::string healthy{};               // the last one that came through all its steps
+  std::string failed{};                // did not; it is begun again only on request
+  std::string inputs{};                // digest of what `latest` was made from
+  std::string failure{};               // why `failed` did
+  std::string cause{};                 // Health::reason of that failure, or else of the worst object
+  int64_t failed_run = 0;              // in which it did, until its SyncFail hooks have ended
+  size_t failure_step = 0;             // so many of them have
+  int64_t retries = 0;                 // of a release that has not succeeded yet
+  std::string retry_at{};              // when `failed` is begun again; empty: only on request
+  std::vector<std::string> applied{};  // ids and `inputs` of the last releases that came through all their steps
+  JobResults jobs{};
 
   // Of the run that applies `current`.
   std::string occasion{};
+  std::string tool{};                  // ToolRules::name; empty if an earlier version began the run
+  std::string failed_rollback_hook{};  // a message; the rollback has continued without the hook
+  int64_t generation = 0;              // the last one of the Application that gave this release
   int64_t run = 0;
   size_t step = 0;  // those before it are done
   // What a share in pruneLimit is measured against: how many objects there were before any of those began to leave that
@@ -59,10 +69,15 @@ struct Record {
 
   const char* next_occasion() const { return healthy.empty() ? "install" : "upgrade"; }
   bool has_returned() const { return !failed.empty() && failed != current; }
+  bool is_rolling_back() const { return occasion == "rollback"; }
+  bool has_applied_latest() const;  // before the current release
+  Entry* find(const ObjectId& id);
   bool excuses(const ObjectId& id) const;
   void forget_failure();
   // Begins a run and enters its objects.
   void begin(const std::string& id, const Release& release, const std::string& why, const ChangedObjects& changes);
+  // All steps of `release`, which is the current one, are done.
+  void complete(const Release& release);
   // Whether the objects with these keys may be removed unconfirmed, leaving `after`. If not, they are held: later
   // commits do not change the answer, but a higher `limit` does.
   bool allows_removal(const std::set<std::string>& keys, size_t after, const Json& limit);
@@ -82,7 +97,9 @@ struct Findings {
   std::string unpruned{};                      // why objects stay that should go
   std::string deferred{};                      // likewise, where the cause is another Application
   size_t differences = 0;
-  Health health{};  // the worst, with its object's name
+  Health health{};                        // the worst, with its object's name
+  bool health_counts = true;              // for the Ready condition
+  std::vector<std::string> unrestored{};  // the objects that cannot be rolled back, each with the error
 };
 struct Summary {
   std::string phase{}, reason{}, message{};

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "delivery/gitops/applications/blockers.h"
+#include "delivery/gitops/applications/prune.h"
 #include "kube/api/catalog.h"
 
 namespace skerry::gitops {
@@ -31,10 +33,21 @@ bool is_in_built_in_group(const ObjectId& id) {
          std::ranges::any_of(api::Catalog::builtin(), [&](const api::Resource& row) { return row.group == group; });
 }
 
+bool is_only_about_addresses(const Error& error) {
+  const auto is_address = [](const ErrorCause& cause) {
+    return cause.field.ends_with(".nodePort") || cause.field == "spec.healthCheckNodePort" ||
+           cause.field.starts_with("spec.clusterIP");
+  };
+  return error.is(Reason::kInvalid) && error.details && std::ranges::all_of(error.details->causes, is_address);
+}
+
 class Rehearser {
  public:
   Rehearser(Account& account, const Json& application, const Release& release)
       : account_(account),
+        application_(application),
+        release_(release),
+        rules_(rules_of(application)),
         home_(ObjectId::of(application).ns),
         secretive_(release.secretive),
         installs_others_(std::ranges::any_of(release.items, installs_other_objects)) {
@@ -42,16 +55,26 @@ class Rehearser {
       new_namespaces_.insert(json::str(application, {"spec", "targetNamespace"}));
   }
 
-  void rehearse(const Release::Item& item, Rehearsal& out) {
+  // `is_prepared`: a hook or an earlier wave comes before it.
+  void rehearse(const Release::Item& item, bool is_prepared, Rehearsal& out) {
     const Status tried = try_item(item, out);
     if (tried || !out.refusal.empty() || may_pass_later(item.id, tried.error())) return;
     const bool redefined =
         new_kinds_.contains(std::string(api::split_api_version(item.id.api_version).first) + "/" + item.id.kind);
     if (redefined && !tried.error().is(Reason::kAlreadyExists)) return;
+    if (!rules_.requires_server_dry_run && is_left_to_its_step(item, tried.error(), is_prepared)) return;
+    if (awaits_service_address(account_, application_, release_, item, tried.error())) return;
     out.refusal = item.id.text() + ": " + tried.error().message;
   }
 
  private:
+  // Helm and Argo CD check only kinds, schemas and owners beforehand. A hook may delete an object whose immutable
+  // field changes, or create a namespace.
+  bool is_left_to_its_step(const Release::Item& item, const Error& error, bool is_prepared) const {
+    if (!account_.serves(item.id)) return is_prepared && !item.hooks.empty();
+    return error.is(Reason::kInvalid) || (is_prepared && (error.is(Reason::kNotFound) || error.is(Reason::kForbidden)));
+  }
+
   Status try_item(const Release::Item& item, Rehearsal& out) {
     bool is_new = true;
     if (item.hooks.empty()) {
@@ -97,6 +120,9 @@ class Rehearser {
   }
 
   Account& account_;
+  const Json& application_;
+  const Release& release_;
+  const ToolRules rules_;
   const std::string home_;
   const bool secretive_, installs_others_;
   std::set<std::string> new_namespaces_, new_kinds_;
@@ -107,10 +133,31 @@ class Rehearser {
 Rehearsal rehearse(Account& account, const Json& application, const Release& release, const std::string& occasion) {
   Rehearsal out;
   Rehearser rehearser(account, application, release);
-  for (const ReleaseStep& step : steps_of(release, occasion))
-    if (step.kind != ReleaseStep::kClearHooks)
-      for (const Release::Item* item : step.items) rehearser.rehearse(*item, out);
+  account.use_release(release, occasion);
+  bool is_prepared = false;
+  for (const ReleaseStep& step : steps_of(release, occasion, rules_of(application))) {
+    if (step.kind == ReleaseStep::kClearHooks) continue;
+    for (const Release::Item* item : step.items) rehearser.rehearse(*item, is_prepared, out);
+    is_prepared = is_prepared || !step.items.empty();
+  }
   return out;
+}
+
+bool awaits_service_address(Account& account, const Json& application, const Release& release,
+                            const Release::Item& item, const Error& error) {
+  if (!item.id.is("", "Service") || !is_only_about_addresses(error)) return false;
+  const Json wanted = item.object(), live = account.get(item.id).value_or(Json());
+  for (const Json& entry : json::list_of(json::find(application, "status"), "objects")) {
+    const ObjectId id = ObjectId::from_entry(entry);
+    if (!id.is("", "Service") || id.key() == item.id.key()) continue;
+    const Json holder = account.get(id).value_or(Json());
+    if (!account.owns(holder) || !share_service_address(holder, wanted)) continue;
+    const auto next = std::ranges::find(release.items, id.key(), [](const Release::Item& one) { return one.id.key(); });
+    if (next == release.items.end()) return json::boolean(application, {"spec", "prune"}) && !is_kept(holder);
+    // Two Services that exchange their addresses would wait for each other.
+    return !share_service_address(next->object(), wanted) && !share_service_address(next->object(), live);
+  }
+  return false;
 }
 
 void note_difference(Json& differences, const ObjectId& id, const char* change, const Json& fields) {

@@ -17,6 +17,11 @@ struct Rehearsal {
 // What depends on other objects of the release, as those of a kind that it defines, is tried as far as it can be.
 Rehearsal rehearse(Account& account, const Json& application, const Release& release, const std::string& occasion);
 
+// Whether `item` is a Service that was refused only for a node port or cluster IP, which `release` takes away from
+// another Service of the Application.
+bool awaits_service_address(Account& account, const Json& application, const Release& release,
+                            const Release::Item& item, const Error& error);
+
 // Adds to status.differences, while there is room.
 void note_difference(Json& differences, const ObjectId& id, const char* change, const Json& fields = Json());
 void note_difference(Json& differences, const ObjectId& id, const Comparison& comparison);

@@ -9,6 +9,9 @@
 namespace skerry::gitops {
 namespace {
 
+constexpr char kHelmDeletePolicy[] = "helm.sh/hook-delete-policy";
+constexpr char kArgoDeletePolicy[] = "argocd.argoproj.io/hook-delete-policy";
+
 // Within a wave: what pods need before what makes pods, and what would stand in the others' way last.
 size_t rank_of_kind(std::string_view kind) {
   constexpr std::string_view kOrder[] = {"Namespace",
@@ -88,13 +91,25 @@ bool runs_at(const Release::Item& item, const std::string& moment) {
   return std::find(item.hooks.begin(), item.hooks.end(), moment) != item.hooks.end();
 }
 
-void add_hook_steps(const Release& release, const std::string& moment, std::vector<ReleaseStep>& steps) {
+bool is_hook_of_phase(const Release::Item& item, const std::string& side, const std::string& occasion,
+                      const ToolRules& rules) {
+  if (occasion != "restore") return runs_at(item, side + occasion);
+  const bool was_created =
+      runs_at(item, side + "install") || runs_at(item, side + "upgrade") || (side == "pre-" && runs_at(item, "sync"));
+  return was_created && !runs_to_completion(item.id) && !hook_is_removed(item.object(), true, rules);
+}
+
+// `side` is "pre-" or "post-".
+void add_hook_steps(const Release& release, const std::string& side, const std::string& occasion,
+                    const ToolRules& rules, std::vector<ReleaseStep>& steps) {
   ReleaseStep clear{ReleaseStep::kClearHooks};
-  for (const Release::Item& item : release.items) {
-    if (!runs_at(item, moment)) continue;
-    steps.push_back({ReleaseStep::kHook, {&item}});
-    clear.items.push_back(&item);
-  }
+  for (const Release::Item& item : release.items)
+    if (is_hook_of_phase(item, side, occasion, rules)) clear.items.push_back(&item);
+  if (rules.orders_hooks_by_name)
+    std::ranges::stable_sort(clear.items, {}, [](const Release::Item* item) {
+      return std::tuple(item->wave, std::string_view(item->id.name), rank_of_kind(item->id.kind));
+    });
+  for (const Release::Item* item : clear.items) steps.push_back({ReleaseStep::kHook, {item}});
   if (!clear.items.empty()) steps.push_back(std::move(clear));
 }
 
@@ -117,13 +132,16 @@ ReleaseStep restore_step(const Release& release) {
 void add_wave_steps(const Release& release, bool with_hooks, std::vector<ReleaseStep>& steps) {
   ReleaseStep clear{ReleaseStep::kClearHooks};
   const ReleaseStep restore = restore_step(release);
-  for (auto it = release.items.begin(); it != release.items.end();) {
+  std::map<int64_t, std::vector<const Release::Item*>> waves;
+  for (const Release::Item& item : release.items)
+    if (std::ranges::count(restore.items, &item) == 0) waves[item.wave].push_back(&item);
+  for (auto& [number, items] : waves) {
+    std::ranges::stable_sort(items, {}, [](const Release::Item* item) { return rank_of_kind(item->id.kind); });
     ReleaseStep wave;
     size_t hook = clear.items.size();
-    for (const int64_t number = it->wave; it != release.items.end() && it->wave == number; ++it) {
-      if (std::ranges::count(restore.items, &*it) > 0) continue;
-      if (it->hooks.empty() && !it->id.is_foundation()) wave.items.push_back(&*it);
-      else if (with_hooks && runs_at(*it, "sync")) clear.items.push_back(&*it);
+    for (const Release::Item* item : items) {
+      if (item->hooks.empty() && !item->id.is_foundation()) wave.items.push_back(item);
+      else if (with_hooks && runs_at(*item, "sync")) clear.items.push_back(item);
     }
     if (!wave.items.empty()) steps.push_back(std::move(wave));
     for (; hook < clear.items.size(); ++hook) steps.push_back({ReleaseStep::kHook, {clear.items[hook]}});
@@ -153,6 +171,18 @@ Result<Release> Release::of(std::vector<Json> objects) {
   return release;
 }
 
+void Release::interpret(const ToolRules& rules) {
+  if (rules.reads_argo_annotations) return;
+  for (Item& item : items) {
+    if ((item.hooks.empty() && item.wave == 0) || item.text.find("argocd.argoproj.io/") == std::string::npos) continue;
+    Json object = item.object();
+    for (const char* key : {"argocd.argoproj.io/hook", "argocd.argoproj.io/sync-wave"})
+      object["metadata"]["annotations"][key] = "";
+    item.hooks = hook_moments(object);
+    item.wave = wave_of_object(object, !item.hooks.empty()).value_or(0);
+  }
+}
+
 bool Release::has_chart_files() const {
   return std::ranges::any_of(files, [](const std::string& path) { return ("/" + path).ends_with("/Chart.yaml"); });
 }
@@ -162,6 +192,7 @@ std::string Release::encode() const {
   Json head;
   head["files"] = files;
   head["secretive"] = secretive;
+  if (!provenance.is_null()) head["provenance"] = provenance;
   if (looked_up) head["lookedUp"] = true;
   if (kustomizes_charts) head["kustomizesCharts"] = true;
   if (!helm.name.empty())
@@ -184,6 +215,7 @@ Result<Release> Release::decode(std::string_view text) {
   const Json head = TRY(json::parse_json(lines[0]));
   Release release{
       {}, json::strings(json::find(head, "files")), json::boolean(head, "secretive"), json::boolean(head, "lookedUp")};
+  release.provenance = json::find(head, "provenance");
   release.kustomizes_charts = json::boolean(head, "kustomizesCharts");
   const Json& helm = json::find(head, "helm");
   release.helm = {json::str(helm, "name"), json::str(helm, "namespace"), json::str(helm, "description"),
@@ -196,7 +228,7 @@ Result<Release> Release::decode(std::string_view text) {
   return release;
 }
 
-std::vector<ReleaseStep> steps_of(const Release& release, const std::string& occasion) {
+std::vector<ReleaseStep> steps_of(const Release& release, const std::string& occasion, const ToolRules& rules) {
   std::vector<ReleaseStep> steps;
   if (occasion != "delete") {
     ReleaseStep& first = steps.emplace_back();
@@ -204,16 +236,31 @@ std::vector<ReleaseStep> steps_of(const Release& release, const std::string& occ
       if (item.hooks.empty() && item.id.is_foundation()) first.items.push_back(&item);
     if (ReleaseStep restore = restore_step(release); !restore.items.empty()) steps.push_back(std::move(restore));
   }
-  add_hook_steps(release, "pre-" + occasion, steps);
+  add_hook_steps(release, "pre-", occasion, rules, steps);
   if (occasion == "delete") steps.emplace_back();
-  else add_wave_steps(release, occasion != "rollback", steps);
-  add_hook_steps(release, "post-" + occasion, steps);
+  else add_wave_steps(release, occasion == "install" || occasion == "upgrade", steps);
+  add_hook_steps(release, "post-", occasion, rules, steps);
+  if (rules.deletes_hooks_at_end)
+    std::stable_partition(steps.begin(), steps.end(),
+                          [](const ReleaseStep& step) { return step.kind != ReleaseStep::kClearHooks; });
   return steps;
 }
 
-bool hook_is_removed(const Json& hook, bool succeeded) {
-  return annotation_lists(hook, "helm.sh/hook-delete-policy", succeeded ? "hook-succeeded" : "hook-failed") ||
-         annotation_lists(hook, "argocd.argoproj.io/hook-delete-policy", succeeded ? "HookSucceeded" : "HookFailed");
+bool runs_to_completion(const ObjectId& hook) {
+  return hook.is("batch", "Job") || hook.is("", "Pod") || hook.is("argoproj.io", "Workflow");
+}
+
+bool hook_is_replaced(const Json& hook, const ToolRules& rules) {
+  if (annotation_lists(hook, kHelmDeletePolicy, "before-hook-creation")) return true;
+  if (rules.reads_argo_annotations && !annotation_in(hook, kArgoDeletePolicy).empty())
+    return annotation_lists(hook, kArgoDeletePolicy, "BeforeHookCreation");
+  return annotation_in(hook, kHelmDeletePolicy).empty();
+}
+
+bool hook_is_removed(const Json& hook, bool succeeded, const ToolRules& rules) {
+  return annotation_lists(hook, kHelmDeletePolicy, succeeded ? "hook-succeeded" : "hook-failed") ||
+         (rules.reads_argo_annotations &&
+          annotation_lists(hook, kArgoDeletePolicy, succeeded ? "HookSucceeded" : "HookFailed"));
 }
 
 }  // namespace skerry::gitops

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "delivery/gitops/applications/names.h"
+#include "delivery/gitops/applications/tool_rules.h"
 
 namespace skerry::gitops {
 
@@ -29,9 +30,12 @@ struct Release {
     bool has_secret_values = false;  // from a Secret or a file of SOPS
   };
   Helm helm{};
+  Json provenance{};  // what a restore needs to render it again; not part of its id
 
   // Invalid where a wave is no number.
   static Result<Release> of(std::vector<Json> objects);
+  // Drops the hooks and waves that the tool does not know. The order of the items stays, because the id depends on it.
+  void interpret(const ToolRules& rules);
   bool has_chart_files() const;
   std::string encode() const;
   static Result<Release> decode(std::string_view text);
@@ -44,10 +48,14 @@ struct ReleaseStep {
   bool restores = false;  // It is the wave of the BackupSchedules, before which nothing may start.
 };
 
-// `occasion`: "install", "upgrade", "rollback", or "delete", which has one empty wave between its hooks.
-std::vector<ReleaseStep> steps_of(const Release& release, const std::string& occasion);
+// `occasion`: "install", "upgrade", "rollback", "restore", or "delete", which has one empty wave between its hooks.
+// A restore has only those install and upgrade hooks that run nothing and stay, such as a generated Secret.
+std::vector<ReleaseStep> steps_of(const Release& release, const std::string& occasion, const ToolRules& rules = {});
 
-// Whether a hook is removed after it has ended that way. Before it runs again it always is.
-bool hook_is_removed(const Json& hook, bool succeeded);
+bool runs_to_completion(const ObjectId& hook);
+// Whether its delete policy asks to remove the hook of an earlier run. That is the default.
+bool hook_is_replaced(const Json& hook, const ToolRules& rules);
+// Whether a hook is removed after it has ended that way.
+bool hook_is_removed(const Json& hook, bool succeeded, const ToolRules& rules);
 
 }  // namespace skerry::gitops

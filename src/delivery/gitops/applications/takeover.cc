@@ -91,6 +91,21 @@ void spare_fields(api::FieldSet& fields, const Json& live, std::string_view poin
   std::erase_if(fields.below, [](const auto& entry) { return entry.second.empty(); });
 }
 
+// "Cg==" is a newline, which older Kubernetes required in place of an empty caBundle.
+bool is_placeholder_value(const Json& value) { return value.is_null() || value == "" || value == "Cg=="; }
+
+void drop_placeholders_in(Json& wanted, const api::FieldSet& theirs, bool any_key) {
+  for (const auto& [step, below] : theirs.below) {
+    const Located found = locate_step(&wanted, step);
+    if (found.value == nullptr) continue;
+    if (wanted.is_object() && (any_key || step == "f:caBundle") && is_placeholder_value(*found.value))
+      wanted.erase(step.substr(2));
+    else
+      drop_placeholders_in(wanted[Json::json_pointer(found.pointer)], below,
+                           step == "f:data" && json::str(wanted, "kind") == "Secret");
+  }
+}
+
 // Takes the fields of all versions to have the same names, which is enough for a preview.
 class OneVersion final : public api::Versions {
  public:
@@ -133,6 +148,12 @@ std::optional<api::ManagedEntries> take_over(api::ManagedEntries entries, const 
   own.fields = ours.encode();
   std::erase_if(entries, [](const api::ManagedEntry& entry) { return entry.fields.empty(); });
   return entries;
+}
+
+void drop_filled_placeholders(Json& wanted, const api::ManagedEntries& entries) {
+  for (const api::ManagedEntry& entry : entries)
+    if (entry.manager.name != kFieldManager && entry.manager.subresource.empty() && !is_replaced_manager(entry))
+      drop_placeholders_in(wanted, fields_of_entry(entry), false);
 }
 
 Result<Json> preview_apply(const api::Resource& row, api::ManagedEntries entries, const Json& live,

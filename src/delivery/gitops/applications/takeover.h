@@ -32,6 +32,9 @@ struct Takeover {
 // The entries after those fields have gone to kFieldManager; nothing if there are no such fields.
 std::optional<api::ManagedEntries> take_over(api::ManagedEntries entries, const Takeover& takeover);
 
+// Removes from `wanted` each empty caBundle or Secret value that a controller has filled in.
+void drop_filled_placeholders(Json& wanted, const api::ManagedEntries& entries);
+
 // What a server-side apply of `wanted` would make of `live` if it had these entries, before defaults and admission.
 Result<Json> preview_apply(const api::Resource& row, api::ManagedEntries entries, const Json& live, const Json& wanted);
 

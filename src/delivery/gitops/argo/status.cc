@@ -31,7 +31,9 @@ struct GeneratedState {
       error = json::str(api::find_condition(*source, "Ready"), "message");
   }
   bool is_compared() const { return error.empty() && !reason.empty() && reason != "SourceNotReady"; }
-  bool has_failed() const { return reason == "DryRunFailed" || reason == "HealthCheckFailed"; }
+  bool has_failed() const {
+    return reason == "DryRunFailed" || reason == "HealthCheckFailed" || reason == "RollbackIncomplete";
+  }
 
   Json status;
   std::string request, reason, message, error;
@@ -90,6 +92,8 @@ Json argo_operation_state(const Json& object, const GeneratedState& state, bool 
   out["startedAt"] = json::str(state.status, "appliedAt", json::str(before, "startedAt", format_rfc3339(now)));
   const bool same = json::str(before, "phase") == phase && json::find(before, "startedAt") == out["startedAt"];
   if (!running) out["finishedAt"] = same ? json::str(before, "finishedAt") : format_rfc3339(now);
+  if (const int64_t retries = json::integer(state.status, {"progress", "retries"}); retries > 0)
+    out["retryCount"] = retries;
   out["syncResult"]["revision"] = argo_revision(json::str(state.status, "appliedRevision"), chart);
   return out;
 }

@@ -7,6 +7,7 @@
 #include "delivery/gitops/argo/project.h"
 #include "delivery/render/application_set.h"
 #include "delivery/render/argo_cd.h"
+#include "lib/base/duration.h"
 #include "lib/base/strings.h"
 #include "lib/tree/tree.h"
 
@@ -101,6 +102,29 @@ void translate_sync_policy(const Json& policy, const std::string& request, Json&
     spec["argoCD"]["managedNamespaceMetadata"] = policy["managedNamespaceMetadata"];
 }
 
+// Without a policy, Argo CD retries an automated sync five times.
+Result<Json> translate_argo_retry(const Json& retry, bool manual) {
+  if (!retry.is_object()) return Json{{"limit", manual ? 0 : 5}};
+  const Json& backoff = json::find(retry, "backoff");
+  for (const Json* number : {&json::find(retry, "limit"), &json::find(backoff, "factor")})
+    if (!number->is_null() && !number->is_number_integer())
+      return Error(Reason::kInvalid, "spec.syncPolicy.retry: limit and backoff.factor must be whole numbers");
+  Json out = {{"limit", json::integer(retry, "limit")}};
+  out["backoff"]["factor"] = std::max<int64_t>(1, json::integer(backoff, "factor", 2));
+  for (const char* field : {"duration", "maxDuration"}) {
+    const Json& given = json::find(backoff, field);
+    if (given.is_null() || given == "") continue;
+    const std::string text = json::str(backoff, field, json::dump(given));
+    const auto duration = parse_duration(parse_int(text) ? text + "s" : text);
+    if (!duration)
+      return Error(Reason::kInvalid,
+                   std::string("spec.syncPolicy.retry.backoff.") + field + ": " + duration.error().message);
+    out["backoff"][field] =
+        format_duration(std::clamp(std::chrono::ceil<seconds>(*duration), seconds(1), seconds(86400)));
+  }
+  return out;
+}
+
 }  // namespace
 
 std::optional<std::string> pointer_of_jq_path(std::string_view rest) {
@@ -158,6 +182,7 @@ Result<Translation> translate_argo_application(const Json& object, const ArgoIns
     spec["path"] = json::str(sources[0], "path");
   spec["argoCD"] = {{"name", ObjectId::of(object).name}, {"sources", std::move(sources)}};
   translate_sync_policy(json::find(given, "syncPolicy"), request, spec);
+  spec["retry"] = TRY(translate_argo_retry(json::find(given, {"syncPolicy", "retry"}), json::boolean(spec, "manual")));
   add_ignore_rules(json::find(given, "ignoreDifferences"), "spec.ignoreDifferences", spec, out);
 
   if (Json project = TRY(installation.project(json::str(given, "project"))); !project.is_null()) {

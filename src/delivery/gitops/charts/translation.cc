@@ -99,7 +99,12 @@ Result<ChartTranslation> translate_chart(const Json& chart, const Json& config) 
   application["source"] = out.name;
   application["format"] = "Helm";
   application["pruneLimit"] = "100%";
-  application["rollback"] = json::str(config, {"spec", "failurePolicy"}, json::str(spec, "failurePolicy")) != "abort";
+  application["drift"] = "Report";
+  const bool aborts = json::str(config, {"spec", "failurePolicy"}, json::str(spec, "failurePolicy")) == "abort";
+  application["rollback"] = !aborts;
+  // The backoff of the Job in which k3s runs Helm.
+  if (!aborts)
+    application["retry"] = {{"installLimit", 1000}, {"backoff", {{"duration", "10s"}, {"maxDuration", "6m"}}}};
   for (const char* field : {"targetNamespace", "createNamespace", "timeout"})
     if (spec.contains(field)) application[field] = spec[field];
   return out;

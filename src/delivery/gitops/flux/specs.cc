@@ -1,5 +1,6 @@
 #include "delivery/gitops/flux/specs.h"
 
+#include "delivery/gitops/applications/health_expressions.h"
 #include "delivery/render/flux_options.h"
 #include "lib/base/strings.h"
 #include "lib/tree/tree.h"
@@ -67,6 +68,10 @@ Result<Json> common_application_spec(const Json& object, const FieldPlace& spec)
   out["targetNamespace"] = id.ns;
   copy_text(out, "targetNamespace", spec["targetNamespace"]);
   if (spec["suspend"].boolean()) out["suspend"] = true;
+  if (const FieldPlace checks = spec["healthCheckExprs"]) {
+    TRY(check_health_expressions(checks.value()));
+    out["healthCheckExprs"] = copy_list(checks, "apiVersion kind current inProgress failed");
+  }
   out["deletionPolicy"] = keeps_objects(object) ? "Orphan" : "Delete";
   const std::string limit = json::str(object, {"metadata", "annotations", "skerry.io/prune-limit"}, "100%");
   out["pruneLimit"] = parse_int(limit) ? Json(parse_int(limit).value_or(0)) : Json(limit);
@@ -138,6 +143,11 @@ void add_release_actions(Json& out, const FieldPlace& spec) {
   out["rollback"] =
       upgrade["strategy"]["name"].text() != "RetryOnFailure" &&
       (json::integer(remediation.value(), "retries") != 0 || remediation["remediateLastFailure"].boolean());
+  for (const auto& [action, limit] : {std::pair(install, "installLimit"), std::pair(upgrade, "limit")}) {
+    const bool forever = action["strategy"]["name"].text() == "RetryOnFailure";
+    out["retry"][limit] = forever ? -1 : json::integer(action["remediation"].value(), "retries");
+  }
+  out["retry"]["backoff"]["maxDuration"] = "15m";
 }
 
 }  // namespace
@@ -167,7 +177,7 @@ Result<Json> kustomization_spec(const Json& object, api::IgnoredFields& ignored)
   spec.only(
       "sourceRef path interval retryInterval timeout prune deletionPolicy suspend force wait healthChecks dependsOn "
       "serviceAccountName targetNamespace namePrefix nameSuffix commonMetadata components ignoreMissingComponents "
-      "patches patchesStrategicMerge patchesJson6902 images postBuild decryption ignore validation");
+      "patches patchesStrategicMerge patchesJson6902 images postBuild decryption ignore validation healthCheckExprs");
   const std::string ns = ObjectId::of(object).ns;
   Json out = TRY(common_application_spec(object, spec));
   out["flux"].update(TRY(render::flux_kustomization_options(object, spec)));
@@ -194,7 +204,7 @@ Result<Json> helm_release_spec(const Json& object, api::IgnoredFields& ignored) 
   spec.only(
       "chart chartRef interval timeout suspend dependsOn serviceAccountName releaseName targetNamespace "
       "storageNamespace maxHistory persistentClient commonMetadata values valuesFrom postRenderers driftDetection "
-      "install upgrade test rollback uninstall");
+      "install upgrade test rollback uninstall healthCheckExprs");
   const ObjectId id = ObjectId::of(object);
   Json out = TRY(common_application_spec(object, spec));
   out["flux"].update(render::flux_metadata_options(object, spec));

@@ -11,7 +11,7 @@ from lib import check, done
 
 ARGO = "/apis/argoproj.io/v1alpha1/namespaces/%s/"
 HERE = "https://kubernetes.default.svc"
-AUTOMATED = {"automated": {"prune": True, "selfHeal": True}, "syncOptions": ["CreateNamespace=true"]}
+AUTOMATED = {"automated": {"prune": True, "selfHeal": True}, "retry": {"limit": 0}, "syncOptions": ["CreateNamespace=true"]}
 HOOK = "argocd.argoproj.io/hook"
 
 

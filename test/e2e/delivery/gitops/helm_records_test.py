@@ -71,6 +71,7 @@ s.gitops("sync", "helm-till")
 check(secrets("till") == before, "a restart and a sync write no record")
 s.patch(CHARTS + "till", {"spec": {"valuesContent": "size: huge"}})
 s.until("an upgrade supersedes it", lambda: history("till") == [(1, "superseded"), (2, "deployed")])
+s.patch(APPS + "helm-till", {"spec": {"drift": "Repair"}})
 write_as_helm("till", 3, "deployed", secrets("till")[1]["metadata"]["labels"])  # Helm copies the labels
 s.until("a revision by Helm is followed by the Application's", lambda: history("till")[2:] == [(3, "superseded"), (4, "deployed")])
 s.must("DELETE", CHARTS + "till")

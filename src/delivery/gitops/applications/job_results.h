@@ -1,0 +1,47 @@
+// The results of an Application's Jobs, which stay valid after the Jobs have been deleted. Pure.
+//
+// A Job with a short ttlSecondsAfterFinished could be deleted before its result is read, as when it ends during a
+// restart. It is therefore created with kExtendedJobTtlSeconds, and gets its own TTL once the result is stored.
+#pragma once
+
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "delivery/gitops/applications/health.h"
+
+namespace skerry::gitops {
+
+inline constexpr char kJobTtl[] = "ttlSecondsAfterFinished";
+inline constexpr int64_t kExtendedJobTtlSeconds = 86400;
+
+bool has_short_ttl(const Json& object);
+bool has_extended_ttl(const Json& job);
+Json with_extended_ttl(Json object);  // unchanged unless it is a Job with a short TTL
+
+// Nothing unless the object is a Job that has finished. A Job that is being deleted still has its result.
+std::optional<Health> result_of_job(const Json& object);
+
+// A Job is identified by the keyed digest of its manifest.
+class JobResults {
+ public:
+  static JobResults from_json(const Json& list);
+  Json to_json() const;
+
+  std::optional<Health> find(const std::string& digest) const;
+  void set(const std::string& digest, const Health& result);
+  void forget(const std::string& digest);
+  void forget_failures();
+  // Keeps the results of `current`, and the newest of the others for a rollback.
+  void trim(const std::set<std::string>& current);
+
+ private:
+  struct Entry {
+    std::string digest;
+    Health result;
+  };
+  std::vector<Entry> entries_;  // oldest first
+};
+
+}  // namespace skerry::gitops

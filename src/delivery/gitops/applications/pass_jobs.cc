@@ -1,0 +1,83 @@
+// Keeps the results of Jobs in the record, and decides when a deleted Job runs again.
+#include "delivery/gitops/applications/pass.h"
+#include "lib/base/log.h"
+
+namespace skerry::gitops {
+
+std::set<std::string> ApplicationPass::job_digests(const Release& release) const {
+  std::set<std::string> digests;
+  for (const Release::Item& item : release.items)
+    if (item.hooks.empty() && item.id.is("batch", "Job")) digests.insert(shared_.releases.digest(item.text));
+  return digests;
+}
+
+// Before `next` becomes the current release.
+void ApplicationPass::forget_jobs_that_run_again(const Release& next, const std::string& occasion) {
+  const std::set<std::string> after = job_digests(next), before = current_ ? job_digests(*current_) : after;
+  record_.jobs.forget_failures();
+  record_.jobs.trim(after);
+  if (occasion == "restore") return;
+  for (const std::string& digest : after) {
+    const bool is_added = !before.contains(digest) && occasion != "rollback";
+    if (is_added || rules_.reruns_jobs != ToolRules::Rerun::kNever) record_.jobs.forget(digest);
+  }
+}
+
+std::optional<Health> ApplicationPass::recorded_job_result(const ObjectId& id) const {
+  for (const Release::Item& item : current_->items)
+    if (item.id.key() == id.key()) return record_.jobs.find(shared_.releases.digest(item.text));
+  return std::nullopt;
+}
+
+// Nothing unless the item is a Job that has finished, has been deleted, and is not to be created again.
+std::optional<Health> ApplicationPass::result_of_deleted_job(const Release::Item& item, bool reached) {
+  if (!item.id.is("batch", "Job")) return std::nullopt;
+  const std::string digest = shared_.releases.digest(item.text);
+  const Result<Json> live = account_.get(item.id);
+  if (!live || !live->is_null()) return std::nullopt;
+  const bool has_ttl = json::find(item.object(), {"spec", kJobTtl}).is_number();
+  // Earlier versions recorded no results, and neither did they record the tool.
+  if (record_.tool.empty() && reached && has_ttl && !record_.jobs.find(digest)) record_.jobs.set(digest, {});
+  const std::optional<Health> result = record_.jobs.find(digest);
+  if (!result) return std::nullopt;
+  const bool is_drift = rules_.reruns_jobs == ToolRules::Rerun::kAsDrift && !has_ttl &&
+                        json::str(spec_, "drift") == "Repair" && record_.occasion != "restore";
+  if (is_drift || (asked_ && !findings_.suspended && result->state != Health::kHealthy)) {
+    record_.jobs.forget(digest);
+    return std::nullopt;
+  }
+  return counted_health(item.id, *result);
+}
+
+// Account::compare(), which also records the result of a Job.
+Result<Comparison> ApplicationPass::compare_item(const Release::Item& item, bool mend) {
+  if (!item.id.is("batch", "Job")) return account_.compare(item, current_->secretive, mend);
+  const std::string digest = shared_.releases.digest(item.text);
+  // A finished Job may have been deleted since result_of_deleted_job() looked.
+  Comparison found = TRY(account_.compare(item, current_->secretive, mend, !record_.jobs.find(digest)));
+  // The Job of an earlier run is still being deleted, and its result is not that of this run.
+  if (is_being_deleted(found.live) && !record_.jobs.find(digest) && !record_.tool.empty())
+    found.verdict = Comparison::kToReplace;
+  if (found.live.is_null() || found.verdict == Comparison::kToReplace) return found;
+  if (const std::optional<Health> result = result_of_job(found.live)) {
+    record_.jobs.set(digest, *result);
+    note_finished_job(item.object(), found.live);
+  } else {
+    record_.jobs.forget(digest);
+  }
+  return found;
+}
+
+void ApplicationPass::note_finished_job(const Json& manifest, const Json& live) {
+  if (findings_.suspended || !has_short_ttl(manifest) || !has_extended_ttl(live)) return;
+  finished_jobs_.emplace_back(live, json::integer(manifest, {"spec", kJobTtl}));
+}
+
+// After the record has been saved. If this fails, the extended TTL deletes the Job.
+void ApplicationPass::restore_job_ttls() {
+  for (const auto& [job, ttl_seconds] : finished_jobs_)
+    if (const Status set = account_.set_job_ttl(job, ttl_seconds); !set)
+      LOG_DEBUG("gitops", "cannot set the TTL of " << ObjectId::of(job).text() << ": " << set.error().message);
+}
+
+}  // namespace skerry::gitops

@@ -1,0 +1,79 @@
+#include "delivery/gitops/applications/tool_rules.h"
+
+#include <algorithm>
+
+namespace skerry::gitops {
+namespace {
+
+constexpr ToolRules kRulesOfTools[] = {
+    {},
+    // k3s runs Helm 4 without --wait.
+    {.name = "HelmChart",
+     .reads_argo_annotations = false,
+     .orders_hooks_by_name = true,
+     .reruns_completed_hooks = false,
+     .deletes_earlier_hooks_on_failure = true,
+     .failed_hook_stops_deletion = true,
+     .waits = ToolRules::Wait::kNever,
+     .prunes_before_waiting = true,
+     .requires_server_dry_run = false,
+     .reruns_jobs = ToolRules::Rerun::kInNextRun},
+    {.name = "HelmRelease",
+     .reads_argo_annotations = false,
+     .orders_hooks_by_name = true,
+     .reruns_completed_hooks = false,
+     .deletes_earlier_hooks_on_failure = true,
+     .failed_hook_stops_deletion = true,
+     .reports_health_beyond_wait_for = true,
+     .prunes_before_waiting = true,
+     .requires_server_dry_run = false,
+     .reruns_jobs = ToolRules::Rerun::kAsDrift},
+    {.name = "Kustomization",
+     .reports_health_beyond_wait_for = true,
+     .prunes_before_waiting = true,
+     .keeps_injected_values = false,
+     .reruns_jobs = ToolRules::Rerun::kAsDrift},
+    {.name = "ArgoCD",
+     .deletes_hooks_at_end = true,
+     .reruns_completed_hooks = false,
+     .failed_hook_stops_deletion = true,
+     .waits = ToolRules::Wait::kBeforeHooks,
+     .prunes_before_waiting = true,
+     .requires_server_dry_run = false,
+     .keeps_injected_values = false,
+     .reruns_jobs = ToolRules::Rerun::kAsDrift},
+    {.name = "ApplicationSet", .waits = ToolRules::Wait::kNever},
+    {.name = "RancherFleet",
+     .waits = ToolRules::Wait::kNever,
+     .prunes_before_waiting = true,
+     .reruns_jobs = ToolRules::Rerun::kInNextRun},
+};
+
+std::string_view name_of_tool(const Json& application) {
+  const Json& spec = json::find(application, "spec");
+  if (spec.contains("argoCD")) return spec["argoCD"].contains("applicationSet") ? "ApplicationSet" : "ArgoCD";
+  if (spec.contains("flux")) return json::str(spec, "format") == "Helm" ? "HelmRelease" : "Kustomization";
+  if (json::boolean(spec, {"fleet", "bundle"})) return "RancherFleet";
+  for (const Json& owner : json::list_of(json::find(application, "metadata"), "ownerReferences"))
+    if (json::str(owner, "kind") == "HelmChart") return "HelmChart";
+  return "Skerry";
+}
+
+}  // namespace
+
+const ToolRules& rules_named(std::string_view name) {
+  const auto* found = std::ranges::find(kRulesOfTools, name, &ToolRules::name);
+  return found == std::end(kRulesOfTools) ? kRulesOfTools[0] : *found;
+}
+
+ToolRules rules_of(const Json& application) {
+  const Json& spec = json::find(application, "spec");
+  ToolRules rules = rules_named(name_of_tool(application));
+  if (std::ranges::count(json::strings(json::find(spec, {"argoCD", "syncOptions"})), "PruneLast=true") > 0)
+    rules.prunes_before_waiting = false;
+  const bool is_atomic_bundle = json::boolean(spec, {"fleet", "bundle"}) && json::boolean(spec, "rollback");
+  if (is_atomic_bundle) rules.waits = ToolRules::Wait::kAlways;
+  return rules;
+}
+
+}  // namespace skerry::gitops

@@ -1,0 +1,40 @@
+// How the tools whose objects become Applications differ in applying a release. Pure.
+#pragma once
+
+#include <string_view>
+
+#include "lib/json/json.h"
+
+namespace skerry::gitops {
+
+// The defaults are the rules of an Application that a user has written.
+struct ToolRules {
+  std::string_view name = "Skerry";  // stored in the status
+
+  // Hooks. The first three fields determine the steps, so a run keeps the values with which it began.
+  bool reads_argo_annotations = true;
+  bool orders_hooks_by_name = false;              // within one weight; otherwise by kind first
+  bool deletes_hooks_at_end = false;              // of the whole run; otherwise at the end of their phase
+  bool reruns_completed_hooks = true;             // even if their delete policy lacks before-hook-creation
+  bool deletes_earlier_hooks_on_failure = false;  // those with hook-succeeded
+  bool failed_hook_stops_deletion = false;
+
+  // Whether the last wave has to become healthy. Its health is reported in any case.
+  enum class Wait { kAlways, kBeforeHooks, kNever };
+  Wait waits = Wait::kAlways;
+  bool reports_health_beyond_wait_for = false;
+
+  bool prunes_before_waiting = false;  // otherwise when the run has succeeded
+  bool requires_server_dry_run = true;
+  bool keeps_injected_values = true;  // see drop_filled_placeholders()
+
+  // When a Job that has finished and was deleted runs again with the same manifest.
+  enum class Rerun { kNever, kInNextRun, kAsDrift };
+  Rerun reruns_jobs = Rerun::kNever;
+};
+
+ToolRules rules_of(const Json& application);
+// The defaults for an unknown name, as in the record of an earlier version.
+const ToolRules& rules_named(std::string_view name);
+
+}  // namespace skerry::gitops
