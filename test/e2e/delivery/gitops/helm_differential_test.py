@@ -1,0 +1,144 @@
+#!/usr/bin/env python3
+"""A HelmChart and the real Helm, run as k3s runs it, go through the same generated sequences in two namespaces.
+
+After each step they must have the same objects, and the same writes between the same hooks.
+SEED is the first seed and SEQUENCES their number. The generator avoids the differences that docs/gitops/helm.md lists.
+"""
+import collections
+import concurrent.futures
+import itertools
+import os
+import pathlib
+import random
+
+from applying import APPS, CHARTS, apply_chart, chart_archive, config_map, deployment, finish_pods, job, watch
+from lib import Server, check, done, poll, sh, skip, temp_dir
+
+HELM = os.path.abspath(os.environ.get("TEST_TOOLS", "build/test-tools")) + "/bin/helm"
+PHASES = [side + action for side in ("pre-", "post-") for action in ("install", "upgrade", "rollback", "delete")]
+POLICIES = ["before-hook-creation", "hook-succeeded", "hook-failed"]
+COLLECTIONS = {"ConfigMap": "/api/v1/%sconfigmaps", "Job": "/apis/batch/v1/%sjobs", "Deployment": "/apis/apps/v1/%sdeployments"}
+IGNORED_BY_HELM = [{}, {}, {"argocd.argoproj.io/sync-wave": "-1"}, {"argocd.argoproj.io/hook": "PostSync"}]
+
+
+def hook_annotations(rng, phases):
+    policies = rng.sample(POLICIES, rng.randint(0, 2))
+    return {"helm.sh/hook": ",".join(phases), "helm.sh/hook-weight": str(rng.randint(-1, 1)), **rng.choice(IGNORED_BY_HELM),
+            **({"helm.sh/hook-delete-policy": ",".join(policies)} if policies else {})}
+
+
+def generate(seed):
+    """Yields the action, the objects of the chart, and what is made to fail."""
+    rng = random.Random(seed)
+    hooks = {name: (rng.random() < 0.4, hook_annotations(rng, rng.sample(PHASES, rng.randint(1, 4)))) for name in ("h1", "h2", "h4", "h5")}
+    notes = {name: rng.choice([*IGNORED_BY_HELM, {"helm.sh/resource-policy": "keep"}]) for name in "abcd"}
+    refuses = rng.choice([None] * 6 + ["pre-delete", "post-delete"])
+    for version in range(rng.randint(2, 4)):
+        action = "upgrade" if version else "install"
+        fault = rng.choice([None] * 4 + ["pre-upgrade", "post-upgrade", "immutable"] if version else [None] * 12 + ["pre-install", "post-install"])
+        objects = [config_map("version", str(version)), config_map("zz-fixed", str(fault == "immutable"), immutable=True)]
+        objects += [config_map(name, rng.choice("12"), notes[name]) for name in "abc" if rng.random() < 0.6]
+        objects += rng.choice([[], [deployment("d", rng.choice("xy"), notes["d"])], [job("task", "Failed")]])
+        objects += [job(name, notes=given) if is_job else config_map(name, str(version), given)
+                    for name, (is_job, given) in hooks.items() if rng.random() < 0.85]
+        objects += [job(f"h3-{phase}-{version}", "Failed", hook_annotations(rng, [phase])) for phase in (fault, refuses) if phase in PHASES]
+        yield action, objects, fault
+        if fault and action == "install":
+            break
+    yield "uninstall", [], refuses
+
+
+def content(one):
+    return one["data"].get("value") if one["kind"] == "ConfigMap" else one["spec"]["template"]["spec"]["containers"][0]["image"]
+
+
+def record(change, one):
+    events[one["metadata"]["namespace"]].append((int(one["metadata"]["resourceVersion"]), change, one))
+    newest[one["kind"]] = int(one["metadata"]["resourceVersion"])
+
+
+def catch_up():
+    for kind, path in COLLECTIONS.items():
+        marker = s.patch(path % "namespaces/default/" + "/marker", {"metadata": {"labels": {"count": str(next(counter))}}})
+        assert poll(lambda: newest[kind] >= int(marker["metadata"]["resourceVersion"])), "a watch has ended"
+
+
+def history(namespace):
+    """The hooks in their order with the set of other writes between them, and the objects that are left."""
+    trace, objects, finished = [set()], {}, {}
+    for _, change, one in sorted(events[namespace], key=lambda event: event[0]):
+        name = one["metadata"]["name"]
+        if name == "kube-root-ca.crt":
+            continue
+        is_hook = "helm.sh/hook" in one["metadata"].get("annotations", {})
+        finished[name] = is_hook and change != "DELETED" and bool(one.get("status", {}).get("conditions"))
+        if change == "DELETED":
+            del objects[name]
+            trace[-1].add("delete " + name)
+        elif objects.get(name) != content(one):
+            objects[name] = content(one)
+            if is_hook:
+                trace += [f"hook {name}={content(one)}", set()]
+            else:
+                trace[-1].add(f"write {name}={content(one)}")
+    return [step for step in trace if step], objects, {name for name in finished if finished[name]}
+
+
+def helm(namespace, *argv):
+    return sh(HELM, *argv, "--namespace", namespace, "--kubeconfig", s.kubeconfig, "--timeout", "90s", check=False, env={"HOME": work, "GOGC": "400"})
+
+
+def has_ended(name, action, revision, failed):
+    code, application = s.admin("GET", APPS + "helm-" + name)
+    if action == "uninstall":
+        return code == 404
+    status = application.get("status", {}) if code == 200 else {}
+    return status.get("revision") == revision and status["phase"] == ("Synced" if not failed else "Failed" if action == "install" else "RolledBack")
+
+
+def compare(seed):
+    """Returns a description of the first difference, if there is one."""
+    ours, theirs = f"skerry-{seed}", f"helm-{seed}"
+    s.namespace(ours)
+    s.namespace(theirs)
+    for action, objects, fault in generate(seed):
+        revision = None
+        if action == "uninstall":
+            s.must("DELETE", CHARTS + ours)
+            result = helm(theirs, "uninstall", "till")
+        else:
+            archive = pathlib.Path(work, f"{seed}.tgz")
+            archive.write_bytes(chart_archive(objects))
+            policy = "abort" if fault and action == "install" else "reinstall"
+            revision = apply_chart(s, ours, archive.read_bytes(), targetNamespace=ours, failurePolicy=policy)
+            result = helm(theirs, action, "till", str(archive), "--disable-openapi-validation")
+        if bool(result.returncode) != bool(fault):
+            return f"helm {action} with the fault {fault}: {result.stderr}"
+        if fault and action == "upgrade" and (result := helm(theirs, "rollback", "till")).returncode:
+            return "helm rollback: " + result.stderr
+        steps.append(f"failed {action}" if fault else action)
+        ended = poll(lambda: has_ended(ours, action, revision, fault))
+        catch_up()
+        if not ended or not poll(lambda: history(ours) == history(theirs)):
+            return f"{action} with the fault {fault}\nHelm:   {history(theirs)}\nSkerry: {history(ours)}\n{s.admin('GET', APPS + 'helm-' + ours)[1].get('status')}"
+    steps.extend("hook" for step in history(theirs)[0] if isinstance(step, str))
+    return None
+
+
+if not os.path.exists(HELM):
+    skip("helm comes from conda-forge, and micromamba is not installed")
+s, work = Server(), temp_dir()
+events, newest, steps, counter = collections.defaultdict(list), collections.Counter(), [], itertools.count()
+s.until("HelmCharts are served", lambda: s.admin("GET", CHARTS)[0] == 200)
+finish_pods(s)
+for marker in config_map("marker"), job("marker", suspend=True), deployment("marker", replicas=0):
+    watch(s, COLLECTIONS[marker["kind"]] % "", record)
+    s.must("POST", COLLECTIONS[marker["kind"]] % "namespaces/default/", marker)
+
+first = int(os.environ.get("SEED", "1"))
+seeds = range(first, first + int(os.environ.get("SEQUENCES", "6")))
+with concurrent.futures.ThreadPoolExecutor(3) as pool:
+    for seed, difference in zip(seeds, pool.map(compare, seeds)):
+        check(not difference, f"seed {seed}: {difference or 'the same as Helm'}")
+print(dict(collections.Counter(steps)))
+done()

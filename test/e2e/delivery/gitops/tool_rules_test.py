@@ -1,0 +1,100 @@
+#!/usr/bin/env python3
+"""Renamed objects, fields that controllers take over, and where HelmCharts, Flux and Argo CD differ."""
+from applying import apply_chart, chart_archive, config_map, deployment, documents, finish_pods, helm_chart, job, resource
+from follower import APPS, CORE, DEPLOYMENTS, Follower, git
+from lib import check, done
+
+PLACEHOLDER = resource("v1", "Secret", "serving", data={"key": "", "user": "YQ=="})
+
+
+def service(name, port):
+    return resource("v1", "Service", name, spec={"type": "NodePort", "ports": [{"port": 80, "nodePort": port}]})
+
+
+def push(path, *objects):
+    return s.push({path + ".yaml": documents(*objects)})
+
+
+def hook(phases, **more):
+    return {"helm.sh/hook": phases, **more}
+
+
+def chart(what, reason, *objects, **spec):
+    return s.becomes(what, reason, apply_chart(s, "shop", chart_archive(objects), **spec), name="helm-shop")
+
+
+git.commit({"own/a.yaml": documents(service("till", 30080), deployment("old", replicas=0)), "own/secret.yaml": documents(PLACEHOLDER)})
+s = Follower("--gitops", git.url(), "--gitops-path", "own", "--gitops-kinds", "flux,argo-cd")
+runs = finish_pods(s)
+s.becomes("an Application is installed", "Synced")
+s.patch(CORE + "secrets/serving?fieldManager=operator", {"data": {"key": "Yg==", "user": "Yg=="}})
+s.until("drift is repaired, but a filled placeholder stays", lambda: s.get(CORE + "secrets/serving")["data"] == {"key": "Yg==", "user": "YQ=="})
+
+print("renames")
+old = deployment("old", replicas=0)
+s.becomes("a renamed Service gets the node port", "Synced", push("own/a", service("checkout", 30080), old))
+s.becomes("a port moves between Services", "Synced", push("own/a", service("a", 30080), service("checkout", 30081), old))
+s.must("POST", CORE + "services", service("foreign", 30082))
+s.becomes("somebody else's port is refused", "DryRunFailed", push("own/a", service("b", 30082), old))
+s.becomes("a rename fails in a later wave", "RolledBack", push("own/a", service("b", 30080), old, job("check", "Failed", {"skerry.io/wave": "1"})))
+s.until("the port goes back", lambda: s.get(CORE + "services/a") and not s.get(CORE + "services/b"))
+push("own/a", deployment("new"))
+s.until("a renamed workload that cannot be scheduled replaces the old one", lambda: not s.get(DEPLOYMENTS + "old"))
+check(s.get(CORE + "services/a"), "other objects are not pruned before it is healthy")
+
+print("a HelmChart follows the rollback of the Application that defines it")
+hooks = [config_map("up", notes=hook("pre-upgrade")), config_map("down", notes=hook("pre-rollback"))]
+good = helm_chart("inner", chart_archive([config_map("inner"), *hooks]))
+s.becomes("it is installed", "Synced", push("own/a", good))
+s.becomes("with its chart", "Synced", name="helm-inner")
+push("own/a", helm_chart("inner", chart_archive([config_map("inner", "2"), job("hangs", "Pending", hook("post-upgrade"))])))
+s.until("an upgrade hangs in a hook", lambda: "hangs" in runs)
+s.patch(APPS + "gitops", {"spec": {"timeout": "1s"}})
+s.until("it is rolled back", lambda: s.value("inner") == "1")
+check(s.value("down") and not s.value("up"), "with its rollback hooks")
+
+print("HelmChart")
+autoscaler = resource("autoscaling/v2", "HorizontalPodAutoscaler", "web", spec={
+    "minReplicas": 1, "maxReplicas": 5, "scaleTargetRef": {"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"}})
+chart("pods are not waited for, but reported", "Unhealthy", deployment("web", replicas=3), config_map("after", notes=hook("post-install")))
+check(s.value("after"), "the post-install hook has run")
+chart("an autoscaler takes over the replicas", "Unhealthy", deployment("web"), autoscaler)
+check(s.get(DEPLOYMENTS + "web")["spec"]["replicas"] == 3, "which are not reset")
+chart("the autoscaler is removed", "Unhealthy", deployment("web", replicas=2))
+check(s.get(DEPLOYMENTS + "web")["spec"]["replicas"] == 2, "and the chart sets them again")
+chart("an immutable object", "Synced", config_map("fixed", immutable=True))
+chart("changes after a hook", "Progressing", config_map("fixed", "2"), job("remove", notes=hook("pre-upgrade"), suspend=True))
+s.must("DELETE", CORE + "configmaps/fixed")
+s.until("that deletes it", lambda: s.get("/apis/batch/v1/namespaces/default/jobs/remove"))
+s.patch("/apis/batch/v1/namespaces/default/jobs/remove", {"spec": {"suspend": False}})
+s.becomes("the upgrade succeeds", "Synced", name="helm-shop")
+s.patch(CORE + "configmaps/fixed", {"data": {"value": "edited"}})
+s.becomes("drift is only reported", "Drifted", name="helm-shop")
+
+print("Flux")
+push("flux/a", config_map("former"))
+FLUX = "/apis/%s.toolkit.fluxcd.io/v1/namespaces/default/"
+s.must("POST", FLUX % "source" + "gitrepositories", resource("source.toolkit.fluxcd.io/v1", "GitRepository", "repo", spec={
+    "url": git.url(), "ref": {"branch": "main"}, "interval": "1h"}))
+s.must("POST", FLUX % "kustomize" + "kustomizations", resource("kustomize.toolkit.fluxcd.io/v1", "Kustomization", "a", spec={
+    "sourceRef": {"kind": "GitRepository", "name": "repo"}, "path": "flux", "targetNamespace": "default", "prune": True, "wait": True, "interval": "1h"}))
+s.becomes("a Kustomization", "Synced", name="ks.default.a")
+push("flux/a", deployment("unready"))
+s.until("prunes before its health checks", lambda: not s.value("former"))
+s.patch(FLUX % "kustomize" + "kustomizations/a", {"spec": {"wait": False}})
+check(s.becomes("without them it is ready", "Synced", name="ks.default.a")["health"] == "Progressing", "but not healthy")
+
+print("Argo CD")
+ARGO = "/apis/argoproj.io/v1alpha1/namespaces/argocd/applications/"
+push("argo/a", config_map("argo"), job("flaky", "Failed", {"argocd.argoproj.io/hook": "PreSync"}), job("alarm", notes={"argocd.argoproj.io/hook": "SyncFail"}))
+s.admin("POST", "/api/v1/namespaces", {"metadata": {"name": "argocd"}})
+s.must("POST", ARGO, resource("argoproj.io/v1alpha1", "Application", "a", spec={
+    "project": "default", "destination": {"name": "in-cluster", "namespace": "default"}, "source": {"repoURL": git.url(), "path": "argo"},
+    "syncPolicy": {"automated": {}, "retry": {"limit": 2, "backoff": {"duration": "1", "factor": 1}}}}))
+s.until("a failed sync is retried, each time with its SyncFail hook", lambda: runs[-6:] == ["flaky", "alarm"] * 3)
+s.until("and the retries are counted", lambda: s.get(ARGO + "a")["status"]["operationState"].get("retryCount") == 2)
+check("retryAt" not in s.get(APPS + "argo-a")["status"]["progress"] and not s.value("argo"), "up to the limit")
+s.becomes("a correction ends the failure", "Synced", push("argo/a", config_map("argo")), name="argo-a")
+s.patch(ARGO + "a", {"spec": {"syncPolicy": {"retry": {"backoff": {"duration": "soon"}}}}})
+s.until("an invalid backoff is named", lambda: "retry.backoff.duration" in str(s.get(ARGO + "a")["status"]))
+done()
