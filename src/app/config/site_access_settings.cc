@@ -7,7 +7,6 @@
 #include "delivery/site_access/site_end.h"
 #include "lib/base/ip_address.h"
 #include "lib/base/strings.h"
-#include "lib/base/url.h"
 #include "lib/os/files.h"
 
 namespace skerry::app {
@@ -41,10 +40,6 @@ std::string own_api_host(const Options& options) {
 }
 
 }  // namespace
-
-std::string own_api_url(const Options& options) {
-  return "https://" + url_host(own_api_host(options)) + ":" + options.text("https-listen-port");
-}
 
 void add_access_to_sites(fleet::HubOptions& hub, AddOnRow& row) {
   const auto slot = std::make_shared<site_access::HubEndSlot>("the hub");

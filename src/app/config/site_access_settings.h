@@ -7,9 +7,6 @@
 
 namespace skerry::app {
 
-// Where a server reaches its own API.
-std::string own_api_url(const Options& options);
-
 void add_access_to_sites(fleet::HubOptions& hub, AddOnRow& row);
 Status add_access_from_hub(const Options& options, fleet::SiteOptions& site);
 

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "app/commands/own_server.h"
 #include "app/config/cluster_ranges.h"
 #include "app/config/image_settings.h"
 #include "app/config/module_settings.h"
@@ -15,7 +16,6 @@
 #include "app/config/proxy_settings.h"
 #include "app/config/runtime_settings.h"
 #include "app/config/settings.h"
-#include "app/config/site_access_settings.h"
 #include "app/config/uplink_settings.h"
 #include "app/node/lifecycle.h"
 #include "app/node/swapping.h"
@@ -145,8 +145,11 @@ Status NodeProcess::start_components() {
 
 Status NodeProcess::create_runtime(const UplinkAllowance& allowance) {
   const uint64_t bandwidth = TRY(pull_bandwidth(options_));
-  auto api_server = config_.server_in_use;
-  if (!api_server) api_server = [url = own_api_url(options_)] { return url; };
+  // The node of a single server has no client certificate.
+  const auto api_server = [this]() -> Result<supply::ApiServer> {
+    const client::RemoteOptions own = TRY(own_server(options_, layout_));
+    return supply::ApiServer{own.server, own.tls};
+  };
   image_puller_ =
       std::make_unique<supply::Supply>(supply::SupplyOptions{config_.name, bandwidth, allowance, config_.server_in_use,
                                                              client_tls(config_.identity), api_server},

@@ -14,10 +14,13 @@ constexpr seconds kServerSilenceHolds{15};
 // NotFound unless the hub has the image, or may have it but cannot be reached.
 Result<runtime::ImageInfo> Supply::Pull::from_hub(const runtime::PullWays& ways, int parallel_downloads) {
   const Error absent(Reason::kNotFound, "no hub serves this image");
-  if (ref.digest.empty() || !supply.options_.api_server || supply.was_answered(kServerIsSilent)) return absent;
-  const runtime::RegistryEndpoint endpoint{supply.options_.api_server() + api::kHubImagesPath, "all", "", "", {}};
-  const http::ClientTls tls = supply.memory_.lock()->server_tls;
-  runtime::RegistryClient hub(endpoint, {}, tls, &supply.pace_, urgent, /*proxy=*/"");
+  if (ref.digest.empty() || supply.was_answered(kServerIsSilent)) return absent;
+  Result<ApiServer> server = absent;
+  if (supply.options_.server) server = ApiServer{supply.options_.server(), supply.memory_.lock()->server_tls};
+  else if (supply.options_.own_server) server = supply.options_.own_server();
+  if (!server) return absent;
+  const runtime::RegistryEndpoint endpoint{server->url + api::kHubImagesPath, "all", "", "", {}};
+  runtime::RegistryClient hub(endpoint, {}, server->tls, &supply.pace_, urgent, /*proxy=*/"");
   const Result<std::string> found = hub.digest_of(ref.digest);
   if (found && !found->empty()) return runtime::pull_image_from(store, hub, endpoint, ref, ways, parallel_downloads);
   if (!found && found.error().code == api::kHubUnreachableStatus)

@@ -17,6 +17,11 @@
 
 namespace skerry::supply {
 
+struct ApiServer {
+  std::string url{};
+  http::ClientTls tls{};
+};
+
 struct SupplyOptions {
   std::string node_name;
   uint64_t bytes_per_second = 0;  // of all that comes over the uplink; 0: no limit
@@ -24,8 +29,8 @@ struct SupplyOptions {
   // The URL of the server in use, which may make differences. Null: it is on this side of the uplink.
   std::function<std::string()> server{};
   http::ClientTls server_tls{};
-  // The URL of the API server, wherever that is. At a site, it serves the hub's images. May be null.
-  std::function<std::string()> api_server{};
+  // Without `server`: the API server of this process, which serves the hub's images at a site. May be null.
+  std::function<Result<ApiServer>()> own_server{};
 };
 
 class Supply final : public runtime::Puller {

@@ -115,7 +115,8 @@ fleet::MakeSiteFeature site_feature(std::shared_ptr<SiteEndSlot> slot) {
 
 client::ApiRoute site_route(std::shared_ptr<SiteEndSlot> slot) {
   const auto serve = [slot = std::move(slot)](const client::RouteCall& call) -> Status {
-    if (std::ranges::count(call.user.groups, "system:nodes") == 0)
+    if (std::ranges::count(call.user.groups, "system:nodes") == 0 &&
+        std::ranges::count(call.user.groups, "system:masters") == 0)
       return Error(Reason::kForbidden, "only nodes may download the hub's images");
     const std::string digest = call.request.path.substr(call.request.path.rfind('/') + 1);
     if (!oci::is_sha256_digest(digest)) return Error(Reason::kNotFound, "the hub serves images only by digest");
