@@ -6,6 +6,7 @@
 #include "app/node/lifecycle.h"
 #include "control/cluster/cluster_identity.h"
 #include "delivery/fleet/site/site.h"
+#include "delivery/gitops/restore/release_backup.h"
 #include "lib/base/strings.h"
 #include "ops/backup/schedules/controller.h"
 #include "ops/backup/schedules/schedule.h"
@@ -55,7 +56,10 @@ AddOnRow backup_schedules_row(const Options& options, const Layout& layout) {
   const backup::ScheduleSettings settings{
       .open_bucket = [own](const Clock& clock) { return open_bucket_for_schedules(*own, clock); },
       .own_api = [own, layout] { return own_api_for_backups(*own, layout); },
-      .site_name = [own](client::Client& client) { return site_name_for_backups(*own, client); }};
+      .site_name = [own](client::Client& client) { return site_name_for_backups(*own, client); },
+      .save_releases = gitops::save_releases,
+      .is_release_state = gitops::is_release_state,
+      .restore_releases = gitops::restore_releases};
   return {.name = "backups",
           .kinds = {backup::schedules_gvr()},
           .make = [settings](client::AddOnContext& context) -> Result<std::unique_ptr<client::AddOn>> {

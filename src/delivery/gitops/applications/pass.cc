@@ -178,13 +178,10 @@ Result<Release> ApplicationPass::render(const Inputs& inputs, const std::string&
   render::Cluster cluster;
   cluster.release_revision =
       static_cast<int>(next_helm_revision(inputs.recipe.target_namespace, inputs.recipe.release_name));
-  // By its name: made anew, it finds the volumes that it left, and they know the old passwords.
-  cluster.seed = shared_.releases.digest("seed " + api::make_key(self_.ns, self_.name));
   cluster.now = shared_.context.clock.now();
   cluster.fetch = [&](const render::Remote& remote) { return shared_.sources.fetch_remote(source, remote); };
   std::vector<std::string> warnings;
-  Result<Release> rendered =
-      inputs.render(shared_.renderer, snapshot.tree, account_, shared_.context.catalog, std::move(cluster), warnings);
+  Result<Release> rendered = render_release(inputs, snapshot.tree, std::move(cluster), warnings);
   if (lacks_description) {  // its objects stay as they are, so that no upgrade begins
     if (rendered) last->helm = std::move(rendered->helm);
     TRY(shared_.releases.save(self_.uid, *last));

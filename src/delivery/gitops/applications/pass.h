@@ -3,7 +3,8 @@
 // pass.cc chooses the release, pass_steps.cc carries it out and holds it, pass_removal.cc takes objects away,
 // pass_sources.cc finds the files, pass_hooks.cc runs hooks, pass_pods.cc looks at the pods of workloads,
 // pass_intent.cc tells the other Applications what this one wants, pass_helm.cc keeps Helm's release records,
-// pass_jobs.cc keeps the results of Jobs, pass_rollback.cc handles failures.
+// pass_jobs.cc keeps the results of Jobs, pass_rollback.cc handles failures, pass_restore.cc continues the
+// release of a backup.
 #pragma once
 
 #include <functional>
@@ -24,6 +25,7 @@
 namespace skerry::gitops {
 
 class HelmHistory;
+struct SavedRelease;
 
 class ApplicationPass {
  public:
@@ -86,7 +88,6 @@ class ApplicationPass {
 
   std::vector<ReleaseStep> current_steps() const;
   Status walk();
-  bool awaits_rendering_after_restore();
   bool hook_is_running() const;
   bool waits_for_health(const std::vector<ReleaseStep>& steps) const;
   Result<Health> take_step(const std::vector<ReleaseStep>& steps);
@@ -145,6 +146,14 @@ class ApplicationPass {
   const char* occasion_for(const Release& release);
   void record_for_helm();
   void remove_helm_records(const Release& release);
+
+  Result<Release> render_release(const Inputs& inputs, const tree::Tree& files, render::Cluster cluster,
+                                 std::vector<std::string>& warnings);
+  Health await_restore();
+  Result<Health> await_schedules();
+  Result<Health> continue_restored_release();
+  Result<Health> recreate_what_hooks_expect(const SavedRelease& saved);
+  Result<bool> has_completed_before_restore(const Release::Item& job, bool has_ttl);
 
   void note_inputs();
   void note_unapplied(const ObjectId& id);

@@ -1,6 +1,7 @@
 // What a pass tells Helm about the release of a chart, and what it learns from Helm.
 #include "delivery/gitops/applications/pass.h"
 #include "delivery/gitops/charts/helm_history.h"
+#include "delivery/gitops/restore/saved_release.h"
 
 namespace skerry::gitops {
 namespace {
@@ -40,6 +41,9 @@ int64_t ApplicationPass::next_helm_revision(const std::string& ns, const std::st
 
 // As with `helm upgrade --install`, a release that Helm has installed does not run its install hooks again.
 const char* ApplicationPass::occasion_for(const Release& release) {
+  if (const std::string restored = json::str(release.provenance, "occasion");
+      record_.healthy.empty() && !restored.empty())
+    return restored == "restore" ? "restore" : "upgrade";
   const bool is_inherited = record_.healthy.empty() && next_helm_revision(release.helm.ns, release.helm.name) > 1;
   return is_inherited ? "upgrade" : record_.next_occasion();
 }
@@ -47,6 +51,8 @@ const char* ApplicationPass::occasion_for(const Release& release) {
 // The Application does not depend on it: its account may have no rights on Secrets.
 void ApplicationPass::record_for_helm() {
   if (!current_ || findings_.suspended) return;
+  // A restore may yet bring records with the same names.
+  if (record_.healthy.empty() && record_.step < steps_before_restore(*current_)) return;
   // Other values may have given the same objects.
   const Release& release = latest_ && record_.latest == record_.current ? *latest_ : *current_;
   const bool repairs = json::str(spec_, "drift") == "Repair";
@@ -60,10 +66,11 @@ void ApplicationPass::record_for_helm() {
   HelmRevision& revision = wanted.revision;
   revision.version = record_.run;
   revision.status = record_.failed == record_.current ? "failed"
-                    : hook_is_running()               ? "pending-" + occasion
+                    : hook_is_running()               ? "pending-" + (occasion == "restore" ? "install" : occasion)
                                                       : "deployed";
   revision.description = (occasion == "install"   ? "Installed"
                           : occasion == "upgrade" ? "Upgraded"
+                          : occasion == "restore" ? "Restored"
                                                   : "Rolled back") +
                          (" by the Application " + api::make_key(self_.ns, self_.name));
   // Only who can read the Secrets that the values came from may find them in the record.

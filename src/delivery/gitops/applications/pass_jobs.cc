@@ -36,6 +36,9 @@ std::optional<Health> ApplicationPass::result_of_deleted_job(const Release::Item
   const Result<Json> live = account_.get(item.id);
   if (!live || !live->is_null()) return std::nullopt;
   const bool has_ttl = json::find(item.object(), {"spec", kJobTtl}).is_number();
+  const Result<bool> is_restored = has_completed_before_restore(item, has_ttl);
+  if (!is_restored) return trouble(is_restored.error());
+  if (*is_restored) return Health();
   // Earlier versions recorded no results, and neither did they record the tool.
   if (record_.tool.empty() && reached && has_ttl && !record_.jobs.find(digest)) record_.jobs.set(digest, {});
   const std::optional<Health> result = record_.jobs.find(digest);

@@ -5,6 +5,7 @@
 #include "delivery/gitops/applications/health_expressions.h"
 #include "delivery/gitops/applications/pass.h"
 #include "delivery/gitops/applications/rehearsal.h"
+#include "delivery/gitops/restore/saved_release.h"
 #include "kube/health/reasons.h"
 #include "lib/base/duration.h"
 
@@ -49,8 +50,7 @@ Status ApplicationPass::walk() {
       continue;
     }
     Health health = TRY(take_step(steps));
-    if (health.state == Health::kHealthy && steps[i].restores && awaits_rendering_after_restore())
-      health = {Health::kProgressing, "its chart has to look up what was restored"};
+    if (health.state == Health::kHealthy && i + 1 == steps_before_restore(*current_)) health = await_restore();
     if (health.state != Health::kHealthy && !health.final) start_hooks_beside(steps);
     // A rollback brings back all that it can.
     if (health.state == Health::kHealthy || (health.final && record_.is_rolling_back())) {
@@ -72,15 +72,6 @@ Status ApplicationPass::walk() {
   observe_named_objects();
   if (!findings_.suspended) findings_.waits_for = prune();
   return {};
-}
-
-// A chart that was rendered before the restore has generated new passwords, which the restored data does not know.
-bool ApplicationPass::awaits_rendering_after_restore() {
-  if (!current_->looked_up || !record_.healthy.empty()) return false;
-  if (std::exchange(memory_.rendered_after_restore, true)) return !latest_ || record_.latest != record_.current;
-  memory_.rendered_for = record_.inputs = "";
-  again_in(milliseconds(1));
-  return true;
 }
 
 bool ApplicationPass::hook_is_running() const {

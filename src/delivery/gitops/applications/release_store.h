@@ -19,6 +19,9 @@ class ReleaseStore {
   Status unlock();
   // One that may be shown: without the key nobody can try which secret is in `text`.
   std::string digest(std::string_view text) const;
+  // What the charts of an Application generate passwords from. It depends on "namespace/name" and not on the UID,
+  // because a recreated Application finds its former volumes.
+  std::string seed(const std::string& application) const { return digest("seed " + application); }
 
   // Gives its id, which is the same for the same objects. `uid` is the Application's.
   Result<std::string> save(const std::string& uid, const Release& release);

@@ -1,8 +1,8 @@
 // Backups of a namespace: its objects, and the files of its volumes of local-path, as they were at one moment.
 //
-// A backup is a tar: "backup.json" ({format, namespace, taken, objects, volumes: [{claim, node, bytes}], leftOut}),
-// then "volumes/<claim>.tar" for each. Whoever reads one trusts nothing of it: all it can do is ask, as the user, for
-// objects in the one namespace.
+// A backup is a tar: "backup.json" ({format, namespace, taken, objects, volumes: [{claim, node, bytes}], leftOut,
+// releases}), then "volumes/<claim>.tar" for each. Whoever reads one trusts nothing of it: all it can do is ask, as the
+// user, for objects in the one namespace.
 #pragma once
 
 #include "lib/archive/tar_reader.h"
@@ -25,7 +25,11 @@ struct BackupOptions {
   bool replaces_files = false;         // restoring: volumes whose claims are marked as being restored are emptied first
   bool skips_refused_objects = false;  // restoring: an object that cannot be created is reported, and is no error
   // Restoring: if set, only these objects are created, besides the claims of the backup's volumes.
-  std::function<bool(const Json& object)> selects{};
+  std::function<bool(const Json& object, const Json& contents)> selects{};
+  // Creating: returns `releases`, while the pods are frozen. May be null.
+  std::function<Result<Json>()> save_releases{};
+  // Restoring: gets backup.json when the volumes and objects are restored. May be null.
+  std::function<Status(const Json& contents)> restore_releases{};
 };
 
 // `keep` is given the tar when the pods are thawed again. What there was, in words.

@@ -170,6 +170,7 @@ Result<std::string> create_backup(Cluster& cluster, const BackupOptions& options
   const WallTime now = cluster.clock().now();
   for (Holder& holder : holders) TRY(holder.await_snapshots());
   TRY(read_objects(cluster, kinds, options, objects, left_out));
+  if (options.save_releases) contents["releases"] = TRY(options.save_releases());
   for (Holder& holder : holders) holder.thaw();
   milliseconds frozen(0);
   for (Holder& holder : holders) frozen = std::max(frozen, TRY(holder.frozen_for()));

@@ -41,6 +41,8 @@ class Restorer {
       if (cluster_.goes_on() && is_selected(*object) && !uids_.contains(uid_of(*object))) check(*object, make(*object));
     TRY(cluster_.goes_on());
     for (const auto& [object, path] : ownerless_) check(*object, give_owners(*object, path));
+    if (options_.restore_releases && (failures == 0 || options_.skips_refused_objects))
+      check(json::find(contents_, "namespace"), options_.restore_releases(contents_));
     if (is_new_ && failures == 0) end_namespace();
     std::string told =
         std::to_string(made_) + " objects and " + std::to_string(volumes.filled()) + " volumes in namespace " + ns_;
@@ -63,7 +65,7 @@ class Restorer {
     return json::list_of(json::find(object, "metadata"), "ownerReferences");
   }
 
-  bool is_selected(const Json& object) const { return !options_.selects || options_.selects(object); }
+  bool is_selected(const Json& object) const { return !options_.selects || options_.selects(object, contents_); }
   bool is_pending(const Json& object) const {
     return json::str(object, {"metadata", "annotations", kRestorePending}) == id_;
   }

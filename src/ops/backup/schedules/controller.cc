@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 
+#include "kube/api/site_backups.h"
 #include "kube/client/controller.h"
 #include "kube/client/events.h"
 #include "lib/base/guarded.h"
@@ -40,6 +41,20 @@ Status patch_schedule_status(client::Client& client, const api::Meta& schedule, 
   patch["status"] = std::move(status);
   TRY(client.patch(schedules_gvr(), schedule.ns, schedule.name, api::PatchType::kMerge, std::move(patch), "status"));
   return {};
+}
+
+// Deletes the temporary schedule of a namespace once it has another, which then shows what was restored.
+Status retire_temporary_schedule(client::Client& client, std::vector<api::ObjectPtr>& schedules) {
+  const auto found = std::ranges::find_if(schedules, [](const api::ObjectPtr& schedule) {
+    return api::find_label(schedule->meta().labels, api::site_backups::kTemporaryLabel) != nullptr;
+  });
+  if (found == schedules.end() || schedules.size() == 1) return {};
+  const api::ObjectPtr temporary = *found;
+  schedules.erase(found);
+  if (const std::string backup = json::str(temporary->json(), {"status", "restoredFrom"}); !backup.empty())
+    for (const api::ObjectPtr& schedule : schedules)
+      TRY(patch_schedule_status(client, schedule->meta(), Json{{"restoredFrom", backup}}));
+  return client.remove(schedules_gvr(), temporary->meta().ns, temporary->meta().name);
 }
 
 // Keeps status.stale. It is a separate loop, so that a backup that hangs or waits for its turn becomes stale too.
@@ -142,7 +157,8 @@ class ScheduleController final : public client::AddOn, client::Reconciler {
 
 // Schedules are not read from the cache: a status that is behind would repeat a backup or a restore.
 Result<client::Outcome> ScheduleController::reconcile(const client::Key& ns) {
-  const api::List listed = TRY(context_.client.list(schedules_gvr(), ns));
+  api::List listed = TRY(context_.client.list(schedules_gvr(), ns));
+  TRY(retire_temporary_schedule(context_.client, listed.items));
   milliseconds wait = listed.items.empty() ? milliseconds(0) : kLongestScheduleWait;
   for (const api::ObjectPtr& item : listed.items) {
     if (stopping_) break;
@@ -224,13 +240,19 @@ Status ScheduleController::attempt(const api::ObjectPtr& stored, const Schedule&
       events_.record(client::reference_to(schedules_gvr(), "BackupSchedule", *stored), type, reason,
                      printable(message));
   };
+  const std::string& ns = stored->meta().ns;
   Cluster cluster(*own_api, context_.clock, stopping_);
-  NamespaceBackups backups(cluster, **bucket, *where,
-                           {.ns = stored->meta().ns,
-                            .freeze_limit = schedule.freeze_limit,
-                            .patience = kScheduledHolderPatience,
-                            .tell = [&](const std::string& warning) { record("Warning", "BackupWarning", warning); },
-                            .scratch_directory = context_.server_dir});
+  NamespaceBackups backups(
+      cluster, **bucket, *where,
+      {.ns = ns,
+       .freeze_limit = schedule.freeze_limit,
+       .patience = kScheduledHolderPatience,
+       .tell = [&](const std::string& warning) { record("Warning", "BackupWarning", warning); },
+       .scratch_directory = context_.server_dir,
+       .selects = settings_.is_release_state,
+       .save_releases = [&] { return settings_.save_releases(context_, ns); },
+       .restore_releases =
+           [&](const Json& contents) { return settings_.restore_releases(context_.client, ns, contents); }});
   const std::string request = restore_request_of(stored->json());
   return ScheduleRun(backups, status, stored->meta().name, record)
       .run(schedule, request == status.text("handledRestore") ? "" : request, is_due);

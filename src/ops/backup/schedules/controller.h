@@ -19,6 +19,10 @@ struct ScheduleSettings {
   std::function<Result<kubeconfig::RestConfig>()> own_api{};
   // The name of the site; empty if the cluster is not one.
   std::function<Result<std::string>(client::Client&)> site_name{};
+  // For the GitOps releases of a namespace; see BackupOptions.
+  std::function<Result<Json>(client::AddOnContext&, const std::string& ns)> save_releases{};
+  std::function<bool(const Json& object, const Json& contents)> is_release_state{};
+  std::function<Status(client::Client&, const std::string& ns, const Json& contents)> restore_releases{};
 };
 
 std::unique_ptr<client::AddOn> make_schedule_controller(client::AddOnContext& context, ScheduleSettings settings);

@@ -123,7 +123,12 @@ Status NamespaceBackups::prune(const std::string& schedule, Retention keep) {
 
 Result<std::string> NamespaceBackups::restore_with(const StoredBackup& backup, bool replaces) {
   BackupOptions options = options_;
-  options.selects = is_site_data;
+  // The releases of an installation that only returns to older data stay as they are.
+  const bool is_blank = lineage() == Lineage::kBlank;
+  if (!is_blank) options.restore_releases = nullptr;
+  options.selects = [&](const Json& object, const Json& contents) {
+    return is_site_data(object) || (is_blank && options_.selects && options_.selects(object, contents));
+  };
   options.replaces_files = replaces;
   // Pods use the volumes again before the objects are created, so a retry would replace what they have written since.
   options.skips_refused_objects = replaces;

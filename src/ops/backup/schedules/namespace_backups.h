@@ -13,7 +13,8 @@ namespace skerry::backup {
 
 class NamespaceBackups {
  public:
-  // `options` name the namespace. `folder` is from folder_of_backups().
+  // `options` name the namespace, and select what a blank installation restores besides is_site_data().
+  // `folder` is from folder_of_backups().
   NamespaceBackups(Cluster& cluster, Bucket& bucket, std::string folder, BackupOptions options)
       : cluster_(cluster), bucket_(bucket), folder_(std::move(folder)), options_(std::move(options)) {}
 

@@ -16,8 +16,12 @@ SECRET = "/api/v1/namespaces/shop/secrets"
 OFTEN = schedule(schedule="@every 3s", retention={"count": 1})
 # A decision that was left in git must not keep the next machine from restoring.
 DECIDED = {**OFTEN, "metadata": {"name": "nightly", "annotations": {"skerry.io/restore": "none"}}}
+WIPE = json.loads(database()["db/db.yaml"])["spec"]["template"]["spec"] | {"restartPolicy": "Never"}
+WIPE["containers"][0]["command"] = ["sh", "-c", ": >/data/rows"]
+INSTALL_HOOK = {"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": "create", "annotations": {"helm.sh/hook": "post-install"}},
+                "spec": {"template": {"spec": WIPE}}}
 LAYOUT = {"applications": [{"name": "db", "path": "db", "targetNamespace": "shop"}, {"name": "late", "path": "late", "targetNamespace": "late"}]}
-hub = Hub({"fleet.yaml": json.dumps(LAYOUT), **database(), "db/backup.yaml": json.dumps(DECIDED),
+hub = Hub({"fleet.yaml": json.dumps(LAYOUT), **database(), "db/backup.yaml": json.dumps(DECIDED), "db/hook.yaml": json.dumps(INSTALL_HOOK),
            **{"late/" + path[3:]: text for path, text in database().items()}})
 s3 = S3(IP, temp_dir())
 
@@ -55,6 +59,7 @@ check(in_database(new, "cat /data/starts") == "initialized\nfound\n", "it never 
 check(base64.b64decode(new.must("GET", SECRET + "/made-on-site")["data"]["password"]) == b"tulip", "a Secret that is not in git is back")
 check(status(new)["restoredFrom"] in last["shop"], "the schedule names the backup")
 hub.sees("oslo", "Healthy")
+check(in_database(new, "cat /data/rows") == "sale\n", "the install hook has not emptied the restored volume")
 backs_up(new, "shop")
 check(last["shop"] in s3.objects, "the dead machine's last backup outlasts a retention of one")
 

@@ -1,0 +1,17 @@
+// What scheduled backups (ops/backup/schedules) call to save and restore the releases of a namespace. Thread-safe.
+#pragma once
+
+#include <string>
+
+#include "kube/client/add_on.h"
+
+namespace skerry::gitops {
+
+// Returns the `releases` of a backup.json.
+Result<Json> save_releases(client::AddOnContext& context, const std::string& ns);
+// Whether an object of the backup belongs to a release and cannot come from Git. `contents` is the backup.json.
+bool is_release_state(const Json& object, const Json& contents);
+// Comes after the volumes and those objects. It leaves alone the Applications that are installed already.
+Status restore_releases(client::Client& client, const std::string& ns, const Json& contents);
+
+}  // namespace skerry::gitops

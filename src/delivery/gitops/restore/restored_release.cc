@@ -1,0 +1,71 @@
+#include "delivery/gitops/restore/restored_release.h"
+
+#include "lib/base/strings.h"
+#include "lib/tree/tree.h"
+
+namespace skerry::gitops {
+namespace {
+
+// The Secret's label, and the annotation with the Application's key.
+constexpr char kRestoredReleaseMark[] = "skerry.io/restored-release";
+constexpr char kRestoredReleaseAdopter[] = "skerry.io/adopted-by";
+
+std::string restored_release_name(const std::string& application) {
+  return "skerry-restored-" + tree::digest_of(application).substr(0, 32);
+}
+
+RestoredRelease restored_release_in(const Json& secret) {
+  RestoredRelease restored{annotation_in(secret, kRestoredReleaseMark), annotation_in(secret, kRestoredReleaseAdopter)};
+  for (const auto& item : json::object_or_empty(json::find(secret, "data")).items()) {
+    const std::string text = base64_decode(json::str(secret, {"data", item.key()})).value_or("");
+    restored.by_namespace[item.key()] = SavedRelease::from_json(json::parse_json(text).value_or(Json()));
+  }
+  return restored;
+}
+
+}  // namespace
+
+Result<RestoredRelease> RestoredRelease::read(client::Client& client, const std::string& application) {
+  const auto secret = client.get(api::kSecrets, kAdministratorsNamespace, restored_release_name(application));
+  if (secret) return restored_release_in((*secret)->json());
+  if (!secret.error().is(Reason::kNotFound)) return secret.error();
+  return RestoredRelease{application};
+}
+
+Result<std::vector<RestoredRelease>> RestoredRelease::list(client::Client& client) {
+  api::Options options;
+  options.label_selector = kRestoredReleaseMark;
+  const api::List secrets = TRY(client.list(api::kSecrets, kAdministratorsNamespace, std::move(options)));
+  std::vector<RestoredRelease> all;
+  for (const api::ObjectPtr& secret : secrets.items) all.push_back(restored_release_in(secret->json()));
+  return all;
+}
+
+Status RestoredRelease::write(client::Client& client) const {
+  const std::string name = restored_release_name(application);
+  Json secret;
+  secret["metadata"]["name"] = name;
+  secret["metadata"]["labels"][kRestoredReleaseMark] = "true";
+  secret["metadata"]["annotations"][kRestoredReleaseMark] = application;
+  secret["metadata"]["annotations"][kRestoredReleaseAdopter] = adopter;
+  for (const auto& [ns, saved] : by_namespace) secret["data"][ns] = base64_encode(json::dump(saved.to_json()));
+  auto written = client.create(api::kSecrets, kAdministratorsNamespace, secret);
+  if (!written && written.error().is(Reason::kAlreadyExists))
+    written = client.patch(api::kSecrets, kAdministratorsNamespace, name, api::PatchType::kMerge, std::move(secret));
+  return written ? Status() : written.error();
+}
+
+SavedRelease RestoredRelease::merged() const {
+  SavedRelease all = by_namespace.empty() ? SavedRelease() : by_namespace.begin()->second;
+  for (const auto& [ns, saved] : by_namespace) all.merge(saved);
+  return all;
+}
+
+std::string RestoredRelease::digest() const {
+  std::string text;
+  for (const auto& [ns, saved] : by_namespace)
+    text += join({ns, saved.seed, saved.inputs, saved.objects, std::to_string(saved.run), ""}, " ");
+  return tree::digest_of(text);
+}
+
+}  // namespace skerry::gitops

@@ -1,0 +1,32 @@
+// RestoredRelease: the SavedReleases of one Application that restores have brought to this cluster.
+//
+// They are a Secret in kube-system, because the users of a restored namespace must neither read nor choose the seed.
+// It outlives the Application, which finds its volumes again if it is recreated.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "delivery/gitops/restore/saved_release.h"
+#include "kube/client/client.h"
+
+namespace skerry::gitops {
+
+struct RestoredRelease {
+  std::string application{};  // "namespace/name"
+  std::string adopter{};      // The UID of the Application that has continued the release, if one has.
+  std::map<std::string, SavedRelease> by_namespace{};  // Empty if nothing was restored.
+
+  static Result<RestoredRelease> read(client::Client& client, const std::string& application);
+  static Result<std::vector<RestoredRelease>> list(client::Client& client);
+  // Namespaces that are stored but not in `by_namespace` stay, because their restores run at the same time.
+  Status write(client::Client& client) const;
+
+  // An Application that was deleted and created again after the restore is installed like any other.
+  bool is_for(const std::string& uid) const { return !by_namespace.empty() && (adopter.empty() || adopter == uid); }
+  SavedRelease merged() const;
+  std::string digest() const;  // of what a rendering depends on
+};
+
+}  // namespace skerry::gitops

@@ -1,0 +1,163 @@
+#include "delivery/gitops/restore/saved_release.h"
+
+#include <algorithm>
+
+#include "delivery/gitops/applications/blockers.h"
+#include "kube/api/catalog.h"
+#include "kube/api/pod.h"
+#include "lib/tree/tree.h"
+
+namespace skerry::gitops {
+namespace {
+
+constexpr size_t kMostSavedWorkloadBytes = 128 << 10;  // for each Application and namespace; they share one Secret
+
+std::map<std::string, std::string> saved_texts(const Json& stored, const char* key) {
+  std::map<std::string, std::string> texts;
+  for (const auto& item : json::object_or_empty(json::find(stored, key)).items())
+    if (item.value().is_string()) texts[item.key()] = item.value().get<std::string>();
+  return texts;
+}
+
+// Charts commonly have a hook that adds the CA, and no backup has the result, because the object is cluster-scoped.
+bool lacks_webhook_ca(const Release::Item& item) {
+  if (!item.id.kind.ends_with("WebhookConfiguration")) return false;
+  const Json object = item.object();
+  return std::ranges::any_of(json::list_of(object, "webhooks"), [](const Json& webhook) {
+    return json::str(webhook, {"clientConfig", "caBundle"}).empty();
+  });
+}
+
+// An operator may create claims and pods for it.
+bool is_operator_kind(const ObjectId& id) {
+  const std::string_view group = api::split_api_version(id.api_version).first;
+  const bool is_delivery = group == "skerry.io" || group == "helm.cattle.io" || group.ends_with(".fluxcd.io") ||
+                           (group == "argoproj.io" && id.kind.starts_with("App"));
+  return group.find('.') != std::string_view::npos && !group.ends_with(".k8s.io") && !is_delivery;
+}
+
+std::string manifest_of_saved_workload(const Json& object) {
+  Json manifest;
+  for (const char* key : {"apiVersion", "kind", "spec"}) manifest[key] = json::find(object, key);
+  for (const char* key : {"name", "namespace", "labels"})
+    if (const Json& value = json::find(object, {"metadata", key}); !value.is_null()) manifest["metadata"][key] = value;
+  return json::dump(manifest);
+}
+
+}  // namespace
+
+SavedRelease SavedRelease::from_json(const Json& stored) {
+  const auto count = [&](const char* key) { return std::clamp<int64_t>(json::integer(stored, key), 1, 1'000'000'000); };
+  return {.seed = json::str(stored, "seed"),
+          .has_lost_seed = json::boolean(stored, "hasLostSeed"),
+          .may_generate_secrets = json::boolean(stored, "mayGenerateSecrets"),
+          .inputs = json::str(stored, "inputs"),
+          .objects = json::str(stored, "objects"),
+          .revision = count("revision"),
+          .time_s = std::clamp<int64_t>(json::integer(stored, "time"), 0, UINT32_MAX),
+          .run = count("run"),
+          .jobs = saved_texts(stored, "jobs"),
+          .lists_all_jobs = json::boolean(stored, "listsAllJobs"),
+          .workloads = saved_texts(stored, "workloads")};
+}
+
+Json SavedRelease::to_json() const {
+  return {{"seed", seed},
+          {"hasLostSeed", has_lost_seed},
+          {"mayGenerateSecrets", may_generate_secrets},
+          {"inputs", inputs},
+          {"objects", objects},
+          {"revision", revision},
+          {"time", time_s},
+          {"run", run},
+          {"jobs", jobs},
+          {"listsAllJobs", lists_all_jobs},
+          {"workloads", workloads}};
+}
+
+void SavedRelease::merge(const SavedRelease& other) {
+  if (seed.empty()) seed = other.seed;
+  has_lost_seed = has_lost_seed || other.has_lost_seed;
+  if (objects != other.objects) inputs = objects = "";
+  revision = std::max(revision, other.revision);
+  run = std::max(run, other.run);
+  jobs.insert(other.jobs.begin(), other.jobs.end());
+  lists_all_jobs = lists_all_jobs && other.lists_all_jobs;
+  workloads.insert(other.workloads.begin(), other.workloads.end());
+}
+
+bool SavedRelease::is_continued_by(const Release& release, const std::string& inputs_digest) const {
+  return (inputs == inputs_digest || objects == objects_digest(release)) &&
+         std::ranges::none_of(release.items, lacks_webhook_ca);
+}
+
+bool SavedRelease::has_completed(const Release::Item& job) const {
+  if (!job.hooks.empty() || !job.id.is("batch", "Job")) return false;
+  if (const auto found = jobs.find(job.id.key()); found != jobs.end())
+    return found->second.empty() || found->second == job_template_digest(job);
+  return !lists_all_jobs && json::find(job.object(), {"spec", "ttlSecondsAfterFinished"}).is_number();
+}
+
+std::map<std::string, SavedRelease> releases_in_backup(const Json& contents) {
+  std::map<std::string, SavedRelease> releases;
+  const Json& recorded = json::find(contents, "releases");
+  for (const auto& item : json::object_or_empty(recorded).items())
+    releases[item.key()] = SavedRelease::from_json(item.value());
+  std::map<std::string, size_t> workload_bytes;
+  for (const Json& object : json::list_of(contents, "objects")) {
+    const ObjectId id = ObjectId::of(object);
+    const std::string application = annotation_in(object, kApplicationMark);
+    if (application.empty() || !has_backed_up_state(id)) continue;
+    if (!recorded.is_object()) releases[application].has_lost_seed = true;
+    const auto saved = releases.find(application);
+    if (saved == releases.end()) continue;
+    if (id.is("batch", "Job") && api::condition_is_true(object, "Complete")) saved->second.jobs.try_emplace(id.key());
+    if (!is_long_running_workload(id)) continue;
+    std::string manifest = manifest_of_saved_workload(object);
+    workload_bytes[application] += manifest.size();
+    if (workload_bytes[application] <= kMostSavedWorkloadBytes) saved->second.workloads[id.key()] = std::move(manifest);
+  }
+  return releases;
+}
+
+std::string objects_digest(const Release& release) {
+  std::multiset<std::string> digests;  // The order of the items may differ between versions of Skerry.
+  for (const Release::Item& item : release.items) digests.insert(tree::digest_of(item.text));
+  return tree::digest_of(json::dump(Json(digests)));
+}
+
+std::string job_template_digest(const Release::Item& job) {
+  return tree::digest_of(json::dump(json::find(job.object(), {"spec", "template"})));
+}
+
+bool has_backed_up_state(const ObjectId& id) {
+  return is_long_running_workload(id) || id.is("batch", "Job") || id.is("batch", "CronJob") || id.is("", "Pod") ||
+         id.is("", "PersistentVolumeClaim") || id.is("", "Secret") || id.is("argoproj.io", "Rollout");
+}
+
+bool is_passive(const ObjectId& id) {
+  const std::string_view group = api::split_api_version(id.api_version).first;
+  if (group.empty()) return id.kind != "Pod" && id.kind != "ReplicationController";
+  return id.is_foundation() || group == "rbac.authorization.k8s.io" || group == "storage.k8s.io" ||
+         group == "scheduling.k8s.io" || group == "networking.k8s.io" || group == "node.k8s.io";
+}
+
+size_t steps_before_restore(const Release& release) {
+  const auto is_schedule = [](const Release::Item& item) {
+    return item.hooks.empty() && item.id.is("skerry.io", "BackupSchedule");
+  };
+  return std::ranges::any_of(release.items, is_schedule) ? 2 : 1;
+}
+
+std::set<std::string> namespaces_with_state(const Release& release) {
+  std::set<std::string> namespaces;
+  const bool has_chart = release.has_chart_files();
+  for (const Release::Item& item : release.items) {
+    // A Secret from Git is no reason to wait, and its Application may create those that the restore needs.
+    if (item.id.ns.empty() || (item.id.is("", "Secret") && !has_chart)) continue;
+    if (has_backed_up_state(item.id) || is_operator_kind(item.id)) namespaces.insert(item.id.ns);
+  }
+  return namespaces;
+}
+
+}  // namespace skerry::gitops

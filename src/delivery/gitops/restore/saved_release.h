@@ -1,0 +1,57 @@
+// SavedRelease: what a namespace's backup keeps of one Application, so that a replacement machine continues the release
+// instead of installing it. Pure.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+
+#include "delivery/gitops/applications/release.h"
+
+namespace skerry::gitops {
+
+struct SavedRelease {
+  std::string seed{};  // Its charts generate passwords from this. Empty if the backup lacks it.
+  // Its Secrets were generated from a seed that is lost, so only the restored Secrets have the passwords.
+  bool has_lost_seed = false;
+  bool may_generate_secrets = true;  // It has a chart, a hook or a Job.
+
+  // Digests of what it was rendered from, and of the result. Empty if unknown, or if it was not completely applied.
+  std::string inputs{}, objects{};
+  int64_t revision = 1, time_s = 0;  // Its charts were rendered with these.
+  int64_t run = 1;
+
+  // The digests of the pod templates of its completed Jobs, by key. An empty digest stands for any template.
+  std::map<std::string, std::string> jobs{};
+  bool lists_all_jobs = false;  // Otherwise, those that their TTL had deleted are missing.
+  // The manifests of its workloads, by key. An upgrade's first hooks expect them to run.
+  std::map<std::string, std::string> workloads{};
+
+  static SavedRelease from_json(const Json& stored);
+  Json to_json() const;
+  bool operator==(const SavedRelease&) const = default;
+
+  // Adds what the backup of another namespace has, which may be older or newer.
+  void merge(const SavedRelease& other);
+  // Whether the release, which was rendered from `inputs_digest`, can be applied without any hook.
+  bool is_continued_by(const Release& release, const std::string& inputs_digest) const;
+  bool has_completed(const Release::Item& job) const;
+};
+
+// By Application. `contents` is a backup.json; if it has no `releases`, they are inferred from its objects.
+std::map<std::string, SavedRelease> releases_in_backup(const Json& contents);
+
+// The same on every cluster, unlike a release's id.
+std::string objects_digest(const Release& release);
+std::string job_template_digest(const Release::Item& job);
+
+// Whether objects of this kind have or write the data that a backup restores.
+bool has_backed_up_state(const ObjectId& id);
+// Whether creating it runs nothing.
+bool is_passive(const ObjectId& id);
+// How many of its first steps may be taken before a restore: the Namespaces and CRDs, and its BackupSchedules.
+size_t steps_before_restore(const Release& release);
+// The namespaces that must be restored before the release is applied.
+std::set<std::string> namespaces_with_state(const Release& release);
+
+}  // namespace skerry::gitops

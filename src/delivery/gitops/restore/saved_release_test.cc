@@ -1,0 +1,79 @@
+#include "delivery/gitops/restore/saved_release.h"
+
+#include <doctest/doctest.h>
+
+#include "delivery/gitops/restore/generated_values.h"
+#include "delivery/gitops/restore/release_backup.h"
+#include "lib/json/yaml.h"
+
+namespace skerry::gitops {
+namespace {
+
+Release release_to_restore(const std::string& object) {
+  return Release::of({json::parse_yaml(object).value()}).value();
+}
+
+Release::Item job_to_restore(const std::string& name, const std::string& spec) {
+  return release_to_restore("{apiVersion: batch/v1, kind: Job, metadata: {name: " + name +
+                            ", namespace: shop}, spec: " + spec + "}")
+      .items[0];
+}
+
+TEST_CASE("restore: a backup without release records is upgraded, and repeats no Job that may have run") {
+  const Json contents = json::parse_yaml(R"(objects:
+- {apiVersion: v1, kind: Secret, metadata: {name: a, annotations: {skerry.io/application: kube-system/db}}}
+- {apiVersion: v1, kind: Service, metadata: {name: a, annotations: {skerry.io/application: kube-system/stateless}}}
+- apiVersion: batch/v1
+  kind: Job
+  metadata: {name: done, namespace: shop, annotations: {skerry.io/application: kube-system/db}}
+  status: {conditions: [{type: Complete, status: "True"}]}
+)")
+                            .value();
+  const auto releases = releases_in_backup(contents);
+  REQUIRE(releases.size() == 1);
+  const SavedRelease& saved = releases.at("kube-system/db");
+  CHECK(saved.has_lost_seed);
+  CHECK(!saved.is_continued_by(Release(), "inputs"));
+  CHECK(saved.has_completed(job_to_restore("done", "{}")));
+  CHECK(saved.has_completed(job_to_restore("deleted", "{ttlSecondsAfterFinished: 5}")));
+  CHECK(!saved.has_completed(job_to_restore("new", "{}")));
+  CHECK(is_release_state(contents["objects"][0], contents));
+  CHECK((SavedRelease::from_json(saved.to_json()) == saved));
+
+  Json recent = contents;
+  recent["releases"] = Json::object();
+  CHECK(releases_in_backup(recent).empty());
+  CHECK(!is_release_state(contents["objects"][0], recent));
+}
+
+TEST_CASE("restore: a completed Job runs again only with another pod template") {
+  const Release::Item job = job_to_restore("a", "{template: {spec: {hostname: a}}}");
+  const SavedRelease saved{.jobs = {{job.id.key(), job_template_digest(job)}}, .lists_all_jobs = true};
+  CHECK(saved.has_completed(job_to_restore("a", "{backoffLimit: 1, template: {spec: {hostname: a}}}")));
+  CHECK(!saved.has_completed(job_to_restore("a", "{template: {spec: {hostname: b}}}")));
+  CHECK(!saved.has_completed(job_to_restore("b", "{ttlSecondsAfterFinished: 5}")));
+}
+
+TEST_CASE("restore: upgrade hooks run if the namespaces have different versions, or a webhook lacks its CA") {
+  SavedRelease saved{.inputs = "2", .objects = "2"};
+  CHECK(saved.is_continued_by(Release(), "2"));
+  CHECK(!saved.is_continued_by(
+      release_to_restore("{kind: MutatingWebhookConfiguration, metadata: {name: a}, webhooks: [{name: a}]}"), "2"));
+  saved.merge({.inputs = "1", .objects = "1"});
+  CHECK(!saved.is_continued_by(Release(), "2"));
+}
+
+TEST_CASE("restore: without the seed, generated values come from the restored Secret and the rest from the chart") {
+  const auto secret = [](const std::string& password, const std::string& host, const std::string& more) {
+    return release_to_restore(
+        "{apiVersion: v1, kind: Secret, metadata: {name: db}, stringData: {password: " + password + ", host: " + host +
+        ", url: 'db://" + password + "@" + host + "'" + more + "}}");
+  };
+  const Release::Item live = secret("restored", "old", "").items[0];
+  Release release = secret("first", "new", ", added: one");
+  keep_generated_values(release, secret("second", "new", ", added: two"), {{live.id.key(), live.object()}});
+  CHECK(release.items[0].text == secret("restored", "new", ", added: one").items[0].text);
+}
+
+}  // namespace
+}  // namespace skerry::gitops

@@ -1,0 +1,150 @@
+#!/usr/bin/env python3
+"""A replaced site continues its releases: no install hook or completed Job runs again, and charts keep their passwords.
+
+The Jobs need no pod to complete, so the sites need no node. A Job that exists on a machine has run there."""
+import base64
+import io
+import json
+import tarfile
+
+from fleet import Hub, Site
+from backups import PASSPHRASE, SCHEDULE, schedule, status
+from e2e.ops.backup.s3_server import S3
+from git_server import GitServer
+from lib import IP, check, done, temp_dir
+
+CHARTS = ["hub", "site", "k3s", "flux", "argo"]
+POD = {"containers": [{"name": "main", "image": "none"}]}
+SECRET = """apiVersion: v1
+kind: Secret
+metadata: {name: {{ .Release.Name }}, labels: {generated: "true"}}
+stringData: {password: {{ randAlphaNum 16 | quote }} }
+"""
+
+
+def manifest(api_version, kind, name, hook=None, **spec):
+    return {"apiVersion": api_version, "kind": kind, "metadata": {"name": name, "annotations": {"helm.sh/hook": hook} if hook else {}},
+            **({"spec": spec} if spec else {})}
+
+
+def job(name, hook=None, **spec):
+    return manifest("batch/v1", "Job", name, hook, completions=0, template={"spec": {"restartPolicy": "Never", **POD}}, **spec)
+
+
+def documents(*objects):
+    return "\n---\n".join(json.dumps(one) for one in objects)
+
+
+def chart(name, version="1"):
+    labels = {"app": name}
+    workload = manifest("apps/v1", "Deployment", name, replicas=0, selector={"matchLabels": labels},
+                        template={"metadata": {"labels": {**labels, "version": version}}, "spec": POD})
+    return {name + "/Chart.yaml": json.dumps({"apiVersion": "v2", "name": name, "version": version + ".0.0"}),
+            name + "/templates/secret.yaml": "" if name == "hub" else SECRET,  # Without it, the hub can render the chart.
+            name + "/templates/all.yaml": documents(
+                workload, manifest("v1", "ServiceAccount", name, "pre-install"), job(name + "-install", "post-install"),
+                job(name + "-upgrade", "pre-upgrade"), job(name + "-once"))}
+
+
+def packed(files):
+    out = io.BytesIO()
+    with tarfile.open(fileobj=out, mode="w:gz") as tar:
+        for path, text in files.items():
+            entry = tarfile.TarInfo(path)
+            entry.size = len(text)
+            tar.addfile(entry, io.BytesIO(text.encode()))
+    return base64.b64encode(out.getvalue()).decode()
+
+
+def layout():
+    """The schedule's application waits for a chart, which must wait for the restore all the same."""
+    return json.dumps({"applications": [
+        {"name": "hub", "path": "hub", "targetNamespace": "shop"}, {"name": "site", "path": "site", "targetNamespace": "shop"},
+        {"name": "tools", "path": "tools", "targetNamespace": "kube-system"}, {"name": "other", "path": "other", "targetNamespace": "other"},
+        {"name": "backup", "path": "backup", "targetNamespace": "shop", "dependsOn": ["site"]}]})
+
+
+def items(site, path):
+    return {one["metadata"]["name"]: one for one in site.must("GET", path)["items"]}
+
+
+def jobs(site, ns="shop"):
+    return set(items(site, f"/apis/batch/v1/namespaces/{ns}/jobs"))
+
+
+def passwords(site):
+    return {name: one["data"] for name, one in items(site, "/api/v1/secrets?labelSelector=generated").items()}
+
+
+def settle(site):
+    def is_synced():
+        applications = items(site, "/apis/skerry.io/v1/applications").values()
+        return len(applications) >= 8 and all(one.get("status", {}).get("phase") == "Synced" for one in applications)
+    site.until("all Applications are synced", is_synced)
+    hub.sees("oslo", "Healthy")
+
+
+def back_up_and_fail(site):
+    for _ in range(2):
+        before = status(site).get("lastScheduleTime")
+        site.until("a backup is made", lambda before=before: status(site).get("lastScheduleTime", before) != before)
+    site.kill()
+    hub.do("reset", "oslo")
+
+
+def new_machine():
+    return Site(hub, "oslo", hub.token("oslo"), *s3.flags, *PASSPHRASE)
+
+
+hub = Hub({"fleet.yaml": json.dumps({"applications": [{"name": "other", "path": "other"}]}), "other/a.yaml": documents(job("init", "post-install"))})
+s3 = S3(IP, temp_dir())
+remote = GitServer(str(temp_dir()), address=IP)
+remote.commit({**chart("flux"), **chart("argo")})
+TOOLS = documents(
+    manifest("helm.cattle.io/v1", "HelmChart", "k3s", chartContent=packed(chart("k3s")), targetNamespace="shop", createNamespace=True),
+    manifest("source.toolkit.fluxcd.io/v1", "GitRepository", "charts", url=remote.url(), interval="1h", ref={"branch": "main"}),
+    manifest("helm.toolkit.fluxcd.io/v2", "HelmRelease", "flux", interval="1h", targetNamespace="shop", releaseName="flux",
+             install={"createNamespace": True}, chart={"spec": {"chart": "flux", "sourceRef": {"kind": "GitRepository", "name": "charts"}}}),
+    manifest("argoproj.io/v1alpha1", "Application", "argo", project="default", source={"repoURL": remote.url(), "path": "argo"},
+             destination={"server": "https://kubernetes.default.svc", "namespace": "shop"},
+             syncPolicy={"automated": {"selfHeal": True}, "syncOptions": ["CreateNamespace=true"]}))
+hub.push({"fleet.yaml": layout(), **chart("hub"), **chart("site"), "tools/all.yaml": TOOLS,
+          "backup/all.yaml": documents(schedule(schedule="@every 2s"), job("brief", ttlSecondsAfterFinished=0))})
+hub.reaches("Complete")
+
+first = new_machine()
+settle(first)
+generated = passwords(first)
+check(len(generated) == 4 and jobs(first) >= {name + end for name in CHARTS for end in ("-install", "-once")}, "the first machine installs")
+first.until("its TTL deletes a Job", lambda: "brief" not in jobs(first))
+back_up_and_fail(first)
+
+s3.awake.clear()
+second = new_machine()
+second.until("a namespace without backups is installed anew", lambda: jobs(second, "other") == {"init"})
+second.until("a chart waits for a schedule that is not applied yet", lambda: "backup to restore" in json.dumps(items(second, "/apis/skerry.io/v1/applications")))
+second.kill()
+s3.awake.set()
+second.start()
+settle(second)
+check(not jobs(second), f"an interrupted replacement runs no hook and no completed Job: {jobs(second)}")
+check(not items(second, "/api/v1/namespaces/shop/events?fieldSelector=involvedObject.name=brief"), "nor a Job that its TTL had deleted")
+check(passwords(second) == generated, "the charts have the same passwords")
+check(set(items(second, "/api/v1/namespaces/shop/serviceaccounts")) >= set(CHARTS), "the objects that install hooks leave are there")
+check(len(items(second, "/api/v1/namespaces/shop/secrets?labelSelector=owner=helm,name=site")) == 2, "Helm's history continues")
+check(list(items(second, SCHEDULE % ("shop", ""))) == ["nightly"] and status(second).get("restoredFrom"), "the schedule names the backup")
+back_up_and_fail(second)
+
+hub.push({**chart("hub", "2"), **chart("site", "2")})
+hub.until("the next commit is offered", lambda: hub.status("oslo")["offer"]["revision"] == hub.revision)
+third = new_machine()
+settle(third)
+check(jobs(third) == {"hub-upgrade", "site-upgrade"}, f"charts that have changed since the backup are upgraded: {jobs(third)}")
+versions = items(third, "/apis/apps/v1/namespaces/shop/replicasets?labelSelector=app=site")
+check(len(versions) == 2, "their upgrade hooks find the workloads of the backup")
+check(passwords(third) == generated, "the passwords outlast a second replacement")
+
+hub.push(chart("site", "3"))
+hub.reaches("Complete")
+check("site-once" not in jobs(third) and passwords(third) == generated, "a later upgrade keeps them, and repeats no Job")
+done()
