@@ -71,6 +71,11 @@ bool is_scaled_by_other(const api::ManagedEntries& owners) {
                              [](const api::ManagedEntry& entry) { return entry.manager.subresource == "scale"; });
 }
 
+bool has_entry_for(const Json& application, const ObjectId& id) {
+  return std::ranges::any_of(json::list_of(json::find(application, "status"), "objects"),
+                             [&](const Json& entry) { return ObjectId::from_entry(entry).key() == id.key(); });
+}
+
 Json patch_operation(const char* name, const std::string& path, Json value) {
   return {{"op", name}, {"path", path}, {"value", std::move(value)}};
 }
@@ -209,6 +214,17 @@ bool Account::is_autoscaled(const ObjectId& id) {
   return false;
 }
 
+// Only within a namespace does the owner ask who else wants an object before pruning it.
+bool Account::can_share(const Release::Item& item, const Json& live) {
+  if (!rules_of(application_).shares_equal_objects ||
+      api::split_key(annotation_in(live, kApplicationMark)).first != self_.ns)
+    return false;
+  Result<Json> would_be = apply(item.object(), /*secretive=*/true, /*dry_run=*/true);
+  if (!would_be) return false;
+  (*would_be)["metadata"] = json::find(live, "metadata");  // Each tool adds its own labels.
+  return differing_fields(live, *would_be, true).empty();
+}
+
 Result<Comparison> Account::compare(const Release::Item& item, bool secretive, bool mend, bool creates) {
   for (int tries = 1;; ++tries) {
     auto result = compare_once(item, secretive, mend, creates);
@@ -227,7 +243,9 @@ Result<Comparison> Account::compare_once(const Release::Item& item, bool secreti
   }
   if (Status free = check_claim(out.live); !free) {
     // Many may need it; the first one says how it is.
-    if (item.id.is_foundation() && free.error().is(Reason::kAlreadyExists)) return out;
+    if (!free.error().is(Reason::kAlreadyExists)) return free.error();
+    const bool is_moving = free.error().message.ends_with(kOwnerMayLetGo) && !has_entry_for(application_, item.id);
+    if (item.id.is_foundation() || (!is_moving && can_share(item, out.live))) return out;
     return free.error();
   }
   const Json& rules = json::find(application_, {"spec", "ignore"});

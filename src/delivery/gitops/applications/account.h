@@ -85,6 +85,7 @@ class Account {
   Result<Json> write_with_repeated_entries(const api::Resource& row, const Json& object, api::Request apply,
                                            bool secretive);
   Result<Comparison> compare_once(const Release::Item& item, bool secretive, bool mend, bool creates);
+  bool can_share(const Release::Item& item, const Json& live);
   bool is_autoscaled(const ObjectId& id);
 
   client::AddOnContext& context_;

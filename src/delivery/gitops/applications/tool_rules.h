@@ -26,6 +26,7 @@ struct ToolRules {
 
   bool prunes_before_waiting = false;  // otherwise when the run has succeeded
   bool requires_server_dry_run = true;
+  bool shares_equal_objects = false;  // with the Application that owns them; otherwise the release is refused
   bool keeps_injected_values = true;  // see drop_filled_placeholders()
 
   // When a Job that has finished and was deleted runs again with the same manifest.

@@ -95,6 +95,8 @@ s.until("a failed sync is retried, each time with its SyncFail hook", lambda: ru
 s.until("and the retries are counted", lambda: s.get(ARGO + "a")["status"]["operationState"].get("retryCount") == 2)
 check("retryAt" not in s.get(APPS + "argo-a")["status"]["progress"] and not s.value("argo"), "up to the limit")
 s.becomes("a correction ends the failure", "Synced", push("argo/a", config_map("argo")), name="argo-a")
+s.becomes("Flux shares an equal object with it", "Synced", push("flux/a", config_map("argo")), name="ks.default.a")
+s.becomes("but not a different one", "DryRunFailed", push("flux/a", config_map("argo", "2")), name="ks.default.a", says="belongs to")
 s.patch(ARGO + "a", {"spec": {"syncPolicy": {"retry": {"backoff": {"duration": "soon"}}}}})
 s.until("an invalid backoff is named", lambda: "retry.backoff.duration" in str(s.get(ARGO + "a")["status"]))
 done()
