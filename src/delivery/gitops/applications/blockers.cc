@@ -28,6 +28,13 @@ bool is_long_running_workload(const ObjectId& id) {
          id.is("apps", "ReplicaSet") || id.is("argoproj.io", "Rollout") || id.is("", "Pod");
 }
 
+bool is_blocked_by_other_pods(std::string_view scheduler_message) {
+  constexpr std::string_view kCauses[] = {"Insufficient ", "Too many pods", "free ports", "anti-affinity rules",
+                                          "ReadWriteOncePod"};
+  return std::ranges::any_of(
+      kCauses, [&](std::string_view cause) { return scheduler_message.find(cause) != std::string_view::npos; });
+}
+
 bool controls_admission(const ObjectId& id) {
   return id.api_version.starts_with("admissionregistration.k8s.io/") || id.is("", "ResourceQuota") ||
          id.is("", "LimitRange");

@@ -181,7 +181,9 @@ Result<Release> ApplicationPass::render(const Inputs& inputs, const std::string&
   cluster.now = shared_.context.clock.now();
   cluster.fetch = [&](const render::Remote& remote) { return shared_.sources.fetch_remote(source, remote); };
   std::vector<std::string> warnings;
-  Result<Release> rendered = render_release(inputs, snapshot.tree, std::move(cluster), warnings);
+  std::optional<Release> former = unchanged || afresh ? std::nullopt : release_to_roll_back_to(inputs, snapshot.tree);
+  Result<Release> rendered = former ? Result<Release>(std::move(*former))
+                                    : render_release(inputs, snapshot.tree, std::move(cluster), warnings);
   if (lacks_description) {  // its objects stay as they are, so that no upgrade begins
     if (rendered) last->helm = std::move(rendered->helm);
     TRY(shared_.releases.save(self_.uid, *last));
@@ -221,7 +223,6 @@ Status ApplicationPass::consider(const Release& latest) {
       record_.retries = 0;
       record_.forget_failure();
     }
-    record_.generation = json::integer(application_, {"metadata", "generation"});
     status_["appliedRevision"] = memory_.revision;
     return {};
   }
@@ -313,7 +314,6 @@ Status ApplicationPass::begin(const std::string& id, Release release, const std:
   forget_jobs_that_run_again(release, occasion);
   record_.begin(id, release, occasion, changes);
   record_.tool = rules_.name;
-  record_.generation = json::integer(application_, {"metadata", "generation"});
   current_ = std::move(release);
   status_["appliedAt"] = format_rfc3339(shared_.context.clock.now());
   status_["health"] = "Progressing";
@@ -361,7 +361,9 @@ Status ApplicationPass::save() {
   TRY(shared_.context.client.patch(applications_gvr(), self_.ns, self_.name, api::PatchType::kJson, std::move(patch),
                                    "status"));
   saved_status_ = status_;
-  shared_.releases.keep_releases(self_.uid, {record_.latest, record_.current, record_.healthy});
+  std::vector<std::string> kept = record_.applied;
+  kept.insert(kept.end(), {record_.latest, record_.current, record_.healthy});
+  shared_.releases.keep_releases(self_.uid, kept);
   return {};
 }
 

@@ -131,6 +131,7 @@ class ApplicationPass {
   Result<bool> fail(const std::vector<ReleaseStep>& steps, const Health& why);
   void schedule_retry();
   bool retry_is_due();
+  std::optional<Release> release_to_roll_back_to(const Inputs& inputs, const tree::Tree& files);
   bool is_told_to_roll_back();
   bool hub_rolls_back() const;
   bool parent_rolls_back();
@@ -175,6 +176,7 @@ class ApplicationPass {
   Result<bool> may_dismantle();
   void note_extras(const Release& wanted, Json& differences) const;
   Status dismantle();
+  Status stop_deletion(const std::vector<ReleaseStep>& steps, const Health& hook);
   Health remove_objects();
 
   const Shared& shared_;

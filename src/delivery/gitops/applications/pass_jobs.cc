@@ -57,7 +57,13 @@ Result<Comparison> ApplicationPass::compare_item(const Release::Item& item, bool
   if (!item.id.is("batch", "Job")) return account_.compare(item, current_->secretive, mend);
   const std::string digest = shared_.releases.digest(item.text);
   // A finished Job may have been deleted since result_of_deleted_job() looked.
-  Comparison found = TRY(account_.compare(item, current_->secretive, mend, !record_.jobs.find(digest)));
+  Result<Comparison> compared = account_.compare(item, current_->secretive, mend, !record_.jobs.find(digest));
+  if (!compared && compared.error().is(Reason::kInvalid)) {
+    // The Job of another revision has the name until its TTL deletes it.
+    const Json other = account_.get(item.id).value_or(Json());
+    if (account_.owns(other) && result_of_job(other)) note_finished_job(item.object(), other);
+  }
+  Comparison found = TRY(std::move(compared));
   // The Job of an earlier run is still being deleted, and its result is not that of this run.
   if (is_being_deleted(found.live) && !record_.jobs.find(digest) && !record_.tool.empty())
     found.verdict = Comparison::kToReplace;

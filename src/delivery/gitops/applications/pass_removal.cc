@@ -146,6 +146,7 @@ void ApplicationPass::prune_blockers() {
   // With a doubt, a later wave has an Application that may want them.
   if ((blocked_services_.empty() && !new_workload_is_unschedulable_) || !intent_.doubt.empty()) return;
   prune([&](const Json& live) {
+    if (!rules_.prunes_blockers || has_sync_option(live, "PruneLast=true")) return false;
     const auto needs_address = [&](const Json& service) { return share_service_address(live, service); };
     return std::ranges::any_of(blocked_services_, needs_address) ||
            (new_workload_is_unschedulable_ && is_long_running_workload(ObjectId::of(live)));
@@ -188,8 +189,8 @@ Result<bool> ApplicationPass::may_dismantle() {
   return true;
 }
 
-// What fails is told, and does not keep the Application. Only an undecided Application of the namespace makes it wait,
-// and none is left when the namespace is deleted.
+// What fails is told and passed over, except for stop_deletion(). Only an undecided Application of the namespace makes
+// it wait, and none is left when the namespace is deleted.
 Status ApplicationPass::dismantle() {
   bool ours = false, orphans = findings_.suspended || json::str(spec_, "deletionPolicy") == "Orphan";
   for (const std::string& finalizer : json::strings(json::find(application_, {"metadata", "finalizers"}))) {
@@ -203,7 +204,7 @@ Status ApplicationPass::dismantle() {
   }
   if (!current_) current_.emplace();
   if (!TRY(may_dismantle())) return {};
-  if (record_.occasion != "delete") {
+  if (record_.occasion != "delete" || (asked_ && !record_.failed.empty())) {
     const auto lives_on = [&](const Record::Entry& entry) {
       return !entry.id.is_foundation() && spared_.contains(entry.id.key());
     };
@@ -220,13 +221,13 @@ Status ApplicationPass::dismantle() {
     const Health health = TRY(take_step(steps));
     if (health.state == Health::kHealthy) continue;
     if (!health.final) return report({"Deleting", "Deleting", health.message});
-    tell(true, "DeletionIncomplete", health.message);
-    if (steps[record_.step].kind == ReleaseStep::kHook && rules_.failed_hook_stops_deletion) {
-      clear_hooks_after_failure(steps);
-      if (record_.objects.empty()) break;
-      tell(true, "Kept", "its objects stay, because a pre-delete hook has failed");
-      return set_finalizer(false);
-    }
+    if (record_.failed.empty()) tell(true, "DeletionIncomplete", health.message);
+    // A hook that could not start has not objected, and the hooks of a revision that is rolled back may be broken.
+    const bool stops = steps[record_.step].kind == ReleaseStep::kHook && !timed_out_ && !record_.healthy.empty() &&
+                       rules_.failed_delete_hook != ToolRules::FailedDeleteHook::kContinues && !hub_rolls_back() &&
+                       !parent_rolls_back();
+    if (stops) return stop_deletion(steps, health);
+    record_.forget_failure();
     if (steps[record_.step].kind != ReleaseStep::kWave) continue;
     record_.objects.pop_back();  // the others get their time, too
     memory_.step_since = now_;
@@ -235,6 +236,25 @@ Status ApplicationPass::dismantle() {
   }
   TRY(save());
   remove_helm_records(*current_);
+  return set_finalizer(false);
+}
+
+// A delete hook has failed, which is how a chart refuses to be uninstalled.
+Status ApplicationPass::stop_deletion(const std::vector<ReleaseStep>& steps, const Health& hook) {
+  if (record_.failed.empty()) {
+    record_.failed = record_.current;
+    record_.failure = hook.message;
+    TRY(save());
+    clear_hooks_after_failure(steps);
+  }
+  if (record_.objects.empty()) remove_helm_records(*current_);
+  else if (rules_.failed_delete_hook == ToolRules::FailedDeleteHook::kOrphans)
+    tell(true, "Kept", "its objects stay, because a pre-delete hook has failed");
+  else
+    return report(
+        {"Deleting", "Deleting",
+         record_.failure + "; to run the hook again: skerry gitops sync " + api::make_key(self_.ns, self_.name), false,
+         true});
   return set_finalizer(false);
 }
 

@@ -64,13 +64,23 @@ bool ApplicationPass::retry_is_due() {
   return false;
 }
 
+// As in Helm, a rollback uses the stored objects. Rendered again, a chart would see another revision and time.
+std::optional<Release> ApplicationPass::release_to_roll_back_to(const Inputs& inputs, const tree::Tree& files) {
+  if (record_.applied.empty() || (!hub_rolls_back() && !parent_rolls_back())) return std::nullopt;
+  for (const std::string& id : record_.applied) {
+    Result<Release> release = shared_.releases.load(self_.uid, id);
+    if (release && id != record_.latest &&
+        json::str(release->provenance, "inputs") == tree::digest_of(inputs.text(files, release->files)))
+      return std::move(*release);
+  }
+  return std::nullopt;
+}
+
 // Whether the newest release undoes a change, because the hub or the Application that defines this one rolls back.
 // Both stay in that state until the next commit, and a change of values in that time is still an upgrade.
 bool ApplicationPass::is_told_to_roll_back() {
   const bool was_applied = record_.has_applied_latest();
-  const bool is_redefined = memory_.revision != json::str(status_, "appliedRevision") ||
-                            json::integer(application_, {"metadata", "generation"}) != record_.generation;
-  if (hub_rolls_back()) return was_applied || is_redefined;
+  if (hub_rolls_back()) return was_applied || memory_.revision != json::str(status_, "appliedRevision");
   return was_applied && parent_rolls_back();
 }
 

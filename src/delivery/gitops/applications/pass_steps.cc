@@ -181,7 +181,8 @@ ApplicationPass::Applied ApplicationPass::apply_item(const Release::Item& item) 
   Health health = account_.is_itself(item.id) ? Health() : counted_health(item.id, health_of_live(found->live));
   // What was broken before may be cured by the other objects. Without a timeout, that wait would not end.
   health.final = health.final && (memory_.written.contains(key) || health.has_no_timeout || item.id.is("batch", "Job"));
-  if (health.reason == health::reason::kUnschedulable && is_long_running_workload(item.id))
+  if (health.reason == health::reason::kUnschedulable && is_long_running_workload(item.id) &&
+      is_blocked_by_other_pods(health.message))
     if (const Record::Entry* entry = record_.find(item.id); entry != nullptr && entry->on_trial)
       new_workload_is_unschedulable_ = true;
   // An object that is still being deleted has to be created again.

@@ -58,7 +58,6 @@ Record Record::from_status(const Json& status) {
   record.step = static_cast<size_t>(json::integer(progress, "step"));
   record.failed_run = json::integer(progress, "failedRun");
   record.retries = json::integer(progress, "retries") & 0x3fffffff;
-  record.generation = json::integer(progress, "generation");
   record.applied = json::strings(json::find(progress, "applied"));
   record.jobs = JobResults::from_json(json::find(progress, "jobs"));
   record.failure_step = count_in(progress, "failureStep");
@@ -83,7 +82,6 @@ void Record::to_status(Json& status) const {
   progress["run"] = run;
   progress["step"] = step;
   progress["before"] = before;
-  progress["generation"] = generation;
   if (retries > 0) progress["retries"] = retries;
   if (!applied.empty()) progress["applied"] = applied;
   if (Json results = jobs.to_json(); !results.empty()) progress["jobs"] = std::move(results);

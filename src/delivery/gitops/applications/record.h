@@ -50,7 +50,6 @@ struct Record {
   std::string occasion{};
   std::string tool{};                  // ToolRules::name; empty if an earlier version began the run
   std::string failed_rollback_hook{};  // a message; the rollback has continued without the hook
-  int64_t generation = 0;              // the last one of the Application that gave this release
   int64_t run = 0;
   size_t step = 0;  // those before it are done
   // What a share in pruneLimit is measured against: how many objects there were before any of those began to leave that

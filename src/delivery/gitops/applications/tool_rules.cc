@@ -13,7 +13,7 @@ constexpr ToolRules kRulesOfTools[] = {
      .orders_hooks_by_name = true,
      .reruns_completed_hooks = false,
      .deletes_earlier_hooks_on_failure = true,
-     .failed_hook_stops_deletion = true,
+     .failed_delete_hook = ToolRules::FailedDeleteHook::kOrphans,
      .waits = ToolRules::Wait::kNever,
      .prunes_before_waiting = true,
      .requires_server_dry_run = false,
@@ -23,7 +23,7 @@ constexpr ToolRules kRulesOfTools[] = {
      .orders_hooks_by_name = true,
      .reruns_completed_hooks = false,
      .deletes_earlier_hooks_on_failure = true,
-     .failed_hook_stops_deletion = true,
+     .failed_delete_hook = ToolRules::FailedDeleteHook::kBlocks,
      .reports_health_beyond_wait_for = true,
      .prunes_before_waiting = true,
      .requires_server_dry_run = false,
@@ -38,7 +38,7 @@ constexpr ToolRules kRulesOfTools[] = {
     {.name = "ArgoCD",
      .deletes_hooks_at_end = true,
      .reruns_completed_hooks = false,
-     .failed_hook_stops_deletion = true,
+     .failed_delete_hook = ToolRules::FailedDeleteHook::kBlocks,
      .waits = ToolRules::Wait::kBeforeHooks,
      .prunes_before_waiting = true,
      .requires_server_dry_run = false,
@@ -73,7 +73,7 @@ ToolRules rules_of(const Json& application) {
   const Json& spec = json::find(application, "spec");
   ToolRules rules = rules_named(name_of_tool(application));
   if (std::ranges::count(json::strings(json::find(spec, {"argoCD", "syncOptions"})), "PruneLast=true") > 0)
-    rules.prunes_before_waiting = false;
+    rules.prunes_before_waiting = rules.prunes_blockers = false;
   const bool is_atomic_bundle = json::boolean(spec, {"fleet", "bundle"}) && json::boolean(spec, "rollback");
   if (is_atomic_bundle) rules.waits = ToolRules::Wait::kAlways;
   return rules;

@@ -17,7 +17,8 @@ struct ToolRules {
   bool deletes_hooks_at_end = false;              // of the whole run; otherwise at the end of their phase
   bool reruns_completed_hooks = true;             // even if their delete policy lacks before-hook-creation
   bool deletes_earlier_hooks_on_failure = false;  // those with hook-succeeded
-  bool failed_hook_stops_deletion = false;
+  enum class FailedDeleteHook { kContinues, kOrphans, kBlocks };
+  FailedDeleteHook failed_delete_hook = FailedDeleteHook::kContinues;
 
   // Whether the last wave has to become healthy. Its health is reported in any case.
   enum class Wait { kAlways, kBeforeHooks, kNever };
@@ -25,6 +26,7 @@ struct ToolRules {
   bool reports_health_beyond_wait_for = false;
 
   bool prunes_before_waiting = false;  // otherwise when the run has succeeded
+  bool prunes_blockers = true;         // see blockers.h
   bool requires_server_dry_run = true;
   bool shares_equal_objects = false;  // with the Application that owns them; otherwise the release is refused
   bool keeps_injected_values = true;  // see drop_filled_placeholders()

@@ -32,7 +32,7 @@ def job(name: str, result: str = "Succeeded", notes: Mapping[str, str] | None = 
 
 def deployment(name: str, image: str = "none", notes: Mapping[str, str] | None = None, **spec: Any) -> Object:
     """Without a node, it is healthy only with zero replicas."""
-    pod = {"metadata": {"labels": {"app": name}}, "spec": {"containers": [{"name": "c", "image": image}]}}
+    pod = {"metadata": {"labels": {"app": name}}, "spec": {"tolerations": [{"operator": "Exists"}], "containers": [{"name": "c", "image": image}]}}
     return resource("apps/v1", "Deployment", name, notes, spec={"selector": {"matchLabels": {"app": name}}, "template": pod, **spec})
 
 

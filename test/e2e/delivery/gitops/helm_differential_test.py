@@ -2,7 +2,7 @@
 """A HelmChart and the real Helm, run as k3s runs it, go through the same generated sequences in two namespaces.
 
 After each step they must have the same objects, and the same writes between the same hooks.
-SEED is the first seed and SEQUENCES their number. The generator avoids the differences that docs/gitops/helm.md lists.
+SEED is the first seed and SEQUENCES their number. The generator avoids the differences that docs/gitops lists.
 """
 import collections
 import concurrent.futures
@@ -36,6 +36,8 @@ def generate(seed):
     for version in range(rng.randint(2, 4)):
         action = "upgrade" if version else "install"
         fault = rng.choice([None] * 4 + ["pre-upgrade", "post-upgrade", "immutable"] if version else [None] * 12 + ["pre-install", "post-install"])
+        if fault and action == "install":
+            refuses = None
         objects = [config_map("version", str(version)), config_map("zz-fixed", str(fault == "immutable"), immutable=True)]
         objects += [config_map(name, rng.choice("12"), notes[name]) for name in "abc" if rng.random() < 0.6]
         objects += rng.choice([[], [deployment("d", rng.choice("xy"), notes["d"])], [job("task", "Failed")]])

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """A Job's result stays valid after the Job has been deleted."""
 from applying import config_map, documents, finish_pods, job
-from follower import Follower, git
+from follower import APPS, Follower, git
 from lib import check, done
 
 JOBS = "/apis/batch/v1/namespaces/default/jobs/"
@@ -37,6 +37,14 @@ check(not runs, "and no Job runs again")
 s.becomes("a new Job fails", "RolledBack", s.push({"job.yaml": documents(job("migrate-2", "Failed", FIRST))}))
 s.becomes("and is reverted", "Synced", s.push({"job.yaml": jobs}))
 check(runs == ["migrate-2"], f"the rollback has not repeated the old Jobs: {runs}")
+
+s.becomes("a changed Job has the old name", "Progressing", s.push({"job.yaml": documents(job("migrate", "Pending", FIRST, ttlSecondsAfterFinished=0))}), says="migrate")
+s.patch(APPS + "gitops", {"spec": {"timeout": "1s"}})
+s.becomes("and outlasts the rollback", "RolledBack", says="cannot roll back Job default/migrate")
+s.patch(APPS + "gitops", {"spec": {"timeout": "5m"}})
+s.patch(JOBS + "migrate", {"spec": {"activeDeadlineSeconds": 1}})
+s.until("its TTL still deletes it when it ends", lambda: not s.get(JOBS + "migrate"))
+s.becomes("which completes the rollback", "Synced", s.push({"job.yaml": jobs}))
 
 s.becomes("a Job is running", "Progressing", s.push({"slow.yaml": documents(job("slow", "Pending", ttlSecondsAfterFinished=5))}), says="slow")
 s.until("with a pod", lambda: "slow" in runs)

@@ -2,8 +2,9 @@
 """Renamed objects, fields that controllers take over, and where HelmCharts, Flux and Argo CD differ."""
 from applying import apply_chart, chart_archive, config_map, deployment, documents, finish_pods, helm_chart, job, resource
 from follower import APPS, CORE, DEPLOYMENTS, Follower, git
-from lib import check, done
+from lib import SKERRY, check, done, sh
 
+GUARD = job("guard", "Failed", {"argocd.argoproj.io/hook": "PreDelete"})
 PLACEHOLDER = resource("v1", "Secret", "serving", data={"key": "", "user": "YQ=="})
 
 
@@ -38,19 +39,21 @@ s.must("POST", CORE + "services", service("foreign", 30082))
 s.becomes("somebody else's port is refused", "DryRunFailed", push("own/a", service("b", 30082), old))
 s.becomes("a rename fails in a later wave", "RolledBack", push("own/a", service("b", 30080), old, job("check", "Failed", {"skerry.io/wave": "1"})))
 s.until("the port goes back", lambda: s.get(CORE + "services/a") and not s.get(CORE + "services/b"))
-push("own/a", deployment("new"))
-s.until("a renamed workload that cannot be scheduled replaces the old one", lambda: not s.get(DEPLOYMENTS + "old"))
+s.becomes("a renamed workload finds no node", "Progressing", push("own/a", deployment("new")), says="cannot be scheduled")
+check(s.get(DEPLOYMENTS + "old"), "deleting the old one would not help")
+s.must("POST", "/api/v1/nodes", resource("v1", "Node", "full", status={"allocatable": {"pods": "0"}}))
+s.until("on a full node, the old one is deleted", lambda: not s.get(DEPLOYMENTS + "old"))
 check(s.get(CORE + "services/a"), "other objects are not pruned before it is healthy")
 
 print("a HelmChart follows the rollback of the Application that defines it")
 hooks = [config_map("up", notes=hook("pre-upgrade")), config_map("down", notes=hook("pre-rollback"))]
-good = helm_chart("inner", chart_archive([config_map("inner"), *hooks]))
+good = helm_chart("inner", chart_archive([config_map("inner", "{{ .Release.Revision }}"), *hooks]))
 s.becomes("it is installed", "Synced", push("own/a", good))
 s.becomes("with its chart", "Synced", name="helm-inner")
 push("own/a", helm_chart("inner", chart_archive([config_map("inner", "2"), job("hangs", "Pending", hook("post-upgrade"))])))
 s.until("an upgrade hangs in a hook", lambda: "hangs" in runs)
 s.patch(APPS + "gitops", {"spec": {"timeout": "1s"}})
-s.until("it is rolled back", lambda: s.value("inner") == "1")
+s.until("it is rolled back to the stored objects", lambda: s.value("inner") == "1")
 check(s.value("down") and not s.value("up"), "with its rollback hooks")
 
 print("HelmChart")
@@ -88,15 +91,24 @@ print("Argo CD")
 ARGO = "/apis/argoproj.io/v1alpha1/namespaces/argocd/applications/"
 push("argo/a", config_map("argo"), job("flaky", "Failed", {"argocd.argoproj.io/hook": "PreSync"}), job("alarm", notes={"argocd.argoproj.io/hook": "SyncFail"}))
 s.admin("POST", "/api/v1/namespaces", {"metadata": {"name": "argocd"}})
-s.must("POST", ARGO, resource("argoproj.io/v1alpha1", "Application", "a", spec={
+s.must("POST", ARGO, resource("argoproj.io/v1alpha1", "Application", "a", metadata={"name": "a", "finalizers": ["resources-finalizer.argocd.argoproj.io"]}, spec={
     "project": "default", "destination": {"name": "in-cluster", "namespace": "default"}, "source": {"repoURL": git.url(), "path": "argo"},
     "syncPolicy": {"automated": {}, "retry": {"limit": 2, "backoff": {"duration": "1", "factor": 1}}}}))
 s.until("a failed sync is retried, each time with its SyncFail hook", lambda: runs[-6:] == ["flaky", "alarm"] * 3)
 s.until("and the retries are counted", lambda: s.get(ARGO + "a")["status"]["operationState"].get("retryCount") == 2)
 check("retryAt" not in s.get(APPS + "argo-a")["status"]["progress"] and not s.value("argo"), "up to the limit")
-s.becomes("a correction ends the failure", "Synced", push("argo/a", config_map("argo")), name="argo-a")
+s.becomes("a correction ends the failure", "Synced", push("argo/a", config_map("argo"), config_map("data"), GUARD), name="argo-a")
 s.becomes("Flux shares an equal object with it", "Synced", push("flux/a", config_map("argo")), name="ks.default.a")
 s.becomes("but not a different one", "DryRunFailed", push("flux/a", config_map("argo", "2")), name="ks.default.a", says="belongs to")
 s.patch(ARGO + "a", {"spec": {"syncPolicy": {"retry": {"backoff": {"duration": "soon"}}}}})
 s.until("an invalid backoff is named", lambda: "retry.backoff.duration" in str(s.get(ARGO + "a")["status"]))
+s.patch(ARGO + "a", {"spec": {"syncPolicy": {"retry": None}}})
+s.until("without a policy there are five retries", lambda: s.get(APPS + "argo-a")["spec"]["retry"]["limit"] == 5)
+s.must("DELETE", ARGO + "a")
+s.becomes("a failed PreDelete hook blocks the deletion", "Deleting", name="argo-a", says="skerry gitops sync kube-system/argo-a")
+sh(SKERRY, "gitops", "sync", "kube-system/argo-a", "--data-dir", s.dir + "/data", "--config", s.dir + "/config.yaml", "--timeout", "5s", check=False)
+s.until("a sync runs it again", lambda: runs.count("guard") == 2)
+s.must("DELETE", APPS + "argo-a?propagationPolicy=Orphan")
+s.until("orphaning ends the deletion", lambda: not s.get(ARGO + "a"))
+check(s.value("data"), "and the objects stay")
 done()
