@@ -91,13 +91,23 @@ class HelmCharts final : public client::AddOn, client::Reconciler {
     Json data;
     for (const auto& [key, text] : wanted.secret) data[key] = base64_encode(text);
     if (!data.is_null()) TRY(keep(chart, api::kSecrets, "Secret", wanted.name, "data", data));
-    TRY(keep(chart, sources_gvr(), "Source", wanted.name, "spec", wanted.source, client::is_written_by_tenant(object)));
+    const Json source = TRY(
+        keep(chart, sources_gvr(), "Source", wanted.name, "spec", wanted.source, client::is_written_by_tenant(object)));
     if (wanted.source.contains("supplied")) TRY(supply(chart.ns, spec, wanted));
     Json application = TRY(keep(chart, applications_gvr(), "Application", wanted.name, "spec", wanted.application));
     if (const auto old = client_.get(api::kSecrets, chart.ns, wanted.name);
         data.is_null() && old && belongs_to_chart(**old, chart))
       TRY(client_.remove(api::kSecrets, chart.ns, wanted.name));
+    if (!has_read_source(application, source, api::make_key(chart.ns, wanted.name))) application.erase("status");
     return application;
+  }
+
+  // A new chart changes only the Source, so until then the Application's status is about the previous chart.
+  bool has_read_source(const Json& application, const Json& source, const std::string& key) {
+    if (json::integer(source, {"status", "observedGeneration"}) != json::integer(source, {"metadata", "generation"}))
+      return false;
+    const auto held = sources_.current(key);
+    return !held || held->revision == json::str(application, {"status", "revision"}, held->revision);
   }
 
   Status add_credentials(const std::string& ns, const Json& spec, std::map<std::string, std::string>& out) {
