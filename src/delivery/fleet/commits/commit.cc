@@ -1,5 +1,6 @@
 #include "delivery/fleet/commits/commit.h"
 
+#include "delivery/fleet/layout/fleet_file.h"
 #include "delivery/fleet/protocol/remotes.h"
 #include "delivery/gitops/sources/remote_cache.h"
 #include "delivery/gitops/sources/remote_origin.h"
@@ -10,7 +11,7 @@ namespace {
 using gitops::FetchRequest;
 using gitops::FetchResult;
 
-constexpr char kImagesPart[] = "images";
+constexpr char kImagesPart[] = "images", kResolvedMark[] = "resolved";
 
 bool falls_back_to_sites(const FetchRequest& request, const Origins::Attempt& attempt) {
   const Error& error = attempt.fetched.error();
@@ -27,6 +28,9 @@ Result<std::shared_ptr<Commit>> Commit::open(Services services, const std::strin
   if (!root) return Error(root.error().reason, "the hub does not have the files of " + revision);
   auto commit = std::make_shared<Commit>(services, Draft{revision, root->note, root->files});
   commit->is_saved_ = true;
+  const auto mark = services.store.get(CommitStore::part_name(revision, kResolvedMark));
+  if (!mark && !mark.error().is(Reason::kNotFound)) return mark.error();
+  commit->is_legacy_ = !mark;
   if (services.images == nullptr) return commit;
   const MutexLock lock(commit->mutex_);
   commit->images_ = TRY(stored_images(services.store, revision));
@@ -41,14 +45,15 @@ Status Commit::save() {
 
   for (const auto& entry : parts_) TRY(store(entry.second));
   if (!images_.empty()) TRY(store_images(images_));
+  TRY(services_.store.put(CommitStore::part_name(revision(), kResolvedMark), {}));
   TRY(services_.store.put(revision(), {files(), file()}));
   is_saved_ = true;
   return {};
 }
 
 std::string Commit::key_of(const FetchRequest& request) {
-  const Json access = Json::array(
-      {request.tenant, static_cast<int>(request.fallback), request.interval.count() > 0, request.origin.keys});
+  const Json access = Json::array({request.tenant, request.is_anonymous, static_cast<int>(request.fallback),
+                                   request.interval.count() > 0, request.origin.keys});
   return tree::digest_of(gitops::origin_key(request.origin) + json::dump(access)).substr(0, 32);
 }
 
@@ -58,10 +63,16 @@ std::optional<Commit::Part> Commit::known_part(const std::string& key) const {
   return known == parts_.end() ? std::nullopt : std::optional(known->second);
 }
 
+// It may be any branch or mirror of the fleet's repository.
+Commit::Part Commit::part_with(const FetchRequest& request, source::Snapshot snapshot, bool is_own) const {
+  snapshot.tree = without_site_values(snapshot.tree, file());
+  return {request, FetchResult{std::move(snapshot)}, is_own};
+}
+
 Result<Commit::Part> Commit::load(const std::string& of_revision, const FetchRequest& request) const {
   const CommitStore::Entry entry = TRY(services_.store.get(CommitStore::part_name(of_revision, key_of(request))));
   const Json note = TRY(json::parse_json(entry.note));
-  if (note.contains("own")) return Part{request, FetchResult{source::Snapshot{files()}}, true};
+  if (note.contains("own")) return part_with(request, {files()}, /*is_own=*/true);
   if (note.contains("whyNot")) return Part{request, FetchResult{.why_not = json::str(note, "whyNot")}};
   return Part{request, FetchResult{described_snapshot(note, entry.files)}};
 }
@@ -82,15 +93,15 @@ Result<Commit::Part> Commit::download_again(const FetchRequest& request, const J
   FetchRequest exact = request;
   gitops::select_revision(exact.origin, json::str(description, "revision"));
   const source::Fetched fetched = TRY(services_.origins->fetch(exact, "").fetched);
-  return Part{request, FetchResult{described_snapshot(description, fetched.snapshot.value().tree)}};
+  return part_with(request, described_snapshot(description, fetched.snapshot.value().tree));
 }
 
 Result<Commit::Part> Commit::download(const FetchRequest& request) const {
   if (const auto moved = about_.moved.find(key_of(request)); moved != about_.moved.end())
-    return Part{request, FetchResult{moved->second}};
+    return part_with(request, moved->second);
   if (services_.origins == nullptr) return Error(Reason::kInvalid, "nothing can be fetched here");
-  if (request.tenant.empty() && TRY(services_.origins->is_own(request.origin, files())))
-    return Part{request, FetchResult{source::Snapshot{files()}}, true};
+  if (!request.is_anonymous && TRY(services_.origins->is_own(request.origin, files())))
+    return part_with(request, {files()}, /*is_own=*/true);
 
   const std::string recorded = TRY(services_.store.recorded_version(revision(), key_of(request)));
   if (!recorded.empty()) return download_again(request, TRY(json::parse_json(recorded)));
@@ -100,8 +111,7 @@ Result<Commit::Part> Commit::download(const FetchRequest& request) const {
   if (has_earlier && (!about_.moved.empty() || gitops::names_one_revision(request.origin))) return earlier;
   const Origins::Attempt attempt =
       services_.origins->fetch(request, has_earlier ? earlier->result->files->revision : "");
-  if (attempt.fetched)
-    return attempt.fetched->snapshot ? Part{request, FetchResult{attempt.fetched->snapshot}} : earlier;
+  if (attempt.fetched) return attempt.fetched->snapshot ? part_with(request, *attempt.fetched->snapshot) : earlier;
   if (!falls_back_to_sites(request, attempt)) return attempt.fetched.error();
   if (!has_earlier) return Part{request, FetchResult{.why_not = "the hub cannot: " + attempt.fetched.error().message}};
   // The sites have relied on the hub for it so far, and may have no way to fetch it.
@@ -178,6 +188,12 @@ Result<api::ImagePins> Commit::pin_images(const std::set<std::string>& reference
   }
   const MutexLock lock(mutex_);
   return images_;
+}
+
+bool Commit::has_failures() const {
+  const MutexLock lock(mutex_);
+  return std::ranges::any_of(parts_, [](const auto& entry) { return !entry.second.result; }) ||
+         std::ranges::any_of(asked_images_, [](const auto& entry) { return !entry.second; });
 }
 
 void Commit::forget_failures() {

@@ -37,6 +37,8 @@ class Commit {
   const std::string& revision() const { return about_.revision; }
   const std::string& file() const { return about_.file; }
   const tree::Tree& files() const { return about_.files; }
+  // A version that fetched nothing has stored it. Its bundles stay as they were, so that sites can roll back to them.
+  bool is_legacy() const { return is_legacy_; }
 
   // Blocks the first time. A failure is kept until retry_failures().
   Result<gitops::FetchResult> fetch(const gitops::FetchRequest& request);
@@ -51,6 +53,8 @@ class Commit {
   void forget_failures();  // of a draft that nobody reads
   // Changes when an error that one of these functions has returned no longer holds.
   uint64_t corrections() const { return corrections_; }
+  void note_correction() { ++corrections_; }
+  bool has_failures() const;
 
   // The branches, tags and archives that a cluster would poll.
   struct Followed {
@@ -69,6 +73,7 @@ class Commit {
   static std::string key_of(const gitops::FetchRequest& request);
   std::optional<Part> known_part(const std::string& key) const;
   Result<Part> load(const std::string& revision, const gitops::FetchRequest& request) const;
+  Part part_with(const gitops::FetchRequest& request, source::Snapshot snapshot, bool is_own = false) const;
   Status store(const Part& part) const;
   Result<Part> download_again(const gitops::FetchRequest& request, const Json& description) const;
   Result<Part> download(const gitops::FetchRequest& request) const;
@@ -78,6 +83,7 @@ class Commit {
 
   const Services services_;
   const Draft about_;
+  bool is_legacy_ = false;
   std::atomic<bool> is_saved_{false};
   std::atomic<uint64_t> corrections_{0};
   Mutex fetching_;  // held across the network, and taken before mutex_

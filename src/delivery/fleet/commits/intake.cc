@@ -11,12 +11,10 @@ constexpr seconds kRecheckBroken{600};  // a range may have got a better version
 
 }  // namespace
 
-Intake::Intake(Commit::Services services, CommitReader::Tools tools, std::function<std::vector<SiteProfile>()> sites,
-               std::function<void()> changed)
+Intake::Intake(Commit::Services services, CommitReader::Tools tools, Callbacks hub)
     : services_(services),
       tools_(tools),
-      sites_(std::move(sites)),
-      changed_(std::move(changed)),
+      hub_(std::move(hub)),
       clock_(tools.context->clock),
       executor_(1, clock_, "hub-intake"),
       controller_("hub-intake", *this, executor_) {}
@@ -48,6 +46,11 @@ void Intake::offer(Commit::Draft commit, const std::string& attempt) {
   controller_.enqueue(kIntakeKey);
 }
 
+void Intake::allow_moves(const std::string& revision) {
+  const MutexLock lock(mutex_);
+  if (std::exchange(movable_, revision) != revision) controller_.enqueue(kIntakeKey);
+}
+
 Intake::State Intake::state() const {
   const MutexLock lock(mutex_);
   return state_;
@@ -60,17 +63,19 @@ void Intake::publish(const std::function<void(State&)>& change) {
     change(state_);
     if (state_ == before) return;
   }
-  changed_();
+  hub_.changed();
 }
 
 Result<client::Outcome> Intake::reconcile(const client::Key& /*key*/) {
   std::optional<Commit::Draft> wanted;
   std::shared_ptr<ResolvedCommit> current;
   uint64_t offer = 0;
+  bool may_move = false;
   {
     const MutexLock lock(mutex_);
     current = state_.current;
     offer = offers_;
+    may_move = current && current->commit->revision() == movable_;
     const bool is_current = current &&
                             commit_of_revision(current->commit->revision()) == commit_of_revision(offered_.revision) &&
                             current->commit->file() == offered_.file;
@@ -81,7 +86,7 @@ Result<client::Outcome> Intake::reconcile(const client::Key& /*key*/) {
     }
   }
   const bool polls = !wanted && current;
-  if (polls) wanted = poll(*current->commit);
+  if (polls) wanted = poll(*current->commit, may_move);
   if (wanted) {
     try_to_take(std::move(*wanted), current, offer);
   } else {
@@ -89,10 +94,7 @@ Result<client::Outcome> Intake::reconcile(const client::Key& /*key*/) {
     failed_.reset();
     publish([](State& state) { state.pending = state.failure = ""; });
   }
-  if (current && clock_.mono() >= repair_at_) {
-    if (current->commit->retry_failures()) changed_();
-    repair_at_ = clock_.mono() + kIntakeLook;
-  }
+  if (current && clock_.mono() >= repair_at_) repair(current);
 
   MonoTime next = clock_.mono() + kIntakeLook;
   if (!tried_.empty()) next = std::min(next, retry_at_);
@@ -101,11 +103,19 @@ Result<client::Outcome> Intake::reconcile(const client::Key& /*key*/) {
   return client::Outcome{std::max(std::chrono::ceil<milliseconds>(next - clock_.mono()), milliseconds(1))};
 }
 
+void Intake::repair(const std::shared_ptr<ResolvedCommit>& current) {
+  auto commits = hub_.older_commits();
+  commits.push_back(current);
+  for (const auto& commit : commits)
+    if (commit->repair(clock_.mono())) publish([](State& state) { ++state.repairs; });
+  repair_at_ = clock_.mono() + kIntakeLook;
+}
+
 // Returns the current commit with the further repositories that have changed, if any have.
-std::optional<Commit::Draft> Intake::poll(const Commit& current) {
+std::optional<Commit::Draft> Intake::poll(const Commit& current, bool may_move) {
   Commit::Draft draft{.file = current.file(), .files = current.files()};
   std::string changes = current.revision();
-  std::set<std::string> unreachable;
+  std::set<std::string> unreachable, notes;
   for (const auto& [key, followed] : current.followed()) {
     Poll& poll = polls_.try_emplace(key, Poll{clock_.mono() + followed.request.interval}).first->second;
     if (clock_.mono() >= poll.due) {
@@ -115,14 +125,20 @@ std::optional<Commit::Draft> Intake::poll(const Commit& current) {
       if (fetched && fetched->snapshot) poll.moved = fetched->snapshot;
       if (fetched || poll.failure.empty()) poll.failure = fetched ? "" : fetched.error().message;
     }
+    const std::string name = gitops::describe_origin(followed.request.origin);
     if (!poll.failure.empty())
-      unreachable.insert("cannot poll " + gitops::describe_origin(followed.request.origin) + ": " + poll.failure);
+      (followed.request.fallback == gitops::FetchRequest::Fallback::kAlways ? notes : unreachable)
+          .insert("cannot poll " + name + ": " + poll.failure);
     if (!poll.moved || poll.moved->tree.digest() == followed.snapshot.tree.digest()) continue;
+    if (!may_move) notes.insert(name + " has changed, and waits for this rollout to complete or for the next commit");
     draft.moved[key] = *poll.moved;
     changes += key + poll.moved->revision;
   }
-  publish([&](State& state) { state.unreachable = unreachable; });
-  if (draft.moved.empty()) return std::nullopt;
+  publish([&](State& state) {
+    state.unreachable = unreachable;
+    state.notes = notes;
+  });
+  if (draft.moved.empty() || !may_move) return std::nullopt;
   draft.revision = commit_of_revision(current.revision()) + "-" + tree::digest_of(changes).substr(0, 6);
   return draft;
 }
@@ -163,11 +179,17 @@ Status Intake::check(const std::shared_ptr<ResolvedCommit>& draft, const std::sh
                      uint64_t offer) {
   const auto reader = TRY(CommitReader::make(draft, tools_, CommitReader::Network::kAllowed));
   // Every site would get the whole repository, with the values of all others, in place of its applications.
-  if (reader->layout().is_implied() && current && current->commit->files().has(current->commit->file()))
-    return Error(Reason::kInvalid,
-                 draft->commit->file() + ": the repository has no such file, although " + current->commit->revision() +
-                     " had one; to apply a directory as a single cluster would, name it in the file's `clusters`");
-  return reader->check(sites_(), [&] { return offers_ == offer; });
+  if (reader->layout().is_implied() && current) {
+    const Commit& last = *current->commit;
+    const auto before = Layout::read(last.files(), last.file(),
+                                     {tools_.renderer, fetcher_of(current->commit, CommitReader::Network::kNone)});
+    if (before && !(*before)->is_implied())
+      return Error(Reason::kInvalid, draft->commit->file() + ": the repository has no such file, and " +
+                                         last.revision() +
+                                         " gave each site its own applications; to apply a whole directory at every "
+                                         "site, name it in that file's `clusters`");
+  }
+  return reader->check(hub_.sites(), [&] { return offers_ == offer; });
 }
 
 }  // namespace skerry::fleet

@@ -20,9 +20,13 @@ inline std::string commit_of_revision(const std::string& revision) { return revi
 
 class Intake final : client::Reconciler {
  public:
-  // Both functions are called on its thread. `changed`: state() has news.
-  Intake(Commit::Services services, CommitReader::Tools tools, std::function<std::vector<SiteProfile>()> sites,
-         std::function<void()> changed);
+  // All are called on its thread.
+  struct Callbacks {
+    std::function<std::vector<SiteProfile>()> sites;
+    std::function<std::vector<std::shared_ptr<ResolvedCommit>>()> older_commits;  // that sites may need
+    std::function<void()> changed;                                                // state() has news
+  };
+  Intake(Commit::Services services, CommitReader::Tools tools, Callbacks hub);
   ~Intake() override { stop(); }
   void start();
   void stop();
@@ -32,11 +36,16 @@ class Intake final : client::Reconciler {
   // The newest commit of the repository. When `attempt` changes, one that has failed is tried again at once.
   void offer(Commit::Draft commit, const std::string& attempt);
 
+  // Changes of further repositories are taken only while the current commit has this revision.
+  void allow_moves(const std::string& revision);
+
   struct State {
     std::shared_ptr<ResolvedCommit> current{};  // the last that has passed and is stored; may be null
     std::string pending{};                      // the revision that is being checked, or has failed
     std::string failure{};
     std::set<std::string> unreachable{};  // further repositories, with the cause
+    std::set<std::string> notes{};
+    uint64_t repairs = 0;  // When it changes, the sites are to be rendered again.
 
     bool operator==(const State&) const = default;
   };
@@ -50,7 +59,8 @@ class Intake final : client::Reconciler {
   };
 
   Result<client::Outcome> reconcile(const client::Key& key) override;
-  std::optional<Commit::Draft> poll(const Commit& current);
+  std::optional<Commit::Draft> poll(const Commit& current, bool may_move);
+  void repair(const std::shared_ptr<ResolvedCommit>& current);
   void try_to_take(Commit::Draft draft, const std::shared_ptr<ResolvedCommit>& current, uint64_t offer);
   Status check(const std::shared_ptr<ResolvedCommit>& draft, const std::shared_ptr<ResolvedCommit>& current,
                uint64_t offer);
@@ -58,14 +68,14 @@ class Intake final : client::Reconciler {
 
   const Commit::Services services_;
   const CommitReader::Tools tools_;
-  const std::function<std::vector<SiteProfile>()> sites_;
-  const std::function<void()> changed_;
+  const Callbacks hub_;
   const Clock& clock_;
 
   mutable Mutex mutex_;
   State state_ GUARDED_BY(mutex_);
   Commit::Draft offered_ GUARDED_BY(mutex_);
   std::string attempt_ GUARDED_BY(mutex_);
+  std::string movable_ GUARDED_BY(mutex_);
   std::atomic<uint64_t> offers_{0};  // A check ends when this changes.
 
   // The thread's own.

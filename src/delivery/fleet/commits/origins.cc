@@ -69,7 +69,7 @@ Status HubOrigins::add_credentials(source::Origin& origin) {
 Origins::Attempt HubOrigins::fetch(const gitops::FetchRequest& request, const std::string& known) {
   source::Origin origin = request.origin;
   const bool by_tenant = !request.tenant.empty();
-  if (const Status added = by_tenant ? Status() : add_credentials(origin); !added)
+  if (const Status added = request.is_anonymous ? Status() : add_credentials(origin); !added)
     return {internal_error(added.error().message)};
   return {sources_.fetch_origin(by_tenant ? kNamespaceForTenants : gitops::kAdministratorsNamespace, origin,
                                 {.revision = known}),

@@ -71,6 +71,7 @@ ReferencesPtr ResolvedCommit::keep(const std::string& inputs, References referen
     by_content_.clear();
     trees_.clear();
   }
+  has_failed_ = has_failed_ || !references.unfetched.empty();
   add_remarks(remarks_.undelivered, remarks.undelivered);
   add_remarks(remarks_.notes, remarks.notes);
   if (remarks_.targets.size() < kMostRemarks) remarks_.targets.insert(remarks.targets.begin(), remarks.targets.end());
@@ -85,16 +86,37 @@ ReferencesPtr ResolvedCommit::keep(const std::string& inputs, References referen
   return by_inputs_[inputs] = shared;
 }
 
+bool ResolvedCommit::repair(MonoTime now) {
+  if (commit->has_failures()) return commit->retry_failures();
+  // No download has failed, but a rendering may have lost its process.
+  const MutexLock lock(mutex_);
+  if (now < next_attempt_ || !std::exchange(has_failed_, false)) return false;
+  next_attempt_ = now + seconds(120);
+  commit->note_correction();
+  return true;
+}
+
 Remarks ResolvedCommit::remarks() const {
   const MutexLock lock(mutex_);
   return remarks_;
+}
+
+render::FetchRemote fetcher_of(const std::shared_ptr<Commit>& commit, CommitReader::Network network) {
+  return [commit, network](const render::Remote& remote) -> Result<tree::Tree> {
+    gitops::FetchRequest request;
+    request.origin = TRY(gitops::origin_of_remote(remote));
+    const auto result = network == CommitReader::Network::kAllowed ? commit->fetch(request) : commit->find(request);
+    if (!result) return result.error();
+    return result->files.value().tree;
+  };
 }
 
 CommitReader::CommitReader(std::shared_ptr<ResolvedCommit> resolved, Tools tools)
     : resolved_(std::move(resolved)), corrections_(resolved_->commit->corrections()) {
   if (tools.context == nullptr) return;
   expander_ = std::make_unique<gitops::Expander>(
-      *tools.context, *tools.renderer, [this](const gitops::FetchRequest& request) { return fetch_for_sites(request); },
+      *tools.context, *tools.renderer,
+      [this](const gitops::FetchRequest& request) { return resolved_->commit->fetch(request); },
       [this](const Json& object, gitops::Facts& facts) {
         collect_requirements(object, resolved_->commit->pins_images(), facts);
       });
@@ -105,28 +127,17 @@ CommitReader::~CommitReader() = default;
 Result<std::unique_ptr<CommitReader>> CommitReader::make(std::shared_ptr<ResolvedCommit> resolved, Tools tools,
                                                          Network network) {
   const std::shared_ptr<Commit> commit = resolved->commit;
-  const auto fetch = [commit, network](const render::Remote& remote) -> Result<tree::Tree> {
-    gitops::FetchRequest request;
-    request.origin = TRY(gitops::origin_of_remote(remote));
-    const auto result = network == Network::kAllowed ? commit->fetch(request) : commit->find(request);
-    if (!result) return result.error();
-    return result->files.value().tree;
-  };
   std::unique_ptr<CommitReader> reader(new CommitReader(std::move(resolved), tools));
-  reader->layout_ = TRY(Layout::read(commit->files(), commit->file(), {tools.renderer, fetch}));
+  reader->layout_ = TRY(Layout::read(commit->files(), commit->file(),
+                                     {tools.renderer, fetcher_of(commit, network), commit->is_legacy()}));
   return reader;
-}
-
-Result<gitops::FetchResult> CommitReader::fetch_for_sites(const gitops::FetchRequest& request) {
-  gitops::FetchResult result = TRY(resolved_->commit->fetch(request));
-  if (result.files && result.files->tree.digest() == resolved_->commit->files().digest())
-    result.files->tree = layout_->repository();
-  return result;
 }
 
 bool CommitReader::is_expanded(const SiteProfile& site, const Assignment& assignment) const {
   if (!expander_) return false;
-  return assignment.lacks_remote || (takes_remotes(site) && (assignment.refers || resolved_->commit->pins_images()));
+  if (assignment.lacks_remote || assignment.is_repository) return true;
+  const Commit& commit = *resolved_->commit;
+  return takes_remotes(site) && !commit.is_legacy() && (assignment.refers || commit.pins_images());
 }
 
 std::string CommitReader::inputs_of(const SiteProfile& site, const std::vector<Assignment>& assignments) const {

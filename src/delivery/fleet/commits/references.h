@@ -38,12 +38,16 @@ class ResolvedCommit {
   ReferencesPtr find(const std::string& inputs);  // null: not known
   ReferencesPtr keep(const std::string& inputs, References references, const Remarks& remarks);
   Remarks remarks() const;
+  // Blocks. Returns whether the sites for which something has failed are worth another attempt.
+  bool repair(MonoTime now);
 
   const std::shared_ptr<Commit> commit;
 
  private:
   mutable Mutex mutex_;
   uint64_t corrections_ GUARDED_BY(mutex_) = 0;
+  bool has_failed_ GUARDED_BY(mutex_) = false;
+  MonoTime next_attempt_ GUARDED_BY(mutex_){};
   std::map<std::string, ReferencesPtr> by_inputs_ GUARDED_BY(mutex_), by_content_ GUARDED_BY(mutex_);
   std::map<tree::Digest, tree::Tree> trees_ GUARDED_BY(mutex_);  // one listing in memory for all that have it
   Remarks remarks_ GUARDED_BY(mutex_);
@@ -79,12 +83,14 @@ class CommitReader {
   std::string inputs_of(const SiteProfile& site, const std::vector<Assignment>& assignments) const;
   Result<References> find_references(const SiteProfile& site, const std::vector<Assignment>& assignments,
                                      Remarks& remarks);
-  Result<gitops::FetchResult> fetch_for_sites(const gitops::FetchRequest& request);
 
   const std::shared_ptr<ResolvedCommit> resolved_;
   const uint64_t corrections_;
   std::unique_ptr<Layout> layout_;
   std::unique_ptr<gitops::Expander> expander_;
 };
+
+// For a Layout of that commit.
+render::FetchRemote fetcher_of(const std::shared_ptr<Commit>& commit, CommitReader::Network network);
 
 }  // namespace skerry::fleet

@@ -29,6 +29,12 @@ ImageMirror* image_mirror_among(const HubFeatures& features) {
   return nullptr;
 }
 
+// A push to a further repository must neither restart a running rollout nor bring back a commit that was stopped.
+bool may_take_further_commits(const WaveState& state) {
+  return state.phase != WavePhase::kProgressing &&
+         commit_of_revision(state.revision) == commit_of_revision(state.complete_revision);
+}
+
 bool differs_beyond_status(const api::ObjectPtr& before, const api::ObjectPtr& after) {
   return !before || !after || before->meta().uid != after->meta().uid ||
          before->meta().generation != after->meta().generation || before->meta().labels != after->meta().labels;
@@ -73,8 +79,9 @@ class RunningHub final : public Hub, client::Reconciler {
             [this] { plan_soon(); }, [this] { planner_.enqueue(kQueuedRenderings); }),
         events_(context.client, context.executor, "skerry-hub"),
         planner_("fleet", *this, planning_),
-        intake_(
-            services_, tools_, [this] { return profiles(); }, [this] { planner_.enqueue(kFleetName); }),
+        intake_(services_, tools_,
+                {[this] { return profiles(); }, [this] { return older_commits(); },
+                 [this] { planner_.enqueue(kFleetName); }}),
         door_(context, keyring_, options_, features_, [this](const VisitPtr& visit, std::vector<Frame> frames) {
           post([this, visit, frames = std::move(frames)] {
             roster_.hear(visit, frames);
@@ -113,6 +120,10 @@ class RunningHub final : public Hub, client::Reconciler {
   Status offer_commit(const Json& fleet);
   Status follow_intake();
   std::vector<SiteProfile> profiles() const;
+  std::vector<std::shared_ptr<ResolvedCommit>> older_commits() const {
+    const std::lock_guard lock(lock_);
+    return publisher_.older();
+  }
   Result<DeliveryReport> delivery_report(const std::vector<const SiteRecord*>& sites);
   std::string trouble(const Json& fleet) const;
   bool offer_to_newcomer(Roster::Entry& site, const WaveState& state);
@@ -146,9 +157,8 @@ class RunningHub final : public Hub, client::Reconciler {
   Roster roster_;
   bool made_fleet_ = false, plan_is_due_ = false;
   bool has_planned_ = false;
-  Intake::State taken_;       // `current` is the roster's commit
-  uint64_t corrections_ = 0;  // of that commit
-  std::string not_taken_;     // why the Source has no commit to offer
+  Intake::State taken_;    // `current` is the roster's commit
+  std::string not_taken_;  // why the Source has no commit to offer
 
   client::EventRecorder events_;
   client::Controller planner_;
@@ -343,9 +353,8 @@ Status RunningHub::follow_intake() {
   const Intake::State before = std::exchange(taken_, intake_.state());
   if (!taken_.current) return {};
   const Commit& commit = *taken_.current->commit;
-  const uint64_t corrections = commit.corrections();
-  const bool is_corrected = std::exchange(corrections_, corrections) != corrections;
-  if (taken_.current == before.current && roster_.revision() == commit.revision() && !is_corrected) return {};
+  if (taken_.current == before.current && roster_.revision() == commit.revision() && taken_.repairs == before.repairs)
+    return {};
   publisher_.add(taken_.current);
   return roster_.follow(commit.revision());
 }
@@ -360,6 +369,7 @@ std::vector<SiteProfile> RunningHub::profiles() const {
 
 Result<DeliveryReport> RunningHub::delivery_report(const std::vector<const SiteRecord*>& sites) {
   Remarks remarks = taken_.current->remarks();
+  remarks.notes.insert(taken_.notes.begin(), taken_.notes.end());
   if (!taken_.pending.empty() && taken_.failure.empty())
     remarks.notes.insert("fetching what " + taken_.pending + " refers to");
   std::vector<Target> targets = TRY(publisher_.targets(roster_.revision()));
@@ -425,6 +435,7 @@ Result<client::Outcome> RunningHub::roll_out(const api::Object& object, const Js
   }
   WavePlan plan =
       plan_waves(roster_.policy(), state, roster_.revision(), sites, json::boolean(fleet, {"spec", "paused"}), now);
+  intake_.allow_moves(may_take_further_commits(plan.state) ? plan.state.revision : "");
   const DeliveryReport delivery = TRY(delivery_report(all));
   TRY(write_status(object, json::find(fleet, "status"),
                    with_doubts(fleet_status(fleet, plan, all, trouble(fleet), delivery), doubts())));

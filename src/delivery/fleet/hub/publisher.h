@@ -28,6 +28,7 @@ class Publisher {
   // The newest commit, which is saved. Also after a correction of it.
   void add(std::shared_ptr<ResolvedCommit> commit);
   Result<std::shared_ptr<ResolvedCommit>> open(const std::string& revision);
+  std::vector<std::shared_ptr<ResolvedCommit>> older() const { return {older_.begin(), older_.end()}; }
   Status keep_only(const std::set<std::string>& revisions);
   // Ends the processes that render. On the thread that calls add().
   void rest();

@@ -9,6 +9,7 @@
 #include "lib/base/similar.h"
 #include "lib/base/strings.h"
 #include "lib/json/yaml.h"
+#include "lib/tree/mount.h"
 
 namespace skerry::fleet {
 namespace {
@@ -311,6 +312,16 @@ Result<FleetFile> FleetFile::parse(const std::string& name, std::string_view tex
   check_dependencies(file.applications, mistakes);
   if (!mistakes.empty()) return wrong(join(mistakes, "; "));
   return file;
+}
+
+tree::Tree without_site_values(const tree::Tree& files, const std::string& path) {
+  const auto documents = json::parse_yaml_stream(files.read(path).value_or(""));
+  if (!documents || documents->empty()) return files;
+  const Json& top = documents->front();
+  if (!top.contains("applications") && !top.contains("clusters")) return files;
+  const std::string own = files.find(path)->path, directory = clean_path("./" + json::str(top, "siteValues")) + "/";
+  return tree::filter(files,
+                      [&](const tree::File& file) { return file.path != own && !file.path.starts_with(directory); });
 }
 
 }  // namespace skerry::fleet

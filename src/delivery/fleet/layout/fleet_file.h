@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "delivery/fleet/waves/policy.h"
+#include "lib/tree/tree.h"
 
 namespace skerry::fleet {
 
@@ -32,5 +33,8 @@ struct FleetFile {
   std::vector<Application> applications{};  // by name; of several with one name a site gets the first that is for it
   RolloutPolicy rollout{};
 };
+
+// The files without the fleet file at `path` and its siteValues, if they have such a file.
+tree::Tree without_site_values(const tree::Tree& files, const std::string& path);
 
 }  // namespace skerry::fleet

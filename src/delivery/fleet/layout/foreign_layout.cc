@@ -194,7 +194,8 @@ Result<std::unique_ptr<Layout>> read_foreign_layout(const tree::Tree& commit, co
   if (!read && used.has_failed) return Error(Reason::kServiceUnavailable, read.error().message);
   // A single cluster reads more layouts. If it cannot read this one either, the expansion reports that.
   if (!read && !read.error().is(Reason::kInvalid)) return read.error();
-  if (!read || std::ranges::none_of(read->objects, addresses_other_clusters)) return nullptr;
+  if (!read || std::ranges::none_of(read->objects, tools.is_legacy ? is_of_argo_cd : addresses_other_clusters))
+    return nullptr;
   render::Rendered& rendered = *read;
   std::vector<Target> targets;
   std::vector<RenderedObjectPtr> objects;

@@ -9,7 +9,6 @@
 #include "delivery/render/composition.h"
 #include "delivery/render/variables.h"
 #include "lib/base/strings.h"
-#include "lib/tree/mount.h"
 
 namespace skerry::fleet {
 namespace {
@@ -95,8 +94,7 @@ class CommitLayout final : public Layout {
   }
 
   tree::Tree repository() override {
-    if (!repository_)
-      repository_ = tree::filter(commit_, [&](const tree::File& file) { return !has_values_of_sites(file.path); });
+    if (!repository_) repository_ = without_site_values(commit_, file_name_);
     return *repository_;
   }
 
@@ -113,8 +111,9 @@ class CommitLayout final : public Layout {
       if (application.is_cluster && !takes_remotes(site))
         return Error(Reason::kInvalid, "this site's version cannot receive a whole repository: upgrade it");
       const auto made_of = variant(i);
-      const bool refers = application.is_cluster || (made_of->material && made_of->material->refers);
-      out.push_back({application.name, inputs_of(*made_of, site), refers, made_of->lacks_remote});
+      const bool refers = made_of->material && made_of->material->refers;
+      out.push_back(
+          {application.name, inputs_of(*made_of, site), refers, made_of->lacks_remote, application.is_cluster});
     }
     return out;
   }
@@ -216,13 +215,9 @@ class CommitLayout final : public Layout {
     return material;
   }
 
-  bool has_values_of_sites(const std::string& path) const {
-    return path == file_name_ || (!file_.site_values.empty() && may_name(file_.site_values, path));
-  }
-
   // Of a file in a chart's folder: people keep their sites' values there.
   bool is_for_others(const std::string& path, const render::Recipe& recipe) const {
-    if (has_values_of_sites(path)) return true;
+    if (path == file_name_ || (!file_.site_values.empty() && may_name(file_.site_values, path))) return true;
     if (std::ranges::none_of(values_files_, [&](const std::string& pattern) { return may_name(pattern, path); }))
       return false;
     return path != clean_path("./" + recipe.path + "/Chart.yaml") &&

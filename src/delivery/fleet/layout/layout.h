@@ -21,8 +21,9 @@ struct Assignment {
   // A digest of all that its package is made of: where that is the same, for whichever site and commit, so is the
   // package (or the error), and nobody need ask for it again.
   std::string inputs{};
-  bool refers = false;        // It may refer to charts or repositories, or have a BackupSchedule.
-  bool lacks_remote = false;  // Its package fails because a dependency or base cannot be fetched.
+  bool refers = false;         // It may refer to charts or repositories, or have a BackupSchedule.
+  bool lacks_remote = false;   // Its package fails because a dependency or base cannot be fetched.
+  bool is_repository = false;  // as in Package
 };
 
 // Something in the commit that is only for some sites: those of a selector, or else the one with a name.

@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include "delivery/fleet/layout/fleet_file.h"
 #include "delivery/render/render.h"
 #include "lib/tree/tree.h"
 
@@ -115,6 +116,14 @@ TEST_CASE("layout: what SOPS has encrypted travels as it is, to its site alone")
   files["fleet.yaml"] = "applications: [{name: a, path: 's/${site.labels.of}', decryption: {secretName: age}}]";
   CHECK(layout_of(files)->package({"x", {{"of", ""}}}, "a").error().message.find("cannot be part") !=
         std::string::npos);
+}
+
+TEST_CASE("layout: no branch of the fleet's repository reaches a site with the values of others") {
+  Files files{{"fleet.yaml", "{clusters: [], siteValues: ./s/}"}, {"s/oslo.yaml", "pin: 1"}, {"shop/a.yaml", ""}};
+  CHECK(without_site_values(tree::Tree::of(files), "fleet.yaml").listing() ==
+        tree::Tree::of({{"shop/a.yaml", ""}}).listing());
+  files["fleet.yaml"] = "defaultNamespace: of-rancher-fleet";
+  CHECK(without_site_values(tree::Tree::of(files), "fleet.yaml").files().size() == 3);
 }
 
 }  // namespace skerry::fleet::layout_test

@@ -21,15 +21,20 @@ struct UsedRemotes {
 class LayoutTools {
  public:
   // Without a renderer, for unit tests, it renders in this process. The renderer outlives it.
-  LayoutTools(const render::Renderer* renderer = nullptr, render::FetchRemote fetch = {})
-      : renderer_(renderer), session_(renderer != nullptr ? renderer->session() : nullptr), fetch_(std::move(fetch)) {}
-  LayoutTools(const LayoutTools& other) : LayoutTools(other.renderer_, other.fetch_) {}
+  LayoutTools(const render::Renderer* renderer = nullptr, render::FetchRemote fetch = {}, bool is_legacy = false)
+      : is_legacy(is_legacy),
+        renderer_(renderer),
+        session_(renderer != nullptr ? renderer->session() : nullptr),
+        fetch_(std::move(fetch)) {}
+  LayoutTools(const LayoutTools& other) : LayoutTools(other.renderer_, other.fetch_, other.is_legacy) {}
 
   // Files of SOPS stay encrypted.
   Result<render::Rendered> render(const tree::Tree& files, const render::Recipe& recipe, render::Cluster cluster,
                                   UsedRemotes& used) const;
   // Ends the process that is kept between renderings.
   void rest() const;
+
+  const bool is_legacy;  // The commit was rolled out by a version that sent no whole repositories.
 
  private:
   const render::Renderer* const renderer_;

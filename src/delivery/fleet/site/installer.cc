@@ -61,13 +61,13 @@ Result<std::vector<std::string>> Installer::installed() {
 
 Status Installer::pin_remotes(const tree::Tree& whole, const std::string& revision,
                               const std::function<tree::Tree()>& former, bool is_rollback) {
-  if (const std::string bundle = whole.digest() + (is_rollback ? "<" : ""); bundle != pinned_) {
+  if (const std::string bundle = whole.digest() + (is_rollback ? "<" : "") + (former ? "+" : ""); bundle != pinned_) {
     const BundleRemotes remotes = TRY(BundleRemotes::from_entries(whole.subtree(kRemotes)));
     requirements_ = remotes.requirements;
     TRY(install_requirements(client_, Requirements::from_json(requirements_)));
     // A hub that sends no pins, such as an older one, leaves all fetching to the site.
     std::vector<gitops::Pin> pins;
-    if (!remotes.pins.empty())
+    if (former && !remotes.pins.empty())
       pins = BundleRemotes::from_entries(former().subtree(kRemotes)).value_or(BundleRemotes()).pins;
     std::erase_if(pins, [](const gitops::Pin& pin) { return !pin.files; });
     repositories_.clear();
@@ -81,7 +81,8 @@ Status Installer::pin_remotes(const tree::Tree& whole, const std::string& revisi
     for (gitops::Pin& pin : pins)
       if (pin.files && pin.files->revision.empty())
         pin.files->revision = revision + package_mark(pin.files->tree.digest());
-    sources_.hub_link().set_pins(pins, is_rollback);
+    sources_.hub_link().set_pins(pins, is_rollback, /*has_arrived=*/!former);
+    sources_.hub_link().end_loading();
     pinned_ = bundle;
     return {};
   }

@@ -21,7 +21,8 @@ class Installer {
   }
 
   Result<std::vector<std::string>> installed();
-  // Gives the Sources the files that the hub has fetched. Those of `former` stay for Applications that roll back.
+  // Gives the Sources the files that the hub has fetched. Those of `former` stay for Applications that roll back; it is
+  // null once the bundle has been healthy.
   Status pin_remotes(const tree::Tree& whole, const std::string& revision, const std::function<tree::Tree()>& former,
                      bool is_rollback);
   // After that, it makes what is missing or changed and removes what is left over. Returns the state of each

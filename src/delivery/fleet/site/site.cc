@@ -58,6 +58,7 @@ class RunningSite final : public client::AddOn, client::Reconciler {
   RunningSite(client::AddOnContext& context, gitops::Sources& sources, SiteOptions options)
       : client_(context.client),
         clock_(context.clock),
+        hub_link_(sources.hub_link()),
         options_(std::move(options)),
         store_(context.server_dir + "/site/trees"),
         installer_(client_, sources),
@@ -114,6 +115,7 @@ class RunningSite final : public client::AddOn, client::Reconciler {
 
   client::Client& client_;
   const Clock& clock_;
+  gitops::HubLink& hub_link_;
   const SiteOptions options_;
   tree::Store store_;
   Mutex roots_;                             // held while they change
@@ -124,6 +126,7 @@ class RunningSite final : public client::AddOn, client::Reconciler {
   // The reconciler's.
   Installer installer_;
   Descendants descendants_;
+  std::string arrived_;  // the taken tree, once it has been healthy
   std::vector<InstalledApplication> applications_;
   Json delivery_;  // the fields of the report that the last installation has set
   std::optional<int64_t> handled_attempt_;
@@ -166,6 +169,7 @@ client::Outcome RunningSite::install() {
   const Delay hold = said ? own_hold(json::find((*said)->json(), "data"), clock_.now()) : Delay();
   const Result<Delay> delay = take_next(hold);
   const Result<Json> running = run_taken();
+  hub_link_.end_loading();
 
   delivery_ = running ? *running : Json::object();
   delivery_["held"] = hold.why;
@@ -221,12 +225,16 @@ Result<Json> RunningSite::run_taken() {
   if (!taken) return Json::object();
   const Order order = order_in(taken);
   const tree::Tree whole = TRY(store_.load(taken->digest));
-  const auto former = [&] {
+  if (arrived_ != order.tree) arrived_.clear();
+  const std::function<tree::Tree()> former = [&] {
     return store_.load(store_.root(kFormerTree).value_or(tree::Store::Root()).digest).value_or(tree::Tree());
   };
-  TRY(installer_.pin_remotes(whole, order.revision, former, order.returns && has_run_before(*taken)));
+  TRY(installer_.pin_remotes(whole, order.revision, arrived_.empty() ? former : nullptr,
+                             order.returns && has_run_before(*taken)));
   applications_ = TRY(installer_.install(whole, order.revision));
   TRY(descendants_.add_to(applications_, order.tree));
+  if (std::ranges::all_of(applications_, [](const InstalledApplication& one) { return one.state == kSiteHealthy; }))
+    arrived_ = order.tree;
   Json report;
   report["tree"] = order.tree;
   report["revision"] = order.revision;

@@ -114,8 +114,7 @@ std::string Inputs::text(const tree::Tree& files, const std::vector<std::string>
   const bool moved = recipe.flux.contains("copy") || recipe.flux.contains("cluster");
   std::string out = text() + files.subtree(moved ? "" : recipe.path).digest();
   for (const tree::File& file : files.files())
-    if ((!recipe.flux.is_null() && file.path.ends_with(".sourceignore")) || file.path == kRemoteVersionsFile)
-      out += file.path + file.digest;
+    if (!recipe.flux.is_null() && file.path.ends_with(".sourceignore")) out += file.path + file.digest;
   for (const std::string& path : read) out += files.has(path) ? files.find(path)->digest : "-";
   // A chart elsewhere in the tree is a dependency, which may have gained a file.
   const std::string own = clean_path("./" + recipe.path);
@@ -148,6 +147,12 @@ Result<Release> Inputs::render(const render::Renderer& renderer, const tree::Tre
     saw_secrets = saw_secrets || kind == "Secret";
     return account.lookup({api_version, kind, ns, name}, renderer.limits().weight);
   };
+  bool has_fetched = false;
+  if (cluster.fetch)
+    cluster.fetch = [&, fetch = cluster.fetch](const render::Remote& remote) {
+      has_fetched = true;
+      return fetch(remote);
+    };
   auto rendered = renderer.render(files, recipe, cluster, secret_values);
   if (!rendered) return rendered.error();
   if (rendered->objects.size() > kMostObjectsOfRelease)
@@ -157,6 +162,7 @@ Result<Release> Inputs::render(const render::Renderer& renderer, const tree::Tre
     TRY(enforce_project(project, rendered->objects, catalog));
   Release release = TRY(Release::of(std::move(rendered->objects)));
   release.files = std::move(rendered->files);
+  if (has_fetched) release.files.emplace_back(kRemoteVersionsFile);
   release.secretive = saw_secrets || rendered->has_encrypted;
   release.looked_up = looked_up;
   release.kustomizes_charts = !rendered->release.is_object() && release.has_chart_files();

@@ -72,7 +72,8 @@ ExpandedSources::Entry& ExpandedSources::resolve(const std::string& key, bool is
 Result<FetchResult> ExpandedSources::fetch_remote(const std::string& key, source::Origin origin) {
   const Json& source = source_object(key);
   const Status added = add_remote_credentials(cluster_, source, origin);
-  return fetch(source, {.origin = std::move(origin)}, !added);
+  const bool is_permitted = TRY(projects_permit(cluster_, source, origin.url));
+  return fetch(source, {.origin = std::move(origin), .is_anonymous = !is_permitted}, !added);
 }
 
 Result<FetchResult> ExpandedSources::fetch(const Json& source, FetchRequest request, bool lacks_credentials) {
@@ -92,6 +93,7 @@ Result<FetchResult> ExpandedSources::fetch(const Json& source, FetchRequest requ
   const bool is_of_argo_cd = id.name.starts_with("argo-") && origin.credentials.empty();
   if (id.ns != kAdministratorsNamespace || client::is_written_by_tenant(source)) {
     request.tenant = id.ns;
+    request.is_anonymous = true;
     request.fallback = FetchRequest::Fallback::kAlways;  // A tenant must not stop the commits of a fleet.
   } else if (lacks_credentials || is_of_argo_cd) {
     request.fallback = std::max(request.fallback, FetchRequest::Fallback::kWithoutCredentials);

@@ -52,6 +52,12 @@ TEST_CASE("hub link: a pin is for one Source and one origin") {
   CHECK_FALSE(link.holds_back("kube-system/own", one));
   CHECK(link.rolls_back("kube-system/own"));
   CHECK_FALSE(link.rolls_back("team/a"));
+
+  const source::Origin branch{.url = "https://git.example.com/team.git", .ref = "main"};
+  CHECK(link.holds_back("kube-system/forgotten", branch));
+  link.set_pins({{"kube-system/a", origin_key(one), source::Snapshot()}}, false, /*has_arrived=*/true);
+  CHECK_FALSE(link.holds_back("kube-system/forgotten", branch));
+  CHECK(link.holds_back("kube-system/forgotten", one));
 }
 
 }  // namespace skerry::gitops::expansion_test

@@ -13,8 +13,9 @@ struct FetchRequest {
   // When a failure leaves the origin to the sites, and does not stop the commit.
   enum class Fallback { kNever, kWithoutCredentials, kAlways };
 
-  source::Origin origin{};  // with the credentials that the repository has in plain text
-  std::string tenant{};     // the namespace of the tenant who chose it, who gets none of the hub's credentials
+  source::Origin origin{};    // with the credentials that the repository has in plain text
+  std::string tenant{};       // the namespace of the tenant who chose it
+  bool is_anonymous = false;  // It gets none of the hub's credentials, nor the hub's own repository.
   Fallback fallback = Fallback::kNever;
   milliseconds interval{0};  // how often a cluster would poll it; zero for a remote that a file names
 };

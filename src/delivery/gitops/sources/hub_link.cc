@@ -18,15 +18,17 @@ std::string origin_key(const source::Origin& origin) {
 void HubLink::expect_pins() {
   const MutexLock lock(mutex_);
   hub_fetches_ = true;
+  is_loading_ = true;
 }
 
-void HubLink::set_pins(const std::vector<Pin>& pins, bool is_rollback) {
+void HubLink::set_pins(const std::vector<Pin>& pins, bool is_rollback, bool has_arrived) {
   {
     const MutexLock lock(mutex_);
     pins_.clear();
     for (const Pin& pin : pins) pins_[pin.source][pin.origin] = pin.files;
     hub_fetches_ = std::ranges::any_of(pins, [](const Pin& pin) { return pin.files.has_value(); });
     is_rollback_ = is_rollback;
+    has_arrived_ = has_arrived;
   }
   changed_();
 }
@@ -41,6 +43,8 @@ std::optional<source::Snapshot> HubLink::pinned(const std::string& source, const
 
 bool HubLink::holds_back(const std::string& source, const source::Origin& origin) const {
   const MutexLock lock(mutex_);
+  // It stays although the hub no longer knows it. A range keeps its version, but a branch must be followed.
+  if (has_arrived_ && origin.kind != source::Origin::Kind::kChart && origin.semver.empty()) return false;
   const auto of_source = pins_.find(source);
   if (of_source == pins_.end()) return hub_fetches_;
   return hub_fetches_ && !of_source->second.contains("") && !of_source->second.contains(origin_key(origin));

@@ -5,6 +5,7 @@
 // private repository by naming its URL.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <map>
 #include <optional>
@@ -38,10 +39,12 @@ class HubLink {
  public:
   explicit HubLink(std::function<void()> changed) : changed_(std::move(changed)) {}
 
-  // This server is a site, whose bundle is not known before set_pins().
+  // This server is a site. It has not looked at its bundle while is_loading().
   void expect_pins();
-  // Of two pins for the same Source and origin, the later counts.
-  void set_pins(const std::vector<Pin>& pins, bool is_rollback);
+  void end_loading() { is_loading_ = false; }
+  bool is_loading() const { return is_loading_; }
+  // Of two pins for the same Source and origin, the later counts. `has_arrived`: the bundle runs and is healthy.
+  void set_pins(const std::vector<Pin>& pins, bool is_rollback, bool has_arrived = false);
 
   std::optional<source::Snapshot> pinned(const std::string& source, const source::Origin& origin) const;
   // Whether a Source that got its files from the hub, and has no pin now, must not fetch them by itself.
@@ -55,10 +58,12 @@ class HubLink {
   using ByOrigin = std::map<std::string, std::optional<source::Snapshot>>;
 
   const std::function<void()> changed_;
+  std::atomic<bool> is_loading_{false};
   mutable Mutex mutex_;
   std::map<std::string, ByOrigin> pins_ GUARDED_BY(mutex_);
   bool hub_fetches_ GUARDED_BY(mutex_) = false;
   bool is_rollback_ GUARDED_BY(mutex_) = false;
+  bool has_arrived_ GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace skerry::gitops

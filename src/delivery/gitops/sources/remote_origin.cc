@@ -39,6 +39,8 @@ Status use_access_of_flux(client::Client& client, const std::string& ns, const J
   return {};
 }
 
+}  // namespace
+
 // Applications of all AppProjects are in one namespace, with the Sources and credentials of all.
 Result<bool> projects_permit(client::Client& client, const Json& source, const std::string& url) {
   const ObjectId id = ObjectId::of(source);
@@ -54,8 +56,6 @@ Result<bool> projects_permit(client::Client& client, const Json& source, const s
   }
   return true;
 }
-
-}  // namespace
 
 Result<source::Origin> origin_of_remote(const render::Remote& remote) {
   using Kind = source::Origin::Kind;

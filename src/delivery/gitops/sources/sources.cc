@@ -208,6 +208,7 @@ class Sources::Impl final : public client::Reconciler {
   Result<tree::Tree> fetch_remote(const std::string& key, const render::Remote& remote) {
     Json object = TRY(get(key));
     source::Origin origin = TRY(origin_of_remote(remote));
+    if (hub_link.is_loading()) return Error(Reason::kServiceUnavailable, "the site has not read its bundle yet");
     if (const auto pin = hub_link.pinned(key, origin)) return pin->tree;
     const bool is_own = json::str(object, {"metadata", "namespace"}) == kNamespaceOfOwnSources;
     RemoteCache cache(store_, clock_, key, json::str(object, {"metadata", "uid"}),
