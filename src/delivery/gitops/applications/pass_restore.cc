@@ -52,20 +52,25 @@ void pin_unknown_job_templates(RestoredRelease& restored, const Release& release
         job->second = job_template_digest(item);
 }
 
-// An Application that was renamed since the backup finds its former name on the restored claims and Secrets.
+// An Application that was renamed since the backup is recognized by its workloads, claims and Secrets. The former
+// record stays unadopted, because an Application of that name may still come, with the rest of the objects.
 Result<RestoredRelease> find_restored_release(client::Client& client, Account& account, const std::string& key,
                                               const Release& release) {
   const RestoredRelease own = TRY(RestoredRelease::read(client, key));
   if (!own.by_namespace.empty()) return own;
-  for (const Release::Item& item : release.items) {
-    if (!item.id.is("", "PersistentVolumeClaim") && !item.id.is("", "Secret")) continue;
-    const std::string former = annotation_in(account.get(item.id).value_or(Json()), kApplicationMark);
-    if (api::split_key(former).first != api::split_key(key).first) continue;
-    RestoredRelease inherited = TRY(RestoredRelease::read(client, former));
-    if (inherited.by_namespace.empty() || !inherited.adopter.empty()) continue;
-    inherited.application = key;
-    TRY(inherited.write(client));
-    return inherited;
+  std::vector<RestoredRelease> others = TRY(RestoredRelease::list(client));
+  for (RestoredRelease& former : others) {
+    if (!former.adopter.empty() || api::split_key(former.application).first != api::split_key(key).first) continue;
+    const SavedRelease saved = former.merged();
+    const auto was_its = [&](const Release::Item& item) {
+      if (!item.id.is("", "PersistentVolumeClaim") && !item.id.is("", "Secret"))
+        return saved.workloads.contains(item.id.key());
+      return annotation_in(account.get(item.id).value_or(Json()), kApplicationMark) == former.application;
+    };
+    if (std::ranges::none_of(release.items, was_its)) continue;
+    former.application = key;
+    TRY(former.write(client));
+    return former;
   }
   return own;
 }
@@ -133,11 +138,16 @@ Result<Health> ApplicationPass::continue_restored_release() {
       TRY(find_restored_release(shared_.context.client, account_, api::make_key(self_.ns, self_.name), *current_));
   const bool is_restored = restored.is_for(self_.uid);
   const Health rendering = waiting_for_restore("it has to be rendered with what was restored");
-  const bool has_own_schedule = steps_before_restore(*current_) > 1;
-  const bool is_stale =
-      is_restored ? json::str(current_->provenance, "restored") != restored.digest()
-                  : has_own_schedule && current_->looked_up && !std::exchange(memory_.rendered_after_restore, true);
-  if (is_stale) {
+  if (current_->looked_up && (is_restored || steps_before_restore(*current_) > 1)) {
+    // It may have looked for its Secrets before they were restored.
+    const bool renders_again = !std::exchange(memory_.rendered_after_restore, true);
+    if (renders_again) {
+      memory_.rendered_for = record_.inputs = "";
+      again_in(milliseconds(1));
+    }
+    if (renders_again || !latest_ || record_.latest != record_.current) return rendering;
+  }
+  if (is_restored && json::str(current_->provenance, "restored") != restored.digest()) {
     // Without a latest release there is an obstacle, and its end causes a pass.
     if (!latest_) return rendering;
     const bool is_rendered = json::str(latest_->provenance, "restored") == restored.digest();
@@ -170,6 +180,10 @@ Result<Health> ApplicationPass::continue_restored_release() {
 
 // A Job without a TTL would still exist on the replaced machine, so later upgrades do not create it either.
 Result<bool> ApplicationPass::has_completed_before_restore(const Release::Item& job, bool has_ttl) {
+  if (record_.occasion == "restore" && record_.healthy.empty() && !current_->provenance.contains("restored")) {
+    record_.jobs.set(shared_.releases.digest(job.text), Health());  // A rollback has brought the Application back.
+    return true;
+  }
   if (has_ttl && !record_.healthy.empty()) return false;
   const RestoredRelease restored =
       TRY(RestoredRelease::read(shared_.context.client, api::make_key(self_.ns, self_.name)));

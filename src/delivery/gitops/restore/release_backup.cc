@@ -16,6 +16,13 @@ bool has_been_healthy(const Json& application) {
   return !json::str(application, {"status", "progress", "healthy"}).empty();
 }
 
+// Whether a first installation has got past its pre-install hooks, and so may have data.
+bool has_created_state(const Json& application) {
+  return std::ranges::any_of(json::list_of(json::find(application, "status"), "objects"), [](const Json& entry) {
+    return has_backed_up_state(ObjectId::from_entry(entry)) && json::str(entry, "health") != "Missing";
+  });
+}
+
 void describe_saved_release(SavedRelease& saved, const Record& record, const Release& release, const std::string& ns,
                             const ReleaseStore& releases) {
   saved.may_generate_secrets =
@@ -47,6 +54,7 @@ Result<std::optional<SavedRelease>> saved_release_of(const api::Object& object, 
       record.objects.empty() || json::str(application, {"spec", "targetNamespace"}) == ns ||
       std::ranges::any_of(record.objects, [&](const Record::Entry& entry) { return entry.id.ns == ns; });
   if (record.current.empty() || !is_near) return nothing;
+  if (record.healthy.empty() && record.occasion == "install" && !has_created_state(application)) return nothing;
   TRY(releases.unlock());
   const Result<Release> release = releases.load(object.meta().uid, record.current);
   const auto has_state = [&](const auto& one) { return is_state_in(one.id, ns); };

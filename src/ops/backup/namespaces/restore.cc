@@ -30,6 +30,8 @@ class Restorer {
 
   Result<std::string> run(archive::TarReader& backup) {
     TRY(make_namespace());
+    // This must not be skipped, and such a restore must not fail once it has filled the volumes.
+    if (options_.restore_releases && options_.skips_refused_objects) TRY(options_.restore_releases(contents_));
     VolumeRestore volumes(cluster_, options_, ns_, contents_, id_);
     TRY(volumes.run(backup, [this](const std::string& claim) { return make_claim(claim); }));
     size_t failures = 0;
@@ -41,8 +43,8 @@ class Restorer {
       if (cluster_.goes_on() && is_selected(*object) && !uids_.contains(uid_of(*object))) check(*object, make(*object));
     TRY(cluster_.goes_on());
     for (const auto& [object, path] : ownerless_) check(*object, give_owners(*object, path));
-    if (options_.restore_releases && (failures == 0 || options_.skips_refused_objects))
-      check(json::find(contents_, "namespace"), options_.restore_releases(contents_));
+    if (options_.restore_releases && !options_.skips_refused_objects && failures == 0)
+      TRY(options_.restore_releases(contents_));
     if (is_new_ && failures == 0) end_namespace();
     std::string told =
         std::to_string(made_) + " objects and " + std::to_string(volumes.filled()) + " volumes in namespace " + ns_;
@@ -63,6 +65,13 @@ class Restorer {
   static std::string uid_of(const Json& object) { return json::str(object, {"metadata", "uid"}); }
   static const Json& owners_of(const Json& object) {
     return json::list_of(json::find(object, "metadata"), "ownerReferences");
+  }
+
+  // Otherwise the restore would own each key of an Application's Secret, and no commit could remove one.
+  static bool keeps_field_managers(const Json& object) {
+    const Json& metadata = json::find(object, "metadata");
+    return kind_of(object) == "Secret" && metadata.contains("managedFields") &&
+           json::find(metadata, "annotations").contains("skerry.io/application");
   }
 
   bool is_selected(const Json& object) const { return !options_.selects || options_.selects(object, contents_); }
@@ -149,7 +158,8 @@ class Restorer {
     const auto is_restored_later = [&](const Json& owner) {
       return chosen_uids_.contains(json::str(owner, "uid")) && !uids_.contains(json::str(owner, "uid"));
     };
-    if (std::ranges::any_of(owners_of(object), is_restored_later)) annotate(wanted, kRestorePending);
+    if (std::ranges::any_of(owners_of(object), is_restored_later) || keeps_field_managers(object))
+      annotate(wanted, kRestorePending);
     if (awaits_data) annotate(wanted, api::volume_data::kRestoring);
     auto made = cluster_.ask("POST", path, wanted);
     if (!made && made.error().is(Reason::kInvalid) && kind == "Service" && without_node_ports(wanted) != wanted) {
@@ -180,6 +190,8 @@ class Restorer {
     Json patch;
     patch["metadata"]["annotations"][kRestorePending] = nullptr;
     if (Json owners = known_owners(object); !owners.empty()) patch["metadata"]["ownerReferences"] = std::move(owners);
+    if (keeps_field_managers(object))
+      patch["metadata"]["managedFields"] = json::find(object, {"metadata", "managedFields"});
     (void)TRY(cluster_.ask("PATCH", path, patch));
     return {};
   }

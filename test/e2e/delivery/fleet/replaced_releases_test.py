@@ -39,8 +39,9 @@ def chart(name, version="1"):
     labels = {"app": name}
     workload = manifest("apps/v1", "Deployment", name, replicas=0, selector={"matchLabels": labels},
                         template={"metadata": {"labels": {**labels, "version": version}}, "spec": POD})
+    secret = SECRET + "---\n" + json.dumps(manifest("v1", "Secret", name + "-keys") | {"stringData": {"key" + version: "a"}})
     return {name + "/Chart.yaml": json.dumps({"apiVersion": "v2", "name": name, "version": version + ".0.0"}),
-            name + "/templates/secret.yaml": "" if name == "hub" else SECRET,  # Without it, the hub can render the chart.
+            name + "/templates/secret.yaml": "" if name == "hub" else secret,  # Without it, the hub can render the chart.
             name + "/templates/all.yaml": documents(
                 workload, manifest("v1", "ServiceAccount", name, "pre-install"), job(name + "-install", "post-install"),
                 job(name + "-upgrade", "pre-upgrade"), job(name + "-once"))}
@@ -56,10 +57,10 @@ def packed(files):
     return base64.b64encode(out.getvalue()).decode()
 
 
-def layout():
+def layout(hub_chart="hub"):
     """The schedule's application waits for a chart, which must wait for the restore all the same."""
     return json.dumps({"applications": [
-        {"name": "hub", "path": "hub", "targetNamespace": "shop"}, {"name": "site", "path": "site", "targetNamespace": "shop"},
+        {"name": hub_chart, "path": "hub", "targetNamespace": "shop"}, {"name": "site", "path": "site", "targetNamespace": "shop"},
         {"name": "tools", "path": "tools", "targetNamespace": "kube-system"}, {"name": "other", "path": "other", "targetNamespace": "other"},
         {"name": "backup", "path": "backup", "targetNamespace": "shop", "dependsOn": ["site"]}]})
 
@@ -135,11 +136,12 @@ check(len(items(second, "/api/v1/namespaces/shop/secrets?labelSelector=owner=hel
 check(list(items(second, SCHEDULE % ("shop", ""))) == ["nightly"] and status(second).get("restoredFrom"), "the schedule names the backup")
 back_up_and_fail(second)
 
-hub.push({**chart("hub", "2"), **chart("site", "2")})
+hub.push({"fleet.yaml": layout("renamed"), **chart("hub", "2"), **chart("site", "2")})
 hub.until("the next commit is offered", lambda: hub.status("oslo")["offer"]["revision"] == hub.revision)
 third = new_machine()
 settle(third)
-check(jobs(third) == {"hub-upgrade", "site-upgrade"}, f"charts that have changed since the backup are upgraded: {jobs(third)}")
+check(jobs(third) == {"hub-upgrade", "site-upgrade"}, f"charts that have changed since the backup are upgraded, also under a new name: {jobs(third)}")
+check(list(third.must("GET", "/api/v1/namespaces/shop/secrets/site-keys")["data"]) == ["key2"], "a restored Secret loses the key that Git has removed")
 versions = items(third, "/apis/apps/v1/namespaces/shop/replicasets?labelSelector=app=site")
 check(len(versions) == 2, "their upgrade hooks find the workloads of the backup")
 check(passwords(third) == generated, "the passwords outlast a second replacement")
@@ -147,4 +149,16 @@ check(passwords(third) == generated, "the passwords outlast a second replacement
 hub.push(chart("site", "3"))
 hub.reaches("Complete")
 check("site-once" not in jobs(third) and passwords(third) == generated, "a later upgrade keeps them, and repeats no Job")
+
+CLAIM = manifest("v1", "PersistentVolumeClaim", "data", accessModes=["ReadWriteOnce"], resources={"requests": {"storage": "1Mi"}})
+hub.push({"other/claim.yaml": documents(CLAIM)})
+hub.reaches("Complete")
+kept = [one for one in json.loads(layout("renamed"))["applications"] if one["name"] != "other"]
+hub.push({"fleet.yaml": json.dumps({"applications": kept, "rollout": {"waves": [{"name": "all", "soak": "1h"}]}})})
+third.until("a commit removes an application, but not its claim", lambda: "other" not in items(third, "/apis/skerry.io/v1/applications"))
+third.must("DELETE", "/apis/batch/v1/namespaces/other/jobs?propagationPolicy=Background")
+hub.do("abort")
+third.until("the rollback brings it back", lambda: "other" in items(third, "/apis/skerry.io/v1/applications"))
+settle(third)
+check(not jobs(third, "other"), "without its install hook")
 done()
