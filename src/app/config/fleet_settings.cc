@@ -182,7 +182,7 @@ void add_fleet(const Options& options, AddOnRow& gitops_row, std::vector<gitops:
   using Made = Result<std::unique_ptr<client::AddOn>>;
   const SiteSlots slots{probe_datastore};
   gitops_row.routes.push_back(fleet::live_status_route(slots.live));
-  gitops_row.routes.push_back(hub_images::site_route(slots.images));
+  gitops_row.routes.push_back(hub_images::site_route(slots.images, options.has("hub") && !options.text("hub").empty()));
   if (options.has("hub") && !options.text("hub").empty()) {
     gitops_row.at_once = true;
     guests.push_back(

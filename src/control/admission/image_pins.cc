@@ -15,7 +15,8 @@ void pin_image_field(Json& holder, const Json& before, const char* field, const 
   const std::string image = json::str(holder, field), stored = json::str(before, field);
   if (image.empty() || image == stored || image.find('@') != std::string::npos) return;
   if (stored.starts_with(image + "@")) holder[field] = stored;
-  else if (pins.contains(image) && json::str(holder, policy) != "Never") holder[field] = image + "@" + pins.at(image);
+  else if (pins.contains(image) && !pins.at(image).empty() && json::str(holder, policy) != "Never")
+    holder[field] = image + "@" + pins.at(image);
 }
 
 class ImagePinsPlugin final : public Plugin {

@@ -21,7 +21,8 @@ TEST_CASE("image pins: a new image gets its digest, and an update keeps what the
       return spec;
     };
     Json spec = spec_with(one.sent);
-    pin_pod_images(spec, one.stored.empty() ? Json() : spec_with(one.stored), {{"a:1", "new"}, {"a@own", "own"}});
+    pin_pod_images(spec, one.stored.empty() ? Json() : spec_with(one.stored),
+                   {{"a:1", "new"}, {"a@own", "own"}, {"b:1", ""}});
     CHECK(json::dump(spec) == json::dump(spec_with(one.expected)));
   }
 }

@@ -80,7 +80,11 @@ Json fetching_pod(const Json& workload, const Json& old_pod) {
   Json pod;
   Json& spec = pod["spec"] = fetching_spec(workload);
   const std::string node = json::str(old_pod, {"spec", "nodeName"}), hash = hash_of(spec, 0);
-  if (node.empty() || std::ranges::includes(images_in(json::find(old_pod, "spec")), images_in(spec))) return Json();
+  // At a site, admission may have appended digests to the pod's images.
+  std::set<std::string> present;
+  for (const std::string& image : images_in(json::find(old_pod, "spec")))
+    present.insert({image, image.substr(0, image.find('@'))});
+  if (node.empty() || std::ranges::includes(present, images_in(spec))) return Json();
   spec["nodeName"] = node;
   spec.update(only_fields(json::find(old_pod, "spec"), {"tolerations"}));
   Json owner = only_fields(json::find(workload, "metadata"), {"name", "uid"});  // not its controller: it is no replica

@@ -14,7 +14,12 @@ constexpr seconds kServerSilenceHolds{15};
 // NotFound unless the hub has the image, or may have it but cannot be reached.
 Result<runtime::ImageInfo> Supply::Pull::from_hub(const runtime::PullWays& ways, int parallel_downloads) {
   const Error absent(Reason::kNotFound, "no hub serves this image");
-  if (ref.digest.empty() || supply.was_answered(kServerIsSilent)) return absent;
+  if (ref.digest.empty()) return absent;
+  // A stored image that needed no pull secret may be from the hub, so the registry's refusal must not bar it.
+  const std::optional<runtime::ImageInfo> stored = store.find(ref.str());
+  const Error unknown =
+      stored && stored->owners.contains("") ? Error(Reason::kServiceUnavailable, "the server is unavailable") : absent;
+  if (supply.was_answered(kServerIsSilent)) return unknown;
   Result<ApiServer> server = absent;
   if (supply.options_.server) server = ApiServer{supply.options_.server(), supply.memory_.lock()->server_tls};
   else if (supply.options_.own_server) server = supply.options_.own_server();
@@ -26,7 +31,7 @@ Result<runtime::ImageInfo> Supply::Pull::from_hub(const runtime::PullWays& ways,
   if (!found && found.error().code == api::kHubUnreachableStatus)
     return Error(Reason::kServiceUnavailable, "the hub is unreachable or busy");
   if (!found && found.error().code == 0) supply.note_answered(kServerIsSilent, kServerSilenceHolds);
-  return absent;
+  return found ? absent : unknown;
 }
 
 Result<runtime::ImageInfo> Supply::Pull::from_hub_or_registry(const runtime::RegistryOptions& options,

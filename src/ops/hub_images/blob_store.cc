@@ -15,6 +15,7 @@ namespace skerry::hub_images {
 namespace {
 
 constexpr int kDeepestIndex = 4;
+constexpr size_t kLargestManifest = 4 << 20;  // A digest that should be a manifest's may be that of a layer.
 
 }  // namespace
 
@@ -22,7 +23,7 @@ Result<std::string> BlobStore::add(runtime::RegistryClient& registry, const std:
   if (depth > kDeepestIndex) return Error(Reason::kInvalid, "its indexes are nested too deeply");
   const bool is_stored = runtime::is_digest(selector) && os::exists(path_of(selector));
   std::string text;
-  if (is_stored) text = TRY(os::read_file(path_of(selector)));
+  if (is_stored) text = TRY(os::read_file(path_of(selector), kLargestManifest));
   else text = TRY(registry.manifest(selector)).text;
   const std::string digest = crypt::sha256_digest(text);
   const runtime::Manifest manifest = TRY(runtime::parse_manifest(text));
@@ -64,8 +65,9 @@ Result<os::Fd> BlobStore::open(const std::string& digest) const {
 
 Status BlobStore::mark(const std::string& digest, std::set<std::string>& used) const {
   if (!runtime::is_digest(digest) || !os::exists(path_of(digest)) || !used.insert(digest).second) return {};
-  const std::string text = TRY(os::read_file(path_of(digest)));
-  const runtime::Manifest manifest = TRY(runtime::parse_manifest(text));
+  const Result<std::string> text = os::read_file(path_of(digest), kLargestManifest);
+  if (!text && !text.error().is(Reason::kRequestEntityTooLarge)) return text.error();
+  const runtime::Manifest manifest = runtime::parse_manifest(text.value_or("")).value_or(runtime::Manifest());
   used.insert(manifest.config.digest);
   for (const runtime::Descriptor& layer : manifest.layers) used.insert(layer.digest);
   for (const runtime::Descriptor& entry : manifest.entries) TRY(mark(entry.digest, used));

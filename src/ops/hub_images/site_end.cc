@@ -113,8 +113,8 @@ fleet::MakeSiteFeature site_feature(std::shared_ptr<SiteEndSlot> slot) {
   };
 }
 
-client::ApiRoute site_route(std::shared_ptr<SiteEndSlot> slot) {
-  const auto serve = [slot = std::move(slot)](const client::RouteCall& call) -> Status {
+client::ApiRoute site_route(std::shared_ptr<SiteEndSlot> slot, bool has_hub) {
+  const auto serve = [slot = std::move(slot), has_hub](const client::RouteCall& call) -> Status {
     if (std::ranges::count(call.user.groups, "system:nodes") == 0 &&
         std::ranges::count(call.user.groups, "system:masters") == 0)
       return Error(Reason::kForbidden, "only nodes may download the hub's images");
@@ -125,6 +125,7 @@ client::ApiRoute site_route(std::shared_ptr<SiteEndSlot> slot) {
       is_site = true;
       return site.pass_on(call, digest);
     });
+    if (!is_site && has_hub) return hub_unreachable("this site is starting");
     return is_site ? passed : Error(Reason::kNotFound, "this cluster has no hub");
   };
   return {.path = api::kHubImagesPath, .on_leader = true, .serve = serve};

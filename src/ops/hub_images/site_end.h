@@ -16,6 +16,6 @@ using SiteEndSlot = client::AddOnSlot<SiteEnd>;
 
 fleet::MakeSiteFeature site_feature(std::shared_ptr<SiteEndSlot> slot);
 // Serves api::kHubImagesPath like a repository of a registry, to nodes and to the server's own administrator.
-client::ApiRoute site_route(std::shared_ptr<SiteEndSlot> slot);
+client::ApiRoute site_route(std::shared_ptr<SiteEndSlot> slot, bool has_hub);
 
 }  // namespace skerry::hub_images

@@ -8,8 +8,6 @@
 namespace skerry::fleet {
 namespace {
 
-constexpr size_t kMostFormerPins = 1000;
-
 void add_pulled_image(const Json& holder, const char* field, const char* policy, std::set<std::string>& images) {
   if (std::string image = json::str(holder, field); !image.empty() && json::str(holder, policy) != "Never")
     images.insert(std::move(image));
@@ -39,18 +37,22 @@ Status write_site_map(client::Client& client, const char* name, const Json& stor
   return gitops::apply_own(client, api::kConfigMaps, "ConfigMap", name, wanted);
 }
 
-// An Application that fails returns to its last healthy release, whose images the bundle no longer has.
+// An Application that fails returns to its last healthy release, whose images the bundle no longer has. So the pins of
+// the previous bundle stay, and older ones that a pod still has.
 Status install_image_pins(client::Client& client, const api::ImagePins& pins) {
   const Json stored = TRY(read_site_map(client, api::kSiteImagesMap));
+  api::ImagePins former = api::stored_image_pins(stored, api::kCurrentPins);
+  if (former == pins) return {};
+  if (pins.empty()) return write_site_map(client, api::kSiteImagesMap, stored, Json());
+  std::set<std::string> in_use;
+  const api::List pods = TRY(client.list(api::kPods, ""));
+  for (const api::ObjectPtr& pod : pods.items) collect_pod_images(json::find(pod->json(), "spec"), in_use);
+  for (const auto& pin : api::stored_image_pins(stored, api::kFormerPins))
+    if (in_use.contains(pin.first + "@" + pin.second)) former.insert(pin);
+  std::erase_if(former, [&](const auto& pin) { return pins.contains(pin.first); });
   Json wanted;
-  if (!pins.empty()) {
-    api::ImagePins former;
-    for (const char* key : {api::kCurrentPins, api::kFormerPins})
-      for (const auto& pin : api::stored_image_pins(stored, key))
-        if (!pins.contains(pin.first) && former.size() < kMostFormerPins) former.insert(pin);
-    api::store_image_pins(wanted, api::kCurrentPins, pins);
-    api::store_image_pins(wanted, api::kFormerPins, former);
-  }
+  api::store_image_pins(wanted, api::kCurrentPins, pins);
+  api::store_image_pins(wanted, api::kFormerPins, former);
   return write_site_map(client, api::kSiteImagesMap, stored, wanted);
 }
 
@@ -83,9 +85,9 @@ void Requirements::add(const Requirements& other) {
   backed_up_namespaces.insert(other.backed_up_namespaces.begin(), other.backed_up_namespaces.end());
 }
 
+// An image that the hub does not cover gets an empty digest, which ends a former pin.
 void Requirements::pin(const api::ImagePins& all) {
-  for (const std::string& image : images)
-    if (const auto found = all.find(image); found != all.end()) pins.insert(*found);
+  for (const std::string& image : images) pins[image] = all.contains(image) ? all.at(image) : "";
 }
 
 Json Requirements::to_json() const {
