@@ -15,6 +15,8 @@ constexpr int64_t kUseRecordedEverySeconds = 86'400;
 
 std::string prefix_of_remotes(const std::string& source_key) { return "sources/" + source_key + "/remotes/"; }
 
+bool is_outage(const Error& error) { return error.is(Reason::kServiceUnavailable) || error.is(Reason::kTimeout); }
+
 }  // namespace
 
 bool names_one_revision(const source::Origin& origin) {
@@ -30,12 +32,11 @@ RemoteCache::RemoteCache(tree::Store& store, const Clock& clock, const std::stri
       most_bytes_(most_bytes) {}
 
 Result<tree::Tree> RemoteCache::get(const source::Origin& origin, const Fetch& fetch) {
-  const bool omits_submodules = origin.kind == source::Origin::Kind::kGit && !origin.submodules;
   const std::string name =
       prefix_ + tree::digest_of(join({owner_, std::to_string(static_cast<int>(origin.kind)), origin.url, origin.chart,
                                       origin.pin, origin.ref, origin.semver},
                                      "\n") +
-                                (omits_submodules ? "\nwithout submodules" : ""));
+                                (origin.submodules ? "\nwith submodules" : ""));
   std::optional<tree::Tree> files;
   Json note = Json::object();
   if (const auto root = store_.root(name)) {
@@ -48,6 +49,12 @@ Result<tree::Tree> RemoteCache::get(const source::Origin& origin, const Fetch& f
   bool is_new = false;
   if (!files || !names_one_revision(origin)) {
     const auto fetched = fetch({.revision = json::str(note, "revision"), .etag = json::str(note, "etag")});
+    if (!fetched && !files && origin.submodules && (is_outage(fetched.error()) || names_one_revision(origin))) {
+      // Earlier versions cached every base without its submodules, and an upgrade must work offline.
+      source::Origin earlier = origin;
+      earlier.submodules = false;
+      return get(earlier, [&](const source::Memo&) { return fetched; });
+    }
     if (!fetched && !files) return fetched.error();
     if (fetched && fetched->snapshot) {
       is_new = true;
