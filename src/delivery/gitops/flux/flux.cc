@@ -8,6 +8,7 @@
 #include "delivery/gitops/flux/status.h"
 #include "delivery/gitops/notifications/status.h"
 #include "delivery/gitops/translate/generated.h"
+#include "kube/api/pod.h"
 #include "kube/client/tenant_calls.h"
 #include "lib/base/strings.h"
 
@@ -155,6 +156,19 @@ Status stop_unverified_fetches(const Json& object, Lookup& lookup) {
   return {};
 }
 
+// A new chart version changes only the Source. Until the Application has followed it, its status is of the old chart.
+Json current_application(const Translation& made) {
+  Json application = made.objects.back();
+  if (json::str(api::find_condition(application, "Ready"), "status") != "True") return application;
+  for (const Json& source : made.objects) {
+    if (json::find(source, {"spec", "chart"}).is_null()) continue;
+    if (json::integer(source, {"status", "observedGeneration"}) != json::integer(source, {"metadata", "generation"}) ||
+        json::str(source, {"status", "revision"}) != json::str(application, {"status", "revision"}))
+      application["status"].erase("observedGeneration");
+  }
+  return application;
+}
+
 class FluxDialect final : public Dialect {
  public:
   FluxDialect() {
@@ -203,7 +217,7 @@ class FluxDialect final : public Dialect {
       return application_status(object,
                                 made.objects.empty()
                                     ? TRY(lookup.get(applications_gvr(), kAdministratorsNamespace, kRoot))
-                                    : made.objects.back(),
+                                    : current_application(made),
                                 now);
     api::IgnoredFields reported;
     const Artifact::Part first = TRY(Artifacts(lookup, object, reported).of_source(object)).parts[0];
