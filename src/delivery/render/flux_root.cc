@@ -55,10 +55,13 @@ Result<Rendered> objects_of_flux_instance(const Json& instance) {
 struct RootSettings {
   Json kustomization{};  // null: the repository has none
   std::string ignore{};  // of the source
+  bool has_source = false;
 
   void read(const Json& object, const std::string& path) {
     if (is_flux_root_kustomization(object, path)) kustomization = object;
-    if (is_flux_root_source(object)) ignore = json::str(object, {"spec", "ignore"});
+    if (!is_flux_root_source(object)) return;
+    has_source = true;
+    ignore = json::str(object, {"spec", "ignore"});
   }
 };
 
@@ -100,6 +103,7 @@ class RootBuilder {
   }
 
   Status read_settings(const Rendered& built) {
+    if (!settings_.has_source && !may_use_recipe()) settings_.ignore.clear();
     if (const auto instance = std::ranges::find_if(built.objects, is_flux_instance); instance != built.objects.end()) {
       const Rendered created = TRY(objects_of_flux_instance(*instance));
       for (const Json& object : created.objects) settings_.read(object, recipe_.path);
@@ -118,7 +122,8 @@ class RootBuilder {
   }
 
   // A Kustomization that is not in the repository can be edited in the cluster, and reaches the recipe from there.
-  bool uses_live_settings() const { return settings_.kustomization.is_null() && has_built_ && !recipe_.flux.is_null(); }
+  bool uses_live_settings() const { return settings_.kustomization.is_null() && has_built_ && may_use_recipe(); }
+  bool may_use_recipe() const { return !recipe_.flux.is_null() && !json::boolean(recipe_.flux, "fromRepository"); }
 
   Result<Json> options() const {
     if (uses_live_settings()) return recipe_.flux;

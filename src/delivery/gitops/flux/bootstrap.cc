@@ -11,6 +11,9 @@
 namespace skerry::gitops::flux {
 namespace {
 
+// On a root Kustomization that is in the repository. Its settings must not be used to build another commit.
+constexpr char kFromRepository[] = "skerry.io/from-repository";
+
 bool is_applied_by_root(const Json& object) {
   return !client::is_written_by_tenant(object) &&
          annotation_in(object, kApplicationMark) == api::make_key(kAdministratorsNamespace, kRoot);
@@ -80,6 +83,7 @@ Status steer_root(Lookup& lookup, const Json& object, const Json& spec, api::Ign
   for (const char* field : {"flux", "waitFor", "healthCheckExprs", "rollback", "prune", "timeout", "ignore"})
     if (spec.contains(field)) wanted["spec"][field] = spec[field];
   if (!is_source) wanted["spec"]["flux"]["cluster"] = true;
+  if (!is_source && annotation_in(object, kFromRepository) == "true") wanted["spec"]["flux"]["fromRepository"] = true;
   // --gitops-age-key-file wins, and a Secret that is missing must not keep the root from following the repository.
   const Json& keys = json::find(spec, "decryption");
   if (json::str(root, {"spec", "decryption", "secretName"}) != "gitops-age" &&
@@ -129,8 +133,11 @@ Status add_bootstrap_objects(const Json& application, render::Rendered& rendered
   if (ObjectId::of(application).name != kRoot) return {};
   std::string kind;
   bool has_source = false, has_kustomization = false;
-  for (const Json& object : rendered.objects) {
+  for (Json& object : rendered.objects) {
     const ObjectId id = ObjectId::of(object);
+    if (stands_for_root(object, application))
+      if (Json& annotations = object["metadata"]["annotations"]; annotations.is_null() || annotations.is_object())
+        annotations[kFromRepository] = "true";
     if (kind.empty()) kind = render::flux_root_source_kind(object);
     has_source |= render::is_flux_root_source(object);
     has_kustomization |=

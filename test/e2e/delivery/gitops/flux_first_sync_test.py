@@ -86,4 +86,10 @@ applied_once("bergen", s.push({"north/flux-system/gotk-sync.yaml": root("bergen"
 run(documented("imagepolicy"))
 s.becomes("the objects of image automation do not delay a Kustomization", "Synced", s.push({}), "ks.flux-system.apps")
 check(s.get(DEPLOYMENTS + "till")["spec"]["template"]["spec"]["containers"][0]["image"] == ENV["IMAGE"], "the manual's command updates a marked image")
+
+s.push({"north/flux-system/gotk-sync.yaml": kustomization("flux-system", path="north", components=["../extra"]), "north/settings.yaml": None,
+        "extra/kustomization.yaml": "{apiVersion: kustomize.config.k8s.io/v1alpha1, kind: Component, resources: [a.yaml]}", "extra/a.yaml": config("extra")})
+s.until("the root gets a component", lambda: s.value("extra") and s.get(APPS + "gitops")["spec"]["flux"]["kustomize"].get("components"))
+commit = s.push(dict.fromkeys(["north/flux-system/gotk-sync.yaml", "north/flux-system/kustomization.yaml", "north/instance.yaml", "extra/kustomization.yaml", "extra/a.yaml"]))
+s.becomes("a commit without a root Kustomization is not built with the previous one", "Synced", commit)
 done()
