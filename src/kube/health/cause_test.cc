@@ -137,6 +137,17 @@ TEST_CASE("causes: a CronJob is failing from a failed run until a success, with 
   CHECK(job_causes(yaml("[{spec: {suspend: true}, status: {" + ran + "}}]"), Json::array(), noon()).empty());
 }
 
+TEST_CASE("causes: a CronJob whose Job cannot be created is overdue") {
+  const auto reasons_with = [](const std::string& spec) {
+    return reasons_of(
+        job_causes(yaml("[{metadata: {creationTimestamp: '2030-01-01T10:00:00Z'}, spec: {" + spec + "}}]"),
+                   Json::array(), noon()));
+  };
+  CHECK(reasons_with("schedule: '0 11 * * *'") == "CronJobOverdue");
+  CHECK(reasons_with("schedule: '59 11 * * *'").empty());
+  CHECK(reasons_with("schedule: '0 11 * * *', startingDeadlineSeconds: 600").empty());
+}
+
 TEST_CASE("older nodes: the fencing deadline is read from the message only if the data is absent or stale") {
   Json status = yaml(
       "conditions: [{type: skerry.io/SelfFencing, status: 'True', message: any words}, "

@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "kube/api/cron_schedule.h"
 #include "kube/api/pod.h"
 #include "kube/health/workloads.h"
 
@@ -53,10 +54,31 @@ std::optional<Cause> job_cause(const Json& job, WallTime now) {
   return cause_from_condition(job, "Job", Severity::kWarning, "JobFailed", "has failed", "Failed");
 }
 
+// The status does not change if a quota or an admission rule rejects the Job, or if the time zone is unknown.
+std::optional<Cause> overdue_run_cause(const Json& cron_job, WallTime now) {
+  const Json& spec = json::find(cron_job, "spec");
+  const auto schedule = api::CronSchedule::parse(json::str(spec, "schedule"));
+  if (!schedule || !json::find(cron_job, {"status", "active"}).empty()) return std::nullopt;
+  const std::string zone_name = json::str(spec, "timeZone"),
+                    created = json::str(cron_job, {"metadata", "creationTimestamp"});
+  const auto zone = zone_name.empty() ? std::optional(TimeZone()) : TimeZone::find(zone_name);
+  WallTime after = parse_rfc3339(json::str(cron_job, {"status", "lastScheduleTime"}, created)).value_or(now);
+  if (spec.contains("startingDeadlineSeconds"))  // Earlier runs are skipped on purpose.
+    after = std::max(after,
+                     now - seconds(std::clamp<int64_t>(json::integer(spec, "startingDeadlineSeconds"), 0, INT32_MAX)));
+  const auto due = schedule->next(after, zone.value_or(TimeZone()));
+  if (!due || now < *due + kPodGrace) return std::nullopt;
+  Cause cause =
+      cause_about(cron_job, "CronJob", Severity::kWarning, "CronJobOverdue", "has not started a run that is due");
+  cause.may_be_brief = true;  // after a restart
+  return cause;
+}
+
 // The message names no Job, so that it does not change with each run.
-std::optional<Cause> cron_job_cause(const Json& cron_job, const std::vector<Json>& jobs) {
+std::optional<Cause> cron_job_cause(const Json& cron_job, const std::vector<Json>& jobs, WallTime now) {
+  if (is_ignored(cron_job) || json::boolean(cron_job, {"spec", "suspend"})) return std::nullopt;
   const auto since = failing_since(cron_job, jobs);
-  if (!since || is_ignored(cron_job) || json::boolean(cron_job, {"spec", "suspend"})) return std::nullopt;
+  if (!since) return overdue_run_cause(cron_job, now);
   const std::string success = json::str(cron_job, {"status", "lastSuccessfulTime"});
   Cause cause =
       cause_about(cron_job, "CronJob", Severity::kWarning, "CronJobFailed",
@@ -94,7 +116,7 @@ Causes job_causes(const Json& cron_jobs, const Json& jobs, WallTime now) {
     if (const std::string uid = controller_uid(job); !uid.empty()) by_controller[uid].push_back(job);
   }
   for (const Json& cron_job : cron_jobs)
-    if (auto cause = cron_job_cause(cron_job, by_controller[json::str(cron_job, {"metadata", "uid"})]))
+    if (auto cause = cron_job_cause(cron_job, by_controller[json::str(cron_job, {"metadata", "uid"})], now))
       causes.push_back(std::move(*cause));
   return causes;
 }

@@ -43,7 +43,7 @@ void check_pods(const Facts& facts, const Json& pods, const std::set<std::string
         health::judge_pod(pod, facts.now, down_nodes.contains(json::str(pod, {"spec", "nodeName"})));
     total += verdict.should_run ? 1 : 0;
     ready += verdict.is_ready ? 1 : 0;
-    if (verdict.cause) section.add(pod_finding(pod, *verdict.cause, kubectl, facts.now), state_for(*verdict.cause));
+    if (verdict.cause) section.add(pod_finding(pod, *verdict.cause, kubectl, facts.now));
   }
   section.summarize(ratio(ready, total, "pods ready"));
 }

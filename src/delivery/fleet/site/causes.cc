@@ -31,6 +31,12 @@ Cause application_cause(const std::string& ns, const std::string& name, std::str
   return cause;
 }
 
+seconds CauseTimer::report_delay(const Cause& cause) {
+  if (!cause.may_be_brief) return seconds(0);
+  // After a reboot every pod is unready for as long as it takes to start.
+  return seconds(cause.reason == health::reason::kNotReady ? 300 : 30);
+}
+
 std::optional<WallTime> CauseTimer::update(Causes& causes, WallTime now) {
   const std::map<std::string, WallTime> before = std::exchange(started_, {});
   std::optional<WallTime> next;
@@ -41,8 +47,8 @@ std::optional<WallTime> CauseTimer::update(Causes& causes, WallTime now) {
     // A node's clock may be ahead, and this server's may have been set back.
     const WallTime since = std::min(now, known != before.end() ? known->second : cause.since.value_or(now));
     cause.since = started_[key] = since;
-    const WallTime time = since + kReportDelay;
-    if (cause.may_be_brief && now < time) next = std::min(next.value_or(time), time);
+    const WallTime time = since + report_delay(cause);
+    if (now < time) next = std::min(next.value_or(time), time);
     else due.push_back(std::move(cause));
   }
   causes = std::move(due);

@@ -24,7 +24,8 @@ Cause application_cause(const std::string& ns, const std::string& name, std::str
 // Keeps the start time of each cause while it lasts, and delays the causes that may be brief.
 class CauseTimer {
  public:
-  static constexpr seconds kReportDelay{30};
+  // How long a cause must last before it is reported.
+  static seconds report_delay(const Cause& cause);
 
   // Sets each `since`, and removes the causes that are not due yet. Returns when the first of those is due.
   std::optional<WallTime> update(Causes& causes, WallTime now);

@@ -75,7 +75,7 @@ std::string kubelet_reason(const std::string& reason) {
 }
 
 void add_trouble(HealthMonitor::Assessment& out, const Cause& cause, WallTime now) {
-  const bool is_due = !cause.may_be_brief || cause.since <= now - CauseTimer::kReportDelay;
+  const bool is_due = !cause.may_be_brief || cause.since <= now - CauseTimer::report_delay(cause);
   if (!is_due || !health::is_fault(cause.severity)) return;
   Json& trouble = out.fields["troubles"].emplace_back();
   trouble["namespace"] = cause.ns;

@@ -46,7 +46,7 @@ TEST_CASE("report watchdog: a hung datastore degrades the last report, and a sta
   watchdog.send(healthy, {});
   CHECK(health_after("{seconds: 2}") == "Healthy");
   CHECK(health_after("{seconds: 10}") == "Degraded");
-  CHECK(json::str(sent, "health") == "Healthy");  // The commit is not to blame.
+  CHECK(json::str(sent, "health") == "Progressing");
   watchdog.send(healthy, {});
   CHECK(health_of_site(sent) == "Degraded");
   CHECK(health_after("{}") == "Healthy");

@@ -34,7 +34,7 @@ for fault, words in (("delay_enter=600s", "datastore does not respond"), ("error
         hub.until("writes fail, and status names the datastore", lambda: write_fails() and "DatastoreUnavailable" in status_reasons())
         hub.sees("shop", "Degraded", words)
         status = hub.status("shop")
-        check(cause(status, "DatastoreUnavailable").get("since") and status["revisionHealth"] == "Healthy", "the commit is not to blame")
+        check(cause(status, "DatastoreUnavailable").get("since") and status["revisionHealth"] == "Progressing", "a rollout would wait")
         hub.until("it is an alert", lambda words=words: words in hub.do("alerts"))
     finally:
         tracer.kill()
