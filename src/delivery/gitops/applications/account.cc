@@ -269,6 +269,8 @@ Result<Comparison> Account::compare_once(const Release::Item& item, bool secreti
   const bool autoscaled = may_be_scaled && json::find(wanted, "spec").is_object() && is_autoscaled(item.id);
   if (autoscaled) wanted["spec"]["replicas"] = running;
   wanted["metadata"]["resourceVersion"] = version;  // what was copied and compared is of this one
+  // Without the uid, an apply would create the object again if it has just been deleted.
+  if (!creates) wanted["metadata"]["uid"] = json::find(out.live, {"metadata", "uid"});
   const char* strategy = strategy_in_the_way(wanted, out.live);
   Json trial = wanted;
   if (strategy) trial["spec"].erase(strategy);
