@@ -84,7 +84,8 @@ Status Cluster::for_each(const std::string& path, const std::function<Status(Jso
     for (Json& item : page["items"]) {
       if (!item.contains("kind")) item["kind"] = kind.substr(0, kind.rfind("List"));
       item["apiVersion"] = version;
-      item["metadata"].erase("managedFields");
+      // A restore gives an Application's Secret its field managers back.
+      if (!path.ends_with("/secrets")) item["metadata"].erase("managedFields");
       TRY(take(std::move(item)));
     }
     next = json::str(page, {"metadata", "continue"});
