@@ -117,6 +117,8 @@ std::string ApplicationPass::prune(const std::function<bool(const Json& live)>& 
     settled.insert(leftover.key);
     return true;
   });
+  // In a rollback that the Source asks for, nobody wants what the undone revision has created.
+  if (answer && !record_.has_returned() && std::ranges::all_of(leftovers, &Leftover::is_undone)) answer->doubt.clear();
   if (!leftovers.empty() && !may_prune(leftovers, answer->doubt)) {
     // A webhook of the failed revision holds no data, and may be what keeps the undecided Application from recovering.
     std::erase_if(leftovers, [&](const Leftover& leftover) {

@@ -50,11 +50,12 @@ hooks = [config_map("up", notes=hook("pre-upgrade")), config_map("down", notes=h
 good = helm_chart("inner", chart_archive([config_map("inner", "{{ .Release.Revision }}"), *hooks]))
 s.becomes("it is installed", "Synced", push("own/a", good))
 s.becomes("with its chart", "Synced", name="helm-inner")
-push("own/a", helm_chart("inner", chart_archive([config_map("inner", "2"), job("hangs", "Pending", hook("post-upgrade"))])))
+push("own/a", helm_chart("inner", chart_archive([config_map("inner", "2"), config_map("added"), job("hangs", "Pending", hook("post-upgrade"))])))
 s.until("an upgrade hangs in a hook", lambda: "hangs" in runs)
 s.patch(APPS + "gitops", {"spec": {"timeout": "1s"}})
-s.until("it is rolled back to the stored objects", lambda: s.value("inner") == "1")
+s.until("it is rolled back to the stored objects", lambda: s.value("inner") == "1" and not s.value("added"))
 check(s.value("down") and not s.value("up"), "with its rollback hooks")
+s.becomes("the commit is reverted", "Synced", push("own/a", good))
 
 print("HelmChart")
 autoscaler = resource("autoscaling/v2", "HorizontalPodAutoscaler", "web", spec={
