@@ -32,7 +32,8 @@ def requests_to(name):
     return [url for url in browser.requests if f"/sites/{name}/proxy/" in url]
 
 
-APPLICATIONS = [{"name": "till", "path": "till", "sites": "kind=shop"}, {"name": "sign", "path": "sign"}]
+APPLICATIONS = [{"name": "till", "path": "till", "sites": "kind=shop"}, {"name": "sign", "path": "sign"},
+                {"name": "flag", "path": "sign", "sites": "kind=ship"}]
 hub = Hub({"fleet.yaml": json.dumps({"applications": APPLICATIONS}), "sign/sign.yaml": config_map("sign", "${site.name}"), **till(12)})
 site = Site(hub, "oslo", hub.token("oslo", kind="shop"), "--hub-access", "full", node=True, heartbeat="3s")
 Site(hub, "bergen", hub.token("bergen"), heartbeat="3s")
@@ -55,6 +56,8 @@ print("the fleet")
 browser.sign_in(PAGE, sh(SKERRY, "ui", *hub.own, "--config", "/dev/null").stdout.split("#token=")[1].strip())
 browser.shows("the first page has the sites and the commit", "oslo", "bergen", MESSAGE)
 browser.until("a hub has no sections for nodes, workloads or a timeline", lambda: sections() == ["Fleet", "Applications", "Rollouts", "Sources", "Events"])
+browser.shows("it names an application's selector that matches no site", "no site has kind=ship", within=".notice")
+check("no site has kind=ship" in hub.do("status"), "and so does skerry hub status")
 browser.shows("it says that no alerts fire", "No alerts are firing", "no AlertReceiver", within=".alerts")
 check(not browser.run("!!document.querySelector('.map')"), "there is no map while no site has a location")
 browser.picture("hub-fleet")
