@@ -26,6 +26,17 @@ bool is_left_by_install(const Release::Item& item, const ToolRules& rules) {
   return installs && is_passive(item.id) && !hook_is_removed(item.object(), true, rules);
 }
 
+// Argo CD runs Helm's install hooks in every sync, and so it would in the upgrade of a restored release.
+void disable_install_hooks(Release& release) {
+  for (Release::Item& item : release.items) {
+    if (item.hooks.empty() || is_passive(item.id)) continue;
+    const std::string events = annotation_in(item.object(), "helm.sh/hook");
+    if (events.find("-install") == std::string::npos || events.find("-upgrade") != std::string::npos) continue;
+    for (std::string& moment : item.hooks)
+      if (moment.ends_with("-upgrade")) moment = "skip";
+  }
+}
+
 Health waiting_for_restore(std::string message) {
   Health health{Health::kProgressing, std::move(message)};
   health.has_no_timeout = true;
@@ -106,6 +117,7 @@ Result<Release> ApplicationPass::render_release(const Inputs& inputs, const tree
     cluster.release_revision =
         std::max(cluster.release_revision, static_cast<int>(std::max(saved.revision, saved.run)) + 1);
     release = TRY(render_for(std::move(cluster)));
+    if (spec_.contains("argoCD")) disable_install_hooks(*release);
   }
   release->provenance["restored"] = restored.digest();
   release->provenance["occasion"] = is_same ? "restore" : "upgrade";

@@ -107,7 +107,9 @@ std::map<std::string, SavedRelease> releases_in_backup(const Json& contents) {
   for (const Json& object : json::list_of(contents, "objects")) {
     const ObjectId id = ObjectId::of(object);
     const std::string application = annotation_in(object, kApplicationMark);
-    if (application.empty() || !has_backed_up_state(id)) continue;
+    // These may be all that is left of an Application whose Jobs have been deleted.
+    const bool is_trace = id.is("", "ConfigMap") || id.is("", "ServiceAccount") || id.is("skerry.io", "BackupSchedule");
+    if (application.empty() || (!has_backed_up_state(id) && !is_trace)) continue;
     if (!recorded.is_object()) releases[application].has_lost_seed = true;
     const auto saved = releases.find(application);
     if (saved == releases.end()) continue;

@@ -136,11 +136,13 @@ check(len(items(second, "/api/v1/namespaces/shop/secrets?labelSelector=owner=hel
 check(list(items(second, SCHEDULE % ("shop", ""))) == ["nightly"] and status(second).get("restoredFrom"), "the schedule names the backup")
 back_up_and_fail(second)
 
+remote.commit(chart("argo", "2"))
 hub.push({"fleet.yaml": layout("renamed"), **chart("hub", "2"), **chart("site", "2")})
 hub.until("the next commit is offered", lambda: hub.status("oslo")["offer"]["revision"] == hub.revision)
 third = new_machine()
 settle(third)
-check(jobs(third) == {"hub-upgrade", "site-upgrade"}, f"charts that have changed since the backup are upgraded, also under a new name: {jobs(third)}")
+check(jobs(third) == {"hub-upgrade", "site-upgrade", "argo-upgrade"},
+      f"charts that have changed since the backup are upgraded, also under a new name: {jobs(third)}")
 check(list(third.must("GET", "/api/v1/namespaces/shop/secrets/site-keys")["data"]) == ["key2"], "a restored Secret loses the key that Git has removed")
 versions = items(third, "/apis/apps/v1/namespaces/shop/replicasets?labelSelector=app=site")
 check(len(versions) == 2, "their upgrade hooks find the workloads of the backup")
