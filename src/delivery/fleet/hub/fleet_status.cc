@@ -76,12 +76,15 @@ WaveState state_asked_for(const Json& fleet) {
 
 Json fleet_status(const Json& fleet, const WavePlan& plan, std::span<const SiteRecord* const> sites,
                   const std::string& trouble, const DeliveryReport& delivery) {
-  int updated = 0, faulty = 0;
+  int updated = 0, faulty = 0, reverting = 0;
   std::map<std::string_view, int> in_state;
   std::string fault;
   for (const SiteRecord* site : sites) {
     ++in_state[site->state()];
     updated += !site->wanted.empty() && site->taken == site->wanted;
+    const bool is_reverted =
+        site->offer.round == plan.state.round && !site->wanted.empty() && site->wanted == site->offer.before;
+    reverting += is_reverted && (site->taken != site->wanted || site->health == SiteHealth::kProgressing);
     if (!site->fault.empty() && faulty++ == 0) fault = site->name + ": " + site->fault;
   }
   Json status;
@@ -114,6 +117,8 @@ Json fleet_status(const Json& fleet, const WavePlan& plan, std::span<const SiteR
   if (phase == WavePhase::kComplete)
     message += name_sites_in_state(sites, kSiteDegraded, "degraded sites") +
                name_sites_in_state(sites, "Offline", "offline sites");
+  if (phase == WavePhase::kComplete && reverting > 0)
+    message += "; sites that have yet to roll back: " + std::to_string(reverting);
   if (faulty > 0) message += "; sites left out: " + std::to_string(faulty) + " (" + short_line(fault, 500) + ")";
   status["message"] = message;
   delivery.add_to(status);

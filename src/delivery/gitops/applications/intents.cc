@@ -64,6 +64,14 @@ std::optional<std::string> searchable_text(const tree::Tree& files, const std::s
   return std::move(*text);
 }
 
+// A HelmRelease that was suspended before its first install. Flux would not even fetch its chart, which may be gone.
+bool is_parked_release(const api::Object& stored) {
+  const Json application = stored.json();
+  const Json& spec = json::find(application, "spec");
+  return spec.contains("flux") && json::str(spec, "format") == "Helm" && json::boolean(spec, "suspend") &&
+         json::find(application, {"status", "objects"}).empty();
+}
+
 std::string child_key(const char* api_version, const char* kind, const std::string& ns, const std::string& name) {
   return ObjectId{api_version, kind, ns, name}.key();
 }
@@ -190,7 +198,7 @@ class Intents::Survey {
       space_.outdated[meta.name] = intent.source;
       return;
     }
-    if (dropped) return;
+    if (dropped || ((source == nullptr || !source->files) && is_parked_release(application))) return;
     if (source != nullptr) source->needed_by = meta.name;
     for (const Intent::Input& input : intent.inputs)
       if (const auto included = sources_.find(input.name); input.kind == "Source" && included != sources_.end()) {

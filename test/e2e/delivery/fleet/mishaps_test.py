@@ -57,7 +57,7 @@ slow = hub.git.commit({"fleet.yaml": 'applications: [{name: db, path: db, helm: 
 
 def ticks():
     with open("/proc/%d/stat" % hub.process.pid) as file:
-        return int(file.read().split()[13])
+        return int(file.read().split()[15])  # of the processes that have rendered
 
 
 idle = ticks()

@@ -85,5 +85,10 @@ hub.until("the file has the waves", lambda: "soaking" in hub.status()["message"]
 check(oslo.text("flux-till") == "1.0.0 a", "and the soak begins when a changed variable has reached the release")
 hub.push({"settings.yaml": settings("1.1.0")})
 hub.reaches("Complete")
-hub.until("a revert does not wait for the soak", lambda: oslo.text("flux-till") == "1.1.0 a")
+hub.until("a revert does not wait for the soak", lambda: "yet to roll back" not in hub.status()["message"])
+check(oslo.text("flux-till") == "1.1.0 a", "and the Fleet says so until it has arrived")
+
+parked = manifest("HelmRelease", "default/parked", suspend=True, chart={"spec": release | {"version": "9.9.9"}})
+hub.push({"fleet.yaml": fleet_file(), "apps/parked.yaml": parked, "apps/till.yaml": None})
+hub.until("a suspended release without a chart delays no removal", lambda: oslo.text("flux-till") is None)
 done()
