@@ -5,10 +5,22 @@
 #include "delivery/kustomize/generators.h"
 #include "delivery/kustomize/helm_charts.h"
 #include "delivery/kustomize/merge.h"
+#include "delivery/kustomize/remote.h"
 #include "lib/json/yaml.h"
 
 namespace skerry::kustomize {
 namespace {
+
+// Whether an HTTP URL is clearly that of a remote base, not of a file.
+bool names_repository(const std::string& url) {
+  const auto base = is_remote_file(url) ? parse_remote_base(url) : std::nullopt;
+  if (!base) return false;
+  const std::string path = url.substr(0, url.find('?')) + "/";
+  for (const char* of_file : {".yaml/", ".yml/", ".json/", "/raw/", "/download/"})
+    if (path.find(of_file) != std::string::npos) return false;
+  return !base->ref.empty() || base->url.ends_with(".git") || base->url.starts_with("https://github.com/") ||
+         path.starts_with(base->url + "//");
+}
 
 constexpr size_t kMaxResources = 50'000;
 constexpr size_t kMaxCharts = 100;
@@ -89,9 +101,12 @@ Status Target::add_file(Accumulator& into, const std::string& path) {
 Status Target::add_resources(Accumulator& into, const Json& paths) {
   for (const auto& entry : paths) {
     std::string path = text_of(entry);
-    Status as_file = add_file(into, path);
+    // Unlike kustomize, this does not first download a repository's URL as a file: a hub would report the failure.
+    const bool is_repository = names_repository(path);
+    auto base = is_repository ? loader_.base(path) : Result<Loader>(bad("it has not been tried"));
+    Status as_file = base ? Status(bad("URL is a git repository")) : add_file(into, path);
     if (as_file) continue;
-    auto base = loader_.base(path);
+    if (!is_repository) base = loader_.base(path);
     if (!base) {
       if (is_malformed(as_file.error()) || is_remote_file(path))
         return is_remote_file(path) ? wrap("accumulation err='" + as_file.error().message + "'", base.error())

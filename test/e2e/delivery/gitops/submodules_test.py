@@ -58,6 +58,7 @@ s.becomes("one without it is applied", "Synced", name="ks.kube-system.without")
 check(s.value("without-common") and not s.value("without-inner"), "and has none")
 s.until("an Argo CD Application has them", lambda: s.value("inner", "kube-public"))
 s.until("a remote base has them unless its URL says otherwise", lambda: s.value("base-inner") and s.value("base-a"))
+check(not any(one["path"] == "/base.git" for one in git.requests), "and is not first downloaded as a file")
 
 s.must("POST", "/api/v1/namespaces", {"metadata": {"name": "team", "annotations": {"skerry.io/source-hosts": "127.0.0.1"}}})
 git.authorization = None
