@@ -38,6 +38,9 @@ std::vector<ApplicationPass::Leftover> ApplicationPass::find_leftovers(std::set<
       settled.insert(id.key());
     } else if (json::boolean(spec_, "prune") && (!record_.has_returned() || is_undone)) {
       leftovers.push_back({id.key(), std::move(*live), is_undone});
+    } else if (is_undone && hub_rolls_back()) {
+      const std::string gap = id.text() + ": it is not deleted, because pruning is disabled";
+      if (std::ranges::count(findings_.unrestored, gap) == 0) findings_.unrestored.push_back(gap);
     }
   }
   return leftovers;

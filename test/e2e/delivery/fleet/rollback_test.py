@@ -21,10 +21,11 @@ def definition(*versions):
 
 
 def commit(text, soak, base, till):
-    applications = [{"name": "base", "path": "base"}, {"name": "till", "path": "till", "dependsOn": ["base"]}]
+    applications = [{"name": "base", "path": "base"}, {"name": "till", "path": "till", "dependsOn": ["base"]}, {"name": "log", "path": "log", "prune": False}]
     hooks = [config_map(phase, text, {"helm.sh/hook": phase}) for phase in ("pre-upgrade", "pre-rollback")]
     hubs.push({"fleet.yaml": json.dumps({"applications": applications, "rollout": {"waves": [{"name": "all", "soak": soak}]}}),
                "base/a.yaml": documents(config_map("base", text), deployment("db", replicas=0, notes={"skerry.io/wave": "-1"}), *base),
+               "log/a.yaml": documents(resource("v1", "Secret", text)),
                "till/a.yaml": documents(config_map("till", text), *hooks, *till)})
 
 
@@ -52,6 +53,7 @@ site.ask("POST", MAPS, config_map("adopted"))
 commit("bad", "1h", [definition("v1", "v2"), *map(config_map, [*EXTRAS, "adopted"])], [DEAD_WEBHOOK, job("hangs", notes={"helm.sh/hook": "post-upgrade"})])
 lan.until("the bad commit is applied up to a hook that hangs", lambda: get("/apis/batch/v1/namespaces/default/jobs/hangs"))
 check(site.ask("POST", MAPS, config_map("probe"))[0] == 500, "and its webhook rejects ConfigMaps")
+lan.until("an Application without pruning has a new object", lambda: get("/api/v1/namespaces/default/secrets/bad"))
 hubs.do("abort")
 lan.until("both Applications are rolled back", lambda: value("base") == value("till") == "good" and reason("till") == "Synced")
 check((value("pre-upgrade"), value("pre-rollback")) == ("bad", "good"), "with rollback hooks, and without upgrade hooks")
@@ -59,6 +61,7 @@ lan.until("what the commit added is pruned, beyond pruneLimit", lambda: not any(
 check(value("adopted"), "what it adopted stays")
 lan.until("the CRD that cannot go back is reported", lambda: reason("base") == "RollbackIncomplete")
 lan.until("also at the hub", lambda: "offers.shop.example" in json.dumps(hubs.status("shop")))
+lan.until("so is an object that may not be pruned", lambda: "cannot roll back Secret default/bad" in get(APPS + "log")["status"]["message"])
 
 commit("fixed", "0s", [definition("v1", "v2")], [])
 hubs.reaches("Complete")
