@@ -226,7 +226,7 @@ class ArgoSource {
     cluster.lookup = nullptr;
     cluster.release_revision = 1;
     Json all_values = TRY(values(options, release));
-    Rendered out = TRY(render_chart(*original.chart, release, std::move(all_values), cluster, nullptr,
+    Rendered out = TRY(render_chart(*original.chart, release, std::move(all_values), cluster,
                                     !json::boolean(options, "skipSchemaValidation")));
     const auto skipped = static_cast<ptrdiff_t>(json::boolean(options, "skipCrds") ? out.definitions : 0);
     out.objects.erase(out.objects.begin(), out.objects.begin() + skipped);

@@ -89,7 +89,7 @@ class BundleRenderer {
     if (!original.chart) return error_at(path, "there is no Chart.yaml");
     Json values = json::object_or_empty(json::find(bundle_.options, {"helm", "values"}));
     TRY(add_values(values, recipe_.values, "helm.valuesFrom", Json()));
-    return render_chart(*original.chart, recipe_, std::move(values), cluster_, nullptr,
+    return render_chart(*original.chart, recipe_, std::move(values), cluster_,
                         !json::boolean(bundle_.options, {"helm", "skipSchemaValidation"}));
   }
 

@@ -144,7 +144,7 @@ Result<Rendered> release_for_flux(Reading& reading, std::string path, const Reci
   const Original original = TRY(read_original(inner, path, Format::kHelm));
   reading.paths.merge(inner.paths);
   Rendered out = TRY(render_chart(original.chart.value(), recipe, json::object_or_empty(recipe.values), cluster,
-                                  nullptr, !json::boolean(options, "skipSchemaValidation")));
+                                  !json::boolean(options, "skipSchemaValidation")));
   extract_objects(out, [&](size_t i) {
     return i < out.definitions ? json::boolean(options, "skipCRDs")
                                : json::boolean(options, "skipHooks") && is_helm_hook(out.objects[i]);

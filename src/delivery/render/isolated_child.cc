@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <new>
 
+#include "delivery/helm/chart.h"
 #include "delivery/render/channel.h"
 #include "delivery/render/isolated.h"
 #include "delivery/render/redaction.h"
@@ -133,8 +134,11 @@ Status do_jobs(int argc, char** argv) {
   Json job = TRY(hear_server());
   const tree::Tree files = TRY(tree_of_job(job));
   job.erase("listing");
-  for (;;) {
-    Result<Rendered> out = render(files, recipe_of_job(job), cluster_of_job(job));
+  helm::KnownDocuments documents;
+  for (bool is_first = true;; is_first = false) {
+    Cluster cluster = cluster_of_job(job);
+    if (!is_first) cluster.known_documents = &documents;
+    Result<Rendered> out = render(files, recipe_of_job(job), cluster);
     if (out) TRY(tell_result(std::move(*out)));
     else
       TRY(tell_server(

@@ -180,7 +180,7 @@ Status add_values(Json& values, Json more, const std::string& origin, const Json
 }
 
 Result<Rendered> render_chart(const helm::Chart& chart, const Recipe& recipe, Json values, const Cluster& cluster,
-                              helm::KnownDocuments* documents, bool check_schemas) {
+                              bool check_schemas) {
   const std::string name = json::str(chart.metadata(), "name"), origin = "chart " + name;
   helm::StableRandom random(cluster.seed.empty() ? SystemRandom().bytes(32) : cluster.seed);
   const helm::Release release{.name = recipe.release_name.empty() ? name : recipe.release_name,
@@ -194,7 +194,7 @@ Result<Rendered> render_chart(const helm::Chart& chart, const Recipe& recipe, Js
                               .lookup = cluster.lookup,
                               .random = &random,
                               .now = cluster.now,
-                              .documents = documents,
+                              .documents = cluster.known_documents,
                               .check_schemas = check_schemas};
   auto made = chart.render(release);
   if (!made) return error_at(origin, made.error().message);

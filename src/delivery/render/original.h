@@ -46,6 +46,6 @@ Result<Original> read_original(Reading& reading, const std::string& path, Format
 Status add_values(Json& values, Json more, const std::string& origin, const Json& variables);
 // `values`: all of them, in place of the recipe's. The objects are not placed yet (objects.h).
 Result<Rendered> render_chart(const helm::Chart& chart, const Recipe& recipe, Json values, const Cluster& cluster,
-                              helm::KnownDocuments* documents = nullptr, bool check_schemas = true);
+                              bool check_schemas = true);
 
 }  // namespace skerry::render

@@ -73,8 +73,9 @@ struct Cluster {
   // With the same secret seed and time a chart makes the same passwords and certificates. "": new ones.
   std::string seed{};
   WallTime now{};
-  FetchRemote fetch{};             // null: nothing can be fetched
-  bool describes_release = false;  // sets Rendered::release
+  FetchRemote fetch{};                                                  // null: nothing can be fetched
+  bool describes_release = false;                                       // sets Rendered::release
+  std::map<std::string, Json, std::less<>>* known_documents = nullptr;  // helm::KnownDocuments; may be null
 };
 
 struct Rendered {
