@@ -49,7 +49,7 @@ Status check_bundle_size(const std::map<std::string, tree::Tree>& entries) {
 }
 
 std::string root_source_key(const std::string& application) {
-  return api::make_key(gitops::kAdministratorsNamespace, hub_source_name(application));
+  return api::make_key(gitops::kAdministratorsNamespace, hub_source_name(application, /*is_repository=*/false));
 }
 
 }  // namespace
@@ -175,7 +175,7 @@ Result<References> CommitReader::find_references(const SiteProfile& site, const 
     if (!package) return References();  // The site gets no bundle, and shows why.
     const Package& made = **package;
     gitops::ExpansionRoot& root = roots.emplace_back(gitops::ExpansionRoot{assignment.name, made.spec});
-    root.spec["source"] = hub_source_name(assignment.name);
+    root.spec["source"] = hub_source_name(assignment.name, made.is_repository);
     for (const RenderedObjectPtr& object : made.objects) root.objects.push_back(object->value);
     if (made.is_repository) root.files = source::Snapshot{layout_->repository()};
     else in_parcels.insert(root_source_key(assignment.name));

@@ -282,8 +282,8 @@ Result<client::Outcome> RunningHub::reconcile(const client::Key& key) {
   if (may_have_new_commit_.exchange(false)) {
     const Status taken = offer_commit(fleet);
     // A new leader continues with the last commit while its Source fetches for the first time.
-    const bool is_fetching = !taken && taken.error().is(Reason::kNotFound) &&
-                             !sources_.current(repository_of(fleet).source) && !json::str(status, "revision").empty();
+    const bool is_fetching =
+        !taken && taken.error().is(Reason::kNotFound) && !sources_.current(repository_of(fleet).source);
     not_taken_ = taken || is_fetching ? "" : taken.error().message;
     if (!taken && taken.error().is(Reason::kInternalError)) {  // a full disk
       may_have_new_commit_ = true;
@@ -294,10 +294,10 @@ Result<client::Outcome> RunningHub::reconcile(const client::Key& key) {
   if (!followed) planner_.enqueue_after(kFleetName, seconds(10));
   if (roster_.revision().empty()) {
     const std::string problem = followed ? trouble(fleet) : followed.error().message;
-    const bool is_checking = problem.empty() && !taken_.pending.empty();
+    const bool is_checking = problem.empty() && (!taken_.pending.empty() || json::str(status, "revision").empty());
     Json failed = status;
     failed["state"] = is_checking ? "Progressing" : "Failed";
-    failed["message"] = is_checking ? "fetching what " + taken_.pending + " refers to" : problem;
+    failed["message"] = is_checking ? "fetching the repository and what it refers to" : problem;
     TRY(write_status_without_plan(*object, std::move(failed)));
     return client::Outcome{};
   }

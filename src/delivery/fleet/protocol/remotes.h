@@ -19,10 +19,11 @@ inline bool is_remote_entry(std::string_view name) { return name.starts_with("re
 // For all these trees of one bundle, beside the limits of its applications.
 inline constexpr tree::Bounds kRemoteBounds{.files = 100000, .bytes = 1 << 30};
 
-// The Source of an application at its site.
+// The Source of an application at its site. That of a whole repository has the name that --gitops gives it, because
+// the repository's own Applications refer to it.
 inline constexpr std::string_view kHubSourcePrefix = "hub-";
-inline std::string hub_source_name(const std::string& application) {
-  return std::string(kHubSourcePrefix) + application;
+inline std::string hub_source_name(const std::string& application, bool is_repository) {
+  return is_repository ? application : std::string(kHubSourcePrefix) + application;
 }
 
 struct BundleRemotes {

@@ -18,6 +18,14 @@ bool has_observed_spec(const Json& object) {
   return json::integer(object, {"status", "observedGeneration"}) == json::integer(object, {"metadata", "generation"});
 }
 
+// One that only waits for its objects to become healthy must not hide that one of them has failed.
+bool has_applied(const InstalledApplication& state, const Json& application) {
+  if (state.state != kSiteProgressing) return true;
+  const std::string phase = json::str(application, {"status", "phase"});
+  return (phase == "Synced" || phase == "OutOfSync") && !state.revision.empty() && has_observed_spec(application) &&
+         json::str(application, {"status", "appliedRevision"}) == state.revision;
+}
+
 // The object that another Application lists if it has made this one, as ObjectId::key().
 std::string maker_of_application(const api::Object& application) {
   const api::Meta& meta = application.meta();
@@ -48,8 +56,10 @@ class DescendantWalk {
     for (const api::ObjectPtr& application : all.items)
       if (!application->meta().deleting) by_maker_[maker_of_application(*application)] = application;
     for (const InstalledApplication& root : states)
-      if (const auto found = take({"skerry.io/v1", "Application", gitops::kAdministratorsNamespace, root.name}))
-        add_children(found->json(), root.state != kSiteProgressing);
+      if (const auto found = take({"skerry.io/v1", "Application", gitops::kAdministratorsNamespace, root.name})) {
+        const Json application = found->json();
+        add_children(application, has_applied(root, application));
+      }
     has_children = !waiting_.empty();
     for (; !waiting_.empty(); waiting_.pop_front()) TRY(visit(waiting_.front(), states));
     return {};
@@ -154,7 +164,7 @@ class DescendantWalk {
     const bool is_repeated = obstacle && obstacle->state == kSiteDegraded && child.id.kind == "HelmChart" && state &&
                              state->state != kSiteHealthy;
     if (obstacle && !is_repeated) state = obstacle;
-    add_children(application, child.is_current && (!state || state->state != kSiteProgressing));
+    add_children(application, child.is_current && (!state || has_applied(*state, application)));
     if (!state) return {};
     if (!child.is_current && state->state == kSiteDegraded)
       state = {.state = kSiteProgressing, .message = state->message};

@@ -22,6 +22,10 @@ std::string hub_note(const Json& object, const char* key) {
   return json::str(object, {"metadata", "annotations", key});
 }
 
+std::string source_name_in(const tree::Tree& whole, const std::string& application) {
+  return hub_source_name(application, whole.has(kPackages + application + "/" + kRepositorySpecFile));
+}
+
 std::string package_mark(const tree::Digest& digest) { return "/" + digest.substr(0, 8); }
 
 std::string spec_version(const api::ObjectPtr& object) {
@@ -72,7 +76,7 @@ Status Installer::pin_remotes(const tree::Tree& whole, const std::string& revisi
     std::erase_if(pins, [](const gitops::Pin& pin) { return !pin.files; });
     repositories_.clear();
     for (const std::string& name : applications_in(whole)) {
-      const std::string source = api::make_key(gitops::kAdministratorsNamespace, hub_source_name(name));
+      const std::string source = api::make_key(gitops::kAdministratorsNamespace, source_name_in(whole, name));
       pins.push_back({source});
       for (const gitops::Pin& pin : remotes.pins)
         if (pin.source == source && pin.origin.empty() && pin.files) repositories_[name] = pin.files->tree;
@@ -107,7 +111,7 @@ Result<std::string> Installer::spec_of_repository(const tree::Tree& package) {
 
 // Makes its Source, which tells the other Applications what is coming.
 Status Installer::announce(const std::string& name, const tree::Tree& whole) {
-  const std::string source_name = hub_source_name(name);
+  const std::string source_name = source_name_in(whole, name);
   const std::string mark = package_mark(digest_of_package(name, whole));
   TRY(find_own(gitops::applications_gvr(), name));
   const api::ObjectPtr source = TRY(find_own(gitops::sources_gvr(), source_name));
@@ -121,7 +125,7 @@ Status Installer::announce(const std::string& name, const tree::Tree& whole) {
 
 Result<api::ObjectPtr> Installer::install_one(const std::string& name, const tree::Tree& whole,
                                               const std::string& revision) {
-  const std::string source_name = hub_source_name(name);
+  const std::string source_name = source_name_in(whole, name);
   const tree::Digest digest = digest_of_package(name, whole);
   const auto repository = repositories_.find(name);
   const bool is_repository = repository != repositories_.end();
@@ -169,10 +173,12 @@ Status Installer::remove_others(const tree::Tree& whole) {
       TRY(client_.remove(gitops::applications_gvr(), gitops::kAdministratorsNamespace, name));
   const auto sources = TRY(list_own(gitops::sources_gvr()));
   for (const api::ObjectPtr& source : sources) {
-    if (!source->meta().name.starts_with(kHubSourcePrefix)) continue;
-    const std::string name = source->meta().name.substr(kHubSourcePrefix.size());
-    if (whole.has(kListings + name) || client_.get(gitops::applications_gvr(), gitops::kAdministratorsNamespace, name))
-      continue;
+    const std::string& own = source->meta().name;
+    const std::string name = own.substr(own.starts_with(kHubSourcePrefix) ? kHubSourcePrefix.size() : 0);
+    if (whole.has(kListings + name) && source_name_in(whole, name) == own) continue;
+    const Json application =
+        TRY(gitops::value_if_there(client_.get(gitops::applications_gvr(), gitops::kAdministratorsNamespace, name)));
+    if (json::str(application, {"spec", "source"}) == own) continue;
     TRY(client_.remove(gitops::sources_gvr(), gitops::kAdministratorsNamespace, source->meta().name));
     done_.erase(name);
   }

@@ -233,6 +233,8 @@ Result<Json> RunningSite::run_taken() {
                              order.returns && has_run_before(*taken)));
   applications_ = TRY(installer_.install(whole, order.revision));
   TRY(descendants_.add_to(applications_, order.tree));
+  std::stable_partition(applications_.begin(), applications_.end(),
+                        [](const InstalledApplication& one) { return !one.message.empty(); });
   if (std::ranges::all_of(applications_, [](const InstalledApplication& one) { return one.state == kSiteHealthy; }))
     arrived_ = order.tree;
   Json report;

@@ -178,6 +178,8 @@ TrialRendering TrialRenderer::attempt(const Job& job, Inputs inputs, bool lacks_
     define_missing_variables(files, inputs.recipe, cluster);
 
   Result<render::Rendered> rendered = renderer_.render(files, inputs.recipe, cluster, inputs.secret_values);
+  // kustomize tries some URLs as a file before it clones them.
+  if (rendered) std::erase_if(trial.remotes, [](const auto& remote) { return !remote.second; });
   trial.status = rendered ? adapt(job, *rendered) : rendered.error();
   trial.is_certain = trial.is_certain && has_all_remotes && !observed->has_encrypted;
   if (!rendered && !trial.is_certain && has_all_remotes && files.has("Chart.yaml")) {

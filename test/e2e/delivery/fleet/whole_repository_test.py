@@ -37,7 +37,7 @@ hub = Hub({"kustomization.yaml": root(), "menu.yaml": config_map("menu", "one"),
 oslo = Site(hub, "oslo", hub.token("oslo"))
 hub.sees("oslo", "Healthy")
 check(oslo.text("menu") == "one", "a kustomization needs no fleet.yaml")
-check(oslo.must("GET", "/apis/skerry.io/v1/namespaces/kube-system/sources/hub-gitops")["status"]["files"] == 2, "a picture is not sent")
+check(oslo.must("GET", "/apis/skerry.io/v1/namespaces/kube-system/sources/gitops")["status"]["files"] == 2, "a picture is not sent")
 oslo.must("POST", "/api/v1/namespaces/kube-system/secrets",
           {"metadata": {"name": "gitops-age"}, "stringData": {"site.agekey": (SEALED / "test-only.agekey").read_text()}})
 
@@ -46,17 +46,19 @@ team.commit({"team/a.yaml": config_map("team", "one")})
 variables = {"substituteFrom": [{"kind": "ConfigMap", "name": "settings"}, {"kind": "Secret", "name": "bank"}]}
 release = {"chart": "till", "version": "${version}", "sourceRef": {"kind": "HelmRepository", "name": "charts"}}
 hub.push({
-    "kustomization.yaml": root("flux.yaml", "argo.yaml", "settings.yaml", "secrets"), "settings.yaml": settings("1.0.0"),
+    "kustomization.yaml": root("flux.yaml", "argo.yaml", "own.yaml", "settings.yaml", "secrets"), "settings.yaml": settings("1.0.0"),
     "secrets/kustomization.yaml": "{namespace: flux-system, resources: [bank.yaml]}", "secrets/bank.yaml": (SEALED / "secret.yaml").read_text(),
     "flux.yaml": "\n---\n".join([kustomization("apps", postBuild=variables), kustomization("team", {"kind": "GitRepository", "name": "team"}),
                                  manifest("GitRepository", "flux-system/team", url=team.url(), ref={"branch": "main"}, interval="1s")]),
+    "own.yaml": json.dumps({"apiVersion": "skerry.io/v1", "kind": "Application", "metadata": {"namespace": "kube-system", "name": "own"},
+                            "spec": {"source": "gitops", "path": "own", "targetNamespace": "default"}}), "own/a.yaml": config_map("own", "one"),
     "apps/charts.yaml": manifest("HelmRepository", "default/charts", url=charts.url),
     "apps/till.yaml": manifest("HelmRelease", "default/flux-till", chart={"spec": release}, values={"note": "a", "pin": "${pin}"}),
     "argo.yaml": application("parent", repoURL=hub.git.url(), targetRevision="HEAD", path="children"),
     "children/till.yaml": application("argo-till", repoURL=charts.url, chart="till", targetRevision="1.0.x", helm={"values": "note: b"})})
 hub.reaches("Complete")
-texts = [oslo.text(name) for name in ("flux-till", "argo-till", "team")]
-check(texts == ["1.0.0 a", "1.0.0 b", "one"], f"the rollout is complete only when the nested objects are there: {texts}")
+texts = [oslo.text(name) for name in ("flux-till", "argo-till", "team", "own")]
+check(texts == ["1.0.0 a", "1.0.0 b", "one", "one"], f"the rollout is complete only when the nested objects are there: {texts}")
 check("notes" not in hub.status(), f"and nothing is left to the site: {hub.status().get('notes')}")
 
 team.commit({"team/a.yaml": config_map("team", "two")})
@@ -70,7 +72,11 @@ check("no-ports" in hub.status()["message"], "a nested Application that fails st
 hub.sees("oslo", "Healthy")
 check((oslo.text("menu"), oslo.text("flux-till")) == ("one", "1.0.0 a"), "and all of the commit is rolled back")
 
-hub.push({"children/bad.yaml": application("far", "https://far.example.com", repoURL=hub.git.url(), path="apps")})
+hub.push({"children/bad.yaml": None, "apps/bad.yaml": refused})
+hub.reaches("Stopped")
+check("no-ports" in hub.status()["message"], "so does a Kustomization, without waiting for its parent's timeout")
+
+hub.push({"apps/bad.yaml": None, "children/bad.yaml": application("far", "https://far.example.com", repoURL=hub.git.url(), path="apps")})
 hub.reaches("Stopped")
 check("Application argocd/far" in hub.status()["undelivered"][0], "an object that reaches no site is named")
 
