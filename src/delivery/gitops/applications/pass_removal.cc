@@ -41,6 +41,8 @@ std::vector<ApplicationPass::Leftover> ApplicationPass::find_leftovers(std::set<
     } else if (is_undone && hub_rolls_back()) {
       const std::string gap = id.text() + ": it is not deleted, because pruning is disabled";
       if (std::ranges::count(findings_.unrestored, gap) == 0) findings_.unrestored.push_back(gap);
+    } else if (rules_.orphans_without_prune && !json::boolean(spec_, "prune")) {
+      settled.insert(id.key());
     }
   }
   return leftovers;

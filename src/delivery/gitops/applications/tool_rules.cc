@@ -32,6 +32,7 @@ constexpr ToolRules kRulesOfTools[] = {
     {.name = "Kustomization",
      .reports_health_beyond_wait_for = true,
      .prunes_before_waiting = true,
+     .orphans_without_prune = true,
      .shares_equal_objects = true,
      .keeps_injected_values = false,
      .reruns_jobs = ToolRules::Rerun::kAsDrift},
