@@ -69,10 +69,10 @@ class Rehearser {
 
  private:
   // Helm and Argo CD check only kinds, schemas and owners beforehand. A hook may delete an object whose immutable
-  // field changes, or create a namespace.
+  // field changes, or create a namespace. With no earlier step they would fail too, but after partial writes.
   bool is_left_to_its_step(const Release::Item& item, const Error& error, bool is_prepared) const {
     if (!account_.serves(item.id)) return is_prepared && !item.hooks.empty();
-    return error.is(Reason::kInvalid) || (is_prepared && (error.is(Reason::kNotFound) || error.is(Reason::kForbidden)));
+    return is_prepared && (error.is(Reason::kInvalid) || error.is(Reason::kNotFound) || error.is(Reason::kForbidden));
   }
 
   Status try_item(const Release::Item& item, Rehearsal& out) {

@@ -44,6 +44,8 @@ def generate(seed):
         objects += [job(name, notes=given) if is_job else config_map(name, str(version), given)
                     for name, (is_job, given) in hooks.items() if rng.random() < 0.85]
         objects += [job(f"h3-{phase}-{version}", "Failed", hook_annotations(rng, [phase])) for phase in (fault, refuses) if phase in PHASES]
+        if fault == "immutable":
+            objects.append(config_map("h0", str(version), {"helm.sh/hook": "pre-upgrade"}))
         yield action, objects, fault
         if fault and action == "install":
             break
