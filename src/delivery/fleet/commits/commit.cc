@@ -64,9 +64,11 @@ std::optional<Commit::Part> Commit::known_part(const std::string& key) const {
 }
 
 // It may be any branch or mirror of the fleet's repository.
-Commit::Part Commit::part_with(const FetchRequest& request, source::Snapshot snapshot, bool is_own) const {
-  snapshot.tree = without_site_values(snapshot.tree, file());
-  return {request, FetchResult{std::move(snapshot)}, is_own};
+Result<Commit::Part> Commit::part_with(const FetchRequest& request, source::Snapshot snapshot, bool is_own) const {
+  snapshot.tree = without_site_values(snapshot.tree, snapshot.tree, file());
+  if (!is_own && TRY(services_.origins->is_own_repository(request.origin)))
+    snapshot.tree = without_site_values(snapshot.tree, files(), file());
+  return Part{request, FetchResult{std::move(snapshot)}, is_own};
 }
 
 Result<Commit::Part> Commit::load(const std::string& of_revision, const FetchRequest& request) const {

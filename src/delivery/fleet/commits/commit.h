@@ -62,6 +62,8 @@ class Commit {
     source::Snapshot snapshot{};
   };
   std::map<std::string, Followed> followed() const;
+  // Whether a change of that one has made this revision. It is not known after a restart.
+  bool was_moved(const std::string& key) const { return about_.moved.contains(key); }
 
  private:
   struct Part {
@@ -73,7 +75,7 @@ class Commit {
   static std::string key_of(const gitops::FetchRequest& request);
   std::optional<Part> known_part(const std::string& key) const;
   Result<Part> load(const std::string& revision, const gitops::FetchRequest& request) const;
-  Part part_with(const gitops::FetchRequest& request, source::Snapshot snapshot, bool is_own = false) const;
+  Result<Part> part_with(const gitops::FetchRequest& request, source::Snapshot snapshot, bool is_own = false) const;
   Status store(const Part& part) const;
   Result<Part> download_again(const gitops::FetchRequest& request, const Json& description) const;
   Result<Part> download(const gitops::FetchRequest& request) const;

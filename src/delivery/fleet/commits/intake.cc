@@ -46,7 +46,8 @@ void Intake::offer(Commit::Draft commit, const std::string& attempt) {
   controller_.enqueue(kIntakeKey);
 }
 
-void Intake::allow_moves(const std::string& revision) {
+void Intake::allow_moves(const std::string& revision, bool has_stopped) {
+  has_stopped_ = has_stopped;
   const MutexLock lock(mutex_);
   if (std::exchange(movable_, revision) != revision) controller_.enqueue(kIntakeKey);
 }
@@ -116,6 +117,7 @@ std::optional<Commit::Draft> Intake::poll(const Commit& current, bool may_move) 
   Commit::Draft draft{.file = current.file(), .files = current.files()};
   std::string changes = current.revision();
   std::set<std::string> unreachable, notes;
+  bool has_reason = false;
   for (const auto& [key, followed] : current.followed()) {
     Poll& poll = polls_.try_emplace(key, Poll{clock_.mono() + followed.request.interval}).first->second;
     if (clock_.mono() >= poll.due) {
@@ -130,7 +132,9 @@ std::optional<Commit::Draft> Intake::poll(const Commit& current, bool may_move) 
       (followed.request.fallback == gitops::FetchRequest::Fallback::kAlways ? notes : unreachable)
           .insert("cannot poll " + name + ": " + poll.failure);
     if (!poll.moved || poll.moved->tree.digest() == followed.snapshot.tree.digest()) continue;
-    if (!may_move) notes.insert(name + " has changed, and waits for this rollout to complete or for the next commit");
+    const bool is_reason = may_move && (!has_stopped_ || current.was_moved(key));
+    has_reason = has_reason || is_reason;
+    if (!is_reason) notes.insert(name + " has changed, and waits for this rollout to complete or for the next commit");
     draft.moved[key] = *poll.moved;
     changes += key + poll.moved->revision;
   }
@@ -138,7 +142,7 @@ std::optional<Commit::Draft> Intake::poll(const Commit& current, bool may_move) 
     state.unreachable = unreachable;
     state.notes = notes;
   });
-  if (draft.moved.empty() || !may_move) return std::nullopt;
+  if (!has_reason) return std::nullopt;
   draft.revision = commit_of_revision(current.revision()) + "-" + tree::digest_of(changes).substr(0, 6);
   return draft;
 }

@@ -36,8 +36,9 @@ class Intake final : client::Reconciler {
   // The newest commit of the repository. When `attempt` changes, one that has failed is tried again at once.
   void offer(Commit::Draft commit, const std::string& attempt);
 
-  // Changes of further repositories are taken only while the current commit has this revision.
-  void allow_moves(const std::string& revision);
+  // Changes of further repositories are taken only while the current commit has this revision. If its
+  // rollout has stopped, one of the repositories that caused it must have changed again.
+  void allow_moves(const std::string& revision, bool has_stopped);
 
   struct State {
     std::shared_ptr<ResolvedCommit> current{};  // the last that has passed and is stored; may be null
@@ -76,6 +77,7 @@ class Intake final : client::Reconciler {
   Commit::Draft offered_ GUARDED_BY(mutex_);
   std::string attempt_ GUARDED_BY(mutex_);
   std::string movable_ GUARDED_BY(mutex_);
+  std::atomic<bool> has_stopped_{false};
   std::atomic<uint64_t> offers_{0};  // A check ends when this changes.
 
   // The thread's own.

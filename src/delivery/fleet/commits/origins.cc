@@ -42,21 +42,27 @@ Result<bool> HubOrigins::is_own(const source::Origin& origin, const tree::Tree& 
   return ref == short_ref(own.ref) || json::str(source, {"status", "revision"}).starts_with(ref + "@");
 }
 
+Result<bool> HubOrigins::is_own_repository(const source::Origin& origin) {
+  const Json source = TRY(fleet_source());
+  const source::Origin own = gitops::origin_of_source(json::find(source, "spec"));
+  return origin.kind == source::Origin::Kind::kGit && own.kind == origin.kind &&
+         gitops::is_same_git_repository(own.url, origin.url);
+}
+
 Status HubOrigins::add_credentials(source::Origin& origin) {
   const Json source = TRY(fleet_source());
   const Json& spec = json::find(source, "spec");
   const source::Origin own = gitops::origin_of_source(spec);
   // Another branch of the hub's repository needs the same signers, and is fetched by the same protocol.
-  const bool is_own_repository = origin.kind == source::Origin::Kind::kGit && own.kind == origin.kind &&
-                                 gitops::is_same_git_repository(own.url, origin.url);
-  if (is_own_repository) origin.url = own.url;
-  if (is_own_repository && (own.verify_commit || own.verify_tag) && origin.keys.empty()) {
+  const bool is_same = TRY(is_own_repository(origin));
+  if (is_same) origin.url = own.url;
+  if (is_same && (own.verify_commit || own.verify_tag) && origin.keys.empty()) {
     origin.verify_commit = own.verify_commit;
     origin.verify_tag = own.verify_tag;
     origin.keys = TRY(gitops::read_secret(client_, json::str(spec, "secretNamespace", gitops::kAdministratorsNamespace),
                                           json::str(spec, {"git", "verify", "secretRef", "name"})));
   }
-  if (has_login(origin.credentials) && !is_own_repository) return {};
+  if (has_login(origin.credentials) && !is_same) return {};
   // These replace all that the repository has set, so that it cannot choose the CA or the proxy for them.
   source::Origin trusted = origin;
   trusted.credentials.clear();

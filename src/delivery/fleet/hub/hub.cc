@@ -435,7 +435,8 @@ Result<client::Outcome> RunningHub::roll_out(const api::Object& object, const Js
   }
   WavePlan plan =
       plan_waves(roster_.policy(), state, roster_.revision(), sites, json::boolean(fleet, {"spec", "paused"}), now);
-  intake_.allow_moves(may_take_further_commits(plan.state) ? plan.state.revision : "");
+  intake_.allow_moves(may_take_further_commits(plan.state) ? plan.state.revision : "",
+                      plan.state.phase == WavePhase::kStopped);
   const DeliveryReport delivery = TRY(delivery_report(all));
   TRY(write_status(object, json::find(fleet, "status"),
                    with_doubts(fleet_status(fleet, plan, all, trouble(fleet), delivery), doubts())));

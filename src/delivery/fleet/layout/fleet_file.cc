@@ -314,12 +314,12 @@ Result<FleetFile> FleetFile::parse(const std::string& name, std::string_view tex
   return file;
 }
 
-tree::Tree without_site_values(const tree::Tree& files, const std::string& path) {
-  const auto documents = json::parse_yaml_stream(files.read(path).value_or(""));
+tree::Tree without_site_values(const tree::Tree& files, const tree::Tree& commit, const std::string& path) {
+  const auto documents = json::parse_yaml_stream(commit.read(path).value_or(""));
   if (!documents || documents->empty()) return files;
   const Json& top = documents->front();
   if (!top.contains("applications") && !top.contains("clusters")) return files;
-  const std::string own = files.find(path)->path, directory = clean_path("./" + json::str(top, "siteValues")) + "/";
+  const std::string own = commit.find(path)->path, directory = clean_path("./" + json::str(top, "siteValues")) + "/";
   return tree::filter(files,
                       [&](const tree::File& file) { return file.path != own && !file.path.starts_with(directory); });
 }

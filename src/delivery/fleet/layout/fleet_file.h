@@ -34,7 +34,7 @@ struct FleetFile {
   RolloutPolicy rollout{};
 };
 
-// The files without the fleet file at `path` and its siteValues, if they have such a file.
-tree::Tree without_site_values(const tree::Tree& files, const std::string& path);
+// `files` without the fleet file that `commit` has at `path`, if it has one, and without its siteValues.
+tree::Tree without_site_values(const tree::Tree& files, const tree::Tree& commit, const std::string& path);
 
 }  // namespace skerry::fleet

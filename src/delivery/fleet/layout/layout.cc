@@ -94,7 +94,7 @@ class CommitLayout final : public Layout {
   }
 
   tree::Tree repository() override {
-    if (!repository_) repository_ = without_site_values(commit_, file_name_);
+    if (!repository_) repository_ = without_site_values(commit_, commit_, file_name_);
     return *repository_;
   }
 

@@ -119,11 +119,12 @@ TEST_CASE("layout: what SOPS has encrypted travels as it is, to its site alone")
 }
 
 TEST_CASE("layout: no branch of the fleet's repository reaches a site with the values of others") {
-  Files files{{"fleet.yaml", "{clusters: [], siteValues: ./s/}"}, {"s/oslo.yaml", "pin: 1"}, {"shop/a.yaml", ""}};
-  CHECK(without_site_values(tree::Tree::of(files), "fleet.yaml").listing() ==
+  Files files{{"fleet.yaml", "{clusters: [], siteValues: ./s/}"}};
+  const auto branch = tree::Tree::of({{"fleet.yaml", "{broken"}, {"s/oslo.yaml", "pin: 1"}, {"shop/a.yaml", ""}});
+  CHECK(without_site_values(branch, tree::Tree::of(files), "fleet.yaml").listing() ==
         tree::Tree::of({{"shop/a.yaml", ""}}).listing());
   files["fleet.yaml"] = "defaultNamespace: of-rancher-fleet";
-  CHECK(without_site_values(tree::Tree::of(files), "fleet.yaml").files().size() == 3);
+  CHECK(without_site_values(branch, tree::Tree::of(files), "fleet.yaml").files().size() == 3);
 }
 
 }  // namespace skerry::fleet::layout_test

@@ -151,10 +151,9 @@ Result<std::string> ArgoInstallation::add_source(const std::string& url, const s
   if (json::str(settings, "insecureOCIForceHttp") == "true" && !spec.contains("git")) spec.front()["plainHTTP"] = true;
   if (json::str(settings, "insecure") == "true") spec["insecureSkipTLSVerify"] = true;
   if (spec.contains("git")) {
-    // A Source that exists keeps its setting across an upgrade. At a site, it must be what the hub has fetched.
+    // A Source that exists keeps its setting across an upgrade.
     const Json stored = TRY(lookup_.get(sources_gvr(), target_, name));
-    if (stored.is_null() || !site_.is_null() || json::boolean(stored, {"spec", "git", "submodules"}))
-      spec["git"]["submodules"] = true;
+    if (stored.is_null() || json::boolean(stored, {"spec", "git", "submodules"})) spec["git"]["submodules"] = true;
   }
   spec["interval"] = "3m";
   if (Json data = TRY(credentials(url, settings)); !data.empty()) {
