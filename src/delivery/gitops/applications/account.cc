@@ -221,6 +221,13 @@ bool Account::can_share(const Release::Item& item, const Json& live) {
     return false;
   Result<Json> would_be = apply(item.object(), /*secretive=*/true, /*dry_run=*/true);
   if (!would_be) return false;
+  const Json manifest = item.object();
+  for (const auto& annotation : json::object_or_empty(json::find(manifest, {"metadata", "annotations"})).items()) {
+    const std::string& key = annotation.key();
+    const bool names_owner =
+        key == kApplicationMark || key.starts_with("meta.helm.sh/") || key == "argocd.argoproj.io/tracking-id";
+    if (!names_owner && annotation_in(live, key) != annotation_in(manifest, key)) return false;
+  }
   (*would_be)["metadata"] = json::find(live, "metadata");  // Each tool adds its own labels.
   return differing_fields(live, *would_be, true).empty();
 }

@@ -123,7 +123,9 @@ std::string ApplicationPass::prune(const std::function<bool(const Json& live)>& 
     return true;
   });
   // In a rollback that the Source asks for, nobody wants what the undone revision has created.
-  if (answer && !record_.has_returned() && std::ranges::all_of(leftovers, &Leftover::is_undone)) answer->doubt.clear();
+  if (answer && !record_.has_returned() && std::ranges::all_of(leftovers, &Leftover::is_undone) &&
+      (hub_rolls_back() || parent_rolls_back()))
+    answer->doubt.clear();
   if (!leftovers.empty() && !may_prune(leftovers, answer->doubt)) {
     // A webhook of the failed revision holds no data, and may be what keeps the undecided Application from recovering.
     std::erase_if(leftovers, [&](const Leftover& leftover) {
@@ -210,6 +212,10 @@ Status ApplicationPass::dismantle() {
     return set_finalizer(false);
   }
   if (!current_) current_.emplace();
+  if (record_.occasion == "delete" && !record_.failed.empty() && (hub_rolls_back() || parent_rolls_back())) {
+    tell(false, "Kept", "its objects stay, because the deletion that a hook refused is rolled back");
+    return set_finalizer(false);
+  }
   if (!TRY(may_dismantle())) return {};
   if (record_.occasion != "delete" || (asked_ && !record_.failed.empty())) {
     const auto lives_on = [&](const Record::Entry& entry) {
@@ -259,7 +265,7 @@ Status ApplicationPass::stop_deletion(const std::vector<ReleaseStep>& steps, con
     tell(true, "Kept", "its objects stay, because a pre-delete hook has failed");
   else
     return report(
-        {"Deleting", "Deleting",
+        {"Failed", "Deleting",
          record_.failure + "; to run the hook again: skerry gitops sync " + api::make_key(self_.ns, self_.name), false,
          true});
   return set_finalizer(false);

@@ -7,6 +7,22 @@
 #include "delivery/gitops/charts/helm_charts.h"
 
 namespace skerry::gitops {
+namespace {
+
+// The Application that applies this one, or the object that it was generated from. Null if there is none.
+Json parent_of_application(const Json& application, Account& account, Translator& translator) {
+  const ObjectId self = ObjectId::of(application);
+  Json definition = translator.owner_of(application).value_or(Json());
+  for (const Json& owner : json::list_of(json::find(application, "metadata"), "ownerReferences"))
+    if (json::str(owner, "kind") == "HelmChart")
+      definition = account.neighbour(helm_charts_gvr(), json::str(owner, "name"), self.ns).value_or(Json());
+  const std::string mark = annotation_in(definition.is_null() ? application : definition, kApplicationMark);
+  const auto [ns, name] = api::split_key(mark);
+  if (ns.empty() || name.empty() || mark == api::make_key(self.ns, self.name)) return Json();
+  return account.neighbour(applications_gvr(), name, ns).value_or(Json());
+}
+
+}  // namespace
 
 // True if the rollback to the last healthy release has begun. Otherwise the step is still waited for.
 Result<bool> ApplicationPass::fail(const std::vector<ReleaseStep>& steps, const Health& why) {
@@ -91,16 +107,18 @@ bool ApplicationPass::hub_rolls_back() const {
   return rolls_back(spec_) || std::ranges::any_of(json::list_of(spec_, "include"), rolls_back);
 }
 
+// The occasion stays "rollback" after the commit is reverted, so the failure or the hub's order must still be there.
 bool ApplicationPass::parent_rolls_back() {
-  Json definition = shared_.translator.owner_of(application_).value_or(Json());
-  for (const Json& owner : json::list_of(json::find(application_, "metadata"), "ownerReferences"))
-    if (json::str(owner, "kind") == "HelmChart")
-      definition = account_.neighbour(helm_charts_gvr(), json::str(owner, "name")).value_or(Json());
-  const std::string mark = annotation_in(definition.is_null() ? application_ : definition, kApplicationMark);
-  const auto [ns, name] = api::split_key(mark);
-  if (ns.empty() || name.empty() || mark == api::make_key(self_.ns, self_.name)) return false;
-  const Json parent = account_.neighbour(applications_gvr(), name, ns).value_or(Json());
-  return json::str(parent, {"status", "progress", "occasion"}) == "rollback";
+  constexpr int kMostAncestors = 8;
+  Json ancestor = application_;
+  for (int depth = 0; depth < kMostAncestors; ++depth) {
+    ancestor = parent_of_application(ancestor, account_, shared_.translator);
+    const Json& progress = json::find(ancestor, {"status", "progress"});
+    if (json::str(progress, "occasion") != "rollback") return false;
+    const std::string source = api::make_key(ObjectId::of(ancestor).ns, json::str(ancestor, {"spec", "source"}));
+    if (!json::str(progress, "failed").empty() || shared_.sources.rolls_back(source)) return true;
+  }
+  return false;
 }
 
 // Comes first in a rollback: a webhook, policy or quota of the failed revision could reject every other write.
