@@ -166,7 +166,9 @@ class DescendantWalk {
     if (obstacle && !is_repeated) state = obstacle;
     add_children(application, child.is_current && (!state || has_applied(*state, application)));
     if (!state) return {};
-    if (!child.is_current && state->state == kSiteDegraded)
+    // Another Application of the bundle may yet create its CRD or namespace. The hub's healthTimeout limits the wait.
+    const bool may_recover = !is_settled_ && state->cause == "PrerequisiteMissing";
+    if ((!child.is_current || may_recover) && state->state == kSiteDegraded)
       state = {.state = kSiteProgressing, .message = state->message};
     const ObjectId id = stored ? ObjectId::of(application) : child.id;
     state->name = id.ns == gitops::kAdministratorsNamespace ? id.name : api::make_key(id.ns, id.name);

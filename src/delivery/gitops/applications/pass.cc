@@ -17,6 +17,18 @@ bool status_is_current(const Json& object) {
   return json::integer(object, {"status", "observedGeneration"}) == json::integer(object, {"metadata", "generation"});
 }
 
+// Whether an object needs a CRD or a namespace that does not exist.
+bool lacks_kind_or_namespace(const Release& release, const Account& account, client::Client& client) {
+  std::set<std::string> namespaces;
+  for (const Release::Item& item : release.items) {
+    if (!account.serves(item.id)) return true;
+    namespaces.insert(account.canonical(item.id).ns);
+  }
+  namespaces.erase("");
+  return std::ranges::any_of(namespaces,
+                             [&](const std::string& name) { return !client.get(api::kNamespaces, "", name); });
+}
+
 }  // namespace
 
 std::string shortened(const std::string& message, size_t most) {
@@ -48,7 +60,7 @@ Result<client::Outcome> ApplicationPass::run() {
   TRY(shared_.releases.unlock());
   if (auto current = shared_.releases.load(self_.uid, record_.current)) current_ = std::move(*current);
   if (current_) current_->interpret(rules_named(record_.tool));
-  if (current_ && !current_->helm.name.empty()) account_.ignore_unknown_fields();
+  if (spec_.contains("flux") || (current_ && !current_->helm.name.empty())) account_.ignore_unknown_fields();
   Status done = json::find(application_, {"metadata", "deletionTimestamp"}).is_null() ? keep() : dismantle();
   publish_intent(done.has_value());
   if (!waits_for_others_) memory_.waits_since.reset();
@@ -85,6 +97,9 @@ Status ApplicationPass::keep() {
   settle_health();
   status_["health"] = findings_.health.name();
   if (record_.failed.empty()) record_.cause = findings_.health.reason;
+  if (record_.failed.empty() && findings_.obstacle == "DryRunFailed" && latest_ &&
+      lacks_kind_or_namespace(*latest_, account_, shared_.context.client))
+    record_.cause = "PrerequisiteMissing";
   for (Record::Entry& entry : record_.objects)
     if (const auto it = unhealthy_.find(entry.id.key()); it != unhealthy_.end()) entry.health = it->second;
   return report(summarize(record_, findings_));

@@ -2,7 +2,7 @@
 """A hub's rollback restores all that it can, waits for nothing that the aborted commit broke, and reports the rest."""
 import json
 
-from e2e.delivery.gitops.applying import APPS, config_map, deployment, documents, job, resource
+from e2e.delivery.gitops.applying import APPS, chart_archive, config_map, deployment, documents, helm_chart, job, resource
 from hubs import Hubs, url_of
 from lib import Lan, check, done
 
@@ -66,4 +66,13 @@ lan.until("so is an object that may not be pruned", lambda: "cannot roll back Se
 commit("fixed", "0s", [definition("v1", "v2")], [])
 hubs.reaches("Complete")
 lan.until("the next commit is an upgrade", lambda: value("pre-upgrade") == "fixed" and reason("base") == "Synced")
+
+chart = helm_chart("early", chart_archive([config_map("early")]), targetNamespace="later")
+chart["metadata"]["annotations"] = {"skerry.io/health": "ignore"}
+commit("early", "0s", [definition("v1", "v2")], [chart])
+lan.until("a chart lacks its namespace", lambda: reason("helm-early") == "DryRunFailed" and reason("till") == "Synced")
+lan.until("and the hub knows", lambda: "later" in json.dumps(hubs.status("shop").get("applications")))
+check(hubs.status()["state"] == "Progressing", "that does not stop the rollout")
+site.ask("POST", "/api/v1/namespaces", {"metadata": {"name": "later"}})
+hubs.reaches("Complete")
 done()
