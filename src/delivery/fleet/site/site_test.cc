@@ -24,7 +24,7 @@ struct TransferRig {
     const auto commit = tree::Tree::of({{"fleet.yaml", "applications: [{name: a, path: a}, {name: b, path: b}]"},
                                         {"a/map.yaml", map("a", std::string(100000, 'x'))},
                                         {"b/map.yaml", map("b", small)}});
-    REQUIRE(hub.add(revision, commit, "fleet.yaml"));
+    REQUIRE(Commit({commits}, {revision, "fleet.yaml", commit}).save());
     Mutex lock;
     const std::lock_guard held(lock);
     const tree::Tree index = hub.prepare(revision, site, lock, [] { return true; }).value();
@@ -47,7 +47,8 @@ struct TransferRig {
   }
 
   const std::string folder = new_folder();
-  Publisher hub{folder + "/hub"};
+  CommitStore commits{folder + "/hub"};
+  Publisher hub{{commits}, {}};
   SiteProfile site{"shop"};
   Order order;
   Want last;

@@ -9,15 +9,15 @@ namespace skerry::gitops::health_expressions_test {
 Json yaml(const std::string& text) { return json::parse_yaml(text).value(); }
 
 TEST_CASE("health expressions: the first that is true decides, and an error is not healthy") {
-  const Json spec = yaml(R"(
+  const Json spec = yaml(R"yaml(
 healthCheckExprs:
 - {apiVersion: shop.example/v9, current: "data.open"}
 - apiVersion: shop.example/v9
   kind: Till
-  inProgress: "status.?busy.orValue(false)" failed
-                         : "status.color in ['red']" current
-                         : "status.conditions.filter(c, c.type == 'Up').all(c, c.status == 'True')") ");
-      CHECK(check_health_expressions(spec["healthCheckExprs"]).has_value());
+  inProgress: "status.?busy.orValue(false)"
+  failed: "status.color in ['red']"
+  current: "status.conditions.filter(c, c.type == 'Up').all(c, c.status == 'True')")yaml");
+  CHECK(check_health_expressions(spec["healthCheckExprs"]).has_value());
   const std::pair<std::string, std::string> cases[] = {
       {"kind: Till", "Progressing"},
       {"kind: Till, status: {conditions: []}", "Progressing"},
