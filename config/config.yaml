@@ -488,6 +488,9 @@
 # Install the CRDs of flux or argo-cd at startup (default: when a repository first uses them).
 #gitops-kinds: []
 
+# Address on which to accept Git webhooks over plain HTTP, such as 0.0.0.0:9292 (default: none).
+#gitops-webhook-address: ""
+
 # ---- Fleet ----
 # For servers. Only a hub accepts hub-bind-address and hub-port. See docs/gitops/fleet.md.
 
@@ -523,6 +526,12 @@
 
 # IP address on which a hub listens for its sites.
 #hub-bind-address: 0.0.0.0
+
+# Registry or repository prefix whose images the hub pins to digests and serves to its sites, or * for all.
+#hub-images: []
+
+# Architecture for which the hub stores images (default: amd64, arm64 and arm).
+#hub-image-architectures: []
 
 # Port on which a hub listens for its sites.
 #hub-port: 7443
