@@ -10,6 +10,9 @@ from lib import Lan, check, done
 CORRECTED = {"resource networking.k8s.io/v1/ipaddresses": {"column=Age"}, "resource storage.k8s.io/v1/csistoragecapacities": {"column=Age"},
              "kubectl delete": {"output=json", "output=yaml"}, "kubectl explain": {"output=json", "output=yaml"}}
 
+# A file may have only one name of a setting. The record of an earlier release has the former name alone.
+ALIASES = {"image-differences": "image-deltas"}
+
 lan = Lan()
 command_line = interface.CommandLine(CURRENT)
 current = command_line.settings() | command_line.kubectl()
@@ -38,7 +41,7 @@ def file_values(recorded, command):
         if subject.startswith(f"setting {command} ") and (name := subject.split()[2]) != "config":
             valid = [fact.partition("=")[2] for fact in sorted(facts) if fact.startswith(("choice=", "default="))]
             values[name] = valid[-1] if valid else "false" if "--" + name in recorded["skerry " + command] else "1"
-    return values
+    return {name: value for name, value in values.items() if ALIASES.get(name) not in values}
 
 
 records = sorted(Path(__file__).with_name("data").glob("*-interface.json"))
