@@ -328,6 +328,9 @@ Status ApplicationPass::begin(const std::string& id, Release release, const std:
   release.interpret(rules_);
   forget_jobs_that_run_again(release, occasion);
   record_.begin(id, release, occasion, changes);
+  // Only its parent undoes a release that was healthy. The newest commit still has it, so the pruning rules apply.
+  if (occasion == "rollback" && id != record_.healthy && !hub_rolls_back())
+    for (Record::Entry& entry : record_.objects) entry.on_trial = entry.on_trial && !entry.leaving;
   record_.tool = rules_.name;
   current_ = std::move(release);
   status_["appliedAt"] = format_rfc3339(shared_.context.clock.now());
