@@ -55,7 +55,7 @@ TEST_CASE_FIXTURE(FluxRepository, "flux root: variables come from the same commi
   bootstrap("postBuild: {substituteFrom: [{kind: ConfigMap, name: settings}]}");
   CHECK(value() == "postBuild.substituteFrom: there is no ConfigMap flux-system/settings");
   cluster.keep_encrypted = true;
-  CHECK(value() == "at-");
+  CHECK(value() == "at-${site}");  // As in Flux, nothing is substituted without any variable.
   cluster.lookup = [](auto&&...) { return json::parse_json(R"({"data": {"site": "live", "land": "no"}})"); };
   CHECK(value() == "at-live");
   files["north/settings.yaml"] = config_map("settings", "{site: 'oslo.${land}'}");
