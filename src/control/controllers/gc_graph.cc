@@ -22,7 +22,10 @@ GcNode gc_node_of(const api::Gvr& gvr, const api::Object& object) {
   if (meta.deleting && meta.has_finalizers) {
     Json value = object.json();
     n.foreground = has_finalizer(value, kForeground);
-    n.orphan = has_finalizer(value, kOrphan);
+    // GitOps learns from this finalizer that it must keep what it has applied, so it stays until GitOps is done.
+    const bool awaits_gitops =
+        has_finalizer(value, "skerry.io/application") || has_finalizer(value, "skerry.io/translator");
+    n.orphan = has_finalizer(value, kOrphan) && !awaits_gitops;
   }
   return n;
 }

@@ -117,4 +117,12 @@ s.until("a sync runs it again", lambda: runs.count("guard") == 2)
 s.must("DELETE", APPS + "argo-a?propagationPolicy=Orphan")
 s.until("orphaning ends the deletion", lambda: not s.get(ARGO + "a"))
 check(s.value("data"), "and the objects stay")
+
+# These ConfigMaps stand for an Application whose controller is slow, and for any other object.
+MAPS = "/api/v1/namespaces/default/configmaps/"
+for name, finalizers in ("slow", ["skerry.io/application"]), ("other", []):
+    s.must("POST", MAPS, {"metadata": {"name": name, "finalizers": finalizers}})
+    s.must("DELETE", MAPS + name + "?propagationPolicy=Orphan")
+s.until("the garbage collector has run", lambda: not s.get(MAPS + "other"))
+check("orphan" in s.get(MAPS + "slow")["metadata"]["finalizers"], "and has left the request to orphan for GitOps to read")
 done()
