@@ -14,6 +14,15 @@ constexpr seconds kTimerIdleTime{2};         // without any timer
 constexpr milliseconds kKeepBlocksFor{200};  // without work
 constexpr size_t kFewBlocks = 4 << 10;       // bytes: not worth waking up for
 constexpr size_t kMostAway = 64;
+
+// Returns what the caller must notify.
+auto take_idle_worker(auto& idle) {
+  auto* worker = idle.back();
+  idle.pop_back();
+  worker->idle = false;
+  return worker->called;
+}
+
 }  // namespace
 
 Executor::Executor(size_t max_threads, const Clock& clock, std::string name)
@@ -28,10 +37,7 @@ void Executor::post(std::function<void()> work) {
   if (stopping_) return;
   queue_.push_back(std::move(work));
   if (!idle_.empty()) {
-    Worker* next = idle_.back();
-    idle_.pop_back();
-    next->idle = false;
-    called = next->called;
+    called = take_idle_worker(idle_);
   } else if (workers_.size() < max_threads_ + away_) {
     start_worker();
   }
@@ -125,7 +131,11 @@ void Executor::run_worker(Workers::iterator self) {
       return retire();
     }
     if (stopping_) return;
-    if (workers_.size() > max_threads_ + away_) return retire();  // it stood in for one who is back
+    if (workers_.size() > max_threads_ + away_) {  // it stood in for one who is back
+      // It may be the only one that was woken for this work.
+      if (!idle_.empty()) take_idle_worker(idle_)->notify_one();
+      return retire();
+    }
     auto work = std::move(queue_.front());
     queue_.pop_front();
     l.unlock();

@@ -134,6 +134,23 @@ TEST_CASE("executor: who waits for somebody outside leaves his place to others, 
   come.set_value();
 }
 
+TEST_CASE("executor: work runs although the thread that is woken for it is one too many") {
+  const SystemClock clock;
+  std::promise<void> stood_in, is_back, done;
+  Executor executor(1, clock);
+  executor.post([&] {
+    {
+      const Absence absence;
+      executor.post([&] { stood_in.set_value(); });
+      stood_in.get_future().wait();
+    }
+    is_back.set_value();
+  });
+  is_back.get_future().wait();
+  executor.post_after(milliseconds(50), [&] { done.set_value(); });  // By then, both threads are idle.
+  CHECK(done.get_future().wait_for(seconds(60)) == std::future_status::ready);
+}
+
 TEST_CASE("executor: the timer thread ends when there are no timers, and starts again for the next one") {
   const auto has_timer_thread = [] {
     for (const auto& task : std::filesystem::directory_iterator("/proc/self/task"))
