@@ -95,7 +95,8 @@ class RootBuilder {
   // The directory may not build without the settings in gotk-sync.yaml, which `flux bootstrap` also applies first.
   Status read_initial_settings() {
     for (const Json& source : json::list_of(recipe_.flux, "sources")) settings_.ignore = json::str(source, "ignore");
-    path_ = TRY(flux_cluster_directory(TRY(artifact()), path_from("", recipe_.path)));
+    const tree::Tree files = TRY(artifact());
+    path_ = TRY(flux_cluster_directory(files, path_from("", recipe_.path)));
     const std::string file = path_from(path_, std::string(kFluxSyncFile));
     if (const auto documents = parse_documents(file, files_.read(file).value_or("")))
       for (const Document& document : *documents) settings_.read(document.value, recipe_.path);
