@@ -187,7 +187,7 @@ constexpr struct {
 }  // namespace
 
 const char* Health::name() const {
-  constexpr const char* kNames[] = {"Healthy", "Paused", "Progressing", "Missing", "Degraded"};
+  constexpr const char* kNames[] = {"Healthy", "Paused", "Progressing", "Unknown", "Missing", "Degraded"};
   return kNames[state];
 }
 

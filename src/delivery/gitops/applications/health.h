@@ -8,7 +8,7 @@
 namespace skerry::gitops {
 
 struct Health {
-  enum State { kHealthy, kPaused, kProgressing, kMissing, kDegraded };  // each worse than the one before
+  enum State { kHealthy, kPaused, kProgressing, kUnknown, kMissing, kDegraded };  // each worse than the one before
   State state = kHealthy;
   std::string message{};
   bool final = false;  // degraded, and waiting will not help
