@@ -25,6 +25,7 @@
 namespace skerry::gitops {
 
 class HelmHistory;
+struct RestoredRelease;
 struct SavedRelease;
 
 class ApplicationPass {
@@ -151,6 +152,9 @@ class ApplicationPass {
   Result<Release> render_release(const Inputs& inputs, const tree::Tree& files, render::Cluster cluster,
                                  std::vector<std::string>& warnings);
   Health await_restore();
+  Result<bool> yields_to_restore();
+  Result<bool> awaits_install_decision(RestoredRelease& restored);
+  Status adopt_restored_release(RestoredRelease& restored);
   Result<Health> await_schedules();
   Result<Health> continue_restored_release();
   Result<Health> recreate_what_hooks_expect(const SavedRelease& saved);
