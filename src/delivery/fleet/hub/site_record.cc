@@ -161,15 +161,15 @@ Json SiteRecord::hold() const {
 Order SiteRecord::order(const RolloutPolicy& policy) const {
   if ((paused && !taken.empty()) || offer.content.empty()) return {};
   const bool returns = offer.content == offer.before;
-  Order order{
-      .tree = offer.content,
-      .revision = offer.revision,
-      .made = std::chrono::floor<seconds>(offer.at).time_since_epoch().count(),
-      .returns = returns,
-      .confirmed = confirmed == offer.content,
-      .time_zone = time_zone,
-      // Any change makes the site retry, so it only has to reflect both ways to ask for that.
-      .attempt = (attempt & 0x7fffffff) + std::chrono::floor<seconds>(offer.retried).time_since_epoch().count()};
+  Order order{.tree = offer.content,
+              .revision = offer.revision,
+              .made = std::chrono::floor<seconds>(offer.at).time_since_epoch().count(),
+              .returns = returns,
+              .confirmed = confirmed == offer.content,
+              .time_zone = time_zone,
+              // Any change makes the site retry, so it only has to reflect both ways to ask for that.
+              .attempt = (attempt & 0x7fffffff) + std::chrono::floor<seconds>(offer.retried).time_since_epoch().count(),
+              .round = offer.round};
   for (const MaintenanceWindow& window : policy.windows)
     if (!returns && window.sites.matches(labels))
       order.windows.push_back({.days = window.days, .from = window.from, .length = window.length});

@@ -13,6 +13,7 @@ Json Order::to_json() const {
   if (returns) value["returns"] = true;
   if (confirmed) value["confirmed"] = true;
   if (attempt != 0) value["attempt"] = attempt;
+  if (round != 0) value["round"] = round;
   if (!windows.empty()) value["timeZone"] = time_zone;
   for (const MaintenanceWindow& window : windows) {
     Json& entry = value["windows"].emplace_back();
@@ -31,7 +32,8 @@ Order Order::from_json(const Json& value) {
               .returns = json::boolean(value, "returns"),
               .confirmed = json::boolean(value, "confirmed"),
               .time_zone = json::str(value, "timeZone"),
-              .attempt = json::integer(value, "attempt")};
+              .attempt = json::integer(value, "attempt"),
+              .round = json::integer(value, "round")};
   for (const Json& entry : json::list_of(value, "windows"))
     order.windows.push_back({.days = static_cast<unsigned>(json::integer(entry, "days")),
                              .from = seconds(json::integer(entry, "from")),

@@ -20,6 +20,7 @@ struct Order {
   std::string time_zone{};
   std::vector<MaintenanceWindow> windows{};  // none: at any time
   int64_t attempt = 0;                       // when it changes, the site retries the applications that have failed
+  int64_t round = 0;                         // Offer::round; 0 from an older hub
 
   Json to_json() const;
   static Order from_json(const Json& value);

@@ -21,6 +21,7 @@ namespace {
 
 // Roots of the site's store; the note of each is its order. The last is kept so that a return needs no transfer.
 constexpr char kNextTree[] = "next", kTakenTree[] = "taken", kFormerTree[] = "former";
+constexpr char kSettledTree[] = "settled";  // what ran before the hub's current round of commits
 // The reconciler's keys. The first installs the hub's applications and then does the second, which reports.
 constexpr char kInstallKey[] = "install", kReportKey[] = "report";
 constexpr milliseconds kGatherChanges{200}, kGatherHealthChanges{1000};
@@ -30,23 +31,29 @@ Order order_in(const Result<tree::Store::Root>& root) {
   return note ? Order::from_json(*note) : Order();
 }
 
-std::vector<std::string> earlier_trees(const Result<tree::Store::Root>& taken) {
-  return json::strings(json::find(json::parse_json(taken ? taken->note : "").value_or(Json()), "earlier"));
+Json note_in(const Result<tree::Store::Root>& root) {
+  return json::parse_json(root ? root->note : "").value_or(Json());
 }
 
+// Whether the hub withdraws the tree that the site runs. A site that never took it has nothing to undo.
+bool withdraws(const Order& order, const Order& taken) {
+  return order.returns && !taken.returns && order.round != 0 && order.round == taken.round;
+}
+
+// The order, with what the site has run before it and what taking it means.
 std::string note_with_history(const Order& order, const Result<tree::Store::Root>& taken) {
-  constexpr size_t kMostEarlierTrees = 32;
-  std::vector<std::string> earlier = earlier_trees(taken);
-  if (taken) earlier.insert(earlier.begin(), order_in(taken).tree);
-  earlier.resize(std::min(earlier.size(), kMostEarlierTrees));
+  constexpr size_t kMostEarlier = 64;
+  const Order last = order_in(taken);
+  // Trees and revisions: the tree of a revision changes with the site's CRDs.
+  std::vector<std::string> earlier = json::strings(json::find(note_in(taken), "earlier"));
+  if (taken) earlier.insert(earlier.begin(), {last.tree, last.revision});
+  earlier.resize(std::min(earlier.size(), kMostEarlier));
+  const bool ran_tree = std::ranges::count(earlier, order.tree) > 0;
   Json note = order.to_json();
+  note["isRollback"] = withdraws(order, last) || (order.returns && ran_tree);
+  note["wasMissed"] = withdraws(order, last) && !ran_tree && std::ranges::count(earlier, order.revision) == 0;
   note["earlier"] = earlier;
   return json::dump(note);
-}
-
-// For a site that has missed the tree to which the hub rolls back, that tree is an upgrade.
-bool has_run_before(const tree::Store::Root& taken) {
-  return std::ranges::count(earlier_trees(taken), order_in(taken).tree) > 0;
 }
 
 client::Outcome run_again_after(std::chrono::nanoseconds wait) {
@@ -106,6 +113,8 @@ class RunningSite final : public client::AddOn, client::Reconciler {
   Result<client::Outcome> reconcile(const client::Key& key) override;
   client::Outcome install();
   Result<Delay> take_next(const Delay& hold);
+  Status take(const Order& order, const tree::Tree& whole);
+  Status return_to_settled(const Order& refused, SiteNow now);
   Result<Json> run_taken();
   Status retry_on_request();
   Result<std::optional<MonoTime>> retry_failed_pulls(const Delay& hold, Json& report);
@@ -204,18 +213,40 @@ Result<Delay> RunningSite::take_next(const Delay& hold) {
     const tree::Tree whole = TRY(store_.load(next->digest));
     const std::vector<std::string> has = TRY(installer_.installed());
     const bool degraded = json::str(delivery_, "health") == kSiteDegraded;
-    if (Delay delay = delay_of(
-            order, applications_in(whole),
-            {has, hold, degraded, clock_.now(), order_in(taken).made, order_in(store_.root(kFormerTree)).tree});
-        !delay.why.empty())
+    const SiteNow now{has, hold, degraded, clock_.now(), order_in(taken).made, order_in(store_.root(kFormerTree)).tree};
+    if (Delay delay = delay_of(order, applications_in(whole), now); !delay.why.empty()) {
+      if (withdraws(order, order_in(taken))) TRY(return_to_settled(order, now));
       return delay;
-    if (taken)
-      if (const auto former = store_.load(taken->digest)) TRY(store_.set_root(kFormerTree, *former, taken->note));
-    TRY(store_.set_root(kTakenTree, whole, note_with_history(order, taken)));
-    LOG_INFO("site", "taking " << order.revision);
+    }
+    TRY(take(order, whole));
   }
   TRY(store_.remove_root(kNextTree));
   return Delay();
+}
+
+Status RunningSite::take(const Order& order, const tree::Tree& whole) {
+  const auto taken = store_.root(kTakenTree);
+  const auto former = taken ? store_.load(taken->digest) : taken.error();
+  const Order last = order_in(taken);
+  if (former) TRY(store_.set_root(kFormerTree, *former, taken->note));
+  if (last.round != order.round || last.returns)
+    TRY(former ? store_.set_root(kSettledTree, *former, taken->note) : store_.remove_root(kSettledTree));
+  TRY(store_.set_root(kTakenTree, whole, note_with_history(order, taken)));
+  LOG_INFO("site", "taking " << order.revision);
+  return {};
+}
+
+// The tree to which the hub rolls back may need a confirmation. The withdrawn one must not keep running until then.
+Status RunningSite::return_to_settled(const Order& refused, SiteNow now) {
+  const auto settled = store_.root(kSettledTree);
+  if (!settled) return {};
+  Order order = refused;
+  now.former = order.tree = order_in(settled).tree;
+  order.revision = order_in(settled).revision;
+  const tree::Tree whole = TRY(store_.load(settled->digest));
+  if (!delay_of(order, applications_in(whole), now).why.empty()) return {};
+  controller_.enqueue(kInstallKey);  // The refused order is judged again against these applications.
+  return take(order, whole);
 }
 
 // A site that has lost its tree keeps its Applications as they are.
@@ -229,8 +260,10 @@ Result<Json> RunningSite::run_taken() {
   const std::function<tree::Tree()> former = [&] {
     return store_.load(store_.root(kFormerTree).value_or(tree::Store::Root()).digest).value_or(tree::Tree());
   };
+  const Json note = note_in(taken);
+  hub_link_.set_missed_target(json::boolean(note, "wasMissed"));
   TRY(installer_.pin_remotes(whole, order.revision, arrived_.empty() ? former : nullptr,
-                             order.returns && has_run_before(*taken)));
+                             json::boolean(note, "isRollback")));
   applications_ = TRY(installer_.install(whole, order.revision));
   TRY(descendants_.add_to(applications_, order.tree));
   std::stable_partition(applications_.begin(), applications_.end(),

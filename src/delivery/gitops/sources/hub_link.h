@@ -50,6 +50,9 @@ class HubLink {
   // Whether a Source that got its files from the hub, and has no pin now, must not fetch them by itself.
   bool holds_back(const std::string& source, const source::Origin& origin) const;
   bool rolls_back(const std::string& source) const;
+  // The site has missed the commit to which the hub rolls back, so that commit's upgrade hooks have never run here.
+  bool has_missed_target() const { return has_missed_target_; }
+  void set_missed_target(bool missed) { has_missed_target_ = missed; }
 
   // The Application controller sets it before anything starts.
   std::function<Result<Backlog>(const std::string& ns)> backlog;
@@ -58,7 +61,7 @@ class HubLink {
   using ByOrigin = std::map<std::string, std::optional<source::Snapshot>>;
 
   const std::function<void()> changed_;
-  std::atomic<bool> is_loading_{false};
+  std::atomic<bool> is_loading_{false}, has_missed_target_{false};
   mutable Mutex mutex_;
   std::map<std::string, ByOrigin> pins_ GUARDED_BY(mutex_);
   bool hub_fetches_ GUARDED_BY(mutex_) = false;
