@@ -21,7 +21,7 @@ constexpr char kQueuedRenderings[] =
     "queued renderings";  // the planner's other key, which takes turns with the fleet's
 
 constexpr char kEndRenderers[] = "end renderers";  // a third key
-constexpr seconds kRendererRest{5};
+constexpr seconds kRendererRest{5}, kSlowRendering{1};
 
 ImageMirror* image_mirror_among(const HubFeatures& features) {
   for (const auto& feature : features)
@@ -127,7 +127,10 @@ class RunningHub final : public Hub, client::Reconciler {
   Result<DeliveryReport> delivery_report(const std::vector<const SiteRecord*>& sites);
   std::string trouble(const Json& fleet) const;
   bool offer_to_newcomer(Roster::Entry& site, const WaveState& state);
-  Result<client::Outcome> roll_out(const api::Object& object, const Json& fleet);
+  enum class Steps { kAll, kOnlyStop };
+  Result<client::Outcome> roll_out(const api::Object& object, const Json& fleet, Steps steps);
+  Result<client::Outcome> run_planner(const client::Key& key);
+  void stop_rollout_while_rendering();
   Status write_status(const api::Object& object, const Json& before, const Json& status);
   Status write_status_without_plan(const api::Object& object, Json status);
   FleetDoubts doubts() const;
@@ -157,8 +160,9 @@ class RunningHub final : public Hub, client::Reconciler {
   Roster roster_;
   bool made_fleet_ = false, plan_is_due_ = false;
   bool has_planned_ = false;
-  Intake::State taken_;    // `current` is the roster's commit
-  std::string not_taken_;  // why the Source has no commit to offer
+  std::optional<MonoTime> planning_since_;  // Other threads see it only while the planner renders or fetches.
+  Intake::State taken_;                     // `current` is the roster's commit
+  std::string not_taken_;                   // why the Source has no commit to offer
 
   client::EventRecorder events_;
   client::Controller planner_;
@@ -211,6 +215,7 @@ void RunningHub::start() {
     LOG_INFO("hub", "listening for sites on port " << options_.port);
   });
   every(kSilenceLook, [this] { roster_.look_for_silence(); });
+  every(kSilenceLook, [this] { stop_rollout_while_rendering(); });
   if (!snapshot_.empty()) every(kRestoredLook, [this] { plan_soon(); });  // for the sites that it refuses
   every(kHubUpkeep, [this] { upkeep(); });
 }
@@ -259,6 +264,23 @@ Status RunningHub::make_fleet() {
 
 Result<client::Outcome> RunningHub::reconcile(const client::Key& key) {
   const std::lock_guard lock(lock_);
+  planning_since_ = context_.clock.mono();
+  Result<client::Outcome> outcome = run_planner(key);
+  planning_since_.reset();
+  return outcome;
+}
+
+// What only a new or relabelled site needs can take minutes to fetch. An abort or a failed wave does not wait for that.
+void RunningHub::stop_rollout_while_rendering() {
+  if (!has_planned_ || !planning_since_ || context_.clock.mono() - *planning_since_ < kSlowRendering) return;
+  const auto object = context_.client.get(fleets_gvr(), "", kFleetName);
+  if (!object || renderer_.stopped()) return;
+  const Json fleet = (*object)->json();
+  if (state_asked_for(fleet).revision != roster_.revision()) return;
+  (void)roll_out(**object, fleet, Steps::kOnlyStop);  // It is repeated, and the planner reports errors.
+}
+
+Result<client::Outcome> RunningHub::run_planner(const client::Key& key) {
   if (key == kEndRenderers) {
     publisher_.rest();
     return client::Outcome{};
@@ -303,6 +325,9 @@ Result<client::Outcome> RunningHub::reconcile(const client::Key& key) {
   }
   if (!roster_.render_some()) return client::Outcome{milliseconds(1)};
   if (renderer_.stopped()) return client::Outcome{};  // Its failures must not stop the rollout.
+  // The rollout may have been aborted, paused or stopped during the rendering.
+  if (TRY(context_.client.get(fleets_gvr(), "", kFleetName))->meta().revision != object->meta().revision)
+    return client::Outcome{milliseconds(1)};
   if (!has_planned_ && roster_.awaits_sites(state_asked_for(fleet))) {
     Json waiting = status;
     const std::string problem = trouble(fleet);
@@ -311,7 +336,7 @@ Result<client::Outcome> RunningHub::reconcile(const client::Key& key) {
       TRY(write_status_without_plan(*object, std::move(waiting)));
     return client::Outcome{milliseconds(250 + roster_.sites().size() / 10)};
   }
-  const client::Outcome outcome = TRY(roll_out(*object, fleet));
+  const client::Outcome outcome = TRY(roll_out(*object, fleet, Steps::kAll));
   if (std::exchange(has_planned_, true)) return outcome;
   TRY(os::remove_file(restore_note_file(context_)));
   if (replicates_) post([this] { upkeep(); });
@@ -417,7 +442,7 @@ bool RunningHub::offer_to_newcomer(Roster::Entry& site, const WaveState& state) 
   return !needs_rendering(index);
 }
 
-Result<client::Outcome> RunningHub::roll_out(const api::Object& object, const Json& fleet) {
+Result<client::Outcome> RunningHub::roll_out(const api::Object& object, const Json& fleet, Steps steps) {
   const WaveState state = state_asked_for(fleet);
   const WallTime now = context_.clock.now();
   std::vector<const SiteRecord*> all;
@@ -435,6 +460,7 @@ Result<client::Outcome> RunningHub::roll_out(const api::Object& object, const Js
   }
   WavePlan plan =
       plan_waves(roster_.policy(), state, roster_.revision(), sites, json::boolean(fleet, {"spec", "paused"}), now);
+  if (steps == Steps::kOnlyStop && plan.state.phase != WavePhase::kStopped) return client::Outcome{};
   intake_.allow_moves(may_take_further_commits(plan.state) ? plan.state.revision : "",
                       plan.state.phase == WavePhase::kStopped);
   const DeliveryReport delivery = TRY(delivery_report(all));
