@@ -98,7 +98,30 @@ Result<Commit::Part> Commit::download_again(const FetchRequest& request, const J
   return part_with(request, described_snapshot(description, fetched.snapshot.value().tree));
 }
 
-Result<Commit::Part> Commit::download(const FetchRequest& request) const {
+// Whether the sites of an upgraded fleet go on fetching it themselves if the hub cannot.
+Result<bool> Commit::stays_with_sites(const FetchRequest& request) const {
+  if (request.is_for_hub || !TRY(services_.site_servers->may_be_for_sites(request.origin.url))) return false;
+  if (about_.previous.empty() || is_saved_) return true;
+  const auto previous = services_.store.get(about_.previous);
+  return !previous || !introduces_server(previous->files, files(), request.origin.url);
+}
+
+// Each site may have a server of its own, and each attempt may last until a timeout.
+Origins::Attempt Commit::try_origin(const FetchRequest& request, const std::string& known, bool is_optional) {
+  constexpr size_t kMostUnreachable = 8;
+  if (!is_optional) return services_.origins->fetch(request, known);
+  const std::string server = gitops::server_of_repository(request.origin.url);
+  if (const auto failed = unreachable_.find(server); failed != unreachable_.end()) return {failed->second};
+  if (unreachable_.size() >= kMostUnreachable)
+    return {Error(Reason::kServiceUnavailable, "it has not tried, after failing to reach 8 other servers")};
+  Origins::Attempt attempt = services_.origins->fetch(request, known);
+  if (!attempt.fetched &&
+      (attempt.fetched.error().is(Reason::kServiceUnavailable) || attempt.fetched.error().is(Reason::kTimeout)))
+    unreachable_.emplace(server, attempt.fetched.error());
+  return attempt;
+}
+
+Result<Commit::Part> Commit::download(const FetchRequest& request) {
   if (const auto moved = about_.moved.find(key_of(request)); moved != about_.moved.end())
     return part_with(request, moved->second);
   if (services_.origins == nullptr) return Error(Reason::kInvalid, "nothing can be fetched here");
@@ -111,10 +134,14 @@ Result<Commit::Part> Commit::download(const FetchRequest& request) const {
   Result<Part> earlier = load(about_.previous, request);
   const bool has_earlier = earlier && !earlier->is_own && earlier->result->files;
   if (has_earlier && (!about_.moved.empty() || gitops::names_one_revision(request.origin))) return earlier;
+  const bool is_optional = !has_earlier && TRY(stays_with_sites(request));
   const Origins::Attempt attempt =
-      services_.origins->fetch(request, has_earlier ? earlier->result->files->revision : "");
-  if (attempt.fetched) return attempt.fetched->snapshot ? part_with(request, *attempt.fetched->snapshot) : earlier;
-  if (!falls_back_to_sites(request, attempt)) return attempt.fetched.error();
+      try_origin(request, has_earlier ? earlier->result->files->revision : "", is_optional);
+  if (attempt.fetched) {
+    TRY(services_.site_servers->note_reached(request.origin.url));
+    return attempt.fetched->snapshot ? part_with(request, *attempt.fetched->snapshot) : earlier;
+  }
+  if (!is_optional && !falls_back_to_sites(request, attempt)) return attempt.fetched.error();
   if (!has_earlier) return Part{request, FetchResult{.why_not = "the hub cannot: " + attempt.fetched.error().message}};
   // The sites have relied on the hub for it so far, and may have no way to fetch it.
   return request.fallback == FetchRequest::Fallback::kAlways ? earlier : attempt.fetched.error();

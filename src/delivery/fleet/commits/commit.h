@@ -11,6 +11,7 @@
 
 #include "delivery/fleet/commits/commit_store.h"
 #include "delivery/fleet/commits/origins.h"
+#include "delivery/fleet/commits/site_servers.h"
 #include "delivery/fleet/requirements/image_mirror.h"
 
 namespace skerry::fleet {
@@ -19,8 +20,9 @@ class Commit {
  public:
   struct Services {
     CommitStore& store;
-    Origins* origins = nullptr;     // null: nothing can be fetched
-    ImageMirror* images = nullptr;  // null: images are not pinned
+    Origins* origins = nullptr;           // null: nothing can be fetched
+    ImageMirror* images = nullptr;        // null: images are not pinned
+    SiteServers* site_servers = nullptr;  // not null if `origins` is not
   };
   using Snapshots = std::map<std::string, source::Snapshot>;  // by the keys of followed()
   struct Draft {
@@ -78,7 +80,10 @@ class Commit {
   Result<Part> part_with(const gitops::FetchRequest& request, source::Snapshot snapshot, bool is_own = false) const;
   Status store(const Part& part) const;
   Result<Part> download_again(const gitops::FetchRequest& request, const Json& description) const;
-  Result<Part> download(const gitops::FetchRequest& request) const;
+  Result<Part> download(const gitops::FetchRequest& request) REQUIRES_LOCK(fetching_);
+  Result<bool> stays_with_sites(const gitops::FetchRequest& request) const;
+  Origins::Attempt try_origin(const gitops::FetchRequest& request, const std::string& known, bool is_optional)
+      REQUIRES_LOCK(fetching_);
   Result<gitops::FetchResult> resolve(const gitops::FetchRequest& request) REQUIRES_LOCK(fetching_);
   Status resolve_image(const std::string& reference) REQUIRES_LOCK(fetching_);
   Status store_images(const api::ImagePins& pins) const;
@@ -88,7 +93,8 @@ class Commit {
   bool is_legacy_ = false;
   std::atomic<bool> is_saved_{false};
   std::atomic<uint64_t> corrections_{0};
-  Mutex fetching_;  // held across the network, and taken before mutex_
+  Mutex fetching_;                                                  // held across the network, and taken before mutex_
+  std::map<std::string, Error> unreachable_ GUARDED_BY(fetching_);  // servers that stay with the sites
   mutable Mutex mutex_;
   std::map<std::string, Part> parts_ GUARDED_BY(mutex_);
   std::set<std::string> missed_ GUARDED_BY(mutex_);  // keys for which an error was returned

@@ -103,11 +103,12 @@ Remarks ResolvedCommit::remarks() const {
 
 render::FetchRemote fetcher_of(const std::shared_ptr<Commit>& commit, CommitReader::Network network) {
   return [commit, network](const render::Remote& remote) -> Result<tree::Tree> {
-    gitops::FetchRequest request;
+    gitops::FetchRequest request{.is_for_hub = true};
     request.origin = TRY(gitops::origin_of_remote(remote));
     const auto result = network == CommitReader::Network::kAllowed ? commit->fetch(request) : commit->find(request);
     if (!result) return result.error();
-    return result->files.value().tree;
+    if (!result->files) return Error(Reason::kServiceUnavailable, result->why_not);
+    return result->files->tree;
   };
 }
 

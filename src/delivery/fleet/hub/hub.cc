@@ -70,8 +70,9 @@ class RunningHub final : public Hub, client::Reconciler {
               {kSharedNamespace, "", std::string("metadata.name=") + kHubsMap}),
         commits_(context.server_dir + "/hub/commits", replicates_ ? &shared_commits_ : nullptr, &context.client),
         origins_(context.client, sources),
+        site_servers_(context.client),
         renderer_(render::Limits::for_memory(os::memory_limit())),
-        services_{commits_, &origins_, image_mirror_among(features_)},
+        services_{commits_, &origins_, image_mirror_among(features_), &site_servers_},
         tools_{&context, &renderer_},
         publisher_(services_, tools_),
         roster_(
@@ -151,6 +152,7 @@ class RunningHub final : public Hub, client::Reconciler {
   client::Cache hubs_;
   CommitStore commits_;
   HubOrigins origins_;
+  SiteServers site_servers_;
   render::IsolatedRenderer renderer_;
   const Commit::Services services_;
   const CommitReader::Tools tools_;
@@ -297,6 +299,7 @@ Result<client::Outcome> RunningHub::run_planner(const client::Key& key) {
   const Json& status = json::find(fleet, "status");
 
   if (!taken_.current) {
+    TRY(site_servers_.set_up(!json::str(status, "revision").empty()));
     const auto stored = publisher_.open(json::str(status, "revision"));
     if (stored) intake_.resume(*stored);
     else if (stored.error().is(Reason::kServiceUnavailable)) return stored.error();
@@ -412,7 +415,7 @@ Result<std::unique_ptr<Layout>> RunningHub::preview(const source::Snapshot& comm
   const std::string file = TRY(repository()).file;
   const auto current = intake_.state().current;
   const auto draft = std::make_shared<Commit>(
-      Commit::Services{commits_, &origins_},
+      Commit::Services{commits_, &origins_, nullptr, &site_servers_},
       Commit::Draft{fleet_revision(commit.revision), file, commit.tree, current ? current->commit->revision() : ""});
   const auto reader =
       TRY(CommitReader::make(std::make_shared<ResolvedCommit>(draft), tools_, CommitReader::Network::kAllowed));

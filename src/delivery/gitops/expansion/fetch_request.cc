@@ -40,6 +40,11 @@ std::string describe_origin(const source::Origin& origin) {
   return "the chart " + (origin.chart.empty() ? url + suffix : origin.chart + suffix + " of " + url);
 }
 
+std::string server_of_repository(const std::string& url) {
+  const RepositoryAddress address = address_of_repository(url);
+  return address.host + address.port;
+}
+
 bool is_cluster_local(const std::string& url) {
   const std::string host = address_of_repository(url).host;
   return host.ends_with(".svc") || host.ends_with(".svc.cluster.local");

@@ -18,6 +18,7 @@ struct FetchRequest {
   bool is_anonymous = false;  // It gets none of the hub's credentials, nor the hub's own repository.
   Fallback fallback = Fallback::kNever;
   milliseconds interval{0};  // how often a cluster would poll it; zero for a remote that a file names
+  bool is_for_hub = false;   // The hub renders with it, so no site can fetch it instead.
 };
 
 struct FetchResult {
@@ -29,6 +30,8 @@ using FetchForSites = std::function<Result<FetchResult>(const FetchRequest&)>;
 
 // "the chart till 1.x of https://charts.example.com", without a password.
 std::string describe_origin(const source::Origin& origin);
+// "host" or "host:port", in lower case.
+std::string server_of_repository(const std::string& url);
 // Whether the URL names a Service, which only a site can reach.
 bool is_cluster_local(const std::string& url);
 // Whether two URLs name one Git repository, by whichever protocol.
