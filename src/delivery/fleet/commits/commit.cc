@@ -26,10 +26,12 @@ bool falls_back_to_sites(const FetchRequest& request, const Origins::Attempt& at
 Result<std::shared_ptr<Commit>> Commit::open(Services services, const std::string& revision) {
   const auto root = services.store.get(revision);
   if (!root) return Error(root.error().reason, "the hub does not have the files of " + revision);
-  auto commit = std::make_shared<Commit>(services, Draft{revision, root->note, root->files});
-  commit->is_saved_ = true;
   const auto mark = services.store.get(CommitStore::part_name(revision, kResolvedMark));
   if (!mark && !mark.error().is(Reason::kNotFound)) return mark.error();
+  auto commit = std::make_shared<Commit>(
+      services,
+      Draft{.revision = revision, .file = root->note, .files = root->files, .full_revision = mark ? mark->note : ""});
+  commit->is_saved_ = true;
   commit->is_legacy_ = !mark;
   if (services.images == nullptr) return commit;
   const MutexLock lock(commit->mutex_);
@@ -45,7 +47,7 @@ Status Commit::save() {
 
   for (const auto& entry : parts_) TRY(store(entry.second));
   if (!images_.empty()) TRY(store_images(images_));
-  TRY(services_.store.put(CommitStore::part_name(revision(), kResolvedMark), {}));
+  TRY(services_.store.put(CommitStore::part_name(revision(), kResolvedMark), {.note = full_revision()}));
   TRY(services_.store.put(revision(), {files(), file()}));
   is_saved_ = true;
   return {};
@@ -76,7 +78,9 @@ Result<Commit::Part> Commit::load(const std::string& of_revision, const FetchReq
   const Json note = TRY(json::parse_json(entry.note));
   if (note.contains("own")) return part_with(request, {files()}, /*is_own=*/true);
   if (note.contains("whyNot")) return Part{request, FetchResult{.why_not = json::str(note, "whyNot")}};
-  return Part{request, FetchResult{described_snapshot(note, entry.files)}};
+  return Part{.request = request,
+              .result = FetchResult{described_snapshot(note, entry.files)},
+              .is_fixed = note.contains("fixed")};
 }
 
 Status Commit::store(const Part& part) const {
@@ -84,13 +88,15 @@ Status Commit::store(const Part& part) const {
   const auto& files = part.result->files;
   if (part.is_own) return services_.store.put(name, {.note = R"({"own":true})"});
   if (!files) return services_.store.put(name, {.note = json::dump(Json{{"whyNot", part.result->why_not}})});
-  const std::string description = json::dump(describe_snapshot(*files));
+  Json note = describe_snapshot(*files);
+  if (part.is_fixed) note["fixed"] = true;
+  const std::string description = json::dump(note);
   if (!gitops::names_one_revision(part.request.origin))
     TRY(services_.store.record_version(revision(), key_of(part.request), description));
   return services_.store.put(name, {files->tree, description});
 }
 
-// The hub has lost the files, but the sites must keep their version.
+// For a known version whose files the hub lacks or has lost.
 Result<Commit::Part> Commit::download_again(const FetchRequest& request, const Json& description) const {
   FetchRequest exact = request;
   gitops::select_revision(exact.origin, json::str(description, "revision"));
@@ -125,8 +131,13 @@ Result<Commit::Part> Commit::download(const FetchRequest& request) {
   if (const auto moved = about_.moved.find(key_of(request)); moved != about_.moved.end())
     return part_with(request, moved->second);
   if (services_.origins == nullptr) return Error(Reason::kInvalid, "nothing can be fetched here");
-  if (!request.is_anonymous && TRY(services_.origins->is_own(request.origin, files())))
-    return part_with(request, {files()}, /*is_own=*/true);
+  const auto own = request.is_anonymous ? Origins::Own::kNo : TRY(services_.origins->is_own(request.origin, files()));
+  if (own == Origins::Own::kSameFiles) return part_with(request, {files()}, /*is_own=*/true);
+  if (own == Origins::Own::kOtherSubmodules && !is_legacy_) {
+    Part part = TRY(download_again(request, describe_snapshot({.revision = full_revision()})));
+    part.is_fixed = true;
+    return part;
+  }
 
   const std::string recorded = TRY(services_.store.recorded_version(revision(), key_of(request)));
   if (!recorded.empty()) return download_again(request, TRY(json::parse_json(recorded)));
@@ -256,7 +267,8 @@ std::map<std::string, Commit::Followed> Commit::followed() const {
   for (const auto& [key, part] : parts_) {
     const source::Origin& origin = part.request.origin;
     const bool may_move = origin.kind != source::Origin::Kind::kChart && origin.pin.empty() && origin.semver.empty();
-    if (may_move && part.request.interval.count() > 0 && !part.is_own && part.result && part.result->files)
+    if (may_move && part.request.interval.count() > 0 && !part.is_own && !part.is_fixed && part.result &&
+        part.result->files)
       all[key] = {part.request, *part.result->files};
   }
   return all;

@@ -28,8 +28,9 @@ class Commit {
   struct Draft {
     std::string revision{}, file{};
     tree::Tree files{};
-    std::string previous{};  // the revision from which it takes the exact versions that were fetched before
-    Snapshots moved{};       // not empty: it is `previous` again, with only these origins changed
+    std::string previous{};       // the revision from which it takes the exact versions that were fetched before
+    Snapshots moved{};            // not empty: it is `previous` again, with only these origins changed
+    std::string full_revision{};  // as its Source reports it
   };
 
   Commit(Services services, Draft draft) : services_(services), about_(std::move(draft)) {}
@@ -38,6 +39,7 @@ class Commit {
 
   const std::string& revision() const { return about_.revision; }
   const std::string& file() const { return about_.file; }
+  const std::string& full_revision() const { return about_.full_revision; }
   const tree::Tree& files() const { return about_.files; }
   // A version that fetched nothing has stored it. Its bundles stay as they were, so that sites can roll back to them.
   bool is_legacy() const { return is_legacy_; }
@@ -72,6 +74,7 @@ class Commit {
     gitops::FetchRequest request{};
     Result<gitops::FetchResult> result = gitops::FetchResult();
     bool is_own = false;
+    bool is_fixed = false;  // It is this commit with other submodules, so it is not polled.
   };
 
   static std::string key_of(const gitops::FetchRequest& request);

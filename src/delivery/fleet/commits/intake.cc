@@ -114,7 +114,7 @@ void Intake::repair(const std::shared_ptr<ResolvedCommit>& current) {
 
 // Returns the current commit with the further repositories that have changed, if any have.
 std::optional<Commit::Draft> Intake::poll(const Commit& current, bool may_move) {
-  Commit::Draft draft{.file = current.file(), .files = current.files()};
+  Commit::Draft draft{.file = current.file(), .files = current.files(), .full_revision = current.full_revision()};
   std::string changes = current.revision();
   std::set<std::string> unreachable, notes;
   bool has_reason = false;

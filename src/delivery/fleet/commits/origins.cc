@@ -23,6 +23,16 @@ bool has_login(const source::Secret& credentials) {
   return false;
 }
 
+bool follows_same_branch(const Json& source, const source::Origin& origin) {
+  const source::Origin own = gitops::origin_of_source(json::find(source, "spec"));
+  if (origin.kind != source::Origin::Kind::kGit) return gitops::origin_key(origin) == gitops::origin_key(own);
+  if (own.kind != origin.kind || !gitops::is_same_git_repository(own.url, origin.url)) return false;
+  if (!origin.pin.empty() || !origin.semver.empty() || origin.verify_commit || origin.verify_tag) return false;
+  const std::string ref = short_ref(origin.ref);
+  if (ref.empty()) return short_ref(own.ref).empty() && own.pin.empty() && own.semver.empty();
+  return ref == short_ref(own.ref) || json::str(source, {"status", "revision"}).starts_with(ref + "@");
+}
+
 }  // namespace
 
 Result<Json> HubOrigins::fleet_source() {
@@ -30,16 +40,11 @@ Result<Json> HubOrigins::fleet_source() {
   return TRY(client_.get(gitops::sources_gvr(), gitops::kAdministratorsNamespace, name))->json();
 }
 
-Result<bool> HubOrigins::is_own(const source::Origin& origin, const tree::Tree& commit) {
+Result<Origins::Own> HubOrigins::is_own(const source::Origin& origin, const tree::Tree& commit) {
   const Json source = TRY(fleet_source());
-  const source::Origin own = gitops::origin_of_source(json::find(source, "spec"));
-  if (origin.kind != source::Origin::Kind::kGit) return gitops::origin_key(origin) == gitops::origin_key(own);
-  if (own.kind != origin.kind || !gitops::is_same_git_repository(own.url, origin.url)) return false;
-  if (!origin.pin.empty() || !origin.semver.empty() || origin.verify_commit || origin.verify_tag) return false;
-  if (origin.submodules != own.submodules && commit.has(".gitmodules")) return false;
-  const std::string ref = short_ref(origin.ref);
-  if (ref.empty()) return short_ref(own.ref).empty() && own.pin.empty() && own.semver.empty();
-  return ref == short_ref(own.ref) || json::str(source, {"status", "revision"}).starts_with(ref + "@");
+  if (!follows_same_branch(source, origin)) return Own::kNo;
+  const bool has_submodules = gitops::origin_of_source(json::find(source, "spec")).submodules;
+  return origin.submodules != has_submodules && commit.has(".gitmodules") ? Own::kOtherSubmodules : Own::kSameFiles;
 }
 
 Result<bool> HubOrigins::is_own_repository(const source::Origin& origin) {

@@ -13,7 +13,8 @@ class Origins {
   virtual ~Origins() = default;
 
   // Whether the origin names the hub's own repository and branch, so that the commit itself answers for it.
-  virtual Result<bool> is_own(const source::Origin& origin, const tree::Tree& commit) = 0;
+  enum class Own { kNo, kSameFiles, kOtherSubmodules };
+  virtual Result<Own> is_own(const source::Origin& origin, const tree::Tree& commit) = 0;
 
   // Whether it names any revision of that repository.
   virtual Result<bool> is_own_repository(const source::Origin& origin) = 0;
@@ -32,7 +33,7 @@ class HubOrigins final : public Origins {
  public:
   HubOrigins(client::Client& client, gitops::Sources& sources) : client_(client), sources_(sources) {}
 
-  Result<bool> is_own(const source::Origin& origin, const tree::Tree& commit) override;
+  Result<Own> is_own(const source::Origin& origin, const tree::Tree& commit) override;
   Result<bool> is_own_repository(const source::Origin& origin) override;
   Attempt fetch(const gitops::FetchRequest& request, const std::string& known) override;
 

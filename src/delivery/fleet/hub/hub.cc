@@ -373,7 +373,11 @@ Status RunningHub::offer_commit(const Json& fleet) {
                               (object ? json::str(object->json(), {"status", "lastHandledSync"}) : "");
   // A hub that has lost its files takes the revision that it had, with the same versions of further repositories.
   const std::string newest = fleet_revision(commit.revision), last = json::str(fleet, {"status", "revision"});
-  intake_.offer({commit_of_revision(last) == newest ? last : newest, file, commit.tree}, attempt);
+  intake_.offer({.revision = commit_of_revision(last) == newest ? last : newest,
+                 .file = file,
+                 .files = commit.tree,
+                 .full_revision = commit.revision},
+                attempt);
   return {};
 }
 
@@ -414,9 +418,12 @@ Result<std::unique_ptr<Layout>> RunningHub::preview(const source::Snapshot& comm
                                                     const std::function<bool()>& goes_on) {
   const std::string file = TRY(repository()).file;
   const auto current = intake_.state().current;
-  const auto draft = std::make_shared<Commit>(
-      Commit::Services{commits_, &origins_, nullptr, &site_servers_},
-      Commit::Draft{fleet_revision(commit.revision), file, commit.tree, current ? current->commit->revision() : ""});
+  const auto draft = std::make_shared<Commit>(Commit::Services{commits_, &origins_, nullptr, &site_servers_},
+                                              Commit::Draft{.revision = fleet_revision(commit.revision),
+                                                            .file = file,
+                                                            .files = commit.tree,
+                                                            .previous = current ? current->commit->revision() : "",
+                                                            .full_revision = commit.revision});
   const auto reader =
       TRY(CommitReader::make(std::make_shared<ResolvedCommit>(draft), tools_, CommitReader::Network::kAllowed));
   std::vector<SiteProfile> profiles;
