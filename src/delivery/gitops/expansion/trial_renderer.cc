@@ -5,6 +5,7 @@
 #include "delivery/gitops/expansion/expansion.h"
 #include "delivery/gitops/expansion/site_values.h"
 #include "delivery/gitops/sources/remote_origin.h"
+#include "delivery/render/flux_root.h"
 #include "delivery/render/objects.h"
 #include "kube/client/tenant_calls.h"
 #include "lib/base/strings.h"
@@ -49,6 +50,28 @@ Result<Inputs> inputs_without_site(const MemoryCluster& cluster, Json applicatio
   if (json::find(spec, "helm").is_object()) spec["helm"].erase("valuesFrom");
   if (json::find(spec, "flux").is_object()) spec["flux"].erase("valuesAt");
   return Inputs::gather(read, application);
+}
+
+// A Flux root reads its variables itself. Returns a lookup that gives the placeholder for all that the objects of
+// `first` do not define, or null if it has read only those.
+decltype(render::Cluster::lookup) lookup_with_site_values(const render::Rendered& first, const tree::Tree& files,
+                                                          std::set<std::string> looked_up) {
+  std::set<std::string> names;
+  for (const std::string& path : first.files) collect_flux_variables(files.read(path).value_or(""), names);
+  for (const Json& object : first.objects) {
+    if (looked_up.erase(render::identity_of(object)) == 0) continue;
+    std::erase_if(names, [&](const std::string& name) {
+      return json::find(object, "data").contains(name) || json::find(object, "stringData").contains(name);
+    });
+  }
+  if (looked_up.empty() || names.empty()) return nullptr;
+  using Text = const std::string&;
+  return [=](Text, Text kind, Text ns, Text name) -> Result<Json> {
+    Json object = Json::object();
+    if (looked_up.contains(kind + " " + ns + "/" + name))
+      for (const std::string& variable : names) object["data"][variable] = kSiteValue;
+    return object;
+  };
 }
 
 bool renders_chart(const tree::Tree& files, const render::Recipe& recipe) {
@@ -163,7 +186,9 @@ TrialRendering TrialRenderer::attempt(const Job& job, Inputs inputs, bool lacks_
 
   render::Cluster cluster{.keep_encrypted = true, .api_versions = api_versions, .seed = "never leaves the hub"};
   using Text = const std::string&;
-  cluster.lookup = [&](Text, Text, Text, Text) -> Result<Json> {
+  std::set<std::string> looked_up;
+  cluster.lookup = [&](Text, Text kind, Text ns, Text name) -> Result<Json> {
+    looked_up.insert(kind + " " + ns + "/" + name);
     trial.is_certain = false;
     return Json::object();
   };
@@ -178,6 +203,10 @@ TrialRendering TrialRenderer::attempt(const Job& job, Inputs inputs, bool lacks_
     define_missing_variables(files, inputs.recipe, cluster);
 
   Result<render::Rendered> rendered = renderer_.render(files, inputs.recipe, cluster, inputs.secret_values);
+  if (rendered && !looked_up.empty() && !trial.is_chart && render::is_root_recipe(inputs.recipe)) {
+    cluster.lookup = lookup_with_site_values(*rendered, job.files, looked_up);
+    if (cluster.lookup) rendered = renderer_.render(files, inputs.recipe, cluster, inputs.secret_values);
+  }
   // kustomize tries some URLs as a file before it clones them.
   if (rendered) std::erase_if(trial.remotes, [](const auto& remote) { return !remote.second; });
   trial.status = rendered ? adapt(job, *rendered) : rendered.error();
