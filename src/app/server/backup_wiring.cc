@@ -5,10 +5,13 @@
 #include "app/config/snapshot_settings.h"
 #include "app/node/lifecycle.h"
 #include "control/cluster/cluster_identity.h"
+#include "delivery/fleet/site/decisions.h"
 #include "delivery/fleet/site/site.h"
+#include "delivery/gitops/applications/names.h"
 #include "delivery/gitops/restore/release_backup.h"
 #include "lib/base/strings.h"
 #include "ops/backup/schedules/controller.h"
+#include "ops/backup/schedules/discovery.h"
 #include "ops/backup/schedules/schedule.h"
 #include "ops/backup/schedules/stored.h"
 
@@ -49,17 +52,30 @@ Result<kubeconfig::RestConfig> own_api_for_backups(const Options& options, const
                                 .user_agent = "skerry-backups"};
 }
 
+backup::ScheduleSettings schedule_settings_of(const Options& options, const Layout& layout) {
+  const auto own = std::make_shared<const Options>(options);
+  return {.open_bucket = [own](const Clock& clock) { return open_bucket_for_schedules(*own, clock); },
+          .own_api = [own, layout] { return own_api_for_backups(*own, layout); },
+          .site_name = [own](client::Client& client) { return site_name_for_backups(*own, client); },
+          .save_releases = gitops::save_releases,
+          .is_release_state = gitops::is_release_state,
+          .restore_releases = gitops::restore_releases};
+}
+
 }  // namespace
 
+gitops::Guest discover_backups(const Options& options, const Layout& layout) {
+  const backup::ScheduleSettings settings = schedule_settings_of(options, layout);
+  return [settings](client::AddOnContext& context, gitops::Sources&) -> Result<std::unique_ptr<client::AddOn>> {
+    api::Options from_hub;
+    from_hub.label_selector = fleet::kFromHub;
+    const api::List installed = TRY(context.client.list(gitops::applications_gvr(), "", std::move(from_hub)));
+    return backup::make_backup_discovery(context, settings, installed.items.empty(), gitops::applications_gvr());
+  };
+}
+
 AddOnRow backup_schedules_row(const Options& options, const Layout& layout) {
-  const auto own = std::make_shared<const Options>(options);
-  const backup::ScheduleSettings settings{
-      .open_bucket = [own](const Clock& clock) { return open_bucket_for_schedules(*own, clock); },
-      .own_api = [own, layout] { return own_api_for_backups(*own, layout); },
-      .site_name = [own](client::Client& client) { return site_name_for_backups(*own, client); },
-      .save_releases = gitops::save_releases,
-      .is_release_state = gitops::is_release_state,
-      .restore_releases = gitops::restore_releases};
+  const backup::ScheduleSettings settings = schedule_settings_of(options, layout);
   return {.name = "backups",
           .kinds = {backup::schedules_gvr()},
           .make = [settings](client::AddOnContext& context) -> Result<std::unique_ptr<client::AddOn>> {

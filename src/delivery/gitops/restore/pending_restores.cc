@@ -22,12 +22,34 @@ Status create_temporary_schedule(client::Client& client, const std::string& ns) 
   return create_unless_present(client, api::site_backups::schedules(), ns, std::move(schedule));
 }
 
-Result<std::string> pending_restore_of(client::Client& client, const std::string& ns, bool is_in_bundle) {
+Result<Json> data_of_site_map(client::Client& client, const char* name) {
+  const auto map = client.get(api::kConfigMaps, kAdministratorsNamespace, name);
+  if (!map && !map.error().is(Reason::kNotFound)) return map.error();
+  return map ? json::find((*map)->json(), "data") : Json();
+}
+
+// Otherwise a namespace that is deleted and created again would get a temporary schedule.
+Status forget_discovered(client::Client& client, const std::string& ns) {
+  Json patch;
+  patch["data"][ns] = nullptr;
+  TRY(client.patch(api::kConfigMaps, kAdministratorsNamespace, api::site_backups::kDiscoveredMap,
+                   api::PatchType::kMerge, std::move(patch)));
+  return {};
+}
+
+bool has_backup_to_restore(const Json& schedule) {
+  const Json& status = json::find(schedule, "status");
+  const std::string state = json::str(status, "state"), request = annotation_in(schedule, "skerry.io/restore");
+  const bool is_requested = !request.empty() && request != json::str(status, "handledRestore");
+  return state == "Restoring" || (state == "RestoreRequired" && (is_requested || !json::boolean(status, "checked")));
+}
+
+Result<std::string> pending_restore_of(client::Client& client, const std::string& ns, bool is_expected) {
   const auto schedules = client.list(api::site_backups::schedules(), ns);
-  if (!schedules && schedules.error().is(Reason::kNotFound) && !is_in_bundle) return std::string();
+  if (!schedules && schedules.error().is(Reason::kNotFound) && !is_expected) return std::string();
   if (!schedules) return schedules.error();
   const std::string waiting = "the namespace " + ns + " may have a backup to restore first";
-  if (schedules->items.empty() && is_in_bundle) {
+  if (schedules->items.empty() && is_expected) {
     TRY(create_temporary_schedule(client, ns));
     return waiting;
   }
@@ -36,7 +58,7 @@ Result<std::string> pending_restore_of(client::Client& client, const std::string
     const Json status = json::find(schedule->json(), "status");
     if (json::boolean(status, "checked")) return std::string();
     // At a site, it is invalid on a replacement machine that lacks the bucket's settings.
-    if (is_in_bundle || json::str(status, "state") != "Invalid")
+    if (is_expected || json::str(status, "state") != "Invalid")
       pending = waiting + ": BackupSchedule " + schedule->meta().name + ": " +
                 json::str(status, "message", "it has not checked the bucket yet");
   }
@@ -47,15 +69,35 @@ Result<std::string> pending_restore_of(client::Client& client, const std::string
 
 Result<std::string> pending_restore(client::Client& client, const std::set<std::string>& namespaces) {
   if (namespaces.empty()) return std::string();
-  const auto map = client.get(api::kConfigMaps, kAdministratorsNamespace, api::site_backups::kNamespacesMap);
-  if (!map && !map.error().is(Reason::kNotFound)) return map.error();
-  const Json in_bundle = map ? json::find((*map)->json(), "data") : Json();
+  const Json in_bundle = TRY(data_of_site_map(client, api::site_backups::kNamespacesMap));
+  const Json in_bucket = TRY(data_of_site_map(client, api::site_backups::kDiscoveredMap));
   std::string first;
   for (const std::string& ns : namespaces) {
-    std::string pending = TRY(pending_restore_of(client, ns, in_bundle.contains(ns)));
+    std::string pending = TRY(pending_restore_of(client, ns, in_bundle.contains(ns) || in_bucket.contains(ns)));
+    if (pending.empty() && in_bucket.contains(ns)) TRY(forget_discovered(client, ns));
     if (first.empty()) first = std::move(pending);
   }
-  return first;
+  if (!first.empty()) return first;
+  return restore_in_progress(client, namespaces);
+}
+
+Result<std::string> restore_in_progress(client::Client& client, const std::set<std::string>& namespaces) {
+  for (const std::string& ns : namespaces) {
+    const auto schedules = client.list(api::site_backups::schedules(), ns);
+    if (!schedules && schedules.error().is(Reason::kNotFound)) break;
+    if (!schedules) return schedules.error();
+    for (const api::ObjectPtr& schedule : schedules->items)
+      if (has_backup_to_restore(schedule->json()))
+        return "the namespace " + ns + " has a backup to restore first: BackupSchedule " + schedule->meta().name +
+               ": " + json::str(schedule->json(), {"status", "message"});
+  }
+  return std::string();
+}
+
+Result<std::string> pending_discovery(client::Client& client) {
+  const Json found = TRY(data_of_site_map(client, api::site_backups::kDiscoveredMap));
+  return std::string(
+      found.contains(api::site_backups::kDiscoveryPending) ? "the site is looking for backups in its bucket" : "");
 }
 
 }  // namespace skerry::gitops

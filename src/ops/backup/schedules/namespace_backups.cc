@@ -40,7 +40,27 @@ std::string digest_of_volumes(const Json& claims) {
   return short_digest(identities);
 }
 
+bool is_unfinished_application_job(const Json& object) {
+  if (!has_annotation(object, "skerry.io/application")) return false;
+  if (kind_of(object) == "Pod") return has_annotation(object, "skerry.io/run") && !api::is_pod_terminal(object);
+  return !json::boolean(object, {"spec", "suspend"}) && !api::condition_is_true(object, "Complete") &&
+         !api::condition_is_true(object, "Failed");
+}
+
 }  // namespace
+
+Result<StoredBackups> list_stored_backups(Bucket& bucket, const std::string& folder, const std::string& prefix) {
+  const std::vector<Bucket::Entry> entries = TRY(bucket.list(folder + prefix));
+  StoredBackups stored;
+  for (const Bucket::Entry& entry : entries) {
+    std::string_view name = std::string_view(entry.name).substr(folder.size());
+    if (!name.ends_with(kSealedTar)) continue;
+    name.remove_suffix(kSealedTar.size());
+    if (auto backup = StoredBackup::parse(name)) stored.push_back(std::move(*backup));
+  }
+  sort_oldest_first(stored);
+  return stored;
+}
 
 bool is_site_data(const Json& object) {
   const std::string kind = kind_of(object), type = json::str(object, "type");
@@ -58,15 +78,7 @@ Status NamespaceBackups::load() {
   const Json ns = TRY(cluster_.ask("GET", core_path(options_.ns, "")));
   origin_ = short_digest(json::str(ns, {"metadata", "uid"}));
   superseded_ = json::str(ns, {"metadata", "annotations", kSupersededBackup});
-  const std::vector<Bucket::Entry> entries = TRY(bucket_.list(folder_ + options_.ns + "_"));
-  stored_.clear();
-  for (const Bucket::Entry& entry : entries) {
-    std::string_view name = std::string_view(entry.name).substr(folder_.size());
-    if (!name.ends_with(kSealedTar)) continue;
-    name.remove_suffix(kSealedTar.size());
-    if (auto backup = StoredBackup::parse(name)) stored_.push_back(std::move(*backup));
-  }
-  sort_oldest_first(stored_);
+  stored_ = TRY(list_stored_backups(bucket_, folder_, options_.ns + "_"));
   return {};
 }
 
@@ -121,11 +133,21 @@ Status NamespaceBackups::prune(const std::string& schedule, Retention keep) {
   return {};
 }
 
+// A hook or Job that was created for an empty namespace must not get the restored volumes. Its Application creates no
+// other while the restore is pending.
+Status NamespaceBackups::check_no_installation() {
+  const auto check = [](const Json& object) -> Status {
+    if (!is_unfinished_application_job(object)) return {};
+    return Error(Reason::kServiceUnavailable, "wait for the " + json::str(object, "kind") + " " + name_of(object) +
+                                                  " or delete it, because it would run on the restored data");
+  };
+  TRY(cluster_.for_each("/apis/batch/v1/namespaces/" + options_.ns + "/jobs", check));
+  return cluster_.for_each(core_path(options_.ns, "/pods"), check);
+}
+
 Result<std::string> NamespaceBackups::restore_with(const StoredBackup& backup, bool replaces) {
   BackupOptions options = options_;
-  // The releases of an installation that only returns to older data stay as they are.
   const bool is_blank = lineage() == Lineage::kBlank;
-  if (!is_blank) options.restore_releases = nullptr;
   options.selects = [&](const Json& object, const Json& contents) {
     return is_site_data(object) || (is_blank && options_.selects && options_.selects(object, contents));
   };
@@ -133,6 +155,7 @@ Result<std::string> NamespaceBackups::restore_with(const StoredBackup& backup, b
   // Pods use the volumes again before the objects are created, so a retry would replace what they have written since.
   options.skips_refused_objects = replaces;
   archive::Source tar = TRY(store().get(backup.name()));
+  if (!replaces) TRY(check_no_installation());
   const std::string summary = TRY(restore_backup(cluster_, options, std::move(tar)));
   TRY(supersede());
   return backup.name() + " (" + summary + ")";
@@ -153,6 +176,7 @@ Result<std::vector<std::string>> NamespaceBackups::verified_claims(const StoredB
 
 Result<std::string> NamespaceBackups::replace(const StoredBackup& backup, const std::string& schedule) {
   const std::vector<std::string> in_backup = TRY(verified_claims(backup));
+  if (lineage() == Lineage::kBlank) TRY(check_no_installation());
   const Json claims = TRY(list("persistentvolumeclaims"));
   std::vector<std::string> present;
   bool has_data = false;

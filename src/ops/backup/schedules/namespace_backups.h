@@ -41,6 +41,7 @@ class NamespaceBackups {
   Result<Json> list(const char* resource) { return cluster_.list(core_path(options_.ns, std::string("/") + resource)); }
   Result<std::vector<std::string>> verified_claims(const StoredBackup& backup);
   Result<std::string> restore_with(const StoredBackup& backup, bool replaces);
+  Status check_no_installation();
   Status delete_users_of(const std::vector<std::string>& claims);
   Status delete_abandoned_holders();
 
@@ -51,6 +52,9 @@ class NamespaceBackups {
   std::string origin_, superseded_;
   StoredBackups stored_;
 };
+
+// The backups in a folder whose names have that prefix, the oldest first.
+Result<StoredBackups> list_stored_backups(Bucket& bucket, const std::string& folder, const std::string& prefix);
 
 // Whether a schedule restores an object. Except for a chart's Secrets, what an Application manages comes from git.
 bool is_site_data(const Json& object);
