@@ -3,8 +3,9 @@
 
 #include "delivery/gitops/applications/pass.h"
 #include "delivery/gitops/restore/generated_values.h"
+#include "delivery/gitops/restore/install_hooks.h"
 #include "delivery/gitops/restore/pending_restores.h"
-#include "delivery/gitops/restore/restored_release.h"
+#include "delivery/gitops/restore/restored_secrets.h"
 #include "kube/api/site_backups.h"
 
 namespace skerry::gitops {
@@ -12,6 +13,9 @@ namespace {
 
 // The upgrade may be the repair of a restored workload, so its hooks wait for that only so long.
 constexpr seconds kRestoredWorkloadWait{120};
+// The bucket may be reachable only through an Application, such as a VPN.
+constexpr seconds kDiscoveryWait{20};
+constexpr milliseconds kRestorePoll{2000};
 
 bool is_hook_for(const Release::Item& item, const char* moment) { return std::ranges::count(item.hooks, moment) > 0; }
 
@@ -26,15 +30,9 @@ bool is_left_by_install(const Release::Item& item, const ToolRules& rules) {
   return installs && is_passive(item.id) && !hook_is_removed(item.object(), true, rules);
 }
 
-// Argo CD runs Helm's install hooks in every sync, and so it would in the upgrade of a restored release.
-void disable_install_hooks(Release& release) {
-  for (Release::Item& item : release.items) {
-    if (item.hooks.empty() || is_passive(item.id)) continue;
-    const std::string events = annotation_in(item.object(), "helm.sh/hook");
-    if (events.find("-install") == std::string::npos || events.find("-upgrade") != std::string::npos) continue;
-    for (std::string& moment : item.hooks)
-      if (moment.ends_with("-upgrade")) moment = "skip";
-  }
+// Changes whenever a restored release has to be rendered again.
+std::string restored_mark(const RestoredRelease& restored, const Json& application) {
+  return restored.digest() + annotation_in(application, kInstallHooksChoice);
 }
 
 Health waiting_for_restore(std::string message) {
@@ -63,27 +61,80 @@ void pin_unknown_job_templates(RestoredRelease& restored, const Release& release
         job->second = job_template_digest(item);
 }
 
-// An Application that was renamed since the backup is recognized by its workloads, claims and Secrets. The former
-// record stays unadopted, because an Application of that name may still come, with the rest of the objects.
+bool shares_objects_with(Account& account, const Release& release, const RestoredRelease& former) {
+  const SavedRelease saved = former.merged();
+  return std::ranges::any_of(release.items, [&](const Release::Item& item) {
+    if (!item.id.is("", "PersistentVolumeClaim") && !item.id.is("", "Secret"))
+      return saved.workloads.contains(item.id.key()) || saved.jobs.contains(item.id.key());
+    return annotation_in(account.get(item.id).value_or(Json()), kApplicationMark) == former.application;
+  });
+}
+
+RestoredRelease with_successor(RestoredRelease restored, bool has_successor) {
+  for (auto& entry : restored.by_namespace) entry.second.has_successor = has_successor;
+  return restored;
+}
+
+// An Application that was renamed since the backup is recognized by its objects. From then on, so is one with the
+// former name, which may have the rest of them or be unrelated.
 Result<RestoredRelease> find_restored_release(client::Client& client, Account& account, const std::string& key,
                                               const Release& release) {
-  const RestoredRelease own = TRY(RestoredRelease::read(client, key));
-  if (!own.by_namespace.empty()) return own;
-  std::vector<RestoredRelease> others = TRY(RestoredRelease::list(client));
-  for (RestoredRelease& former : others) {
-    if (!former.adopter.empty() || api::split_key(former.application).first != api::split_key(key).first) continue;
-    const SavedRelease saved = former.merged();
-    const auto was_its = [&](const Release::Item& item) {
-      if (!item.id.is("", "PersistentVolumeClaim") && !item.id.is("", "Secret"))
-        return saved.workloads.contains(item.id.key());
-      return annotation_in(account.get(item.id).value_or(Json()), kApplicationMark) == former.application;
-    };
-    if (std::ranges::none_of(release.items, was_its)) continue;
-    former.application = key;
-    TRY(former.write(client));
-    return former;
+  RestoredRelease own = TRY(RestoredRelease::read(client, key));
+  if (!own.by_namespace.empty() && !own.merged().has_successor) return own;
+  const std::vector<RestoredRelease> all = TRY(RestoredRelease::list(client));
+  for (const RestoredRelease& former : all) {
+    const auto [ns, name] = api::split_key(former.application);
+    if (!former.adopter.empty() || ns != api::split_key(key).first || !shares_objects_with(account, release, former))
+      continue;
+    if (!client.get(applications_gvr(), ns, name)) TRY(with_successor(former, true).write(client));
+    own = with_successor(former, false);
+    own.application = key;
+    TRY(own.write(client));
+    break;
   }
   return own;
+}
+
+// The hooks and Jobs of an Application without a restored release that may have run on restored data all the same.
+Result<std::vector<ObjectId>> unrecorded_runs(client::Client& client, const RestoredRelease& own,
+                                              const Release& release) {
+  if (!own.adopter.empty()) return std::vector<ObjectId>();
+  std::set<std::string> namespaces = TRY(RestoredRelease::read(client, kUnrecordedApplications)).namespaces();
+  namespaces.merge(own.namespaces());
+  return possibly_repeated(release, namespaces);
+}
+
+// The Application prunes these like any other object that has left its Source.
+void add_dropped_secrets(Record& record, const RestoredRelease& restored) {
+  for (const auto& [ns, saved] : restored.by_namespace)
+    for (const std::string& name : saved.secrets)
+      if (const ObjectId id{"v1", "Secret", ns, name}; record.find(id) == nullptr)
+        record.objects.push_back({.id = id, .leaving = true});
+  record.before = std::max(record.before, record.objects.size());
+}
+
+// Values that come from Git replace those of the backup before the pods read them.
+Status restart_with_restored_secrets(client::Client& client, Account& account, const RestoredRelease& restored,
+                                     const Release& release) {
+  for (const Release::Item& item : release.items) {
+    const auto saved = restored.by_namespace.find(item.id.ns);
+    if (item.hooks.empty() && item.id.is("", "Secret") && saved != restored.by_namespace.end() &&
+        saved->second.secret_values.contains(item.id.name))
+      TRY(account.compare(item, release.secretive, /*mend=*/true));
+  }
+  return restart_users_of_secrets(client, restored);
+}
+
+// The earlier releases have other passwords, so no rollback may return to them.
+void begin_again_for_restore(Record& record) {
+  if (!record.healthy.empty()) record.occasion = "upgrade";
+  record.healthy.clear();
+  record.applied.clear();
+  record.inputs.clear();
+  record.retries = 0;
+  record.forget_failure();
+  record.step = 0;
+  ++record.run;
 }
 
 }  // namespace
@@ -108,20 +159,64 @@ Result<Release> ApplicationPass::render_release(const Inputs& inputs, const tree
   };
   if (!record_.healthy.empty() || !restored.is_for(self_.uid)) return render_for(std::move(cluster));
 
+  if (restored.adopter.empty()) TRY(write_restored_secrets(shared_.context.client, restored));
+  const std::set<std::string> namespaces = restored.namespaces();
+  const bool runs_hooks =
+      annotation_in(application_, kInstallHooksChoice) == kRunInstallHooks && !status_.contains("healthyRevision");
+  const auto chosen_hooks = [&](const Release& of) {
+    return runs_hooks ? install_hooks_outside(of, namespaces) : std::vector<ObjectId>();
+  };
   render::Cluster as_before = cluster;
   as_before.release_revision = static_cast<int>(saved.revision);
   if (saved.time_s != 0) as_before.now = WallTime(seconds(saved.time_s));
   Result<Release> release = render_for(std::move(as_before));
-  const bool is_same = release && saved.is_continued_by(*release, json::str(release->provenance, "inputs"));
+  const bool is_same = release && saved.is_continued_by(*release, json::str(release->provenance, "inputs")) &&
+                       chosen_hooks(*release).empty() && !has_upgrade_hook_outside(*release, namespaces);
   if (!is_same) {
     cluster.release_revision =
         std::max(cluster.release_revision, static_cast<int>(std::max(saved.revision, saved.run)) + 1);
     release = TRY(render_for(std::move(cluster)));
-    if (spec_.contains("argoCD")) disable_install_hooks(*release);
+    select_install_hooks(*release, chosen_hooks(*release));
   }
-  release->provenance["restored"] = restored.digest();
+  release->provenance["restored"] = restored_mark(restored, application_);
   release->provenance["occasion"] = is_same ? "restore" : "upgrade";
   return release;
+}
+
+// Handles a restore that comes after await_restore() has let the release pass. True: this pass takes no step.
+Result<bool> ApplicationPass::yields_to_restore() {
+  const bool is_installing = record_.healthy.empty();
+  if (findings_.suspended || record_.occasion == "delete") return false;
+  if (is_installing && record_.step < steps_before_restore(*current_)) return false;
+  client::Client& client = shared_.context.client;
+  const std::set<std::string> namespaces = namespaces_with_state(*current_);
+  // The schedules are read first, because a restore writes the releases before it ends.
+  std::string waiting = is_installing ? TRY(restore_in_progress(client, namespaces)) : "";
+  const std::string key = api::make_key(self_.ns, self_.name);
+  RestoredRelease restored =
+      TRY(is_installing ? find_restored_release(client, account_, key, *current_) : RestoredRelease::read(client, key));
+  bool begins_again = false;
+  if (!restored.is_for(self_.uid)) {
+    if (is_installing && annotation_in(application_, kInstallHooksChoice) != kRunInstallHooks &&
+        !status_.contains("healthyRevision"))
+      begins_again = !TRY(unrecorded_runs(client, restored, *current_)).empty();
+  } else if (restored.adopter.empty()) {
+    begins_again = std::ranges::any_of(namespaces, [&](const auto& ns) { return restored.by_namespace.contains(ns); });
+    restored.adopter = self_.uid;
+    if (!begins_again) TRY(restored.write(client));
+  }
+  if (begins_again) {
+    begin_again_for_restore(record_);
+    memory_.rendered_for.clear();
+    memory_.rendered_after_restore = false;
+    waiting = "it has to be rendered with what was restored";
+  }
+  if (waiting.empty()) return false;
+  again_in(begins_again ? milliseconds(1) : kRestorePoll);
+  memory_.step = {-1, 0};  // The step's timeout starts again.
+  findings_.health = waiting_for_restore(waiting);
+  findings_.waits_for = std::move(waiting);
+  return true;
 }
 
 // Comes after steps_before_restore(). Healthy: the other steps may begin.
@@ -134,7 +229,13 @@ Health ApplicationPass::await_restore() {
 
 Result<Health> ApplicationPass::await_schedules() {
   const std::set<std::string> namespaces = namespaces_with_state(*current_);
-  if (TRY(pending_restore(shared_.context.client, namespaces)).empty()) return Health();
+  if (namespaces.empty()) return Health();
+  const std::string discovery = TRY(pending_discovery(shared_.context.client));
+  if (TRY(pending_restore(shared_.context.client, namespaces)).empty()) {
+    if (discovery.empty() || now_ - memory_.step_since >= kDiscoveryWait) return Health();
+    again_in(kRestorePoll);
+    return waiting_for_restore(discovery);
+  }
   // Restored claims need their classes.
   for (const Release::Item& item : current_->items)
     if (item.hooks.empty() && item.id.is("storage.k8s.io", "StorageClass"))
@@ -148,6 +249,7 @@ Result<Health> ApplicationPass::await_schedules() {
 Result<Health> ApplicationPass::continue_restored_release() {
   RestoredRelease restored =
       TRY(find_restored_release(shared_.context.client, account_, api::make_key(self_.ns, self_.name), *current_));
+  if (TRY(awaits_install_decision(restored))) return waiting_for_restore(findings_.obstacle_message);
   const bool is_restored = restored.is_for(self_.uid);
   const Health rendering = waiting_for_restore("it has to be rendered with what was restored");
   if (current_->looked_up && (is_restored || steps_before_restore(*current_) > 1)) {
@@ -159,10 +261,11 @@ Result<Health> ApplicationPass::continue_restored_release() {
     }
     if (renders_again || !latest_ || record_.latest != record_.current) return rendering;
   }
-  if (is_restored && json::str(current_->provenance, "restored") != restored.digest()) {
+  const std::string mark = restored_mark(restored, application_);
+  if (is_restored && json::str(current_->provenance, "restored") != mark) {
     // Without a latest release there is an obstacle, and its end causes a pass.
     if (!latest_) return rendering;
-    const bool is_rendered = json::str(latest_->provenance, "restored") == restored.digest();
+    const bool is_rendered = json::str(latest_->provenance, "restored") == mark;
     if (!is_rendered) memory_.rendered_for = record_.inputs = "";
     if (!is_rendered || record_.latest == record_.current) again_in(milliseconds(1));
     return rendering;
@@ -175,19 +278,52 @@ Result<Health> ApplicationPass::continue_restored_release() {
   }
   if (!is_restored) return Health();
 
-  const SavedRelease saved = restored.merged();
-  if (restored.adopter.empty()) {
-    record_.run = std::max({record_.run, saved.run + 1, saved.revision + 1});
-    for (Record::Entry& entry : record_.objects) entry.on_trial = false;
-    pin_unknown_job_templates(restored, *current_);
-    TRY(save());
-    restored.adopter = self_.uid;
-    TRY(restored.write(shared_.context.client));
-    tell(false, "Restored",
-         record_.occasion == "restore" ? "the release is restored from a backup, so no hooks run"
-                                       : "the release of a backup is upgraded, so no install hooks run");
+  if (restored.adopter.empty()) TRY(adopt_restored_release(restored));
+  return recreate_what_hooks_expect(restored.merged());
+}
+
+// Running a hook may destroy restored data, and skipping it may leave the release incomplete.
+Result<bool> ApplicationPass::awaits_install_decision(RestoredRelease& restored) {
+  const std::string choice = annotation_in(application_, kInstallHooksChoice);
+  if (choice == kRunInstallHooks || status_.contains("healthyRevision")) return false;
+  const bool is_restored = restored.is_for(self_.uid);
+  const std::vector<ObjectId> hooks = is_restored ? install_hooks_outside(*current_, restored.namespaces())
+                                                  : TRY(unrecorded_runs(shared_.context.client, restored, *current_));
+  if (hooks.empty()) return false;
+  if (choice != kSkipInstallHooks) {
+    hinder(
+        "RestoreUndecided",
+        "annotate the Application " + restored.application + " with " + kInstallHooksChoice +
+            "=skip or =run: " + hooks[0].text() +
+            (is_restored ? " is an install hook outside the restored namespaces" : " may have run before the backup"),
+        true);
+    return true;
   }
-  return recreate_what_hooks_expect(saved);
+  if (is_restored) return false;
+  restored = with_successor(std::move(restored), false);
+  for (const ObjectId& hook : hooks) restored.by_namespace[hook.ns].lists_all_jobs = false;
+  TRY(restored.write(shared_.context.client));
+  return false;
+}
+
+Status ApplicationPass::adopt_restored_release(RestoredRelease& restored) {
+  const SavedRelease saved = restored.merged();
+  TRY(restart_with_restored_secrets(shared_.context.client, account_, restored, *current_));
+  record_.run = std::max({record_.run, saved.run + 1, saved.revision + 1});
+  for (Record::Entry& entry : record_.objects) entry.on_trial = false;
+  add_dropped_secrets(record_, restored);
+  pin_unknown_job_templates(restored, *current_);
+  TRY(save());
+  for (auto& entry : restored.by_namespace) entry.second.secret_values = nullptr;
+  restored.adopter = self_.uid;
+  TRY(restored.write(shared_.context.client));
+  tell(false, "Restored",
+       record_.occasion == "restore" ? "the release is restored from a backup, so no hooks run"
+                                     : "the release of a backup is upgraded, so no install hooks run on its data");
+  if (status_.contains("healthyRevision")) return {};
+  for (const std::string& ns : uninitialized_namespaces(*current_, restored.namespaces()))
+    tell(true, "NotRestored", "its claims in the namespace " + ns + " are empty, and install hooks are skipped");
+  return {};
 }
 
 // A Job without a TTL would still exist on the replaced machine, so later upgrades do not create it either.

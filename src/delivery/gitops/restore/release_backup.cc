@@ -4,11 +4,14 @@
 
 #include "delivery/gitops/applications/record.h"
 #include "delivery/gitops/applications/release_store.h"
-#include "delivery/gitops/restore/restored_release.h"
+#include "delivery/gitops/restore/restored_secrets.h"
 #include "lib/base/strings.h"
 
 namespace skerry::gitops {
 namespace {
+
+// An annotation of an Application. Its change causes a pass.
+constexpr char kRestoredAt[] = "skerry.io/restored-at";
 
 bool is_state_in(const ObjectId& id, const std::string& ns) { return id.ns == ns && has_backed_up_state(id); }
 
@@ -49,11 +52,7 @@ Result<std::optional<SavedRelease>> saved_release_of(const api::Object& object, 
   const std::optional<SavedRelease> nothing;
   const Json application = object.json();
   const Record record = Record::from_status(json::find(application, "status"));
-  // Pods are frozen meanwhile, so the releases of other namespaces are not loaded. Hooks are not in the record.
-  const bool is_near =
-      record.objects.empty() || json::str(application, {"spec", "targetNamespace"}) == ns ||
-      std::ranges::any_of(record.objects, [&](const Record::Entry& entry) { return entry.id.ns == ns; });
-  if (record.current.empty() || !is_near) return nothing;
+  if (record.current.empty()) return nothing;
   if (record.healthy.empty() && record.occasion == "install" && !has_created_state(application)) return nothing;
   TRY(releases.unlock());
   const Result<Release> release = releases.load(object.meta().uid, record.current);
@@ -67,25 +66,85 @@ Result<std::optional<SavedRelease>> saved_release_of(const api::Object& object, 
   SavedRelease saved{.seed = inherited.seed.empty() ? releases.seed(object.key()) : inherited.seed,
                      .has_lost_seed = inherited.has_lost_seed,
                      .run = record.run};
+  for (const Record::Entry& entry : record.objects)
+    if (entry.id.ns == ns && entry.id.is("", "Secret") && !entry.held) saved.secrets.push_back(entry.id.name);
   if (release) describe_saved_release(saved, record, *release, ns, releases);
   return std::optional(saved);
+}
+
+// Whether no Application is going to continue it: the site is installed, and has none of that name.
+bool is_abandoned_release(const RestoredRelease& restored, const api::List& applications, WallTime now) {
+  return restored.is_overdue(now) && !applications.items.empty() &&
+         std::ranges::all_of(applications.items, [&](const api::ObjectPtr& application) {
+           return application->key() != restored.application && has_been_healthy(application->json());
+         });
+}
+
+// Null if there is none.
+Result<Json> application_named(client::Client& client, const std::string& key) {
+  const auto [ns, name] = api::split_key(key);
+  const auto application = client.get(applications_gvr(), ns, name);
+  if (application) return (*application)->json();
+  return application.error().is(Reason::kNotFound) ? Result<Json>(Json()) : application.error();
+}
+
+// Secrets may also differ from those of the backup because Git has changed them.
+Result<bool> has_other_passwords(client::AddOnContext& context, const SavedRelease& saved,
+                                 const RestoredRelease& present, bool is_own_backup) {
+  if (!saved.may_generate_secrets || (is_own_backup && present.by_namespace.empty())) return false;
+  ReleaseStore releases(context);
+  TRY(releases.unlock());
+  const SavedRelease inherited = present.merged();
+  const std::string seed = inherited.seed.empty() ? releases.seed(present.application) : inherited.seed;
+  if (!saved.seed.empty() && saved.seed != seed) return true;
+  return !saved.secret_values.empty() && (saved.has_lost_seed || inherited.has_lost_seed);
+}
+
+Status restore_release(client::AddOnContext& context, const std::string& ns, const Json& contents, std::string key,
+                       SavedRelease saved, bool is_own_backup) {
+  const ChangedSecrets changed = TRY(find_changed_secrets(context.client, ns, key, contents));
+  Json application = TRY(application_named(context.client, key));
+  if (application.is_null() && changed.owner != key) {
+    key = changed.owner;
+    application = TRY(application_named(context.client, key));
+  }
+  const RestoredRelease present = TRY(RestoredRelease::read(context.client, key));
+  saved.secret_values = saved.may_generate_secrets ? changed.values : Json();
+  if (has_been_healthy(application)) {
+    if (!TRY(has_other_passwords(context, saved, present, is_own_backup))) return {};
+    saved.has_lost_seed = true;  // Its Secrets in other namespaces must keep their values.
+  } else if (const auto earlier = present.by_namespace.find(ns);
+             earlier != present.by_namespace.end() && present.adopter.empty() && earlier->second.seed == saved.seed) {
+    // The restore is being repeated. The Secrets may have their values already, but the pods are not restarted yet.
+    if (saved.secret_values.empty()) saved.secret_values = earlier->second.secret_values;
+    saved.has_lost_seed = saved.has_lost_seed || earlier->second.has_lost_seed;
+  }
+  const RestoredRelease restored{.application = key, .by_namespace = {{ns, saved}}};
+  TRY(restored.write(context.client));
+  if (application.is_null()) return {};
+  const ObjectId id = ObjectId::of(application);
+  Json patch;
+  patch["metadata"]["annotations"][kRestoredAt] = format_rfc3339(context.clock.now(), 6);
+  TRY(context.client.patch(applications_gvr(), id.ns, id.name, api::PatchType::kMerge, std::move(patch)));
+  return {};
 }
 
 }  // namespace
 
 Result<Json> save_releases(client::AddOnContext& context, const std::string& ns) {
+  api::List applications;
+  if (context.catalog.find(applications_gvr())) applications = TRY(context.client.list(applications_gvr(), ""));
   Json saved = Json::object();
   std::map<std::string, RestoredRelease> restored;
   // This machine may fail too, before its Applications have continued what was restored.
   const std::vector<RestoredRelease> listed = TRY(RestoredRelease::list(context.client));
   for (const RestoredRelease& one : listed) {
     restored[one.application] = one;
-    if (one.adopter.empty() && one.by_namespace.contains(ns))
+    if (!one.adopter.empty() || !one.by_namespace.contains(ns)) continue;
+    if (!is_abandoned_release(one, applications, context.clock.now()) || !one.expire(context.client))
       saved[one.application] = one.by_namespace.at(ns).to_json();
   }
-  if (!context.catalog.find(applications_gvr())) return saved;
   ReleaseStore releases(context);
-  const api::List applications = TRY(context.client.list(applications_gvr(), ""));
   for (const api::ObjectPtr& application : applications.items) {
     const std::string key = application->key();
     if (saved.contains(key) && !has_been_healthy(application->json())) continue;
@@ -97,7 +156,7 @@ Result<Json> save_releases(client::AddOnContext& context, const std::string& ns)
 
 bool is_release_state(const Json& object, const Json& contents) {
   const std::string type = json::str(object, "type"), application = annotation_in(object, kApplicationMark);
-  if (!ObjectId::of(object).is("", "Secret") || type == "kubernetes.io/service-account-token") return false;
+  if (!is_restorable_secret(object)) return false;
   // Nothing restores the objects of a release that only Helm manages, so its records would be untrue.
   if (type.starts_with("helm.sh/")) return json::find(object, {"metadata", "labels"}).contains("skerry.io/writer");
   if (application.empty()) return false;
@@ -105,15 +164,17 @@ bool is_release_state(const Json& object, const Json& contents) {
          SavedRelease::from_json(json::find(contents, {"releases", application})).may_generate_secrets;
 }
 
-Status restore_releases(client::Client& client, const std::string& ns, const Json& contents) {
+Status restore_releases(client::AddOnContext& context, const std::string& ns, const Json& contents) {
+  const api::ObjectPtr space = TRY(context.client.get(api::kNamespaces, "", ns));
+  const bool is_own_backup = space->meta().uid == json::str(contents, {"namespace", "metadata", "uid"});
   for (const auto& [key, saved] : releases_in_backup(contents)) {
     const auto [own_ns, name] = api::split_key(key);
-    if (!is_dns_label(own_ns) || !is_dns_subdomain(name)) continue;
-    const auto application = client.get(applications_gvr(), own_ns, name);
-    if (!application && !application.error().is(Reason::kNotFound)) return application.error();
-    if (application && has_been_healthy((*application)->json())) continue;
-    const RestoredRelease restored{.application = key, .by_namespace = {{ns, saved}}};
-    TRY(restored.write(client));
+    if (is_dns_label(own_ns) && is_dns_subdomain(name)) {
+      TRY(restore_release(context, ns, contents, key, saved, is_own_backup));
+    } else if (key == kUnrecordedApplications && !is_own_backup) {
+      const RestoredRelease unrecorded{.application = key, .by_namespace = {{ns, saved}}};
+      TRY(unrecorded.write(context.client));
+    }
   }
   return {};
 }

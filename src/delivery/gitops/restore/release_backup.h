@@ -11,7 +11,8 @@ namespace skerry::gitops {
 Result<Json> save_releases(client::AddOnContext& context, const std::string& ns);
 // Whether an object of the backup belongs to a release and cannot come from Git. `contents` is the backup.json.
 bool is_release_state(const Json& object, const Json& contents);
-// Comes after the volumes and those objects. It leaves alone the Applications that are installed already.
-Status restore_releases(client::Client& client, const std::string& ns, const Json& contents);
+// Hands the backup's releases to their Applications. One that is installed already gets its release only if the backup
+// has other passwords.
+Status restore_releases(client::AddOnContext& context, const std::string& ns, const Json& contents);
 
 }  // namespace skerry::gitops

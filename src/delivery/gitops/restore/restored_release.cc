@@ -9,6 +9,7 @@ namespace {
 // The Secret's label, and the annotation with the Application's key.
 constexpr char kRestoredReleaseMark[] = "skerry.io/restored-release";
 constexpr char kRestoredReleaseAdopter[] = "skerry.io/adopted-by";
+constexpr seconds kAdoptionPeriod{3600};
 
 std::string restored_release_name(const std::string& application) {
   return "skerry-restored-" + tree::digest_of(application).substr(0, 32);
@@ -20,6 +21,7 @@ RestoredRelease restored_release_in(const Json& secret) {
     const std::string text = base64_decode(json::str(secret, {"data", item.key()})).value_or("");
     restored.by_namespace[item.key()] = SavedRelease::from_json(json::parse_json(text).value_or(Json()));
   }
+  restored.created = parse_rfc3339(json::str(secret, {"metadata", "creationTimestamp"})).value_or(WallTime());
   return restored;
 }
 
@@ -53,6 +55,24 @@ Status RestoredRelease::write(client::Client& client) const {
   if (!written && written.error().is(Reason::kAlreadyExists))
     written = client.patch(api::kSecrets, kAdministratorsNamespace, name, api::PatchType::kMerge, std::move(secret));
   return written ? Status() : written.error();
+}
+
+Status RestoredRelease::expire(client::Client& client) const {
+  if (application == kUnrecordedApplications)
+    return client.remove(api::kSecrets, kAdministratorsNamespace, restored_release_name(application));
+  return RestoredRelease{.application = application, .adopter = "none"}.write(client);
+}
+
+bool RestoredRelease::is_for(const std::string& uid) const {
+  return !by_namespace.empty() && (adopter.empty() ? !merged().has_successor : adopter == uid);
+}
+
+bool RestoredRelease::is_overdue(WallTime now) const { return adopter.empty() && now - created > kAdoptionPeriod; }
+
+std::set<std::string> RestoredRelease::namespaces() const {
+  std::set<std::string> names;
+  for (const auto& entry : by_namespace) names.insert(entry.first);
+  return names;
 }
 
 SavedRelease RestoredRelease::merged() const {

@@ -44,6 +44,12 @@ std::string manifest_of_saved_workload(const Json& object) {
   return json::dump(manifest);
 }
 
+// Hooks are never pruned, and a controller may have copied the Application's annotation to a Secret of its own.
+bool is_ordinary_secret(const Json& object) {
+  return is_restorable_secret(object) && annotation_in(object, "skerry.io/run").empty() &&
+         json::find(object, {"metadata", "ownerReferences"}).empty();
+}
+
 }  // namespace
 
 SavedRelease SavedRelease::from_json(const Json& stored) {
@@ -58,7 +64,10 @@ SavedRelease SavedRelease::from_json(const Json& stored) {
           .run = count("run"),
           .jobs = saved_texts(stored, "jobs"),
           .lists_all_jobs = json::boolean(stored, "listsAllJobs"),
-          .workloads = saved_texts(stored, "workloads")};
+          .workloads = saved_texts(stored, "workloads"),
+          .secrets = json::strings(json::find(stored, "secrets")),
+          .secret_values = json::find(stored, "secretValues"),
+          .has_successor = json::boolean(stored, "hasSuccessor")};
 }
 
 Json SavedRelease::to_json() const {
@@ -72,12 +81,16 @@ Json SavedRelease::to_json() const {
           {"run", run},
           {"jobs", jobs},
           {"listsAllJobs", lists_all_jobs},
-          {"workloads", workloads}};
+          {"workloads", workloads},
+          {"secrets", secrets},
+          {"secretValues", secret_values},
+          {"hasSuccessor", has_successor}};
 }
 
 void SavedRelease::merge(const SavedRelease& other) {
   if (seed.empty()) seed = other.seed;
   has_lost_seed = has_lost_seed || other.has_lost_seed;
+  has_successor = has_successor || other.has_successor;
   if (objects != other.objects) inputs = objects = "";
   revision = std::max(revision, other.revision);
   run = std::max(run, other.run);
@@ -103,6 +116,7 @@ std::map<std::string, SavedRelease> releases_in_backup(const Json& contents) {
   const Json& recorded = json::find(contents, "releases");
   for (const auto& item : json::object_or_empty(recorded).items())
     releases[item.key()] = SavedRelease::from_json(item.value());
+  if (!recorded.is_object()) releases[kUnrecordedApplications] = {};
   std::map<std::string, size_t> workload_bytes;
   for (const Json& object : json::list_of(contents, "objects")) {
     const ObjectId id = ObjectId::of(object);
@@ -114,6 +128,7 @@ std::map<std::string, SavedRelease> releases_in_backup(const Json& contents) {
     const auto saved = releases.find(application);
     if (saved == releases.end()) continue;
     if (id.is("batch", "Job") && api::condition_is_true(object, "Complete")) saved->second.jobs.try_emplace(id.key());
+    if (!recorded.is_object() && is_ordinary_secret(object)) saved->second.secrets.push_back(id.name);
     if (!is_long_running_workload(id)) continue;
     std::string manifest = manifest_of_saved_workload(object);
     workload_bytes[application] += manifest.size();
@@ -130,6 +145,10 @@ std::string objects_digest(const Release& release) {
 
 std::string job_template_digest(const Release::Item& job) {
   return tree::digest_of(json::dump(json::find(job.object(), {"spec", "template"})));
+}
+
+bool is_restorable_secret(const Json& object) {
+  return ObjectId::of(object).is("", "Secret") && json::str(object, "type") != "kubernetes.io/service-account-token";
 }
 
 bool has_backed_up_state(const ObjectId& id) {

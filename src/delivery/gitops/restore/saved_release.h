@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "delivery/gitops/applications/release.h"
 
@@ -12,7 +13,7 @@ namespace skerry::gitops {
 
 struct SavedRelease {
   std::string seed{};  // Its charts generate passwords from this. Empty if the backup lacks it.
-  // Its Secrets were generated from a seed that is lost, so only the restored Secrets have the passwords.
+  // Some of its Secrets were generated from another seed, so only the Secrets themselves have the passwords.
   bool has_lost_seed = false;
   bool may_generate_secrets = true;  // It has a chart, a hook or a Job.
 
@@ -26,6 +27,11 @@ struct SavedRelease {
   bool lists_all_jobs = false;  // Otherwise, those that their TTL had deleted are missing.
   // The manifests of its workloads, by key. An upgrade's first hooks expect them to run.
   std::map<std::string, std::string> workloads{};
+  std::vector<std::string> secrets{};  // The names of those that it would prune.
+
+  // The values of the backup for Secrets that had others at the restore, by name and key, in base64.
+  Json secret_values{};
+  bool has_successor = false;  // An Application with another name has continued it.
 
   static SavedRelease from_json(const Json& stored);
   Json to_json() const;
@@ -38,6 +44,9 @@ struct SavedRelease {
   bool has_completed(const Release::Item& job) const;
 };
 
+// Stands for the Applications that have left no object in a backup without `releases`.
+inline constexpr char kUnrecordedApplications[] = "*";
+
 // By Application. `contents` is a backup.json; if it has no `releases`, they are inferred from its objects.
 std::map<std::string, SavedRelease> releases_in_backup(const Json& contents);
 
@@ -45,6 +54,8 @@ std::map<std::string, SavedRelease> releases_in_backup(const Json& contents);
 std::string objects_digest(const Release& release);
 std::string job_template_digest(const Release::Item& job);
 
+// Whether it is a Secret whose values are valid in another cluster.
+bool is_restorable_secret(const Json& object);
 // Whether objects of this kind have or write the data that a backup restores.
 bool has_backed_up_state(const ObjectId& id);
 // Whether creating it runs nothing.

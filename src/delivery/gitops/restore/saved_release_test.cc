@@ -3,7 +3,9 @@
 #include <doctest/doctest.h>
 
 #include "delivery/gitops/restore/generated_values.h"
+#include "delivery/gitops/restore/install_hooks.h"
 #include "delivery/gitops/restore/release_backup.h"
+#include "delivery/gitops/restore/restored_release.h"
 #include "lib/json/yaml.h"
 
 namespace skerry::gitops {
@@ -30,7 +32,8 @@ TEST_CASE("restore: a backup without release records is upgraded, and repeats no
 )")
                             .value();
   const auto releases = releases_in_backup(contents);
-  REQUIRE(releases.size() == 1);
+  REQUIRE(releases.size() == 2);
+  CHECK(releases.contains(kUnrecordedApplications));
   const SavedRelease& saved = releases.at("kube-system/db");
   CHECK(saved.has_lost_seed);
   CHECK(!saved.is_continued_by(Release(), "inputs"));
@@ -73,6 +76,37 @@ TEST_CASE("restore: without the seed, generated values come from the restored Se
   Release release = secret("first", "new", ", added: one");
   keep_generated_values(release, secret("second", "new", ", added: two"), {{live.id.key(), live.object()}});
   CHECK(release.items[0].text == secret("restored", "new", ", added: one").items[0].text);
+}
+
+TEST_CASE("restore: a release without a record is new only if it has a workload and its hooks mount no claim") {
+  struct Case {
+    std::string hook, spec;
+    bool has_workload, is_in_doubt;
+  };
+  const std::string mounts = "{template: {spec: {volumes: [{persistentVolumeClaim: {claimName: data}}]}}}";
+  const std::vector<Case> cases = {{"post-install", "{}", false, true},
+                                   {"post-install", "{}", true, false},
+                                   {"post-install", mounts, true, true},
+                                   {"pre-upgrade", mounts, false, false},
+                                   {"", "{ttlSecondsAfterFinished: 0}", false, true},
+                                   {"", "{}", false, false}};
+  const Release workload =
+      release_to_restore("{apiVersion: apps/v1, kind: Deployment, metadata: {name: a, namespace: shop}}");
+  for (const Case& one : cases) {
+    Release release = one.has_workload ? workload : Release();
+    release.items.push_back(job_to_restore("a, annotations: {helm.sh/hook: '" + one.hook + "'}", one.spec));
+    CAPTURE(release.encode());
+    CHECK(possibly_repeated(release, {"shop"}).empty() != one.is_in_doubt);
+    CHECK(possibly_repeated(release, {"other"}).empty());
+  }
+}
+
+TEST_CASE("restore: a release waits an hour for its Application") {
+  RestoredRelease restored;
+  CHECK(!restored.is_overdue(restored.created + seconds(3599)));
+  CHECK(restored.is_overdue(restored.created + seconds(3601)));
+  restored.adopter = "uid";
+  CHECK(!restored.is_overdue(restored.created + seconds(3601)));
 }
 
 }  // namespace

@@ -13,6 +13,21 @@
 namespace skerry::backup {
 namespace {
 
+// Backups of earlier versions have none. The Application may then remove a key that one of its releases has had, but no
+// other, because a controller may have added it.
+Json field_managers_of(const Json& secret) {
+  if (const Json& saved = json::find(secret, {"metadata", "managedFields"}); !saved.is_null()) return saved;
+  const auto entry = [](const char* manager, const char* operation) {
+    return Json{{"manager", manager}, {"operation", operation}, {"apiVersion", "v1"}, {"fieldsType", "FieldsV1"}};
+  };
+  Json own = entry("skerry-gitops", "Apply"), unknown = entry("before-first-apply", "Update");
+  own["fieldsV1"]["f:metadata"]["f:annotations"]["f:skerry.io/application"] = Json::object();
+  unknown["fieldsV1"]["f:type"] = Json::object();
+  for (const auto& item : json::object_or_empty(json::find(secret, "data")).items())
+    unknown["fieldsV1"]["f:data"]["f:" + item.key()] = Json::object();
+  return Json::array({own, unknown});
+}
+
 class Restorer {
  public:
   Restorer(Cluster& cluster, const BackupOptions& options, Json contents)
@@ -69,9 +84,8 @@ class Restorer {
 
   // Otherwise the restore would own each key of an Application's Secret, and no commit could remove one.
   static bool keeps_field_managers(const Json& object) {
-    const Json& metadata = json::find(object, "metadata");
-    return kind_of(object) == "Secret" && metadata.contains("managedFields") &&
-           json::find(metadata, "annotations").contains("skerry.io/application");
+    return kind_of(object) == "Secret" &&
+           json::find(object, {"metadata", "annotations"}).contains("skerry.io/application");
   }
 
   bool is_selected(const Json& object) const { return !options_.selects || options_.selects(object, contents_); }
@@ -173,6 +187,11 @@ class Restorer {
       if (auto there = cluster_.ask("GET", own)) {
         made = std::move(there);
         ++kept_;
+        if (options_.replaces_files && kind == "Secret" && !keeps_field_managers(object) &&
+            !json::str(object, "type").starts_with("helm.sh/") &&
+            json::find(*made, "data") != json::find(object, "data"))
+          options_.tell("Secret " + name_of(*made) +
+                        " keeps its present values, which differ from those in the backup");
       }
     } else {
       ++made_;
@@ -190,8 +209,7 @@ class Restorer {
     Json patch;
     patch["metadata"]["annotations"][kRestorePending] = nullptr;
     if (Json owners = known_owners(object); !owners.empty()) patch["metadata"]["ownerReferences"] = std::move(owners);
-    if (keeps_field_managers(object))
-      patch["metadata"]["managedFields"] = json::find(object, {"metadata", "managedFields"});
+    if (keeps_field_managers(object)) patch["metadata"]["managedFields"] = field_managers_of(object);
     (void)TRY(cluster_.ask("PATCH", path, patch));
     return {};
   }

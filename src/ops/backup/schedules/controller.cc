@@ -251,8 +251,7 @@ Status ScheduleController::attempt(const api::ObjectPtr& stored, const Schedule&
        .scratch_directory = context_.server_dir,
        .selects = settings_.is_release_state,
        .save_releases = [&] { return settings_.save_releases(context_, ns); },
-       .restore_releases =
-           [&](const Json& contents) { return settings_.restore_releases(context_.client, ns, contents); }});
+       .restore_releases = [&](const Json& contents) { return settings_.restore_releases(context_, ns, contents); }});
   const std::string request = restore_request_of(stored->json());
   return ScheduleRun(backups, status, stored->meta().name, record)
       .run(schedule, request == status.text("handledRestore") ? "" : request, is_due);

@@ -22,7 +22,7 @@ struct ScheduleSettings {
   // For the GitOps releases of a namespace; see BackupOptions.
   std::function<Result<Json>(client::AddOnContext&, const std::string& ns)> save_releases{};
   std::function<bool(const Json& object, const Json& contents)> is_release_state{};
-  std::function<Status(client::Client&, const std::string& ns, const Json& contents)> restore_releases{};
+  std::function<Status(client::AddOnContext&, const std::string& ns, const Json& contents)> restore_releases{};
 };
 
 std::unique_ptr<client::AddOn> make_schedule_controller(client::AddOnContext& context, ScheduleSettings settings);

@@ -1,0 +1,98 @@
+#include "delivery/gitops/restore/restored_secrets.h"
+
+#include <algorithm>
+
+namespace skerry::gitops {
+namespace {
+
+constexpr size_t kLargestRestoredValue = 64 << 10;  // in base64; a larger one is no password, and they share one Secret
+
+// Null if there is none.
+Result<Json> present_secret(client::Client& client, const std::string& ns, const std::string& name) {
+  const auto secret = client.get(api::kSecrets, ns, name);
+  if (secret) return (*secret)->json();
+  return secret.error().is(Reason::kNotFound) ? Result<Json>(Json()) : secret.error();
+}
+
+// Null if none differs. Keys that the Secret no longer has are left out.
+Json values_that_differ(const Json& values, const Json& secret) {
+  Json differing;
+  for (const auto& item : json::object_or_empty(values).items()) {
+    const Json& present = json::find(secret, {"data", item.key()});
+    if (!present.is_null() && present != item.value() && json::str(values, item.key()).size() <= kLargestRestoredValue)
+      differing[item.key()] = item.value();
+  }
+  return differing;
+}
+
+Status write_secret_values(client::Client& client, Json secret, const Json& values) {
+  const ObjectId id = ObjectId::of(secret);
+  if (!json::boolean(secret, "immutable")) {
+    TRY(client.patch(api::kSecrets, id.ns, id.name, api::PatchType::kMerge, Json{{"data", values}}));
+    return {};
+  }
+  secret["data"].update(values);
+  for (const char* key : {"uid", "resourceVersion", "creationTimestamp"}) secret["metadata"].erase(key);
+  TRY(client.remove(api::kSecrets, id.ns, id.name));
+  TRY(client.create(api::kSecrets, id.ns, std::move(secret)));
+  return {};
+}
+
+// The keys of `secrets` are their names.
+bool refers_to_secret(const Json& value, const Json& secrets) {
+  if (!value.is_structured()) return false;
+  for (const char* reference : {"secretKeyRef", "secretRef", "secret"})
+    for (const char* field : {"name", "secretName"})
+      if (secrets.contains(json::str(value, {reference, field}))) return true;
+  return std::any_of(value.begin(), value.end(), [&](const Json& member) { return refers_to_secret(member, secrets); });
+}
+
+bool is_pod_of_workload(const Json& pod) {
+  return std::ranges::any_of(json::list_of(json::find(pod, "metadata"), "ownerReferences"),
+                             [](const Json& owner) { return json::str(owner, "apiVersion") == "apps/v1"; });
+}
+
+}  // namespace
+
+Result<ChangedSecrets> find_changed_secrets(client::Client& client, const std::string& ns,
+                                            const std::string& application, const Json& contents) {
+  ChangedSecrets changed{.owner = application};
+  for (const Json& object : json::list_of(contents, "objects")) {
+    const ObjectId id = ObjectId::of(object);
+    if (!is_restorable_secret(object) || annotation_in(object, kApplicationMark) != application) continue;
+    const Json present = TRY(present_secret(client, ns, id.name));
+    const std::string owner = annotation_in(present, kApplicationMark);
+    Json values = values_that_differ(json::find(object, "data"), present);
+    if (values.is_null() || api::split_key(owner).first != api::split_key(application).first) continue;
+    changed.owner = owner;
+    changed.values[id.name] = std::move(values);
+  }
+  return changed;
+}
+
+Status write_restored_secrets(client::Client& client, const RestoredRelease& restored) {
+  for (const auto& [ns, saved] : restored.by_namespace)
+    for (const auto& item : json::object_or_empty(saved.secret_values).items()) {
+      Json secret = TRY(present_secret(client, ns, item.key()));
+      const Json values = values_that_differ(item.value(), secret);
+      if (!values.is_null() && annotation_in(secret, kApplicationMark) == restored.application)
+        TRY(write_secret_values(client, std::move(secret), values));
+    }
+  return {};
+}
+
+Status restart_users_of_secrets(client::Client& client, const RestoredRelease& restored) {
+  for (const auto& [ns, saved] : restored.by_namespace) {
+    if (saved.secret_values.empty()) continue;
+    const api::List pods = TRY(client.list(api::kPods, ns));
+    for (const api::ObjectPtr& stored : pods.items) {
+      const Json pod = stored->json();
+      if (!is_pod_of_workload(pod) || !refers_to_secret(json::find(pod, "spec"), saved.secret_values)) continue;
+      Status removed = client.remove(api::kPods, ns, stored->meta().name);
+      if (!removed && !removed.error().is(Reason::kNotFound)) return removed;
+    }
+  }
+  return {};
+}
+
+}  // namespace skerry::gitops

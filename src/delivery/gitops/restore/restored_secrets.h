@@ -1,0 +1,23 @@
+// Returns the Secrets of an Application that was installed before a restore to the values of the backup.
+//
+// A restore changes no object that exists, and drift repair would undo that. So the restore only notes the values, and
+// the Application's own pass writes them.
+#pragma once
+
+#include "delivery/gitops/restore/restored_release.h"
+
+namespace skerry::gitops {
+
+struct ChangedSecrets {
+  std::string owner{};  // The Application that has them now, which may have another name.
+  Json values{};        // as SavedRelease::secret_values
+};
+
+// Compares the Secrets that the Application has in a backup.json with those of the namespace.
+Result<ChangedSecrets> find_changed_secrets(client::Client& client, const std::string& ns,
+                                            const std::string& application, const Json& contents);
+Status write_restored_secrets(client::Client& client, const RestoredRelease& restored);
+// Deletes the pods of workloads that use those Secrets, because containers read their environment only once.
+Status restart_users_of_secrets(client::Client& client, const RestoredRelease& restored);
+
+}  // namespace skerry::gitops
