@@ -6,6 +6,7 @@
 namespace skerry::site_access {
 namespace {
 
+// An upgrade adds new rules to these roles, and so to their bindings. A new right to change something needs a new role.
 constexpr char kSiteRoles[] = R"(
 - metadata:
     name: "skerry:site-viewer"
@@ -19,6 +20,11 @@ constexpr char kSiteRoles[] = R"(
   - *fleet
   - *inventory
   - &proxy {verbs: [create, get], apiGroups: [skerry.io], resources: [sites/proxy]}
+- metadata: {name: "skerry:rollout-operator", annotations: *annotations}
+  rules:
+  - *fleet
+  - *inventory
+  - *proxy
   - &rollout {verbs: [update], apiGroups: [skerry.io], resources: [sites/rollout, fleets/rollout]}
 - metadata: {name: "skerry:fleet-admin", annotations: *annotations}
   rules:

@@ -1,4 +1,4 @@
-// The ClusterRoles skerry:site-viewer, skerry:site-operator and skerry:fleet-admin, which exist only at a hub.
+// The ClusterRoles for the users of a fleet, such as skerry:site-viewer, which exist only at a hub.
 #pragma once
 
 #include "kube/client/client.h"

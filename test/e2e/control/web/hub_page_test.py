@@ -111,7 +111,7 @@ browser.shows("an object's history has the change", "price 12", "price 13", with
 browser.picture("site-history")
 
 print("the terminal")
-browser.sign_in(PAGE, hub.account_token(name="operator", role="skerry:site-operator", cluster=True))
+browser.sign_in(PAGE, hub.account_token(name="operator", role="skerry:rollout-operator", cluster=True))
 browser.shows("an operator sees the fleet", "oslo", within="main")
 browser.picture("hub-operator")
 browser.go(f"/sites/oslo/pods/default/{pod}?tab=Terminal")

@@ -17,7 +17,8 @@ own_mounts()
 lan = Lan()
 hubs = Hubs(lan, 3, flags=["--gitops-interval", "24h"])
 hub = hubs.follower()
-ROLES = {"viewer": "skerry:site-viewer", "operator": "skerry:site-operator", "admin": "skerry:fleet-admin", "lister": "list-sites", "nobody": None}
+ROLES = {"viewer": "skerry:site-viewer", "support": "skerry:site-operator", "operator": "skerry:rollout-operator",
+         "admin": "skerry:fleet-admin", "lister": "list-sites", "nobody": None}
 hub.kubectl("create", "clusterrole", "list-sites", "--verb=list", "--resource=sites")
 tokens = {name: hub.account_token(name=name, role=role, cluster=True) for name, role in ROLES.items()}
 
@@ -103,6 +104,7 @@ lan.until("the webhook brings the commit to the site", lambda: menu_at(site) == 
 
 # ---- Rollouts
 refused("viewer", "pause", "pause shop", "abort", "plan main")
+refused("support", "pause", "resume", "abort", "retry shop")
 for target, path in [("", FLEET), ("-l ring=pilot", SITES + "shop")]:
     for command in ("pause", "resume"):
         allowed("operator", f"{command} {target}")
