@@ -113,9 +113,13 @@ class MemberStore final : public ReplicatedStore, private raft::StateMachine {
       std::lock_guard lock(role_mutex_);
       if (stopping_) return;
       leadership_ = node_->leadership();
-      requests_.set_leadership(leadership_);
+      const raft::Members members = node_->members();
+      const bool others_vote = std::ranges::any_of(members, [this](const raft::Member& member) {
+        return member.id != self_ && member.kind != raft::Kind::kLearner;
+      });
+      requests_.set_leadership(leadership_, !members.empty() && !others_vote);
       rest_.clear();
-      for (const raft::Member& member : node_->members())
+      for (const raft::Member& member : members)
         if (member.id != self_ && member.kind != raft::Kind::kWitness) rest_.push_back(member.id);
       note_role();
     }

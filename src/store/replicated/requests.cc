@@ -111,6 +111,7 @@ Error Requests::give_up(const Fate& fate, MonoTime began, MonoTime now) {
     if (now >= unheard_until_) unheard_since_ = began;
     unheard_until_ = now + options_.patience;
   }
+  if (is_only_voter_) why = "this server's disk is slow or failing" + (trouble_.empty() ? "" : ": " + trouble_);
   if (may_be_written(fate)) return {Reason::kTimeout, why + "; the outcome of the write is unknown"};
   return {Reason::kServiceUnavailable, fate.writes ? why + "; nothing was written" : why};
 }
@@ -152,8 +153,9 @@ void Requests::set_progress(const Progress& progress) {
     if (for_all || verdict_on(request->fate, progress_) != Verdict::kWait) request->changed.notify_one();
 }
 
-void Requests::set_leadership(const raft::Leadership& leadership) {
+void Requests::set_leadership(const raft::Leadership& leadership, bool is_only_voter) {
   std::lock_guard lock(mutex_);
+  is_only_voter_ = is_only_voter;
   if (leadership == leadership_) return;
   leadership_ = leadership;
   unheard_until_ = {};

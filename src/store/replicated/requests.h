@@ -57,7 +57,7 @@ class Requests {
   void doubt(bool entries);
 
   void set_progress(const Progress& progress);
-  void set_leadership(const raft::Leadership& leadership);
+  void set_leadership(const raft::Leadership& leadership, bool is_only_voter);
   void set_trouble(std::string why);  // nothing can be applied; empty: it can
 
   Progress progress() const;
@@ -86,6 +86,7 @@ class Requests {
   uint64_t last_number_ = 0;
   Progress progress_;
   raft::Leadership leadership_;
+  bool is_only_voter_ = false;
   std::string trouble_;
   std::optional<MonoTime> lost_since_;  // without a leader, or in trouble
   // A leader is heard of and does not answer: since when, and until when that is believed without another try.
