@@ -257,7 +257,8 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   server.commands["/v1-skerry/secrets-encryption"] = [&encryption = *p->encryption_](const Json& body) -> Result<Json> {
     return body.is_null() ? Result<Json>(encryption.status()) : encryption.carry_out(json::str(body, "action"));
   };
-  const auto datastore = std::make_shared<DatastoreProbe>(*p->store_, !alone);
+  const auto datastore = std::make_shared<DatastoreProbe>(
+      *p->store_, !alone, kind == StoreKind::kEtcd ? "" : layout.server_dir() + "/disk-probe");
   server.commands[health::kDatastorePath] = [datastore](const Json&) -> Result<Json> { return datastore->check(); };
   AddOnOptions add_ons{enabled_add_ons(options, layout, [datastore] { return datastore->check(); }),
                        layout.server_dir(),

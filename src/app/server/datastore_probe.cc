@@ -1,9 +1,34 @@
 #include "app/server/datastore_probe.h"
 
+#include <fcntl.h>
+
+#include <array>
+#include <cerrno>
 #include <limits>
 #include <utility>
 
+#include "lib/os/fd.h"
+
 namespace skerry::app {
+namespace {
+
+// It writes the block if the file is new.
+bool read_probe_block(int fd) {
+  constexpr ssize_t kBlockBytes = 4096;
+  alignas(kBlockBytes) std::array<char, kBlockBytes> block{};
+  if (::fcntl(fd, F_SETFL, O_DIRECT | O_NOATIME) != 0) return false;
+  const ssize_t count = ::pread(fd, block.data(), block.size(), 0);
+  return count == kBlockBytes || (count >= 0 && ::pwrite(fd, block.data(), block.size(), 0) >= 0);
+}
+
+Status disk_probe_result(const char* action, const std::string& file) {
+  const int error = errno;
+  // A full disk has a cause of its own, some file systems have no direct I/O, and O_NOATIME needs the file's owner.
+  if (error == ENOSPC || error == EDQUOT || error == EINVAL || error == EPERM) return {};
+  return errno_error(action + file, error);
+}
+
+}  // namespace
 
 Json DatastoreProbe::check() {
   const SystemClock clock;
@@ -39,7 +64,19 @@ void DatastoreProbe::run() {
   finished_.notify_all();
 }
 
+// The store's own file cannot be used, because closing a descriptor of it would release SQLite's locks.
+Status DatastoreProbe::probe_disk() {
+  const os::Fd fd(::open(file_.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600));
+  if (!fd) return disk_probe_result("open ", file_);
+  const MonoTime now = SystemClock().mono();
+  if (now < next_read_) return {};
+  if (!read_probe_block(fd.get())) TRY(disk_probe_result("access ", file_));
+  next_read_ = now + kDiskReadInterval;
+  return {};
+}
+
 Status DatastoreProbe::probe() {
+  if (!file_.empty()) TRY(probe_disk());
   store::Transaction transaction;
   transaction.keeps_going = true;
   store::Operation& put = transaction.operations.emplace_back();
