@@ -40,7 +40,7 @@ spec:
                 description: The alerts to send. The default is all.
                 type: array
                 maxItems: 16
-                items: {type: string, enum: [SiteOffline, SiteDegraded, BackupStale, CertificateExpiring, RolloutStopped, FleetFailed, SiteHealthUnknown]}
+                items: {type: string, enum: [SiteOffline, SiteDegraded, BackupStale, CertificateExpiring, RolloutStopped, FleetFailed, SiteHealthUnknown, HubDatastoreUnavailable]}
               sites: {type: string, maxLength: 2048, description: "A label selector, such as region=north. The default is all sites."}
               groupBy:
                 description: The Site labels whose values share a notification. The key site stands for the site's name. The default is region.

@@ -38,9 +38,16 @@ function receiverNotices({receivers}) {
   return receivers?.filter(({message}) => message).map(({name, state, message}) => h('p.notice.warn', `AlertReceiver ${name} is ${state}: ${message}`));
 }
 
+// A long list is fetched less often: every 110 s for 10,000 alerts.
+const alertsFeed = () => polled('/v1-skerry/hub/alerts', {query: byLabels()}, ({alerts}) => ALERTS_REFRESH_MS + 10 * alerts.length);
+
+function staleNotice() {
+  const alert = alertsFeed().value?.alerts.find(({name}) => name === 'HubDatastoreUnavailable');
+  return alert && h('p.notice.bad', `These states may be outdated, because the hub cannot store what its sites report. ${alert.description}`);
+}
+
 function alertsCard() {
-  // A long list is fetched less often: every 110 s for 10,000 alerts.
-  const feed = polled('/v1-skerry/hub/alerts', {query: byLabels()}, ({alerts}) => ALERTS_REFRESH_MS + 10 * alerts.length);
+  const feed = alertsFeed();
   const alerts = [...feed.value?.alerts ?? []].sort((a, b) => (b.severity === 'critical') - (a.severity === 'critical'));
   const none = byLabels().labelSelector ? 'No alerts are firing for sites with these labels.' : 'No alerts are firing.';
   return h('.alerts', card(['Alerts', alerts.length > 0 && h('small', count(alerts.length))], waiting(feed) || [
@@ -67,7 +74,7 @@ function rolloutRow({revision: rolledOut, state, message, startedAt, finishedAt}
     h('time', ago(startedAt)), finishedAt && h('time', `took ${duration(new Date(finishedAt) - new Date(startedAt))}`), revision(message)];
 }
 
-export const fleetParts = fleet => [rollOut(fleet), card('Rollout history', fleet.status?.history?.length
+export const fleetParts = fleet => [staleNotice(), rollOut(fleet), card('Rollout history', fleet.status?.history?.length
   ? table(['Commit', 'State', 'Started', 'Duration', 'Message'], fleet.status.history.map(rolloutRow)) : empty('No rollout has been recorded yet.'))];
 
 export function rolloutsView() {
@@ -81,6 +88,7 @@ export function fleetView() {
     .filter(entry => (!at || placeOf(entry) === at) && (!chosenWave || entry.object.status.wave === chosenWave));
   const chosen = inChosenState(found), hasMap = chosen.some(placeOf);
   return [
+    staleNotice(),
     !feed.error && h('.tiles', toggle('.tile', 'state', '', h('span', feed.loaded ? 'Sites' : 'Sites so far'), h('b', count(found.length))),
       statesOf(found).map(([state, n]) => toggle('.tile', 'state', state, h('span', h('i.dot', {class: tone(state)}), state), h('b', count(n))))),
     h(hasMap ? '.split' : '.stack', hasMap && siteMap(chosen, `fleet ${param('q')} ${at}`),

@@ -9,6 +9,8 @@
 #include "app/commands/hub_sites.h"
 #include "app/commands/usage.h"
 #include "app/config/layout_settings.h"
+#include "delivery/alerts/alert.h"
+#include "delivery/alerts/route.h"
 #include "delivery/fleet/hub/command_routes.h"
 #include "delivery/fleet/hub/site_tokens.h"
 #include "kubectl/output/tab_writer.h"
@@ -128,8 +130,21 @@ Result<std::vector<api::ObjectPtr>> HubCommand::chosen_sites() {
   return sites;
 }
 
+// Why the stored status of the Fleet and its Sites may be outdated. Empty if the hub names no reason.
+std::string why_status_is_stale(HubClient& hub) {
+  // No site matches this selector, so only the alerts of the hub and the Fleet are listed.
+  const std::string target = std::string(alerts::kAlertsPath) + "?labelSelector=" + url_encode("site,!site");
+  const Json answer = hub.ask(target, Json(), seconds(5)).value_or(Json());
+  for (const Json& alert : json::list_of(answer, "alerts"))
+    if (json::str(alert, "name") == alerts::kHubDatastoreUnavailable.name)
+      return "the hub cannot store what its sites report. " + escape_for_terminal(json::str(alert, "description"));
+  return "";
+}
+
 Status HubCommand::show_sites() {
   const auto objects = TRY(chosen_sites());
+  if (const std::string why = why_status_is_stale(client_); !why.empty())
+    std::fprintf(stderr, "Warning: these states may be outdated, because %s\n", why.c_str());
   std::vector<Json> sites;
   sites.reserve(objects.size());
   for (const api::ObjectPtr& object : objects) sites.push_back(object->json());
@@ -168,7 +183,10 @@ Result<Json> HubCommand::fleet() {
 Status HubCommand::show_fleet() {
   const Json status = json::find(TRY(fleet()), "status");
   const auto count = [](const Json& in, const char* key) { return std::to_string(json::integer(in, key)); };
-  row({"State:", json::str(status, "state") + " (" + json::str(status, "message") + ")"});
+  const std::string why_stale = why_status_is_stale(client_);
+  if (!why_stale.empty()) row({"State:", "Unknown (" + why_stale + ")"});
+  row({why_stale.empty() ? "State:" : "Last known state:",
+       json::str(status, "state") + " (" + json::str(status, "message") + ")"});
   row({"Revision:", json::str(status, "revision")});
   row({"Last complete:", json::str(status, "stableRevision")});
   std::vector<std::string> counts;

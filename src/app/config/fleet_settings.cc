@@ -205,7 +205,7 @@ void add_fleet(const Options& options, AddOnRow& gitops_row, std::vector<gitops:
   add_access_to_sites(hub, gitops_row);
   if (!options.list("hub-images").empty())
     hub.features.push_back(hub_images::hub_feature(image_mirror_settings(options)));
-  add_hub_features(options, hub, gitops_row);
+  add_hub_features(options, hub, gitops_row, probe_datastore);
   guests.push_back([desk, hub](client::AddOnContext& context, gitops::Sources& sources) -> Made {
     return desk->attend(TRY(fleet::Hub::make(context, sources, hub)), sources, context.client);
   });

@@ -6,6 +6,6 @@
 
 namespace skerry::app {
 
-void add_hub_alerts(fleet::HubOptions& hub, AddOnRow& row);
+void add_hub_alerts(fleet::HubOptions& hub, AddOnRow& row, const std::function<Json()>& probe_datastore);
 
 }  // namespace skerry::app

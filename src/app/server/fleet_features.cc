@@ -8,8 +8,9 @@
 
 namespace skerry::app {
 
-void add_hub_features([[maybe_unused]] const Options& options, fleet::HubOptions& hub, AddOnRow& row) {
-  add_hub_alerts(hub, row);
+void add_hub_features([[maybe_unused]] const Options& options, fleet::HubOptions& hub, AddOnRow& row,
+                      const std::function<Json()>& probe_datastore) {
+  add_hub_alerts(hub, row, probe_datastore);
   add_inventory_to_hub(hub, row);
   hub.features.push_back(fleet::add_command_routes(row.routes));
   hub.features.emplace_back(make_hub_webhooks);

@@ -8,7 +8,8 @@
 namespace skerry::app {
 
 // `row` is the add-on in which the hub or site runs.
-void add_hub_features(const Options& options, fleet::HubOptions& hub, AddOnRow& row);
+void add_hub_features(const Options& options, fleet::HubOptions& hub, AddOnRow& row,
+                      const std::function<Json()>& probe_datastore);
 void add_site_features(const Options& options, fleet::SiteOptions& site);
 
 }  // namespace skerry::app

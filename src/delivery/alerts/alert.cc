@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "delivery/fleet/protocol/report.h"
+#include "kube/health/cluster.h"
 #include "kube/health/delivery.h"
 #include "lib/base/strings.h"
 
@@ -96,6 +97,12 @@ AlertPtr evaluate_fleet(const api::Object& fleet) {
   if (cause->reason == health::reason::kFleetFailed) return make_alert(kFleetFailed, cause->name, cause->detail, {});
   return make_alert(kRolloutStopped, fleet::short_line(json::str(object, {"status", "revision"}), 64), cause->detail,
                     {});
+}
+
+AlertPtr evaluate_datastore(const Json& probe, WallTime now) {
+  const auto cause = health::datastore_cause(probe, now);
+  if (!cause || !health::is_fault(cause->severity)) return nullptr;
+  return make_alert(kHubDatastoreUnavailable, "hub", cause->message(), {});
 }
 
 }  // namespace skerry::alerts

@@ -1,4 +1,4 @@
-// The alerts that a Site or the Fleet raises by its status. Pure.
+// The alerts that a Site or the Fleet raises by its status, and that of the hub's datastore. Pure.
 #pragma once
 
 #include <array>
@@ -22,9 +22,10 @@ struct Rule {
 inline constexpr Rule kSiteOffline{"SiteOffline", "critical"}, kSiteDegraded{"SiteDegraded", "warning"},
     kBackupStale{"BackupStale", "warning"}, kCertificateExpiring{"CertificateExpiring", "warning"},
     kRolloutStopped{"RolloutStopped", "critical", true}, kFleetFailed{"FleetFailed", "critical", true},
-    kSiteHealthUnknown{"SiteHealthUnknown", "warning"};
-inline constexpr std::array kRules{kSiteOffline,    kSiteDegraded, kBackupStale,      kCertificateExpiring,
-                                   kRolloutStopped, kFleetFailed,  kSiteHealthUnknown};
+    kSiteHealthUnknown{"SiteHealthUnknown", "warning"},
+    kHubDatastoreUnavailable{"HubDatastoreUnavailable", "critical", true};
+inline constexpr std::array kRules{kSiteOffline,    kSiteDegraded, kBackupStale,       kCertificateExpiring,
+                                   kRolloutStopped, kFleetFailed,  kSiteHealthUnknown, kHubDatastoreUnavailable};
 
 // Returns null for an unknown name.
 const Rule* find_rule(std::string_view name);
@@ -53,5 +54,7 @@ struct SiteCondition {
 std::optional<SiteCondition> evaluate_site(const api::Object& site);
 // Returns null unless the rollout has stopped or the Fleet has failed.
 AlertPtr evaluate_fleet(const api::Object& fleet);
+// `probe` is an answer of health::kDatastorePath. Returns null unless the hub's datastore has failed or hung for long.
+AlertPtr evaluate_datastore(const Json& probe, WallTime now);
 
 }  // namespace skerry::alerts

@@ -5,13 +5,16 @@
 #include "delivery/alerts/saved_state.h"
 #include "delivery/alerts/site_metrics.h"
 #include "delivery/fleet/hub/hub.h"
+#include "lib/base/log.h"
 
 namespace skerry::alerts {
 namespace {
 
 // The controller's other keys are the names of receivers, which cannot contain a slash.
-constexpr char kEvaluationKey[] = "/evaluation", kEventsKey[] = "/events";
-constexpr size_t kAlerterThreads = kMaxReceivers + 3;
+constexpr char kEvaluationKey[] = "/evaluation", kEventsKey[] = "/events", kDatastoreKey[] = "/datastore",
+               kSaveKey[] = "/save";
+constexpr size_t kAlerterThreads = kMaxReceivers + 5;
+constexpr milliseconds kDatastoreCheckInterval{5000}, kSaveRetryInterval{5000};
 constexpr milliseconds kEvaluationDelay{1000};  // Changes within this time are evaluated together.
 
 bool are_same_alerts(const Alerts& a, const Alerts& b) {
@@ -20,9 +23,10 @@ bool are_same_alerts(const Alerts& a, const Alerts& b) {
 
 }  // namespace
 
-Alerter::Alerter(client::AddOnContext& context, std::shared_ptr<Slot> slot)
+Alerter::Alerter(client::AddOnContext& context, std::shared_ptr<Slot> slot, std::function<Json()> probe_datastore)
     : context_(context),
       slot_(std::move(slot)),
+      probe_datastore_(std::move(probe_datastore)),
       sites_(context.caches.of(fleet::sites_gvr())),
       fleets_(context.caches.of(fleet::fleets_gvr())),
       receivers_(context.caches.of(receivers_gvr())),
@@ -42,11 +46,13 @@ void Alerter::start() {
   has_started_ = true;
   slot_->set(*this);
   controller_.enqueue(kEvaluationKey);
+  if (probe_datastore_) controller_.enqueue(kDatastoreKey);
   controller_.start();
 }
 
 void Alerter::stop() {
-  if (has_started_.exchange(false)) slot_->clear();
+  const bool was_running = has_started_.exchange(false);
+  if (was_running) slot_->clear();
   {
     const MutexLock lock(mutex_);
     stopped_ = true;
@@ -54,6 +60,7 @@ void Alerter::stop() {
   }
   controller_.stop();
   executor_.stop();
+  if (was_running) save_notifiers();
   events_.stop();
 }
 
@@ -64,6 +71,8 @@ void Alerter::request_evaluation(const std::string& changed_site) {
 }
 
 Result<client::Outcome> Alerter::reconcile(const client::Key& key) {
+  if (key == kDatastoreKey) return check_datastore();
+  if (key == kSaveKey) return save_notifiers();
   if (key == kEvaluationKey) {
     evaluate();
     return client::Outcome{};
@@ -73,6 +82,27 @@ Result<client::Outcome> Alerter::reconcile(const client::Key& key) {
   lock.unlock();
   if (!firing) return client::Outcome{};  // The first evaluation enqueues every key.
   return key == kEventsKey ? record_events(firing) : notify(key, firing);
+}
+
+client::Outcome Alerter::check_datastore() {
+  const AlertPtr alert = evaluate_datastore(probe_datastore_(), context_.clock.now());
+  const MutexLock lock(mutex_);
+  if (std::exchange(datastore_, alert) != alert) controller_.enqueue(kEvaluationKey);
+  return {kDatastoreCheckInterval};
+}
+
+client::Outcome Alerter::save_notifiers() {
+  MutexLock lock(mutex_);
+  const auto notifiers = notifiers_;
+  lock.unlock();
+  client::Outcome outcome;
+  for (const auto& entry : notifiers) {
+    const Status saved = entry.second->save();
+    if (saved) continue;
+    LOG_WARN("alerts", "cannot store the state of AlertReceiver " << entry.first << ": " << saved.error().message);
+    outcome.requeue_after = kSaveRetryInterval;
+  }
+  return outcome;
 }
 
 void Alerter::evaluate() {
@@ -92,6 +122,7 @@ void Alerter::evaluate() {
   rollout_ = fleet ? evaluate_fleet(*fleet) : nullptr;
 
   Alerts firing;
+  if (datastore_) firing.push_back(datastore_);
   if (rollout_) firing.push_back(rollout_);
   for (const auto& [name, site] : conditions_) firing.insert(firing.end(), site.alerts.begin(), site.alerts.end());
   if (firing_ && are_same_alerts(*firing_, firing)) return;
@@ -101,7 +132,7 @@ void Alerter::evaluate() {
 }
 
 Result<client::Outcome> Alerter::record_events(const std::shared_ptr<const Alerts>& firing) {
-  const MutexLock lock(events_mutex_);
+  MutexLock lock(events_mutex_);
   if (!event_dispatcher_) event_dispatcher_ = TRY(load_dispatcher(context_.client, nullptr));
   const WallTime now = context_.clock.now();
   event_dispatcher_->update(EventPlanner::routing(), *firing, now);
@@ -110,8 +141,14 @@ Result<client::Outcome> Alerter::record_events(const std::shared_ptr<const Alert
     for (const PlannedEvent& event : event_planner_.plan(notification, context_.clock.mono())) record(event);
     event_dispatcher_->mark_delivered(group, now);
   }
-  TRY(save_dispatcher(context_.client, nullptr, *event_dispatcher_));
   const std::optional<WallTime> due = event_dispatcher_->next_due();
+  const std::string state = event_dispatcher_->has_unsaved_changes() ? event_dispatcher_->encode() : "";
+  lock.unlock();  // list_alerts() must not wait for the datastore.
+  if (!state.empty()) {
+    TRY(save_dispatcher(context_.client, nullptr, state));
+    const MutexLock again(events_mutex_);
+    event_dispatcher_->mark_saved();
+  }
   return client::Outcome{due ? std::chrono::ceil<milliseconds>(*due - now) : milliseconds(0)};
 }
 
@@ -133,7 +170,9 @@ Result<client::Outcome> Alerter::notify(const std::string& name, const std::shar
   const std::shared_ptr<Notifier> notifier = entry;
   lock.unlock();
   const auto earlier = std::ranges::count_if(receivers_.all(), [&](const auto& o) { return o->meta().name < name; });
-  return client::Outcome{TRY(notifier->run(*receiver, firing, static_cast<size_t>(earlier) < kMaxReceivers))};
+  const milliseconds wait = TRY(notifier->run(receiver, firing, static_cast<size_t>(earlier) < kMaxReceivers));
+  controller_.enqueue(kSaveKey);
+  return client::Outcome{wait};
 }
 
 std::string Alerter::metrics() const {
@@ -143,6 +182,7 @@ std::string Alerter::metrics() const {
   add_site_metrics(conditions_, out);
   out.add("skerry_fleet_rollout_stopped", {}, rollout_ && rollout_->name == kRolloutStopped.name ? 1 : 0);
   out.add("skerry_fleet_failed", {}, rollout_ && rollout_->name == kFleetFailed.name ? 1 : 0);
+  out.add("skerry_hub_datastore_unavailable", {}, datastore_ ? 1 : 0);
   for (const auto& [name, notifier] : notifiers_) {
     const ReceiverReport report = notifier->report();
     const Exposition::Labels labels{{"receiver", name}};
@@ -166,7 +206,8 @@ Result<Json> Alerter::list_alerts(const api::LabelSelector& sites) const {
     Json& entry = list.emplace_back();
     entry["name"] = alert->name;
     entry["severity"] = find_rule(alert->name)->severity;
-    if (alert->name != kFleetFailed.name) entry[is_about_fleet ? "revision" : "site"] = alert->subject;
+    if (!is_about_fleet) entry["site"] = alert->subject;
+    if (alert->name == kRolloutStopped.name) entry["revision"] = alert->subject;
     entry["description"] = alert->description;
     const auto started = event_dispatcher_ ? event_dispatcher_->started(*alert) : std::nullopt;
     entry["startsAt"] = format_rfc3339(started.value_or(context_.clock.now()));

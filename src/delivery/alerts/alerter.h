@@ -1,6 +1,7 @@
 // Alerter: the hub feature that turns the status of Sites and of the Fleet into events, metrics and notifications.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -19,8 +20,8 @@ class Alerter final : public fleet::HubFeature, client::Reconciler {
  public:
   using Slot = client::AddOnSlot<Alerter>;
 
-  // `slot` holds it from start() to stop().
-  Alerter(client::AddOnContext& context, std::shared_ptr<Slot> slot);
+  // `slot` holds it from start() to stop(). `probe_datastore` answers like health::kDatastorePath, and may be null.
+  Alerter(client::AddOnContext& context, std::shared_ptr<Slot> slot, std::function<Json()> probe_datastore);
   ~Alerter() override { stop(); }
 
   void start() override;
@@ -36,12 +37,15 @@ class Alerter final : public fleet::HubFeature, client::Reconciler {
   Result<client::Outcome> reconcile(const client::Key& key) override;
   void request_evaluation(const std::string& changed_site);
   void evaluate();
+  client::Outcome check_datastore();
+  client::Outcome save_notifiers();
   Result<client::Outcome> record_events(const std::shared_ptr<const Alerts>& firing);
   void record(const PlannedEvent& event);
   Result<client::Outcome> notify(const std::string& name, const std::shared_ptr<const Alerts>& firing);
 
   client::AddOnContext& context_;
   const std::shared_ptr<Slot> slot_;
+  const std::function<Json()> probe_datastore_;
   client::Cache &sites_, &fleets_, &receivers_;
   Executor executor_;  // It has a thread for every key, so that a slow receiver delays no other.
   client::EventRecorder events_;
@@ -56,6 +60,7 @@ class Alerter final : public fleet::HubFeature, client::Reconciler {
   mutable Mutex mutex_;
   std::map<std::string, SiteCondition> conditions_ GUARDED_BY(mutex_);
   AlertPtr rollout_ GUARDED_BY(mutex_);
+  AlertPtr datastore_ GUARDED_BY(mutex_);
   std::shared_ptr<const Alerts> firing_ GUARDED_BY(mutex_);  // null until every Site has been evaluated
   std::map<std::string, std::shared_ptr<Notifier>> notifiers_ GUARDED_BY(mutex_);
   bool stopped_ GUARDED_BY(mutex_) = false;

@@ -50,29 +50,43 @@ std::string selector_warning(const api::LabelSelector& selector, const client::C
 
 }  // namespace
 
-Result<milliseconds> Notifier::run(const api::Object& receiver, const std::shared_ptr<const Alerts>& firing,
+Result<milliseconds> Notifier::run(const api::ObjectPtr& receiver, const std::shared_ptr<const Alerts>& firing,
                                    bool within_limit) {
-  if (!dispatcher_ || uid_ != receiver.meta().uid) {
-    dispatcher_ = TRY(load_dispatcher(client_, &receiver));
-    uid_ = receiver.meta().uid;
+  const bool is_new = !dispatcher_ || uid_ != receiver->meta().uid;
+  if (is_new) {
+    dispatcher_ = TRY(load_dispatcher(client_, receiver.get()));
+    uid_ = receiver->meta().uid;
     generation_ = 0;
   }
   const Result<milliseconds> wait =
-      within_limit ? notify(receiver, firing)
+      within_limit ? notify(*receiver, firing)
                    : Error(Reason::kInvalid, "a hub has at most " + std::to_string(kMaxReceivers) + " receivers");
-  {
-    const MutexLock lock(mutex_);
-    report_.state = !wait ? "Invalid" : failure_.empty() ? "Ready" : "Failing";
-    report_.message = fleet::short_line(!wait ? wait.error().message : failure_.empty() ? warning_ : failure_, 400);
-    report_.pending = dispatcher_->pending();
+  std::string state = dispatcher_->has_unsaved_changes() ? dispatcher_->encode() : "";
+  dispatcher_->mark_saved();
+
+  const MutexLock lock(mutex_);
+  report_.state = !wait ? "Invalid" : failure_.empty() ? "Ready" : "Failing";
+  report_.message = fleet::short_line(!wait ? wait.error().message : failure_.empty() ? warning_ : failure_, 400);
+  report_.pending = dispatcher_->pending();
+  unsaved_.receiver = receiver;
+  if (is_new || !state.empty()) unsaved_.state = std::move(state);
+  return wait.value_or(kInvalidCheckInterval);
+}
+
+Status Notifier::save() {
+  MutexLock lock(mutex_);
+  const Unsaved unsaved = unsaved_;
+  const ReceiverReport report = report_;
+  lock.unlock();
+  if (!unsaved.receiver) return {};
+  const Status saved =
+      unsaved.state.empty() ? Status() : save_dispatcher(client_, unsaved.receiver.get(), unsaved.state);
+  if (saved) {
+    const MutexLock again(mutex_);
+    if (unsaved_.state == unsaved.state) unsaved_.state.clear();
   }
-  const Status saved = save_dispatcher(client_, &receiver, *dispatcher_);
-  const Status written = write_status(receiver);
-  if (saved && written) return wait.value_or(kInvalidCheckInterval);
-  // This is no error of the run, whose growing back-off would delay notifications.
-  LOG_WARN("alerts", "cannot store the state of AlertReceiver " << receiver.meta().name << ": "
-                                                                << (saved ? written : saved).error().message);
-  return std::min(wait.value_or(kInvalidCheckInterval), kInvalidCheckInterval);
+  const Status written = write_status(*unsaved.receiver, report);
+  return saved ? written : saved;
 }
 
 Result<milliseconds> Notifier::notify(const api::Object& receiver, const std::shared_ptr<const Alerts>& firing) {
@@ -109,10 +123,12 @@ Result<Endpoint> Notifier::read_endpoint(const Json& receiver) {
   const std::string name = json::str(receiver, {"spec", "secretRef", "name"});
   if (name.empty()) return parse_endpoint(receiver, Json());
   const auto secret = client_.get(api::kSecrets, fleet::kSharedNamespace, name);
-  if (!secret)
+  // With Raft, reads also fail while the datastore is unavailable, and that has to be sent.
+  if (secret || !secret.error().is(Reason::kServiceUnavailable)) secret_ = secret ? *secret : nullptr;
+  if (!secret_ || secret_->meta().name != name)
     return Error(secret.error().reason,
                  "cannot read Secret " + api::make_key(fleet::kSharedNamespace, name) + ": " + secret.error().message);
-  return parse_endpoint(receiver, (*secret)->json());
+  return parse_endpoint(receiver, secret_->json());
 }
 
 Status Notifier::send_due(const ReceiverSettings& settings, const Endpoint& endpoint) {
@@ -141,8 +157,7 @@ Status Notifier::send_due(const ReceiverSettings& settings, const Endpoint& endp
   return {};
 }
 
-Status Notifier::write_status(const api::Object& receiver) {
-  const ReceiverReport now = report();
+Status Notifier::write_status(const api::Object& receiver, const ReceiverReport& now) {
   const Json object = receiver.json();
   const Json& before = json::find(object, "status");
   // The messages of failures differ in details such as the time taken, which are not worth a write.

@@ -28,7 +28,11 @@ class Notifier {
 
   // Sends what is due, and returns when to run again. It blocks while the receiver is slow. One thread at a time.
   // A receiver that is not `within_limit` only gets a status that says so.
-  Result<milliseconds> run(const api::Object& receiver, const std::shared_ptr<const Alerts>& firing, bool within_limit);
+  Result<milliseconds> run(const api::ObjectPtr& receiver, const std::shared_ptr<const Alerts>& firing,
+                           bool within_limit);
+  // Stores the state and the status that the last run has left. One thread at a time, which is not that of run(), so
+  // that a datastore that hangs delays no notification.
+  Status save();
 
   // Any thread.
   ReceiverReport report() const;
@@ -36,10 +40,15 @@ class Notifier {
   void stop();
 
  private:
+  struct Unsaved {
+    api::ObjectPtr receiver{};
+    std::string state{};  // empty if it has not changed
+  };
+
   Result<milliseconds> notify(const api::Object& receiver, const std::shared_ptr<const Alerts>& firing);
   Result<Endpoint> read_endpoint(const Json& receiver);
   Status send_due(const ReceiverSettings& settings, const Endpoint& endpoint);
-  Status write_status(const api::Object& receiver);
+  Status write_status(const api::Object& receiver, const ReceiverReport& now);
 
   client::Client& client_;
   const Clock& clock_;
@@ -54,9 +63,11 @@ class Notifier {
   MonoTime retry_at_{};
   std::string failure_;  // of the last attempt
   std::string warning_;
+  api::ObjectPtr secret_;  // as it was last read
 
   mutable Mutex mutex_;
   ReceiverReport report_ GUARDED_BY(mutex_);
+  Unsaved unsaved_ GUARDED_BY(mutex_);
   std::weak_ptr<http::Client> http_ GUARDED_BY(mutex_);
   bool stopped_ GUARDED_BY(mutex_) = false;
 };

@@ -28,10 +28,9 @@ Result<Dispatcher> load_dispatcher(client::Client& client, const api::Object* re
   return Dispatcher();
 }
 
-Status save_dispatcher(client::Client& client, const api::Object* receiver, Dispatcher& dispatcher) {
-  if (!dispatcher.has_unsaved_changes()) return {};
+Status save_dispatcher(client::Client& client, const api::Object* receiver, const std::string& encoded) {
   Json map = TRY(fleet::read_or_new(client, api::kConfigMaps, state_map_name(receiver)));
-  map["binaryData"][kStateKey] = base64_encode(dispatcher.encode());
+  map["binaryData"][kStateKey] = base64_encode(encoded);
   if (receiver != nullptr) {
     Json owner;
     owner["apiVersion"] = receivers_gvr().api_version();
@@ -41,7 +40,6 @@ Status save_dispatcher(client::Client& client, const api::Object* receiver, Disp
     map["metadata"]["ownerReferences"] = Json::array({owner});
   }
   TRY(fleet::write_back(client, api::kConfigMaps, map));
-  dispatcher.mark_saved();
   return {};
 }
 

@@ -12,7 +12,7 @@ namespace skerry::alerts {
 
 // Missing or damaged state, or that of an earlier receiver with the same name, gives an empty dispatcher.
 Result<Dispatcher> load_dispatcher(client::Client& client, const api::Object* receiver);
-// Writes only if something has changed.
-Status save_dispatcher(client::Client& client, const api::Object* receiver, Dispatcher& dispatcher);
+// `encoded` is a result of Dispatcher::encode().
+Status save_dispatcher(client::Client& client, const api::Object* receiver, const std::string& encoded);
 
 }  // namespace skerry::alerts
