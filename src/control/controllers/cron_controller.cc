@@ -37,6 +37,8 @@ struct CronController::Run {
   bool waits = false;         // for its standby pod, or that pod's node, which may be doing the work
   api::ObjectPtr outdated{};  // its standby pod, if that is to go
 
+  std::optional<WallTime> rejected{};  // the scheduled time of a run whose Job could not be created
+
   client::ObjectReference about() const { return client::reference_to(api::kCronJobs, "CronJob", object); }
   const Json& active() const { return json::array_or_empty(json::find(status, "active")); }
   bool is_active(const char* key, const std::string& value) const {
@@ -130,6 +132,7 @@ Result<Outcome> CronController::reconcile(const Key& key) {
   TRY(find_standby(run));
   const auto started = run.meta.deleting ? Outcome{} : run.waits ? Outcome{kLookAtStandby} : start_job(run);
   TRY(write(run));
+  TRY(note_rejected_run(run));
   if (started) TRY(retire_standby(run));
   return started;
 }
@@ -260,6 +263,7 @@ Result<Outcome> CronController::start_job(Run& run) {
   } else {
     if (!is_namespace_terminating(job.error()))
       events_.record(run.about(), "Warning", "FailedCreate", "Error creating job: " + job.error().message);
+    run.rejected = times.due;
     return job.error();
   }
   const api::Meta& made = (*job)->meta();
@@ -286,6 +290,14 @@ Status CronController::remove_job(Run& run, const Json& job) {
   }
   run.drop(uid_of(job));
   if (done) events_.record(run.about(), "Normal", "SuccessfulDelete", "Deleted job " + name_of(job));
+  return {};
+}
+
+Status CronController::note_rejected_run(const Run& run) {
+  if (!run.rejected || health::has_rejected_run(run.object.json(), clock().now())) return {};
+  Json patch;
+  patch["metadata"]["annotations"][health::kRejectedRun] = format_rfc3339(*run.rejected);
+  TRY(client().patch(api::kCronJobs, run.meta.ns, run.meta.name, api::PatchType::kMerge, std::move(patch)));
   return {};
 }
 

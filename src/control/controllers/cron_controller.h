@@ -32,6 +32,7 @@ class CronController final : public Part {
   Result<Outcome> start_job(Run& run);
   Status remove_job(Run& run, const Json& job);
   Status write(Run& run);
+  Status note_rejected_run(const Run& run);
 
   client::EventRecorder events_;
   std::chrono::nanoseconds calendar_{};  // the calendar less the steady clock, when it was looked at last

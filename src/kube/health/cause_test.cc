@@ -146,6 +146,17 @@ TEST_CASE("causes: a CronJob whose Job cannot be created is overdue") {
   CHECK(reasons_with("schedule: '0 11 * * *'") == "CronJobOverdue");
   CHECK(reasons_with("schedule: '59 11 * * *'").empty());
   CHECK(reasons_with("schedule: '0 11 * * *', startingDeadlineSeconds: 600").empty());
+  CHECK(reasons_with("schedule: '0 11 * * *', startingDeadlineSeconds: 0") == "CronJobOverdue");
+  CHECK(reasons_with("schedule: '0 11 * * *', startingDeadlineSeconds: 9, timeZone: No/Where") == "CronJobOverdue");
+}
+
+TEST_CASE("causes: a rejected run outlasts its deadline, until a run starts") {
+  Json cron_jobs = yaml("[{spec: {schedule: '0 11 * * *', startingDeadlineSeconds: 10}, status: {active: [{}]}}]");
+  cron_jobs[0]["metadata"]["annotations"][kRejectedRun] = "2030-01-01T11:00:00Z";
+  cron_jobs[0]["status"]["lastScheduleTime"] = "2029-12-31T11:00:00Z";
+  CHECK(reasons_of(job_causes(cron_jobs, Json::array(), noon())) == "CronJobOverdue");
+  cron_jobs[0]["status"]["lastScheduleTime"] = "2030-01-01T11:00:00Z";
+  CHECK(job_causes(cron_jobs, Json::array(), noon()).empty());
 }
 
 TEST_CASE("older nodes: the fencing deadline is read from the message only if the data is absent or stale") {

@@ -54,20 +54,27 @@ std::optional<Cause> job_cause(const Json& job, WallTime now) {
   return cause_from_condition(job, "Job", Severity::kWarning, "JobFailed", "has failed", "Failed");
 }
 
-// The status does not change if a quota or an admission rule rejects the Job, or if the time zone is unknown.
-std::optional<Cause> overdue_run_cause(const Json& cron_job, WallTime now) {
+WallTime last_schedule_time(const Json& cron_job, WallTime now) {
+  const std::string created = json::str(cron_job, {"metadata", "creationTimestamp"});
+  return parse_rfc3339(json::str(cron_job, {"status", "lastScheduleTime"}, created)).value_or(now);
+}
+
+bool has_late_run(const Json& cron_job, WallTime now) {
   const Json& spec = json::find(cron_job, "spec");
   const auto schedule = api::CronSchedule::parse(json::str(spec, "schedule"));
-  if (!schedule || !json::find(cron_job, {"status", "active"}).empty()) return std::nullopt;
-  const std::string zone_name = json::str(spec, "timeZone"),
-                    created = json::str(cron_job, {"metadata", "creationTimestamp"});
+  if (!schedule || !json::find(cron_job, {"status", "active"}).empty()) return false;
+  const std::string zone_name = json::str(spec, "timeZone");
   const auto zone = zone_name.empty() ? std::optional(TimeZone()) : TimeZone::find(zone_name);
-  WallTime after = parse_rfc3339(json::str(cron_job, {"status", "lastScheduleTime"}, created)).value_or(now);
-  if (spec.contains("startingDeadlineSeconds"))  // Earlier runs are skipped on purpose.
-    after = std::max(after,
-                     now - seconds(std::clamp<int64_t>(json::integer(spec, "startingDeadlineSeconds"), 0, INT32_MAX)));
+  WallTime after = last_schedule_time(cron_job, now);
+  // Runs past their deadline are skipped on purpose. With an unknown time zone or a deadline of 0, none ever starts.
+  if (const int64_t deadline = json::integer(spec, "startingDeadlineSeconds"); deadline > 0 && zone)
+    after = std::max(after, now - seconds(std::min<int64_t>(deadline, INT32_MAX)));
   const auto due = schedule->next(after, zone.value_or(TimeZone()));
-  if (!due || now < *due + kPodGrace) return std::nullopt;
+  return due && now >= *due + kPodGrace;
+}
+
+std::optional<Cause> overdue_run_cause(const Json& cron_job, WallTime now) {
+  if (!has_rejected_run(cron_job, now) && !has_late_run(cron_job, now)) return std::nullopt;
   Cause cause =
       cause_about(cron_job, "CronJob", Severity::kWarning, "CronJobOverdue", "has not started a run that is due");
   cause.may_be_brief = true;  // after a restart
@@ -91,6 +98,11 @@ std::optional<Cause> cron_job_cause(const Json& cron_job, const std::vector<Json
 }
 
 }  // namespace
+
+bool has_rejected_run(const Json& cron_job, WallTime now) {
+  const auto run = parse_rfc3339(json::str(cron_job, {"metadata", "annotations", kRejectedRun}));
+  return run && *run > last_schedule_time(cron_job, now) && *run <= now;
+}
 
 std::optional<WallTime> failing_since(const Json& cron_job, const std::vector<Json>& jobs) {
   WallTime success = status_time(cron_job, "lastSuccessfulTime");

@@ -13,6 +13,12 @@ namespace skerry::health {
 
 // On a Job: the result of failing_since() when its CronJob created it.
 inline constexpr char kFailingSince[] = "skerry.io/cronjob-failing-since";
+// On a CronJob: the scheduled time of the first run since lastScheduleTime whose Job could not be created. After the
+// starting deadline, nothing else distinguishes it from a run that was skipped on purpose.
+inline constexpr char kRejectedRun[] = "skerry.io/cronjob-rejected-run";
+
+// Whether kRejectedRun names a run after which none has started.
+bool has_rejected_run(const Json& cron_job, WallTime now);
 
 // The time of the first known failure after the last success. `jobs` are the CronJob's own.
 std::optional<WallTime> failing_since(const Json& cron_job, const std::vector<Json>& jobs);

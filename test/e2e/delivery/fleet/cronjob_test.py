@@ -48,6 +48,17 @@ end_run(running, "Succeeded")
 hub.sees("shop", "Healthy")
 check(not findings(), "a success ends it")
 
+QUOTAS = "/api/v1/namespaces/default/resourcequotas"
+site.must("POST", QUOTAS, {"metadata": {"name": "jobs"}, "spec": {"hard": {"count/jobs.batch": "0"}}})
+hub.until("the quota applies", lambda: site.must("GET", QUOTAS + "/jobs").get("status", {}).get("used"))
+site.patch(BATCH + "cronjobs/export/status", {"status": {"lastScheduleTime": "2020-01-01T00:00:00Z"}})
+hub.until("a run is rejected", lambda: "skerry.io/cronjob-rejected-run" in site.must("GET", BATCH + "cronjobs/export")["metadata"].get("annotations", {}))
+site.patch(BATCH + "cronjobs/export", {"spec": {"startingDeadlineSeconds": 10}})
+check("CronJobOverdue" in findings(), "it is still overdue after its deadline")
+site.must("DELETE", QUOTAS + "/jobs")
+site.patch(BATCH + "cronjobs/export", {"spec": {"startingDeadlineSeconds": None}})
+hub.until("a run that starts ends that", lambda: "CronJobOverdue" not in findings())
+
 hub.push({"menu/till.yaml": deployment("till", "true")})
 hub.until("the hub names what the site waits for", lambda: "till" in hub.status("shop").get("message", ""))
 done()
