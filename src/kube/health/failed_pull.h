@@ -12,6 +12,9 @@ struct FailedPull {
 
   // One short line. It leaves out the URLs that `error` repeats for each endpoint.
   std::string describe(const std::string& image) const;
+  // For the pod's condition: that line, and `error` on the next. A node that was downgraded leaves the condition
+  // unchanged, so it counts only while a container waits with this error.
+  std::string condition_message(const std::string& image) const { return describe(image) + "\n" + error; }
 };
 
 }  // namespace skerry::health

@@ -32,10 +32,19 @@ std::string describe_exit(const Json& exit) {
   return "exited with code " + code;
 }
 
+bool waits_with_error(const Json& pod, std::string_view error) {
+  for (const char* list : {"initContainerStatuses", "containerStatuses"})
+    for (const Json& container : json::list_of(json::find(pod, "status"), list))
+      if (json::str(container, {"state", "waiting", "message"}).ends_with(error)) return true;
+  return false;
+}
+
 // The kubelet API has one reason for all failed pulls, so the node publishes the cause in a condition.
 PodFault pull_fault(const Json& pod, const std::string& image, const std::string& message) {
-  if (const Json& published = api::find_condition(pod, api::kImagePullCondition); !published.is_null())
-    return {json::str(published, "reason"), json::str(published, "message")};
+  const Json& published = api::find_condition(pod, api::kImagePullCondition);
+  const std::string lines = json::str(published, "message");  // see FailedPull::condition_message()
+  if (const size_t end = lines.find('\n'); end != std::string::npos && waits_with_error(pod, lines.substr(end + 1)))
+    return {json::str(published, "reason"), lines.substr(0, end)};
   const FailedPull pull = older_nodes::failed_pull(image, message);
   return {pull.reason, pull.describe(image)};
 }

@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include "kube/health/failed_pull.h"
 #include "lib/json/yaml.h"
 
 namespace skerry::health {
@@ -60,11 +61,15 @@ TEST_CASE("pod_fault: only repeated, short runs are a crash loop") {
             .empty());
 }
 
-TEST_CASE("pod_fault: the cause that a node publishes counts, whatever the message says") {
+TEST_CASE("pod_fault: the cause that a node publishes counts while a container waits with its error") {
   Json pod = pod_with_container("state: {waiting: {reason: ErrImagePull, message: 'GET http://r: not found'}}");
   pod["status"]["conditions"] =
-      json::parse_yaml("[{type: skerry.io/ImagePullFailed, reason: ImagePullDenied, message: denied}]").value();
-  CHECK(fault_as_text(pod) == "ImagePullDenied: denied");
+      json::parse_yaml("[{type: skerry.io/ImagePullFailed, reason: ImagePullDenied}]").value();
+  Json& message = pod["status"]["conditions"][0]["message"];
+  message = FailedPull{reason::kImagePullDenied, "GET http://r: not found"}.condition_message("db:1");
+  CHECK(fault_as_text(pod) == "ImagePullDenied: image not found or access denied: db:1");
+  message = FailedPull{reason::kImagePullDenied, "an error from before a downgrade"}.condition_message("db:1");
+  CHECK(fault_as_text(pod) == "ImageNotFound: image not found: db:1");
 }
 
 TEST_CASE("pod_fault: the failed pull of an older node is classified by its message") {

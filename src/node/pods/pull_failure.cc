@@ -22,7 +22,7 @@ void note_pull_failure(std::optional<Waiting>& condition, const std::string& ima
   if (condition && !health::reason::needs_network(condition->reason)) return;
   const health::FailedPull pull{reason_of_pull_error(error), error.message,
                                 has_cause(error, runtime::kManifestUnknownToMirror)};
-  condition = Waiting{pull.reason, pull.describe(image)};
+  condition = Waiting{pull.reason, pull.condition_message(image)};
 }
 
 }  // namespace skerry::agent
