@@ -166,7 +166,7 @@ class Checker {
 
   bool find_function(const std::string& name, Expr& e) const {
     return candidates(name, [&](const std::string& candidate) {
-      if (overloads(candidate).empty()) return false;
+      if (overloads(candidate).empty() || (candidate.starts_with("base64.") && !environment_.encoders)) return false;
       e.name = candidate;
       return true;
     });

@@ -32,6 +32,7 @@ struct Environment {
   // What does not fit is an error when it runs, not before. Only the language's public tests want that.
   bool unchecked = false;
   bool bindings = false;  // cel.bind(name, value, expression), which only selectors of devices have
+  bool encoders = false;  // base64.encode() and base64.decode(), which Flux has and Kubernetes lacks
 };
 
 // The types Object, Object.spec, ... and JSONPatch, of which MutatingAdmissionPolicies make their changes.

@@ -2,6 +2,7 @@
 #include <cmath>
 
 #include "lib/base/decimal.h"
+#include "lib/base/strings.h"
 #include "lib/cel/format.h"
 #include "lib/cel/lexer.h"
 #include "lib/cel/library.h"
@@ -218,6 +219,17 @@ const Function kFunctions[] = {
      [](Evaluation& e, const Value* a) { return find(e, a, -1, false); }},
     {"findAll", "string.(string, int) list<string>", Cost::kMatch,
      [](Evaluation& e, const Value* a) { return find(e, a, a[2].integer(), false); }},
+    {"base64.encode", "(bytes) string", Cost::kFirst,
+     [](Evaluation& e, const Value* a) { return e.string(base64_encode(a[0].text())); }},
+    {"base64.decode", "(string) bytes", Cost::kFirstSame,
+     [](Evaluation& e, const Value* a) {
+       // As in cel-go, line breaks are ignored and the padding is optional.
+       std::string text(a[0].text());
+       std::erase_if(text, [](char c) { return c == '\r' || c == '\n'; });
+       if (!text.ends_with('=')) text.append((4 - text.size() % 4) % 4, '=');
+       const auto decoded = base64_decode(text);
+       return decoded ? Value::bytes(e.copy(*decoded)) : e.error("illegal base64 data");
+     }},
     {"jsonpatch.escapeKey", "(string) string", Cost::kFirstSame,
      [](Evaluation& e, const Value* a) {
        std::string out;
