@@ -169,6 +169,23 @@ Json current_application(const Translation& made) {
   return application;
 }
 
+bool is_failed_chart_source(const Json& source) {
+  return !json::find(source, {"spec", "chart"}).is_null() &&
+         json::integer(source, {"status", "observedGeneration"}) == json::integer(source, {"metadata", "generation"}) &&
+         json::str(api::find_condition(source, "Ready"), "status") == "False";
+}
+
+Json helm_release_status(const Json& object, const Translation& made, Lookup& lookup, WallTime now) {
+  const auto failed = std::ranges::find_if(made.objects, is_failed_chart_source);
+  if (failed == made.objects.end() || json::boolean(object, {"spec", "suspend"}))
+    return application_status(object, current_application(made), now);
+  // A Source keeps its files after a failure, and they may be those of another version. A hub delivers a pinned chart.
+  auto* sources = dynamic_cast<Sources*>(&lookup.sources);
+  const bool has_chart = sources != nullptr && (sources->is_up_to_date(*failed) || sources->has_pin(*failed));
+  return failed_chart_status(object, current_application(made),
+                             json::str(api::find_condition(*failed, "Ready"), "message"), has_chart, now);
+}
+
 class FluxDialect final : public Dialect {
  public:
   FluxDialect() {
@@ -213,7 +230,8 @@ class FluxDialect final : public Dialect {
       status["artifact"]["revision"] = "on-demand";  // Flux's command line needs one
       return status;
     }
-    if (kind == "Kustomization" || kind == "HelmRelease")
+    if (kind == "HelmRelease") return helm_release_status(object, made, lookup, now);
+    if (kind == "Kustomization")
       return application_status(object,
                                 made.objects.empty()
                                     ? TRY(lookup.get(applications_gvr(), kAdministratorsNamespace, kRoot))

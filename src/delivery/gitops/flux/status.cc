@@ -120,6 +120,15 @@ Json application_status(const Json& object, const Json& application, WallTime no
   return status;
 }
 
+Json failed_chart_status(const Json& object, Json application, const std::string& error, bool has_chart, WallTime now) {
+  if (!has_chart && api::condition_is_true(application, "Ready"))
+    application["status"]["conditions"][0] =
+        json::object_of("type", "Ready", "status", "False", "reason", "SourceNotReady", "message", error);
+  Json status = application_status(object, application, now);
+  set_foreign_condition(status, object, "FetchFailed", "True", "ChartPullError", error, now);
+  return status;
+}
+
 Json settled_status(const Json& object, const std::string& message, WallTime now) {
   Json status = next_status(object, true);
   set_foreign_condition(status, object, "Ready", "True", "Succeeded", message, now);

@@ -36,11 +36,25 @@ bool matches_alert_pattern(const Json& list, const std::string& message) {
 
 }  // namespace
 
+std::optional<api::Meta> failed_chart_of(const Json& object) {
+  const ObjectId id = ObjectId::of(object);
+  if (id.kind != "HelmRelease" || !api::condition_is_true(object, "FetchFailed")) return std::nullopt;
+  api::Meta chart;
+  chart.ns = json::str(object, {"spec", "chart", "spec", "sourceRef", "namespace"}, id.ns);
+  chart.name = id.ns + "-" + id.name;
+  return chart;
+}
+
 std::optional<Event> event_of(const Json& object, WallTime now) {
-  const Json &status = json::find(object, "status"), &ready = api::find_condition(object, "Ready");
-  const std::string holds = json::str(ready, "status"), reason = json::str(ready, "reason");
+  const bool lacks_chart = failed_chart_of(object).has_value();
+  const Json &status = json::find(object, "status"),
+             &ready = api::find_condition(object, lacks_chart ? "FetchFailed" : "Ready");
+  const std::string holds = lacks_chart ? "False" : json::str(ready, "status"), reason = json::str(ready, "reason");
   const bool waits = reason == "DependencyNotReady" || reason == "SourceNotReady" || reason == "ArtifactFailed";
   if ((holds != "True" && holds != "False") || waits || json::boolean(object, {"spec", "suspend"})) return std::nullopt;
+  // The failure may be that of a version which the spec no longer names.
+  if (lacks_chart && json::integer(status, "observedGeneration") != json::integer(object, {"metadata", "generation"}))
+    return std::nullopt;
 
   Event event{.object = ObjectId::of(object),
               .uid = json::str(object, {"metadata", "uid"}),
@@ -52,6 +66,7 @@ std::optional<Event> event_of(const Json& object, WallTime now) {
   event.revision = event.is_error
                        ? json::str(status, "lastAttemptedRevision")
                        : json::str(status, "lastAppliedRevision", json::str(status, {"artifact", "revision"}));
+  if (lacks_chart) event.revision = json::str(object, {"spec", "chart", "spec", "version"});
   event.revision.resize(std::min(event.revision.size(), kMaxMetadataBytes));
   if (!event.is_error && status.contains("artifact")) event.reason = "NewArtifact";
   add_event_metadata(event, json::find(object, {"metadata", "annotations"}), "event.toolkit.fluxcd.io/");

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "delivery/gitops/applications/names.h"
+#include "kube/api/object.h"
 #include "lib/base/clock.h"
 
 namespace skerry::gitops::notifications {
@@ -23,6 +24,9 @@ struct Event {
 
 // Returns nothing while the object is suspended, in progress, or waits for another object.
 std::optional<Event> event_of(const Json& object, WallTime now);
+
+// For a HelmRelease whose chart cannot be fetched: the HelmChart that Flux would have created, and reported that on.
+std::optional<api::Meta> failed_chart_of(const Json& object);
 
 // Applies an Alert's severity and patterns, and adds its metadata. Returns nothing if the Alert filters the event out.
 std::optional<Event> filter_event(const Json& alert, Event event);

@@ -44,7 +44,7 @@ class Notifier final : public client::AddOn, client::Reconciler {
   Result<client::Outcome> reconcile(const client::Key& key) override;
   bool serves_flux() const;
   Status watch(const ForeignKind& kind);
-  Status dispatch(const api::Meta& object, const Event& event);
+  Status dispatch(const api::Object& object, const Event& event);
 
   client::AddOnContext& context_;
   client::Cache& crds_;
@@ -96,20 +96,23 @@ Result<client::Outcome> Notifier::reconcile(const client::Key& key) {
     fingerprints_.erase(key);
   } else if (const auto event = event_of(object->json(), context_.clock.now());
              event && event->fingerprint != fingerprints_[key]) {
-    TRY(dispatch(object->meta(), *event));
+    TRY(dispatch(*object, *event));
     fingerprints_[key] = event->fingerprint;
   }
   return client::Outcome{};
 }
 
-Status Notifier::dispatch(const api::Meta& object, const Event& event) {
+Status Notifier::dispatch(const api::Object& object, const Event& event) {
+  const std::optional<api::Meta> chart = failed_chart_of(object.json());
   const api::Gvr gvr = flux::find_kind("Alert")->gvr();
   const api::List alerts = TRY(context_.client.list(gvr));
   for (const api::ObjectPtr& stored : alerts.items) {
     const Json alert = stored->json();
     const std::string provider = json::str(alert, {"spec", "providerRef", "name"});
     if (!is_dns_subdomain(provider)) continue;  // The Alert's status reports that.
-    if (!refers_to(alert, json::find(alert, {"spec", "eventSources"}), event.object.kind, object)) continue;
+    const Json& sources = json::find(alert, {"spec", "eventSources"});
+    const bool selects_chart = chart && refers_to(alert, sources, "HelmChart", *chart);
+    if (!selects_chart && !refers_to(alert, sources, event.object.kind, object.meta())) continue;
     DeliveryQueue& queue = client::is_written_by_tenant(alert) ? of_tenants_ : of_administrators_;
     if (auto selected = filter_event(alert, event))
       queue.add(client::reference_to(gvr, "Alert", *stored), provider, std::move(*selected));

@@ -9,6 +9,7 @@ import json
 import threading
 
 from e2e.delivery.alerts.receivers import Alertmanager
+from e2e.delivery.fleet.remote_charts import Charts
 from e2e.delivery.gitops.follower import Follower, config, git, manifest
 from lib import check, done
 
@@ -126,6 +127,21 @@ s.until("a push right after another is applied too", lambda: s.value("price") ==
 failing.clear()
 expected = [("info", first), ("error", broken), ("info", fixed)]
 s.until("the Provider gets what it has missed, in order", lambda: results("/signed") == expected)
+
+print("a chart that cannot be fetched")
+for kind, name in (("HelmRelease", "till"), ("HelmChart", "flux-system-till")):
+    create("Provider", name, type="generic", address=f"{URL}/{kind}")
+    create("Alert", name, providerRef={"name": name}, eventSeverity="error", eventSources=[{"kind": kind, "name": name}])
+create("HelmRepository", "charts", group="source.toolkit.fluxcd.io/v1", url=Charts("1.0.0").url)
+create("HelmRelease", "till", group="helm.toolkit.fluxcd.io/v2", interval="24h",
+       chart={"spec": {"chart": "till", "version": "1.2.3", "sourceRef": {"kind": "HelmRepository", "name": "charts"}}})
+s.until("both Alerts get one error", lambda: results("/HelmRelease") == results("/HelmChart") == [("error", "1.2.3")])
+RELEASE = "/apis/helm.toolkit.fluxcd.io/v2/namespaces/flux-system/helmreleases/till"
+for version, ready in (("1.0.0", "True"), ("2.0.0", "False")):
+    s.patch(RELEASE, {"spec": {"chart": {"spec": {"version": version}}}})
+    s.until(f"with version {version}, Ready is {ready}",
+            lambda ready=ready: ("Ready", ready) in [(one["type"], one["status"]) for one in s.get(RELEASE)["status"]["conditions"]])
+s.until("an upgrade to a missing version is sent too", lambda: results("/HelmRelease")[1:] == [("error", "2.0.0")])
 
 print("tenants")
 s.namespace("shop")
