@@ -7,6 +7,7 @@
 #include "app/commands/usage.h"
 #include "app/config/layout_settings.h"
 #include "delivery/rollouts/status.h"
+#include "kube/api/pod.h"
 #include "lib/base/strings.h"
 
 namespace skerry::app {
@@ -65,7 +66,7 @@ Result<bool> steer_rollout(client::Client& client, Json rollout, const std::stri
 bool rollout_is_current(client::Client& client, const Json& rollout) {
   const Json& status = json::find(rollout, "status");
   if (!rollouts::is_observed(rollout)) return false;
-  if (json::str(status, "message").starts_with("InvalidSpec")) return true;
+  if (api::condition_is_true(rollout, "InvalidSpec")) return true;
   if (status.contains("abortedAt") != json::boolean(status, "abort")) return false;
   const std::string name = json::str(rollout, {"spec", "workloadRef", "name"});
   if (name.empty()) return true;

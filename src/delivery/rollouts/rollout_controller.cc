@@ -7,6 +7,7 @@
 #include "delivery/rollouts/traffic.h"
 #include "delivery/rollouts/versions.h"
 #include "kube/api/ingress.h"
+#include "kube/api/pod.h"
 #include "lib/base/strings.h"
 
 namespace skerry::rollouts {
@@ -21,7 +22,7 @@ std::vector<std::string> named_by(const api::Object& object) {
   for (std::string& name : stable_ingresses_of(spec)) keys.push_back(std::move(name));
   keys.push_back(json::str(spec, {"workloadRef", "name"}));
   for (std::string& key : keys) key = api::make_key(object.meta().ns, key);
-  if (json::str(rollout, {"status", "message"}).starts_with("InvalidSpec")) keys.emplace_back("invalid");
+  if (api::condition_is_true(rollout, "InvalidSpec")) keys.emplace_back("invalid");
   return keys;
 }
 

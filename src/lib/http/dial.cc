@@ -5,6 +5,8 @@
 #include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <openssl/err.h>
+#include <openssl/sslerr.h>
 #include <poll.h>
 #include <sys/socket.h>
 #include <sys/un.h>
@@ -13,6 +15,7 @@
 #include <cerrno>
 #include <cstring>
 
+#include "lib/base/error_cause.h"
 #include "lib/base/strings.h"
 #include "lib/base/url.h"
 #include "lib/http/blocking_connection.h"
@@ -134,6 +137,12 @@ Status socks5_connect(BlockingConnection& connection, const UrlParts& proxy, con
   return {};
 }
 
+Error failed_handshake(const Transport& transport) {
+  const bool is_untrusted = ERR_GET_REASON(ERR_peek_last_error()) == SSL_R_CERTIFICATE_VERIFY_FAILED;
+  const Error error = unreachable("tls: " + transport.handshake_error());
+  return is_untrusted ? with_cause(error, kUntrustedCertificate) : error;
+}
+
 Status shake_hands(Transport& transport, const ClientOptions& options, const UrlParts& url, DialDeadline deadline) {
   SslContext context = TRY(make_client_context(options.tls));
   TRY(transport.use_tls(context, false, options.tls.server_name.empty() ? url.host : options.tls.server_name));
@@ -143,7 +152,7 @@ Status shake_hands(Transport& transport, const ClientOptions& options, const Url
     if (io == Transport::Io::kWantRead) TRY(wait_for(transport.fd(), POLLIN, deadline, "net/http: TLS handshake"));
     else if (io == Transport::Io::kWantWrite)
       TRY(wait_for(transport.fd(), POLLOUT, deadline, "net/http: TLS handshake"));
-    else return unreachable("tls: " + transport.handshake_error());
+    else return failed_handshake(transport);
   }
 }
 

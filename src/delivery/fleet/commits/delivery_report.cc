@@ -47,7 +47,6 @@ void DeliveryReport::add_to(Json& status) const {
   if (!undelivered.empty()) {
     status["undelivered"] = listed_remarks(undelivered);
     if (status["state"] == "Complete") status["state"] = "Degraded";
-    if (message.starts_with("complete")) message.replace(0, sizeof "complete" - 1, "all waves have finished");
     message += "; not delivered: " + first_remark(undelivered);
   }
   if (!unmatched.empty()) message += "; " + first_remark(unmatched);

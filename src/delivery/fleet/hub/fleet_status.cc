@@ -111,12 +111,14 @@ Json fleet_status(const Json& fleet, const WavePlan& plan, std::span<const SiteR
   else if (!trouble.empty() || faulty > 0) status["state"] = "Failed";
   else status["state"] = has_unhealthy_sites(plan, in_state[kSiteDegraded]) ? "Degraded" : "Complete";
   std::string message = plan.message;
-  if (status["state"] == "Degraded" && message.starts_with("complete"))
-    message.replace(0, sizeof "complete" - 1, "all waves have finished, but some sites are not healthy");
+  if (status["state"] == "Degraded") message = "all waves have finished, but some sites are not healthy";
+  else if (status["state"] == "Complete" && !delivery.undelivered.empty()) message = "all waves have finished";
+  message += plan.remarks;
   if (!trouble.empty()) message = trouble + "; " + plan.state.revision + ": " + message;
   if (phase == WavePhase::kComplete)
     message += name_sites_in_state(sites, kSiteDegraded, "degraded sites") +
-               name_sites_in_state(sites, "Offline", "offline sites");
+               name_sites_in_state(sites, "Offline", "offline sites") +
+               name_sites_in_state(sites, kSiteUnknown, "sites of unknown health");
   if (phase == WavePhase::kComplete && reverting > 0)
     message += "; sites that have yet to roll back: " + std::to_string(reverting);
   if (faulty > 0) message += "; sites left out: " + std::to_string(faulty) + " (" + short_line(fault, 500) + ")";

@@ -9,6 +9,7 @@
 #include <list>
 
 #include "delivery/fleet/site/wire.h"
+#include "lib/base/error_cause.h"
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
 #include "lib/base/thread.h"
@@ -44,8 +45,6 @@ std::vector<std::string> resolve_hub_host(const std::string& host) {
   ::freeaddrinfo(found);
   return ips;
 }
-
-bool is_certificate_error(const Error& error) { return error.message.find("x509: ") != std::string::npos; }
 
 // Attempts that run at once, each on a thread. The destructor cancels them.
 class DialRace {
@@ -133,6 +132,8 @@ Result<http::Transport> dial_hub(const SiteOptions& options, const HubAddress& a
   auto direct = http::dial(client, url, timeout, stop_fd);
   if (direct) LOG_WARN("fleet", "connected to the hub directly; add it to NO_PROXY. It is unreachable " << failure);
   else direct.error().message += "; " + failure;
+  if (!direct && has_cause(first.error(), kUntrustedCertificate))
+    return with_cause(direct.error(), kUntrustedCertificate);
   return direct;
 }
 
@@ -198,7 +199,7 @@ Result<HubDialer::Connected> HubDialer::dial(const KnownHub& hub, int stop_fd) {
         hanging_timeout_ = kHangingTimeout + 2 * connect_time_;
         return Connected{std::move(*attempt.result), address};
       }
-      if (is_certificate_error(attempt.result.error())) untrusted_ = address;
+      if (has_cause(attempt.result.error(), kUntrustedCertificate)) untrusted_ = address;
       errors.insert_or_assign(attempt.candidate, attempt.result.error());
       if (turn < addresses.size()) next_start = clock.mono();
     }

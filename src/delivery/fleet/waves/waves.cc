@@ -86,7 +86,8 @@ class WavePlanner {
       if (offer) plan_.offers.emplace_back(i, std::move(*offer));
     }
     if (!plan_.offers.empty() && state_.phase == WavePhase::kProgressing) wake_at(now_ + policy_.health_timeout);
-    plan_.message = message() + waves_without_sites();
+    plan_.message = message();
+    plan_.remarks = sites_behind() + waves_without_sites();
     return std::move(plan_);
   }
 
@@ -294,17 +295,20 @@ class WavePlanner {
     wave.absent += is != Standing::kHealthy && !unhealthy && (!site.online || site.not_now);
   }
 
+  std::string sites_behind() const {
+    if (state_.phase != WavePhase::kComplete) return "";
+    int behind = 0;
+    for (const WaveCount& one : plan_.waves) behind += one.sites - one.healthy - one.unhealthy;
+    return behind > 0 ? "; sites that have yet to update: " + std::to_string(behind) : "";
+  }
+
   std::string message() const {
     const WaveCount& wave = plan_.waves[state_.wave];
     if (state_.phase == WavePhase::kStopped)
       return "stopped in wave " + wave.name + ": " + state_.why_stopped +
              (policy_.returns ? "; sites roll back to their previous revision" : "");
     std::string text = paused_ ? "paused; " : "";
-    if (state_.phase == WavePhase::kComplete) {
-      int behind = 0;
-      for (const WaveCount& one : plan_.waves) behind += one.sites - one.healthy - one.unhealthy;
-      return text + "complete" + (behind > 0 ? "; sites that have yet to update: " + std::to_string(behind) : "");
-    }
+    if (state_.phase == WavePhase::kComplete) return text + "complete";
     text += "wave " + wave.name + ": " + std::to_string(wave.healthy) + " of " + std::to_string(wave.sites) +
             " sites are healthy";
     if (wave.absent > 0) text += ", " + std::to_string(wave.absent) + " offline or in use";

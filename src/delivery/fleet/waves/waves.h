@@ -91,7 +91,8 @@ struct WavePlan {
   std::vector<int> wave_of{};  // for each site
   std::vector<WaveCount> waves{};
   std::string message{};
-  WallTime time{};  // of the plan
+  std::string remarks{};  // They follow the message, and each begins with "; ".
+  WallTime time{};        // of the plan
 };
 
 // `revision`: the newest commit, of which `policy` and every `wanted` are. While `paused` nothing new is offered.

@@ -277,7 +277,7 @@ TEST_CASE("waves: one that no site matches is named, but not one whose sites do 
   fleet.push("new");
   fleet.sites[0].wanted = fleet.sites[1].wanted = "old";
   fleet.run(5min);
-  CHECK(fleet.plan().message == "complete; wave b is skipped: no site that takes part has ring=pliot");
+  CHECK(fleet.plan().remarks == "; wave b is skipped: no site that takes part has ring=pliot");
 }
 
 TEST_CASE("waves: a window opens by each site's own clock, and lasts over midnight") {
