@@ -13,7 +13,17 @@ std::optional<Cause> reconcile_cause(const std::string& kind, const Json& object
   if (!is_current || why.empty() || why == "Waiting" || why == "Progressing")
     return cause_about(object, kind, Severity::kInfo, "Reconciling", "is still being reconciled",
                        is_current ? json::str(ready, "message") : "");
-  if (json::str(ready, "status") == "True") return std::nullopt;
+  // An Application that does not wait for its objects is ready whatever their health is.
+  const bool is_ready = json::str(ready, "status") == "True";
+  const std::string of_objects = json::str(object, {"status", "health"}), detail = json::str(ready, "message");
+  if (of_objects == "Unknown" && (is_ready || why == "Unhealthy")) {
+    Cause cause = cause_about(object, kind, Severity::kUnknown, reason::kNotChecked, "cannot be checked", detail);
+    cause.may_be_brief = true;
+    return cause;
+  }
+  if (is_ready && (of_objects == "Degraded" || of_objects == "Missing"))
+    return cause_about(object, kind, Severity::kCritical, "ApplicationFailed", "is degraded", detail);
+  if (is_ready) return std::nullopt;
   Cause cause =
       cause_from_condition(object, kind, Severity::kWarning, kind + "NotReady", "is not ready (" + why + ")", "Ready");
   cause.may_be_brief = true;

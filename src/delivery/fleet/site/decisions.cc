@@ -48,7 +48,7 @@ std::string_view application_verdict(const Json& application, const std::string&
   const std::string phase = json::str(status, "phase"), health = json::str(status, "health");
   if (api::condition_is_true(application, "Ready")) {  // One that does not wait for its objects is ready regardless.
     if (health == "Degraded" || health == "Missing") return kSiteDegraded;
-    return health == "Progressing" ? kSiteProgressing : kSiteHealthy;
+    return health == "Progressing" || health == "Unknown" ? kSiteProgressing : kSiteHealthy;
   }
   if (phase == "Progressing" || phase == "Waiting") return kSiteProgressing;
   const std::string sync = gitops::annotation_in(application, gitops::kSyncRequested);

@@ -261,9 +261,12 @@ void HealthMonitor::assess_local_applications(Assessment& out) {
       add_cause(out, std::move(cause));
   for (const api::ObjectPtr& object : applications_.all()) {
     const api::Meta& meta = object->meta();
+    const Json application = object->json();
+    if (auto cause = health::reconcile_cause("Application", application);
+        cause && cause->severity == Severity::kUnknown)
+      add_cause(out, std::move(cause));
     if (meta.ns == gitops::kAdministratorsNamespace && api::find_label(meta.labels, kFromHub) != nullptr) continue;
     if (judged.contains(object->key())) continue;
-    const Json application = object->json();
     const Json& status = json::find(application, "status");
     if (application_verdict(application, json::str(status, "revision")) == kSiteDegraded)
       out.causes.push_back(application_cause(meta.ns, meta.name, kSiteDegraded, json::str(status, "phase"),

@@ -135,4 +135,11 @@ TEST_CASE("pull retries: they back off while the hub is reachable, and start ove
   CHECK((retries.failed("till", "b", start) == start + 50s));
 }
 
+TEST_CASE("site health: a wave waits for a ready Application whose health is unknown") {
+  Json application = json::parse_yaml("status: {health: Healthy, conditions: [{type: Ready, status: 'True'}]}").value();
+  CHECK(std::string(application_verdict(application, "")) == kSiteHealthy);
+  application["status"]["health"] = "Unknown";
+  CHECK(std::string(application_verdict(application, "")) == kSiteProgressing);
+}
+
 }  // namespace skerry::fleet::health_test

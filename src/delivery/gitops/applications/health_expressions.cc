@@ -22,7 +22,7 @@ Result<cel::Program> compile_health_expression(const std::string& field, const s
                                                const Json& variables, bool unchecked) {
   if (expression.size() > kMaxHealthExpressionBytes)
     return Error(Reason::kInvalid, field + " is longer than " + std::to_string(kMaxHealthExpressionBytes) + " bytes");
-  cel::Environment environment{.strict = false, .unchecked = unchecked};
+  cel::Environment environment{.strict = false, .unchecked = unchecked, .encoders = true};
   for (const auto& member : variables.items())
     environment.variables.push_back({member.key(), cel::simple(cel::Kind::kDyn)});
   auto program = cel::Program::compile(expression, environment);
@@ -60,8 +60,8 @@ Health evaluate_health_expressions(const Json& entry, const Json& object) {
     if (!program) return {Health::kDegraded, program.error().message, true};
     const Result<bool> result = run_health_expression(*program, object);
     if (!result)
-      return {Health::kProgressing, subject + " cannot be evaluated: " + result.error().message +
-                                        (object.contains("status") ? "" : " (the object has no status)")};
+      return {Health::kUnknown, subject + " cannot be evaluated: " + result.error().message +
+                                    (object.contains("status") ? "" : " (the object has no status)")};
     if (*result)
       return state == Health::kHealthy ? Health() : Health{state, subject + " is true", state == Health::kDegraded};
   }

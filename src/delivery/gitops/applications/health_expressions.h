@@ -13,7 +13,7 @@ namespace skerry::gitops {
 Status check_health_expressions(const Json& entries);
 
 // Returns nothing if the `healthCheckExprs` of an Application's spec have no entry for the object. An expression that
-// cannot be evaluated leaves the object progressing, because the fields that it reads may appear later.
+// cannot be evaluated makes the health Unknown. That is not final, because the fields that it reads may appear later.
 std::optional<Health> health_by_expressions(const Json& spec, const Json& object);
 
 // Returns why the dependency is not ready, such as "does not exist" if it is null, or an empty string if it is ready.

@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include "lib/cel/program.h"
 #include "lib/json/yaml.h"
 
 namespace skerry::gitops::health_expressions_test {
@@ -19,8 +20,8 @@ healthCheckExprs:
   current: "status.conditions.filter(c, c.type == 'Up').all(c, c.status == 'True')")yaml");
   CHECK(check_health_expressions(spec["healthCheckExprs"]).has_value());
   const std::pair<std::string, std::string> cases[] = {
-      {"kind: Till", "Progressing"},
-      {"kind: Till, status: {conditions: []}", "Progressing"},
+      {"kind: Till", "Unknown"},
+      {"kind: Till, status: {conditions: []}", "Unknown"},
       {"kind: Till, status: {busy: true, color: red}", "Progressing"},
       {"kind: Till, status: {color: red, conditions: []}", "Degraded"},
       {"kind: Till, status: {color: red, observedGeneration: 1}", "Progressing"},
@@ -28,7 +29,7 @@ healthCheckExprs:
       {"kind: Till, status: {color: green, observedGeneration: 2, conditions: [{type: Up, status: 'True'}]}",
        "Healthy"},
       {"kind: Door, data: {open: true}", "Healthy"},
-      {"kind: Door, data: {open: wide}", "Progressing"},
+      {"kind: Door, data: {open: wide}", "Unknown"},
   };
   for (const auto& row : cases) {
     const Json object = yaml("{apiVersion: shop.example/v1, metadata: {generation: 2}, " + row.first + "}");
@@ -56,6 +57,20 @@ TEST_CASE("health expressions: readyExpr compares a dependency with its dependen
   CHECK(unmet_dependency(same, self, yaml("spec: {}")).value().ends_with("no such key: version"));
   CHECK(unmet_dependency("true", self, Json()).value() == "does not exist");
   CHECK(!unmet_dependency("other.ready", self, self).has_value());
+}
+
+TEST_CASE("health expressions: they have the base64 functions, which Kubernetes lacks") {
+  const Json spec = yaml("healthCheckExprs: [{apiVersion: v1, current: \"string(base64.decode(data.a)) == 'up'\"}]");
+  const auto state_with = [&](const std::string& value) {
+    return health_by_expressions(spec, yaml("{apiVersion: v1, kind: Secret, data: {a: " + value + "}}")).value().state;
+  };
+  CHECK(state_with("dXA=") == Health::kHealthy);
+  CHECK(state_with("dXA") == Health::kHealthy);
+  CHECK(state_with("bm8=") == Health::kProgressing);
+  CHECK(state_with("d.A=") == Health::kUnknown);
+  const std::string encodes = "base64.encode(b'up') == 'dXA='";
+  CHECK(unmet_dependency(encodes, spec, spec).value().empty());
+  CHECK(!cel::Program::compile(encodes, {}).has_value());
 }
 
 }  // namespace skerry::gitops::health_expressions_test

@@ -68,7 +68,7 @@ Health ApplicationPass::with_pod_faults(const Json& live, Health health) {
   if (!pods) {
     retry_ = true;
     if (health.state != Health::kHealthy) return health;
-    return {Health::kProgressing, "cannot read its pods: " + pods.error().message, false, health::reason::kNotChecked};
+    return {Health::kUnknown, "cannot read its pods: " + pods.error().message, false, health::reason::kNotChecked};
   }
   for (const Json& pod : *pods) {
     const auto found = health::pod_fault(pod, now);
@@ -96,7 +96,7 @@ void ApplicationPass::degrade_if_overdue() {
     return;
   }
   if (!memory_.unhealthy_since) memory_.unhealthy_since = now_;
-  if (health.state != Health::kProgressing) return;
+  if (health.state > Health::kUnknown) return;
   const std::string timeout = json::str(spec_, "timeout");
   const auto left = *memory_.unhealthy_since + parse_duration(timeout).value_or(seconds(300)) - now_;
   if (left.count() > 0) return again_in(left);
