@@ -32,6 +32,14 @@ std::string spec_version(const api::ObjectPtr& object) {
   return object ? object->meta().uid + std::to_string(object->meta().generation) : "";
 }
 
+// An Application that a rollback deletes stays as long as it has objects to report.
+InstalledApplication state_of_undone(const api::Object& application) {
+  const Json ready = api::find_condition(application.json(), "Ready");
+  const std::string& name = application.meta().name;
+  if (json::str(ready, "reason") != "RollbackIncomplete") return {.name = name, .state = kSiteProgressing};
+  return {.name = name, .state = kSiteDegraded, .message = json::str(ready, "message")};
+}
+
 }  // namespace
 
 std::vector<std::string> applications_in(const tree::Tree& whole) {
@@ -85,6 +93,7 @@ Status Installer::pin_remotes(const tree::Tree& whole, const std::string& revisi
     for (gitops::Pin& pin : pins)
       if (pin.files && pin.files->revision.empty())
         pin.files->revision = revision + package_mark(pin.files->tree.digest());
+    sources_.hub_link().set_installing(true);
     sources_.hub_link().set_pins(pins, is_rollback, /*has_arrived=*/!former);
     sources_.hub_link().end_loading();
     pinned_ = bundle;
@@ -203,7 +212,13 @@ Result<std::vector<InstalledApplication>> Installer::install(const tree::Tree& w
     if (made) states.push_back(state_of_application(name, application, hub_note(application, kHubRevision)));
     else states.push_back({.name = name, .state = kSiteDegraded, .message = made.error().message});
   }
+  sources_.hub_link().set_installing(false);
   TRY(std::move(removed));
+  if (!sources_.hub_link().is_rollback()) return states;
+  const auto own = TRY(list_own(gitops::applications_gvr()));
+  for (const api::ObjectPtr& application : own)
+    if (application->meta().deleting && !whole.has(kListings + application->meta().name))
+      states.push_back(state_of_undone(*application));
   return states;
 }
 

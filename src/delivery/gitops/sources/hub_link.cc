@@ -50,6 +50,11 @@ bool HubLink::holds_back(const std::string& source, const source::Origin& origin
   return hub_fetches_ && !of_source->second.contains("") && !of_source->second.contains(origin_key(origin));
 }
 
+bool HubLink::is_rollback() const {
+  const MutexLock lock(mutex_);
+  return is_rollback_;
+}
+
 bool HubLink::rolls_back(const std::string& source) const {
   const MutexLock lock(mutex_);
   return is_rollback_ && pins_.contains(source);

@@ -43,6 +43,9 @@ class HubLink {
   void expect_pins();
   void end_loading() { is_loading_ = false; }
   bool is_loading() const { return is_loading_; }
+  // Some Sources may have the files of a new bundle while its Applications have not all been written.
+  void set_installing(bool is_installing) { is_installing_ = is_installing; }
+  bool is_installing() const { return is_installing_; }
   // Of two pins for the same Source and origin, the later counts. `has_arrived`: the bundle runs and is healthy.
   void set_pins(const std::vector<Pin>& pins, bool is_rollback, bool has_arrived = false);
 
@@ -50,6 +53,7 @@ class HubLink {
   // Whether a Source that got its files from the hub, and has no pin now, must not fetch them by itself.
   bool holds_back(const std::string& source, const source::Origin& origin) const;
   bool rolls_back(const std::string& source) const;
+  bool is_rollback() const;
   // The site has missed the commit to which the hub rolls back, so that commit's upgrade hooks have never run here.
   bool has_missed_target() const { return has_missed_target_; }
   void set_missed_target(bool missed) { has_missed_target_ = missed; }
@@ -61,7 +65,7 @@ class HubLink {
   using ByOrigin = std::map<std::string, std::optional<source::Snapshot>>;
 
   const std::function<void()> changed_;
-  std::atomic<bool> is_loading_{false}, has_missed_target_{false};
+  std::atomic<bool> is_loading_{false}, is_installing_{false}, has_missed_target_{false};
   mutable Mutex mutex_;
   std::map<std::string, ByOrigin> pins_ GUARDED_BY(mutex_);
   bool hub_fetches_ GUARDED_BY(mutex_) = false;
