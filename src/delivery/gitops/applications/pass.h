@@ -92,6 +92,7 @@ class ApplicationPass {
   bool hook_is_running() const;
   bool waits_for_health(const std::vector<ReleaseStep>& steps) const;
   Result<Health> take_step(const std::vector<ReleaseStep>& steps);
+  Health health_after_hooks() const;
   Health limit_by_timeout(Health health);
   Health apply_wave(const std::vector<ReleaseStep>& steps);
   struct Applied {

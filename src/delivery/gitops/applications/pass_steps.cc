@@ -84,6 +84,7 @@ bool ApplicationPass::hook_is_running() const {
 bool ApplicationPass::waits_for_health(const std::vector<ReleaseStep>& steps) const {
   if (has_step_after(steps, record_.step, ReleaseStep::kWave)) return !record_.is_rolling_back();
   if (rules_.waits == ToolRules::Wait::kAlways || steps[record_.step].restores) return true;
+  if (rules_.waits == ToolRules::Wait::kAfterHooks && record_.step + 1 == steps.size()) return true;
   const bool has_crds = record_.step == 0;
   return (has_crds || rules_.waits == ToolRules::Wait::kBeforeHooks) &&
          has_step_after(steps, record_.step, ReleaseStep::kHook);
@@ -108,9 +109,24 @@ Result<Health> ApplicationPass::take_step(const std::vector<ReleaseStep>& steps)
       health = run_hook_of_step(*step.items[0], record_.step);
     } else if (Status cleared = clear_hooks(step, true); !cleared) {
       health = trouble(cleared.error());
+    } else if (rules_.waits == ToolRules::Wait::kAfterHooks && record_.step + 1 == steps.size()) {
+      health = health_after_hooks();
     }
   }
   return limit_by_timeout(std::move(health));
+}
+
+// The worst that this pass has seen of the objects of the earlier steps.
+Health ApplicationPass::health_after_hooks() const {
+  Health worst;
+  for (const Record::Entry& entry : record_.objects) {
+    const auto found = unhealthy_.find(entry.id.key());
+    if (found == unhealthy_.end() || entry.excused || entry.unrestored) continue;
+    Health health = found->second;
+    health.message = entry.id.text() + ": " + health.message;
+    keep_worse(worst, health);
+  }
+  return worst;
 }
 
 Health ApplicationPass::limit_by_timeout(Health health) {

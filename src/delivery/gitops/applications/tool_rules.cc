@@ -5,19 +5,31 @@
 namespace skerry::gitops {
 namespace {
 
+// k3s runs Helm 4 without --wait.
+constexpr ToolRules kHelmChartRules = {.name = "HelmChart",
+                                       .reads_argo_annotations = false,
+                                       .orders_hooks_by_name = true,
+                                       .reruns_completed_hooks = false,
+                                       .deletes_earlier_hooks_on_failure = true,
+                                       .failed_delete_hook = ToolRules::FailedDeleteHook::kOrphans,
+                                       .waits = ToolRules::Wait::kNever,
+                                       .prunes_before_waiting = true,
+                                       .requires_server_dry_run = false,
+                                       .reruns_jobs = ToolRules::Rerun::kInNextRun};
+
+// Earlier versions rolled a HelmChart back if its pods did not become ready. Those that they installed keep that.
+constexpr ToolRules kWaitingHelmChartRules = [] {
+  ToolRules rules = kHelmChartRules;
+  rules.name = "WaitingHelmChart";
+  rules.waits = ToolRules::Wait::kAfterHooks;
+  rules.prunes_before_waiting = false;
+  return rules;
+}();
+
 constexpr ToolRules kRulesOfTools[] = {
     {},
-    // k3s runs Helm 4 without --wait.
-    {.name = "HelmChart",
-     .reads_argo_annotations = false,
-     .orders_hooks_by_name = true,
-     .reruns_completed_hooks = false,
-     .deletes_earlier_hooks_on_failure = true,
-     .failed_delete_hook = ToolRules::FailedDeleteHook::kOrphans,
-     .waits = ToolRules::Wait::kNever,
-     .prunes_before_waiting = true,
-     .requires_server_dry_run = false,
-     .reruns_jobs = ToolRules::Rerun::kInNextRun},
+    kHelmChartRules,
+    kWaitingHelmChartRules,
     {.name = "HelmRelease",
      .reads_argo_annotations = false,
      .orders_hooks_by_name = true,
@@ -58,8 +70,11 @@ std::string_view name_of_tool(const Json& application) {
   if (spec.contains("argoCD")) return spec["argoCD"].contains("applicationSet") ? "ApplicationSet" : "ArgoCD";
   if (spec.contains("flux")) return json::str(spec, "format") == "Helm" ? "HelmRelease" : "Kustomization";
   if (json::boolean(spec, {"fleet", "bundle"})) return "RancherFleet";
+  const Json& progress = json::find(application, {"status", "progress"});
+  const std::string last = json::str(progress, "tool");
+  const bool waits = last.empty() ? json::integer(progress, "run") > 0 : last == kWaitingHelmChartRules.name;
   for (const Json& owner : json::list_of(json::find(application, "metadata"), "ownerReferences"))
-    if (json::str(owner, "kind") == "HelmChart") return "HelmChart";
+    if (json::str(owner, "kind") == "HelmChart") return waits ? kWaitingHelmChartRules.name : kHelmChartRules.name;
   return "Skerry";
 }
 

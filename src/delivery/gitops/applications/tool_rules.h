@@ -21,7 +21,7 @@ struct ToolRules {
   FailedDeleteHook failed_delete_hook = FailedDeleteHook::kContinues;
 
   // Whether the last wave has to become healthy. Its health is reported in any case.
-  enum class Wait { kAlways, kBeforeHooks, kNever };
+  enum class Wait { kAlways, kBeforeHooks, kAfterHooks, kNever };
   Wait waits = Wait::kAlways;
   bool reports_health_beyond_wait_for = false;
 
