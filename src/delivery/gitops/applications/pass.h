@@ -106,6 +106,7 @@ class ApplicationPass {
   Health counted_health(const ObjectId& id, const Health& health);
   void observe_named_objects();
   Health trouble(const Error& error);
+  Health failed_read(const Error& error);
   Health note_health(const ObjectId& id, Health health);
   Health observe(const ObjectId& id, Health health);
 

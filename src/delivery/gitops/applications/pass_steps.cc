@@ -183,7 +183,7 @@ ApplicationPass::Applied ApplicationPass::apply_item(const Release::Item& item) 
     if (is_blocked) blocked_services_.push_back(item.object());
     const Error error = is_blocked ? Error(Reason::kConflict, found.error().message) : found.error();
     note_rollback_of(item.id, error);
-    return {trouble(error)};
+    return {account_.get(item.id) ? trouble(error) : failed_read(error)};
   }
   note_rollback_of(item.id, found);
   if (!found->takeover.empty()) tell(false, "TakenOver", item.id.text() + " " + found->takeover);
@@ -226,7 +226,7 @@ void ApplicationPass::hold(const Release::Item& item, bool reached) {
   if (!reached && (!found || found->verdict != Comparison::kSame)) note_unapplied(item.id);
   if (!found) {
     note_difference(drift_, item.id, "Changed");
-    if (reached) observe(item.id, trouble(found.error()));
+    if (reached) observe(item.id, account_.get(item.id) ? trouble(found.error()) : failed_read(found.error()));
     return;
   }
   if (found->verdict != Comparison::kSame && mend) {
@@ -264,7 +264,7 @@ void ApplicationPass::observe_named_objects() {
     if (id.ns.empty()) id.ns = json::str(spec_, "targetNamespace", self_.ns);
     retry_ |= !account_.serves(id);  // nothing is watched that would tell of its CRD
     const Result<Json> live = account_.get(id);
-    observe(id, !live             ? trouble(live.error())
+    observe(id, !live             ? failed_read(live.error())
                 : live->is_null() ? recorded_job_result(id).value_or(Health{Health::kProgressing, "it does not exist"})
                                   : health_of_live(*live));
   }
@@ -274,6 +274,11 @@ Health ApplicationPass::trouble(const Error& error) {
   retry_ = true;
   const bool lasting = error.is(Reason::kInvalid) || error.is(Reason::kBadRequest);
   return {lasting ? Health::kDegraded : Health::kProgressing, error.message, lasting};
+}
+
+Health ApplicationPass::failed_read(const Error& error) {
+  const Health health = trouble(error);
+  return health.final ? health : Health{Health::kUnknown, error.message, false, health::reason::kNotChecked};
 }
 
 // Notes it for the status, and gives it back with the object's name.
