@@ -16,13 +16,26 @@ namespace skerry::gitops {
 namespace {
 
 constexpr int kTriesAgainstWriters = 5;
+constexpr char kOwnerUndecided[] = "OwnerUndecided";  // the reason of an ErrorCause
 
-// The server quotes what it refuses.
-Error without_values(Error error) {
-  const bool quotes = error.is(Reason::kInvalid) || error.is(Reason::kBadRequest) ||
-                      error.message.find("typed patch") != std::string::npos;
-  if (!quotes || error.message.ends_with("field not declared in schema")) return error;
+Error claim_refusal(const std::string& owner, bool is_undecided) {
+  Error error(Reason::kAlreadyExists, "it belongs to the Application " + owner);
+  if (!is_undecided) return error;
+  error.message += ", which has not applied its newest files";
+  auto details = std::make_shared<ErrorDetails>();
+  details->causes.push_back({kOwnerUndecided, "", ""});
+  error.details = std::move(details);
+  return error;
+}
+
+// The server quotes what it refuses. An apply that does not fit the schema fails with code 500 and no reason.
+Error without_values(Error error, const api::Resource& row, Json object) {
+  const bool breaks_schema = error.is(Reason::kUnknown) && error.http_code() == 500;
+  if (!error.is(Reason::kInvalid) && !error.is(Reason::kBadRequest) && !breaks_schema) return error;
   error.message = "it is invalid (values that may be secret are not shown)";
+  std::set<std::string> unknown;
+  if (breaks_schema) remove_unknown_fields(api::MergeType(*row.schema), object, unknown);
+  for (const std::string& path : unknown) error.message += "; " + path + ": field not declared in schema";
   if (error.details)
     for (const ErrorCause& cause : error.details->causes) error.message += "; " + cause.field + ": " + cause.reason;
   return error;
@@ -90,6 +103,10 @@ api::Request json_patch_request(Json operations) {
 
 }  // namespace
 
+bool owner_may_let_go(const Error& error) {
+  return error.details && std::ranges::count(error.details->causes, kOwnerUndecided, &ErrorCause::reason) > 0;
+}
+
 Account::Account(client::AddOnContext& context, Interests& interests, Siblings& siblings, const Json& application,
                  std::set<std::string>& agreeing, Previous previous)
     : context_(context),
@@ -117,6 +134,14 @@ Result<Json> Account::neighbour(const api::Gvr& gvr, const std::string& name, st
   if (ns.empty()) ns = self_.ns;
   interests_.note(key_, gvr, api::make_key(ns, name));
   return value_if_there(context_.client.get(gvr, ns, name));
+}
+
+Result<Json> Account::neighbour(const ObjectId& id) {
+  const api::ResourcePtr row = row_of(id);
+  if (!row || id.name.empty()) return Json();
+  const std::string ns = !row->namespaced ? "" : id.ns.empty() ? self_.ns : id.ns;
+  interests_.note(key_, row->gvr(), api::make_key(ns, id.name));
+  return value_if_there(context_.client.get(row->gvr(), ns, id.name));
 }
 
 api::ResourcePtr Account::row_of(const ObjectId& id) const {
@@ -180,10 +205,11 @@ Status Account::check_claim(const Json& live) {
   const std::string key = ObjectId::of(live).key();
   for (const Json& entry : json::list_of(json::find(other, "status"), "objects")) {
     if (ObjectId::from_entry(entry).key() != key) continue;
+    if (is_being_deleted(other) && json::boolean(entry, "unrestored")) continue;  // It only reports the object.
     // An Application that is about to be removed would delete what it takes, also objects that are held.
     if (TRY(siblings_.gives_up(other, ObjectId::of(live))) && !TRY(siblings_.is_going(application_))) continue;
     const bool open = ns == self_.ns && (json::boolean(other, {"spec", "suspend"}) || siblings_.is_undecided(other));
-    return Error(Reason::kAlreadyExists, "it belongs to the Application " + owner + (open ? kOwnerMayLetGo : ""));
+    return claim_refusal(owner, open);
   }
   return {};
 }
@@ -251,7 +277,7 @@ Result<Comparison> Account::compare_once(const Release::Item& item, bool secreti
   if (Status free = check_claim(out.live); !free) {
     // Many may need it; the first one says how it is.
     if (!free.error().is(Reason::kAlreadyExists)) return free.error();
-    const bool is_moving = free.error().message.ends_with(kOwnerMayLetGo) && !has_entry_for(application_, item.id);
+    const bool is_moving = owner_may_let_go(free.error()) && !has_entry_for(application_, item.id);
     if (item.id.is_foundation() || (!is_moving && can_share(item, out.live))) return out;
     return free.error();
   }
@@ -380,10 +406,11 @@ Result<api::ObjectPtr> Account::send_for_object(api::Request request, Json objec
   if (row->namespaced) request.ns = id.ns;
   else object["metadata"].erase("namespace");
   if (request.verb != api::Verb::kCreate) request.name = id.name;
-  if (request.verb != api::Verb::kDelete && request.body.is_null()) request.body = std::move(object);
+  if (request.verb != api::Verb::kDelete && request.body.is_null()) request.body = object;
   request.options.field_manager = kFieldManager;
   const auto answer = client_->send(std::move(request));
-  if (!answer) return secretive || id.kind == "Secret" ? without_values(answer.error()) : answer.error();
+  if (!answer)
+    return secretive || id.kind == "Secret" ? without_values(answer.error(), *row, std::move(object)) : answer.error();
   return answer->object;
 }
 
@@ -443,14 +470,15 @@ Result<Json> Account::write_with_repeated_entries(const api::Resource& row, cons
   return set_owners(written, api::read_managed(merged->managed_fields()), secretive);
 }
 
-Status Account::remove(const Json& live) {
+Status Account::remove(const Json& live, bool is_undone) {
   if (!json::find(live, {"metadata", "deletionTimestamp"}).is_null()) return {};
   const Json& uid = json::find(live, {"metadata", "uid"});
   std::string version = json::str(live, {"metadata", "resourceVersion"});
   for (int tries = 1;; ++tries) {
     api::Request request;
     request.verb = api::Verb::kDelete;
-    request.options.propagation_policy = "Background";
+    request.options.propagation_policy =
+        is_undone && ObjectId::of(live).is("helm.cattle.io", "HelmChart") ? "Foreground" : "Background";
     request.options.precondition_uid = json::str(live, {"metadata", "uid"});
     request.options.precondition_revision = version;
     const auto gone = send(std::move(request), live, false);

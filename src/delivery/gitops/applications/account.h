@@ -23,8 +23,8 @@ struct Comparison {
   std::string takeover{};  // for an event, if the object was written and was kubectl's or Helm's until then
 };
 
-// Ends the message of a refused claim that is no fault so far.
-inline constexpr char kOwnerMayLetGo[] = ", which has not applied its newest files";
+// Whether check_claim() has failed only because the owner has not applied its newest files. That is no fault so far.
+bool owner_may_let_go(const Error& error);
 
 class Account {
  public:
@@ -38,6 +38,7 @@ class Account {
   Status sign_in();
   // An object of the Application's namespace, or of `ns`, whatever the account may; null if there is none.
   Result<Json> neighbour(const api::Gvr& gvr, const std::string& name, std::string ns = "");
+  Result<Json> neighbour(const ObjectId& id);
 
   client::Client& client() { return *client_; }  // with its rights
   // From here on, writes drop the fields that a kind does not have, as Helm 3 does. Otherwise they are refused.
@@ -63,7 +64,8 @@ class Account {
   Status try_to_create(Json object, bool secretive);
   Result<Json> apply(Json object, bool secretive, bool dry_run = false);
   // Conflict if it has got another owner or a guard against pruning since `live` was read.
-  Status remove(const Json& live);
+  // `is_undone`: by a rollback. A HelmChart then outlives its Application, which finds its parent through it.
+  Status remove(const Json& live, bool is_undone = false);
   Status set_job_ttl(const Json& live, int64_t ttl_seconds);
   Status ensure_namespace(const std::string& name);
 

@@ -3,6 +3,10 @@
 #include <algorithm>
 #include <set>
 
+#include "kube/api/node_affinity.h"
+#include "kube/api/pod.h"
+#include "kube/api/toleration.h"
+
 namespace skerry::gitops {
 namespace {
 
@@ -14,6 +18,10 @@ std::set<std::string> addresses_of_service(const Json& object) {
   for (const Json& port : json::list_of(spec, "ports")) all.insert(std::to_string(json::integer(port, "nodePort")));
   for (const char* unset : {"", "0", "None"}) all.erase(unset);
   return all;
+}
+
+const Json& pod_template_of(const Json& workload) {
+  return ObjectId::of(workload).is("", "Pod") ? workload : json::find(workload, {"spec", "template"});
 }
 
 }  // namespace
@@ -28,11 +36,34 @@ bool is_long_running_workload(const ObjectId& id) {
          id.is("apps", "ReplicaSet") || id.is("argoproj.io", "Rollout") || id.is("", "Pod");
 }
 
-bool is_blocked_by_other_pods(std::string_view scheduler_message) {
-  constexpr std::string_view kCauses[] = {"Insufficient ", "Too many pods", "free ports", "anti-affinity rules",
-                                          "ReadWriteOncePod"};
-  return std::ranges::any_of(
-      kCauses, [&](std::string_view cause) { return scheduler_message.find(cause) != std::string_view::npos; });
+bool is_pod_of_workload(const api::Meta& pod, const ObjectId& workload) {
+  if (workload.is("", "Pod")) return pod.name == workload.name;
+  const api::OwnerReference* owner = pod.controller();
+  if (owner == nullptr) return false;
+  if (workload.kind != "Deployment" && workload.kind != "Rollout")
+    return owner->kind == workload.kind && owner->name == workload.name;
+  return owner->kind == "ReplicaSet" && owner->name.substr(0, owner->name.rfind('-')) == workload.name;
+}
+
+bool fits_empty_node(const Json& workload, const Json& node) {
+  const Json& pod = pod_template_of(workload);
+  if (node.is_null() || json::boolean(node, {"spec", "unschedulable"}) || !api::pod_matches_node(pod, node))
+    return false;
+  if (api::untolerated_taint(json::find(node, {"spec", "taints"}), json::find(pod, {"spec", "tolerations"}),
+                             {"NoSchedule", "NoExecute"}) != nullptr)
+    return false;
+  api::ResourceAmounts allocatable = api::amounts_from_json(json::find(node, {"status", "allocatable"}));
+  api::ResourceAmounts needed = api::pod_requests(pod);
+  needed.merge(api::containers_total(json::find(pod, "spec"), "limits"));  // A missing request defaults to the limit.
+  return std::ranges::none_of(needed, [&](const auto& one) { return allocatable[one.first] < one.second; });
+}
+
+std::vector<ObjectId> claims_of_workload(const Json& workload) {
+  std::vector<ObjectId> claims;
+  for (const Json& volume : json::list_of(json::find(pod_template_of(workload), "spec"), "volumes"))
+    if (const std::string name = json::str(volume, {"persistentVolumeClaim", "claimName"}); !name.empty())
+      claims.push_back({"v1", "PersistentVolumeClaim", ObjectId::of(workload).ns, name});
+  return claims;
 }
 
 bool controls_admission(const ObjectId& id) {

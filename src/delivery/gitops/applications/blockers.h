@@ -1,7 +1,10 @@
 // Objects that can keep other objects from being applied or started, and are therefore pruned early. Pure.
 #pragma once
 
+#include <vector>
+
 #include "delivery/gitops/applications/names.h"
+#include "kube/api/object.h"
 
 namespace skerry::gitops {
 
@@ -9,8 +12,11 @@ namespace skerry::gitops {
 bool share_service_address(const Json& a, const Json& b);
 // Whether its pods keep their host ports, devices and memory until it is deleted.
 bool is_long_running_workload(const ObjectId& id);
-// Whether other pods have what an unschedulable pod needs. Schedulers report that only in this message.
-bool is_blocked_by_other_pods(std::string_view scheduler_message);
+bool is_pod_of_workload(const api::Meta& pod, const ObjectId& workload);
+// Whether the node's labels, taints and size allow a pod of the workload, if there were no other pods.
+bool fits_empty_node(const Json& workload, const Json& node);
+// The claims that its pods mount by name.
+std::vector<ObjectId> claims_of_workload(const Json& workload);
 // Whether it makes the API server reject or change other objects.
 bool controls_admission(const ObjectId& id);
 

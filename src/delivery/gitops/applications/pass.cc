@@ -250,7 +250,7 @@ Status ApplicationPass::consider(const Release& latest) {
   for (const Release::Item& item : latest.items)
     if (rehearsal.changes.all.contains(item.id.key())) note_unapplied(item.id);
   if (record_.latest == record_.failed && !once_more) return {};
-  if (occasion != "rollback" && !may_begin(latest, undoes ? "" : rehearsal.refusal)) return {};
+  if (occasion != "rollback" && !may_begin(latest, undoes ? Rehearsal() : rehearsal)) return {};
   if (json::boolean(spec_, "manual") && !asked_ && !is_retry) {
     hinder("SyncRequired", "to apply it: skerry gitops sync " + api::make_key(self_.ns, self_.name), false);
   } else if (hook_is_running() && (!undoes || record_.is_rolling_back())) {  // a migration is not cut short
@@ -273,7 +273,7 @@ Status ApplicationPass::consider(const Release& latest) {
 }
 
 // The conditions that a rollback does not wait for. If one is not met, the obstacle is noted.
-bool ApplicationPass::may_begin(const Release& latest, const std::string& refusal) {
+bool ApplicationPass::may_begin(const Release& latest, const Rehearsal& rehearsal) {
   if (!dependencies_are_ready()) {
     memory_.rendered_early = (spec_.contains("flux") && json::str(spec_, "format") == "Helm") ||
                              (latest.looked_up && record_.healthy.empty());
@@ -285,10 +285,10 @@ bool ApplicationPass::may_begin(const Release& latest, const std::string& refusa
     hinder("DependencyNotReady", "its dependencies have just become ready", false);
     return false;
   }
-  if (refusal.empty()) return true;
+  if (rehearsal.refusal.empty()) return true;
   retry_ = true;
-  const bool fault = !refusal.ends_with(kOwnerMayLetGo);
-  hinder(fault ? "DryRunFailed" : "DependencyNotReady", refusal, fault);
+  const bool fault = !rehearsal.awaits_owner;
+  hinder(fault ? "DryRunFailed" : "DependencyNotReady", rehearsal.refusal, fault);
   return false;
 }
 

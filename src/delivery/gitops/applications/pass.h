@@ -25,6 +25,7 @@
 namespace skerry::gitops {
 
 class HelmHistory;
+struct Rehearsal;
 struct RestoredRelease;
 struct SavedRelease;
 
@@ -77,7 +78,7 @@ class ApplicationPass {
   Result<Release> render(const Inputs& inputs, const std::string& source, Result<Release> last);
   void show_notes(const std::vector<std::string>& notes);
   Status consider(const Release& latest);
-  bool may_begin(const Release& latest, const std::string& refusal);
+  bool may_begin(const Release& latest, const Rehearsal& rehearsal);
   void settle_health();
   bool dependencies_are_ready();
   Status begin(const std::string& id, Release release, const std::string& occasion, const ChangedObjects& changes);
@@ -179,6 +180,7 @@ class ApplicationPass {
   bool may_prune(const std::vector<Leftover>& leftovers, const std::string& doubt);
   std::string prune(const std::function<bool(const Json& live)>& only = nullptr);
   void prune_blockers();
+  bool blocks_new_workload(const Json& workload);
   Result<bool> may_dismantle();
   void note_extras(const Release& wanted, Json& differences) const;
   Status dismantle();
@@ -202,10 +204,11 @@ class ApplicationPass {
   std::optional<std::map<std::string, std::string>> previous_;  // the objects of the last healthy release, by key
   Intent intent_;
   bool waits_for_others_ = false;
-  bool sync_is_postponed_ = false;      // the request stays open until the Source has been fetched
-  bool timed_out_ = false;              // the current step
-  std::vector<Json> blocked_services_;  // manifests that wait for the address of another Service
-  bool new_workload_is_unschedulable_ = false;
+  bool sync_is_postponed_ = false;                       // the request stays open until the Source has been fetched
+  bool timed_out_ = false;                               // the current step
+  std::vector<Json> blocked_services_;                   // manifests that wait for the address of another Service
+  std::vector<Json> unschedulable_workloads_;            // that this release has created
+  bool is_undone_ = false;                               // A rollback is deleting the Application.
   std::vector<std::pair<Json, int64_t>> finished_jobs_;  // each with the TTL of its manifest
   Health uncounted_health_;                              // the worst of the objects that spec.waitFor leaves out
   Findings findings_;

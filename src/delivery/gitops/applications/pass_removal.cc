@@ -153,13 +153,28 @@ std::string ApplicationPass::prune(const std::function<bool(const Json& live)>& 
 // Before all steps are done, removes the leftovers that hold what a new object needs.
 void ApplicationPass::prune_blockers() {
   // With a doubt, a later wave has an Application that may want them.
-  if ((blocked_services_.empty() && !new_workload_is_unschedulable_) || !intent_.doubt.empty()) return;
+  if ((blocked_services_.empty() && unschedulable_workloads_.empty()) || !intent_.doubt.empty()) return;
   prune([&](const Json& live) {
     if (!rules_.prunes_blockers || has_sync_option(live, "PruneLast=true")) return false;
     const auto needs_address = [&](const Json& service) { return share_service_address(live, service); };
-    return std::ranges::any_of(blocked_services_, needs_address) ||
-           (new_workload_is_unschedulable_ && is_long_running_workload(ObjectId::of(live)));
+    return std::ranges::any_of(blocked_services_, needs_address) || blocks_new_workload(live);
   });
+}
+
+// Whether it has a pod on a node that an unschedulable workload of this release could otherwise use.
+bool ApplicationPass::blocks_new_workload(const Json& workload) {
+  const ObjectId id = ObjectId::of(workload);
+  if (unschedulable_workloads_.empty() || !is_long_running_workload(id)) return false;
+  const auto exists = [&](const ObjectId& claim) { return !account_.neighbour(claim).value_or(Json()).is_null(); };
+  const api::List pods = account_.client().list(api::kPods, id.ns).value_or(api::List());
+  for (const api::ObjectPtr& pod : pods.items) {
+    const std::string name = is_pod_of_workload(pod->meta(), id) ? json::str(pod->json(), {"spec", "nodeName"}) : "";
+    if (name.empty()) continue;
+    const Json node = account_.neighbour({"v1", "Node", "", name}).value_or(Json());
+    for (const Json& blocked : unschedulable_workloads_)
+      if (fits_empty_node(blocked, node) && std::ranges::all_of(claims_of_workload(blocked), exists)) return true;
+  }
+  return false;
 }
 
 void ApplicationPass::note_extras(const Release& wanted, Json& differences) const {

@@ -197,10 +197,9 @@ ApplicationPass::Applied ApplicationPass::apply_item(const Release::Item& item) 
   Health health = account_.is_itself(item.id) ? Health() : counted_health(item.id, health_of_live(found->live));
   // What was broken before may be cured by the other objects. Without a timeout, that wait would not end.
   health.final = health.final && (memory_.written.contains(key) || health.has_no_timeout || item.id.is("batch", "Job"));
-  if (health.reason == health::reason::kUnschedulable && is_long_running_workload(item.id) &&
-      is_blocked_by_other_pods(health.message))
+  if (health.reason == health::reason::kUnschedulable && is_long_running_workload(item.id))
     if (const Record::Entry* entry = record_.find(item.id); entry != nullptr && entry->on_trial)
-      new_workload_is_unschedulable_ = true;
+      unschedulable_workloads_.push_back(found->live);
   // An object that is still being deleted has to be created again.
   const bool is_deleting = is_being_deleted(found->live);
   // The bundles of Rancher Fleet are independent: one that fails does not roll back the others.

@@ -11,12 +11,25 @@ namespace {
 
 constexpr size_t kMostDifferences = 50;
 
+// Whether a pod names an object that admission needs and that does not exist.
+bool lacks_prerequisite(Account& account, const Release::Item& pod) {
+  const Json spec = json::find(pod.object(), "spec");
+  const std::string service_account = json::str(spec, "serviceAccountName", json::str(spec, "serviceAccount"));
+  const ObjectId needed[] = {{"v1", "ServiceAccount", pod.id.ns, service_account.empty() ? "default" : service_account},
+                             {"scheduling.k8s.io/v1", "PriorityClass", "", json::str(spec, "priorityClassName")},
+                             {"node.k8s.io/v1", "RuntimeClass", "", json::str(spec, "runtimeClassName")}};
+  return std::ranges::any_of(
+      needed, [&](const ObjectId& id) { return !id.name.empty() && account.neighbour(id).value_or(Json()).is_null(); });
+}
+
 // Could the objects that are applied before it make the server think otherwise?
-bool may_pass_later(const ObjectId& id, const Error& error) {
-  const auto says = [&](const char* words) { return error.message.find(words) != std::string::npos; };
-  if (says("failed calling webhook")) return true;
-  if (id.kind.ends_with("RoleBinding")) return error.is(Reason::kNotFound) && !says("namespaces");
-  return id.is("", "Pod") && error.is(Reason::kForbidden) && (says("not found") || says("was found"));
+bool may_pass_later(Account& account, const Release::Item& item, const Error& error) {
+  // Of the server's internal errors, only a failed webhook call has causes.
+  if (error.is(Reason::kInternalError)) return error.details && !error.details->causes.empty();
+  if (item.id.kind.ends_with("RoleBinding"))
+    return error.is(Reason::kNotFound) && !(error.details && error.details->kind == "namespaces");
+  return item.id.is("", "Pod") && error.is(Reason::kForbidden) && account.get(item.id) &&
+         lacks_prerequisite(account, item);
 }
 
 // Whether a controller installs further objects for it, which may be CRDs and Namespaces.
@@ -58,13 +71,14 @@ class Rehearser {
   // `is_prepared`: a hook or an earlier wave comes before it.
   void rehearse(const Release::Item& item, bool is_prepared, Rehearsal& out) {
     const Status tried = try_item(item, out);
-    if (tried || !out.refusal.empty() || may_pass_later(item.id, tried.error())) return;
+    if (tried || !out.refusal.empty() || may_pass_later(account_, item, tried.error())) return;
     const bool redefined =
         new_kinds_.contains(std::string(api::split_api_version(item.id.api_version).first) + "/" + item.id.kind);
     if (redefined && !tried.error().is(Reason::kAlreadyExists)) return;
     if (!rules_.requires_server_dry_run && is_left_to_its_step(item, tried.error(), is_prepared)) return;
     if (awaits_service_address(account_, application_, release_, item, tried.error())) return;
     out.refusal = item.id.text() + ": " + tried.error().message;
+    out.awaits_owner = owner_may_let_go(tried.error());
   }
 
  private:

@@ -10,6 +10,7 @@ namespace skerry::gitops {
 
 struct Rehearsal {
   std::string refusal{};             // the first one; empty: it can be applied, as far as can be known
+  bool awaits_owner = false;         // see owner_may_let_go()
   Json differences = Json::array();  // as the status has them
   ChangedObjects changes{};
 };

@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include "delivery/gitops/applications/blockers.h"
 #include "delivery/gitops/applications/job_results.h"
 #include "delivery/gitops/applications/release.h"
 #include "delivery/gitops/applications/retry.h"
@@ -34,6 +35,22 @@ TEST_CASE("tool rules: each tool has its own steps, and a run of an earlier vers
   CHECK(steps_of_tool("HelmRelease", "install") == "() run(a) run(b) clear(ab) (dce) ");
   CHECK(steps_of_tool("ArgoCD", "install") == "() run(b) run(a) (c) (d) run(e) clear(ba) clear(e) ");
   CHECK(steps_of_tool("Skerry", "restore") == "() run(b) clear(b) (c) (d) ");
+}
+
+TEST_CASE("blockers: a workload fits an empty node by its labels, taints and size") {
+  const Json workload = *json::parse_yaml(R"({apiVersion: apps/v1, kind: Deployment, spec: {template: {spec: {
+    nodeSelector: {room: shop}, containers: [{resources: {requests: {cpu: '1'}, limits: {cpu: '9', memory: 1Gi}}}]}}}})");
+  const std::pair<const char*, bool> cases[] = {{"{}", true},
+                                                {"{metadata: {labels: {room: office}}}", false},
+                                                {"{spec: {unschedulable: true}}", false},
+                                                {"{spec: {taints: [{key: a, effect: NoSchedule}]}}", false},
+                                                {"{status: {allocatable: {cpu: 900m}}}", false},
+                                                {"{status: {allocatable: {memory: null}}}", false}};
+  for (const auto& c : cases) {
+    Json node = *json::parse_yaml("{metadata: {labels: {room: shop}}, status: {allocatable: {cpu: '1', memory: 2Gi}}}");
+    node.merge_patch(*json::parse_yaml(c.first));
+    CHECK_MESSAGE(fits_empty_node(workload, node) == c.second, std::string(c.first));
+  }
 }
 
 TEST_CASE("retry: the delay grows to its maximum, until the limit is reached") {
