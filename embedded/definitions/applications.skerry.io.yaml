@@ -142,7 +142,7 @@ spec:
             properties:
               observedGeneration: {type: integer}
               phase: {type: string, description: "Waiting, Progressing, Synced, OutOfSync, Failed, RolledBack, Suspended or Deleting."}
-              health: {type: string, description: "Of the worst object: Healthy, Paused, Progressing, Missing or Degraded."}
+              health: {type: string, description: "Of the worst object: Healthy, Paused, Progressing, Unknown, Missing or Degraded."}
               message: {type: string}
               revision: {type: string, description: The revision of the Source of which phase and conditions speak.}
               appliedRevision: {type: string, description: The revision that the cluster is held at.}
@@ -166,6 +166,7 @@ spec:
                     onTrial: {type: boolean, description: Made for a revision that has not been healthy yet.}
                     adopted: {type: boolean, description: "It existed before the Application had it, so a rollback does not delete it."}
                     unrestored: {type: boolean, description: The rollback has not been able to write it yet.}
+                    reverted: {type: boolean, description: The rollback changes or removes it.}
                     leaving: {type: boolean, description: The Source no longer has it.}
                     held: {type: boolean, description: "Not removed until that is confirmed: more would vanish than pruneLimit allows."}
                     health: {type: string, description: Left out where it is healthy.}

@@ -95,6 +95,19 @@ const api::Gvr& gvr_of_input(const Intent::Input& input) {
   return input.kind == "Secret" ? api::kSecrets : api::kConfigMaps;
 }
 
+bool has_newer_inputs(const Intent& intent, const Json& source, const source::Snapshot* files, client::Client& client) {
+  if (intent.revision.empty()) return false;
+  if (files != nullptr && files->revision != intent.revision) return true;
+  if (!json::boolean(source, {"spec", "suspend"}) &&
+      !intent.revision.ends_with(annotation_in(source, kExpectedRevision)))
+    return true;
+  return std::ranges::any_of(intent.inputs, [&](const Intent::Input& input) {
+    const auto live =
+        client.get(gvr_of_input(input), input.ns.empty() ? ObjectId::of(source).ns : input.ns, input.name);
+    return input.version != (live ? std::to_string((*live)->meta().revision) : "");
+  });
+}
+
 // Compares the intents of a namespace with the Applications, Sources and HelmCharts that it has. They are listed and
 // not taken from caches: whoever wrote one of them before the question was asked must be seen.
 class Intents::Survey {
@@ -168,15 +181,8 @@ class Intents::Survey {
 
   bool is_outdated(const Intent& intent, const api::Meta& meta, const SourceState* source) {
     if (intent.uid != meta.uid || intent.generation != meta.generation) return true;
-    if (intent.revision.empty() || source == nullptr) return false;
-    if (source->files && source->files->revision != intent.revision) return true;
-    if (!json::boolean(source->object, {"spec", "suspend"}) &&
-        !intent.revision.ends_with(annotation_in(source->object, kExpectedRevision)))
-      return true;
-    return std::ranges::any_of(intent.inputs, [&](const Intent::Input& input) {
-      const auto live = all_.context_.client.get(gvr_of_input(input), input.ns.empty() ? ns_ : input.ns, input.name);
-      return input.version != (live ? std::to_string((*live)->meta().revision) : "");
-    });
+    return source != nullptr &&
+           has_newer_inputs(intent, source->object, source->files ? &*source->files : nullptr, all_.context_.client);
   }
 
   void see_application(const api::Object& application) {
@@ -194,7 +200,7 @@ class Intents::Survey {
     if (source != nullptr && intent.source == kManifests)
       source->paths.insert(json::str(application.json(), {"spec", "path"}));
     const bool dropped = dropped_.contains(meta.name);
-    if (is_outdated(intent, meta, source) || (intent.doubt_is_brief && !dropped)) {
+    if (is_outdated(intent, meta, source) || ((intent.doubt_is_brief || intent.expects_settings) && !dropped)) {
       space_.outdated[meta.name] = intent.source;
       return;
     }
@@ -350,6 +356,38 @@ void Intents::publish(const std::string& application, std::optional<Intent> inte
   space.outdated.erase(name);
   invalidate(space);
   if (space.intents.empty()) namespaces_.erase(ns);
+}
+
+Intent Intents::of(const ObjectId& application) {
+  std::lock_guard lock(mutex_);
+  const auto space = namespaces_.find(application.ns);
+  if (space == namespaces_.end()) return {};
+  const auto found = space->second.intents.find(application.name);
+  return found == space->second.intents.end() ? Intent() : found->second;
+}
+
+std::optional<ObjectId> Intents::application_of(const ObjectId& definition) {
+  const std::string key = definition.key();
+  std::lock_guard lock(mutex_);
+  for (const std::string& ns : {std::string(kAdministratorsNamespace), definition.ns})
+    if (const auto space = namespaces_.find(ns); space != namespaces_.end())
+      for (const auto& [name, intent] : space->second.intents)
+        if (intent.definition == key) return ObjectId{"skerry.io/v1", "Application", ns, name};
+  return std::nullopt;
+}
+
+bool Intents::waits_for(const ObjectId& application, const ObjectId& other) {
+  std::lock_guard lock(mutex_);
+  std::set<std::string> reached{application.key()};
+  for (size_t before = 0; std::exchange(before, reached.size()) != reached.size();)
+    for (const auto& [ns, space] : namespaces_)
+      for (const auto& [name, intent] : space.intents) {
+        std::string key = child_key("skerry.io/v1", "Application", ns, name);
+        if (!reached.contains(key) && !reached.contains(intent.definition)) continue;
+        reached.insert(std::move(key));
+        reached.insert(intent.awaited.begin(), intent.awaited.end());
+      }
+  return reached.contains(other.key());
 }
 
 std::string Intents::user_of(const std::string& application, const Candidate& candidate) const {

@@ -38,6 +38,11 @@ struct Intent {
   // Keys of the Applications, HelmCharts and the like that it owns, and of those among them that it is about to remove.
   std::set<std::string> children{}, dropped{};
 
+  std::string definition{};           // its key; see parents.h
+  std::set<std::string> unapplied{};  // keys of the settings that the newest release has yet to change
+  std::set<std::string> awaited{};    // keys of the Applications, or their definitions, that it is waiting for
+  bool expects_settings = false;      // It waits for them, but not for the steps of another Application.
+
   std::string doubt{};          // why it may want more than `wanted`: "failed to render"
   bool doubt_is_brief = false;  // it ends without anybody's help
   std::string broken_file{};    // the one file of the manifests directory that failed to render
@@ -51,6 +56,8 @@ std::vector<std::string> containers_of(const ObjectId& id);
 std::string container_name(const Json& object);
 
 const api::Gvr& gvr_of_input(const Intent::Input& input);
+// Whether the files or values have changed since. `files` are those of `source`, or null.
+bool has_newer_inputs(const Intent& intent, const Json& source, const source::Snapshot* files, client::Client& client);
 
 class Intents {
  public:
@@ -60,6 +67,11 @@ class Intents {
 
   // `application` is "namespace/name". No intent: it is gone.
   void publish(const std::string& application, std::optional<Intent> intent);
+
+  Intent of(const ObjectId& application);  // without a uid if it has published none
+  std::optional<ObjectId> application_of(const ObjectId& definition);
+  // Directly or through other Applications.
+  bool waits_for(const ObjectId& application, const ObjectId& other);
 
   struct Candidate {
     ObjectId id{};

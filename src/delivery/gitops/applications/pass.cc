@@ -50,10 +50,15 @@ ApplicationPass::ApplicationPass(const Shared& shared, Memory& memory, const api
       siblings_(shared.context.client, shared.sources, shared.releases, shared.translator, ObjectId::of(application_)),
       account_(shared.context, shared.interests, siblings_, application_, memory.agreeing,
                [this](const ObjectId& id) { return previous_object(id); }),
+      parents_(account_, shared.sources, shared.translator),
       status_(json::object_or_empty(json::find(application_, "status"))),
       saved_status_(status_),
       record_(Record::from_status(status_)) {
   findings_.suspended = json::boolean(spec_, "suspend");
+  intent_.uid = self_.uid;
+  intent_.generation = json::integer(application_, {"metadata", "generation"});
+  intent_.source = json::str(spec_, "source");
+  intent_.definition = parents_.definition_of(application_).key();
 }
 
 Result<client::Outcome> ApplicationPass::run() {
@@ -82,8 +87,8 @@ Status ApplicationPass::keep() {
   if (latest_) latest_->interpret(record_.latest == record_.current ? rules_named(record_.tool) : rules_);
   if (latest_ && !latest_->helm.name.empty()) account_.ignore_unknown_fields();
   const bool hook_was_running = hook_is_running();
-  if (latest_) TRY(consider(*latest_));
   status_.erase("pruneToken");
+  if (latest_) TRY(consider(*latest_));
   if (current_) TRY(walk());
   else findings_.health.state = Health::kMissing;
   TRY(run_failure_hooks());
@@ -238,11 +243,14 @@ Status ApplicationPass::consider(const Release& latest) {
       record_.retries = 0;
       record_.forget_failure();
     }
+    if (!status_is_current(application_))
+      record_.followed_rollbacks = TRY(parents_.rollbacks_of_settings(application_));
     status_["appliedRevision"] = memory_.revision;
     return {};
   }
-  const bool undoes =
-      repeats_rollback || (!is_current && current_ && record_.latest != record_.failed && is_told_to_roll_back());
+  const std::string rollbacks = TRY(parents_.rollbacks_of_settings(application_));
+  const bool undoes = repeats_rollback ||
+                      (!is_current && current_ && record_.latest != record_.failed && is_told_to_roll_back(rollbacks));
   // An installation that has never succeeded still needs its install hooks.
   const std::string occasion = undoes && !record_.healthy.empty() ? "rollback" : occasion_for(latest);
   Rehearsal rehearsal = rehearse(account_, application_, latest, occasion);
@@ -250,7 +258,12 @@ Status ApplicationPass::consider(const Release& latest) {
   for (const Release::Item& item : latest.items)
     if (rehearsal.changes.all.contains(item.id.key())) note_unapplied(item.id);
   if (record_.latest == record_.failed && !once_more) return {};
-  if (occasion != "rollback" && !may_begin(latest, undoes ? Rehearsal() : rehearsal)) return {};
+  if (!is_current && TRY(awaits_settings(latest, occasion))) {
+    sync_is_postponed_ = once_more || json::boolean(spec_, "manual");
+    return {};
+  }
+  if (undoes) rehearsal.refusal.clear();
+  if (occasion != "rollback" && !may_begin(latest, rehearsal)) return {};
   if (json::boolean(spec_, "manual") && !asked_ && !is_retry) {
     hinder("SyncRequired", "to apply it: skerry gitops sync " + api::make_key(self_.ns, self_.name), false);
   } else if (hook_is_running() && (!undoes || record_.is_rolling_back())) {  // a migration is not cut short
@@ -262,6 +275,10 @@ Status ApplicationPass::consider(const Release& latest) {
            "the rollback does not wait for the hook " + current_steps()[record_.step].items[0]->id.text());
     pending_ = nullptr;
     intent_.doubt.clear();  // the steps tell what they leave unapplied
+    record_.followed_rollbacks = rollbacks;
+    if (!repeats_rollback)
+      record_.catches_up =
+          occasion == "rollback" && shared_.sources.hub_link().has_missed_target() && !record_.has_applied_latest();
     record_.retries = is_retry ? record_.retries + 1 : 0;
     record_.forget_failure();
     status_["appliedRevision"] = memory_.revision;
@@ -314,6 +331,7 @@ bool ApplicationPass::dependencies_are_ready() {
         api::condition_is_true(other, "Ready") ||
         (json::str(api::find_condition(other, "Ready"), "reason") == "RollbackIncomplete" && hub_rolls_back());
     if (!behind && status_is_current(other) && is_ready) continue;
+    intent_.awaited.insert(ObjectId::of(other).key());
     hinder("DependencyNotReady", "the Application " + name + (other.is_null() ? " does not exist" : " is not ready"),
            false);
     return false;
@@ -326,7 +344,7 @@ Status ApplicationPass::begin(const std::string& id, Release release, const std:
   if (current_ && (current_->helm.name != release.helm.name || current_->helm.ns != release.helm.ns))
     remove_helm_records(*current_);
   release.interpret(rules_);
-  forget_jobs_that_run_again(release, occasion);
+  forget_jobs_that_run_again(release, record_.catches_up ? "upgrade" : occasion);
   record_.begin(id, release, occasion, changes);
   // Only its parent undoes a release that was healthy. The newest commit still has it, so the pruning rules apply.
   if (occasion == "rollback" && id != record_.healthy && !hub_rolls_back())

@@ -4,7 +4,7 @@
 // pass_sources.cc finds the files, pass_hooks.cc runs hooks, pass_pods.cc looks at the pods of workloads,
 // pass_intent.cc tells the other Applications what this one wants, pass_helm.cc keeps Helm's release records,
 // pass_jobs.cc keeps the results of Jobs, pass_rollback.cc handles failures, pass_restore.cc continues the
-// release of a backup.
+// release of a backup, pass_settings.cc waits for the parent, pass_undo.cc handles a deletion by a rollback.
 #pragma once
 
 #include <functional>
@@ -16,6 +16,7 @@
 
 #include "delivery/gitops/applications/inputs.h"
 #include "delivery/gitops/applications/intents.h"
+#include "delivery/gitops/applications/parents.h"
 #include "delivery/gitops/applications/record.h"
 #include "delivery/gitops/applications/release_store.h"
 #include "delivery/gitops/sources/sources.h"
@@ -61,6 +62,14 @@ class ApplicationPass {
 
     std::optional<MonoTime> unhealthy_since;  // while all steps are done
 
+    struct SettingsWait {
+      std::string inputs{}, message{};
+      MonoTime since{};
+      milliseconds poll{0};
+      std::set<std::string> fetches{};  // the SettingsCheck's
+    };
+    SettingsWait settings_wait;
+
     std::string helm_record_error;  // reported last
 
     Backoff retries{milliseconds(250), seconds(60)};
@@ -87,6 +96,9 @@ class ApplicationPass {
   Status save();
   void tell(bool warning, std::string_view reason, const std::string& message);
   void again_in(std::chrono::nanoseconds delay);
+
+  Result<bool> awaits_settings(const Release& latest, const std::string& occasion);
+  bool prunes_or_runs_hooks(const Release& release, const std::string& occasion) const;
 
   std::vector<ReleaseStep> current_steps() const;
   Status walk();
@@ -136,7 +148,8 @@ class ApplicationPass {
   void schedule_retry();
   bool retry_is_due();
   std::optional<Release> release_to_roll_back_to(const Inputs& inputs, const tree::Tree& files);
-  bool is_told_to_roll_back();
+  void announce_rollback_to(const Release& healthy);
+  bool is_told_to_roll_back(const std::string& rollbacks_of_settings);
   bool hub_rolls_back() const;
   bool parent_rolls_back();
   void roll_back_admission();
@@ -164,6 +177,7 @@ class ApplicationPass {
   Result<bool> has_completed_before_restore(const Release::Item& job, bool has_ttl);
 
   void note_inputs();
+  bool defines_application(const ObjectId& id) const;
   void note_unapplied(const ObjectId& id);
   void publish_intent(bool complete);
   std::set<std::string> canonical_keys(const Release& release) const;
@@ -184,8 +198,16 @@ class ApplicationPass {
   Result<bool> may_dismantle();
   void note_extras(const Release& wanted, Json& differences) const;
   Status dismantle();
+  Status uninstall();
   Status stop_deletion(const std::vector<ReleaseStep>& steps, const Health& hook);
   Health remove_objects();
+
+  bool is_undone_child(const Record::Entry& entry);
+  std::string remains_of_child(const ObjectId& definition);
+  void observe_undone_children();
+  std::string reason_to_keep(const Record::Entry& entry, const Json& live) const;
+  Health undo_object(const Record::Entry& entry);
+  Status undo_objects();
 
   const Shared& shared_;
   Memory& memory_;
@@ -197,6 +219,7 @@ class ApplicationPass {
   const bool asked_;  // to sync
   Siblings siblings_;
   Account account_;
+  Parents parents_;
 
   Json status_, saved_status_;
   Record record_;

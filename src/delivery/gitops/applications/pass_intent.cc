@@ -19,14 +19,14 @@ std::string doubt_of_obstacle(const std::string& reason) {
 
 // Before they are read, so that no version is newer than the values.
 void ApplicationPass::note_inputs() {
-  for (const auto& [part, list] : {std::pair{"helm", "valuesFrom"}, {"flux", "valuesAt"}, {"flux", "substituteFrom"}})
-    for (const Json& reference : json::list_of(json::find(spec_, part), list)) {
-      Intent::Input input{json::str(reference, "kind"), json::str(reference, "name"), "",
-                          json::str(reference, "namespace")};
-      const Json live = account_.neighbour(gvr_of_input(input), input.name, input.ns).value_or(Json());
-      input.version = json::str(live, {"metadata", "resourceVersion"});
-      intent_.inputs.push_back(std::move(input));
-    }
+  for (const ObjectId& id : value_objects_of(application_)) {
+    const Json live = account_.neighbour(id).value_or(Json());
+    intent_.inputs.push_back({id.kind, id.name, json::str(live, {"metadata", "resourceVersion"}), id.ns});
+  }
+}
+
+bool ApplicationPass::defines_application(const ObjectId& id) const {
+  return makes_application(id) || shared_.translator.makes_applications(id);
 }
 
 // The newest release changes this object, and that has not happened yet.
@@ -35,6 +35,8 @@ void ApplicationPass::note_unapplied(const ObjectId& id) {
       makes_application(id) || id.is("skerry.io", "Source") || id.is("helm.cattle.io", "HelmChartConfig");
   if ((steers && id.ns == self_.ns) || shared_.translator.translates(id))
     intent_.doubt = "has not applied the " + id.kind + " " + id.name;
+  if (steers || shared_.translator.translates(id) || id.is("", "ConfigMap") || id.is("", "Secret"))
+    intent_.unapplied.insert(id.key());
 }
 
 std::set<std::string> ApplicationPass::canonical_keys(const Release& release) const {
@@ -47,9 +49,6 @@ std::set<std::string> ApplicationPass::canonical_keys(const Release& release) co
 // `complete`: the pass has got as far as it can, and was not ended by an error.
 void ApplicationPass::publish_intent(bool complete) {
   Intent intent = intent_;
-  intent.uid = self_.uid;
-  intent.generation = json::integer(application_, {"metadata", "generation"});
-  intent.source = json::str(spec_, "source");
   const bool deleting = !json::find(application_, {"metadata", "deletionTimestamp"}).is_null();
   const auto want = [&](const ObjectId& id) {
     intent.wanted.insert(account_.canonical(id).key());

@@ -33,6 +33,8 @@ std::vector<ApplicationPass::Leftover> ApplicationPass::find_leftovers(std::set<
       findings_.unpruned = id.text() + ": " + trouble(live.error()).message;
     } else if (!account_.owns(*live) || hooks.contains(id.key()) || same.contains(account_.canonical(id).key())) {
       settled.insert(id.key());
+    } else if (entry->reverted && defines_application(id) && is_being_deleted(*live)) {
+      if (!is_undone_child(*entry)) settled.insert(id.key());
     } else if (vital || was_adopted || is_kept(*live) || containers.contains(container_name(*live))) {
       tell(false, "Kept", id.text() + " is no longer in the Source, and is left as it is");
       settled.insert(id.key());
@@ -137,12 +139,15 @@ std::string ApplicationPass::prune(const std::function<bool(const Json& live)>& 
   std::vector<std::string> names;
   for (const Leftover& leftover : leftovers) {
     const std::string name = ObjectId::of(leftover.live).text();
-    if (Status removed = account_.remove(leftover.live); !removed) {
+    const Record::Entry* entry = record_.find(ObjectId::of(leftover.live));
+    const bool is_child = entry != nullptr && is_undone_child(*entry);
+    if (Status removed = account_.remove(leftover.live, is_child); !removed) {
       findings_.unpruned = name + ": " + trouble(removed.error()).message;
       continue;
     }
-    settled.insert(leftover.key);
     names.push_back(name);
+    if (is_child) continue;
+    settled.insert(leftover.key);
     if (record_.before > 0) --record_.before;
   }
   if (!names.empty()) tell(false, "Pruned", join(names, ", "));
@@ -200,7 +205,7 @@ Result<bool> ApplicationPass::may_dismantle() {
     TRY(report({"Deleting", "Deleting", findings_.waits_for}));
     return false;
   }
-  if (!answer->doubt.empty() && !is_confirmed(tree::digest_of("delete " + self_.uid).substr(0, 12))) {
+  if (!answer->doubt.empty() && !is_undone_ && !is_confirmed(tree::digest_of("delete " + self_.uid).substr(0, 12))) {
     for (Record::Entry& entry : record_.objects) entry.leaving = true;
     TRY(report({"Deleting", "Deleting",
                 answer->doubt + ", so objects that may have moved are not removed" + how_to_confirm(), false, true}));
@@ -213,15 +218,20 @@ Result<bool> ApplicationPass::may_dismantle() {
   return true;
 }
 
-// What fails is told and passed over, except for stop_deletion(). Only an undecided Application of the namespace makes
-// it wait, and none is left when the namespace is deleted.
+// Only an undecided Application of the namespace makes it wait, and none is left when the namespace is deleted.
 Status ApplicationPass::dismantle() {
-  bool ours = false, orphans = findings_.suspended || json::str(spec_, "deletionPolicy") == "Orphan";
-  for (const std::string& finalizer : json::strings(json::find(application_, {"metadata", "finalizers"}))) {
-    ours = ours || finalizer == kApplicationMark;
-    orphans = orphans || finalizer == "orphan";
+  const std::vector<std::string> finalizers = json::strings(json::find(application_, {"metadata", "finalizers"}));
+  if (std::ranges::count(finalizers, kApplicationMark) == 0 || std::ranges::count(finalizers, "orphan") > 0)
+    return set_finalizer(false);
+  if (shared_.sources.hub_link().is_loading()) {  // It is not known yet whether the hub rolls back.
+    again_in(seconds(1));
+    return {};
   }
-  if (!ours || orphans) return set_finalizer(false);
+  const Parents::Deletion deletion = TRY(parents_.deletion_of(application_));
+  is_undone_ = deletion.is_rollback;
+  const bool orphans =
+      findings_.suspended || json::str(spec_, "deletionPolicy") == "Orphan" || record_.occasion == kUndo;
+  if (orphans && !is_undone_) return set_finalizer(false);
   if (Status known = account_.sign_in(); !known) {
     tell(true, "Kept", "cannot remove its objects: " + known.error().message);
     return set_finalizer(false);
@@ -232,6 +242,13 @@ Status ApplicationPass::dismantle() {
     return set_finalizer(false);
   }
   if (!TRY(may_dismantle())) return {};
+  const auto is_adopted = [](const Record::Entry& entry) { return entry.adopted && !entry.id.is_foundation(); };
+  const bool may_have_adopted = record_.tool.empty() || std::ranges::any_of(record_.objects, is_adopted);
+  return is_undone_ && (orphans || deletion.orphans || may_have_adopted) ? undo_objects() : uninstall();
+}
+
+// What fails is told and passed over, except for stop_deletion().
+Status ApplicationPass::uninstall() {
   if (record_.occasion != "delete" || (asked_ && !record_.failed.empty())) {
     const auto lives_on = [&](const Record::Entry& entry) {
       return !entry.id.is_foundation() && spared_.contains(entry.id.key());
@@ -252,8 +269,8 @@ Status ApplicationPass::dismantle() {
     if (record_.failed.empty()) tell(true, "DeletionIncomplete", health.message);
     // A hook that could not start has not objected, and the hooks of a revision that is rolled back may be broken.
     const bool stops = steps[record_.step].kind == ReleaseStep::kHook && !timed_out_ && !record_.healthy.empty() &&
-                       rules_.failed_delete_hook != ToolRules::FailedDeleteHook::kContinues && !hub_rolls_back() &&
-                       !parent_rolls_back();
+                       rules_.failed_delete_hook != ToolRules::FailedDeleteHook::kContinues && !is_undone_ &&
+                       !hub_rolls_back() && !parent_rolls_back();
     if (stops) return stop_deletion(steps, health);
     record_.forget_failure();
     if (steps[record_.step].kind != ReleaseStep::kWave) continue;
@@ -264,6 +281,7 @@ Status ApplicationPass::dismantle() {
   }
   TRY(save());
   remove_helm_records(*current_);
+  if (is_undone_ && !record_.objects.empty()) return undo_objects();
   return set_finalizer(false);
 }
 
@@ -288,14 +306,18 @@ Status ApplicationPass::stop_deletion(const std::vector<ReleaseStep>& steps, con
 
 // The last first, each when the one before has gone: an operator outlives the objects that it has to finalize.
 Health ApplicationPass::remove_objects() {
-  for (; !record_.objects.empty(); record_.objects.pop_back()) {
-    const ObjectId& id = record_.objects.back().id;
+  for (; !record_.objects.empty() && !record_.objects.back().unrestored; record_.objects.pop_back()) {
+    const ObjectId id = record_.objects.back().id;
     if (spared_.contains(id.key())) continue;
     Result<Json> live = account_.get(id);
     if (live && (!account_.owns(*live) || is_kept(*live) || account_.is_itself(id))) continue;
     if (live) {
-      const Status removed = account_.remove(*live);
+      const Status removed = account_.remove(*live, is_undone_);
       live = removed ? account_.get(id) : removed.error();
+    }
+    if (is_undone_ && defines_application(id) && !remains_of_child(id).empty()) {
+      record_.objects.insert(record_.objects.begin(), {.id = id, .unrestored = true});  // for undo_objects()
+      continue;
     }
     if (live && !live->is_null()) return observe(id, {Health::kProgressing, "it is being deleted"});
     if (!live && !live.error().is(Reason::kForbidden)) return observe(id, trouble(live.error()));

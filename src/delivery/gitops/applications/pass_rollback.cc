@@ -4,25 +4,8 @@
 #include "delivery/gitops/applications/blockers.h"
 #include "delivery/gitops/applications/pass.h"
 #include "delivery/gitops/applications/retry.h"
-#include "delivery/gitops/charts/helm_charts.h"
 
 namespace skerry::gitops {
-namespace {
-
-// The Application that applies this one, or the object that it was generated from. Null if there is none.
-Json parent_of_application(const Json& application, Account& account, Translator& translator) {
-  const ObjectId self = ObjectId::of(application);
-  Json definition = translator.owner_of(application).value_or(Json());
-  for (const Json& owner : json::list_of(json::find(application, "metadata"), "ownerReferences"))
-    if (json::str(owner, "kind") == "HelmChart")
-      definition = account.neighbour(helm_charts_gvr(), json::str(owner, "name"), self.ns).value_or(Json());
-  const std::string mark = annotation_in(definition.is_null() ? application : definition, kApplicationMark);
-  const auto [ns, name] = api::split_key(mark);
-  if (ns.empty() || name.empty() || mark == api::make_key(self.ns, self.name)) return Json();
-  return account.neighbour(applications_gvr(), name, ns).value_or(Json());
-}
-
-}  // namespace
 
 // True if the rollback to the last healthy release has begun. Otherwise the step is still waited for.
 Result<bool> ApplicationPass::fail(const std::vector<ReleaseStep>& steps, const Health& why) {
@@ -54,8 +37,20 @@ Result<bool> ApplicationPass::fail(const std::vector<ReleaseStep>& steps, const 
   unhealthy_.clear();
   drift_.clear();
   again_in(milliseconds(1));  // for what differs from the Source now
+  record_.catches_up = false;
+  announce_rollback_to(*healthy);
   TRY(begin(record_.healthy, std::move(*healthy), "rollback", {}));
   return true;
+}
+
+// The children are about to get settings that are older than their files.
+void ApplicationPass::announce_rollback_to(const Release& healthy) {
+  std::set<std::string_view> unchanged;
+  for (const Release::Item& item : healthy.items) unchanged.insert(item.text);
+  for (const Release::Item& item : current_->items)
+    if (item.hooks.empty() && !unchanged.contains(item.text)) note_unapplied(item.id);
+  intent_.awaited.clear();
+  publish_intent(true);
 }
 
 void ApplicationPass::schedule_retry() {
@@ -94,32 +89,16 @@ std::optional<Release> ApplicationPass::release_to_roll_back_to(const Inputs& in
 
 // Whether the newest release undoes a change, because the hub or the Application that defines this one rolls back.
 // Both stay in that state until the next commit, and a change of values in that time is still an upgrade.
-bool ApplicationPass::is_told_to_roll_back() {
+bool ApplicationPass::is_told_to_roll_back(const std::string& rollbacks_of_settings) {
+  if (!rollbacks_of_settings.empty() && rollbacks_of_settings != record_.followed_rollbacks) return true;
   const bool was_applied = record_.has_applied_latest();
   if (hub_rolls_back()) return was_applied || memory_.revision != json::str(status_, "appliedRevision");
   return was_applied && parent_rolls_back();
 }
 
-bool ApplicationPass::hub_rolls_back() const {
-  const auto rolls_back = [&](const Json& holder) {
-    return shared_.sources.rolls_back(api::make_key(self_.ns, json::str(holder, "source")));
-  };
-  return rolls_back(spec_) || std::ranges::any_of(json::list_of(spec_, "include"), rolls_back);
-}
+bool ApplicationPass::hub_rolls_back() const { return parents_.hub_rolls_back(application_); }
 
-// The occasion stays "rollback" after the commit is reverted, so the failure or the hub's order must still be there.
-bool ApplicationPass::parent_rolls_back() {
-  constexpr int kMostAncestors = 8;
-  Json ancestor = application_;
-  for (int depth = 0; depth < kMostAncestors; ++depth) {
-    ancestor = parent_of_application(ancestor, account_, shared_.translator);
-    const Json& progress = json::find(ancestor, {"status", "progress"});
-    if (json::str(progress, "occasion") != "rollback") return false;
-    const std::string source = api::make_key(ObjectId::of(ancestor).ns, json::str(ancestor, {"spec", "source"}));
-    if (!json::str(progress, "failed").empty() || shared_.sources.rolls_back(source)) return true;
-  }
-  return false;
-}
+bool ApplicationPass::parent_rolls_back() { return parents_.parent_rolls_back(application_).value_or(false); }
 
 // Comes first in a rollback: a webhook, policy or quota of the failed revision could reject every other write.
 void ApplicationPass::roll_back_admission() {

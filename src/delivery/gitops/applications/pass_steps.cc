@@ -34,7 +34,7 @@ void keep_worse(Health& worst, const Health& other) {
 }  // namespace
 
 std::vector<ReleaseStep> ApplicationPass::current_steps() const {
-  return steps_of(*current_, record_.occasion, rules_named(record_.tool));
+  return steps_of(*current_, record_.occasion_of_hooks(), rules_named(record_.tool));
 }
 
 // Holds what the steps that are done have made, and goes on with the others.
@@ -71,6 +71,7 @@ Status ApplicationPass::walk() {
   status_["healthyRevision"] = json::str(status_, "appliedRevision");
   observe_named_objects();
   if (!findings_.suspended) findings_.waits_for = prune();
+  observe_undone_children();
   return {};
 }
 
@@ -156,7 +157,12 @@ Health ApplicationPass::apply_wave(const std::vector<ReleaseStep>& steps) {
     all_written = all_written && applied.is_written;
     const bool restores_volumes = step.restores && health.has_no_timeout;
     const bool blocks = applied.is_written ? (waits && applied.is_awaited) || restores_volumes : !rolls_back;
-    if (blocks && health.state != Health::kHealthy && !record_.excuses(item->id)) keep_worse(worst, health);
+    const bool is_awaited = blocks && health.state != Health::kHealthy && !record_.excuses(item->id);
+    if (is_awaited) keep_worse(worst, health);
+    // In a rollback, the child's own webhook may be what rejects the write.
+    if (record_.latest != record_.current || (!applied.is_written && !rolls_back)) continue;
+    intent_.unapplied.erase(item->id.key());
+    if (is_awaited && defines_application(item->id)) intent_.awaited.insert(item->id.key());
   }
   const bool prunes = rolls_back || (rules_.prunes_before_waiting && all_written);
   // The wave of Namespaces and CRDs comes before the hooks, even if no other wave follows.

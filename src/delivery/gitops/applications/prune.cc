@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 
-#include "delivery/gitops/applications/names.h"
+#include "kube/api/catalog.h"
 #include "lib/base/strings.h"
 
 namespace skerry::gitops {
@@ -22,6 +22,15 @@ bool is_reconcile_disabled(const Json& object) {
   return std::ranges::any_of(std::array{"annotations", "labels"}, [&](const char* place) {
     return json::str(object, {"metadata", place, "kustomize.toolkit.fluxcd.io/reconcile"}) == "disabled";
   });
+}
+
+bool holds_no_data(const ObjectId& id) {
+  if (id.is("", "PersistentVolumeClaim") || id.is("", "PersistentVolume") || id.is_foundation()) return false;
+  if (id.is("argoproj.io", "Rollout") || id.is("skerry.io", "Source") || id.is("helm.cattle.io", "HelmChartConfig"))
+    return true;
+  return id.api_version.starts_with("gateway.networking.k8s.io/") ||
+         std::ranges::any_of(api::Catalog::builtin(),
+                             [&](const api::Resource& row) { return id.is(row.group, row.kind); });
 }
 
 bool is_kept(const Json& object) {

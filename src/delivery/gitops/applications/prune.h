@@ -1,6 +1,7 @@
 // What may be removed when a Source no longer has it. Pure.
 #pragma once
 
+#include "delivery/gitops/applications/names.h"
 #include "lib/json/json.h"
 
 namespace skerry::gitops {
@@ -11,6 +12,8 @@ bool within_prune_limit(const Json& limit, size_t vanishing, size_t before, size
 
 // Data would go with it, or its annotations ask that it stays.
 bool is_kept(const Json& object);
+// Whether the kind is known to lose no data when an object that is not kept is deleted. Most custom kinds are not.
+bool holds_no_data(const ObjectId& id);
 // Whether Flux's annotation or label asks for the object to be neither changed nor removed.
 bool is_reconcile_disabled(const Json& object);
 

@@ -11,17 +11,12 @@ namespace skerry::gitops {
 namespace {
 
 constexpr std::pair<const char*, std::string Record::*> kRecordTexts[] = {
-    {"latest", &Record::latest},
-    {"current", &Record::current},
-    {"healthy", &Record::healthy},
-    {"failed", &Record::failed},
-    {"inputs", &Record::inputs},
-    {"failure", &Record::failure},
-    {"occasion", &Record::occasion},
-    {"cause", &Record::cause},
-    {"tool", &Record::tool},
-    {"retryAt", &Record::retry_at},
-    {"failedRollbackHook", &Record::failed_rollback_hook}};
+    {"latest", &Record::latest},     {"current", &Record::current},
+    {"healthy", &Record::healthy},   {"failed", &Record::failed},
+    {"inputs", &Record::inputs},     {"failure", &Record::failure},
+    {"occasion", &Record::occasion}, {"cause", &Record::cause},
+    {"tool", &Record::tool},         {"followedRollbacks", &Record::followed_rollbacks},
+    {"retryAt", &Record::retry_at},  {"failedRollbackHook", &Record::failed_rollback_hook}};
 
 size_t count_in(const Json& object, const char* key) { return static_cast<size_t>(json::integer(object, key)); }
 
@@ -56,6 +51,7 @@ Record Record::from_status(const Json& status) {
   for (const auto& [name, member] : kRecordTexts) record.*member = json::str(progress, name);
   record.run = json::integer(progress, "run") & 0x3fffffff;
   record.step = static_cast<size_t>(json::integer(progress, "step"));
+  record.catches_up = json::boolean(progress, "catchesUp");
   record.failed_run = json::integer(progress, "failedRun");
   record.retries = json::integer(progress, "retries") & 0x3fffffff;
   record.applied = json::strings(json::find(progress, "applied"));
@@ -64,14 +60,17 @@ Record Record::from_status(const Json& status) {
   record.before = static_cast<size_t>(json::integer(progress, "before"));
   for (const Json& entry : json::list_of(status, "objects"))
     record.objects.push_back({ObjectId::from_entry(entry), json::boolean(entry, "onTrial"),
-                              json::boolean(entry, "excused"), entry.contains("health"),
+                              json::boolean(entry, "excused"), json::str(entry, "health", "Unknown") != "Unknown",
                               json::boolean(entry, "leaving"), json::boolean(entry, "held"),
-                              json::boolean(entry, "adopted"), json::boolean(entry, "unrestored")});
+                              json::boolean(entry, "adopted"), json::boolean(entry, "unrestored"),
+                              json::boolean(entry, "reverted")});
   const Json& hold = json::find(progress, "hold");
   record.hold = {json::integer(hold, "run"), count_in(hold, "vanishing"), count_in(hold, "before"),
                  count_in(hold, "after")};
   const auto is_leaving = [](const Entry& entry) { return entry.leaving; };
-  if (status.contains("pruneToken") && std::ranges::none_of(record.objects, is_leaving)) restore_hold(record, status);
+  const std::string token = json::str(status, "pruneToken");
+  if (!token.empty() && !token.starts_with(kSettingsToken) && std::ranges::none_of(record.objects, is_leaving))
+    restore_hold(record, status);
   return record;
 }
 
@@ -82,6 +81,7 @@ void Record::to_status(Json& status) const {
   progress["run"] = run;
   progress["step"] = step;
   progress["before"] = before;
+  if (catches_up) progress["catchesUp"] = true;
   if (retries > 0) progress["retries"] = retries;
   if (!applied.empty()) progress["applied"] = applied;
   if (Json results = jobs.to_json(); !results.empty()) progress["jobs"] = std::move(results);
@@ -98,6 +98,7 @@ void Record::to_status(Json& status) const {
     if (object.held) entry["held"] = true;
     if (object.adopted) entry["adopted"] = true;
     if (object.unrestored) entry["unrestored"] = true;
+    if (object.reverted) entry["reverted"] = true;
     if (object.health.state == Health::kHealthy) continue;
     entry["health"] = object.health.name();
     entry["message"] = object.health.message;
@@ -145,6 +146,7 @@ void Record::begin(const std::string& id, const Release& release, const std::str
     Entry& entry = all.emplace_back(Entry{.id = item.id, .on_trial = changes.missing.contains(key)});
     const auto old = known.find(key);
     entry.adopted = old == known.end() ? changes.all.contains(key) && !entry.on_trial : old->second->adopted;
+    entry.reverted = why == "rollback" && changes.all.contains(key) && (old == known.end() || !old->second->leaving);
     if (old == known.end()) continue;
     entry.on_trial = entry.on_trial || old->second->on_trial;
     entry.excused = (current == healthy ? old->second->ailed : old->second->excused) && !changes.all.contains(key);
@@ -159,7 +161,8 @@ void Record::begin(const std::string& id, const Release& release, const std::str
                    .on_trial = entry.on_trial || is_undone,
                    .leaving = true,
                    .held = entry.held,
-                   .adopted = entry.adopted});
+                   .adopted = entry.adopted,
+                   .reverted = why == "rollback" && (entry.on_trial || is_undone) && !entry.held});
   }
   failed_rollback_hook.clear();
   current = id;

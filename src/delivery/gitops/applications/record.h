@@ -12,6 +12,11 @@
 
 namespace skerry::gitops {
 
+// The occasion of an Application that a rollback deletes without uninstalling it (pass_undo.cc).
+inline constexpr char kUndo[] = "undo";
+// Begins a status.pruneToken that confirms a release whose settings are pending (settings_check.h).
+inline constexpr char kSettingsToken[] = "settings-";
+
 // The keys of those that a release would write.
 struct ChangedObjects {
   std::set<std::string> missing{}, all{};
@@ -27,6 +32,7 @@ struct Record {
     bool held = false;        // likewise, and pruneLimit has refused to remove it
     bool adopted = false;     // existed before the Application had it, so a rollback does not delete it
     bool unrestored = false;  // the rollback has not been able to write it yet
+    bool reverted = false;    // this run is a rollback that changes or removes it
     Health health{};
   };
   std::vector<Entry> objects{};  // in the order in which they are applied; then those that are to go
@@ -44,12 +50,14 @@ struct Record {
   int64_t retries = 0;                 // of a release that has not succeeded yet
   std::string retry_at{};              // when `failed` is begun again; empty: only on request
   std::vector<std::string> applied{};  // ids and `inputs` of the last releases that came through all their steps
+  std::string followed_rollbacks{};    // the last Parents::rollbacks_of_settings() that it has acted on
   JobResults jobs{};
 
   // Of the run that applies `current`.
   std::string occasion{};
   std::string tool{};                  // ToolRules::name; empty if an earlier version began the run
   std::string failed_rollback_hook{};  // a message; the rollback has continued without the hook
+  bool catches_up = false;  // It rolls back to a release that was never applied here, and runs its upgrade hooks.
   int64_t run = 0;
   size_t step = 0;  // those before it are done
   // What a share in pruneLimit is measured against: how many objects there were before any of those began to leave that
@@ -69,6 +77,7 @@ struct Record {
   const char* next_occasion() const { return healthy.empty() ? "install" : "upgrade"; }
   bool has_returned() const { return !failed.empty() && failed != current; }
   bool is_rolling_back() const { return occasion == "rollback"; }
+  std::string occasion_of_hooks() const { return catches_up && is_rolling_back() ? "upgrade" : occasion; }
   bool has_applied_latest() const;  // before the current release
   Entry* find(const ObjectId& id);
   bool excuses(const ObjectId& id) const;

@@ -121,6 +121,27 @@ Result<Json> Translator::owner_of(const Json& generated) {
   return owner ? (*owner)->json() : Json();
 }
 
+std::optional<ObjectId> Translator::owner_id_of(const Json& generated) const {
+  const auto subject = subject_of(annotation_in(generated, kTranslatedFrom));
+  const std::string ns = ObjectId::of(generated).ns;
+  if (!subject || (ns != kAdministratorsNamespace && ns != subject->id.ns)) return std::nullopt;
+  return subject->id;
+}
+
+std::optional<Translator::Unsettled> Translator::unsettled_object(const Json& object) {
+  const ObjectId id = ObjectId::of(object);
+  if (!translates(id)) return std::nullopt;
+  auto readings = readings_.lock();
+  const auto known = readings->find(id.key());
+  if (known == readings->end()) return Unsettled{id};
+  const Reading& reading = known->second;
+  const auto read = reading.generations.find(json::str(object, {"metadata", "uid"}));
+  if (read == reading.generations.end() || read->second < json::integer(object, {"metadata", "generation"}))
+    return Unsettled{id};
+  if (reading.failed) return Unsettled{id, true, reading.warning};
+  return std::nullopt;
+}
+
 // Listed and not taken from caches: whoever wrote an object before the question was asked must be seen.
 Result<std::vector<Translator::Unsettled>> Translator::unsettled(const std::string& namespace_of_applications) {
   std::vector<std::pair<Subject, api::ObjectPtr>> makers;

@@ -31,6 +31,7 @@ class Translator final : public client::AddOn, client::Reconciler {
   bool translates(const ObjectId& id) const;
   bool makes_applications(const ObjectId& id) const;
   Result<Json> owner_of(const Json& generated);  // null if there is none
+  std::optional<ObjectId> owner_id_of(const Json& generated) const;
 
   // An object whose Applications may not be what it says.
   struct Unsettled {
@@ -39,6 +40,7 @@ class Translator final : public client::AddOn, client::Reconciler {
     std::string why{};    // if it has failed
   };
   Result<std::vector<Unsettled>> unsettled(const std::string& namespace_of_applications);
+  std::optional<Unsettled> unsettled_object(const Json& object);
   // Before start(). Called when unsettled() may have changed.
   void on_change(std::function<void()> handler) { changed_ = std::move(handler); }
 
