@@ -241,21 +241,22 @@ bool Account::is_autoscaled(const ObjectId& id) {
 }
 
 // Only within a namespace does the owner ask who else wants an object before pruning it.
-bool Account::can_share(const Release::Item& item, const Json& live) {
-  if (!rules_of(application_).shares_equal_objects ||
-      api::split_key(annotation_in(live, kApplicationMark)).first != self_.ns)
-    return false;
-  Result<Json> would_be = apply(item.object(), /*secretive=*/true, /*dry_run=*/true);
-  if (!would_be) return false;
+std::optional<Comparison> Account::compare_shared(const Release::Item& item, const Json& live) {
+  if (!rules_of(application_).shares_objects || api::split_key(annotation_in(live, kApplicationMark)).first != self_.ns)
+    return std::nullopt;
   const Json manifest = item.object();
+  Result<Json> would_be = apply(manifest, /*secretive=*/true, /*dry_run=*/true);
+  if (!would_be) return std::nullopt;
+  (*would_be)["metadata"] = json::find(live, "metadata");  // Each tool adds its own labels.
   for (const auto& annotation : json::object_or_empty(json::find(manifest, {"metadata", "annotations"})).items()) {
     const std::string& key = annotation.key();
     const bool names_owner =
         key == kApplicationMark || key.starts_with("meta.helm.sh/") || key == "argocd.argoproj.io/tracking-id";
-    if (!names_owner && annotation_in(live, key) != annotation_in(manifest, key)) return false;
+    if (!names_owner) (*would_be)["metadata"]["annotations"][key] = annotation.value();
   }
-  (*would_be)["metadata"] = json::find(live, "metadata");  // Each tool adds its own labels.
-  return differing_fields(live, *would_be, true).empty();
+  Comparison out{.live = live, .fields = differing_fields(live, *would_be, true)};
+  out.is_contested = !out.fields.empty();
+  return out;
 }
 
 Result<Comparison> Account::compare(const Release::Item& item, bool secretive, bool mend, bool creates) {
@@ -278,7 +279,8 @@ Result<Comparison> Account::compare_once(const Release::Item& item, bool secreti
     // Many may need it; the first one says how it is.
     if (!free.error().is(Reason::kAlreadyExists)) return free.error();
     const bool is_moving = owner_may_let_go(free.error()) && !has_entry_for(application_, item.id);
-    if (item.id.is_foundation() || (!is_moving && can_share(item, out.live))) return out;
+    if (item.id.is_foundation()) return out;
+    if (auto shared = is_moving ? std::nullopt : compare_shared(item, out.live)) return std::move(*shared);
     return free.error();
   }
   const Json& rules = json::find(application_, {"spec", "ignore"});

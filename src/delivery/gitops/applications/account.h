@@ -18,9 +18,10 @@ namespace skerry::gitops {
 struct Comparison {
   enum Verdict { kSame, kMissing, kChanged, kToReplace };
   Verdict verdict = kSame;
-  Json live{};             // null where it is missing
-  Json fields{};           // differing_fields()
-  std::string takeover{};  // for an event, if the object was written and was kubectl's or Helm's until then
+  Json live{};                // null where it is missing
+  Json fields{};              // differing_fields()
+  std::string takeover{};     // for an event, if the object was written and was kubectl's or Helm's until then
+  bool is_contested = false;  // another Application owns it and defines it differently; the verdict is kSame
 };
 
 // Whether check_claim() has failed only because the owner has not applied its newest files. That is no fault so far.
@@ -87,7 +88,7 @@ class Account {
   Result<Json> write_with_repeated_entries(const api::Resource& row, const Json& object, api::Request apply,
                                            bool secretive);
   Result<Comparison> compare_once(const Release::Item& item, bool secretive, bool mend, bool creates);
-  bool can_share(const Release::Item& item, const Json& live);
+  std::optional<Comparison> compare_shared(const Release::Item& item, const Json& live);
   bool is_autoscaled(const ObjectId& id);
 
   client::AddOnContext& context_;

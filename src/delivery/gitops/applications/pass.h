@@ -114,6 +114,7 @@ class ApplicationPass {
     bool is_awaited = true;
   };
   Applied apply_item(const Release::Item& item);
+  void note_contested(const ObjectId& id, const Comparison& found);
   void hold(const Release::Item& item, bool reached);
   Health health_of_live(const Json& live);
   Health counted_health(const ObjectId& id, const Health& health);

@@ -192,6 +192,7 @@ ApplicationPass::Applied ApplicationPass::apply_item(const Release::Item& item) 
     return {account_.get(item.id) ? trouble(error) : failed_read(error)};
   }
   note_rollback_of(item.id, found);
+  if (found->is_contested) note_contested(item.id, *found);
   if (!found->takeover.empty()) tell(false, "TakenOver", item.id.text() + " " + found->takeover);
   if (found->verdict == Comparison::kToReplace) return {{Health::kProgressing, "it is being replaced"}};
   if (found->live.is_null()) {
@@ -212,6 +213,20 @@ ApplicationPass::Applied ApplicationPass::apply_item(const Release::Item& item) 
   return {health, !is_deleting, !json::boolean(found->live, {"spec", "fleet", "bundle"})};
 }
 
+// Flux and Argo CD would apply the two definitions in turn, so neither fails. Here only the owner's is applied.
+void ApplicationPass::note_contested(const ObjectId& id, const Comparison& found) {
+  const std::string owner = annotation_in(found.live, kApplicationMark);
+  const std::string why = "the Application " + owner + " owns it and defines it differently; remove one definition";
+  note_difference(drift_, id, found);
+  findings_.contested = id.text() + ": " + why;
+  // In Flux too, a Kustomization's definition lasts, because the HelmRelease does not correct drift.
+  const Json other = account_.neighbour(applications_gvr(), api::split_key(owner).second).value_or(Json());
+  if (rules_.name == "HelmRelease" && json::str(spec_, "drift") != "Repair" && rules_of(other).name == "Kustomization")
+    return;
+  keep_worse(uncounted_health_,
+             note_health(id, {.state = Health::kDegraded, .message = why, .reason = "SharedObject"}));
+}
+
 // `reached`: its step is done; else it is only looked at.
 void ApplicationPass::hold(const Release::Item& item, bool reached) {
   if (const std::optional<Health> result = result_of_deleted_job(item, reached)) {
@@ -224,9 +239,18 @@ void ApplicationPass::hold(const Release::Item& item, bool reached) {
   const bool repairs =
       reached && !findings_.suspended && (asked_ || unrestored || json::str(spec_, "drift") == "Repair");
   const milliseconds pause = asked_ || unrestored ? milliseconds(0) : memory_.repairs.left(key, now_);
-  const bool mend = repairs && pause.count() == 0;
+  bool mend = repairs && pause.count() == 0;
   const Status housed = mend ? account_.ensure_namespace(namespace_to_create(spec_)) : Status();
-  const Result<Comparison> found = housed ? compare_item(item, mend) : housed.error();
+  Result<Comparison> found = housed ? compare_item(item, mend) : housed.error();
+  // A shared object that its owner has given up has not drifted: this definition has never been applied.
+  const bool inherits = found && found->verdict == Comparison::kChanged && rules_.shares_objects &&
+                        !account_.owns(found->live) && !annotation_in(found->live, kApplicationMark).empty();
+  if (inherits && reached && !repairs && pause.count() == 0 && !findings_.suspended &&
+      !json::boolean(spec_, "manual")) {
+    mend = true;
+    found = compare_item(item, mend);
+  }
+  if (found && found->is_contested) note_contested(item.id, *found);
   if (unrestored && mend) note_rollback_of(item.id, found);
   if (!reached && (!found || found->verdict != Comparison::kSame)) note_unapplied(item.id);
   if (!found) {

@@ -238,6 +238,7 @@ Summary summarize(const Record& record, const Findings& f) {
             f.health.state >= Health::kMissing};
   // Ready, because the undecided Application may be waiting for this one, as in a later wave of their owner.
   if (!f.deferred.empty()) return {"OutOfSync", "PruneDeferred", f.deferred, true, true};
+  if (!f.contested.empty()) return {"OutOfSync", "SharedObject", f.contested, true, true};
   if (f.differences > 0)
     return {"OutOfSync", "Drifted", "objects that differ from the Source: " + std::to_string(f.differences), true,
             true};

@@ -104,6 +104,7 @@ struct Findings {
   std::string waits_for{};                     // the step that is under way; empty: all are done
   std::string unpruned{};                      // why objects stay that should go
   std::string deferred{};                      // likewise, where the cause is another Application
+  std::string contested{};                     // an object that its owner defines differently
   size_t differences = 0;
   Health health{};                        // the worst, with its object's name
   bool health_counts = true;              // for the Ready condition

@@ -39,13 +39,13 @@ constexpr ToolRules kRulesOfTools[] = {
      .reports_health_beyond_wait_for = true,
      .prunes_before_waiting = true,
      .requires_server_dry_run = false,
-     .shares_equal_objects = true,
+     .shares_objects = true,
      .reruns_jobs = ToolRules::Rerun::kAsDrift},
     {.name = "Kustomization",
      .reports_health_beyond_wait_for = true,
      .prunes_before_waiting = true,
      .orphans_without_prune = true,
-     .shares_equal_objects = true,
+     .shares_objects = true,
      .keeps_injected_values = false,
      .reruns_jobs = ToolRules::Rerun::kAsDrift},
     {.name = "ArgoCD",
@@ -55,7 +55,7 @@ constexpr ToolRules kRulesOfTools[] = {
      .waits = ToolRules::Wait::kBeforeHooks,
      .prunes_before_waiting = true,
      .requires_server_dry_run = false,
-     .shares_equal_objects = true,
+     .shares_objects = true,
      .keeps_injected_values = false,
      .reruns_jobs = ToolRules::Rerun::kAsDrift},
     {.name = "ApplicationSet", .waits = ToolRules::Wait::kNever},
@@ -88,8 +88,9 @@ const ToolRules& rules_named(std::string_view name) {
 ToolRules rules_of(const Json& application) {
   const Json& spec = json::find(application, "spec");
   ToolRules rules = rules_named(name_of_tool(application));
-  if (std::ranges::count(json::strings(json::find(spec, {"argoCD", "syncOptions"})), "PruneLast=true") > 0)
-    rules.prunes_before_waiting = rules.prunes_blockers = false;
+  const std::vector<std::string> options = json::strings(json::find(spec, {"argoCD", "syncOptions"}));
+  if (std::ranges::count(options, "PruneLast=true") > 0) rules.prunes_before_waiting = rules.prunes_blockers = false;
+  if (std::ranges::count(options, "FailOnSharedResource=true") > 0) rules.shares_objects = false;
   const bool is_atomic_bundle = json::boolean(spec, {"fleet", "bundle"}) && json::boolean(spec, "rollback");
   if (is_atomic_bundle) rules.waits = ToolRules::Wait::kAlways;
   return rules;

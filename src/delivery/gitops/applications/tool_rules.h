@@ -29,7 +29,7 @@ struct ToolRules {
   bool prunes_blockers = true;         // see blockers.h
   bool orphans_without_prune = false;  // otherwise a removed object is pruned once spec.prune is set
   bool requires_server_dry_run = true;
-  bool shares_equal_objects = false;  // with the Application that owns them; otherwise the release is refused
+  bool shares_objects = false;        // with the Application that owns them; otherwise the release is refused
   bool keeps_injected_values = true;  // see drop_filled_placeholders()
 
   // When a Job that has finished and was deleted runs again with the same manifest.

@@ -109,7 +109,7 @@ s.until("and the retries are counted", lambda: s.get(ARGO + "a")["status"]["oper
 check("retryAt" not in s.get(APPS + "argo-a")["status"]["progress"] and not s.value("argo"), "up to the limit")
 s.becomes("a correction ends the failure", "Synced", push("argo/a", config_map("argo"), config_map("data"), GUARD), name="argo-a")
 s.becomes("Flux shares an equal object with it", "Synced", push("flux/a", config_map("argo")), name="ks.default.a")
-s.becomes("but not a different one", "DryRunFailed", push("flux/a", config_map("argo", "2")), name="ks.default.a", says="belongs to")
+s.becomes("and reports a different one", "SharedObject", push("flux/a", config_map("argo", "2")), name="ks.default.a", says="kube-system/argo-a")
 s.patch(FLUX % "kustomize" + "kustomizations/a", {"spec": {"prune": False}})
 s.until("pruning is disabled", lambda: not s.get(APPS + "ks.default.a")["spec"]["prune"])
 s.becomes("an object is added", "Synced", push("flux/a", config_map("orphan")), name="ks.default.a")
