@@ -39,6 +39,7 @@ std::vector<ReleaseStep> ApplicationPass::current_steps() const {
 
 // Holds what the steps that are done have made, and goes on with the others.
 Status ApplicationPass::walk() {
+  if (TRY(yields_to_restore())) return {};
   const std::vector<ReleaseStep> steps = current_steps();
   account_.use_release(*current_, record_.occasion);
   if (findings_.suspended) memory_.step_since = kWhenItGoesOn;
