@@ -69,6 +69,13 @@ Result<Loader> Loader::base(const std::string& path) const {
   return enter(*root, repository_);
 }
 
+Status Loader::check_out(const std::string& path) const {
+  const auto base = parse_remote_base(path);
+  if (!base) return bad("it is not the URL of a repository");
+  TRY(files_->checkout(base->url, base->ref, base->submodules));
+  return {};
+}
+
 Result<std::string> Loader::chart_directory(const std::string& path, const std::string& boundary) const {
   if (!files_->is_directory(path)) return std::string();
   std::string real = TRY(files_->resolve(path));

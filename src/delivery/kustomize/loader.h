@@ -32,6 +32,8 @@ class Loader {
   // A base or component: another folder. Errors as kustomize's: no folder, absolute, a cycle. `path` may be the
   // URL of a remote base.
   Result<Loader> base(const std::string& path) const;
+  // Whether `path` is the URL of a remote base whose repository can be fetched.
+  Status check_out(const std::string& path) const;
   // The directory that the files of a chart must be in: the repository of a remote base, or else "/".
   std::string chart_boundary() const { return repository_.empty() ? "/" : repository_; }
   // Resolves the absolute path of a chart's directory, which must be in `boundary`; empty if there is none.

@@ -22,6 +22,10 @@ bool names_repository(const std::string& url) {
          path.starts_with(base->url + "//");
 }
 
+bool names_remote_manifest(const std::string& url) {
+  return is_remote_file(url) && (url.ends_with(".yaml") || url.ends_with(".yml") || url.ends_with(".json"));
+}
+
 constexpr size_t kMaxResources = 50'000;
 constexpr size_t kMaxCharts = 100;
 constexpr char kChartGenerator[] = "HelmChartInflationGenerator";
@@ -103,10 +107,11 @@ Status Target::add_resources(Accumulator& into, const Json& paths) {
     std::string path = text_of(entry);
     // Unlike kustomize, this does not first download a repository's URL as a file: a hub would report the failure.
     const bool is_repository = names_repository(path);
-    auto base = is_repository ? loader_.base(path) : Result<Loader>(bad("it has not been tried"));
-    Status as_file = base ? Status(bad("URL is a git repository")) : add_file(into, path);
+    const Status cloned = is_repository ? loader_.check_out(path) : Status();
+    Status as_file = is_repository && cloned ? Status(bad("URL is a git repository")) : add_file(into, path);
     if (as_file) continue;
-    if (!is_repository) base = loader_.base(path);
+    if (names_remote_manifest(path)) return as_file;
+    auto base = cloned ? loader_.base(path) : cloned.error();
     if (!base) {
       if (is_malformed(as_file.error()) || is_remote_file(path))
         return is_remote_file(path) ? wrap("accumulation err='" + as_file.error().message + "'", base.error())
