@@ -45,6 +45,10 @@ bool may_make_application(const ObjectId& id) {
          id.is("argoproj.io", "Application") || id.is("argoproj.io", "ApplicationSet");
 }
 
+std::string reported_name_of(const ObjectId& id) {
+  return id.ns == gitops::kAdministratorsNamespace ? id.name : api::make_key(id.ns, id.name);
+}
+
 // One look at the tree of Applications.
 class DescendantWalk {
  public:
@@ -66,11 +70,13 @@ class DescendantWalk {
   }
 
   bool is_catching_up = false, has_children = false;
+  Waiters waiters;
 
  private:
   struct Child {
     ObjectId id;
     bool is_current;  // its ancestors have finished
+    std::string parent;
   };
 
   api::ObjectPtr take(const ObjectId& maker) {
@@ -79,9 +85,15 @@ class DescendantWalk {
   }
 
   void add_children(const Json& application, bool has_finished) {
+    const ObjectId self = ObjectId::of(application);
+    const std::string parent = reported_name_of(self);
+    for (const std::string& key : json::strings(json::find(application, {"spec", "dependsOn"}))) {
+      const auto [ns, name] = api::split_key(key);
+      waiters.emplace(reported_name_of({"", "", ns.empty() ? self.ns : ns, name}), parent);
+    }
     for (const Json& entry : json::list_of(json::find(application, "status"), "objects"))
       if (ObjectId id = ObjectId::from_entry(entry); may_make_application(id))
-        waiting_.push_back({std::move(id), has_finished || is_settled_});
+        waiting_.push_back({std::move(id), has_finished || is_settled_, parent});
   }
 
   Result<const gitops::Backlog*> backlog(const std::string& ns) {
@@ -166,12 +178,13 @@ class DescendantWalk {
     if (obstacle && !is_repeated) state = obstacle;
     add_children(application, child.is_current && (!state || has_applied(*state, application)));
     if (!state) return {};
-    // Another Application of the bundle may yet create its CRD or namespace. The hub's healthTimeout limits the wait.
+    // An operator may create its CRD or namespace after it has become healthy. The hub's healthTimeout limits the wait.
     const bool may_recover = !is_settled_ && state->cause == "PrerequisiteMissing";
     if ((!child.is_current || may_recover) && state->state == kSiteDegraded)
       state = {.state = kSiteProgressing, .message = state->message};
     const ObjectId id = stored ? ObjectId::of(application) : child.id;
-    state->name = id.ns == gitops::kAdministratorsNamespace ? id.name : api::make_key(id.ns, id.name);
+    state->name = reported_name_of(id);
+    waiters.emplace(state->name, child.parent);
     states.push_back(std::move(*state));
     return {};
   }
@@ -203,6 +216,20 @@ InstalledApplication state_of_application(const std::string& name, const Json& a
           .is_about_health = reason == "Unhealthy" || reason == "HealthCheckFailed" || reason == "RolledBack"};
 }
 
+Status Descendants::retry(const std::string& name) {
+  is_catching_up_ = true;
+  const auto key = api::split_key(name);
+  const std::string ns = key.first.empty() ? gitops::kAdministratorsNamespace : key.first;
+  const Json application = TRY(gitops::value_if_there(client_.get(gitops::applications_gvr(), ns, key.second)));
+  // The request would apply a manual Application.
+  if (application.is_null() || json::boolean(application, {"spec", "manual"})) return {};
+  Json patch;
+  patch["metadata"]["annotations"][gitops::kSyncRequested] =
+      "retry-" + json::str(application, {"metadata", "resourceVersion"});
+  TRY(client_.patch(gitops::applications_gvr(), ns, key.second, api::PatchType::kMerge, std::move(patch)));
+  return {};
+}
+
 Status Descendants::add_to(std::vector<InstalledApplication>& applications, const std::string& bundle) {
   const size_t roots = applications.size();
   DescendantWalk walk(client_, sources_, settled_ == bundle);
@@ -211,6 +238,8 @@ Status Descendants::add_to(std::vector<InstalledApplication>& applications, cons
   const auto is_progressing = [](const InstalledApplication& one) { return one.state == kSiteProgressing; };
   if (settled_ == bundle) return {};
   settled_.clear();
+  if (std::exchange(reviewed_, bundle) != bundle) failures_ = {};
+  for (const std::string& name : failures_.review(applications, walk.waiters)) TRY(retry(name));
   if (std::ranges::any_of(applications, is_progressing)) {
     confirming_.clear();
   } else if (!walk.has_children || std::exchange(confirming_, bundle) == bundle) {

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "delivery/fleet/site/decisions.h"
+#include "delivery/fleet/site/provisional.h"
 #include "delivery/gitops/sources/sources.h"
 
 namespace skerry::fleet {
@@ -28,10 +29,14 @@ class Descendants {
   bool is_catching_up() const { return is_catching_up_; }
 
  private:
+  Status retry(const std::string& name);
+
   client::Client& client_;
   gitops::Sources& sources_;
   std::string settled_;     // the bundle that has reached them all
   std::string confirming_;  // the one of which the last look said so
+  std::string reviewed_;    // the one that failures_ is about
+  ProvisionalFailures failures_;
   bool is_catching_up_ = false;
 };
 
