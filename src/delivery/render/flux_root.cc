@@ -9,6 +9,7 @@
 #include "delivery/render/flux_root_inputs.h"
 #include "delivery/render/objects.h"
 #include "delivery/render/redaction.h"
+#include "lib/json/patch.h"
 #include "lib/json/yaml.h"
 #include "lib/tree/tree.h"
 
@@ -52,16 +53,22 @@ Result<Rendered> objects_of_flux_instance(const Json& instance) {
   return render(files, {.path = "FluxInstance"});
 }
 
+std::string ignore_rules_in(const Json& options) {
+  const Json& sources = json::list_of(options, "sources");
+  return sources.empty() ? "" : json::str(sources.back(), "ignore");
+}
+
 struct RootSettings {
-  Json kustomization{};  // null: the repository has none
-  std::string ignore{};  // of the source
+  Json kustomization{};                 // null: the repository has none
+  std::optional<std::string> ignore{};  // of the source
   bool has_source = false;
 
   void read(const Json& object, const std::string& path) {
     if (is_flux_root_kustomization(object, path)) kustomization = object;
     if (!is_flux_root_source(object)) return;
     has_source = true;
-    ignore = json::str(object, {"spec", "ignore"});
+    ignore.reset();
+    if (json::find(object, "spec").contains("ignore")) ignore = json::str(object, {"spec", "ignore"});
   }
 };
 
@@ -74,10 +81,10 @@ class RootBuilder {
     TRY(read_initial_settings());
     for (int builds = 0; builds < kMaxRootBuilds; ++builds) {
       const Json used = TRY(options());
-      const std::string ignore = settings_.ignore;
+      const std::string ignore = ignore_rules();
       Result<Rendered> built = build(used, cluster_);
       TRY(built ? read_settings(*built) : read_settings_without_keys(used, built.error()));
-      if (ignore != settings_.ignore || json::find(TRY(options()), "kustomize") != json::find(used, "kustomize"))
+      if (ignore != ignore_rules() || json::find(TRY(options()), "kustomize") != json::find(used, "kustomize"))
         continue;
       if (!built) built = build_with_named_keys(used);
       return finish(TRY(std::move(built)));
@@ -88,13 +95,13 @@ class RootBuilder {
  private:
   Result<tree::Tree> artifact() const {
     Json filter;
-    filter["sources"].push_back({{"filter", true}, {"ignore", settings_.ignore}});
+    filter["sources"].push_back({{"filter", true}, {"ignore", ignore_rules()}});
     return flux_artifact(files_, filter);
   }
 
   // The directory may not build without the settings in gotk-sync.yaml, which `flux bootstrap` also applies first.
   Status read_initial_settings() {
-    for (const Json& source : json::list_of(recipe_.flux, "sources")) settings_.ignore = json::str(source, "ignore");
+    settings_.ignore = ignore_rules_in(recipe_.flux);
     const tree::Tree files = TRY(artifact());
     path_ = TRY(flux_cluster_directory(files, path_from("", recipe_.path)));
     const std::string file = path_from(path_, std::string(kFluxSyncFile));
@@ -104,7 +111,7 @@ class RootBuilder {
   }
 
   Status read_settings(const Rendered& built) {
-    if (!settings_.has_source && !may_use_recipe()) settings_.ignore.clear();
+    if (!settings_.has_source) settings_.ignore.reset();
     if (const auto instance = std::ranges::find_if(built.objects, is_flux_instance); instance != built.objects.end()) {
       const Rendered created = TRY(objects_of_flux_instance(*instance));
       for (const Json& object : created.objects) settings_.read(object, recipe_.path);
@@ -122,15 +129,27 @@ class RootBuilder {
     return built->has_encrypted ? read_settings(*built) : Status(failure);
   }
 
-  // A Kustomization that is not in the repository can be edited in the cluster, and reaches the recipe from there.
-  bool uses_live_settings() const { return settings_.kustomization.is_null() && has_built_ && may_use_recipe(); }
-  bool may_use_recipe() const { return !recipe_.flux.is_null() && !json::boolean(recipe_.flux, "fromRepository"); }
+  // The live Kustomization reaches the recipe. It counts as a whole if no commit updates it.
+  bool uses_live_settings() const {
+    if (recipe_.flux.is_null()) return false;
+    if (json::boolean(recipe_.flux, "unmanaged") || is_only_created(settings_.kustomization)) return true;
+    return settings_.kustomization.is_null() && has_built_ && !json::boolean(recipe_.flux, "fromRepository");
+  }
+
+  // The settings that were added in the cluster. Without the mark, they cannot be told from those of the last commit.
+  const Json& live_additions() const {
+    return json::boolean(recipe_.flux, "fromRepository") ? json::find(recipe_.flux, "additions") : recipe_.flux;
+  }
+
+  std::string ignore_rules() const { return settings_.ignore.value_or(ignore_rules_in(live_additions())); }
 
   Result<Json> options() const {
     if (uses_live_settings()) return recipe_.flux;
     const Json object = settings_.kustomization.is_null() ? default_root_kustomization() : settings_.kustomization;
     api::IgnoredFields reported_by_translation;
-    return flux_kustomization_options(object, {reported_by_translation, json::find(object, "spec"), "spec"});
+    const Json own =
+        TRY(flux_kustomization_options(object, {reported_by_translation, json::find(object, "spec"), "spec"}));
+    return json::apply_merge_patch(live_additions(), own);
   }
 
   Result<Rendered> build(const Json& used, const Cluster& cluster) {

@@ -2,6 +2,7 @@
 //
 // The Kustomization that describes this build is one of the build's own objects. Its settings are therefore read from
 // the commit, not from the cluster, so that the first sync, a later one and a rollback give the same objects.
+// Only the fields that somebody has added to the live object come from the cluster, through the recipe.
 #pragma once
 
 #include "delivery/render/render.h"

@@ -42,7 +42,18 @@ TEST_CASE_FIXTURE(FluxRepository, "flux root: the settings come from the commit,
       patches: [{target: {name: till}, patch: '[{"op": "add", "path": "/data/value", "value": "near-${site}"}]'}])");
   CHECK(value() == "near-oslo");
   recipe.flux = {{"cluster", true}, {"substitute", {{"site", "stale"}}}, {"kustomize", {{"namePrefix", "old-"}}}};
+  recipe.flux["fromRepository"] = true;
   CHECK(value() == "near-oslo");
+}
+
+TEST_CASE_FIXTURE(FluxRepository, "flux root: live settings apply where the commit has none") {
+  const Json live = {{"cluster", true}, {"substitute", {{"site", "live"}}}};
+  SUBCASE("as an earlier version has stored them") { recipe.flux = live; }
+  SUBCASE("as additions") { recipe.flux = {{"cluster", true}, {"fromRepository", true}, {"additions", live}}; }
+  bootstrap("postBuild: {substitute: {other: a}}");
+  CHECK(value() == "at-live");
+  bootstrap("postBuild: {substitute: {site: oslo}}");
+  CHECK(value() == "at-oslo");
 }
 
 TEST_CASE_FIXTURE(FluxRepository, "flux root: its Kustomization may patch itself") {

@@ -106,6 +106,15 @@ void drop_placeholders_in(Json& wanted, const api::FieldSet& theirs, bool any_ke
   }
 }
 
+void erase_owned_fields(Json& map, const api::FieldSet& owned) {
+  for (const auto& [step, below] : owned.below) {
+    const auto member = map.find(step.substr(2));
+    if (member == map.end()) continue;
+    if (member->is_object()) erase_owned_fields(*member, below);
+    if (!member->is_object() || member->empty()) map.erase(member);
+  }
+}
+
 // Takes the fields of all versions to have the same names, which is enough for a preview.
 class OneVersion final : public api::Versions {
  public:
@@ -154,6 +163,13 @@ void drop_filled_placeholders(Json& wanted, const api::ManagedEntries& entries) 
   for (const api::ManagedEntry& entry : entries)
     if (entry.manager.name != kFieldManager && entry.manager.subresource.empty() && !is_replaced_manager(entry))
       drop_placeholders_in(wanted, fields_of_entry(entry), false);
+}
+
+Json without_applied_fields(Json live, const api::ManagedEntries& entries) {
+  const auto own = std::ranges::find_if(entries, is_gitops_entry);
+  if (own == entries.end()) return nullptr;
+  erase_owned_fields(live, fields_of_entry(*own));
+  return live;
 }
 
 Result<Json> preview_apply(const api::Resource& row, api::ManagedEntries entries, const Json& live,

@@ -35,6 +35,9 @@ std::optional<api::ManagedEntries> take_over(api::ManagedEntries entries, const 
 // Removes from `wanted` each empty caBundle or Secret value that a controller has filled in.
 void drop_filled_placeholders(Json& wanted, const api::ManagedEntries& entries);
 
+// The fields of `live` that no Application has applied, with each list as one field. Null if none has applied it.
+Json without_applied_fields(Json live, const api::ManagedEntries& entries);
+
 // What a server-side apply of `wanted` would make of `live` if it had these entries, before defaults and admission.
 Result<Json> preview_apply(const api::Resource& row, api::ManagedEntries entries, const Json& live, const Json& wanted);
 

@@ -2,9 +2,12 @@
 
 #include <algorithm>
 
+#include "delivery/gitops/applications/takeover.h"
 #include "delivery/gitops/flux/artifacts.h"
 #include "delivery/gitops/flux/kinds.h"
+#include "delivery/render/flux_options.h"
 #include "delivery/render/flux_root.h"
+#include "delivery/render/flux_root_inputs.h"
 #include "kube/client/tenant_calls.h"
 #include "lib/base/strings.h"
 
@@ -46,6 +49,43 @@ void note_what_flags_override(const Json& repository, const Json& root, api::Ign
   if (!spec["include"].value().empty()) spec["include"].ignore("it does not apply to the cluster's own directory");
 }
 
+// The fields of a live object's spec that do not come from the repository.
+Result<Json> added_to_spec(Lookup& lookup, const std::string& kind, const std::string& ns, const std::string& name) {
+  const auto stored = lookup.context.client.get(find_kind(kind)->gvr(), ns, name);
+  if (!stored) return stored.error().is(Reason::kNotFound) ? Result<Json>(Json()) : stored.error();
+  const Json added = without_applied_fields((*stored)->json(), api::read_managed((*stored)->managed_fields()));
+  return json::find(added, "spec");
+}
+
+// Tells the renderer which settings hold for every commit (render/flux_root.h).
+Status add_live_settings(Lookup& lookup, const Json& kustomization, Json& options) {
+  options["fromRepository"] = true;
+  if (render::is_only_created(kustomization)) options["unmanaged"] = true;
+  const ObjectId id = ObjectId::of(kustomization);
+  const Json added = TRY(added_to_spec(lookup, id.kind, id.ns, id.name));
+  api::IgnoredFields reported;
+  if (!added.empty())
+    options["additions"] = TRY(render::flux_kustomization_options(kustomization, {reported, added, "spec"}));
+  const Json source = TRY(added_to_spec(lookup, render::flux_root_source_kind(kustomization), kHome, kHome));
+  if (source.contains("ignore")) options["additions"]["sources"] = options["sources"];
+  return {};
+}
+
+bool names_flux_operator(const std::string& name) { return name.find("flux-operator") != std::string::npos; }
+
+// A repository that installs the Flux Operator asks for Flux's own controllers. A site cannot use them, because they
+// would follow Git instead of the hub. An instance that exists is never skipped: pruning it would uninstall Flux.
+bool wants_flux_instance(const Json& application, const render::Rendered& rendered, const ObjectId& id,
+                         client::Client& client) {
+  const api::Gvr instances{"fluxcd.controlplane.io", "v1", "fluxinstances"};
+  if (client.get(instances, id.ns, id.name)) return true;
+  const auto root = client.get(sources_gvr(), kAdministratorsNamespace, kRoot);
+  if (root && !json::find((*root)->json(), {"spec", "supplied"}).is_null()) return false;
+  const auto is_operator = [](const Json& object) { return names_flux_operator(ObjectId::of(object).name); };
+  return client.list(instances, id.ns).has_value() || std::ranges::any_of(rendered.objects, is_operator) ||
+         std::ranges::any_of(json::strings(json::find(application, {"spec", "dependsOn"})), names_flux_operator);
+}
+
 }  // namespace
 
 Result<std::string> root_source_name(Lookup& lookup) {
@@ -83,7 +123,8 @@ Status steer_root(Lookup& lookup, const Json& object, const Json& spec, api::Ign
   for (const char* field : {"flux", "waitFor", "healthCheckExprs", "rollback", "prune", "timeout", "ignore"})
     if (spec.contains(field)) wanted["spec"][field] = spec[field];
   if (!is_source) wanted["spec"]["flux"]["cluster"] = true;
-  if (!is_source && annotation_in(object, kFromRepository) == "true") wanted["spec"]["flux"]["fromRepository"] = true;
+  if (!is_source && annotation_in(object, kFromRepository) == "true")
+    TRY(add_live_settings(lookup, object, wanted["spec"]["flux"]));
   // --gitops-age-key-file wins, and a Secret that is missing must not keep the root from following the repository.
   const Json& keys = json::find(spec, "decryption");
   if (json::str(root, {"spec", "decryption", "secretName"}) != "gitops-age" &&
@@ -112,7 +153,7 @@ Status steer_root(Lookup& lookup, const Json& object, const Json& spec, api::Ign
   return {};
 }
 
-void drop_controllers(const Json& application, render::Rendered& rendered) {
+void drop_controllers(const Json& application, render::Rendered& rendered, client::Client& client) {
   // Who installs Flux's chart wants Flux, and so does who installs its manifests with nothing to translate.
   const auto is_of_flux = [](const Json& object) {
     const ObjectId id = ObjectId::of(object);
@@ -121,7 +162,7 @@ void drop_controllers(const Json& application, render::Rendered& rendered) {
   if (json::find(application, {"spec", "flux"}).is_null() && std::ranges::none_of(rendered.objects, is_of_flux)) return;
   for (size_t i = rendered.objects.size(); i-- > 0;) {
     const Json& object = rendered.objects[i];
-    if (render::is_flux_instance(object))
+    if (render::is_flux_instance(object) && !wants_flux_instance(application, rendered, ObjectId::of(object), client))
       rendered.notes.push_back(ObjectId::of(object).text() + " is skipped: Skerry replaces Flux's controllers");
     else if (rendered.format == render::Format::kHelm || !installs_controller(object)) continue;
     rendered.objects.erase(rendered.objects.begin() + static_cast<ptrdiff_t>(i));

@@ -17,8 +17,8 @@ Result<bool> is_root_kustomization(Lookup& lookup, const Json& kustomization);
 Status steer_root(Lookup& lookup, const Json& object, const Json& spec, api::IgnoredFields& ignored);
 
 // Takes the controllers, their Services and their CRDs out of what is rendered from gotk-components.yaml, and
-// the FluxInstance from which the Flux Operator would install them.
-void drop_controllers(const Json& application, render::Rendered& rendered);
+// a FluxInstance, unless the Flux Operator is to install them.
+void drop_controllers(const Json& application, render::Rendered& rendered, client::Client& client);
 // Adds the GitRepository and the Kustomization flux-system, if the root's objects need them and lack them.
 Status add_bootstrap_objects(const Json& application, render::Rendered& rendered, client::Client& client);
 

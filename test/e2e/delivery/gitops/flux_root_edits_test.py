@@ -1,0 +1,38 @@
+#!/usr/bin/env python3
+"""Live edits of a root Kustomization that is in Git, and a FluxInstance with its operator."""
+from follower import APPS, Follower, config, git, manifest
+from lib import check, done
+
+KUSTOMIZATION = "/apis/kustomize.toolkit.fluxcd.io/v1/namespaces/flux-system/kustomizations/flux-system"
+REPOSITORY = "/apis/source.toolkit.fluxcd.io/v1/namespaces/flux-system/gitrepositories/flux-system"
+GROUP = "fluxcd.controlplane.io"
+
+
+def root(**variables):
+    return {"site/flux-system/gotk-sync.yaml":
+            manifest("source.toolkit.fluxcd.io/v1", "GitRepository", "flux-system", ns="flux-system", spec={"url": git.url()})
+            + manifest("kustomize.toolkit.fluxcd.io/v1", "Kustomization", "flux-system", ns="flux-system", spec={
+                "sourceRef": {"kind": "GitRepository", "name": "flux-system"}, "path": "site", "prune": True, "postBuild": {"substitute": variables}})}
+
+
+git.commit({"site/flux-system/kustomization.yaml": "resources: [gotk-sync.yaml]", "site/till.yaml": config("till", "at-${a}-${b}-${c}"), **root(a="git", b="old")})
+s = Follower("--gitops", git.url(), "--gitops-path", "site")
+s.becomes("the root is applied", "Synced")
+s.patch(REPOSITORY, {"spec": {"ignore": "draft.yaml"}})
+s.patch(KUSTOMIZATION, {"spec": {"postBuild": {"substitute": {"c": "live"}}}})
+s.until("a variable that is added in the cluster applies", lambda: s.value("till") == "at-git-old-live")
+s.until("the ignore rule is translated", lambda: "draft.yaml" in str(s.get(APPS + "gitops")["spec"]["flux"]["additions"]))
+s.becomes("the next commit is applied", "Synced", s.push({"site/draft.yaml": config("draft"), **root(a="new")}))
+check(s.value("till") == "at-new--live" and not s.value("draft"), "with the live settings, and without those of the previous commit")
+s.patch(KUSTOMIZATION, {"metadata": {"annotations": {"kustomize.toolkit.fluxcd.io/reconcile": "disabled"}}, "spec": {"postBuild": {"substitute": {"a": "live"}}}})
+s.until("a Kustomization that Git no longer updates overrides Git", lambda: s.value("till") == "at-live--live")
+
+crd = manifest("apiextensions.k8s.io/v1", "CustomResourceDefinition", "fluxinstances." + GROUP, spec={
+    "group": GROUP, "scope": "Namespaced", "names": {"kind": "FluxInstance", "plural": "fluxinstances"},
+    "versions": [{"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": {"type": "object"}}}]})
+s.push({"site/operator.yaml": crd + manifest("v1", "ServiceAccount", "flux-operator"), "site/instance.yaml": manifest(GROUP + "/v1", "FluxInstance", "flux")})
+instance = f"/apis/{GROUP}/v1/namespaces/default/fluxinstances/flux"
+s.until("a FluxInstance is applied with its operator", lambda: s.get(instance))
+s.becomes("the operator leaves the directory", "Synced", s.push({"site/operator.yaml": crd}))
+check(s.get(instance), "and the FluxInstance is not pruned")
+done()
