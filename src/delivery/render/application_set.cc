@@ -11,6 +11,7 @@
 #include "lib/base/strings.h"
 #include "lib/json/patch.h"
 #include "lib/json/yaml.h"
+#include "lib/tree/missing.h"
 #include "lib/tree/tree.h"
 
 namespace skerry::render {
@@ -236,6 +237,9 @@ class SetExpansion {
   Result<ParameterSets> from_git(const Json& git) {
     const std::string root = TRY(root_of(git));
     const tree::Tree repository = reading_.tree.subtree(root);
+    for (const char* list : {"directories", "files"})
+      for (const Json& entry : json::list_of(git, list))
+        if (!json::boolean(entry, "exclude")) TRY(tree::require_matches(repository, json::str(entry, "path")));
     std::set<std::string> files, directories;
     for (const tree::File& file : repository.files()) {
       if (file.path.starts_with(kArgoSourcesDirectory)) continue;

@@ -9,6 +9,7 @@
 #include "delivery/render/objects.h"
 #include "lib/base/strings.h"
 #include "lib/json/patch.h"
+#include "lib/tree/missing.h"
 #include "lib/tree/tree.h"
 
 namespace skerry::render {
@@ -88,6 +89,7 @@ class ArgoSource {
         path_(path_from(root_, json::str(source, "chart").empty() ? json::str(source, "path") : "")) {}
 
   Result<Rendered> render() {
+    TRY(tree::require_path(reading_.tree, path_));
     if (!reading_.tree.has_folder(path_))
       return Error(Reason::kNotFound, json::str(source_, "path") + ": there is no such directory");
     if (path_ == root_ && json::str(source_, "repoURL").starts_with("oci://")) path_ = top_of_artifact();
@@ -154,6 +156,7 @@ class ArgoSource {
     const bool optional = json::boolean(options, "ignoreMissingValueFiles");
     std::set<std::string> taken(named.begin(), named.end());
     for (const std::string& path : named) {
+      TRY(tree::require_matches(reading_.tree, path));
       if (!is_values_pattern(path) || reading_.tree.has(path)) {
         reading_.paths.insert(path);  // also a missing one: it counts when it appears
         if (reading_.tree.has(path) || !optional) paths.push_back(path);
@@ -262,9 +265,11 @@ class ArgoSource {
     if (!annotations.empty())
       file["commonAnnotations"] = json::apply_merge_patch(file["commonAnnotations"], annotations);
     for (const Json& patch : json::list_of(options, "patches")) append_entry(file["patches"], patch);
-    for (const std::string& component : json::strings(json::find(options, "components")))
+    for (const std::string& component : json::strings(json::find(options, "components"))) {
+      TRY(tree::require_path(reading_.tree, path_from(path_, component)));
       if (!json::boolean(options, "ignoreMissingComponents") || reading_.tree.has_folder(path_from(path_, component)))
         append_entry(file["components"], component);
+    }
     return build_with_files(reading_, path_, {{path, json::dump(file)}}, cluster_with(options));
   }
 
@@ -276,6 +281,12 @@ class ArgoSource {
     std::vector<std::string> manifests;
     for (const tree::File& file : reading_.tree.below(path_)) {
       const std::string name = file.path.substr(path_.empty() ? 0 : path_.size() + 1);
+      if (tree::is_placeholder(name) && !name.starts_with(kArgoSourcesDirectory) && !exclude.matches(name)) {
+        // It may stand for a symbolic link to one manifest.
+        const std::string missing = path_from(name, "..");
+        if (json::boolean(options, "recurse") || (has_manifest_extension(missing) && missing.find('/') == name.npos))
+          TRY(tree::require_path(reading_.tree, file.path));
+      }
       if (name.find('/') != name.npos && !json::boolean(options, "recurse")) continue;
       if (name.starts_with(kArgoSourcesDirectory) || !include.matches(name) || exclude.matches(name)) continue;
       if (name.ends_with(".jsonnet")) return error_at(file.path, "Jsonnet is not supported");

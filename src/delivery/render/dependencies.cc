@@ -1,6 +1,7 @@
 #include "delivery/render/dependencies.h"
 
 #include "lib/base/strings.h"
+#include "lib/tree/missing.h"
 #include "lib/tree/tree.h"
 
 namespace skerry::render {
@@ -16,6 +17,7 @@ Result<tree::Tree> read_dependency(Reading& reading, const std::string& chart_pa
   // As in Flux, an absolute path starts at the top of the Source.
   const std::string given = repository.substr(kLocal.size());
   const std::string path = clean_path(given.starts_with('/') ? "." + given : "./" + chart_path + "/" + given);
+  TRY(tree::require_directory(reading.tree, path));
   if (!reading.tree.has(path + "/Chart.yaml"))
     return Error(Reason::kInvalid, "the Source has no " + path + "/Chart.yaml");
   for (const tree::File& file : reading.tree.below(path)) reading.paths.insert(file.path);

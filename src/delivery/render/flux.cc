@@ -8,6 +8,7 @@
 #include "delivery/render/objects.h"
 #include "lib/base/strings.h"
 #include "lib/json/yaml.h"
+#include "lib/tree/missing.h"
 #include "lib/tree/mount.h"
 #include "lib/tree/tar.h"
 
@@ -134,6 +135,7 @@ Result<Rendered> release_for_flux(Reading& reading, std::string path, const Reci
     Json defaults = Json::object();  // in place of values.yaml
     for (const std::string& name : names) {
       reading.paths.insert(path_from("", name));
+      TRY(tree::require_path(files, name));
       if (files.has(name) || !json::boolean(options, "ignoreMissingValuesFiles"))
         helm::merge_values(defaults, TRY(from_top.read_values(name)));
     }
@@ -169,6 +171,7 @@ Result<std::string> flux_cluster_directory(const tree::Tree& files, const std::s
 Result<Rendered> build_for_flux(Reading& reading, const std::string& path, const Json& options,
                                 const Cluster& cluster) {
   const tree::Tree& files = reading.tree;
+  TRY(tree::require_path(files, path));
   if (!files.has_folder(path))
     return Error(Reason::kNotFound, (path.empty() ? "." : path) + ": there is no such directory");
   std::string file = kustomization_in(files, path);
@@ -185,6 +188,7 @@ Result<Rendered> build_for_flux(Reading& reading, const std::string& path, const
   }
   if (json::boolean(options, "ignoreMissingComponents")) {
     std::vector<std::string> components = json::strings(json::find(additions, "components"));
+    for (const std::string& one : components) TRY(tree::require_path(files, path_from(path, one)));
     std::erase_if(components, [&](const std::string& one) { return !files.has_folder(path_from(path, one)); });
     additions["components"] = components;
   }

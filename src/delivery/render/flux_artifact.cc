@@ -9,6 +9,7 @@
 #include "delivery/render/objects.h"
 #include "lib/base/strings.h"
 #include "lib/json/yaml.h"
+#include "lib/tree/missing.h"
 #include "lib/tree/mount.h"
 #include "lib/tree/tar.h"
 
@@ -59,6 +60,11 @@ void add_ignore_rules(std::vector<IgnoreRule>& rules, const std::string& directo
   }
 }
 
+bool may_include_below(const IgnoreRule& rule, const std::string& directory) {
+  const std::string start = rule.directory + rule.pattern.substr(0, rule.pattern.find_first_of("*?["));
+  return rule.includes && (start.starts_with(directory + "/") || directory.starts_with(start));
+}
+
 Result<tree::Tree> without_ignored(const tree::Tree& files, const std::string& more) {
   std::vector<std::string> directories;
   for (const tree::File& file : files.files())
@@ -77,7 +83,11 @@ Result<tree::Tree> without_ignored(const tree::Tree& files, const std::string& m
       return file.path.starts_with(rule.directory) &&
              segments_match(rule.pattern, std::string_view(file.path).substr(rule.directory.size()));
     });
-    if (last == rules.rend() || last->includes) kept.push_back(file);
+    const auto reaches_inside = [&](const IgnoreRule& rule) {
+      return may_include_below(rule, path_from(file.path, ".."));
+    };
+    const bool may_be_needed = tree::is_placeholder(file.path) && std::any_of(rules.rbegin(), last, reaches_inside);
+    if (last == rules.rend() || last->includes || may_be_needed) kept.push_back(file);
   }
   return tree::Tree(std::move(kept), files.contents());
 }
@@ -85,6 +95,7 @@ Result<tree::Tree> without_ignored(const tree::Tree& files, const std::string& m
 // The files that a copy operation selects, under the paths that it gives them. For Extract, under their own.
 Result<tree::Tree> copied_files(const tree::Tree& source, const Json& copy, const tree::Tree& so_far) {
   const std::string from = path_from("", json::str(copy, "from")), to = json::str(copy, "to");
+  TRY(tree::require_matches(source, from));
   const size_t wildcard = from.find_first_of("*?[");
   const size_t slash = from.rfind('/', wildcard), skipped = slash == from.npos ? 0 : slash + 1;
   const bool onto_file = source.has(from) && !to.empty() && !to.ends_with('/') && !so_far.has_folder(to);

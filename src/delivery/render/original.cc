@@ -13,6 +13,7 @@
 #include "lib/base/strings.h"
 #include "lib/crypto/sops.h"
 #include "lib/json/yaml.h"
+#include "lib/tree/missing.h"
 #include "lib/tree/tree.h"
 
 namespace skerry::render {
@@ -22,13 +23,16 @@ class KustomizeTree final : public kustomize::FileSource {
  public:
   explicit KustomizeTree(Reading& reading) : reading_(reading) {}
   bool exists(const std::string& path) override { return reading_.tree.has(path) || is_directory(path); }
-  bool is_directory(const std::string& path) override { return reading_.tree.has_folder(path); }
+  bool is_directory(const std::string& path) override {
+    return reading_.tree.has_folder(path) || !tree::require_path(reading_.tree, path);
+  }
   Result<std::string> read(const std::string& path) override {
     auto text = reading_.read(path);
     if (!text && !text.error().is(Reason::kNotFound)) unreadable = text.error();
     return text;
   }
   Result<std::string> resolve(const std::string& path) override {
+    if (Status whole = tree::require_path(reading_.tree, path); !whole) return unreadable.emplace(whole.error());
     if (!exists(path)) return Error(Reason::kNotFound, path + ": no such file or directory");
     return path;
   }
@@ -63,6 +67,7 @@ Format format_at(const tree::Tree& files, const std::string& folder) {
 }
 
 Result<helm::Chart> read_chart(Reading& reading, const std::string& path) {
+  TRY(tree::require_directory(reading.tree, path));
   for (const tree::File& file : reading.tree.below(path)) reading.paths.insert(file.path);
   auto chart = helm::Chart::load(reading.tree.subtree(path), [&](const helm::Dependency& dependency) {
     return read_dependency(reading, path, dependency);
@@ -121,6 +126,7 @@ std::string kustomization_in(const tree::Tree& files, const std::string& directo
 
 Result<std::string> Reading::read(const std::string& path) {
   const tree::File* file = tree.find(path);
+  if (!file || tree::is_placeholder(path)) TRY(tree::require_path(tree, path));
   if (!file) return Error(Reason::kNotFound, path + ": there is no such file");
   paths.insert(file->path);
   std::string text = TRY(tree.read(path));
@@ -154,6 +160,7 @@ Result<Original> read_original(Reading& reading, const std::string& given, Forma
   std::string path = clean_path("./" + given);
   if (path == ".") path.clear();
   const tree::Tree& files = reading.tree;
+  TRY(tree::require_path(files, path));
   if (!path.empty() && !files.has(path) && !files.has_folder(path))
     return Error(Reason::kNotFound, path + ": there is no such file or folder");
   if (path.empty() && !files.empty() && format == Format::kDetect) {

@@ -8,6 +8,7 @@
 #include "delivery/render/objects.h"
 #include "kube/api/selector.h"
 #include "lib/base/strings.h"
+#include "lib/tree/missing.h"
 #include "lib/tree/tree.h"
 
 namespace skerry::render {
@@ -201,6 +202,7 @@ bool is_rancher_fleet(const tree::Tree& files, const Recipe& recipe) {
 }
 
 Result<Rendered> render_rancher_fleet(Reading& reading, const Recipe& recipe, const Cluster& cluster) {
+  TRY(tree::require_directory(reading.tree, recipe.path));
   if (json::boolean(recipe.fleet, "bundle")) return render_fleet_bundle(reading, recipe, cluster);
   if (const std::string path = path_from("", recipe.path); !reading.tree.has_folder(path))
     return Error(Reason::kNotFound, path + ": there is no such directory");

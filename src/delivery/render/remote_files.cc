@@ -1,4 +1,5 @@
 #include "delivery/render/remote_files.h"
+#include "lib/tree/missing.h"
 
 namespace skerry::render {
 
@@ -25,7 +26,9 @@ Result<std::string> RemoteFiles::read(const std::string& path) {
 }
 
 Result<std::string> RemoteFiles::resolve(const std::string& path) {
-  if (locate(path).first == nullptr) return local_.resolve(path);
+  const auto [files, inner] = locate(path);
+  if (files == nullptr) return local_.resolve(path);
+  TRY(tree::require_path(*files, inner));
   if (!exists(path)) return Error(Reason::kNotFound, path + ": no such file or directory");
   return path;
 }

@@ -5,6 +5,7 @@
 #include "delivery/source/signatures.h"
 #include "delivery/source/spool.h"
 #include "lib/base/strings.h"
+#include "lib/tree/missing.h"
 
 namespace skerry::source {
 
@@ -28,18 +29,34 @@ Result<std::unique_ptr<GitLink>> link_to_repository(const Job& job) {
   return link_by_ssh(job);
 }
 
+// For Git, Memo::etag has a line for each submodule: one of these prefixes, and its path.
+constexpr char kFetchedSubmodule[] = "\n+", kMissingSubmodule[] = "\n-";
+
+bool lacks_submodules(const Memo& memo) { return memo.etag.find(kMissingSubmodule) != std::string::npos; }
+
 // Submodules share the job's objects, so its size limits cover them, and an unchanged one is not fetched again.
 class SubmoduleFetcher {
  public:
   SubmoduleFetcher(const Job& job, GitObjects& objects) : job_(job), objects_(objects), origins_{{"", job.origin}} {}
 
-  Result<bool> operator()(const GitObjects::Gitlink& link) {
+  Result<GitObjects::Submodule> operator()(const GitObjects::Gitlink& link) {
+    const std::string path = link.repository + link.path;
     Result<bool> added = add(link);
-    if (!added)
-      added.error().message = "submodule " + one_line(link.repository + link.path) + ": " + added.error().message +
-                              " (to skip it, set update = none for it in .gitmodules)";
-    return added;
+    if (added && *added) etag_ += kFetchedSubmodule + path;
+    if (added) return GitObjects::Submodule{.is_fetched = *added};
+    Error error = added.error();
+    error.message = "submodule " + one_line(path) + ": " + error.message;
+    // The last good revision is better than one that has lost a submodule to an outage.
+    const bool was_fetched = (job_.memo.etag + "\n").find(kFetchedSubmodule + path + "\n") != std::string::npos;
+    if (was_fetched || error.is(Reason::kGone) || error.is(Reason::kRequestEntityTooLarge) || !job_.may_go_on()) {
+      error.message += tree::kHowToSkipSubmodule;
+      return error;
+    }
+    etag_ += kMissingSubmodule + path;
+    return GitObjects::Submodule{.failure = error.message};
   }
+
+  const std::string& etag() const { return etag_; }
 
  private:
   Result<bool> add(const GitObjects::Gitlink& link) {
@@ -74,10 +91,11 @@ class SubmoduleFetcher {
   std::map<std::string, Origin> origins_;  // by Gitlink::repository
   std::string gitmodules_;                 // the id of the file from which urls_ was read
   std::map<std::string, std::string> urls_;
+  std::string etag_;
   size_t count_ = 0;
 };
 
-Result<Snapshot> check_out(const Job& job, const GitRef& ref, GitObjects& objects) {
+Result<Snapshot> check_out(const Job& job, const GitRef& ref, GitObjects& objects, SubmoduleFetcher& fetcher) {
   const Origin& origin = job.origin;
   Snapshot snapshot{.revision = ref.revision()};
   if (origin.verify_tag) {
@@ -97,7 +115,7 @@ Result<Snapshot> check_out(const Job& job, const GitRef& ref, GitObjects& object
   snapshot.author = summary.author;
   snapshot.time = summary.time;
   GitObjects::FetchSubmodule submodules;
-  if (origin.submodules) submodules = SubmoduleFetcher(job, objects);
+  if (origin.submodules) submodules = std::ref(fetcher);
   snapshot.tree = TRY(objects.files_of(git_header(text.payload, "tree"), submodules));
   return snapshot;
 }
@@ -106,10 +124,12 @@ Result<Fetched> fetch_commit(const Job& job, bool incremental) {
   std::unique_ptr<GitLink> link = TRY(link_to_repository(job));
   GitRemote remote(*link);
   const GitRef ref = TRY(remote.find(job.origin));
-  if (ref.revision() == job.memo.revision) return Fetched{};
+  const bool is_known = ref.revision() == job.memo.revision;
+  if (is_known && !lacks_submodules(job.memo)) return Fetched{.etag = job.memo.etag};
   if (const Error& last = job.memo.failure; last.details && last.details->uid == ref.name + ref.id) return last;
 
   GitObjects objects(job, ref.id.size(), incremental ? job.memo.objects() : tree::Tree());
+  SubmoduleFetcher submodules(job, objects);
   auto snapshot = [&]() -> Result<Snapshot> {
     if (!objects.find(ref.id)) {
       Spool pack(job);
@@ -117,9 +137,11 @@ Result<Fetched> fetch_commit(const Job& job, bool incremental) {
       link.reset();
       TRY(read_pack(job, pack.fd(), objects));
     }
-    return check_out(job, ref, objects);
+    return check_out(job, ref, objects, submodules);
   }();
-  if (snapshot) return Fetched{.snapshot = std::move(*snapshot), .objects = objects.take_used()};
+  if (snapshot && is_known && submodules.etag() == job.memo.etag) return Fetched{.etag = job.memo.etag};
+  if (snapshot)
+    return Fetched{.snapshot = std::move(*snapshot), .etag = submodules.etag(), .objects = objects.take_used()};
   Error& error = snapshot.error();
   if (error.code == kSignatureRefused || error.is(Reason::kRequestEntityTooLarge)) {
     auto details = std::make_shared<ErrorDetails>();
@@ -132,7 +154,9 @@ Result<Fetched> fetch_commit(const Job& job, bool incremental) {
 }  // namespace
 
 Result<Fetched> fetch_git(const Job& job) {
-  if (!job.origin.pin.empty() && GitRef{.commit = job.origin.pin}.revision() == job.memo.revision) return Fetched{};
+  if (!job.origin.pin.empty() && GitRef{.commit = job.origin.pin}.revision() == job.memo.revision &&
+      !lacks_submodules(job.memo))
+    return Fetched{.etag = job.memo.etag};
   if (job.memo.objects) {
     const uint64_t losses = job.store.losses();
     auto fetched = fetch_commit(job, true);

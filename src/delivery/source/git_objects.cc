@@ -2,6 +2,7 @@
 
 #include "lib/base/hash.h"
 #include "lib/base/strings.h"
+#include "lib/tree/missing.h"
 
 namespace skerry::source {
 
@@ -100,6 +101,7 @@ Result<std::vector<GitObjects::Gitlink>> GitObjects::add_files(tree::Builder& bu
       } else if (mode == "120000") {
         const std::string target = TRY(read(id, GitType::kBlob));
         TRY(builder.link(path, target));
+        symlinks_.emplace(clean_path(folder.first + target) + "/", path);
       } else {  // a folder, or a submodule
         TRY(builder.count(path));
         if (mode.ends_with("40000")) waiting.emplace_back(path + "/", id);
@@ -111,12 +113,27 @@ Result<std::vector<GitObjects::Gitlink>> GitObjects::add_files(tree::Builder& bu
   return links;
 }
 
+// Also in place of each symbolic link that leads into the submodule, which would otherwise be dropped.
+Status GitObjects::add_placeholders(tree::Builder& builder, const std::string& path, const std::string& failure) {
+  for (std::vector<std::string> waiting{path}; !waiting.empty();) {
+    const std::string directory = waiting.back() + "/";
+    waiting.pop_back();
+    TRY(builder.add(directory + tree::kPlaceholderName, tree::placeholder_text(failure)));
+    for (auto it = symlinks_.lower_bound(directory); it != symlinks_.end() && it->first.starts_with(directory);
+         it = symlinks_.erase(it))
+      waiting.push_back(it->second);
+  }
+  return {};
+}
+
 Result<tree::Tree> GitObjects::files_of(const std::string& tree_id, const FetchSubmodule& fetch_submodule) {
   tree::Builder builder(&job_.store, job_.limits.bounds);
   std::vector<Gitlink> links = TRY(add_files(builder, "", tree_id));
   for (size_t i = 0; fetch_submodule && i < links.size(); ++i) {
     const Gitlink link = links[i];
-    if (!TRY(fetch_submodule(link))) continue;
+    const Submodule submodule = TRY(fetch_submodule(link));
+    if (!submodule.failure.empty()) TRY(add_placeholders(builder, link.repository + link.path, submodule.failure));
+    if (!submodule.is_fetched) continue;
     const std::string commit = TRY(read(link.commit, GitType::kCommit));
     objects_[link.commit].of_submodule = true;
     const auto nested = TRY(add_files(builder, link.repository + link.path + "/", git_header(commit, "tree")));

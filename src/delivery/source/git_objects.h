@@ -29,8 +29,12 @@ class GitObjects {
     std::string commit{};
     std::string gitmodules{};  // the id of that repository's .gitmodules; empty if it has none
   };
-  // Adds the objects of the submodule's commit. Returns false to leave the submodule out.
-  using FetchSubmodule = std::function<Result<bool>(const Gitlink&)>;
+  struct Submodule {
+    bool is_fetched = false;
+    std::string failure{};  // for its placeholder (lib/tree/missing.h). With neither field, it is left out.
+  };
+  // Adds the objects of the submodule's commit.
+  using FetchSubmodule = std::function<Result<Submodule>(const Gitlink&)>;
 
   // `id_digits`: 40 or 64.
   GitObjects(const Job& job, size_t id_digits, const tree::Tree& kept);
@@ -51,11 +55,13 @@ class GitObjects {
   // Adds the files of one repository below `directory`, and returns its submodules.
   Result<std::vector<Gitlink>> add_files(tree::Builder& builder, const std::string& directory,
                                          const std::string& tree_id);
+  Status add_placeholders(tree::Builder& builder, const std::string& path, const std::string& failure);
 
   const Job& job_;
   const size_t id_digits_;
   const std::shared_ptr<const tree::Contents> kept_;  // so that it is not collected
   std::map<std::string, Object> objects_;
+  std::multimap<std::string, std::string> symlinks_;  // their paths by their targets
   uint64_t added_bytes_ = 0;
 };
 

@@ -60,10 +60,29 @@ s.until("an Argo CD Application has them", lambda: s.value("inner", "kube-public
 s.until("a remote base has them unless its URL says otherwise", lambda: s.value("base-inner") and s.value("base-a"))
 check(not any(one["path"] == "/base.git" for one in git.requests), "and is not first downloaded as a file")
 
+late = git.commit({"late.yaml": config("late")}, repo="hidden")
+git.commit({"app/a.yaml": config("app"), "app/kustomization.yaml": "resources: [a.yaml]", "linked/a.yaml": config("moved"),
+            "all/a.yaml": config("scanned")}, repo="partial")
+s.make("Source", "partial", git={"url": git.url("partial"), "submodules": True}, secretRef={"name": "gitops-credentials"}, interval="1s")
+for name in ("app", "linked", "all"):
+    s.make("Application", name, source="partial", path=name, targetNamespace="default", pruneLimit="100%")
+    s.becomes(name + " is applied", "Synced", name=name)
+pathlib.Path(git.folder("partial"), "linked/late.yaml").symlink_to("../all/sub/late.yaml")
+commit = git.commit({"linked/a.yaml": None, "linked/b.yaml": config("b"), "all/a.yaml": None, **link("partial", "all/sub", "../late.git", late)}, repo="partial")
+s.becomes("an unreachable submodule does not stop an Application that does not need it", "Synced", commit, "app")
+for name in ("linked", "all"):
+    s.becomes(name + " may need it, and fails", "RenderFailed", commit, name, says="submodule all/sub: ")
+check(s.value("moved") and s.value("scanned"), "without pruning")
+s.push({"overlay/kustomization.yaml": f"namePrefix: base-\nresources:\n- {git.url('partial')}//app\n"})
+s.until("nor does it stop a remote base", lambda: s.value("base-app"))
+pathlib.Path(git.folder("hidden")).rename(git.root + "/late.git")
+s.until("it is fetched when it is back, without a commit", lambda: s.value("late"))
+
 s.must("POST", "/api/v1/namespaces", {"metadata": {"name": "team", "annotations": {"skerry.io/source-hosts": "127.0.0.1"}}})
 git.authorization = None
 s.make("Source", "common", "team", git={"url": git.url("common"), "submodules": True})
-fails("a namespace's allowed hosts apply to submodules", OWN % "team" + "sources/common", "may not call 127.0.0.2")
+s.make("Application", "common", "team", source="common")
+fails("a namespace's allowed hosts apply to submodules", OWN % "team" + "applications/common", "may not call 127.0.0.2")
 
 s.push(link("repo", "site/common", "../gone.git", "1" * 40))
 fails("a submodule that cannot be fetched is named", SOURCE, "submodule site/common: ")
