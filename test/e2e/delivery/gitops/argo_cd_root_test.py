@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
 """--gitops names the directory from which Argo CD installs and manages itself."""
-from follower import DEPLOYMENTS, Follower, config, deployment, git, manifest
+from follower import APPS, DEPLOYMENTS, Follower, config, deployment, git, manifest
 from lib import check, done
 
 
 def application(path):
     return manifest("argoproj.io/v1alpha1", "Application", path, ns="argocd", spec={
-        "project": "default", "source": {"repoURL": git.url(), "path": path}, "syncPolicy": {"automated": {}},
+        "project": "default", "source": {"repoURL": git.url(), "path": path}, "syncPolicy": {"automated": {}, "syncOptions": ["Prune=true"]},
         "destination": {"name": "in-cluster", "namespace": "default"}})
 
 
@@ -20,4 +20,6 @@ git.commit({"argocd/all.yaml": manifest("v1", "Namespace", "argocd") + CRD + SER
 s = Follower("--gitops", git.url(), "--gitops-path", "argocd")
 s.until("its Applications are translated", lambda: s.value("till"))
 check(not s.get(DEPLOYMENTS + "argocd-server"), "and its controllers are skipped")
+s.until("the Application for the same directory shares its objects",
+        lambda: [s.get(APPS + "argo-argocd").get("status", {}).get(field) for field in ("phase", "health")] == ["Synced", "Healthy"])
 done()
