@@ -221,11 +221,10 @@ Status Descendants::retry(const std::string& name) {
   const auto key = api::split_key(name);
   const std::string ns = key.first.empty() ? gitops::kAdministratorsNamespace : key.first;
   const Json application = TRY(gitops::value_if_there(client_.get(gitops::applications_gvr(), ns, key.second)));
-  // The request would apply a manual Application.
-  if (application.is_null() || json::boolean(application, {"spec", "manual"})) return {};
+  if (application.is_null()) return {};
   Json patch;
   patch["metadata"]["annotations"][gitops::kSyncRequested] =
-      "retry-" + json::str(application, {"metadata", "resourceVersion"});
+      gitops::kSyncRecheck + json::str(application, {"metadata", "resourceVersion"});
   TRY(client_.patch(gitops::applications_gvr(), ns, key.second, api::PatchType::kMerge, std::move(patch)));
   return {};
 }

@@ -21,6 +21,10 @@ Result<Json> value_if_there(const Result<api::ObjectPtr>& found);
 inline constexpr char kExpectedRevision[] = "skerry.io/expected-revision";
 bool has_expected_revision(const Json& application, const Json& source);
 
+// A value of skerry.io/sync that starts like this only retries a failed rendering or dry run, which a sibling may have
+// cured. It repairs no drift and is no manual sync.
+inline constexpr char kSyncRecheck[] = "recheck-";
+
 class Siblings {
  public:
   Siblings(client::Client& client, Sources& sources, ReleaseStore& releases, Translator& translator, ObjectId self)

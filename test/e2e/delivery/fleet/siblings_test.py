@@ -42,4 +42,11 @@ hub.until("the hub hears of it", lambda: json.dumps(hub.status("oslo")).count("i
 oslo.must("POST", "/api/v1/namespaces/flux-system/configmaps", {"metadata": {"name": "gate"}})
 hub.reaches("Complete")
 check([oslo.text(name) for name in ("k3s", "flux", "argo")] == ["1.0.0 a"] * 3, "they are installed after the CRD")
+
+oslo.patch("/api/v1/namespaces/default/configmaps/argo", {"data": {"text": "edited"}})
+charts.publish("2.0.0", TEMPLATE + "---\n" + json.dumps({"apiVersion": "v1", "kind": "Service", "metadata": {"name": "no-ports"}}))
+hub.push({"root.yaml": "\n---\n".join([*objects[:-1], objects[-1].replace("1.0.0", "2.0.0")])})
+hub.reaches("Stopped")
+check("no-ports" in hub.status()["message"], "a failure that no sibling cures stops the rollout")
+check(oslo.text("argo") == "edited", "and its retry has not reverted an edit that the Application only reports")
 done()
