@@ -1,6 +1,7 @@
 #include "delivery/fleet/commits/intake.h"
 
 #include "lib/base/log.h"
+#include "lib/tree/missing.h"
 
 namespace skerry::fleet {
 namespace {
@@ -37,8 +38,9 @@ void Intake::resume(std::shared_ptr<ResolvedCommit> current) {
 
 void Intake::offer(Commit::Draft commit, const std::string& attempt) {
   const MutexLock lock(mutex_);
-  const bool is_new =
-      commit_of_revision(commit.revision) != commit_of_revision(offered_.revision) || commit.file != offered_.file;
+  const bool is_new = commit_of_revision(commit.revision) != commit_of_revision(offered_.revision) ||
+                      commit.file != offered_.file ||
+                      commit.files.digest() != offered_.files.digest();  // A missing submodule has arrived.
   if (std::exchange(attempt_, attempt) == attempt && !is_new) return;
   if (is_new) ++offers_;
   if (is_new && !state_.current) state_.pending = commit.revision;
@@ -148,7 +150,7 @@ std::optional<Commit::Draft> Intake::poll(const Commit& current, bool may_move) 
 }
 
 void Intake::try_to_take(Commit::Draft draft, const std::shared_ptr<ResolvedCommit>& current, uint64_t offer) {
-  const std::string revision = draft.revision, what = revision + " " + draft.file;
+  const std::string revision = draft.revision, what = revision + " " + draft.file + " " + draft.files.digest();
   if (std::exchange(tried_, what) != what) {
     failed_.reset();
     retries_.reset();
@@ -168,7 +170,10 @@ void Intake::try_to_take(Commit::Draft draft, const std::shared_ptr<ResolvedComm
   if (taken) taken = resolved->commit->save();
   if (!taken) {
     const bool is_broken = taken.error().is(Reason::kInvalid);
-    failed_ = is_broken ? nullptr : resolved->commit;
+    // A further repository that lacks a submodule has to be fetched again.
+    failed_ = is_broken || taken.error().message.find(tree::kHowToSkipSubmodule) != std::string::npos
+                  ? nullptr
+                  : resolved->commit;
     retry_at_ = clock_.mono() + (is_broken ? kRecheckBroken : retries_.next());
     return publish([&](State& state) { state.failure = revision + " is not rolled out: " + taken.error().message; });
   }

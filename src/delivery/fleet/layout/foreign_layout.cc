@@ -9,6 +9,7 @@
 #include "delivery/render/manifests.h"
 #include "delivery/render/objects.h"
 #include "lib/base/strings.h"
+#include "lib/tree/missing.h"
 #include "lib/tree/tree.h"
 
 namespace skerry::fleet {
@@ -187,7 +188,10 @@ Result<std::unique_ptr<Layout>> read_foreign_layout(const tree::Tree& commit, co
   // A file without any field of Rancher's may be a hub's own with a mistake. It must not replace all applications.
   const tree::File* top = commit.find(render::path_from(directory, "fleet.yaml"));
   if (top != nullptr && !has_rancher_field(commit, top->path)) return nullptr;
-  if (render::has_fleet_bundles(commit, directory)) return std::make_unique<RancherFleetLayout>(commit, directory);
+  if (render::has_fleet_bundles(commit, directory)) {
+    TRY(tree::require_directory(commit, directory));
+    return std::make_unique<RancherFleetLayout>(commit, directory);
+  }
   if (top != nullptr || !TRY(mentions_argo_cd(commit, directory))) return nullptr;
   UsedRemotes used;
   auto read = tools.render(commit, {.path = directory, .target_namespace = "argocd"}, {}, used);

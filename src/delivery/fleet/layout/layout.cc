@@ -9,6 +9,7 @@
 #include "delivery/render/composition.h"
 #include "delivery/render/variables.h"
 #include "lib/base/strings.h"
+#include "lib/tree/missing.h"
 
 namespace skerry::fleet {
 namespace {
@@ -352,6 +353,7 @@ Result<std::unique_ptr<Layout>> Layout::read(const tree::Tree& commit, const std
                             "the repository has no such file; add it to define which sites run which applications");
   const std::string text = TRY(commit.read(file));
   FleetFile parsed = TRY(FleetFile::parse(file, text));
+  if (!parsed.site_values.empty()) TRY(tree::require_directory(commit, parsed.site_values));
   if (!parsed.site_values.empty() && !commit.has_folder(parsed.site_values))
     return render::error_at(file, "siteValues: there is no directory " + parsed.site_values);
   return std::make_unique<CommitLayout>(commit, found->path, std::move(parsed), tools);

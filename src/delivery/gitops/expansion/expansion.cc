@@ -11,6 +11,7 @@
 #include "kube/api/application.h"
 #include "kube/client/tenant_calls.h"
 #include "lib/base/strings.h"
+#include "lib/tree/missing.h"
 #include "lib/tree/mount.h"
 
 namespace skerry::gitops {
@@ -201,9 +202,11 @@ class ExpansionRound {
       out_.notes.insert(subject + "it waits for a manual sync at each site");
     if (rendering.status) return;
     const std::string& cause = rendering.status.error().message;
-    // The process has failed, which says nothing about the files, and what they refer to stays unknown.
-    if (rendering.status.error().is(Reason::kInternalError) && !client::is_written_by_tenant(application))
-      out_.unfetched.insert(subject + cause);
+    // The process has failed or a submodule is missing, which says nothing about the files, and what they refer to
+    // stays unknown.
+    const bool is_unknown =
+        rendering.status.error().is(Reason::kInternalError) || cause.ends_with(tree::kHowToSkipSubmodule);
+    if (is_unknown && !client::is_written_by_tenant(application)) out_.unfetched.insert(subject + cause);
     else if (!rendering.is_certain)
       out_.notes.insert(subject + "the hub cannot check it without the site's values: " + cause);
     else if (is_root || (rendering.is_chart && !client::is_written_by_tenant(application)))

@@ -80,6 +80,15 @@ bool renders_chart(const tree::Tree& files, const render::Recipe& recipe) {
          recipe.fleet.contains("chart") || std::ranges::any_of(json::list_of(recipe.argo_cd, "sources"), names_chart);
 }
 
+// A download that a clone has replaced is not why the rendering has failed.
+void erase_file_probes(TrialRendering& trial) {
+  for (size_t i = trial.remotes.size(); i-- > 1;) {
+    const auto &file = trial.remotes[i - 1], &clone = trial.remotes[i];
+    if (!file.second && clone.second && file.first.url.starts_with(clone.first.url))
+      trial.remotes.erase(trial.remotes.begin() + static_cast<ptrdiff_t>(i - 1));
+  }
+}
+
 }  // namespace
 
 bool is_media_file(const tree::File& file) {
@@ -209,6 +218,7 @@ TrialRendering TrialRenderer::attempt(const Job& job, Inputs inputs, bool lacks_
   }
   // kustomize tries some URLs as a file before it clones them.
   if (rendered) std::erase_if(trial.remotes, [](const auto& remote) { return !remote.second; });
+  else erase_file_probes(trial);
   trial.status = rendered ? adapt(job, *rendered) : rendered.error();
   trial.is_certain = trial.is_certain && has_all_remotes && !observed->has_encrypted;
   if (!rendered && !trial.is_certain && has_all_remotes && files.has("Chart.yaml")) {

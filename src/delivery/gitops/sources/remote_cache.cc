@@ -6,6 +6,7 @@
 #include "lib/base/semver.h"
 #include "lib/base/strings.h"
 #include "lib/json/json.h"
+#include "lib/tree/missing.h"
 
 namespace skerry::gitops {
 namespace {
@@ -47,7 +48,7 @@ Result<tree::Tree> RemoteCache::get(const source::Origin& origin, const Fetch& f
     }
   }
   bool is_new = false;
-  if (!files || !names_one_revision(origin)) {
+  if (!files || !names_one_revision(origin) || !tree::require_directory(*files, "")) {
     const auto fetched = fetch({.revision = json::str(note, "revision"), .etag = json::str(note, "etag")});
     if (!fetched && !files && origin.submodules && (is_outage(fetched.error()) || names_one_revision(origin))) {
       // Earlier versions cached every base without its submodules, and an upgrade must work offline.
