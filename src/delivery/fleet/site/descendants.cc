@@ -45,6 +45,20 @@ bool may_make_application(const ObjectId& id) {
          id.is("argoproj.io", "Application") || id.is("argoproj.io", "ApplicationSet");
 }
 
+// A parent turns Degraded after its own timeout, which a long chain of dependencies exceeds. Each child has a timeout
+// too, and the hub's healthTimeout limits them all.
+bool only_awaits_children(const Json& application) {
+  bool awaits = false;
+  for (const Json& entry : json::list_of(json::find(application, "status"), "objects")) {
+    const std::string health = json::str(entry, "health", "Healthy");
+    if (health == "Healthy") continue;
+    if (health != "Progressing" || !may_make_application(ObjectId::from_entry(entry))) return false;
+    awaits = true;
+  }
+  const Json& ready = api::find_condition(application, "Ready");
+  return awaits && (json::str(ready, "status") == "True" || json::str(ready, "reason") == "Unhealthy");
+}
+
 std::string reported_name_of(const ObjectId& id) {
   return id.ns == gitops::kAdministratorsNamespace ? id.name : api::make_key(id.ns, id.name);
 }
@@ -59,10 +73,11 @@ class DescendantWalk {
     const api::List all = TRY(client_.list(gitops::applications_gvr()));
     for (const api::ObjectPtr& application : all.items)
       if (!application->meta().deleting) by_maker_[maker_of_application(*application)] = application;
-    for (const InstalledApplication& root : states)
+    for (InstalledApplication& root : states)
       if (const auto found = take({"skerry.io/v1", "Application", gitops::kAdministratorsNamespace, root.name})) {
         const Json application = found->json();
         add_children(application, has_applied(root, application));
+        if (!is_settled_ && only_awaits_children(application)) root.state = kSiteProgressing;
       }
     has_children = !waiting_.empty();
     for (; !waiting_.empty(); waiting_.pop_front()) TRY(visit(waiting_.front(), states));
@@ -179,7 +194,8 @@ class DescendantWalk {
     add_children(application, child.is_current && (!state || has_applied(*state, application)));
     if (!state) return {};
     // An operator may create its CRD or namespace after it has become healthy. The hub's healthTimeout limits the wait.
-    const bool may_recover = !is_settled_ && state->cause == "PrerequisiteMissing";
+    const bool may_recover = !is_settled_ && (state->cause == "PrerequisiteMissing" ||
+                                              (!state->phase.empty() && only_awaits_children(application)));
     if ((!child.is_current || may_recover) && state->state == kSiteDegraded)
       state = {.state = kSiteProgressing, .message = state->message};
     const ObjectId id = stored ? ObjectId::of(application) : child.id;

@@ -11,7 +11,7 @@ OWN = {"kind": "GitRepository", "name": "flux-system"}
 
 
 def kustomization(name, **spec):
-    return manifest("Kustomization", "flux-system/" + name, path=name, prune=True, sourceRef=OWN, targetNamespace="default", **spec)
+    return manifest("Kustomization", "flux-system/" + name, path=name, prune=True, sourceRef=OWN, **spec)
 
 
 def reason(name):
@@ -28,17 +28,19 @@ crd = {"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinitio
     "group": "example.com", "scope": "Namespaced", "names": {"kind": "Till", "plural": "tills"},
     "versions": [{"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": {"type": "object"}}}]}}
 # The CRD is delayed until the test creates the ConfigMap gate.
-objects = [config_map("menu", "two"), kustomization("crds", postBuild={"substituteFrom": [{"kind": "ConfigMap", "name": "gate"}]}),
+delayed = kustomization("crds", postBuild={"substituteFrom": [{"kind": "ConfigMap", "name": "gate"}]})
+objects = [config_map("menu", "two"), kustomization("parent", timeout="1s"),
            kustomization("tills"), charts.helm_chart("k3s", "1.0.0"), manifest("HelmRepository", "default/charts", url=charts.url),
            manifest("HelmRelease", "default/flux", values={"note": "a"},
                     chart={"spec": {"chart": "till", "sourceRef": {"kind": "HelmRepository", "name": "charts"}}}),
            manifest("Application", "argocd/argo", project="default", syncPolicy={"automated": {}}, destination={"name": "in-cluster", "namespace": "default"},
                     source={"repoURL": charts.url, "chart": "till", "targetRevision": "1.0.0", "helm": {"values": "note: a"}})]
-hub.push({"root.yaml": "\n---\n".join(objects), "crds/crd.yaml": json.dumps(crd),
-          "tills/till.yaml": json.dumps({"apiVersion": "example.com/v1", "kind": "Till", "metadata": {"name": "one"}})})
+hub.push({"root.yaml": "\n---\n".join(objects), "parent/crds.yaml": delayed, "crds/crd.yaml": json.dumps(crd),
+          "tills/till.yaml": json.dumps({"apiVersion": "example.com/v1", "kind": "Till", "metadata": {"namespace": "default", "name": "one"}})})
 hub.until("the charts and the custom resource fail without the CRD",
           lambda: [reason(name) for name in ("helm-k3s", "hr.default.flux", "argo-argo", "ks.flux-system.tills")] == ["RenderFailed"] * 3 + ["DryRunFailed"])
 hub.until("the hub hears of it", lambda: json.dumps(hub.status("oslo")).count("install the CRD first") >= 3)
+hub.until("and of a parent that has waited longer than its timeout", lambda: "for more than 1s" in json.dumps(hub.status("oslo")))
 oslo.must("POST", "/api/v1/namespaces/flux-system/configmaps", {"metadata": {"name": "gate"}})
 hub.reaches("Complete")
 check([oslo.text(name) for name in ("k3s", "flux", "argo")] == ["1.0.0 a"] * 3, "they are installed after the CRD")
