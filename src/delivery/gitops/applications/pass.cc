@@ -29,6 +29,11 @@ bool lacks_kind_or_namespace(const Release& release, const Account& account, cli
                              [&](const std::string& name) { return !client.get(api::kNamespaces, "", name); });
 }
 
+std::string unhandled_sync_request(const Json& application) {
+  const std::string request = annotation_in(application, kSyncRequested);
+  return request == json::str(application, {"status", "lastHandledSync"}) ? "" : request;
+}
+
 }  // namespace
 
 std::string shortened(const std::string& message, size_t most) {
@@ -45,8 +50,8 @@ ApplicationPass::ApplicationPass(const Shared& shared, Memory& memory, const api
       rules_(rules_of(application_)),
       self_(client::reference_to(applications_gvr(), "Application", application)),
       now_(shared.context.clock.mono()),
-      asked_(!annotation_in(application_, kSyncRequested).empty() &&
-             annotation_in(application_, kSyncRequested) != json::str(application_, {"status", "lastHandledSync"})),
+      request_(unhandled_sync_request(application_)),
+      asked_(!request_.empty() && !request_.starts_with(kSyncRecheck)),
       siblings_(shared.context.client, shared.sources, shared.releases, shared.translator, ObjectId::of(application_)),
       account_(shared.context, shared.interests, siblings_, application_, memory.agreeing,
                [this](const ObjectId& id) { return previous_object(id); }),
@@ -149,7 +154,7 @@ std::optional<Release> ApplicationPass::newest_release() {
       current_ && record_.latest == record_.current ? *current_ : shared_.releases.load(self_.uid, record_.latest);
   if (release) inputs->recipe.known_manifests = release->files;
   const std::string state = tree::digest_of(digest + revision + inputs->text() + json::dump(inputs->recipe.owner));
-  const bool known = state == memory_.rendered_for && !asked_;
+  const bool known = state == memory_.rendered_for && request_.empty();
   const bool holds =
       memory_.render_error.empty() ? release && memory_.rendered == record_.latest : now_ < memory_.render_again;
   if (!known) memory_.renders.reset();
@@ -376,7 +381,7 @@ Status ApplicationPass::report(const Summary& summary) {
   status_["message"] = ready["message"] = message;
   status_["observedGeneration"] = ready["observedGeneration"] = generation;
   status_["phase"] = summary.phase;
-  if (asked_ && !sync_is_postponed_) status_["lastHandledSync"] = annotation_in(application_, kSyncRequested);
+  if (!request_.empty() && !sync_is_postponed_) status_["lastHandledSync"] = request_;
   TRY(save());
   if (news && (summary.warning || summary.ready || findings_.suspended))
     tell(summary.warning, summary.reason, revision.empty() ? message : revision + ": " + message);

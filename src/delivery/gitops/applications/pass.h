@@ -217,6 +217,7 @@ class ApplicationPass {
   const ToolRules rules_;
   const client::ObjectReference self_;
   const MonoTime now_;
+  const std::string request_;  // the value of skerry.io/sync, if it has not been handled
   const bool asked_;  // to sync
   Siblings siblings_;
   Account account_;
