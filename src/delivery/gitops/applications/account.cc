@@ -252,6 +252,8 @@ std::optional<Comparison> Account::compare_shared(const Release::Item& item, con
     const std::string& key = annotation.key();
     const bool names_owner =
         key == kApplicationMark || key.starts_with("meta.helm.sh/") || key == "argocd.argoproj.io/tracking-id";
+    // Objects inherit these from their Application. Only a guard against deletion that would be lost counts.
+    if (key == "argocd.argoproj.io/sync-options" && (is_kept(live) || !is_kept(manifest))) continue;
     if (!names_owner) (*would_be)["metadata"]["annotations"][key] = annotation.value();
   }
   Comparison out{.live = live, .fields = differing_fields(live, *would_be, true)};
