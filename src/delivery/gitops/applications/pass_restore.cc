@@ -291,12 +291,13 @@ Result<bool> ApplicationPass::awaits_install_decision(RestoredRelease& restored)
                                                   : TRY(unrecorded_runs(shared_.context.client, restored, *current_));
   if (hooks.empty()) return false;
   if (choice != kSkipInstallHooks) {
+    // A fault would make the hub roll back a commit that is not to blame.
     hinder(
         "RestoreUndecided",
         "annotate the Application " + restored.application + " with " + kInstallHooksChoice +
             "=skip or =run: " + hooks[0].text() +
             (is_restored ? " is an install hook outside the restored namespaces" : " may have run before the backup"),
-        true);
+        /*fault=*/false);
     return true;
   }
   if (is_restored) return false;
