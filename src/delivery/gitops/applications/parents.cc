@@ -14,7 +14,6 @@ std::string occasion_of_run(const Json& application) {
 }
 
 bool has_reverted(const Json& application, const ObjectId& id, bool by_removal) {
-  if (occasion_of_run(application) != "rollback") return false;
   Record record = Record::from_status(json::find(application, "status"));
   const Record::Entry* entry = record.find(id);
   return entry != nullptr && entry->reverted && entry->leaving == by_removal;
@@ -114,7 +113,7 @@ Result<Parents::Deletion> Parents::deletion_of(const Json& application) {
     Json parent = TRY(parent_of(child));
     if (parent.is_null()) deletion.is_rollback = TRY(is_root_that_hub_undoes(child));
     else if (has_reverted(parent, ObjectId::of(definition), /*by_removal=*/true))
-      deletion.is_rollback = TRY(parent_rolls_back(child));
+      deletion.is_rollback = hub_rolls_back(parent) || TRY(parent_rolls_back(child));
     if (deletion.is_rollback || !is_being_deleted(parent)) break;
     child = std::move(parent);
   }

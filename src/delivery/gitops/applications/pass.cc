@@ -354,6 +354,8 @@ Status ApplicationPass::begin(const std::string& id, Release release, const std:
   // Only its parent undoes a release that was healthy. The newest commit still has it, so the pruning rules apply.
   if (occasion == "rollback" && id != record_.healthy && !hub_rolls_back())
     for (Record::Entry& entry : record_.objects) entry.on_trial = entry.on_trial && !entry.leaving;
+  if (record_.healthy.empty() && hub_rolls_back())  // This rollback runs as an installation.
+    for (Record::Entry& entry : record_.objects) entry.reverted = entry.on_trial && entry.leaving;
   record_.tool = rules_.name;
   current_ = std::move(release);
   status_["appliedAt"] = format_rfc3339(shared_.context.clock.now());

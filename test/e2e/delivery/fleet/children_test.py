@@ -103,4 +103,13 @@ hub.until("or with the next commit", lambda: value("argo") and value("flux") and
 hub.push(files("fixed", "0s"))
 hub.until("a commit removes the children", lambda: not get(APPS + "argo-argo") and not get(APPS + "ks.flux-system.flux"))
 check(value("argo") and value("flux") and get(CORE + "persistentvolumeclaims/nested"), "and that orphans their objects")
+
+hub.reaches("Complete")
+site.stop()
+hub.push(files("worse", "1h", gate("post-install"), argo("argo")))
+hub.reaches("Progressing")
+site = Site(hub, "bergen", hub.token("bergen"))
+hub.until("a new site never finishes installing a bad commit", lambda: value("argo") and get(JOBS + "post-install"))
+hub.do("abort")
+hub.until("it cannot know what is safe to delete, and reports that", lambda: "ConfigMap default/argo stays" in json.dumps(hub.status("bergen")))
 done()
