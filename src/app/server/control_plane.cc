@@ -387,7 +387,9 @@ void ControlPlaneProcess::make_presence(KnownServer self, const Clock& clock, st
 }
 
 Status ControlPlaneProcess::check_presence() const {
-  if (!presence_->in_touch()) return Error(Reason::kServiceUnavailable, "a majority of the servers is unreachable");
+  if (!presence_->in_touch())
+    return Error(Reason::kServiceUnavailable,
+                 "a majority of the servers is unreachable, or this one's disk is failing");
   if (!registry_->find(api::kConfigMaps, "kube-system", apiserver::kLastDefault))
     return Error(Reason::kServiceUnavailable, "the leader has not created the default objects yet");
   return {};

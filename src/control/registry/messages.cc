@@ -64,7 +64,8 @@ Error too_large(int64_t asked, int64_t current) {
 
 Error without_majority(std::string_view why) {
   std::string text =
-      "this server cannot reach the majority of the cluster's servers (or its etcd), and has done nothing";
+      "this server cannot reach the majority of the cluster's servers (or its etcd or its own disk), and has done "
+      "nothing";
   if (!why.empty()) text.append(": ").append(why);
   return Error(Reason::kServiceUnavailable, std::move(text));
 }

@@ -69,6 +69,8 @@ void ReportWatchdog::send_amended() {
     Json causes = json::list_of(report, "causes");
     causes.insert(causes.begin(), cause_->to_json());
     report["causes"] = std::move(causes);
+    // The hub shows the problem first, and a failed datastore explains it.
+    if (report.contains("problem") && health::is_fault(cause_->severity)) report["problem"] = cause_->message();
     // A wave must not pass on a report that may be stale.
     if (json::str(report, "health") == kSiteHealthy) report["health"] = kSiteProgressing;
   }

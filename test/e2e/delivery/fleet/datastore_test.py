@@ -36,4 +36,10 @@ for fault, words in ((HANGS, "datastore does not respond"), (FAILS, "datastore f
     hub.sees("shop", "Healthy")
     hub.until("status has no finding", lambda: not status_reasons())
 check(os.stat(probe).st_mtime_ns == written, "the probes have not written to their file")
+
+member = Site(hub, "depot", hub.token("depot"), "--cluster-init")
+hub.sees("depot", "Healthy")
+with disk_fault(member, HANGS):
+    hub.until("a write to the only Raft member fails", lambda: write_fails(member))
+    hub.sees("depot", "Degraded", "The datastore fails: this server's disk")
 done()
