@@ -11,11 +11,13 @@ def stops(what, says):
     hub.until(what, lambda: hub.revision + " is not rolled out" in hub.status()["message"] and says in hub.status()["message"])
 
 
+hub = Hub({"kustomization.yaml": "resources: [a.yaml]", "a.yaml": config_map("base", "none")})
 team = GitServer(str(temp_dir()))
 team.commit({"base/kustomization.yaml": "resources: [a.yaml]", "base/a.yaml": config_map("base", "one")})
 pathlib.Path(team.root, "team").symlink_to(".")
 BARE = team.url("team/repo").removesuffix(".git")
-hub = Hub({"kustomization.yaml": f"resources:\n- {BARE}/base\n"})
+hub.push({"kustomization.yaml": f"resources:\n- {BARE}/base\n"})
+hub.reaches("Complete")
 oslo = Site(hub, "oslo", hub.token("oslo"))
 hub.sees("oslo", "Healthy")
 check(oslo.text("base") == "one", "a base needs no ref, .git or // in its URL")

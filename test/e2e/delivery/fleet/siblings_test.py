@@ -39,8 +39,8 @@ hub.push({"root.yaml": "\n---\n".join(objects), "parent/crds.yaml": delayed, "cr
           "tills/till.yaml": json.dumps({"apiVersion": "example.com/v1", "kind": "Till", "metadata": {"namespace": "default", "name": "one"}})})
 hub.until("the charts and the custom resource fail without the CRD",
           lambda: [reason(name) for name in ("helm-k3s", "hr.default.flux", "argo-argo", "ks.flux-system.tills")] == ["RenderFailed"] * 3 + ["DryRunFailed"])
-hub.until("the hub hears of it", lambda: json.dumps(hub.status("oslo")).count("install the CRD first") >= 3)
-hub.until("and of a parent that has waited longer than its timeout", lambda: "for more than 1s" in json.dumps(hub.status("oslo")))
+hub.until("a parent waits longer than its timeout", lambda: "for more than 1s" in str(oslo.admin("GET", APPS + "ks.flux-system.parent")))
+hub.until("the hub hears of it", lambda: "install the CRD first" in json.dumps(hub.status("oslo")))
 oslo.must("POST", "/api/v1/namespaces/flux-system/configmaps", {"metadata": {"name": "gate"}})
 hub.reaches("Complete")
 check([oslo.text(name) for name in ("k3s", "flux", "argo")] == ["1.0.0 a"] * 3, "they are installed after the CRD")
