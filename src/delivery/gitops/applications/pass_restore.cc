@@ -7,6 +7,7 @@
 #include "delivery/gitops/restore/pending_restores.h"
 #include "delivery/gitops/restore/restored_secrets.h"
 #include "kube/api/site_backups.h"
+#include "lib/base/strings.h"
 
 namespace skerry::gitops {
 namespace {
@@ -75,6 +76,18 @@ RestoredRelease with_successor(RestoredRelease restored, bool has_successor) {
   return restored;
 }
 
+// Helm's restored records would make the next release of that name an upgrade.
+Status give_up_former_name(client::Client& client, const RestoredRelease& former, const Release& successor) {
+  for (const auto& [ns, saved] : former.by_namespace) {
+    if (saved.has_successor || !is_dns_subdomain(saved.helm_release) || saved.helm_release == successor.helm.name)
+      continue;
+    api::Options options;
+    options.label_selector = "owner=helm,skerry.io/writer,name=" + saved.helm_release;
+    TRY(client.remove_collection(api::kSecrets, ns, std::move(options)));
+  }
+  return with_successor(former, true).write(client);
+}
+
 // An Application that was renamed since the backup is recognized by its objects. From then on, so is one with the
 // former name, which may have the rest of them or be unrelated.
 Result<RestoredRelease> find_restored_release(client::Client& client, Account& account, const std::string& key,
@@ -86,7 +99,7 @@ Result<RestoredRelease> find_restored_release(client::Client& client, Account& a
     const auto [ns, name] = api::split_key(former.application);
     if (!former.adopter.empty() || ns != api::split_key(key).first || !shares_objects_with(account, release, former))
       continue;
-    if (!client.get(applications_gvr(), ns, name)) TRY(with_successor(former, true).write(client));
+    if (!client.get(applications_gvr(), ns, name)) TRY(give_up_former_name(client, former, release));
     own = with_successor(former, false);
     own.application = key;
     TRY(own.write(client));

@@ -66,6 +66,7 @@ SavedRelease SavedRelease::from_json(const Json& stored) {
           .lists_all_jobs = json::boolean(stored, "listsAllJobs"),
           .workloads = saved_texts(stored, "workloads"),
           .secrets = json::strings(json::find(stored, "secrets")),
+          .helm_release = json::str(stored, "helmRelease"),
           .secret_values = json::find(stored, "secretValues"),
           .has_successor = json::boolean(stored, "hasSuccessor")};
 }
@@ -83,6 +84,7 @@ Json SavedRelease::to_json() const {
           {"listsAllJobs", lists_all_jobs},
           {"workloads", workloads},
           {"secrets", secrets},
+          {"helmRelease", helm_release},
           {"secretValues", secret_values},
           {"hasSuccessor", has_successor}};
 }
@@ -127,6 +129,8 @@ std::map<std::string, SavedRelease> releases_in_backup(const Json& contents) {
     if (!recorded.is_object()) releases[application].has_lost_seed = true;
     const auto saved = releases.find(application);
     if (saved == releases.end()) continue;
+    if (saved->second.helm_release.empty())
+      saved->second.helm_release = annotation_in(object, "meta.helm.sh/release-name");
     if (id.is("batch", "Job") && api::condition_is_true(object, "Complete")) saved->second.jobs.try_emplace(id.key());
     if (!recorded.is_object() && is_ordinary_secret(object)) saved->second.secrets.push_back(id.name);
     if (!is_long_running_workload(id)) continue;

@@ -28,6 +28,7 @@ struct SavedRelease {
   // The manifests of its workloads, by key. An upgrade's first hooks expect them to run.
   std::map<std::string, std::string> workloads{};
   std::vector<std::string> secrets{};  // The names of those that it would prune.
+  std::string helm_release{};          // The name in Helm's records, if it is a chart.
 
   // The values of the backup for Secrets that had others at the restore, by name and key, in base64.
   Json secret_values{};
