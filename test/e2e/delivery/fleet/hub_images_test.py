@@ -60,7 +60,7 @@ pilot.until("a pod gets the digest", lambda: pinned in kubectl(pilot, "get", "po
 pilot.kill()
 hub.do("pause", "pilot")
 
-push_image("1", "moved")
+moved = push_image("1", "moved")
 hub.stop()
 layer = Path(hub.dir, "data/server/hub/images", digest(first.blob))
 layer.write_bytes(b"damaged")
@@ -72,6 +72,10 @@ runs("first")
 check(pods()[0]["spec"]["containers"][0]["image"] == pinned, "a later site runs the pilot's digest, although the tag has moved")
 check(len(registry.downloads(first, SimpleNamespace(host=IP))) == 2, "and the registry is not asked again")
 hub.sees("oslo", "Healthy")
+
+hub.push(application(first.name, "exec sleep 997"))
+hub.reaches("Complete")
+check({pod["spec"]["containers"][0]["image"] for pod in pods()} == {pinned}, "a later commit does not follow the tag")
 
 blob = "/v1-skerry/hub-images/all/blobs/" + digest(first.config)
 check(status_at_hub("/images/" + digest(first.config), {"Site-Name": "oslo"}) == 403, "the hub refuses a request without the site's token")
@@ -89,6 +93,8 @@ check(pods()[0]["spec"]["containers"][0]["image"] == pinned, "which changes no s
 second = push_image("2", "second")
 hub.push(application(second.name, "exec sleep 998"))
 runs("second")
+hub.push(application(moved.name + "@" + moved.by_digest.split("@")[1]))
+runs("moved")
 
 hub.stop()
 before = pods()[0]["metadata"]["name"]

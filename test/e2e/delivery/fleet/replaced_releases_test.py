@@ -1,7 +1,5 @@
 #!/usr/bin/env python3
-"""A replaced site continues its releases: no install hook or completed Job runs again, and charts keep their passwords.
-
-The Jobs need no pod to complete, so the sites need no node. A Job that exists on a machine has run there."""
+"""A replaced site continues its releases: no install hook or completed Job runs again, and charts keep their passwords."""
 import base64
 import io
 import json
@@ -12,39 +10,9 @@ from backups import PASSPHRASE, SCHEDULE, schedule, status
 from e2e.ops.backup.s3_server import S3
 from git_server import GitServer
 from lib import IP, check, done, temp_dir
+from releases import await_backup, chart, documents, items, job, jobs, manifest, passwords
 
 CHARTS = ["hub", "site", "k3s", "flux", "argo"]
-POD = {"containers": [{"name": "main", "image": "none"}]}
-SECRET = """apiVersion: v1
-kind: Secret
-metadata: {name: {{ .Release.Name }}, labels: {generated: "true"}}
-stringData: {password: {{ randAlphaNum 16 | quote }} }
-"""
-
-
-def manifest(api_version, kind, name, hook=None, **spec):
-    return {"apiVersion": api_version, "kind": kind, "metadata": {"name": name, "annotations": {"helm.sh/hook": hook} if hook else {}},
-            **({"spec": spec} if spec else {})}
-
-
-def job(name, hook=None, **spec):
-    return manifest("batch/v1", "Job", name, hook, completions=0, template={"spec": {"restartPolicy": "Never", **POD}}, **spec)
-
-
-def documents(*objects):
-    return "\n---\n".join(json.dumps(one) for one in objects)
-
-
-def chart(name, version="1"):
-    labels = {"app": name}
-    workload = manifest("apps/v1", "Deployment", name, replicas=0, selector={"matchLabels": labels},
-                        template={"metadata": {"labels": {**labels, "version": version}}, "spec": POD})
-    secret = SECRET + "---\n" + json.dumps(manifest("v1", "Secret", name + "-keys") | {"stringData": {"key" + version: "a"}})
-    return {name + "/Chart.yaml": json.dumps({"apiVersion": "v2", "name": name, "version": version + ".0.0"}),
-            name + "/templates/secret.yaml": "" if name == "hub" else secret,  # Without it, the hub can render the chart.
-            name + "/templates/all.yaml": documents(
-                workload, manifest("v1", "ServiceAccount", name, "pre-install"), job(name + "-install", "post-install"),
-                job(name + "-upgrade", "pre-upgrade"), job(name + "-once"))}
 
 
 def packed(files):
@@ -65,18 +33,6 @@ def layout(hub_chart="hub"):
         {"name": "backup", "path": "backup", "targetNamespace": "shop", "dependsOn": ["site"]}]})
 
 
-def items(site, path):
-    return {one["metadata"]["name"]: one for one in site.must("GET", path)["items"]}
-
-
-def jobs(site, ns="shop"):
-    return set(items(site, f"/apis/batch/v1/namespaces/{ns}/jobs"))
-
-
-def passwords(site):
-    return {name: one["data"] for name, one in items(site, "/api/v1/secrets?labelSelector=generated").items()}
-
-
 def settle(site):
     def is_synced():
         applications = items(site, "/apis/skerry.io/v1/applications").values()
@@ -86,9 +42,7 @@ def settle(site):
 
 
 def back_up_and_fail(site):
-    for _ in range(2):
-        before = status(site).get("lastScheduleTime")
-        site.until("a backup is made", lambda before=before: status(site).get("lastScheduleTime", before) != before)
+    await_backup(site, site.until)
     site.kill()
     hub.do("reset", "oslo")
 
@@ -108,7 +62,7 @@ TOOLS = documents(
              install={"createNamespace": True}, chart={"spec": {"chart": "flux", "sourceRef": {"kind": "GitRepository", "name": "charts"}}}),
     manifest("argoproj.io/v1alpha1", "Application", "argo", project="default", source={"repoURL": remote.url(), "path": "argo"},
              destination={"server": "https://kubernetes.default.svc", "namespace": "shop"},
-             syncPolicy={"automated": {"selfHeal": True}, "syncOptions": ["CreateNamespace=true"]}))
+             syncPolicy={"automated": {"selfHeal": True, "prune": True}, "syncOptions": ["CreateNamespace=true"]}))
 hub.push({"fleet.yaml": layout(), **chart("hub"), **chart("site"), "tools/all.yaml": TOOLS,
           "backup/all.yaml": documents(schedule(schedule="@every 2s"), job("brief", ttlSecondsAfterFinished=0))})
 hub.reaches("Complete")
@@ -144,6 +98,7 @@ settle(third)
 check(jobs(third) == {"hub-upgrade", "site-upgrade", "argo-upgrade"},
       f"charts that have changed since the backup are upgraded, also under a new name: {jobs(third)}")
 check(list(third.must("GET", "/api/v1/namespaces/shop/secrets/site-keys")["data"]) == ["key2"], "a restored Secret loses the key that Git has removed")
+check(third.admin("GET", "/api/v1/namespaces/shop/secrets/site-v1")[0] == 404, "a restored Secret that Git has removed is pruned")
 versions = items(third, "/apis/apps/v1/namespaces/shop/replicasets?labelSelector=app=site")
 check(len(versions) == 2, "their upgrade hooks find the workloads of the backup")
 check(passwords(third) == generated, "the passwords outlast a second replacement")
@@ -163,4 +118,10 @@ hub.do("abort")
 third.until("the rollback brings it back", lambda: "other" in items(third, "/apis/skerry.io/v1/applications"))
 settle(third)
 check(not jobs(third, "other"), "without its install hook")
+
+reused = json.loads(layout("renamed"))
+reused["applications"].append({"name": "hub", "path": "fresh", "targetNamespace": "shop"})
+hub.push({"fleet.yaml": json.dumps(reused), **chart("fresh")})
+hub.reaches("Complete")
+check("fresh-install" in jobs(third), "another application with the former name of the renamed one is installed")
 done()
