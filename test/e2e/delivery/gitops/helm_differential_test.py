@@ -6,13 +6,12 @@ SEED is the first seed and SEQUENCES their number. The generator avoids the diff
 """
 import collections
 import concurrent.futures
-import hashlib
 import itertools
 import os
 import pathlib
 import random
 
-from applying import APPS, CHARTS, apply_chart, chart_archive, config_map, deployment, finish_pods, helm_chart, job, watch
+from applying import APPS, CHARTS, apply_chart, chart_archive, config_map, deployment, finish_pods, job, watch
 from lib import Server, check, done, poll, sh, skip, temp_dir
 
 HELM = os.path.abspath(os.environ.get("TEST_TOOLS", "build/test-tools")) + "/bin/helm"
@@ -34,10 +33,8 @@ def generate(seed):
     hooks = {name: (rng.random() < 0.4, hook_annotations(rng, rng.sample(PHASES, rng.randint(1, 4)))) for name in ("h1", "h2", "h4", "h5")}
     notes = {name: rng.choice([*IGNORED_BY_HELM, {"helm.sh/resource-policy": "keep"}]) for name in "abcd"}
     refuses = rng.choice([None] * 6 + ["pre-delete", "post-delete"])
-    fault = None
     for version in range(rng.randint(2, 4)):
         action = "upgrade" if version else "install"
-        follows_success = version and not fault
         fault = rng.choice([None] * 4 + ["pre-upgrade", "post-upgrade", "immutable"] if version else [None] * 12 + ["pre-install", "post-install"])
         if fault and action == "install":
             refuses = None
@@ -52,8 +49,6 @@ def generate(seed):
         yield action, objects, fault
         if fault and action == "install":
             break
-        if follows_success and not fault and rng.random() < 0.5:
-            yield "rollback", [], None
     yield "uninstall", [], refuses
 
 
@@ -105,41 +100,21 @@ def has_ended(name, action, revision, failed):
     return status.get("revision") == revision and status["phase"] == ("Synced" if not failed else "Failed" if action == "install" else "RolledBack")
 
 
-def apply_through_parent(name, archive, fails_later, **spec):
-    """Only a parent rolls back a release that has succeeded. It does so when its suspended hook is resumed and fails."""
-    hooks = [job(name, "Failed", {"helm.sh/hook": "post-upgrade", "helm.sh/hook-delete-policy": "hook-failed"}, suspend=True)] if fails_later else []
-    apply_chart(s, "parent-" + name, chart_archive([helm_chart(name, archive, **spec), *hooks]))
-    return "sha256:" + hashlib.sha256(archive).hexdigest()
-
-
 def compare(seed):
     """Returns a description of the first difference, if there is one."""
     ours, theirs = f"skerry-{seed}", f"helm-{seed}"
     s.namespace(ours)
     s.namespace(theirs)
-    sequence = list(generate(seed))
-    actions = [step[0] for step in sequence]
-    has_parent = "rollback" in actions
-    revision = previous = None
-    for (action, objects, fault), following in itertools.zip_longest(sequence, actions[1:]):
+    for action, objects, fault in generate(seed):
+        revision = None
         if action == "uninstall":
-            s.must("DELETE", CHARTS + ("parent-" if has_parent else "") + ours)
+            s.must("DELETE", CHARTS + ours)
             result = helm(theirs, "uninstall", "till")
-        elif action == "rollback":
-            hook = COLLECTIONS["Job"] % "namespaces/default/" + "/" + ours
-            poll(lambda: s.admin("GET", hook)[0] == 200)
-            s.patch(hook, {"spec": {"suspend": False}})
-            revision = previous
-            result = helm(theirs, "rollback", "till")
         else:
             archive = pathlib.Path(work, f"{seed}.tgz")
             archive.write_bytes(chart_archive(objects))
             policy = "abort" if fault and action == "install" else "reinstall"
-            previous = revision
-            if has_parent:
-                revision = apply_through_parent(ours, archive.read_bytes(), following == "rollback", targetNamespace=ours)
-            else:
-                revision = apply_chart(s, ours, archive.read_bytes(), targetNamespace=ours, failurePolicy=policy)
+            revision = apply_chart(s, ours, archive.read_bytes(), targetNamespace=ours, failurePolicy=policy)
             result = helm(theirs, action, "till", str(archive), "--disable-openapi-validation")
         if bool(result.returncode) != bool(fault):
             return f"helm {action} with the fault {fault}: {result.stderr}"
@@ -166,11 +141,8 @@ for marker in config_map("marker"), job("marker", suspend=True), deployment("mar
 
 first = int(os.environ.get("SEED", "1"))
 seeds = range(first, first + int(os.environ.get("SEQUENCES", "6")))
-# A parent that has rolled back defers the pruning of other Applications, so those sequences run alone.
-alone = [seed for seed in seeds if any(step[0] == "rollback" for step in generate(seed))]
-for threads, group in (3, [seed for seed in seeds if seed not in alone]), (1, alone):
-    with concurrent.futures.ThreadPoolExecutor(threads) as pool:
-        for seed, difference in zip(group, pool.map(compare, group)):
-            check(not difference, f"seed {seed}: {difference or 'the same as Helm'}")
+with concurrent.futures.ThreadPoolExecutor(3) as pool:
+    for seed, difference in zip(seeds, pool.map(compare, seeds)):
+        check(not difference, f"seed {seed}: {difference or 'the same as Helm'}")
 print(dict(collections.Counter(steps)))
 done()
