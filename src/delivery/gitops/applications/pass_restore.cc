@@ -7,6 +7,7 @@
 #include "delivery/gitops/restore/pending_restores.h"
 #include "delivery/gitops/restore/restored_secrets.h"
 #include "kube/api/site_backups.h"
+#include "kube/api/volume_data.h"
 #include "lib/base/strings.h"
 
 namespace skerry::gitops {
@@ -67,7 +68,12 @@ bool shares_objects_with(Account& account, const Release& release, const Restore
   return std::ranges::any_of(release.items, [&](const Release::Item& item) {
     if (!item.id.is("", "PersistentVolumeClaim") && !item.id.is("", "Secret"))
       return saved.workloads.contains(item.id.key()) || saved.jobs.contains(item.id.key());
-    return annotation_in(account.get(item.id).value_or(Json()), kApplicationMark) == former.application;
+    const Json live = account.get(item.id).value_or(Json());
+    const auto space = former.by_namespace.find(item.id.ns);
+    if (annotation_in(live, kApplicationMark) != former.application || space == former.by_namespace.end()) return false;
+    // An Application with the former name may have created it after the restore.
+    return !account.owns(live) || !annotation_in(live, api::volume_data::kRestoredFrom).empty() ||
+           (item.id.kind == "Secret" && std::ranges::count(space->second.secrets, item.id.name) > 0);
   });
 }
 

@@ -10,7 +10,7 @@ from backups import PASSPHRASE, SCHEDULE, schedule, status
 from e2e.ops.backup.s3_server import S3
 from git_server import GitServer
 from lib import IP, check, done, temp_dir
-from releases import await_backup, chart, documents, items, job, jobs, manifest, passwords
+from releases import SECRET, await_backup, chart, documents, items, job, jobs, manifest, passwords
 
 CHARTS = ["hub", "site", "k3s", "flux", "argo"]
 
@@ -30,13 +30,14 @@ def layout(hub_chart="hub"):
     return json.dumps({"applications": [
         {"name": hub_chart, "path": "hub", "targetNamespace": "shop"}, {"name": "site", "path": "site", "targetNamespace": "shop"},
         {"name": "tools", "path": "tools", "targetNamespace": "kube-system"}, {"name": "other", "path": "other", "targetNamespace": "other"},
+        {"name": hub_chart + "-pin", "path": "pin", "targetNamespace": "shop"},
         {"name": "backup", "path": "backup", "targetNamespace": "shop", "dependsOn": ["site"]}]})
 
 
 def settle(site):
     def is_synced():
         applications = items(site, "/apis/skerry.io/v1/applications").values()
-        return len(applications) >= 8 and all(one.get("status", {}).get("phase") == "Synced" for one in applications)
+        return len(applications) >= 9 and all(one.get("status", {}).get("phase") == "Synced" for one in applications)
     site.until("all Applications are synced", is_synced)
     hub.sees("oslo", "Healthy")
 
@@ -64,13 +65,14 @@ TOOLS = documents(
              destination={"server": "https://kubernetes.default.svc", "namespace": "shop"},
              syncPolicy={"automated": {"selfHeal": True, "prune": True}, "syncOptions": ["CreateNamespace=true"]}))
 hub.push({"fleet.yaml": layout(), **chart("hub"), **chart("site"), "tools/all.yaml": TOOLS,
+          "pin/Chart.yaml": "{apiVersion: v2, name: pin, version: 1.0.0}", "pin/templates/a.yaml": SECRET.replace("{{ .Release.Name }}", "pin"),
           "backup/all.yaml": documents(schedule(schedule="@every 2s"), job("brief", ttlSecondsAfterFinished=0))})
 hub.reaches("Complete")
 
 first = new_machine()
 settle(first)
 generated = passwords(first)
-check(len(generated) == 4 and jobs(first) >= {name + end for name in CHARTS for end in ("-install", "-once")}, "the first machine installs")
+check(len(generated) == 5 and jobs(first) >= {name + end for name in CHARTS for end in ("-install", "-once")}, "the first machine installs")
 first.until("its TTL deletes a Job", lambda: "brief" not in jobs(first))
 back_up_and_fail(first)
 
@@ -99,6 +101,8 @@ check(jobs(third) == {"hub-upgrade", "site-upgrade", "argo-upgrade"},
       f"charts that have changed since the backup are upgraded, also under a new name: {jobs(third)}")
 check(list(third.must("GET", "/api/v1/namespaces/shop/secrets/site-keys")["data"]) == ["key2"], "a restored Secret loses the key that Git has removed")
 check(third.admin("GET", "/api/v1/namespaces/shop/secrets/site-v1")[0] == 404, "a restored Secret that Git has removed is pruned")
+recorded = {one["metadata"]["labels"]["name"] for one in items(third, "/api/v1/namespaces/shop/secrets?labelSelector=owner=helm").values()}
+check(recorded & {"hub-pin", "renamed-pin"} == {"renamed-pin"}, "Helm lists a renamed release only under its new name")
 versions = items(third, "/apis/apps/v1/namespaces/shop/replicasets?labelSelector=app=site")
 check(len(versions) == 2, "their upgrade hooks find the workloads of the backup")
 check(passwords(third) == generated, "the passwords outlast a second replacement")
