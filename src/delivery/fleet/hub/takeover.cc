@@ -51,10 +51,12 @@ Json with_doubts(Json status, const FleetDoubts& doubts) {
   Json& counts = status["sites"];
   for (const char* state : {"Healthy", "Degraded", "Held", "Offline"}) counts[to_lower(state)] = in_state(state);
   const int unknown = in_state(kStateUnknown);
+  if (unknown > 0) counts["unknown"] = unknown;
+  else counts.erase("unknown");
 
   std::vector<std::string> notes;
   if (doubts.lacks_commit) notes.emplace_back("it has no commit yet and needs its repository");
-  if (unknown > 0) notes.push_back("sites that have not reported to this hub yet: " + std::to_string(unknown));
+  if (unknown > 0) notes.push_back("sites without a current report of their health: " + std::to_string(unknown));
   if (!doubts.ahead.empty())
     notes.push_back("sites that run a revision from after the snapshot: " + count_and_examples(doubts.ahead) +
                     ", which need the repository's newest commit, or `skerry hub confirm`");
