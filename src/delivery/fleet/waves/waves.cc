@@ -258,7 +258,9 @@ class WavePlanner {
     const bool reverted = plan_.wave_of[i] == kNoWave;
     if (!(reverted ? may_return_now(site) : may_change_now(site))) return std::nullopt;
     Offer offer = site.offer;
-    if (!was_moved(site)) {
+    // Its labels have changed since it got this commit. That is no rollback, even if it leads to the tree before.
+    const bool is_relabelled = reverted && !progressing && site.offer.revision == state_.revision;
+    if (!was_moved(site) || is_relabelled) {
       offer.before = offer.content;
       offer.before_revision = offer.revision;
       offer.round = state_.round;

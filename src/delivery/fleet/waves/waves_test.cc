@@ -103,6 +103,16 @@ TEST_CASE("waves: with onFailure Stop they stay, until the commit is reverted") 
   CHECK(fleet.running("old") == 20);
 }
 
+TEST_CASE("waves: a label that leads back to the previous content is not a rollback") {
+  Fleet fleet;
+  fleet.push("new");
+  fleet.run(1h);
+  fleet.sites[5].wanted = "old";
+  fleet.run(2min);
+  CHECK(fleet.sites[5].offer.content == "old");
+  CHECK(fleet.sites[5].offer.before == "new");
+}
+
 TEST_CASE("waves: who is offline or in use is waited for a while, and follows later") {
   Fleet fleet;
   fleet.sites[0].online = false;
