@@ -30,9 +30,12 @@ std::set<std::string> ProvisionalFailures::review(std::vector<InstalledApplicati
     if (may_be_cured_by_sibling(one)) failed.insert(one.name);
   if (failed.empty() || states.size() == 1) return {};
   const std::set<std::string> blocked = with_their_waiters(failed, waiters);
-  const bool is_busy = std::ranges::any_of(states, [&](const InstalledApplication& one) {
-    return one.state == kSiteProgressing && !blocked.contains(one.name);
-  });
+  const auto has_other = [&](std::string_view state) {
+    return std::ranges::any_of(
+        states, [&](const InstalledApplication& one) { return one.state == state && !blocked.contains(one.name); });
+  };
+  // The hub may excuse a site for an older failure, so such a site must not keep a new one back.
+  const bool is_busy = has_other(kSiteProgressing) && !has_other(kSiteDegraded);
   const bool is_due = failed.size() < retried_count_ || !std::ranges::includes(retried_, failed);
   if (!is_busy && !is_due) return {};
   for (InstalledApplication& one : states)

@@ -45,6 +45,11 @@ TEST_CASE_FIXTURE(ReviewedBundle, "provisional: those that wait for the refused 
   CHECK(review("RPP") == "DPP");
 }
 
+TEST_CASE_FIXTURE(ReviewedBundle, "provisional: a site that is degraded anyway waits for no sibling") {
+  CHECK(review("RUP") == "PDPa");
+  CHECK(review("RUP") == "DDP");
+}
+
 TEST_CASE_FIXTURE(ReviewedBundle, "provisional: a failed health check, or the only Application, fails at once") {
   CHECK(review("UP") == "DP");
   CHECK(review("R") == "D");
