@@ -75,10 +75,12 @@ bool names_flux_operator(const std::string& name) { return name.find("flux-opera
 
 // A repository that installs the Flux Operator asks for Flux's own controllers. A site cannot use them, because they
 // would follow Git instead of the hub. An instance that exists is never skipped: pruning it would uninstall Flux.
-bool wants_flux_instance(const Json& application, const render::Rendered& rendered, const ObjectId& id,
-                         client::Client& client) {
+Result<bool> wants_flux_instance(const Json& application, const render::Rendered& rendered, const ObjectId& id,
+                                 client::Client& client) {
   const api::Gvr instances{"fluxcd.controlplane.io", "v1", "fluxinstances"};
-  if (client.get(instances, id.ns, id.name)) return true;
+  const auto live = client.get(instances, id.ns, id.name);
+  if (live) return true;
+  if (!live.error().is(Reason::kNotFound)) return live.error();
   const auto root = client.get(sources_gvr(), kAdministratorsNamespace, kRoot);
   if (root && !json::find((*root)->json(), {"spec", "supplied"}).is_null()) return false;
   const auto is_operator = [](const Json& object) { return names_flux_operator(ObjectId::of(object).name); };
@@ -153,21 +155,24 @@ Status steer_root(Lookup& lookup, const Json& object, const Json& spec, api::Ign
   return {};
 }
 
-void drop_controllers(const Json& application, render::Rendered& rendered, client::Client& client) {
+Status drop_controllers(const Json& application, render::Rendered& rendered, client::Client& client) {
   // Who installs Flux's chart wants Flux, and so does who installs its manifests with nothing to translate.
   const auto is_of_flux = [](const Json& object) {
     const ObjectId id = ObjectId::of(object);
     return is_flux_object(id, id.kind);
   };
-  if (json::find(application, {"spec", "flux"}).is_null() && std::ranges::none_of(rendered.objects, is_of_flux)) return;
+  if (json::find(application, {"spec", "flux"}).is_null() && std::ranges::none_of(rendered.objects, is_of_flux))
+    return {};
   for (size_t i = rendered.objects.size(); i-- > 0;) {
     const Json& object = rendered.objects[i];
-    if (render::is_flux_instance(object) && !wants_flux_instance(application, rendered, ObjectId::of(object), client))
+    if (render::is_flux_instance(object) &&
+        !TRY(wants_flux_instance(application, rendered, ObjectId::of(object), client)))
       rendered.notes.push_back(ObjectId::of(object).text() + " is skipped: Skerry replaces Flux's controllers");
     else if (rendered.format == render::Format::kHelm || !installs_controller(object)) continue;
     rendered.objects.erase(rendered.objects.begin() + static_cast<ptrdiff_t>(i));
     rendered.origins.erase(rendered.origins.begin() + static_cast<ptrdiff_t>(i));
   }
+  return {};
 }
 
 Status add_bootstrap_objects(const Json& application, render::Rendered& rendered, client::Client& client) {

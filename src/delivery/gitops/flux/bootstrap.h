@@ -18,7 +18,7 @@ Status steer_root(Lookup& lookup, const Json& object, const Json& spec, api::Ign
 
 // Takes the controllers, their Services and their CRDs out of what is rendered from gotk-components.yaml, and
 // a FluxInstance, unless the Flux Operator is to install them.
-void drop_controllers(const Json& application, render::Rendered& rendered, client::Client& client);
+Status drop_controllers(const Json& application, render::Rendered& rendered, client::Client& client);
 // Adds the GitRepository and the Kustomization flux-system, if the root's objects need them and lack them.
 Status add_bootstrap_objects(const Json& application, render::Rendered& rendered, client::Client& client);
 
