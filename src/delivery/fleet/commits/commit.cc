@@ -4,6 +4,7 @@
 #include "delivery/fleet/protocol/remotes.h"
 #include "delivery/gitops/sources/remote_cache.h"
 #include "delivery/gitops/sources/remote_origin.h"
+#include "lib/tree/missing.h"
 
 namespace skerry::fleet {
 namespace {
@@ -144,6 +145,8 @@ Result<Commit::Part> Commit::download(const FetchRequest& request) {
 
   Result<Part> earlier = load(about_.previous, request);
   const bool has_earlier = earlier && !earlier->is_own && earlier->result->files;
+  if (has_earlier && !tree::require_directory(earlier->result->files->tree, ""))  // A submodule was unreachable.
+    if (auto again = download_again(request, describe_snapshot(*earlier->result->files))) earlier = std::move(again);
   if (has_earlier && (!about_.moved.empty() || gitops::names_one_revision(request.origin))) return earlier;
   const bool is_optional = !has_earlier && TRY(stays_with_sites(request));
   const Origins::Attempt attempt =
