@@ -218,7 +218,7 @@ class ApplicationPass {
   const client::ObjectReference self_;
   const MonoTime now_;
   const std::string request_;  // the value of skerry.io/sync, if it has not been handled
-  const bool asked_;  // to sync
+  const bool asked_;           // to sync
   Siblings siblings_;
   Account account_;
   Parents parents_;

@@ -241,10 +241,15 @@ Status ApplicationPass::dismantle() {
     tell(false, "Kept", "its objects stay, because the deletion that a hook refused is rolled back");
     return set_finalizer(false);
   }
-  if (!TRY(may_dismantle())) return {};
+
   const auto is_adopted = [](const Record::Entry& entry) { return entry.adopted && !entry.id.is_foundation(); };
   const bool may_have_adopted = record_.tool.empty() || std::ranges::any_of(record_.objects, is_adopted);
-  return is_undone_ && (orphans || deletion.orphans || may_have_adopted) ? undo_objects() : uninstall();
+  const bool undoes = is_undone_ && (orphans || deletion.orphans || may_have_adopted);
+  // Stored first: if the rollback ends during the wait below, this must not become an uninstallation.
+  if (undoes && std::exchange(record_.occasion, kUndo) != kUndo)
+    TRY(report({"Deleting", "Deleting", "its objects are being removed"}));
+  if (!TRY(may_dismantle())) return {};
+  return undoes ? undo_objects() : uninstall();
 }
 
 // What fails is told and passed over, except for stop_deletion().

@@ -6,6 +6,7 @@
 #include "delivery/gitops/applications/pass.h"
 #include "delivery/gitops/applications/prune.h"
 #include "kube/api/pod.h"
+#include "lib/base/duration.h"
 #include "lib/base/strings.h"
 
 namespace skerry::gitops {
@@ -52,8 +53,19 @@ std::string ApplicationPass::reason_to_keep(const Record::Entry& entry, const Js
   // The commit that the site has missed may have meant to orphan it.
   if (shared_.sources.hub_link().has_missed_target()) return "the site has never run the revision that it returns to";
   if (is_kept(live)) return "it is protected from pruning";
-  const bool is_setting = defines_application(entry.id) || shared_.translator.translates(entry.id);
-  return is_setting || holds_no_data(entry.id) ? "" : "it may hold data";
+  const auto may_hold_data = [&](const ObjectId& id) {
+    return !id.is_foundation() && !defines_application(id) && !shared_.translator.translates(id) && !holds_no_data(id);
+  };
+  const auto leaves_data = [&](const Record::Entry& other) {
+    return may_hold_data(other.id) || other.id.is("apps", "StatefulSet");
+  };
+  if (entry.id.is("", "Secret") && std::ranges::any_of(record_.objects, leaves_data))
+    return "it may be the key to data that stays";
+  const auto deleted = parse_rfc3339(json::str(live, {"metadata", "deletionTimestamp"}));
+  if (deleted && !defines_application(entry.id) &&
+      shared_.context.clock.now() - *deleted > parse_duration(json::str(spec_, "timeout")).value_or(seconds(300)))
+    return "its finalizers have not finished";
+  return may_hold_data(entry.id) ? "it may hold data" : "";
 }
 
 // Healthy: nothing is left to do or to report. Final: the object stays.
@@ -66,6 +78,7 @@ Health ApplicationPass::undo_object(const Record::Entry& entry) {
   if (const Status removed = live ? account_.remove(*live, /*is_undone=*/true) : live.error(); !removed)
     return {Health::kDegraded, entry.id.text() + ": " + trouble(removed.error()).message,
             removed.error().is(Reason::kForbidden)};
+  if (const Result<Json> left = account_.get(entry.id); left && left->is_null()) return {};
   if (const std::string remains = defines_application(entry.id) ? remains_of_child(entry.id) : ""; !remains.empty())
     return {Health::kDegraded, remains, true};
   return {Health::kProgressing, entry.id.text() + ": it is being deleted"};
@@ -77,7 +90,8 @@ Status ApplicationPass::undo_objects() {
     TRY(report({"Deleting", "Deleting", "its objects are being removed"}));
   std::vector<std::string> remains;
   std::string awaited;
-  for (auto entry = record_.objects.rbegin(); entry != record_.objects.rend(); ++entry) {
+  // One at a time, so that an operator outlives the objects that it has to finalize.
+  for (auto entry = record_.objects.rbegin(); entry != record_.objects.rend() && awaited.empty(); ++entry) {
     const Health health = undo_object(*entry);
     entry->unrestored = health.final;
     if (health.final) remains.push_back(health.message);

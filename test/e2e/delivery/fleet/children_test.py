@@ -71,7 +71,7 @@ hub.push(files("bad", "1h", gate("pre-upgrade"), argo("argo"), kustomization("fl
     "argo/a.yaml": documents(config_map("argo"), config_map("uninstalled", notes={"argocd.argoproj.io/hook": "PreDelete"})),
     "flux/a.yaml": documents(config_map("flux"), config_map("adopted", "bad")),
     "cascades/a.yaml": documents(config_map("cascades"), kustomization("nested", False)),
-    "nested/a.yaml": documents(config_map("nested"), claim("nested")),
+    "nested/a.yaml": documents(config_map("nested"), claim("nested"), resource("v1", "Secret", "key")),
     "own/a.yaml": documents(config_map("own"), helm_chart("inner", chart_archive([config_map("inner"), claim("inner")])))})
 passes_gate("pre-upgrade")
 CREATED = ["argo", "flux", "cascades", "nested", "own", "inner"]
@@ -92,6 +92,7 @@ site.start()
 set_local_value("two")
 hub.until("a later change at the site is an upgrade", lambda: value("pre-upgrade") == "good two")
 check(all(get(CORE + path) for path in REMAINS.values()) and not value("uninstalled"), "no data is deleted, and no delete hook runs")
+check(get(CORE + "secrets/key"), "a Secret stays with the claim that may need it")
 check(get(APPS + "own") and get(APPS + "ks.flux-system.flux"), "the report survives a restart")
 site.must("DELETE", CORE + "persistentvolumeclaims/inner")
 hub.until("it ends when the object is deleted", lambda: not get(APPS + "own"))
