@@ -79,7 +79,7 @@ settle(new, 7)
 ran = jobs(new) | {one["involvedObject"]["name"] for one in items(new, "/api/v1/namespaces/shop/events?fieldSelector=involvedObject.kind=Job").values()}
 check(ran == {"site-upgrade", "argo-upgrade", "added-install", "added-once", "seed"}, f"only the new Applications are installed: {ran}")
 check(len(generated) == 2 and generated.items() <= passwords(new).items(), "the charts have the same passwords")
-check("site-v1" not in items(new, SECRETS), "a restored Secret that Git has removed is pruned")
+check("site-v1" in items(new, SECRETS), "a Secret that Git has removed stays, because such a backup does not say whether it was being kept")
 
 remote.commit(chart("argo", "2"))
 new.patch(ARGO_PATH + "/argo", {"metadata": {"annotations": {"argocd.argoproj.io/refresh": "normal"}}})

@@ -83,13 +83,15 @@ RestoredRelease with_successor(RestoredRelease restored, bool has_successor) {
 }
 
 // Helm's restored records would make the next release of that name an upgrade.
-Status give_up_former_name(client::Client& client, const RestoredRelease& former, const Release& successor) {
+Status give_up_former_name(client::Client& client, Account& account, const RestoredRelease& former,
+                           const Release& successor) {
   for (const auto& [ns, saved] : former.by_namespace) {
     if (saved.has_successor || !is_dns_subdomain(saved.helm_release) || saved.helm_release == successor.helm.name)
       continue;
     api::Options options;
     options.label_selector = "owner=helm,skerry.io/writer,name=" + saved.helm_release;
-    TRY(client.remove_collection(api::kSecrets, ns, std::move(options)));
+    const auto removed = account.client().remove_collection(api::kSecrets, ns, std::move(options));
+    if (!removed && !removed.error().is(Reason::kForbidden)) return removed.error();
   }
   return with_successor(former, true).write(client);
 }
@@ -105,7 +107,7 @@ Result<RestoredRelease> find_restored_release(client::Client& client, Account& a
     const auto [ns, name] = api::split_key(former.application);
     if (!former.adopter.empty() || ns != api::split_key(key).first || !shares_objects_with(account, release, former))
       continue;
-    if (!client.get(applications_gvr(), ns, name)) TRY(give_up_former_name(client, former, release));
+    if (!client.get(applications_gvr(), ns, name)) TRY(give_up_former_name(client, account, former, release));
     own = with_successor(former, false);
     own.application = key;
     TRY(own.write(client));

@@ -5,6 +5,7 @@
 #include "delivery/gitops/applications/record.h"
 #include "delivery/gitops/applications/release_store.h"
 #include "delivery/gitops/restore/restored_secrets.h"
+#include "kube/api/volume_data.h"
 #include "lib/base/strings.h"
 
 namespace skerry::gitops {
@@ -81,6 +82,18 @@ bool is_abandoned_release(const RestoredRelease& restored, const api::List& appl
          });
 }
 
+// Its Application may come much later, and must not install itself over restored data then.
+bool may_have_restored_volumes(client::Client& client, const RestoredRelease& restored) {
+  const auto is_restored = [](const api::ObjectPtr& claim) {
+    return !annotation_in(claim->json(), api::volume_data::kRestoredFrom).empty();
+  };
+  return restored.application != kUnrecordedApplications &&
+         std::ranges::any_of(restored.by_namespace, [&](const auto& entry) {
+           const auto claims = client.list({"", "v1", "persistentvolumeclaims"}, entry.first);
+           return !claims || std::ranges::any_of(claims->items, is_restored);
+         });
+}
+
 // Null if there is none.
 Result<Json> application_named(client::Client& client, const std::string& key) {
   const auto [ns, name] = api::split_key(key);
@@ -142,7 +155,8 @@ Result<Json> save_releases(client::AddOnContext& context, const std::string& ns)
   for (const RestoredRelease& one : listed) {
     restored[one.application] = one;
     if (!one.adopter.empty() || !one.by_namespace.contains(ns)) continue;
-    if (!is_abandoned_release(one, applications, context.clock.now()) || !one.expire(context.client))
+    if (!is_abandoned_release(one, applications, context.clock.now()) ||
+        may_have_restored_volumes(context.client, one) || !one.expire(context.client))
       saved[one.application] = one.by_namespace.at(ns).to_json();
   }
   ReleaseStore releases(context);

@@ -44,12 +44,6 @@ std::string manifest_of_saved_workload(const Json& object) {
   return json::dump(manifest);
 }
 
-// Hooks are never pruned, and a controller may have copied the Application's annotation to a Secret of its own.
-bool is_ordinary_secret(const Json& object) {
-  return is_restorable_secret(object) && annotation_in(object, "skerry.io/run").empty() &&
-         json::find(object, {"metadata", "ownerReferences"}).empty();
-}
-
 }  // namespace
 
 SavedRelease SavedRelease::from_json(const Json& stored) {
@@ -132,7 +126,6 @@ std::map<std::string, SavedRelease> releases_in_backup(const Json& contents) {
     if (saved->second.helm_release.empty())
       saved->second.helm_release = annotation_in(object, "meta.helm.sh/release-name");
     if (id.is("batch", "Job") && api::condition_is_true(object, "Complete")) saved->second.jobs.try_emplace(id.key());
-    if (!recorded.is_object() && is_ordinary_secret(object)) saved->second.secrets.push_back(id.name);
     if (!is_long_running_workload(id)) continue;
     std::string manifest = manifest_of_saved_workload(object);
     workload_bytes[application] += manifest.size();
