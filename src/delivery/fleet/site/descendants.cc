@@ -92,6 +92,7 @@ class DescendantWalk {
     ObjectId id;
     bool is_current;  // its ancestors have finished
     std::string parent;
+    bool is_reverted;  // A rollback has changed its definition.
   };
 
   api::ObjectPtr take(const ObjectId& maker) {
@@ -108,7 +109,7 @@ class DescendantWalk {
     }
     for (const Json& entry : json::list_of(json::find(application, "status"), "objects"))
       if (ObjectId id = ObjectId::from_entry(entry); may_make_application(id))
-        waiting_.push_back({std::move(id), has_finished || is_settled_, parent});
+        waiting_.push_back({std::move(id), has_finished || is_settled_, parent, json::boolean(entry, "reverted")});
   }
 
   Result<const gitops::Backlog*> backlog(const std::string& ns) {
@@ -187,6 +188,10 @@ class DescendantWalk {
     const Json application = stored ? stored->json() : Json();
     const auto obstacle = TRY(obstacle_of_maker(child.id));
     auto state = TRY(stored ? state_of(*stored, application) : none());
+    if (child.is_reverted && sources_.hub_link().is_rollback() && json::boolean(application, {"spec", "suspend"}) &&
+        !json::str(application, {"status", "progress", "current"}).empty())
+      state = {.state = kSiteDegraded,
+               .message = child.id.text() + " is suspended, so its objects are not rolled back"};
     // A HelmChart repeats the failure of its Application, which says more.
     const bool is_repeated = obstacle && obstacle->state == kSiteDegraded && child.id.kind == "HelmChart" && state &&
                              state->state != kSiteHealthy;

@@ -145,7 +145,9 @@ void Record::begin(const std::string& id, const Release& release, const std::str
     const std::string key = item.id.key();
     Entry& entry = all.emplace_back(Entry{.id = item.id, .on_trial = changes.missing.contains(key)});
     const auto old = known.find(key);
-    entry.adopted = old == known.end() ? changes.all.contains(key) && !entry.on_trial : old->second->adopted;
+    // An object that is taken over may need no change, as when another Application has the same definition.
+    const bool may_adopt = why == "install" || why == "upgrade" || changes.all.contains(key);
+    entry.adopted = old == known.end() ? may_adopt && !entry.on_trial : old->second->adopted;
     entry.reverted = why == "rollback" && changes.all.contains(key) && (old == known.end() || !old->second->leaving);
     if (old == known.end()) continue;
     entry.on_trial = entry.on_trial || old->second->on_trial;
