@@ -42,12 +42,14 @@ class SubmoduleFetcher {
   Result<GitObjects::Submodule> operator()(const GitObjects::Gitlink& link) {
     const std::string path = link.repository + link.path;
     Result<bool> added = add(link);
+    const bool was_fetched = (job_.memo.etag + "\n").find(kFetchedSubmodule + path + "\n") != std::string::npos;
+    if (added && !*added && was_fetched && !TRY(is_declared(link)))
+      added = Error(Reason::kInvalid, ".gitmodules no longer has an entry for it");
     if (added && *added) etag_ += kFetchedSubmodule + path;
     if (added) return GitObjects::Submodule{.is_fetched = *added};
     Error error = added.error();
     error.message = "submodule " + one_line(path) + ": " + error.message;
     // The last good revision is better than one that has lost a submodule to an outage.
-    const bool was_fetched = (job_.memo.etag + "\n").find(kFetchedSubmodule + path + "\n") != std::string::npos;
     if (was_fetched || error.is(Reason::kGone) || error.is(Reason::kRequestEntityTooLarge) || !job_.may_go_on()) {
       error.message += tree::kHowToSkipSubmodule;
       return error;
@@ -59,6 +61,12 @@ class SubmoduleFetcher {
   const std::string& etag() const { return etag_; }
 
  private:
+  Result<bool> is_declared(const GitObjects::Gitlink& link) {
+    if (link.gitmodules.empty()) return false;
+    const std::string text = TRY(objects_.read(link.gitmodules, GitType::kBlob));
+    return TRY(parse_gitmodules(text, /*all=*/true)).contains(link.path);
+  }
+
   Result<bool> add(const GitObjects::Gitlink& link) {
     if (link.gitmodules.empty()) return false;
     if (std::exchange(gitmodules_, link.gitmodules) != link.gitmodules)

@@ -62,13 +62,13 @@ Result<std::string> absolute_submodule_url(const std::string& parent, const std:
 
 }  // namespace
 
-Result<std::map<std::string, std::string>> parse_gitmodules(std::string_view text) {
+Result<std::map<std::string, std::string>> parse_gitmodules(std::string_view text, bool all) {
   if (text.size() > kMaxGitmodulesBytes)
     return Error(Reason::kRequestEntityTooLarge, ".gitmodules is larger than 256 KiB");
   std::map<std::string, std::string> urls;
   GitConfig config = TRY(parse_git_config(text));
   for (auto& [header, keys] : config)
-    if (to_lower(header).starts_with("[submodule") && keys.contains("path") && keys["update"] != "none")
+    if (to_lower(header).starts_with("[submodule") && keys.contains("path") && (all || keys["update"] != "none"))
       urls[clean_path(keys["path"])] = keys["url"];
   return urls;
 }

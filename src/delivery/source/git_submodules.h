@@ -11,8 +11,9 @@ namespace skerry::source {
 
 inline constexpr size_t kMaxSubmodules = 64;  // of one fetch, including nested ones
 
-// Returns the URLs by path. As in `git submodule update`, a submodule with `update = none` is left out.
-Result<std::map<std::string, std::string>> parse_gitmodules(std::string_view text);
+// Returns the URLs by path. As in `git submodule update`, a submodule with `update = none` is left out, unless `all` is
+// set.
+Result<std::map<std::string, std::string>> parse_gitmodules(std::string_view text, bool all = false);
 
 // Returns whether two Git URLs name the same server, by HTTP or by SSH.
 bool is_same_git_server(const std::string& from, const std::string& to);
