@@ -1,6 +1,7 @@
 #include "control/controllers/garbage_collector.h"
 
 #include <algorithm>
+#include <set>
 
 #include "control/controllers/object_util.h"
 #include "lib/base/log.h"
@@ -10,6 +11,8 @@ namespace {
 
 // How long until the owner of an unknown kind is looked for again.
 constexpr auto kUnknownKindWait = std::chrono::minutes(5);
+// A kind whose conversion webhook is down is never listed.
+constexpr seconds kLongestWaitForKinds{30};
 constexpr const char* kCustomKinds = "custom kinds";  // a key that is no uid
 
 bool is_watched(const api::Resource& row) {
@@ -36,6 +39,7 @@ GarbageCollector::GarbageCollector(Context& context) : Part(context, "garbage-co
 }
 
 void GarbageCollector::start() {
+  started_ = context_.executor.clock().mono();
   queue_.enqueue(kCustomKinds);
   Part::start();
 }
@@ -78,6 +82,20 @@ void GarbageCollector::follow_custom_kinds() {
     c->stop();
     for (auto& object : c->all()) on_change(gvr, object, nullptr);
   }
+}
+
+// After a start, an owner may seem to have no dependents because their custom kind has not been listed yet.
+bool GarbageCollector::awaits_custom_kinds() const {
+  const auto definitions = caches_.find(api::kCustomResourceDefinitions);
+  if (definitions == caches_.end() || context_.executor.clock().mono() - started_ > kLongestWaitForKinds) return false;
+  std::set<std::string> listed;
+  {
+    std::lock_guard l(mutex_);
+    for (const auto& [gvr, one] : custom_caches_)
+      if (one->synced()) listed.insert(gvr.group_resource());
+  }
+  return std::ranges::any_of(definitions->second->all(),
+                             [&](const api::ObjectPtr& crd) { return !listed.contains(crd->meta().name); });
 }
 
 std::shared_ptr<client::Cache> GarbageCollector::custom_cache(const api::Gvr& gvr) const {
@@ -134,6 +152,7 @@ Result<Outcome> GarbageCollector::reconcile(const Key& uid) {
     has_dependents = graph_.has_dependents(uid);
   }
   if (!node) return Outcome{};
+  if ((node->orphan || node->foreground) && awaits_custom_kinds()) return Outcome{milliseconds(100)};
   if (node->orphan) TRY(orphan_dependents(*node));
   else if (node->foreground) TRY(finish_foreground(*node));
   if (node->deleting || node->owners.empty()) return Outcome{};

@@ -31,6 +31,7 @@ class GarbageCollector final : public Part {
   void on_change(const api::Gvr& gvr, const api::ObjectPtr& before, const api::ObjectPtr& after);
   // Kinds come and go with CustomResourceDefinitions.
   void follow_custom_kinds();
+  bool awaits_custom_kinds() const;
   std::shared_ptr<client::Cache> custom_cache(const api::Gvr& gvr) const;
   api::ObjectPtr cached(const api::Gvr& gvr, const std::string& key) const;
   void enqueue_all(const std::vector<std::string>& uids);
@@ -45,7 +46,8 @@ class GarbageCollector final : public Part {
   Status remove(const GcNode& node, const api::ObjectPtr& live, bool foreground);
 
   std::map<api::Gvr, client::Cache*> caches_;  // of built-in kinds; fixed after construction
-  mutable Mutex mutex_;                        // guards all below
+  MonoTime started_{};
+  mutable Mutex mutex_;  // guards all below
   GcGraph graph_;
   std::map<api::Gvr, std::shared_ptr<client::Cache>> custom_caches_;
   bool stopped_ = false;
