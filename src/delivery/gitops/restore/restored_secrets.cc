@@ -73,10 +73,10 @@ Result<ChangedSecrets> find_changed_secrets(client::Client& client, const std::s
 Status write_restored_secrets(client::Client& client, const RestoredRelease& restored) {
   for (const auto& [ns, saved] : restored.by_namespace)
     for (const auto& item : json::object_or_empty(saved.secret_values).items()) {
-      Json secret = TRY(present_secret(client, ns, item.key()));
+      const Json secret = TRY(present_secret(client, ns, item.key()));
       const Json values = values_that_differ(item.value(), secret);
       if (!values.is_null() && annotation_in(secret, kApplicationMark) == restored.application)
-        TRY(write_secret_values(client, std::move(secret), values));
+        TRY(write_secret_values(client, secret, values));
     }
   return {};
 }
