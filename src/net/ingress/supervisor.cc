@@ -57,7 +57,12 @@ Result<Supervisor::Refused> Supervisor::serve(const Update& update) {
   const MutexLock lock(mutex_);
   remove_failed();
   Refused refused = open_ports(update.doors);
-  if (const Status configured = configure_current(update); !configured) {
+  Status configured = configure_current(update);
+  if (!configured && current_ != nullptr && current_->has_failed()) {  // It has died during this update.
+    remove_failed();
+    configured = configure_current(update);
+  }
+  if (!configured) {
     sockets_.clear();  // If no process accepts on a port, clients are refused instead of left waiting.
     return configured.error();
   }
