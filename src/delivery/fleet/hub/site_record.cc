@@ -160,7 +160,7 @@ Json SiteRecord::hold() const {
 
 Order SiteRecord::order(const RolloutPolicy& policy) const {
   if ((paused && !taken.empty()) || offer.content.empty()) return {};
-  const bool returns = offer.content == offer.before;
+  const bool returns = offer.is_rollback();
   Order order{.tree = offer.content,
               .revision = offer.revision,
               .made = std::chrono::floor<seconds>(offer.at).time_since_epoch().count(),

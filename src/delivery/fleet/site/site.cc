@@ -49,9 +49,12 @@ std::string note_with_history(const Order& order, const Result<tree::Store::Root
   if (taken) earlier.insert(earlier.begin(), {last.tree, last.revision});
   earlier.resize(std::min(earlier.size(), kMostEarlier));
   const bool ran_tree = std::ranges::count(earlier, order.tree) > 0;
+  const bool ran_revision = std::ranges::count(earlier, order.revision) > 0;
+  // An older hub also sets `returns` when a changed label leads to the tree before. It then names its newest commit.
+  const bool is_certain = order.round != 0 || (ran_revision && order.revision != last.revision);
   Json note = order.to_json();
-  note["isRollback"] = withdraws(order, last) || (order.returns && ran_tree);
-  note["wasMissed"] = withdraws(order, last) && !ran_tree && std::ranges::count(earlier, order.revision) == 0;
+  note["isRollback"] = withdraws(order, last) || (order.returns && ran_tree && is_certain);
+  note["wasMissed"] = withdraws(order, last) && !ran_tree && !ran_revision;
   note["earlier"] = earlier;
   return json::dump(note);
 }

@@ -20,6 +20,8 @@ Json Offer::to_json() const {
   if (!failed_before.empty()) out["failedBefore"] = failed_before;
   if (!progressing_before.empty()) out["progressingBefore"] = progressing_before;
   if (retried != WallTime()) out["retried"] = format_rfc3339(retried);
+  if (!unchanged_by.empty()) out["unchangedBy"] = unchanged_by;
+  if (follows_site) out["followsSite"] = true;
   return out;
 }
 
@@ -33,7 +35,9 @@ Offer Offer::from_json(const Json& stored) {
           .at = parse_rfc3339(json::str(stored, "at")).value_or(WallTime()),
           .failed_before = json::strings(json::find(stored, "failedBefore")),
           .progressing_before = json::strings(json::find(stored, "progressingBefore")),
-          .retried = parse_rfc3339(json::str(stored, "retried")).value_or(WallTime())};
+          .retried = parse_rfc3339(json::str(stored, "retried")).value_or(WallTime()),
+          .unchanged_by = json::str(stored, "unchangedBy"),
+          .follows_site = json::boolean(stored, "followsSite")};
 }
 
 Json WaveState::to_json() const {

@@ -82,6 +82,7 @@ class WavePlanner {
     for (size_t i = 0; i < sites_.size(); ++i) {
       auto offer = state_.phase == WavePhase::kStopped ? way_back(sites_[i]) : way_forward(i);
       if (!offer) offer = retry(sites_[i]);
+      note_unchanged(sites_[i], offer);
       count(i, offer ? *offer : sites_[i].offer);
       if (offer) plan_.offers.emplace_back(i, std::move(*offer));
     }
@@ -246,8 +247,23 @@ class WavePlanner {
     Offer offer = site.offer;
     offer.content = offer.before;
     offer.revision = offer.before_revision;
+    offer.unchanged_by.clear();
     offer.at = now_;
     return offer;
+  }
+
+  // Whether the newest commit has given the site this content. Another content is then due to a change of the site.
+  bool matches_commit(const Offer& offer) const {
+    return offer.revision == state_.revision || offer.unchanged_by == state_.revision;
+  }
+
+  // Only a site that can still roll back needs the note, so most commits write nothing for unaffected sites.
+  void note_unchanged(const WaveSite& site, std::optional<Offer>& next) const {
+    const Offer& offer = next ? *next : site.offer;
+    const bool can_roll_back = was_moved(site) && !offer.before.empty() && offer.before != offer.content;
+    if (!can_roll_back || site.wanted != offer.content || matches_commit(offer)) return;
+    if (!next) next = site.offer;
+    next->unchanged_by = state_.revision;
   }
 
   std::optional<Offer> way_forward(size_t i) {
@@ -255,12 +271,12 @@ class WavePlanner {
     if (site.wanted.empty() || site.wanted == site.offer.content || paused_) return std::nullopt;
     const bool progressing = state_.phase == WavePhase::kProgressing;
     if (progressing && plan_.wave_of[i] > static_cast<int>(state_.wave)) return std::nullopt;
-    const bool reverted = plan_.wave_of[i] == kNoWave;
-    if (!(reverted ? may_return_now(site) : may_change_now(site))) return std::nullopt;
+    const bool goes_back = plan_.wave_of[i] == kNoWave;
     Offer offer = site.offer;
-    // Its labels have changed since it got this commit. That is no rollback, even if it leads to the tree before.
-    const bool is_relabelled = reverted && !progressing && site.offer.revision == state_.revision;
-    if (!was_moved(site) || is_relabelled) {
+    offer.follows_site = goes_back && matches_commit(offer);
+    offer.unchanged_by.clear();
+    if (!(goes_back && !offer.follows_site ? may_return_now(site) : may_change_now(site))) return std::nullopt;
+    if (!was_moved(site)) {
       offer.before = offer.content;
       offer.before_revision = offer.revision;
       offer.round = state_.round;

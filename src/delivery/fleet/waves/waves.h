@@ -25,7 +25,11 @@ struct Offer {
   std::vector<std::string> failed_before{};
   // Those that were still progressing then. They are excused for not finishing, but not for failing.
   std::vector<std::string> progressing_before{};
-  WallTime retried{};  // when the site was last asked to retry what has failed
+  WallTime retried{};          // when the site was last asked to retry what has failed
+  std::string unchanged_by{};  // the newest later commit of the round that has left `content` as it is
+  bool follows_site = false;   // `content` equals `before` because the site has changed, for example its labels
+
+  bool is_rollback() const { return content == before && !follows_site; }
 
   bool operator==(const Offer&) const = default;
   Json to_json() const;

@@ -78,6 +78,26 @@ TEST_CASE("waves: by label, by share, the rest; each after the soak of the last,
   CHECK(fleet.state.phase == kComplete);
 }
 
+TEST_CASE("waves: a commit can roll a site back, but a changed label cannot") {
+  for (const auto later : {1min, 60min})
+    for (const int commits : {1, 2}) {
+      Fleet fleet;
+      for (int i = 0; i < commits; ++i) {
+        fleet.push("new");
+        fleet.run(1min);
+      }
+      fleet.run(later);
+      fleet.sites[0].wanted = "old";
+      fleet.offer();
+      CHECK(fleet.sites[0].offer.content == "old");
+      CHECK_FALSE(fleet.sites[0].offer.is_rollback());
+      fleet.push("old");
+      fleet.offer();
+      CHECK(fleet.sites[1].offer.content == "old");
+      CHECK(fleet.sites[1].offer.is_rollback() == (later == 1min));
+    }
+}
+
 TEST_CASE("waves: after a bad commit mid-way sites return to what last went through") {
   Fleet fleet;
   fleet.push("new");
@@ -110,7 +130,7 @@ TEST_CASE("waves: a label that leads back to the previous content is not a rollb
   fleet.sites[5].wanted = "old";
   fleet.run(2min);
   CHECK(fleet.sites[5].offer.content == "old");
-  CHECK(fleet.sites[5].offer.before == "new");
+  CHECK_FALSE(fleet.sites[5].offer.is_rollback());
 }
 
 TEST_CASE("waves: who is offline or in use is waited for a while, and follows later") {
