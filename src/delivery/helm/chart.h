@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -48,6 +49,8 @@ struct Release {
   bool keep_texts = false;    // fills Rendered::object_texts and definition_texts
 };
 
+inline constexpr size_t kMostMissingApis = 64, kLongestApiName = 384;
+
 struct Rendered {
   std::vector<Json> definitions;  // crds/: to be applied first and never pruned
   // In Helm's order of installation, as the chart writes them (so perhaps without a namespace). Hooks, also those that
@@ -59,6 +62,7 @@ struct Rendered {
   std::string notes;  // NOTES.txt
   // What the result depends on beside the chart and the plain members of Release.
   bool used_random = false, used_time = false, used_lookup = false;
+  std::set<std::string> missing_apis;  // that .Capabilities.APIVersions.Has did not find, and a CRD could add
 };
 
 // An entry of Chart.yaml that is not in charts/.

@@ -85,8 +85,12 @@ constexpr Function kFileMethods[] = {
 
 Result<Value> is_served(const Call& c) {
   c.heap.work(c.receiver.size() / 8);
-  return result_of(
-      std::ranges::any_of(c.receiver.items(), [&](const Value& one) { return one.string() == c.text(0); }));
+  const std::string& name = c.text(0);
+  const bool found = std::ranges::any_of(c.receiver.items(), [&](const Value& one) { return one.string() == name; });
+  std::set<std::string>& missing = rendering(c).result.missing_apis;
+  const bool may_be_custom = name.size() <= kLongestApiName && name.find('.') != std::string::npos;
+  if (!found && may_be_custom && missing.size() < kMostMissingApis) missing.insert(name);
+  return result_of(found);
 }
 
 constexpr Function kVersionSetMethods[] = {{"Has", "s", is_served}};

@@ -84,6 +84,10 @@ Result<Json> answer_to(const Json& question, const tree::Tree& files, const Clus
   }
   if (about == "lookup" && words.size() == 4)
     return cluster.lookup ? cluster.lookup(words[0], words[1], words[2], words[3]) : Json::object();
+  if (about == "missingApi" && words.size() == 1) {
+    cluster.note_missing_api(words[0]);
+    return Json(true);
+  }
   if (about == "namespaced" && words.size() == 2)
     return Json(!cluster.is_namespaced || cluster.is_namespaced(words[0], words[1]).value_or(true));
   return Error(Reason::kBadRequest, "there is no such question");

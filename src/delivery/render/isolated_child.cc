@@ -104,7 +104,8 @@ Cluster cluster_of_job(const Json& job) {
           .seed = json::str(job, "seed"),
           .now = WallTime(WallTime::duration(json::integer(job, "now"))),
           .fetch = fetch_by_server,
-          .describes_release = json::boolean(job, "describesRelease")};
+          .describes_release = json::boolean(job, "describesRelease"),
+          .note_missing_api = [](Word name) { (void)ask_server("missingApi", {name}); }};
 }
 
 Status tell_result(Rendered out) {

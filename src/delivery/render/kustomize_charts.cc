@@ -90,6 +90,7 @@ Result<std::vector<std::string>> KustomizeCharts::render_documents(const kustomi
   helm::StableRandom random(seed_for(request, release));
   release.random = &random;
   helm::Rendered made = TRY(chart.render(release));
+  std::ranges::for_each(made.missing_apis, cluster_.note_missing_api);
   has_rendered_ = true;
   is_repeatable_ = is_repeatable_ && !made.used_random && !made.used_time;
   warnings_.insert(warnings_.end(), made.warnings.begin(), made.warnings.end());

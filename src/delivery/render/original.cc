@@ -205,6 +205,7 @@ Result<Rendered> render_chart(const helm::Chart& chart, const Recipe& recipe, Js
                               .check_schemas = check_schemas};
   auto made = chart.render(release);
   if (!made) return error_at(origin, made.error().message);
+  std::ranges::for_each(made->missing_apis, cluster.note_missing_api);
   Rendered out{.warnings = std::move(made->warnings),
                .format = Format::kHelm,
                .repeatable = !made->used_lookup && !made->used_random && !made->used_time};

@@ -76,6 +76,8 @@ struct Cluster {
   FetchRemote fetch{};                                                  // null: nothing can be fetched
   bool describes_release = false;                                       // sets Rendered::release
   std::map<std::string, Json, std::less<>>* known_documents = nullptr;  // helm::KnownDocuments; may be null
+  // Gets each of helm::Rendered::missing_apis.
+  std::function<void(const std::string& name)> note_missing_api = [](const std::string&) {};
 };
 
 struct Rendered {
