@@ -12,11 +12,8 @@
 namespace skerry::fleet {
 namespace {
 
+using gitops::has_observed_spec;
 using gitops::ObjectId;
-
-bool has_observed_spec(const Json& object) {
-  return json::integer(object, {"status", "observedGeneration"}) == json::integer(object, {"metadata", "generation"});
-}
 
 // One that only waits for its objects to become healthy must not hide that one of them has failed.
 bool has_applied(const InstalledApplication& state, const Json& application) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "delivery/gitops/applications/capabilities.h"
 #include "delivery/gitops/applications/flux_inputs.h"
 #include "delivery/gitops/argo/project.h"
 #include "delivery/helm/chart.h"
@@ -132,11 +133,11 @@ Result<Release> Inputs::render(const render::Renderer& renderer, const tree::Tre
   bool saw_secrets = !secret_values.empty(), looked_up = false;
   cluster.age_keys = age_keys;
   cluster.describes_release = true;
-  for (const api::ResourcePtr& row : catalog.all()) {
-    if (!row->custom) continue;
-    cluster.api_versions.push_back(row->api_version());
-    cluster.api_versions.push_back(row->api_version() + "/" + std::string(row->kind));
-  }
+  cluster.api_versions = custom_api_versions(catalog);
+  std::set<std::string> missing_apis;
+  cluster.note_missing_api = [&](const std::string& name) {
+    if (missing_apis.size() < helm::kMostMissingApis) missing_apis.insert(name.substr(0, helm::kLongestApiName));
+  };
   cluster.is_namespaced = [&](const std::string& api_version, const std::string& kind) {
     const api::ResourcePtr row = catalog.find_kind(api_version, kind);
     return row ? std::optional(row->namespaced) : std::nullopt;
@@ -165,6 +166,7 @@ Result<Release> Inputs::render(const render::Renderer& renderer, const tree::Tre
   if (has_fetched) release.files.emplace_back(kRemoteVersionsFile);
   release.secretive = saw_secrets || rendered->has_encrypted;
   release.looked_up = looked_up;
+  release.missing_apis.assign(missing_apis.begin(), missing_apis.end());
   release.kustomizes_charts = !rendered->release.is_object() && release.has_chart_files();
   if (const Json& helm = rendered->release; helm.is_object())
     release.helm = {json::str(helm, "name"), json::str(helm, "namespace"), json::dump(helm),

@@ -76,6 +76,17 @@ std::string child_key(const char* api_version, const char* kind, const std::stri
   return ObjectId{api_version, kind, ns, name}.key();
 }
 
+// With the values that another Application has yet to apply, `own` may want its objects again.
+std::string doubt_about_values(const std::string& ns, const Intent& own, const std::map<std::string, Intent>& all) {
+  for (const Intent::Input& input : own.inputs) {
+    const ObjectId id{"v1", input.kind, input.ns.empty() ? ns : input.ns, input.name};
+    for (const auto& [name, intent] : all)
+      if (intent.uid != own.uid && intent.unapplied.contains(id.key()))
+        return undecided_text(name, "has not applied the " + id.text());
+  }
+  return "";
+}
+
 }  // namespace
 
 std::vector<std::string> containers_of(const ObjectId& id) {
@@ -448,6 +459,8 @@ Result<Intents::Answer> Intents::ask(const std::string& application, const std::
     else unclaimed.push_back(candidate.id.name);
   }
   const auto own = space.intents.find(name);
+  if (answer.doubt.empty() && !unclaimed.empty() && own != space.intents.end())
+    answer.doubt = doubt_about_values(ns, own->second, space.intents);
   for (const Doubt& doubt : space.doubts.value()) {
     if (doubt.application == name || (own != space.intents.end() && doubt.source == own->second.source)) continue;
     const auto concerns = [&](const std::string& object) { return !doubt.file || mentions_name(*doubt.file, object); };

@@ -1,6 +1,7 @@
 #include "delivery/gitops/applications/names.h"
 
 #include "kube/api/catalog.h"
+#include "lib/base/duration.h"
 #include "lib/base/strings.h"
 
 namespace skerry::gitops {
@@ -39,6 +40,14 @@ std::string ObjectId::key() const { return std::string(api::split_api_version(ap
 std::string ObjectId::text() const { return kind + " " + api::make_key(ns, name); }
 
 bool is_being_deleted(const Json& object) { return !json::find(object, {"metadata", "deletionTimestamp"}).is_null(); }
+
+bool has_observed_spec(const Json& object) {
+  return json::integer(object, {"status", "observedGeneration"}) == json::integer(object, {"metadata", "generation"});
+}
+
+std::chrono::nanoseconds timeout_of(const Json& application_spec) {
+  return parse_duration(json::str(application_spec, "timeout")).value_or(std::chrono::minutes(5));
+}
 
 std::string annotation_in(const Json& object, std::string_view key) {
   return json::str(object, {"metadata", "annotations", key});

@@ -1,6 +1,7 @@
 // The names by which Applications and their objects know each other.
 #pragma once
 
+#include <chrono>
 #include <string>
 
 #include "kube/api/gvr.h"
@@ -32,6 +33,8 @@ struct ObjectId {
 };
 
 bool is_being_deleted(const Json& object);
+bool has_observed_spec(const Json& object);  // by status.observedGeneration
+std::chrono::nanoseconds timeout_of(const Json& application_spec);
 std::string annotation_in(const Json& object, std::string_view key);  // empty if absent
 // Whether an annotation, a list with commas, has that word.
 bool annotation_lists(const Json& object, std::string_view key, std::string_view word);

@@ -6,16 +6,11 @@
 #include "kube/api/finalizers.h"
 #include "kube/api/pod.h"
 #include "lib/base/log.h"
-#include "lib/base/strings.h"
 
 namespace skerry::gitops {
 namespace {
 
-constexpr size_t kLongestSummary = 1000, kMostNotes = 20, kLongestNote = 300;
-
-bool status_is_current(const Json& object) {
-  return json::integer(object, {"status", "observedGeneration"}) == json::integer(object, {"metadata", "generation"});
-}
+constexpr size_t kLongestSummary = 1000;
 
 // Whether an object needs a CRD or a namespace that does not exist.
 bool lacks_kind_or_namespace(const Release& release, const Account& account, client::Client& client) {
@@ -99,6 +94,8 @@ Status ApplicationPass::keep() {
   TRY(run_failure_hooks());
   if (hook_was_running && !hook_is_running()) again_in(milliseconds(1));
   record_for_helm();
+  if (latest_ && new_apis_of(*latest_) != memory_.new_apis) again_in(milliseconds(1));
+  observe_dependencies();
 
   if (latest_ && !pending_.is_null()) note_extras(*latest_, pending_);
   else if (current_) note_extras(*current_, drift_);
@@ -133,48 +130,6 @@ Status ApplicationPass::set_finalizer(bool wanted) {
   return {};
 }
 
-// Nothing where there is an obstacle.
-std::optional<Release> ApplicationPass::newest_release() {
-  const std::string name = json::str(spec_, "source");
-  const Json source = ready_source(name);
-  const std::optional<std::string> included = source.is_null() ? std::nullopt : state_of_included();
-  if (!included) return std::nullopt;
-  const std::string digest = json::str(source, {"status", "digest"}) + *included,
-                    revision = json::str(source, {"status", "revision"});
-  status_["revision"] = revision;
-  note_inputs();
-  Result<Inputs> inputs = Inputs::gather(account_, application_);
-  if (!inputs) {
-    retry_ = !inputs.error().is(Reason::kNotFound);
-    hinder("InputsNotReady", inputs.error().message, retry_);
-    return std::nullopt;
-  }
-
-  Result<Release> release =
-      current_ && record_.latest == record_.current ? *current_ : shared_.releases.load(self_.uid, record_.latest);
-  if (release) inputs->recipe.known_manifests = release->files;
-  const std::string state = tree::digest_of(digest + revision + inputs->text() + json::dump(inputs->recipe.owner));
-  const bool known = state == memory_.rendered_for && request_.empty();
-  const bool holds =
-      memory_.render_error.empty() ? release && memory_.rendered == record_.latest : now_ < memory_.render_again;
-  if (!known) memory_.renders.reset();
-  if (!known || !holds) {
-    memory_.revision = revision;
-    release = render(*inputs, api::make_key(self_.ns, name), std::move(release));
-    // The Source's files may be ahead of its status, and may go back before the status has told of them.
-    memory_.rendered_for = memory_.revision == revision ? state : "";
-    if (memory_.revision != revision) again_in(seconds(1));
-    memory_.rendered = record_.latest;
-    memory_.render_error = release ? "" : release.error().message;
-    if (!release) memory_.render_again = now_ + memory_.renders.next();
-  }
-  status_["revision"] = intent_.revision = memory_.revision;
-  if (release && memory_.render_error.empty()) return std::move(*release);
-  again_in(memory_.render_again - now_);
-  hinder("RenderFailed", memory_.render_error, true);
-  return std::nullopt;
-}
-
 Json ApplicationPass::previous_object(const ObjectId& id) {
   if (!previous_) {
     previous_.emplace();
@@ -184,55 +139,6 @@ Json ApplicationPass::previous_object(const ObjectId& id) {
   }
   const auto text = previous_->find(id.key());
   return text == previous_->end() ? Json() : json::parse_json(text->second).value_or(Json());
-}
-
-// `last` itself, if nothing has changed that it was made of.
-Result<Release> ApplicationPass::render(const Inputs& inputs, const std::string& source, Result<Release> last) {
-  const source::Snapshot snapshot = TRY(snapshot_of(source));
-  memory_.revision = snapshot.revision;
-  const auto digest_for = [&](const Release& release) {
-    return shared_.releases.digest(self_.uid + inputs.text(snapshot.tree, release.files));
-  };
-  // Not at every sync: a chart that uses the time or its revision would be upgraded, hooks and all.
-  const bool afresh = asked_ && (record_.latest != record_.healthy || (last && last->looked_up));
-  const bool unchanged = last && !afresh && digest_for(*last) == record_.inputs;
-  // An earlier version of Skerry has not kept what Helm's record needs.
-  const bool lacks_description =
-      unchanged && last->helm.name.empty() && last->has_chart_files() && !last->kustomizes_charts;
-  if (unchanged && !lacks_description) return last;
-  render::Cluster cluster;
-  cluster.release_revision =
-      static_cast<int>(next_helm_revision(inputs.recipe.target_namespace, inputs.recipe.release_name));
-  cluster.now = shared_.context.clock.now();
-  cluster.fetch = [&](const render::Remote& remote) { return shared_.sources.fetch_remote(source, remote); };
-  std::vector<std::string> warnings;
-  std::optional<Release> former = unchanged || afresh ? std::nullopt : release_to_roll_back_to(inputs, snapshot.tree);
-  Result<Release> rendered = former ? Result<Release>(std::move(*former))
-                                    : render_release(inputs, snapshot.tree, std::move(cluster), warnings);
-  if (lacks_description) {  // its objects stay as they are, so that no upgrade begins
-    if (rendered) last->helm = std::move(rendered->helm);
-    TRY(shared_.releases.save(self_.uid, *last));
-    return last;
-  }
-  Release release = TRY(std::move(rendered));
-  show_notes(warnings);
-  record_.latest = TRY(shared_.releases.save(self_.uid, release));
-  record_.inputs = digest_for(release);
-  return release;
-}
-
-void ApplicationPass::show_notes(const std::vector<std::string>& notes) {
-  const std::vector<std::string> before = json::strings(json::find(status_, "notes"));
-  std::vector<std::string> shown, news;
-  for (const std::string& whole : notes) {
-    const std::string note = shortened(whole, kLongestNote);
-    if (shown.size() == kMostNotes || std::ranges::count(shown, note) > 0) continue;
-    shown.push_back(note);
-    if (std::ranges::count(before, note) == 0) news.push_back(note);
-  }
-  if (!news.empty()) tell(true, "RenderWarning", join(news, "; "));
-  if (shown.empty()) status_.erase("notes");
-  else status_["notes"] = shown;
 }
 
 Status ApplicationPass::consider(const Release& latest) {
@@ -248,7 +154,7 @@ Status ApplicationPass::consider(const Release& latest) {
       record_.retries = 0;
       record_.forget_failure();
     }
-    if (!status_is_current(application_))
+    if (!has_observed_spec(application_))
       record_.followed_rollbacks = TRY(parents_.rollbacks_of_settings(application_));
     status_["appliedRevision"] = memory_.revision;
     return {};
@@ -314,6 +220,18 @@ bool ApplicationPass::may_begin(const Release& latest, const Rehearsal& rehearsa
   return false;
 }
 
+// Without a dependency, neither the next revision nor a new site could install the Application.
+void ApplicationPass::observe_dependencies() {
+  for (const std::string& name : json::strings(json::find(spec_, "dependsOn"))) {
+    const auto [ns, own_name] = api::split_key(name);
+    const Result<Json> other = account_.neighbour(applications_gvr(), own_name, ns);
+    if (!other || !other->is_null()) continue;
+    const std::string why = "dependsOn: the Application " + name + " does not exist";
+    if (uncounted_health_.state < Health::kProgressing) uncounted_health_ = {Health::kProgressing, why};
+    if (spec_.contains("flux")) findings_.dangling = why;
+  }
+}
+
 bool ApplicationPass::dependencies_are_ready() {
   if (spec_.contains("unmetDependency")) {
     hinder("DependencyNotReady", json::str(spec_, "unmetDependency"), false);
@@ -335,7 +253,7 @@ bool ApplicationPass::dependencies_are_ready() {
     const bool is_ready =
         api::condition_is_true(other, "Ready") ||
         (json::str(api::find_condition(other, "Ready"), "reason") == "RollbackIncomplete" && hub_rolls_back());
-    if (!behind && status_is_current(other) && is_ready) continue;
+    if (!behind && has_observed_spec(other) && is_ready) continue;
     intent_.awaited.insert(ObjectId::of(other).key());
     hinder("DependencyNotReady", "the Application " + name + (other.is_null() ? " does not exist" : " is not ready"),
            false);

@@ -4,7 +4,8 @@
 // pass_sources.cc finds the files, pass_hooks.cc runs hooks, pass_pods.cc looks at the pods of workloads,
 // pass_intent.cc tells the other Applications what this one wants, pass_helm.cc keeps Helm's release records,
 // pass_jobs.cc keeps the results of Jobs, pass_rollback.cc handles failures, pass_restore.cc continues the
-// release of a backup, pass_settings.cc waits for the parent, pass_undo.cc handles a deletion by a rollback.
+// release of a backup, pass_settings.cc waits for the parent, pass_undo.cc handles a deletion by a rollback,
+// pass_render.cc renders.
 #pragma once
 
 #include <functional>
@@ -49,6 +50,7 @@ class ApplicationPass {
 
     std::string rendered_for;  // digest of the Source's state and the inputs; what came of them:
     std::string rendered, revision, render_error;
+    std::string new_apis;  // new_apis_of() the latest release, as far as they have been considered
     MonoTime render_again{};
     bool rendered_early = false;  // before its dependencies were ready
     bool rendered_after_restore = false;
@@ -85,10 +87,14 @@ class ApplicationPass {
   std::optional<Release> newest_release();
   Json previous_object(const ObjectId& id);
   Result<Release> render(const Inputs& inputs, const std::string& source, Result<Release> last);
+  std::string new_apis_of(const Release& release);
+  Result<Release> render_with_new_apis(const Inputs& inputs, const tree::Tree& files, render::Cluster cluster,
+                                       Release last);
   void show_notes(const std::vector<std::string>& notes);
   Status consider(const Release& latest);
   bool may_begin(const Release& latest, const Rehearsal& rehearsal);
   void settle_health();
+  void observe_dependencies();
   bool dependencies_are_ready();
   Status begin(const std::string& id, Release release, const std::string& occasion, const ChangedObjects& changes);
   void hinder(const char* reason, const std::string& message, bool fault);
@@ -208,6 +214,7 @@ class ApplicationPass {
   void observe_undone_children();
   std::string reason_to_keep(const Record::Entry& entry, const Json& live) const;
   Health undo_object(const Record::Entry& entry);
+  Status begin_undo();
   Status undo_objects();
 
   const Shared& shared_;

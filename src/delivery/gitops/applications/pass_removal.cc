@@ -246,8 +246,7 @@ Status ApplicationPass::dismantle() {
   const bool may_have_adopted = record_.tool.empty() || std::ranges::any_of(record_.objects, is_adopted);
   const bool undoes = is_undone_ && (orphans || deletion.orphans || may_have_adopted);
   // Stored first: if the rollback ends during the wait below, this must not become an uninstallation.
-  if (undoes && std::exchange(record_.occasion, kUndo) != kUndo)
-    TRY(report({"Deleting", "Deleting", "its objects are being removed"}));
+  if (undoes) TRY(begin_undo());
   if (!TRY(may_dismantle())) return {};
   return undoes ? undo_objects() : uninstall();
 }
@@ -315,6 +314,8 @@ Health ApplicationPass::remove_objects() {
     const ObjectId id = record_.objects.back().id;
     if (spared_.contains(id.key())) continue;
     Result<Json> live = account_.get(id);
+    if (live && is_undone_ && account_.owns(*live) && is_kept(*live) && !id.is_foundation())
+      tell(true, "Kept", id.text() + " stays after the rollback, because it is protected from pruning");
     if (live && (!account_.owns(*live) || is_kept(*live) || account_.is_itself(id))) continue;
     if (live) {
       const Status removed = account_.remove(*live, is_undone_);

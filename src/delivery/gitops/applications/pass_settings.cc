@@ -3,7 +3,6 @@
 
 #include "delivery/gitops/applications/pass.h"
 #include "delivery/gitops/applications/settings_check.h"
-#include "lib/base/duration.h"
 
 namespace skerry::gitops {
 
@@ -23,8 +22,7 @@ Result<bool> ApplicationPass::awaits_settings(const Release& latest, const std::
   if (pending.state == PendingSettings::kNone) return false;
 
   const auto waited = std::chrono::ceil<milliseconds>(now_ - wait.since);
-  const auto limit = std::max<std::chrono::nanoseconds>(
-      parse_duration(json::str(spec_, "timeout")).value_or(seconds(0)), seconds(300));
+  const auto limit = std::max<std::chrono::nanoseconds>(timeout_of(spec_), seconds(300));
   if (pending.state == PendingSettings::kStalled || waited > limit) {
     // The parent may have failed because it needs this release, for example for a CRD.
     if (occasion == "rollback" || !prunes_or_runs_hooks(latest, occasion)) return false;

@@ -14,14 +14,16 @@ constexpr char kNoRevision[] = "none";
 Json ApplicationPass::ready_source(const std::string& name) {
   if (name == kNoSource) return {{"status", {{"digest", kNoRevision}, {"revision", kNoRevision}}}};
   Json source = account_.neighbour(sources_gvr(), name).value_or(Json());
-  const bool current =
-      json::integer(source, {"status", "observedGeneration"}) == json::integer(source, {"metadata", "generation"});
+  const bool current = has_observed_spec(source);
   // A manual sync applies what the fetch brings that was requested with it.
   const std::string request = annotation_in(source, kSyncRequested);
   const bool fetching = asked_ && json::boolean(spec_, "manual") && !json::boolean(source, {"spec", "suspend"}) &&
                         !request.empty() && request != json::str(source, {"status", "lastHandledSync"});
-  if (!json::str(source, {"status", "digest"}).empty() && current && !fetching) return source;
   const Json& ready = api::find_condition(source, "Ready");
+  // A Source that cannot fetch its new version or branch keeps the old files, which the new values may not fit.
+  const bool has_other_files = json::str(ready, "status") == "False" && !shared_.sources.is_up_to_date(source) &&
+                               shared_.sources.current(api::make_key(self_.ns, name));
+  if (!json::str(source, {"status", "digest"}).empty() && current && !fetching && !has_other_files) return source;
   const std::string why = json::str(ready, "status") == "False" ? json::str(ready, "message") : "it is being fetched";
   hinder("SourceNotReady", source.is_null() ? "there is no Source " + name : "Source " + name + ": " + why, false);
   intent_.doubt_is_brief = !source.is_null() && !json::boolean(source, {"spec", "suspend"}) &&

@@ -7,7 +7,6 @@
 #include "delivery/gitops/applications/rehearsal.h"
 #include "delivery/gitops/restore/saved_release.h"
 #include "kube/health/reasons.h"
-#include "lib/base/duration.h"
 
 namespace skerry::gitops {
 namespace {
@@ -136,7 +135,7 @@ Health ApplicationPass::limit_by_timeout(Health health) {
   if (health.state == Health::kPaused || health.has_no_timeout) memory_.step_since = kWhenItGoesOn;
   if (health.state <= Health::kPaused || health.has_no_timeout || health.final) return health;
   const std::string timeout = json::str(spec_, "timeout");
-  const auto left = memory_.step_since + parse_duration(timeout).value_or(seconds(300)) - now_;
+  const auto left = memory_.step_since + timeout_of(spec_) - now_;
   timed_out_ = left.count() <= 0;
   if (timed_out_) return Health{Health::kDegraded, "after " + timeout + ": " + health.message, true, health.reason};
   again_in(left);

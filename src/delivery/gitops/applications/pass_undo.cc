@@ -6,7 +6,6 @@
 #include "delivery/gitops/applications/pass.h"
 #include "delivery/gitops/applications/prune.h"
 #include "kube/api/pod.h"
-#include "lib/base/duration.h"
 #include "lib/base/strings.h"
 
 namespace skerry::gitops {
@@ -62,8 +61,7 @@ std::string ApplicationPass::reason_to_keep(const Record::Entry& entry, const Js
   if (entry.id.is("", "Secret") && std::ranges::any_of(record_.objects, leaves_data))
     return "it may be the key to data that stays";
   const auto deleted = parse_rfc3339(json::str(live, {"metadata", "deletionTimestamp"}));
-  if (deleted && !defines_application(entry.id) &&
-      shared_.context.clock.now() - *deleted > parse_duration(json::str(spec_, "timeout")).value_or(seconds(300)))
+  if (deleted && !defines_application(entry.id) && shared_.context.clock.now() - *deleted > timeout_of(spec_))
     return "its finalizers have not finished";
   return may_hold_data(entry.id) ? "it may hold data" : "";
 }
@@ -84,10 +82,14 @@ Health ApplicationPass::undo_object(const Record::Entry& entry) {
   return {Health::kProgressing, entry.id.text() + ": it is being deleted"};
 }
 
+Status ApplicationPass::begin_undo() {
+  if (std::exchange(record_.occasion, kUndo) == kUndo) return {};
+  return report({"Deleting", "Deleting", "its objects are being removed"});
+}
+
 // Delete hooks do not run, because they may delete the data that stays.
 Status ApplicationPass::undo_objects() {
-  if (std::exchange(record_.occasion, kUndo) != kUndo)
-    TRY(report({"Deleting", "Deleting", "its objects are being removed"}));
+  TRY(begin_undo());
   std::vector<std::string> remains;
   std::string awaited;
   // One at a time, so that an operator outlives the objects that it has to finalize.

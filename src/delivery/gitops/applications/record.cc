@@ -238,6 +238,7 @@ Summary summarize(const Record& record, const Findings& f) {
   if (!well && f.health_counts)
     return {f.differences > 0 ? "OutOfSync" : "Synced", "Unhealthy", f.health.message, false,
             f.health.state >= Health::kMissing};
+  if (!f.dangling.empty()) return {"Waiting", "DependencyNotReady", f.dangling, false, true};
   // Ready, because the undecided Application may be waiting for this one, as in a later wave of their owner.
   if (!f.deferred.empty()) return {"OutOfSync", "PruneDeferred", f.deferred, true, true};
   if (!f.contested.empty()) return {"OutOfSync", "SharedObject", f.contested, true, true};

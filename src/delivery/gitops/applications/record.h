@@ -105,6 +105,7 @@ struct Findings {
   std::string unpruned{};                      // why objects stay that should go
   std::string deferred{};                      // likewise, where the cause is another Application
   std::string contested{};                     // an object that its owner defines differently
+  std::string dangling{};                      // a dependency that does not exist, if that ends readiness as in Flux
   size_t differences = 0;
   Health health{};                        // the worst, with its object's name
   bool health_counts = true;              // for the Ready condition

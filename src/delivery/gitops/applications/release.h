@@ -30,7 +30,8 @@ struct Release {
     bool has_secret_values = false;  // from a Secret or a file of SOPS
   };
   Helm helm{};
-  Json provenance{};  // what a restore needs to render it again; not part of its id
+  Json provenance{};                        // what a restore needs to render it again; not part of its id
+  std::vector<std::string> missing_apis{};  // that a chart looked for in .Capabilities
 
   // Invalid where a wave is no number.
   static Result<Release> of(std::vector<Json> objects);

@@ -12,10 +12,6 @@ namespace {
 
 constexpr size_t kMostCheckedApplications = 64;
 
-bool has_observed_generation(const Json& object) {
-  return json::integer(object, {"status", "observedGeneration"}) == json::integer(object, {"metadata", "generation"});
-}
-
 std::string commit_of_source(const Json& source) {
   const std::string revision = json::str(source, {"status", "revision"});
   return revision.substr(revision.rfind(':') + 1);
@@ -84,7 +80,7 @@ Status SettingsCheck::check_translation(const ObjectId& id) {
   if (is_being_deleted(live)) note(PendingSettings::kExpected, "the " + id.text() + " is being deleted");
   else if (unsettled && unsettled->failed)
     note(PendingSettings::kStalled, "the " + id.text() + " cannot be translated");
-  else if (unsettled || (id.is("helm.cattle.io", "HelmChart") && !has_observed_generation(live)))
+  else if (unsettled || (id.is("helm.cattle.io", "HelmChart") && !has_observed_spec(live)))
     note(PendingSettings::kExpected, "the " + id.text() + " has not been read yet");
   return {};
 }
@@ -102,7 +98,7 @@ Status SettingsCheck::check_inputs(const ObjectId& id, const Intent& read) {
     const auto pin = context_.sources.hub_link().pinned(key, origin_of_source(json::find(source, "spec")));
     if (!json::boolean(source, {"spec", "suspend"}))
       is_outdated |=
-          !has_observed_generation(source) || (pin && pin->tree.digest() != json::str(source, {"status", "digest"}));
+          !has_observed_spec(source) || (pin && pin->tree.digest() != json::str(source, {"status", "digest"}));
     if (name != read.source) continue;
     const Result<source::Snapshot> files = context_.sources.current(key);
     is_outdated |= has_newer_inputs(read, source, files ? &*files : nullptr, context_.client);

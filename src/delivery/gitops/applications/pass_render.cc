@@ -1,0 +1,139 @@
+// Decides when an Application is rendered again, and stores the result as its latest release.
+#include <algorithm>
+
+#include "delivery/gitops/applications/capabilities.h"
+#include "delivery/gitops/applications/pass.h"
+#include "lib/base/strings.h"
+
+namespace skerry::gitops {
+namespace {
+
+constexpr size_t kMostNotes = 20, kLongestNote = 300;
+
+}  // namespace
+
+// Nothing where there is an obstacle.
+std::optional<Release> ApplicationPass::newest_release() {
+  const std::string name = json::str(spec_, "source");
+  const Json source = ready_source(name);
+  const std::optional<std::string> included = source.is_null() ? std::nullopt : state_of_included();
+  if (!included) return std::nullopt;
+  const std::string digest = json::str(source, {"status", "digest"}) + *included,
+                    revision = json::str(source, {"status", "revision"});
+  status_["revision"] = revision;
+  note_inputs();
+  Result<Inputs> inputs = Inputs::gather(account_, application_);
+  if (!inputs) {
+    retry_ = !inputs.error().is(Reason::kNotFound);
+    hinder("InputsNotReady", inputs.error().message, retry_);
+    return std::nullopt;
+  }
+
+  Result<Release> release =
+      current_ && record_.latest == record_.current ? *current_ : shared_.releases.load(self_.uid, record_.latest);
+  if (release) inputs->recipe.known_manifests = release->files;
+  const std::string state = tree::digest_of(digest + revision + inputs->text() + json::dump(inputs->recipe.owner));
+  const std::string apis = release ? new_apis_of(*release) : "";
+  const bool has_same_apis = std::exchange(memory_.new_apis, apis) == apis;
+  const bool known = state == memory_.rendered_for && request_.empty() && has_same_apis;
+  const bool holds =
+      memory_.render_error.empty() ? release && memory_.rendered == record_.latest : now_ < memory_.render_again;
+  if (!known) memory_.renders.reset();
+  if (!known || !holds) {
+    memory_.revision = revision;
+    release = render(*inputs, api::make_key(self_.ns, name), std::move(release));
+    // The Source's files may be ahead of its status, and may go back before the status has told of them.
+    memory_.rendered_for = memory_.revision == revision ? state : "";
+    if (memory_.revision != revision) again_in(seconds(1));
+    memory_.rendered = record_.latest;
+    memory_.render_error = release ? "" : release.error().message;
+    if (!release) memory_.render_again = now_ + memory_.renders.next();
+  }
+  status_["revision"] = intent_.revision = memory_.revision;
+  if (release && memory_.render_error.empty()) return std::move(*release);
+  again_in(memory_.render_again - now_);
+  hinder("RenderFailed", memory_.render_error, true);
+  return std::nullopt;
+}
+
+// `last` itself, if nothing has changed that it was made of.
+Result<Release> ApplicationPass::render(const Inputs& inputs, const std::string& source, Result<Release> last) {
+  const source::Snapshot snapshot = TRY(snapshot_of(source));
+  memory_.revision = snapshot.revision;
+  const auto digest_for = [&](const Release& release) {
+    return shared_.releases.digest(self_.uid + inputs.text(snapshot.tree, release.files));
+  };
+  // Not at every sync: a chart that uses the time or its revision would be upgraded, hooks and all.
+  const bool afresh =
+      asked_ && (record_.latest != record_.healthy || (last && last->looked_up) || !memory_.new_apis.empty());
+  const bool unchanged = last && !afresh && digest_for(*last) == record_.inputs;
+  // An earlier version of Skerry has not kept what Helm's record needs.
+  const bool lacks_description =
+      unchanged && last->helm.name.empty() && last->has_chart_files() && !last->kustomizes_charts;
+  if (unchanged && !lacks_description && memory_.new_apis.empty()) return last;
+  render::Cluster cluster;
+  cluster.release_revision =
+      static_cast<int>(next_helm_revision(inputs.recipe.target_namespace, inputs.recipe.release_name));
+  cluster.now = shared_.context.clock.now();
+  cluster.fetch = [&](const render::Remote& remote) { return shared_.sources.fetch_remote(source, remote); };
+  if (unchanged && !lacks_description)
+    return render_with_new_apis(inputs, snapshot.tree, std::move(cluster), std::move(*last));
+  std::vector<std::string> warnings;
+  std::optional<Release> former = unchanged || afresh ? std::nullopt : release_to_roll_back_to(inputs, snapshot.tree);
+  Result<Release> rendered = former ? Result<Release>(std::move(*former))
+                                    : render_release(inputs, snapshot.tree, std::move(cluster), warnings);
+  if (lacks_description) {  // its objects stay as they are, so that no upgrade begins
+    if (rendered) last->helm = std::move(rendered->helm);
+    TRY(shared_.releases.save(self_.uid, *last));
+    return last;
+  }
+  Release release = TRY(std::move(rendered));
+  show_notes(warnings);
+  record_.latest = TRY(shared_.releases.save(self_.uid, release));
+  record_.inputs = digest_for(release);
+  return release;
+}
+
+// The APIs that have appeared since a chart looked for them. They count only once its release is installed.
+std::string ApplicationPass::new_apis_of(const Release& release) {
+  const bool is_installed = record_.latest == record_.healthy && record_.latest == record_.current;
+  if (release.missing_apis.empty() || !is_installed) return "";
+  shared_.interests.note(api::make_key(self_.ns, self_.name), api::kCustomResourceDefinitions, Interests::kAny);
+  return join(apis_added_since(release, shared_.context.catalog), ", ");
+}
+
+// Nobody has asked for an upgrade, so anything but additional objects is only reported.
+Result<Release> ApplicationPass::render_with_new_apis(const Inputs& inputs, const tree::Tree& files,
+                                                      render::Cluster cluster, Release last) {
+  cluster.release_revision = static_cast<int>(json::integer(last.provenance, "revision", 1));
+  cluster.now = WallTime(seconds(json::integer(last.provenance, "time")));
+  std::vector<std::string> notes;
+  Result<Release> release = render_release(inputs, files, std::move(cluster), notes);
+  const bool is_harmless = release && release->files == last.files && only_adds_objects(last, *release, rules_) &&
+                           (release->items.size() == last.items.size() || (!hub_rolls_back() && !parent_rolls_back()));
+  if (!is_harmless)
+    notes.insert(notes.begin(), "the chart was rendered before " + shortened(memory_.new_apis, kLongestNote / 3) +
+                                    " existed; to render it again: skerry gitops sync " +
+                                    api::make_key(self_.ns, self_.name));
+  show_notes(notes);
+  if (!is_harmless) return last;
+  if (release->items.size() == last.items.size()) release->provenance = last.provenance;
+  record_.latest = TRY(shared_.releases.save(self_.uid, *release));
+  return release;
+}
+
+void ApplicationPass::show_notes(const std::vector<std::string>& notes) {
+  const std::vector<std::string> before = json::strings(json::find(status_, "notes"));
+  std::vector<std::string> shown, news;
+  for (const std::string& whole : notes) {
+    const std::string note = shortened(whole, kLongestNote);
+    if (shown.size() == kMostNotes || std::ranges::count(shown, note) > 0) continue;
+    shown.push_back(note);
+    if (std::ranges::count(before, note) == 0) news.push_back(note);
+  }
+  if (!news.empty()) tell(true, "RenderWarning", join(news, "; "));
+  if (shown.empty()) status_.erase("notes");
+  else status_["notes"] = shown;
+}
+
+}  // namespace skerry::gitops
