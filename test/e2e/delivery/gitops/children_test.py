@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """On one cluster, a child waits for its definition without a deadlock, and follows the rollback of its parent."""
 from applying import config_map, documents, finish_pods, job, resource
-from follower import APPS, OWN, Follower, git
+from follower import APPS, CORE, OWN, Follower, git
 from lib import check, done
 
 INVALID = resource("v1", "Service", "no-ports")
@@ -63,6 +63,22 @@ s.becomes("a parent's own rollback reports a custom resource of an orphaning chi
 check(not s.value("new"), "and deletes the rest")
 s.becomes("the corrected commit brings the child back", "Synced", s.push({"root/b.yaml": documents(child("new", deletionPolicy="Orphan"))}))
 check(s.value("new"), "with its objects")
+
+held = config_map("held")
+held["metadata"]["finalizers"] = ["shop.example/operator"]
+for timeout in "1h", "2s":
+    s.push({"root/c.yaml": documents(child("slow", deletionPolicy="Orphan", timeout=timeout), job("check", "Failed", {"skerry.io/wave": "1"})),
+            "slow/a.yaml": documents(config_map("operator", notes={"skerry.io/wave": "-1"}), held, config_map("uninstalled", notes={"helm.sh/hook": "pre-delete"}))})
+    if timeout == "1h":
+        s.becomes("a rollback waits for a finalizer", "Deleting", name="slow", says="ConfigMap default/held")
+    else:
+        s.becomes("but only for the child's timeout", "RolledBack", says="its finalizers have not finished")
+    s.push({"root/c.yaml": None})
+    s.until("the next commit ends the rollback", lambda: not s.get(APPS + "slow"))
+    check(bool(s.value("operator")) == (timeout == "1h") and not s.value("uninstalled"), "earlier waves are deleted last, and nothing is uninstalled afterwards")
+    s.patch(CORE + "configmaps/held", {"metadata": {"finalizers": None}})
+    s.admin("DELETE", CORE + "configmaps/operator")
+    s.becomes("the parent recovers", "Synced")
 
 s.make("Application", "blind", "default", source="-", waitFor=[{"apiVersion": "v1", "kind": "ConfigMap", "name": "new"}])
 check(s.becomes("an object cannot be read", "Unhealthy", name="blind", ns="default")["health"] == "Unknown", "so its health is Unknown")
