@@ -34,6 +34,17 @@ bool matches_alert_pattern(const Json& list, const std::string& message) {
   return false;
 }
 
+std::string successful_revision(const Json& status) {
+  return json::str(status, "lastAppliedRevision", json::str(status, {"artifact", "revision"}));
+}
+
+// `failure` is empty for a success, whose reason changes when a release is applied again.
+std::string result_fingerprint(const Json& object, const std::string& failure, const std::string& revision) {
+  return json::str(object, {"metadata", "uid"}) + " " +
+         std::to_string(json::integer(object, {"status", "observedGeneration"})) + " " + failure + " " +
+         revision.substr(0, kMaxMetadataBytes);
+}
+
 }  // namespace
 
 std::optional<api::Meta> failed_chart_of(const Json& object) {
@@ -63,16 +74,19 @@ std::optional<Event> event_of(const Json& object, WallTime now) {
               .message = json::str(ready, "message").substr(0, kMaxMessageBytes),
               .time = now};
   // The artifact of a source that fails is that of an earlier fetch.
-  event.revision = event.is_error
-                       ? json::str(status, "lastAttemptedRevision")
-                       : json::str(status, "lastAppliedRevision", json::str(status, {"artifact", "revision"}));
+  event.revision = event.is_error ? json::str(status, "lastAttemptedRevision") : successful_revision(status);
   if (lacks_chart) event.revision = json::str(object, {"spec", "chart", "spec", "version"});
   event.revision.resize(std::min(event.revision.size(), kMaxMetadataBytes));
   if (!event.is_error && status.contains("artifact")) event.reason = "NewArtifact";
   add_event_metadata(event, json::find(object, {"metadata", "annotations"}), "event.toolkit.fluxcd.io/");
-  event.fingerprint = event.uid + " " + std::to_string(json::integer(status, "observedGeneration")) + " " +
-                      event.reason + " " + event.revision;
+  event.fingerprint = result_fingerprint(object, event.is_error ? event.reason : "", event.revision);
   return event;
+}
+
+std::string last_fingerprint(const Json& object) {
+  if (const auto event = event_of(object, {})) return event->fingerprint;
+  const std::string revision = successful_revision(json::find(object, "status"));
+  return revision.empty() ? "" : result_fingerprint(object, "", revision);
 }
 
 std::optional<Event> filter_event(const Json& alert, Event event) {

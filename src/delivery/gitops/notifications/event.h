@@ -24,6 +24,8 @@ struct Event {
 
 // Returns nothing while the object is suspended, in progress, or waits for another object.
 std::optional<Event> event_of(const Json& object, WallTime now);
+// The fingerprint of its event, or else that of its last success.
+std::string last_fingerprint(const Json& object);
 
 // For a HelmRelease whose chart cannot be fetched: the HelmChart that Flux would have created, and reported that on.
 std::optional<api::Meta> failed_chart_of(const Json& object);

@@ -40,6 +40,18 @@ TEST_CASE("notifications: only a new result is an event") {
   CHECK(failed != event_with("False", "HealthCheckFailed", "after 3 ms").value().fingerprint);
 }
 
+TEST_CASE("notifications: a revision that is applied again at startup is no new result") {
+  Json object = object_with("");
+  object["status"]["lastAppliedRevision"] = "1.0.0";
+  const std::string in_progress = last_fingerprint(object);
+  for (const char* reason : {"InstallSucceeded", "UpgradeSucceeded"}) {
+    object["status"]["conditions"][0] = json::object_of("type", "Ready", "status", "True", "reason", reason);
+    CHECK(event_of(object, {}).value().fingerprint == in_progress);
+  }
+  object["status"]["lastAppliedRevision"] = "1.0.1";
+  CHECK(event_of(object, {}).value().fingerprint != in_progress);
+}
+
 TEST_CASE("notifications: an Alert filters by severity and message") {
   const Event applied = event_with("True", "ReconciliationSucceeded", "Applied revision").value();
   for (const char* spec : {"", "eventSeverity: info", "inclusionList: [x, ^App]", "exclusionList: ['(', ^rev]"})

@@ -70,8 +70,7 @@ bool Notifier::serves_flux() const {
 Status Notifier::watch(const ForeignKind& kind) {
   const api::List existing = TRY(context_.client.list(kind.gvr()));
   for (const api::ObjectPtr& object : existing.items)
-    if (const auto event = event_of(object->json(), {}))
-      fingerprints_[kind.kind + " " + object->key()] = event->fingerprint;
+    fingerprints_[kind.kind + " " + object->key()] = last_fingerprint(object->json());
   auto& cache = caches_[kind.kind] = std::make_unique<client::Cache>(context_.client, context_.prompt, kind.gvr());
   cache->add_handler([this, &kind](const api::ObjectPtr& before, const api::ObjectPtr& after) {
     controller_.enqueue(kind.kind + " " + (after ? after : before)->key());
