@@ -134,8 +134,9 @@ Result<std::vector<api::ObjectPtr>> HubCommand::chosen_sites() {
 std::string why_status_is_stale(HubClient& hub) {
   // No site matches this selector, so only the alerts of the hub and the Fleet are listed.
   const std::string target = std::string(alerts::kAlertsPath) + "?labelSelector=" + url_encode("site,!site");
-  const Json answer = hub.ask(target, Json(), seconds(5)).value_or(Json());
-  for (const Json& alert : json::list_of(answer, "alerts"))
+  const Result<Json> answer = hub.ask(target, Json(), seconds(10));
+  if (!answer) return answer.error().http_code() < 500 ? "" : "no leading hub answers: " + answer.error().message;
+  for (const Json& alert : json::list_of(*answer, "alerts"))
     if (json::str(alert, "name") == alerts::kHubDatastoreUnavailable.name)
       return "the hub cannot store what its sites report. " + escape_for_terminal(json::str(alert, "description"));
   return "";

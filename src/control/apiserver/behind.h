@@ -14,7 +14,8 @@
 namespace skerry::apiserver {
 
 inline constexpr std::string_view kBehindWarning =
-    "this server cannot reach the majority of the cluster's servers (or its etcd): what it shows may be out of date";
+    "this server cannot reach the majority of the cluster's servers (or its etcd or its own disk): what it shows may "
+    "be out of date";
 
 // What an answer depends on.
 enum class Need {
