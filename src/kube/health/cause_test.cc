@@ -50,7 +50,9 @@ TEST_CASE("causes: nodes and servers") {
   CHECK(of_node("").at(0).may_be_brief);
   CHECK(reasons_of(of_node("{type: Ready, status: Unknown}" + pressure)) == "NodeNotReady");
   CHECK(reasons_of(of_node(ready + pressure)) == "NodePressure");
-  CHECK(reasons_of(of_node(ready + ", {type: HostDegraded, reason: PodNetworkFault}")) == "PodNetworkFault");
+  const std::string network = ready + ", {type: PodNetworkFault, status: 'True', message: no tunnel}";
+  CHECK(of_node(network + ", {type: HostDegraded, message: no eBPF; no tunnel}").at(0).detail == "no tunnel");
+  CHECK(of_node(network + ", {type: HostDegraded, message: no eBPF}").empty());
 
   const Causes down =
       server_causes(yaml("{metadata: {annotations: {skerry.io/servers: 'https://[::1]:6443,https://[::2]:6443'}}, "

@@ -24,10 +24,18 @@ std::string server_name(const std::string& address, const Json& nodes) {
 
 bool is_unreachable(const Json& node) { return json::str(api::find_condition(node, "Ready"), "status") == "Unknown"; }
 
-bool has_pod_network_fault(const Json& node) {
-  const Json& degraded = api::find_condition(node, "HostDegraded");
-  return json::str(degraded, "reason") == reason::kPodNetworkFault ||
-         older_nodes::has_pod_network_fault(json::str(degraded, "message"));
+std::string pod_network_fault(const Json& node) {
+  const std::string degraded = json::str(api::find_condition(node, "HostDegraded"), "message");
+  std::string fault = json::str(api::find_condition(node, reason::kPodNetworkFault), "message");
+  // A node that was downgraded leaves the condition behind.
+  if (api::condition_is_true(node, reason::kPodNetworkFault) && degraded.ends_with(fault)) return fault;
+  return older_nodes::pod_network_fault(degraded);
+}
+
+std::string missing_host_features(const Json& node) {
+  if (!api::condition_is_true(node, "HostDegraded")) return "";
+  std::string message = json::str(api::find_condition(node, "HostDegraded"), "message");
+  return message == pod_network_fault(node) ? "" : message;
 }
 
 Causes node_causes(const Json& node) {
@@ -42,8 +50,9 @@ Causes node_causes(const Json& node) {
   }
   if (!api::condition_is_true(node, "Ready")) {
     add(Severity::kCritical, reason::kNodeNotReady, "is not ready", "Ready").may_be_brief = true;
-  } else if (has_pod_network_fault(node)) {
+  } else if (const std::string fault = pod_network_fault(node); !fault.empty()) {
     Cause& cause = add(Severity::kWarning, reason::kPodNetworkFault, "has a fault in its pod network", "HostDegraded");
+    cause.detail = fault;
     cause.since.reset();  // The condition may have been true for another reason before.
     cause.may_be_brief = true;
   }
@@ -82,6 +91,20 @@ std::optional<Cause> datastore_cause(const Json& probe, WallTime now) {
                .summary = probe.contains("error") ? "The datastore fails" : "The datastore does not respond",
                .detail = json::str(probe, "error"),
                .since = now - duration};
+}
+
+Causes member_causes(const Json& probe) {
+  Causes causes;
+  for (const std::string& name : json::strings(json::find(probe, "missingServers"))) {
+    causes.push_back(
+        {Severity::kCritical, "ServerDown", "Server", "", name, "Server " + name + " does not serve the API"});
+    causes.back().may_be_brief = true;  // It may have just joined.
+  }
+  const Json& disks = json::object_or_empty(json::find(probe, "failingDisks"));
+  for (const auto& disk : disks.items())
+    causes.push_back({Severity::kCritical, "ServerDiskFailing", "Server", "", disk.key(),
+                      "The disk of server " + disk.key() + " fails", json::str(disks, disk.key())});
+  return causes;
 }
 
 std::optional<Cause> upgrade_cause(const Json& plan) {

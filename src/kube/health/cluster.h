@@ -10,18 +10,24 @@ namespace skerry::health {
 
 // What such a node and its pods last reported is stale.
 bool is_unreachable(const Json& node);
-bool has_pod_network_fault(const Json& node);
+// What keeps a ready node from setting up a part of its pod network, or "".
+std::string pod_network_fault(const Json& node);
+// The message of the condition HostDegraded, or "" if it lists nothing but that fault.
+std::string missing_host_features(const Json& node);
 Causes node_causes(const Json& node);
 
 // `slice` is the EndpointSlice default/kubernetes. The array `nodes` gives names to its addresses.
 Causes server_causes(const Json& slice, const Json& nodes);
 
 // A GET returns {} if the datastore has answered a probe. Otherwise it returns `seconds`, the time since the first
-// probe that did not succeed, and `error` if a probe has failed.
+// probe that did not succeed, and `error` if a probe has failed. With Raft, `failingDisks` maps other servers to the
+// faults of their disks, and `missingServers` names the voters that the list of servers lacks.
 inline constexpr char kDatastorePath[] = "/v1-skerry/datastore";
 // Until then the severity is Unknown, because the disk may only be slow.
 inline constexpr seconds kDatastoreTimeout{10};
 std::optional<Cause> datastore_cause(const Json& probe, WallTime now);
+// Of the other servers. A server is dropped from the input of server_causes() when it has been down for an hour.
+Causes member_causes(const Json& probe);
 
 std::optional<Cause> upgrade_cause(const Json& plan);
 

@@ -46,4 +46,14 @@ std::optional<Cause> fleet_cause(const Json& fleet) {
                      detail);
 }
 
+std::optional<Cause> coverage_cause(const Json& fleet) {
+  const Json& status = json::find(fleet, "status");
+  if (const auto objects = json::strings(json::find(status, "undelivered")); !objects.empty())
+    return cause_about(fleet, "Fleet", Severity::kWarning, "ObjectsNotDelivered", "has objects that reach no site",
+                       objects.front());
+  if (json::str(status, "state") != "Unknown") return std::nullopt;
+  return cause_about(fleet, "Fleet", Severity::kUnknown, reason::kNotChecked, "is in an unknown state",
+                     json::str(status, "message"));
+}
+
 }  // namespace skerry::health

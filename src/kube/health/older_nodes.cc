@@ -27,6 +27,9 @@ FailedPull failed_pull(const std::string& image, const std::string& message) {
   return pull;
 }
 
-bool has_pod_network_fault(const std::string& message) { return mentions(message, "pod network: "); }
+std::string pod_network_fault(const std::string& message) {
+  const size_t start = message.find("pod network: ");
+  return start == std::string::npos ? "" : message.substr(start);
+}
 
 }  // namespace skerry::health::older_nodes

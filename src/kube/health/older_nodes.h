@@ -11,6 +11,6 @@ namespace skerry::health::older_nodes {
 FailedPull failed_pull(const std::string& image, const std::string& message);
 
 // `message` is that of the condition HostDegraded.
-bool has_pod_network_fault(const std::string& message);
+std::string pod_network_fault(const std::string& message);
 
 }  // namespace skerry::health::older_nodes

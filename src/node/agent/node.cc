@@ -161,13 +161,13 @@ Json node_status(const AgentOptions& options, const NodeFacts& facts, const Node
     // Skerry's own condition, so that a fleet shows which of its machines are not as they could be (skerry
     // check-config).
     const bool degraded = !health.host_lacks->empty();
-    const bool has_network_fault = health.network_ready && !health.network_trouble.empty();
-    add("HostDegraded", degraded,
-        has_network_fault ? "PodNetworkFault"
-        : degraded        ? "HostLacksFeatures"
-                          : "HostHasAllFeatures",
+    add("HostDegraded", degraded, degraded ? "HostLacksFeatures" : "HostHasAllFeatures",
         degraded ? skerry::join(*health.host_lacks, "; ") : "the host has everything that Skerry relies on");
   }
+  const bool has_network_fault = health.network_ready && !health.network_trouble.empty();
+  if (has_network_fault) add("PodNetworkFault", true, "SetupFailed", "pod network: " + health.network_trouble);
+  else if (health.network_ready && !condition(before, "PodNetworkFault").empty())
+    add("PodNetworkFault", false, "SetupSucceeded", "the pod network is set up");
   const bool estranged = health.estrangement.why != Likeness::kSame;
   if (estranged || !condition(before, "ServerEstranged").empty())
     add("ServerEstranged", estranged,

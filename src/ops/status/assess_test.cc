@@ -137,6 +137,7 @@ TEST_CASE("status: each fault shows in its section, with its cause") {
        }},
       {"++--", "optional features: no eBPF", [](Facts& f) { degrade_host(f, "no eBPF"); }},
       {"!+--", "PodNetworkFault", [](Facts& f) { degrade_host(f, "no eBPF; pod network: no tunnel"); }},
+      {"!+--", "HostDegraded", [](Facts& f) { degrade_host(f, "no eBPF; pod network: no tunnel"); }},
       {"!?!-", "test fails: dropped",
        [](Facts& f) {
          as_agent(f).server_probe = timed_out();
@@ -196,6 +197,9 @@ TEST_CASE("status: each fault shows in its section, with its cause") {
        [](Facts& f) { as_hub(f).sites = object_with("status: {state: Offline, seen: '2030-01-01T11:00:00Z'}"); }},
       {"+++!", "SiteDegraded", [](Facts& f) { as_hub(f).sites = object_with("status: {state: Degraded}"); }},
       {"+++!", "RolloutFailed", [](Facts& f) { as_hub(f).fleets = object_with("status: {state: Stopped}"); }},
+      {"+++!", "ObjectsNotDelivered",
+       [](Facts& f) { as_hub(f).fleets = object_with("status: {state: Degraded, undelivered: [a]}"); }},
+      {"+++?", "unknown state", [](Facts& f) { as_hub(f).fleets = object_with("status: {state: Unknown}"); }},
       {"++-?", "Sources not checked", [](Facts& f) { f.sources = timed_out(); }},
   };
   for (const auto& row : cases) {

@@ -64,6 +64,17 @@ void check_datastore(const Facts& facts, Section& section) {
     section.add(see_log(facts, cause->reason, cause->summary, cause->detail), state_for(*cause));
 }
 
+// A member whose disk has failed is still reachable, so the member list does not show it as down.
+void check_serving_members(const Facts& facts, Section& section) {
+  const bool has_unreachable = std::ranges::count(section.findings, "ServerDown", &Finding::reason) > 0;
+  for (const health::Causes& causes :
+       {health::member_causes(facts.datastore.value_or(Json())),
+        health::server_causes(facts.api_endpoints.value_or(Json()), facts.nodes.value_or(Json()))})
+    for (const health::Cause& cause : causes)
+      if (!has_unreachable || cause.reason != "ServerDown")
+        section.add(finding_for(cause, "For details, run there", "skerry status"));
+}
+
 // Returns the nodes that are not ready. The conditions of this machine's own node belong to the section "Machine".
 std::set<std::string> check_nodes(const Facts& facts, Section& section) {
   std::set<std::string> down;
@@ -166,7 +177,8 @@ Section assess_cluster(const Facts& facts) {
     check_local_pods(facts, section);
     return section;
   }
-  if (!facts.is_member) check_api_endpoints(facts, section);
+  if (facts.is_member) check_serving_members(facts, section);
+  else check_api_endpoints(facts, section);
   const std::set<std::string> down_nodes = check_nodes(facts, section);
   if (was_read(facts, facts.pods, "pods", section))
     check_pods(facts, *facts.pods, down_nodes, facts.commands.kubectl, section);

@@ -44,6 +44,9 @@ void check_fleet(const Facts& facts, Section& section) {
       if (const auto cause = health::fleet_cause(fleet))
         section.add({"RolloutFailed", cause->summary, cause->detail, "See its waves",
                      "skerry hub status" + facts.commands.flags});
+      if (const auto cause = health::coverage_cause(fleet))
+        section.add(finding_for(*cause, "See the details", "skerry hub status" + facts.commands.flags),
+                    state_for(*cause));
     }
   }
   if (!was_read(facts, facts.sites, "sites", section)) return;

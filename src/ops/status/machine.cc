@@ -131,8 +131,8 @@ void check_clock(const Facts& facts, Section& section) {
 
 // Many hosts work well without an optional feature, such as eBPF, so this finding leaves the section OK.
 void note_host_features(const Facts& facts, const Json& node, Section& section) {
-  if (!api::condition_is_true(node, "HostDegraded") || health::has_pod_network_fault(node)) return;
-  const std::string message = json::str(api::find_condition(node, "HostDegraded"), "message");
+  const std::string message = health::missing_host_features(node);
+  if (message.empty()) return;
   section.summarize("lacks features");
   section.add({"HostDegraded", "Note: this host lacks optional features", message, "See the effects and fixes",
                "skerry check-config" + facts.commands.flags},
