@@ -257,10 +257,12 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   server.commands["/v1-skerry/secrets-encryption"] = [&encryption = *p->encryption_](const Json& body) -> Result<Json> {
     return body.is_null() ? Result<Json>(encryption.status()) : encryption.carry_out(json::str(body, "action"));
   };
-  const auto datastore = std::make_shared<DatastoreProbe>(
+  p->datastore_probe_ = std::make_shared<DatastoreProbe>(
       *p->store_, !alone, kind == StoreKind::kEtcd ? "" : layout.server_dir() + "/disk-probe");
-  server.commands[health::kDatastorePath] = [datastore](const Json&) -> Result<Json> { return datastore->check(); };
-  AddOnOptions add_ons{enabled_add_ons(options, layout, [datastore] { return datastore->check(); }),
+  server.commands[health::kDatastorePath] = [&process = *p](const Json&) -> Result<Json> {
+    return process.check_datastore(true);
+  };
+  AddOnOptions add_ons{enabled_add_ons(options, layout, [&process = *p] { return process.check_datastore(false); }),
                        layout.server_dir(),
                        {*p->registry_, p->control_plane_->pipeline().tunnels(), random}};
   for (AddOnRow& row : add_ons.rows) {
@@ -376,6 +378,7 @@ void ControlPlaneProcess::make_presence(KnownServer self, const Clock& clock, st
   };
   if (membership_) {
     self.member = std::to_string(membership_->node().status().identity.id);
+    handlers.disk_fault = [this] { return datastore_probe_->poll_disk(); };
     handlers.has_member = [this](const std::string& id) {
       return std::ranges::any_of(membership_->node().members(),
                                  [&](const raft::Member& member) { return std::to_string(member.id) == id; });
@@ -395,9 +398,19 @@ Status ControlPlaneProcess::check_presence() const {
   return {};
 }
 
+Json ControlPlaneProcess::check_datastore(bool is_requested) const {
+  Json result = datastore_probe_->check(is_requested);
+  if (membership_ && presence_)
+    add_member_faults(result, membership_->node().members(), membership_->node().identity().id, presence_->servers());
+  return result;
+}
+
 std::vector<KnownServer> ControlPlaneProcess::known_servers() const {
   std::vector<KnownServer> servers = presence_ ? presence_->servers() : std::vector<KnownServer>();
-  for (KnownServer& server : servers) server.serves = true;  // no reason to write it anew
+  for (KnownServer& server : servers) {  // These are no reasons to write the kubeconfig again.
+    server.serves = true;
+    server.disk_fault.clear();
+  }
   return servers;
 }
 

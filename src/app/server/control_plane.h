@@ -31,6 +31,7 @@
 
 namespace skerry::app {
 
+class DatastoreProbe;
 class WebhookListener;
 
 class ControlPlaneProcess {
@@ -81,6 +82,7 @@ class ControlPlaneProcess {
   std::string identity() const;
   void make_presence(KnownServer self, const Clock& clock, std::function<void(bool)> majority);
   Status check_presence() const;
+  Json check_datastore(bool is_requested) const;
 
   ClusterOptions cluster_options_;  // the members below refer to it
   api::ClusterConfig cluster_;
@@ -97,6 +99,7 @@ class ControlPlaneProcess {
   std::unique_ptr<SecretsEncryption> encryption_;
   std::shared_ptr<Membership> membership_;  // null unless it is one of several, by Raft
   std::shared_ptr<store::Store> store_;
+  std::shared_ptr<DatastoreProbe> datastore_probe_;
   std::unique_ptr<registry::Registry> registry_;
   std::unique_ptr<auth::Pki> pki_;
   std::unique_ptr<apiserver::ControlPlane> control_plane_;

@@ -1,82 +1,49 @@
 #include "app/server/datastore_probe.h"
 
-#include <fcntl.h>
-
-#include <array>
-#include <cerrno>
+#include <algorithm>
 #include <limits>
 #include <utility>
 
-#include "lib/os/fd.h"
+#include "kube/health/cluster.h"
 
 namespace skerry::app {
-namespace {
 
-// It writes the block if the file is new.
-bool read_probe_block(int fd) {
-  constexpr ssize_t kBlockBytes = 4096;
-  alignas(kBlockBytes) std::array<char, kBlockBytes> block{};
-  if (::fcntl(fd, F_SETFL, O_DIRECT | O_NOATIME) != 0) return false;
-  const ssize_t count = ::pread(fd, block.data(), block.size(), 0);
-  return count == kBlockBytes || (count >= 0 && ::pwrite(fd, block.data(), block.size(), 0) >= 0);
+DatastoreProbe::DatastoreProbe(store::Store& store, bool is_shared, const std::string& file)
+    : store_(store),
+      is_shared_(is_shared),
+      of_store_([this] { return probe_store(); }),
+      of_disk_([this] { return probe_disk(); }) {
+  if (!file.empty()) disk_.emplace(file);
 }
 
-Status disk_probe_result(const char* action, const std::string& file) {
-  const int error = errno;
-  // A full disk has a cause of its own, some file systems have no direct I/O, and O_NOATIME needs the file's owner.
-  if (error == ENOSPC || error == EDQUOT || error == EINVAL || error == EPERM) return {};
-  return errno_error(action + file, error);
+Json DatastoreProbe::check(bool is_requested) {
+  const MonoTime deadline = SystemClock().mono() + kLongestWait;
+  if (is_requested) is_write_requested_ = true;
+  const uint64_t store_run = of_store_.start(), disk_run = of_disk_.start();
+  const Json store = of_store_.wait(store_run, deadline), disk = of_disk_.wait(disk_run, deadline);
+  const auto gravity = [](const Json& result) {
+    return std::pair(std::min<int64_t>(json::integer(result, "seconds", -1), health::kDatastoreTimeout.count()),
+                     result.contains("error"));
+  };
+  return gravity(disk) > gravity(store) ? disk : store;
 }
 
-}  // namespace
-
-Json DatastoreProbe::check() {
-  const SystemClock clock;
-  const MonoTime deadline = clock.mono() + kLongestWait;
-  MutexLock lock(mutex_);
-  const uint64_t successes = successes_;
-  const MonoTime since = unconfirmed_since_.value_or(clock.mono());
-  unconfirmed_since_ = since;
-  if (!is_running_) {
-    thread_.join();
-    thread_ = Thread("datastore probe", [this] { run(); });
-    is_running_ = true;
-  }
-  while (is_running_ && successes_ == successes && clock.mono() < deadline)
-    finished_.wait_until(lock.native(), deadline);
-
-  Json result = Json::object();
-  if (successes_ != successes) return result;
-  result["seconds"] = std::chrono::floor<seconds>(clock.mono() - since).count();
-  if (!error_.empty()) result["error"] = error_;
-  return result;
-}
-
-void DatastoreProbe::run() {
-  const Status answered = probe();
-  const MutexLock lock(mutex_);
-  is_running_ = false;
-  error_ = answered ? "" : answered.error().message;
-  if (answered) {
-    ++successes_;
-    unconfirmed_since_.reset();
-  }
-  finished_.notify_all();
-}
-
-// The store's own file cannot be used, because closing a descriptor of it would release SQLite's locks.
-Status DatastoreProbe::probe_disk() {
-  const os::Fd fd(::open(file_.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600));
-  if (!fd) return disk_probe_result("open ", file_);
+std::string DatastoreProbe::poll_disk() {
   const MonoTime now = SystemClock().mono();
-  if (now < next_read_) return {};
-  if (!read_probe_block(fd.get())) TRY(disk_probe_result("access ", file_));
-  next_read_ = now + kDiskReadInterval;
-  return {};
+  if (now >= next_poll_) {
+    next_poll_ = now + kPollInterval;
+    polled_run_ = of_disk_.start();
+  }
+  const Json result = of_disk_.wait(polled_run_, now);
+  if (seconds(json::integer(result, "seconds")) < health::kDatastoreTimeout) return "";
+  return json::str(result, "error", "it does not respond");
 }
 
-Status DatastoreProbe::probe() {
-  if (!file_.empty()) TRY(probe_disk());
+Status DatastoreProbe::probe_disk() {
+  return disk_ ? disk_->run(SystemClock().mono(), is_write_requested_.exchange(false)) : Status();
+}
+
+Status DatastoreProbe::probe_store() {
   store::Transaction transaction;
   transaction.keeps_going = true;
   store::Operation& put = transaction.operations.emplace_back();
@@ -93,6 +60,16 @@ Status DatastoreProbe::probe() {
   transaction.is_volatile = true;
   const Result<int64_t> refused = store_.commit(std::move(transaction));
   return refused || refused.error().is(Reason::kConflict) ? Status() : Status(refused.error());
+}
+
+void add_member_faults(Json& result, const raft::Members& members, raft::MemberId self,
+                       const std::vector<KnownServer>& servers) {
+  for (const raft::Member& member : members) {
+    if (member.id == self || member.kind != raft::Kind::kVoter) continue;
+    const auto server = std::ranges::find(servers, std::to_string(member.id), &KnownServer::member);
+    if (server == servers.end()) result["missingServers"].push_back(member.name);
+    else if (!server->disk_fault.empty()) result["failingDisks"][member.name] = server->disk_fault;
+  }
 }
 
 }  // namespace skerry::app

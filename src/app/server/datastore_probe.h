@@ -1,20 +1,19 @@
-// DatastoreProbe: finds out whether the datastore still takes writes, without hanging together with it.
+// DatastoreProbe: finds out whether the datastore and its disk still take writes, without hanging together with them.
 //
 // Reads come from memory, so they succeed while the disk hangs. A probe waits behind the writes that are in progress.
-// To spare flash memory, it writes something itself only after another write has failed.
-//
-// An idle server writes only twice a day, so a probe also opens a file for writing, which a file system refuses after
-// an error, and sometimes reads it past the page cache. Thread-safe.
+// To spare flash memory, it writes to the store only after another write has failed. Thread-safe.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <utility>
+#include <vector>
 
-#include "lib/base/clock.h"
-#include "lib/base/thread.h"
-#include "lib/json/json.h"
+#include "app/server/background_probe.h"
+#include "app/server/disk_probe.h"
+#include "control/cluster/roll_call.h"
+#include "store/raft/node.h"
 #include "store/store/store.h"
 
 namespace skerry::app {
@@ -22,36 +21,34 @@ namespace skerry::app {
 class DatastoreProbe {
  public:
   static constexpr milliseconds kLongestWait{1500};
-  // Very frequent reads of one block would make flash memory rewrite it.
-  static constexpr seconds kDiskReadInterval{300};
+  static constexpr seconds kPollInterval{5};
 
   // `is_shared` means Raft or etcd. `file` is created on the store's disk, unless it is empty. The store outlives the
   // probe.
-  DatastoreProbe(store::Store& store, bool is_shared, std::string file)
-      : store_(store), is_shared_(is_shared), file_(std::move(file)) {}
+  DatastoreProbe(store::Store& store, bool is_shared, const std::string& file);
 
-  // Starts a probe unless one is running, and waits for it for kLongestWait. See health::kDatastorePath for the result.
-  Json check();
+  // Waits for at most kLongestWait. `is_requested`: a user has asked. See health::kDatastorePath for the result.
+  Json check(bool is_requested);
+  // Keeps the disk checked, and returns its lasting fault or "". It never waits. One thread at a time.
+  std::string poll_disk();
 
  private:
-  void run();
-  Status probe();
+  Status probe_store();
   Status probe_disk();
 
   store::Store& store_;
   const bool is_shared_;
-  const std::string file_;
-  // Only `thread_` uses these two.
-  MonoTime next_read_{};
-  uint64_t past_failures_ = 0;  // The failed writes before the probe's last successful one.
-
-  Mutex mutex_;
-  bool is_running_ GUARDED_BY(mutex_) = false;
-  std::optional<MonoTime> unconfirmed_since_ GUARDED_BY(mutex_);
-  std::string error_ GUARDED_BY(mutex_);
-  uint64_t successes_ GUARDED_BY(mutex_) = 0;
-  ConditionVariable finished_;
-  Thread thread_ GUARDED_BY(mutex_);
+  std::atomic<bool> is_write_requested_{false};
+  std::optional<DiskProbe> disk_;  // Only probe_disk() uses it.
+  uint64_t past_failures_ = 0;     // The failed writes before the last successful one of probe_store().
+  // Only poll_disk() uses these two.
+  MonoTime next_poll_{};
+  uint64_t polled_run_ = 0;
+  BackgroundProbe of_store_, of_disk_;
 };
+
+// Adds what is wrong with the members other than `self` to a result of check().
+void add_member_faults(Json& result, const raft::Members& members, raft::MemberId self,
+                       const std::vector<KnownServer>& servers);
 
 }  // namespace skerry::app

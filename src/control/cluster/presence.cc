@@ -20,6 +20,8 @@ void Presence::start() {
 }
 
 void Presence::round() {
+  const std::string disk_fault = handlers_.disk_fault && servers().size() > 1 ? handlers_.disk_fault() : "";
+  self_.lock()->disk_fault = disk_fault;
   const Status current = store_.barrier();
   handlers_.majority(current.has_value());
   in_touch_ = current.has_value();

@@ -26,6 +26,8 @@ class Presence {
     // Does the store have this member? One that was removed, or is known from a snapshot, may serve another cluster
     // with the same certificates by now: no client must be sent there. Empty: the store has no members.
     std::function<bool(const std::string& member)> has_member{};
+    // Gives KnownServer::disk_fault in each round while there are other servers. It must not block, and may be empty.
+    std::function<std::string()> disk_fault{};
   };
   Presence(store::Store& store, const Clock& clock, KnownServer self, Handlers handlers);
   ~Presence() { stop(); }

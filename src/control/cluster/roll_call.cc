@@ -18,6 +18,7 @@ std::string KnownServer::value() const {
   value["port"] = port;
   value["member"] = member;
   value["version"] = version;
+  if (!disk_fault.empty()) value["diskFault"] = disk_fault;
   return json::dump(value);
 }
 
@@ -30,6 +31,7 @@ void RollCall::take(const std::vector<store::Value>& values,
                  static_cast<uint16_t>(json::integer(said, "port")), json::str(said, "member")},
                 value.revision};
     entry.server.version = json::str(said, "version");
+    entry.server.disk_fault = json::str(said, "diskFault");
     if (entry.server.url().empty()) continue;  // in a form of a later version
     if (const auto before = entries_.find(value.key);
         before != entries_.end() && before->second.revision == value.revision)

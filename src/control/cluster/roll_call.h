@@ -21,6 +21,7 @@ struct KnownServer {
   std::string member{};  // its id, where the store has members
   bool serves = true;
   std::string version{};
+  std::string disk_fault{};  // empty while its disk works
 
   std::string url() const;  // by its first address; empty if it has none
   // In the store. They are no objects of the API, so that nobody but a server can write them.

@@ -58,17 +58,26 @@ void ReportWatchdog::check() {
                           .reason = "ReportStale",
                           .summary = "The site is connected, but has stopped checking its health",
                           .since = clock_.now()};
-  if ((cause ? cause->summary : "") == (cause_ ? cause_->summary : "")) return;
+  Causes of_members = health::member_causes(probe);
+  timer_.update(of_members, clock_.now());
+  if ((cause ? cause->summary : "") == (cause_ ? cause_->summary : "") &&
+      std::ranges::equal(of_members, of_members_, {}, &Cause::summary, &Cause::summary))
+    return;
+  of_members_ = std::move(of_members);
   cause_ = std::move(cause);
   send_amended();
 }
 
 void ReportWatchdog::send_amended() {
   Json report = json::parse_json(report_).value_or(Json());
-  if (cause_) {
+  const auto put_first = [&](const Cause& cause) {
     Json causes = json::list_of(report, "causes");
-    causes.insert(causes.begin(), cause_->to_json());
+    causes.insert(causes.begin(), cause.to_json());
     report["causes"] = std::move(causes);
+  };
+  for (const Cause& cause : of_members_) put_first(cause);
+  if (cause_) {
+    put_first(*cause_);
     // The hub shows the problem first, and a failed datastore explains it.
     if (report.contains("problem") && health::is_fault(cause_->severity)) report["problem"] = cause_->message();
     // A wave must not pass on a report that may be stale.

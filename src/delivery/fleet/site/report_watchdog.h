@@ -1,7 +1,8 @@
 // ReportWatchdog: passes a site's reports on to its uplink, and amends the last one when it is no longer true.
 //
 // A datastore that hangs also blocks the reconciler that makes the reports, while heartbeats continue. The hub would
-// then show the last report, which is usually Healthy, for as long as that lasts. Thread-safe.
+// then show the last report, which is usually Healthy, for as long as that lasts. It also adds the faults of other
+// servers, which only the datastore's probe shows. Thread-safe.
 #pragma once
 
 #include <functional>
@@ -9,7 +10,7 @@
 #include <string>
 
 #include "delivery/fleet/plan/facts.h"
-#include "kube/health/cause.h"
+#include "delivery/fleet/site/causes.h"
 #include "lib/base/thread.h"
 
 namespace skerry::fleet {
@@ -44,6 +45,8 @@ class ReportWatchdog {
   PlanFacts facts_ GUARDED_BY(mutex_);
   MonoTime reported_ GUARDED_BY(mutex_);
   std::optional<health::Cause> cause_ GUARDED_BY(mutex_);
+  CauseTimer timer_ GUARDED_BY(mutex_);
+  Causes of_members_ GUARDED_BY(mutex_);
   bool stopped_ GUARDED_BY(mutex_) = false;
   ConditionVariable stopping_;
   Thread thread_;
