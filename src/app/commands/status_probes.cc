@@ -19,6 +19,7 @@
 #include "kube/api/servers.h"
 #include "kube/client/server_name.h"
 #include "kube/health/cluster.h"
+#include "kube/health/storage.h"
 #include "lib/base/ip_address.h"
 #include "lib/base/strings.h"
 #include "lib/base/url.h"
@@ -87,7 +88,8 @@ class ProbeTarget {
     Json items = Json::array();
     std::string next;
     do {
-      const std::string body = TRY(get(path + "?limit=500&continue=" + url_encode(next)));
+      const std::string body =
+          TRY(get(path + (path.find('?') == std::string::npos ? "?" : "&") + "limit=500&continue=" + url_encode(next)));
       Json page = TRY(json::parse_json(body));
       for (Json& item : page["items"]) {
         item["metadata"].erase("managedFields");
@@ -197,6 +199,8 @@ void probe_server(const StatusInstance& instance, milliseconds timeout, status::
   reads.emplace_back(&facts.datastore, server.object(health::kDatastorePath));
   reads.emplace_back(&facts.claims, server.list("/api/v1/persistentvolumeclaims"));
   reads.emplace_back(&facts.backup_schedules, server.list("/apis/skerry.io/v1/backupschedules"));
+  reads.emplace_back(&facts.restore_states, server.list("/api/v1/namespaces/kube-system/configmaps?labelSelector=" +
+                                                        url_encode(health::kRestoreStateLabel)));
   reads.emplace_back(&facts.jobs, server.list("/apis/batch/v1/jobs"));
   reads.emplace_back(&facts.cron_jobs, server.list("/apis/batch/v1/cronjobs"));
   reads.emplace_back(&facts.nodes, server.list("/api/v1/nodes"));

@@ -2,6 +2,7 @@
 
 #include "kube/api/pod.h"
 #include "kube/api/replication_status.h"
+#include "kube/api/site_backups.h"
 #include "kube/api/volume_data.h"
 
 namespace skerry::health {
@@ -45,6 +46,24 @@ std::optional<Cause> backup_cause(const Json& schedule) {
   const std::string last = json::str(status, "lastSuccessTime");
   return cause_about(schedule, "BackupSchedule", Severity::kWarning, "BackupStale",
                      "is stale, and " + (last.empty() ? "has never succeeded" : "last succeeded at " + last), detail);
+}
+
+std::optional<Cause> restore_cause(const Json& config_map) {
+  const Json& data = json::object_or_empty(json::find(config_map, "data"));
+  Cause cause = cause_about(config_map, "ConfigMap", Severity::kWarning, "RestoreIncomplete", "");
+  if (cause.name == api::site_backups::kDiscoveredMap && data.contains(api::site_backups::kDiscoveryPending)) {
+    cause.severity = Severity::kUnknown;
+    cause.reason = reason::kNotChecked;
+    cause.summary = "The site has not listed its bucket yet, so it may have backups to restore";
+    return cause;
+  }
+  if (cause.name != "site-not-restored" || data.empty()) return std::nullopt;
+  cause.summary = "A restore is incomplete";
+  for (const auto& entry : data.items())
+    cause.detail += (cause.detail.empty() ? "" : "; ") + json::str(data, entry.key());
+  // The remedy comes first, because a report shortens the message.
+  cause.detail.insert(0, "to accept that, run `kubectl -n kube-system delete configmap " + cause.name + "`: ");
+  return cause;
 }
 
 }  // namespace skerry::health

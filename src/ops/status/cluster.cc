@@ -100,14 +100,14 @@ void add_object_finding(const Facts& facts, const health::Cause& cause, Section&
     section.add(finding_for(cause, "Fix the cause, then change the plan", kubectl + " edit " + object));
   else if (cause.kind == "Deployment")
     section.add(finding_for(cause, "See its conditions", kubectl + " get " + object + " -o yaml"));
-  else section.add(finding_for(cause, "See its status and events", kubectl + " describe " + object));
+  else section.add(finding_for(cause, "See its status and events", kubectl + " describe " + object), state_for(cause));
 }
 
 void check_objects(const Facts& facts, const Result<Json>& objects, const std::string& what,
                    std::optional<health::Cause> (*judge)(const Json&), Section& section) {
   if (!was_read(facts, objects, what, section)) return;
   for (const Json& object : *objects)
-    if (const auto cause = judge(object); cause && health::is_fault(cause->severity))
+    if (const auto cause = judge(object); cause && cause->severity != health::Severity::kInfo)
       add_object_finding(facts, *cause, section);
 }
 
@@ -188,6 +188,7 @@ Section assess_cluster(const Facts& facts) {
   check_objects(facts, facts.upgrade_plans, "UpgradePlans", health::upgrade_cause, section);
   check_objects(facts, facts.claims, "volumes", health::claim_cause, section);
   check_objects(facts, facts.backup_schedules, "backups", health::backup_cause, section);
+  check_objects(facts, facts.restore_states, "restores", health::restore_cause, section);
   return section;
 }
 

@@ -104,20 +104,24 @@ HealthMonitor::HealthMonitor(client::AddOnContext& context, LogFilter log_filter
       jobs_(context.caches.of(api::kJobs)),
       cron_jobs_(context.caches.of(api::kCronJobs)),
       api_endpoints_(context.client, context.prompt, api::kEndpointSlices, {"default", "", "metadata.name=kubernetes"}),
-      tls_secrets_(context.client, context.prompt, api::kSecrets, {"", "", "type=kubernetes.io/tls"}) {
+      tls_secrets_(context.client, context.prompt, api::kSecrets, {"", "", "type=kubernetes.io/tls"}),
+      restore_states_(context.client, context.prompt, api::kConfigMaps,
+                      {"kube-system", health::kRestoreStateLabel, ""}) {
   for (client::Cache* cache : {&nodes_, &pods_, &claims_, &applications_, &sources_, &deployments_, &services_, &jobs_,
-                               &cron_jobs_, &api_endpoints_, &tls_secrets_})
+                               &cron_jobs_, &api_endpoints_, &tls_secrets_, &restore_states_})
     cache->add_handler([this](const api::ObjectPtr&, const api::ObjectPtr&) { changed_(); });
 }
 
 void HealthMonitor::start() {
   api_endpoints_.start();
   tls_secrets_.start();
+  restore_states_.start();
 }
 
 void HealthMonitor::stop() {
   api_endpoints_.stop();
   tls_secrets_.stop();
+  restore_states_.stop();
   optional_kinds_.clear();
 }
 
@@ -130,6 +134,7 @@ HealthMonitor::Assessment HealthMonitor::assess(Causes of_hub_applications) {
   for (const api::ObjectPtr& plan : objects_of_optional_kind("upgradeplans", out))
     add_cause(out, health::upgrade_cause(plan->json()));
   assess_backups(out);
+  assess_restores(out);
   assess_certificates(out);
   recheck_at(out, timer_.update(out.causes, context_.clock.now()));
   health::sort_worst_first(out.causes);
@@ -287,6 +292,15 @@ void HealthMonitor::assess_backups(Assessment& out) {
     for (const char* key : {"lastSuccessTime", "stale", "message"}) entry[key] = json::find(schedule, {"status", key});
     add_cause(out, health::backup_cause(schedule));
   }
+}
+
+// The cache only starts an assessment. It may lag behind the Application that a restore has released.
+void HealthMonitor::assess_restores(Assessment& out) const {
+  api::Options labeled;
+  labeled.label_selector = health::kRestoreStateLabel;
+  const auto listed = context_.client.list(api::kConfigMaps, "kube-system", labeled);
+  if (!listed) return add_cause(out, health::not_checked("restores", listed.error()));
+  for (const api::ObjectPtr& state : listed->items) add_cause(out, health::restore_cause(state->json()));
 }
 
 void HealthMonitor::assess_certificates(Assessment& out) {

@@ -51,6 +51,7 @@ class HealthMonitor {
                                          const health::PodVerdict& verdict) const;
   void assess_local_applications(Assessment& out);
   void assess_backups(Assessment& out);
+  void assess_restores(Assessment& out) const;
   void assess_certificates(Assessment& out);
   void add_logs_to_applications(Causes& causes) const;
 
@@ -58,7 +59,7 @@ class HealthMonitor {
   const LogFilter log_filter_;
   const std::function<void()> changed_;
   client::Cache &nodes_, &pods_, &claims_, &applications_, &sources_, &deployments_, &services_, &jobs_, &cron_jobs_;
-  client::Cache api_endpoints_, tls_secrets_;
+  client::Cache api_endpoints_, tls_secrets_, restore_states_;
   std::map<api::Gvr, std::unique_ptr<client::Cache>> optional_kinds_;
 
   std::map<std::string, KnownFault> pod_faults_;  // by UID
