@@ -7,7 +7,6 @@
 #include "kube/api/selector.h"
 #include "kube/health/cause.h"
 #include "kube/health/pod_fault.h"
-#include "lib/base/duration.h"
 
 namespace skerry::gitops {
 namespace {
@@ -98,7 +97,7 @@ void ApplicationPass::degrade_if_overdue() {
   if (!memory_.unhealthy_since) memory_.unhealthy_since = now_;
   if (health.state > Health::kUnknown) return;
   const std::string timeout = json::str(spec_, "timeout");
-  const auto left = *memory_.unhealthy_since + parse_duration(timeout).value_or(seconds(300)) - now_;
+  const auto left = *memory_.unhealthy_since + timeout_of(spec_) - now_;
   if (left.count() > 0) return again_in(left);
   health.state = Health::kDegraded;
   health.message = "for more than " + timeout + ": " + health.message;
