@@ -7,8 +7,8 @@
 namespace skerry::render {
 namespace {
 
-TEST_CASE("render: a missing submodule fails exactly the builds that may need its files") {
-  const std::string placeholder = tree::placeholder_text("submodule sub: it is down");
+TEST_CASE("render: a missing submodule is left out with a note, unless it is needed") {
+  const std::string placeholder = tree::placeholder_text("abc", "submodule sub: it is down");
   const std::string name = std::string("/sub/") + tree::kPlaceholderName;
   const std::string manifest = "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}";
   const std::string chart = "{apiVersion: v2, name: a, version: 1.0.0}";
@@ -21,10 +21,24 @@ TEST_CASE("render: a missing submodule fails exactly the builds that may need it
                                            {"chart/Chart.yaml", chart},
                                            {"umbrella/Chart.yaml", chart},
                                            {"umbrella/charts" + name, placeholder}});
+  const tree::Tree required = tree::mark_required(files, [](const std::string&) { return true; });
   const auto error_of = [&](const std::string& spec) {
-    const auto out = render(files, *Recipe::from_spec(*json::parse_yaml(spec)));
-    return out ? "" : out.error().message;
+    Recipe recipe = *Recipe::from_spec(*json::parse_yaml(spec));
+    const auto out = render(required, recipe), optional = render(files, recipe);
+    if (out) return std::string();
+    CHECK(out.error().is(Reason::kServiceUnavailable));
+    if (recipe.path == "overlay" || recipe.path == "plain/sub/base") {
+      CHECK_FALSE(optional);
+    } else {
+      REQUIRE_MESSAGE(optional, spec);
+      CHECK(optional->notes.at(0) == "left out submodule sub: it is down");
+      recipe.known_manifests = optional->files;
+      CHECK_MESSAGE(render(files, recipe), spec);
+    }
+    return out.error().message;
   };
+  CHECK(render(files, {.path = "typo"}).error().is(Reason::kNotFound));
+  CHECK_FALSE(render(files, {.path = "plain", .known_manifests = {"plain/sub/b.yaml"}}));
   for (const std::string spec : {
            "{path: listed}",
            "{path: chart}",

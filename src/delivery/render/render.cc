@@ -5,6 +5,7 @@
 #include "delivery/render/argo_cd.h"
 #include "delivery/render/flux.h"
 #include "delivery/render/flux_root.h"
+#include "delivery/render/missing_submodules.h"
 #include "delivery/render/objects.h"
 #include "delivery/render/original.h"
 #include "delivery/render/rancher_fleet.h"
@@ -84,6 +85,18 @@ Result<Rendered> read_without_rendering(Reading& reading, const Recipe& recipe) 
   return out;
 }
 
+Result<Rendered> render_strictly(const tree::Tree& files, const Recipe& recipe, const Cluster& cluster) {
+  Reading reading(files, cluster);
+  reading.known_manifests = {recipe.known_manifests.begin(), recipe.known_manifests.end()};
+  if (recipe.only_reads) return read_without_rendering(reading, recipe);
+  if (!recipe.argo_cd.is_null()) return render_argo_cd(reading, recipe, cluster);
+  if (is_rancher_fleet(files, recipe)) return render_rancher_fleet(reading, recipe, cluster);
+  if (is_root_recipe(recipe))
+    return render_root(files, recipe, cluster, [&] { return render_plainly(reading, recipe, cluster); });
+  if (is_for_flux(files, recipe)) return render_for_flux(files, recipe, cluster);
+  return render_plainly(reading, recipe, cluster);
+}
+
 }  // namespace
 
 Result<Recipe> Recipe::from_spec(const Json& spec) {
@@ -108,15 +121,7 @@ Result<Recipe> Recipe::from_spec(const Json& spec) {
 }
 
 Result<Rendered> render(const tree::Tree& files, const Recipe& recipe, const Cluster& cluster) {
-  Reading reading(files, cluster);
-  reading.known_manifests = {recipe.known_manifests.begin(), recipe.known_manifests.end()};
-  if (recipe.only_reads) return read_without_rendering(reading, recipe);
-  if (!recipe.argo_cd.is_null()) return render_argo_cd(reading, recipe, cluster);
-  if (is_rancher_fleet(files, recipe)) return render_rancher_fleet(reading, recipe, cluster);
-  if (is_root_recipe(recipe))
-    return render_root(files, recipe, cluster, [&] { return render_plainly(reading, recipe, cluster); });
-  if (is_for_flux(files, recipe)) return render_for_flux(files, recipe, cluster);
-  return render_plainly(reading, recipe, cluster);
+  return render_around_submodules(render_strictly, files, recipe, cluster);
 }
 
 }  // namespace skerry::render

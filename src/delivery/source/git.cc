@@ -44,21 +44,28 @@ class SubmoduleFetcher {
     Result<bool> added = add(link);
     const bool was_fetched = (job_.memo.etag + "\n").find(kFetchedSubmodule + path + "\n") != std::string::npos;
     if (added && !*added && was_fetched && !TRY(is_declared(link)))
-      added = Error(Reason::kInvalid, ".gitmodules no longer has an entry for it");
+      return Error(Reason::kInvalid, "submodule " + one_line(path) + ": .gitmodules no longer has an entry for it" +
+                                         tree::kHowToSkipSubmodule);
     if (added && *added) etag_ += kFetchedSubmodule + path;
     if (added) return GitObjects::Submodule{.is_fetched = *added};
     Error error = added.error();
     error.message = "submodule " + one_line(path) + ": " + error.message;
-    // The last good revision is better than one that has lost a submodule to an outage.
-    if (was_fetched || error.is(Reason::kGone) || error.is(Reason::kRequestEntityTooLarge) || !job_.may_go_on()) {
-      error.message += tree::kHowToSkipSubmodule;
+    // A full disk or a cancelled job says nothing about the submodule.
+    if (error.is(Reason::kGone) || error.is(Reason::kInternalError) ||
+        (job_.limits.cancelled && job_.limits.cancelled()))
       return error;
-    }
-    etag_ += kMissingSubmodule + path;
-    return GitObjects::Submodule{.failure = error.message};
+    // One that exceeds a limit is not downloaded again with every poll.
+    if (!error.is(Reason::kRequestEntityTooLarge)) etag_ += kMissingSubmodule + path;
+    // The duration in "after 3 ms" would change the digest of the tree with each attempt.
+    return GitObjects::Submodule{.failure = error.message.substr(0, error.message.rfind(" after "))};
   }
 
   const std::string& etag() const { return etag_; }
+  // From now on every submodule fails with that error.
+  void refuse_all(const Error& why) {
+    refusal_ = why;
+    etag_.clear();
+  }
 
  private:
   Result<bool> is_declared(const GitObjects::Gitlink& link) {
@@ -72,6 +79,7 @@ class SubmoduleFetcher {
     if (std::exchange(gitmodules_, link.gitmodules) != link.gitmodules)
       urls_ = TRY(parse_gitmodules(TRY(objects_.read(link.gitmodules, GitType::kBlob))));
     if (!urls_.contains(link.path)) return false;
+    TRY(refusal_);
     if (++count_ > kMaxSubmodules)
       return Error(Reason::kRequestEntityTooLarge,
                    "a commit may have at most " + std::to_string(kMaxSubmodules) + " submodules");
@@ -101,6 +109,7 @@ class SubmoduleFetcher {
   std::map<std::string, std::string> urls_;
   std::string etag_;
   size_t count_ = 0;
+  Status refusal_;
 };
 
 Result<Snapshot> check_out(const Job& job, const GitRef& ref, GitObjects& objects, SubmoduleFetcher& fetcher) {
@@ -124,7 +133,13 @@ Result<Snapshot> check_out(const Job& job, const GitRef& ref, GitObjects& object
   snapshot.time = summary.time;
   GitObjects::FetchSubmodule submodules;
   if (origin.submodules) submodules = std::ref(fetcher);
-  snapshot.tree = TRY(objects.files_of(git_header(text.payload, "tree"), submodules));
+  const std::string tree_id = git_header(text.payload, "tree");
+  Result<tree::Tree> files = objects.files_of(tree_id, submodules);
+  if (!files && files.error().is(Reason::kRequestEntityTooLarge) && !fetcher.etag().empty()) {
+    fetcher.refuse_all(files.error());
+    files = objects.files_of(tree_id, submodules);
+  }
+  snapshot.tree = TRY(std::move(files));
   return snapshot;
 }
 

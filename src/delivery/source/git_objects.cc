@@ -114,11 +114,11 @@ Result<std::vector<GitObjects::Gitlink>> GitObjects::add_files(tree::Builder& bu
 }
 
 // Also in place of each symbolic link that leads into the submodule, which would otherwise be dropped.
-Status GitObjects::add_placeholders(tree::Builder& builder, const std::string& path, const std::string& failure) {
-  for (std::vector<std::string> waiting{path}; !waiting.empty();) {
+Status GitObjects::add_placeholders(tree::Builder& builder, const Gitlink& link, const std::string& failure) {
+  for (std::vector<std::string> waiting{link.repository + link.path}; !waiting.empty();) {
     const std::string directory = waiting.back() + "/";
     waiting.pop_back();
-    TRY(builder.add(directory + tree::kPlaceholderName, tree::placeholder_text(failure)));
+    TRY(builder.add(directory + tree::kPlaceholderName, tree::placeholder_text(link.commit, failure)));
     for (auto it = symlinks_.lower_bound(directory); it != symlinks_.end() && it->first.starts_with(directory);
          it = symlinks_.erase(it))
       waiting.push_back(it->second);
@@ -128,11 +128,12 @@ Status GitObjects::add_placeholders(tree::Builder& builder, const std::string& p
 
 Result<tree::Tree> GitObjects::files_of(const std::string& tree_id, const FetchSubmodule& fetch_submodule) {
   tree::Builder builder(&job_.store, job_.limits.bounds);
+  symlinks_.clear();
   std::vector<Gitlink> links = TRY(add_files(builder, "", tree_id));
   for (size_t i = 0; fetch_submodule && i < links.size(); ++i) {
     const Gitlink link = links[i];
     const Submodule submodule = TRY(fetch_submodule(link));
-    if (!submodule.failure.empty()) TRY(add_placeholders(builder, link.repository + link.path, submodule.failure));
+    if (!submodule.failure.empty()) TRY(add_placeholders(builder, link, submodule.failure));
     if (!submodule.is_fetched) continue;
     const std::string commit = TRY(read(link.commit, GitType::kCommit));
     objects_[link.commit].of_submodule = true;

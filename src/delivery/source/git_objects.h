@@ -55,7 +55,7 @@ class GitObjects {
   // Adds the files of one repository below `directory`, and returns its submodules.
   Result<std::vector<Gitlink>> add_files(tree::Builder& builder, const std::string& directory,
                                          const std::string& tree_id);
-  Status add_placeholders(tree::Builder& builder, const std::string& path, const std::string& failure);
+  Status add_placeholders(tree::Builder& builder, const Gitlink& link, const std::string& failure);
 
   const Job& job_;
   const size_t id_digits_;

@@ -57,6 +57,8 @@ class RancherFleetLayout final : public Layout {
       if (const auto found = deployed.find(holder); found != deployed.end() && found->second)
         reading.paths.insert(file.path);
     }
+    for (const tree::File& file : commit_.below(directory_))  // With these, a site defers pruning.
+      if (tree::is_placeholder(file.path)) reading.paths.insert(file.path);
     for (const std::string& path : reading.paths) package.sources[path] = TRY(commit_.read(path));
     package.sources[render::path_from(directory_, ".keep")];  // the directory exists even without a bundle
     return std::make_shared<const Package>(std::move(package));
@@ -189,7 +191,7 @@ Result<std::unique_ptr<Layout>> read_foreign_layout(const tree::Tree& commit, co
   const tree::File* top = commit.find(render::path_from(directory, "fleet.yaml"));
   if (top != nullptr && !has_rancher_field(commit, top->path)) return nullptr;
   if (render::has_fleet_bundles(commit, directory)) {
-    TRY(tree::require_directory(commit, directory));
+    TRY(tree::require_directory(tree::without_optional(commit), directory));
     return std::make_unique<RancherFleetLayout>(commit, directory);
   }
   if (top != nullptr || !TRY(mentions_argo_cd(commit, directory))) return nullptr;

@@ -208,7 +208,8 @@ class CommitLayout final : public Layout {
       material = read();
       materials_.keep(key, material, 1 + std::max(material->objects.size(), material->paths.size()));
     }
-    by.lacks_remote = !material->status && material->remotes.has_failed;
+    by.lacks_remote =
+        !material->status && (material->remotes.has_failed || material->status.error().is(Reason::kServiceUnavailable));
     TRY(material->status);
     by.digest += material->digest;
     by.variables.insert(material->variables.begin(), material->variables.end());
@@ -353,9 +354,10 @@ Result<std::unique_ptr<Layout>> Layout::read(const tree::Tree& commit, const std
                             "the repository has no such file; add it to define which sites run which applications");
   const std::string text = TRY(commit.read(file));
   FleetFile parsed = TRY(FleetFile::parse(file, text));
-  if (!parsed.site_values.empty()) TRY(tree::require_directory(commit, parsed.site_values));
+  if (!parsed.site_values.empty()) TRY(tree::require_directory(tree::without_optional(commit), parsed.site_values));
   if (!parsed.site_values.empty() && !commit.has_folder(parsed.site_values))
     return render::error_at(file, "siteValues: there is no directory " + parsed.site_values);
+  TRY(tree::require_path(commit, parsed.site_values));
   return std::make_unique<CommitLayout>(commit, found->path, std::move(parsed), tools);
 }
 

@@ -11,7 +11,6 @@
 #include "kube/api/application.h"
 #include "kube/client/tenant_calls.h"
 #include "lib/base/strings.h"
-#include "lib/tree/missing.h"
 #include "lib/tree/mount.h"
 
 namespace skerry::gitops {
@@ -205,7 +204,7 @@ class ExpansionRound {
     // The process has failed or a submodule is missing, which says nothing about the files, and what they refer to
     // stays unknown.
     const bool is_unknown =
-        rendering.status.error().is(Reason::kInternalError) || cause.ends_with(tree::kHowToSkipSubmodule);
+        rendering.status.error().is(Reason::kInternalError) || rendering.status.error().is(Reason::kServiceUnavailable);
     if (is_unknown && !client::is_written_by_tenant(application)) out_.unfetched.insert(subject + cause);
     else if (!rendering.is_certain)
       out_.notes.insert(subject + "the hub cannot check it without the site's values: " + cause);
