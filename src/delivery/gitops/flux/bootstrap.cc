@@ -16,6 +16,7 @@ namespace {
 
 // On a root Kustomization that is in the repository. Its settings must not be used to build another commit.
 constexpr char kFromRepository[] = "skerry.io/from-repository";
+constexpr char kFluxInstanceCrd[] = "fluxinstances.fluxcd.controlplane.io";
 
 bool is_applied_by_root(const Json& object) {
   return !client::is_written_by_tenant(object) &&
@@ -71,21 +72,31 @@ Status add_live_settings(Lookup& lookup, const Json& kustomization, Json& option
   return {};
 }
 
-bool names_flux_operator(const std::string& name) { return name.find("flux-operator") != std::string::npos; }
+// Whether the root is rendered again when the operator's CRD appears: its Kustomization watches for that.
+bool watches_for_operator(const Json& application, const render::Rendered& rendered) {
+  const ObjectId id = ObjectId::of(application);
+  return id.ns == kAdministratorsNamespace && id.name == kRoot &&
+         std::ranges::any_of(rendered.objects,
+                             [&](const Json& object) { return stands_for_root(object, application); });
+}
 
-// A repository that installs the Flux Operator asks for Flux's own controllers. A site cannot use them, because they
-// would follow Git instead of the hub. An instance that exists is never skipped: pruning it would uninstall Flux.
-Result<bool> wants_flux_instance(const Json& application, const render::Rendered& rendered, const ObjectId& id,
-                                 client::Client& client) {
-  const api::Gvr instances{"fluxcd.controlplane.io", "v1", "fluxinstances"};
-  const auto live = client.get(instances, id.ns, id.name);
-  if (live) return true;
-  if (!live.error().is(Reason::kNotFound)) return live.error();
+// Why a FluxInstance is skipped; empty if it is not. One that exists never is, because pruning it would uninstall Flux.
+Result<std::string> why_instance_is_skipped(const Json& application, const render::Rendered& rendered,
+                                            const ObjectId& id, client::Client& client) {
+  const auto exists = [&](const api::Gvr& gvr, const std::string& ns, const std::string& name) -> Result<bool> {
+    const auto found = client.get(gvr, ns, name);
+    if (!found && !found.error().is(Reason::kNotFound)) return found.error();
+    return found.has_value();
+  };
+  if (TRY(exists({"fluxcd.controlplane.io", "v1", "fluxinstances"}, id.ns, id.name))) return std::string();
   const auto root = client.get(sources_gvr(), kAdministratorsNamespace, kRoot);
-  if (root && !json::find((*root)->json(), {"spec", "supplied"}).is_null()) return false;
-  const auto is_operator = [](const Json& object) { return names_flux_operator(ObjectId::of(object).name); };
-  return client.list(instances, id.ns).has_value() || std::ranges::any_of(rendered.objects, is_operator) ||
-         std::ranges::any_of(json::strings(json::find(application, {"spec", "dependsOn"})), names_flux_operator);
+  if (root && !json::find((*root)->json(), {"spec", "supplied"}).is_null())
+    return std::string("Flux's controllers would follow Git instead of the hub");
+  const auto is_crd = [](const Json& object) { return ObjectId::of(object).name == kFluxInstanceCrd; };
+  if (!watches_for_operator(application, rendered) || std::ranges::any_of(rendered.objects, is_crd) ||
+      TRY(exists(api::kCustomResourceDefinitions, "", kFluxInstanceCrd)))
+    return std::string();
+  return std::string("the Flux Operator is not installed");
 }
 
 }  // namespace
@@ -125,6 +136,9 @@ Status steer_root(Lookup& lookup, const Json& object, const Json& spec, api::Ign
   for (const char* field : {"flux", "waitFor", "healthCheckExprs", "rollback", "prune", "timeout", "ignore"})
     if (spec.contains(field)) wanted["spec"][field] = spec[field];
   if (!is_source) wanted["spec"]["flux"]["cluster"] = true;
+  // The changed spec renders the root again, with the FluxInstance that was skipped.
+  if (!is_source && !TRY(lookup.get(api::kCustomResourceDefinitions, "", kFluxInstanceCrd)).is_null())
+    wanted["spec"]["flux"]["hasOperator"] = true;
   if (!is_source && annotation_in(object, kFromRepository) == "true")
     TRY(add_live_settings(lookup, object, wanted["spec"]["flux"]));
   // --gitops-age-key-file wins, and a Secret that is missing must not keep the root from following the repository.
@@ -165,9 +179,10 @@ Status drop_controllers(const Json& application, render::Rendered& rendered, cli
     return {};
   for (size_t i = rendered.objects.size(); i-- > 0;) {
     const Json& object = rendered.objects[i];
-    if (render::is_flux_instance(object) &&
-        !TRY(wants_flux_instance(application, rendered, ObjectId::of(object), client)))
-      rendered.notes.push_back(ObjectId::of(object).text() + " is skipped: Skerry replaces Flux's controllers");
+    std::string why;
+    if (render::is_flux_instance(object))
+      why = TRY(why_instance_is_skipped(application, rendered, ObjectId::of(object), client));
+    if (!why.empty()) rendered.notes.push_back(ObjectId::of(object).text() + " is skipped: " + why);
     else if (rendered.format == render::Format::kHelm || !installs_controller(object)) continue;
     rendered.objects.erase(rendered.objects.begin() + static_cast<ptrdiff_t>(i));
     rendered.origins.erase(rendered.origins.begin() + static_cast<ptrdiff_t>(i));

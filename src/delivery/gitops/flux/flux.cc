@@ -216,8 +216,8 @@ class FluxDialect final : public Dialect {
   std::string namespace_of_applications(const Json& object) const override { return generated_namespace(object); }
 
   Status adapt(const Json& application, render::Rendered& rendered, client::Client& client) const override {
-    TRY(drop_controllers(application, rendered, client));
-    return add_bootstrap_objects(application, rendered, client);
+    TRY(add_bootstrap_objects(application, rendered, client));
+    return drop_controllers(application, rendered, client);
   }
 
  private:
