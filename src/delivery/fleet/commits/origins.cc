@@ -4,6 +4,7 @@
 #include "delivery/gitops/applications/names.h"
 #include "delivery/gitops/sources/remote_origin.h"
 #include "delivery/gitops/sources/source_rules.h"
+#include "delivery/source/web.h"
 
 namespace skerry::fleet {
 namespace {
@@ -72,7 +73,8 @@ Status HubOrigins::add_credentials(source::Origin& origin) {
   source::Origin trusted = origin;
   trusted.credentials.clear();
   TRY(gitops::add_remote_credentials(client_, source, trusted));
-  if (!trusted.credentials.empty()) origin = std::move(trusted);
+  const bool has_password_in_url = is_same && source::url_to_show(own.url) != own.url;
+  if (!trusted.credentials.empty() || has_password_in_url) origin = std::move(trusted);
   else origin.plain_http = origin.plain_http || trusted.plain_http;
   return {};
 }
