@@ -1,5 +1,6 @@
 #include "delivery/fleet/commits/commit.h"
 
+#include "delivery/fleet/commits/submodules.h"
 #include "delivery/fleet/layout/fleet_file.h"
 #include "delivery/fleet/protocol/remotes.h"
 #include "delivery/gitops/sources/remote_cache.h"
@@ -13,6 +14,7 @@ using gitops::FetchRequest;
 using gitops::FetchResult;
 
 constexpr char kImagesPart[] = "images", kResolvedMark[] = "resolved";
+constexpr size_t kMostUnreachableServers = 8;
 
 bool falls_back_to_sites(const FetchRequest& request, const Origins::Attempt& attempt) {
   const Error& error = attempt.fetched.error();
@@ -20,6 +22,11 @@ bool falls_back_to_sites(const FetchRequest& request, const Origins::Attempt& at
     return request.fallback == FetchRequest::Fallback::kAlways;
   const bool uses_ssh = request.origin.kind == source::Origin::Kind::kGit && !request.origin.url.starts_with("http");
   return error.is(Reason::kUnauthorized) || (uses_ssh && !attempt.had_credentials);
+}
+
+bool has_site_values(const tree::Tree& commit, const std::string& fleet_file) {
+  const auto parsed = FleetFile::parse(fleet_file, commit.read(fleet_file).value_or(""));
+  return parsed && !parsed->site_values.empty();
 }
 
 }  // namespace
@@ -48,6 +55,7 @@ Status Commit::save() {
 
   for (const auto& entry : parts_) TRY(store(entry.second));
   if (!images_.empty()) TRY(store_images(images_));
+  TRY(record_left_out(services_.store, revision(), files()));
   TRY(services_.store.put(CommitStore::part_name(revision(), kResolvedMark), {.note = full_revision()}));
   TRY(services_.store.put(revision(), {files(), file()}));
   is_saved_ = true;
@@ -115,29 +123,52 @@ Result<bool> Commit::stays_with_sites(const FetchRequest& request) const {
 
 // Each site may have a server of its own, and each attempt may last until a timeout.
 Origins::Attempt Commit::try_origin(const FetchRequest& request, const std::string& known, bool is_optional) {
-  constexpr size_t kMostUnreachable = 8;
   if (!is_optional) return services_.origins->fetch(request, known);
   const std::string server = gitops::server_of_repository(request.origin.url);
   if (const auto failed = unreachable_.find(server); failed != unreachable_.end()) return {failed->second};
-  if (unreachable_.size() >= kMostUnreachable)
-    return {Error(Reason::kServiceUnavailable, "it has not tried, after failing to reach 8 other servers")};
+  if (unreachable_.size() >= kMostUnreachableServers)
+    return {Error(Reason::kServiceUnavailable, "it has not tried, after failing to reach " +
+                                                   std::to_string(kMostUnreachableServers) + " other servers")};
   Origins::Attempt attempt = services_.origins->fetch(request, known);
-  if (!attempt.fetched &&
-      (attempt.fetched.error().is(Reason::kServiceUnavailable) || attempt.fetched.error().is(Reason::kTimeout)))
+  if (!attempt.fetched && gitops::is_outage(attempt.fetched.error()))
     unreachable_.emplace(server, attempt.fetched.error());
   return attempt;
 }
 
+// The same revision, if a submodule that it lacks can be fetched now.
+std::optional<Commit::Part> Commit::more_complete(const Part& part) const {
+  const source::Snapshot& had = *part.result->files;
+  if (tree::missing_submodules(had.tree).empty()) return std::nullopt;
+  Result<Part> again = download_again(part.request, describe_snapshot(had));
+  if (!again || !has_gained_submodule(had.tree, again->result->files->tree)) return std::nullopt;
+  return std::move(*again);
+}
+
+// Nothing unless the request is for the fleet's own repository, and needs no ordinary fetch.
+Result<std::optional<Commit::Part>> Commit::own_part(const FetchRequest& request) const {
+  std::optional<Part> part;
+  if (request.is_anonymous) return part;
+  // Sites that have cloned it themselves may read their values from it, and the hub's copy has none.
+  if (TRY(services_.origins->is_own_repository(request.origin)) && has_site_values(files(), file()) &&
+      TRY(stays_with_sites(request)))
+    return std::optional(Part{request, FetchResult{.why_not = "the hub's copy would lack the siteValues directory"}});
+  const Origins::Own own = TRY(services_.origins->is_own(request.origin, files()));
+  if (own == Origins::Own::kSameFiles) {
+    part = TRY(part_with(request, {files()}, /*is_own=*/true));
+  } else if (own == Origins::Own::kOtherSubmodules && !is_legacy_) {
+    part = TRY(download_again(request, describe_snapshot({.revision = full_revision()})));
+    part->is_fixed = true;
+  }
+  if (part && !request.is_for_hub) TRY(services_.site_servers->note_reached(request.origin.url));
+  return part;
+}
+
 Result<Commit::Part> Commit::download(const FetchRequest& request) {
-  if (const auto moved = about_.moved.find(key_of(request)); moved != about_.moved.end())
-    return part_with(request, moved->second);
   if (services_.origins == nullptr) return Error(Reason::kInvalid, "nothing can be fetched here");
-  const auto own = request.is_anonymous ? Origins::Own::kNo : TRY(services_.origins->is_own(request.origin, files()));
-  if (own == Origins::Own::kSameFiles) return part_with(request, {files()}, /*is_own=*/true);
-  if (own == Origins::Own::kOtherSubmodules && !is_legacy_) {
-    Part part = TRY(download_again(request, describe_snapshot({.revision = full_revision()})));
-    part.is_fixed = true;
-    return part;
+  if (std::optional<Part> own = TRY(own_part(request))) return std::move(*own);
+  if (const auto moved = about_.moved.find(key_of(request)); moved != about_.moved.end()) {
+    const Part part = TRY(part_with(request, moved->second));
+    return more_complete(part).value_or(part);
   }
 
   const std::string recorded = TRY(services_.store.recorded_version(revision(), key_of(request)));
@@ -145,8 +176,7 @@ Result<Commit::Part> Commit::download(const FetchRequest& request) {
 
   Result<Part> earlier = load(about_.previous, request);
   const bool has_earlier = earlier && !earlier->is_own && earlier->result->files;
-  if (has_earlier && !tree::require_directory(earlier->result->files->tree, ""))  // A submodule was unreachable.
-    if (auto again = download_again(request, describe_snapshot(*earlier->result->files))) earlier = std::move(again);
+  if (has_earlier) earlier = more_complete(*earlier).value_or(*earlier);
   if (has_earlier && (!about_.moved.empty() || gitops::names_one_revision(request.origin))) return earlier;
   const bool is_optional = !has_earlier && TRY(stays_with_sites(request));
   const Origins::Attempt attempt =
@@ -155,6 +185,8 @@ Result<Commit::Part> Commit::download(const FetchRequest& request) {
     TRY(services_.site_servers->note_reached(request.origin.url));
     return attempt.fetched->snapshot ? part_with(request, *attempt.fetched->snapshot) : earlier;
   }
+  // A full disk is no reason to leave it to the sites for the life of this commit.
+  if (attempt.fetched.error().is(Reason::kInternalError) && request.tenant.empty()) return attempt.fetched.error();
   if (!is_optional && !falls_back_to_sites(request, attempt)) return attempt.fetched.error();
   if (!has_earlier) return Part{request, FetchResult{.why_not = "the hub cannot: " + attempt.fetched.error().message}};
   // The sites have relied on the hub for it so far, and may have no way to fetch it.
@@ -165,6 +197,9 @@ Result<FetchResult> Commit::resolve(const FetchRequest& request) {
   Result<Part> part = load(revision(), request);
   if (!part && part.error().is(Reason::kNotFound)) {
     part = download(request);
+    if (part && part->result->files && !tree::missing_submodules(part->result->files->tree).empty())
+      if (const Result<Part> earlier = load(about_.previous, request); earlier && earlier->result->files)
+        part->result->files->tree = tree::mark_lost(part->result->files->tree, earlier->result->files->tree);
     if (const Status stored = part && is_saved_ ? store(*part) : Status(); !stored) part = stored.error();
   }
   const std::string key = key_of(request);
@@ -216,15 +251,24 @@ Status Commit::resolve_image(const std::string& reference) {
   return outcome;
 }
 
-Result<api::ImagePins> Commit::pin_images(const std::set<std::string>& references) {
+Result<std::set<std::string>> Commit::unpinned(const std::set<std::string>& references) const {
   std::set<std::string> missing;
-  {
-    const MutexLock lock(mutex_);
-    for (const std::string& reference : references) {
-      if (const auto asked = asked_images_.find(reference); asked != asked_images_.end()) TRY(asked->second);
-      else if (!images_.contains(reference)) missing.insert(reference);
-    }
+  const MutexLock lock(mutex_);
+  for (const std::string& reference : references) {
+    if (const auto asked = asked_images_.find(reference); asked != asked_images_.end()) TRY(asked->second);
+    else if (!images_.contains(reference)) missing.insert(reference);
   }
+  return missing;
+}
+
+Result<api::ImagePins> Commit::find_images(const std::set<std::string>& references) const {
+  if (!TRY(unpinned(references)).empty()) return Error(Reason::kTimeout, "its images have not been pinned yet");
+  const MutexLock lock(mutex_);
+  return images_;
+}
+
+Result<api::ImagePins> Commit::pin_images(const std::set<std::string>& references) {
+  const std::set<std::string> missing = TRY(unpinned(references));
   for (const std::string& reference : missing) {
     const MutexLock fetching(fetching_);
     TRY(resolve_image(reference));
@@ -275,6 +319,31 @@ std::map<std::string, Commit::Followed> Commit::followed() const {
       all[key] = {part.request, *part.result->files};
   }
   return all;
+}
+
+std::vector<Commit::Part> Commit::incomplete_parts() const {
+  std::vector<Part> all;
+  const MutexLock lock(mutex_);
+  for (const auto& [key, part] : parts_)
+    if (!part.is_own && part.result && part.result->files &&
+        !tree::missing_submodules(part.result->files->tree).empty())
+      all.push_back(part);
+  return all;
+}
+
+std::set<std::string> Commit::missing_submodules() const {
+  std::set<std::string> all = tree::describe_missing(files());
+  for (const Part& part : incomplete_parts())
+    for (const std::string& one : tree::describe_missing(part.result->files->tree))
+      all.insert(gitops::describe_origin(part.request.origin) + ": " + one);
+  return all;
+}
+
+Commit::Snapshots Commit::fetch_missing_submodules() const {
+  Snapshots gained;
+  for (const Part& part : incomplete_parts())
+    if (const std::optional<Part> again = more_complete(part)) gained[key_of(part.request)] = *again->result->files;
+  return gained;
 }
 
 }  // namespace skerry::fleet

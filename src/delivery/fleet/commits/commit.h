@@ -40,6 +40,7 @@ class Commit {
   const std::string& revision() const { return about_.revision; }
   const std::string& file() const { return about_.file; }
   const std::string& full_revision() const { return about_.full_revision; }
+  const std::string& previous() const { return about_.previous; }  // of a draft
   const tree::Tree& files() const { return about_.files; }
   // A version that fetched nothing has stored it. Its bundles stay as they were, so that sites can roll back to them.
   bool is_legacy() const { return is_legacy_; }
@@ -50,6 +51,7 @@ class Commit {
   Result<gitops::FetchResult> find(const gitops::FetchRequest& request);
   bool pins_images() const { return services_.images != nullptr; }
   Result<api::ImagePins> pin_images(const std::set<std::string>& references);
+  Result<api::ImagePins> find_images(const std::set<std::string>& references) const;  // without the network
   static Result<api::ImagePins> stored_images(CommitStore& store, const std::string& revision);
 
   // Blocks. Returns whether any has succeeded.
@@ -69,6 +71,12 @@ class Commit {
   // Whether a change of that one has made this revision. It is not known after a restart.
   bool was_moved(const std::string& key) const { return about_.moved.contains(key); }
 
+  // A sentence for each submodule that it or one of its origins lacks.
+  std::set<std::string> missing_submodules() const;
+  bool has_incomplete_origins() const { return !incomplete_parts().empty(); }
+  // Blocks. Fetches the origins that lack submodules again, and returns those that have gained one.
+  Snapshots fetch_missing_submodules() const;
+
  private:
   struct Part {
     gitops::FetchRequest request{};
@@ -84,9 +92,13 @@ class Commit {
   Status store(const Part& part) const;
   Result<Part> download_again(const gitops::FetchRequest& request, const Json& description) const;
   Result<Part> download(const gitops::FetchRequest& request) REQUIRES_LOCK(fetching_);
+  std::vector<Part> incomplete_parts() const;
+  std::optional<Part> more_complete(const Part& part) const;
+  Result<std::optional<Part>> own_part(const gitops::FetchRequest& request) const;
   Result<bool> stays_with_sites(const gitops::FetchRequest& request) const;
   Origins::Attempt try_origin(const gitops::FetchRequest& request, const std::string& known, bool is_optional)
       REQUIRES_LOCK(fetching_);
+  Result<std::set<std::string>> unpinned(const std::set<std::string>& references) const;
   Result<gitops::FetchResult> resolve(const gitops::FetchRequest& request) REQUIRES_LOCK(fetching_);
   Status resolve_image(const std::string& reference) REQUIRES_LOCK(fetching_);
   Status store_images(const api::ImagePins& pins) const;

@@ -1,5 +1,6 @@
 #include "delivery/fleet/commits/intake.h"
 
+#include "delivery/fleet/commits/submodules.h"
 #include "lib/base/log.h"
 #include "lib/tree/missing.h"
 
@@ -7,8 +8,9 @@ namespace skerry::fleet {
 namespace {
 
 constexpr char kIntakeKey[] = "intake";
-constexpr seconds kIntakeLook{10};      // for failures and repositories that a later site has added
-constexpr seconds kRecheckBroken{600};  // a range may have got a better version
+constexpr char kImpliedRecord[] = "implied";  // The revision has no fleet file.
+constexpr seconds kIntakeLook{10};            // for failures and repositories that a later site has added
+constexpr seconds kRecheckBroken{600};        // a range may have got a better version
 
 }  // namespace
 
@@ -72,24 +74,26 @@ void Intake::publish(const std::function<void(State&)>& change) {
 Result<client::Outcome> Intake::reconcile(const client::Key& /*key*/) {
   std::optional<Commit::Draft> wanted;
   std::shared_ptr<ResolvedCommit> current;
+  Commit::Draft offered;
   uint64_t offer = 0;
   bool may_move = false;
   {
     const MutexLock lock(mutex_);
     current = state_.current;
     offer = offers_;
+    offered = offered_;
     may_move = current && current->commit->revision() == movable_;
     const bool is_current = current &&
                             commit_of_revision(current->commit->revision()) == commit_of_revision(offered_.revision) &&
                             current->commit->file() == offered_.file;
     if (!offered_.revision.empty() && !is_current) wanted = offered_;
     if (std::exchange(seen_attempt_, attempt_) != attempt_) {
-      retry_at_ = repair_at_ = {};
+      retry_at_ = repair_at_ = complete_at_ = {};
       for (auto& entry : polls_) entry.second.due = {};
     }
   }
   const bool polls = !wanted && current;
-  if (polls) wanted = poll(*current->commit, may_move);
+  if (polls) wanted = poll(*current->commit, offered, may_move);
   if (wanted) {
     try_to_take(std::move(*wanted), current, offer);
   } else {
@@ -114,12 +118,27 @@ void Intake::repair(const std::shared_ptr<ResolvedCommit>& current) {
   repair_at_ = clock_.mono() + kIntakeLook;
 }
 
+void Intake::add_arrived_submodules(const Commit& current, const Commit::Draft& offered, Commit::Draft& draft) {
+  if (clock_.mono() >= complete_at_ && current.has_incomplete_origins()) {
+    for (auto& [key, snapshot] : current.fetch_missing_submodules()) completed_[key] = std::move(snapshot);
+    complete_at_ = clock_.mono() + completions_.next();
+  }
+  draft.moved = completed_;
+  if (offered.revision.empty() || !has_gained_submodule(current.files(), offered.files)) return;
+  draft.files = offered.files;
+  draft.moved[""] = {offered.files};  // No origin has that key. It keeps the versions of all others.
+}
+
 // Returns the current commit with the further repositories that have changed, if any have.
-std::optional<Commit::Draft> Intake::poll(const Commit& current, bool may_move) {
+std::optional<Commit::Draft> Intake::poll(const Commit& current, const Commit::Draft& offered, bool may_move) {
   Commit::Draft draft{.file = current.file(), .files = current.files(), .full_revision = current.full_revision()};
   std::string changes = current.revision();
-  std::set<std::string> unreachable, notes;
-  bool has_reason = false;
+  std::set<std::string> unreachable, notes = current.missing_submodules();
+  add_arrived_submodules(current, offered, draft);
+  for (const auto& [key, snapshot] : draft.moved) changes += key + snapshot.tree.digest();
+  bool has_reason = !draft.moved.empty() && may_move && !has_stopped_;
+  if (!draft.moved.empty() && !has_reason)
+    notes.insert("a submodule has arrived, and waits for this rollout to complete or for the next commit");
   for (const auto& [key, followed] : current.followed()) {
     Poll& poll = polls_.try_emplace(key, Poll{clock_.mono() + followed.request.interval}).first->second;
     if (clock_.mono() >= poll.due) {
@@ -149,6 +168,13 @@ std::optional<Commit::Draft> Intake::poll(const Commit& current, bool may_move) 
   return draft;
 }
 
+// A submodule that sites may have objects from must not be left out.
+Status Intake::protect_submodules(Commit::Draft& draft, const Commit* current) const {
+  if (current != nullptr) draft.files = tree::mark_lost(draft.files, current->files());
+  else if (!draft.previous.empty()) draft.files = TRY(require_unrecorded(services_.store, draft.previous, draft.files));
+  return {};
+}
+
 void Intake::try_to_take(Commit::Draft draft, const std::shared_ptr<ResolvedCommit>& current, uint64_t offer) {
   const std::string revision = draft.revision, what = revision + " " + draft.file + " " + draft.files.digest();
   if (std::exchange(tried_, what) != what) {
@@ -162,43 +188,69 @@ void Intake::try_to_take(Commit::Draft draft, const std::shared_ptr<ResolvedComm
     return;
   }
   if (current) draft.previous = current->commit->revision();
+  Status taken = protect_submodules(draft, current ? current->commit.get() : nullptr);
   if (failed_) failed_->forget_failures();
   const auto resolved =
       std::make_shared<ResolvedCommit>(failed_ ? failed_ : std::make_shared<Commit>(services_, std::move(draft)));
-  Status taken = check(resolved, current, offer);
+  if (taken) taken = check(resolved, current, offer);
   if (offers_ != offer || tools_.renderer->stopped()) return tried_.clear();
   if (taken) taken = resolved->commit->save();
   if (!taken) {
     const bool is_broken = taken.error().is(Reason::kInvalid);
     // A further repository that lacks a submodule has to be fetched again.
-    failed_ = is_broken || taken.error().message.find(tree::kHowToSkipSubmodule) != std::string::npos
-                  ? nullptr
-                  : resolved->commit;
+    failed_ = is_broken || !resolved->commit->missing_submodules().empty() ? nullptr : resolved->commit;
     retry_at_ = clock_.mono() + (is_broken ? kRecheckBroken : retries_.next());
     return publish([&](State& state) { state.failure = revision + " is not rolled out: " + taken.error().message; });
   }
   tried_.clear();
   failed_.reset();
   polls_.clear();
-  publish([&](State& state) { state = {.current = resolved}; });
+  completed_.clear();
+  completions_.reset();
+  complete_at_ = clock_.mono() + completions_.next();
+  const std::set<std::string> notes = resolved->commit->missing_submodules();
+  publish([&](State& state) { state = {.current = resolved, .notes = notes}; });
   controller_.enqueue(kIntakeKey);
 }
 
 Status Intake::check(const std::shared_ptr<ResolvedCommit>& draft, const std::shared_ptr<ResolvedCommit>& current,
                      uint64_t offer) {
   const auto reader = TRY(CommitReader::make(draft, tools_, CommitReader::Network::kAllowed));
-  // Every site would get the whole repository, with the values of all others, in place of its applications.
-  if (reader->layout().is_implied() && current) {
-    const Commit& last = *current->commit;
-    const auto before = Layout::read(last.files(), last.file(),
-                                     {tools_.renderer, fetcher_of(current->commit, CommitReader::Network::kNone)});
-    if (before && !(*before)->is_implied())
-      return Error(Reason::kInvalid, draft->commit->file() + ": the repository has no such file, and " +
-                                         last.revision() +
-                                         " gave each site its own applications; to apply a whole directory at every "
-                                         "site, name it in that file's `clusters`");
+  const std::shared_ptr<Commit> last = current ? current->commit : nullptr;
+  const bool is_implied = reader->layout().is_implied();
+  if (is_implied) TRY(check_implied_layout(*draft->commit, last));
+  TRY(reader->check(hub_.sites(/*with_paused=*/false), [&] { return offers_ == offer; }));
+  if (last) TRY(check_removals(*reader, last));
+  return is_implied ? services_.store.record_version(draft->commit->revision(), kImpliedRecord, "true") : Status();
+}
+
+// Every site would get the whole repository, with the values of all others, in place of its applications.
+Status Intake::check_implied_layout(const Commit& draft, const std::shared_ptr<Commit>& current) const {
+  if (current) {
+    const auto before = TRY(Layout::read(current->files(), current->file(),
+                                         {tools_.renderer, fetcher_of(current, CommitReader::Network::kNone)}));
+    if (before->is_implied()) return {};
+  } else if (draft.previous().empty() || draft.previous() == draft.revision() ||
+             !TRY(services_.store.recorded_version(draft.previous(), kImpliedRecord)).empty()) {
+    return {};
   }
-  return reader->check(hub_.sites(), [&] { return offers_ == offer; });
+  return Error(Reason::kInvalid, draft.file() + ": the repository has no such file, and " + draft.previous() +
+                                     " gave each site its own applications; to apply a whole directory at every "
+                                     "site, name it in that file's `clusters`");
+}
+
+// A site that gets rendered objects does not learn of a missing submodule, so it cannot defer pruning itself.
+Status Intake::check_removals(CommitReader& draft, const std::shared_ptr<Commit>& current) const {
+  const std::string submodule = tree::newly_missing(tree::missing_submodules(current->files()),
+                                                    tree::missing_submodules(draft.resolved()->commit->files()));
+  if (submodule.empty()) return {};
+  const auto before =
+      TRY(CommitReader::make(std::make_shared<ResolvedCommit>(current), tools_, CommitReader::Network::kNone));
+  for (const SiteProfile& site : hub_.sites(/*with_paused=*/true))
+    if (const std::string object = removed_object(before->layout(), draft.layout(), site); !object.empty())
+      return Error(Reason::kInvalid, object + " is gone, and may have moved to the submodule " + submodule +
+                                         ", which cannot be fetched" + tree::kHowToSkipSubmodule);
+  return {};
 }
 
 }  // namespace skerry::fleet

@@ -1,7 +1,8 @@
 // Intake: fetches and checks what a new commit refers to, before any site hears of the commit. Thread-safe.
 //
 // It has a thread of its own, so a slow chart repository delays no rollback. It also polls the further repositories of
-// the current commit. When one has changed, the same commit is taken again, as the revision COMMIT-SUFFIX.
+// the current commit. When one has changed, or a missing submodule has arrived, the same commit is taken again, as the
+// revision COMMIT-SUFFIX.
 #pragma once
 
 #include <functional>
@@ -22,7 +23,7 @@ class Intake final : client::Reconciler {
  public:
   // All are called on its thread.
   struct Callbacks {
-    std::function<std::vector<SiteProfile>()> sites;
+    std::function<std::vector<SiteProfile>(bool with_paused)> sites;
     std::function<std::vector<std::shared_ptr<ResolvedCommit>>()> older_commits;  // that sites may need
     std::function<void()> changed;                                                // state() has news
   };
@@ -33,7 +34,8 @@ class Intake final : client::Reconciler {
 
   // The commit that a restarted hub continues with.
   void resume(std::shared_ptr<ResolvedCommit> current);
-  // The newest commit of the repository. When `attempt` changes, one that has failed is tried again at once.
+  // The newest commit of the repository, with the Fleet's revision as `previous`. When `attempt` changes, one that has
+  // failed is tried again at once.
   void offer(Commit::Draft commit, const std::string& attempt);
 
   // Changes of further repositories are taken only while the current commit has this revision. If its
@@ -60,7 +62,11 @@ class Intake final : client::Reconciler {
   };
 
   Result<client::Outcome> reconcile(const client::Key& key) override;
-  std::optional<Commit::Draft> poll(const Commit& current, bool may_move);
+  std::optional<Commit::Draft> poll(const Commit& current, const Commit::Draft& offered, bool may_move);
+  void add_arrived_submodules(const Commit& current, const Commit::Draft& offered, Commit::Draft& draft);
+  Status protect_submodules(Commit::Draft& draft, const Commit* current) const;
+  Status check_removals(CommitReader& draft, const std::shared_ptr<Commit>& current) const;
+  Status check_implied_layout(const Commit& draft, const std::shared_ptr<Commit>& current) const;
   void repair(const std::shared_ptr<ResolvedCommit>& current);
   void try_to_take(Commit::Draft draft, const std::shared_ptr<ResolvedCommit>& current, uint64_t offer);
   Status check(const std::shared_ptr<ResolvedCommit>& draft, const std::shared_ptr<ResolvedCommit>& current,
@@ -87,6 +93,9 @@ class Intake final : client::Reconciler {
   MonoTime retry_at_{}, repair_at_{};
   Backoff retries_{seconds(2), seconds(300)};
   std::map<std::string, Poll> polls_;
+  Commit::Snapshots completed_;  // origins of the current commit whose submodules have arrived
+  MonoTime complete_at_{};
+  Backoff completions_{seconds(10), seconds(3600)};  // Each attempt downloads the whole origin.
 
   Executor executor_;
   client::Controller controller_;

@@ -96,6 +96,22 @@ bool ResolvedCommit::repair(MonoTime now) {
   return true;
 }
 
+bool ResolvedCommit::add_waiting(Waiting site) {
+  const MutexLock lock(mutex_);
+  return waiting_.size() < kMostReferenceInputs && waiting_.insert(std::move(site)).second && waiting_.size() == 1;
+}
+
+bool ResolvedCommit::is_waiting(const std::string& inputs) const {
+  const MutexLock lock(mutex_);
+  return waiting_.contains(inputs);
+}
+
+std::optional<ResolvedCommit::Waiting> ResolvedCommit::next_waiting(const std::string& done) {
+  const MutexLock lock(mutex_);
+  waiting_.erase(done);
+  return waiting_.empty() ? std::nullopt : std::optional<Waiting>(*waiting_.begin());
+}
+
 Remarks ResolvedCommit::remarks() const {
   const MutexLock lock(mutex_);
   return remarks_;
@@ -112,12 +128,16 @@ render::FetchRemote fetcher_of(const std::shared_ptr<Commit>& commit, CommitRead
   };
 }
 
-CommitReader::CommitReader(std::shared_ptr<ResolvedCommit> resolved, Tools tools)
-    : resolved_(std::move(resolved)), corrections_(resolved_->commit->corrections()) {
+CommitReader::CommitReader(std::shared_ptr<ResolvedCommit> resolved, Tools tools, Network network)
+    : resolved_(std::move(resolved)),
+      corrections_(resolved_->commit->corrections()),
+      may_fetch_(network == Network::kAllowed) {
   if (tools.context == nullptr) return;
   expander_ = std::make_unique<gitops::Expander>(
       *tools.context, *tools.renderer,
-      [this](const gitops::FetchRequest& request) { return resolved_->commit->fetch(request); },
+      [this](const gitops::FetchRequest& request) {
+        return may_fetch_ ? resolved_->commit->fetch(request) : resolved_->commit->find(request);
+      },
       [this](const Json& object, gitops::Facts& facts) {
         collect_requirements(object, resolved_->commit->pins_images(), facts);
       });
@@ -128,7 +148,7 @@ CommitReader::~CommitReader() = default;
 Result<std::unique_ptr<CommitReader>> CommitReader::make(std::shared_ptr<ResolvedCommit> resolved, Tools tools,
                                                          Network network) {
   const std::shared_ptr<Commit> commit = resolved->commit;
-  std::unique_ptr<CommitReader> reader(new CommitReader(std::move(resolved), tools));
+  std::unique_ptr<CommitReader> reader(new CommitReader(std::move(resolved), tools, network));
   reader->layout_ = TRY(Layout::read(commit->files(), commit->file(),
                                      {tools.renderer, fetcher_of(commit, network), commit->is_legacy()}));
   return reader;
@@ -158,6 +178,7 @@ ReferencesPtr CommitReader::references(const SiteProfile& site, const std::vecto
   if (ReferencesPtr known = known_references(site, assignments)) return known;
   Remarks remarks;
   Result<References> found = find_references(site, assignments, remarks);
+  if (!found && !may_fetch_) return nullptr;
   if (!found) return resolved_->keep(inputs_of(site, assignments), {.unfetched = found.error().message}, {});
   return resolved_->keep(inputs_of(site, assignments), std::move(*found), remarks);
 }
@@ -193,7 +214,9 @@ Result<References> CommitReader::find_references(const SiteProfile& site, const 
   Requirements requirements;
   for (const auto& [kind, value] : expansion.facts)
     (kind == kImageFact ? requirements.images : requirements.backed_up_namespaces).insert(value);
-  if (commit.pins_images()) requirements.pin(TRY(commit.pin_images(requirements.images)));
+  if (commit.pins_images())
+    requirements.pin(
+        TRY(may_fetch_ ? commit.pin_images(requirements.images) : commit.find_images(requirements.images)));
   remotes.requirements = requirements.to_json();
 
   References references{.entries = remotes.to_entries(), .broken = summarize_faults(expansion.broken)};

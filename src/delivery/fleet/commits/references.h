@@ -41,6 +41,13 @@ class ResolvedCommit {
   // Blocks. Returns whether the sites for which something has failed are worth another attempt.
   bool repair(MonoTime now);
 
+  // The sites whose References cannot be found without the network, by their inputs (late_fetcher.h).
+  // add_waiting() returns whether it is the first, and next_waiting() removes the one that is `done`.
+  using Waiting = std::pair<std::string, SiteProfile>;
+  bool add_waiting(Waiting site);
+  bool is_waiting(const std::string& inputs) const;
+  std::optional<Waiting> next_waiting(const std::string& done);
+
   const std::shared_ptr<Commit> commit;
 
  private:
@@ -51,6 +58,7 @@ class ResolvedCommit {
   std::map<std::string, ReferencesPtr> by_inputs_ GUARDED_BY(mutex_), by_content_ GUARDED_BY(mutex_);
   std::map<tree::Digest, tree::Tree> trees_ GUARDED_BY(mutex_);  // one listing in memory for all that have it
   Remarks remarks_ GUARDED_BY(mutex_);
+  std::map<std::string, SiteProfile> waiting_ GUARDED_BY(mutex_);
 };
 
 // Reads a commit for sites. For one thread at a time.
@@ -70,22 +78,24 @@ class CommitReader {
   // Whether it has cached an error that no longer holds.
   bool is_outdated() const { return corrections_ != resolved_->commit->corrections(); }
 
+  // Sites for which this is the same have the same References.
+  std::string inputs_of(const SiteProfile& site, const std::vector<Assignment>& assignments) const;
   // Null if they have not been found yet.
   ReferencesPtr known_references(const SiteProfile& site, const std::vector<Assignment>& assignments);
-  // Renders and fetches what is needed.
+  // Renders and fetches what is needed. With Network::kNone, it is null instead of `unfetched`.
   ReferencesPtr references(const SiteProfile& site, const std::vector<Assignment>& assignments);
   // Fails if the commit must reach none of these sites: ServiceUnavailable if something cannot be fetched.
   Status check(std::vector<SiteProfile> sites, const std::function<bool()>& goes_on);
 
  private:
-  CommitReader(std::shared_ptr<ResolvedCommit> resolved, Tools tools);
+  CommitReader(std::shared_ptr<ResolvedCommit> resolved, Tools tools, Network network);
   bool is_expanded(const SiteProfile& site, const Assignment& assignment) const;
-  std::string inputs_of(const SiteProfile& site, const std::vector<Assignment>& assignments) const;
   Result<References> find_references(const SiteProfile& site, const std::vector<Assignment>& assignments,
                                      Remarks& remarks);
 
   const std::shared_ptr<ResolvedCommit> resolved_;
   const uint64_t corrections_;
+  const bool may_fetch_;
   std::unique_ptr<Layout> layout_;
   std::unique_ptr<gitops::Expander> expander_;
 };

@@ -1,7 +1,7 @@
 // SiteServers: the servers that the sites of an upgraded fleet continue to fetch from by themselves. Thread-safe.
 //
-// Hubs once fetched nothing, so such a fleet may use charts that only its sites can reach. The ConfigMap hub-fetching
-// says whether the fleet is that old, and lists the servers that the hub has reached since.
+// A fleet whose first rollout was by a hub that fetches nothing may use charts that only its sites can reach. The
+// ConfigMap hub-fetching says whether this is such a fleet, and lists the repositories that the hub has reached.
 #pragma once
 
 #include <string>

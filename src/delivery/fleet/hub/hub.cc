@@ -74,14 +74,15 @@ class RunningHub final : public Hub, client::Reconciler {
         renderer_(render::Limits::for_memory(os::memory_limit())),
         services_{commits_, &origins_, image_mirror_among(features_), &site_servers_},
         tools_{&context, &renderer_},
-        publisher_(services_, tools_),
+        late_fetcher_(tools_),
+        publisher_(services_, tools_, &late_fetcher_),
         roster_(
             context, lock_, keyring_, publisher_, features_, replicates_, kind_of_start(options_, snapshot_),
             [this] { plan_soon(); }, [this] { planner_.enqueue(kQueuedRenderings); }),
         events_(context.client, context.executor, "skerry-hub"),
         planner_("fleet", *this, planning_),
         intake_(services_, tools_,
-                {[this] { return profiles(); }, [this] { return older_commits(); },
+                {[this](bool with_paused) { return profiles(with_paused); }, [this] { return older_commits(); },
                  [this] { planner_.enqueue(kFleetName); }}),
         door_(context, keyring_, options_, features_, [this](const VisitPtr& visit, std::vector<Frame> frames) {
           post([this, visit, frames = std::move(frames)] {
@@ -120,7 +121,7 @@ class RunningHub final : public Hub, client::Reconciler {
   Status make_fleet();
   Status offer_commit(const Json& fleet);
   Status follow_intake();
-  std::vector<SiteProfile> profiles() const;
+  std::vector<SiteProfile> profiles(bool with_paused) const;
   std::vector<std::shared_ptr<ResolvedCommit>> older_commits() const {
     const std::lock_guard lock(lock_);
     return publisher_.older();
@@ -156,13 +157,14 @@ class RunningHub final : public Hub, client::Reconciler {
   render::IsolatedRenderer renderer_;
   const Commit::Services services_;
   const CommitReader::Tools tools_;
+  LateFetcher late_fetcher_;
 
   mutable Mutex lock_;  // guards all in this group
   Publisher publisher_;
   Roster roster_;
   bool made_fleet_ = false, plan_is_due_ = false;
   bool has_planned_ = false;
-  std::optional<MonoTime> planning_since_;  // Other threads see it only while the planner renders or fetches.
+  std::optional<MonoTime> planning_since_;  // Other threads see it only while the planner renders.
   Intake::State taken_;                     // `current` is the roster's commit
   std::string not_taken_;                   // why the Source has no commit to offer
 
@@ -230,6 +232,7 @@ void RunningHub::stop() {
   renderer_.stop();
   intake_.stop();
   planner_.stop();
+  late_fetcher_.stop();
   executor_.stop();
   planning_.stop();
   for (const auto& feature : features_) feature->stop();
@@ -272,7 +275,7 @@ Result<client::Outcome> RunningHub::reconcile(const client::Key& key) {
   return outcome;
 }
 
-// What only a new or relabelled site needs can take minutes to fetch. An abort or a failed wave does not wait for that.
+// A rendering can take a minute. An abort or a failed wave does not wait for that.
 void RunningHub::stop_rollout_while_rendering() {
   if (!has_planned_ || !planning_since_ || context_.clock.mono() - *planning_since_ < kSlowRendering) return;
   const auto object = context_.client.get(fleets_gvr(), "", kFleetName);
@@ -332,12 +335,19 @@ Result<client::Outcome> RunningHub::run_planner(const client::Key& key) {
   if (TRY(context_.client.get(fleets_gvr(), "", kFleetName))->meta().revision != object->meta().revision)
     return client::Outcome{milliseconds(1)};
   if (!has_planned_ && roster_.awaits_sites(state_asked_for(fleet))) {
+    const client::Outcome again{milliseconds(250 + roster_.sites().size() / 10)};
+    // The sites that are back roll back without the others.
+    if (snapshot_.empty() && state_asked_for(fleet).phase == WavePhase::kStopped &&
+        !state_asked_for(fleet).retry_asked) {
+      TRY(roll_out(*object, fleet, Steps::kOnlyStop));
+      return again;
+    }
     Json waiting = status;
     const std::string problem = trouble(fleet);
     waiting["message"] = problem.empty() ? "waiting for sites to reconnect" : problem;
     if (!snapshot_.empty() || doubts().sites_by_state.contains(kStateUnknown))
       TRY(write_status_without_plan(*object, std::move(waiting)));
-    return client::Outcome{milliseconds(250 + roster_.sites().size() / 10)};
+    return again;
   }
   const client::Outcome outcome = TRY(roll_out(*object, fleet, Steps::kAll));
   if (std::exchange(has_planned_, true)) return outcome;
@@ -376,6 +386,7 @@ Status RunningHub::offer_commit(const Json& fleet) {
   intake_.offer({.revision = commit_of_revision(last) == newest ? last : newest,
                  .file = file,
                  .files = commit.tree,
+                 .previous = last,
                  .full_revision = commit.revision},
                 attempt);
   return {};
@@ -391,11 +402,11 @@ Status RunningHub::follow_intake() {
   return roster_.follow(commit.revision());
 }
 
-std::vector<SiteProfile> RunningHub::profiles() const {
+std::vector<SiteProfile> RunningHub::profiles(bool with_paused) const {
   const std::lock_guard lock(lock_);
   std::vector<SiteProfile> all;
   for (const auto& [name, site] : roster_.sites())
-    if (site.takes_part() && !site.paused) all.push_back(site.profile());
+    if (site.takes_part() && (with_paused || !site.paused)) all.push_back(site.profile());
   return all;
 }
 
@@ -455,6 +466,7 @@ bool RunningHub::offer_to_newcomer(Roster::Entry& site, const WaveState& state) 
 Result<client::Outcome> RunningHub::roll_out(const api::Object& object, const Json& fleet, Steps steps) {
   const WaveState state = state_asked_for(fleet);
   const WallTime now = context_.clock.now();
+  const bool is_complete = state.phase == WavePhase::kComplete && state.revision == roster_.revision();
   std::vector<const SiteRecord*> all;
   std::vector<Roster::Entry*> movable;
   std::vector<WaveSite> sites;
@@ -465,11 +477,16 @@ Result<client::Outcome> RunningHub::roll_out(const api::Object& object, const Js
     if (site.offer.content.empty() && !offer_to_newcomer(site, state)) continue;
     movable.push_back(&site);
     sites.push_back(site);
+    if (site.is_fetching) sites.back().fault.clear();  // It may be that of an earlier commit.
+    // No wave goes on without a site whose place in it is not known yet.
+    if (site.is_fetching && !site.taken.empty() && !is_complete) steps = Steps::kOnlyStop;
     // It may have become healthy while no hub listened, so its deadline waits for its report.
     if (site.is_awaited() && site.health == SiteHealth::kProgressing) sites.back().since = now;
   }
-  WavePlan plan =
-      plan_waves(roster_.policy(), state, roster_.revision(), sites, json::boolean(fleet, {"spec", "paused"}), now);
+  // A newer commit that cannot begin yet does not delay the rollback of the one before.
+  const bool only_rolls_back = steps == Steps::kOnlyStop && state.phase == WavePhase::kStopped && !state.retry_asked;
+  WavePlan plan = plan_waves(roster_.policy(), state, only_rolls_back ? state.revision : roster_.revision(), sites,
+                             json::boolean(fleet, {"spec", "paused"}), now);
   if (steps == Steps::kOnlyStop && plan.state.phase != WavePhase::kStopped) return client::Outcome{};
   intake_.allow_moves(may_take_further_commits(plan.state) ? plan.state.revision : "",
                       plan.state.phase == WavePhase::kStopped);

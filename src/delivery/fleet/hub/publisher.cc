@@ -72,16 +72,14 @@ void Publisher::rest() {
     for (const auto& kept : *among) kept.second->layout().rest();
 }
 
-// Only prepare() may fetch: the others run under the lock for which all sites wait.
 Result<CommitReader*> Publisher::reader(Layouts& among, const std::string& revision) {
   const auto commit = TRY(open(revision));
   among.remove_if([&](auto& one) {
     return one.first == revision && (one.second->resolved() != commit || one.second->is_outdated());
   });
-  const auto network = &among == &preparing_ ? CommitReader::Network::kAllowed : CommitReader::Network::kNone;
   const auto kept = std::find_if(among.begin(), among.end(), [&](auto& one) { return one.first == revision; });
   if (kept != among.end()) among.splice(among.begin(), among, kept);
-  else among.emplace_front(revision, TRY(CommitReader::make(commit, tools_, network)));
+  else among.emplace_front(revision, TRY(CommitReader::make(commit, tools_, CommitReader::Network::kNone)));
   if (among.size() > kLayoutsKept) among.pop_back();
   return among.front().second.get();
 }
@@ -105,13 +103,25 @@ Result<tree::Tree> Publisher::prepare(const std::string& revision, const SitePro
   return index_by(*commit, site, &held, goes_on);
 }
 
+Result<ReferencesPtr> Publisher::references_by(CommitReader& commit, const SiteProfile& site,
+                                               const std::vector<Assignment>& assignments, Mutex* held,
+                                               const std::function<bool()>& goes_on) {
+  if (ReferencesPtr known = commit.known_references(site, assignments)) return known;
+  Error later(Reason::kTimeout, "its charts and repositories are not fetched yet");
+  if (const std::string inputs = commit.inputs_of(site, assignments); !commit.resolved()->is_waiting(inputs)) {
+    if (!goes_on()) return later;
+    if (ReferencesPtr found = without_lock(held, [&] { return commit.references(site, assignments); })) return found;
+    fetcher_->request(commit.resolved(), {inputs, site});
+  }
+  later.retry_after_s = 1;
+  return later;
+}
+
 Result<tree::Tree> Publisher::index_by(CommitReader& commit, const SiteProfile& site, Mutex* held,
                                        const std::function<bool()>& goes_on) {
   const std::vector<Assignment> assignments =
       TRY(without_lock(held, [&] { return commit.layout().assignments(site); }));
-  ReferencesPtr references = commit.known_references(site, assignments);
-  if (!references && !goes_on()) return Error(Reason::kTimeout, "its charts and repositories are not fetched yet");
-  if (!references) references = without_lock(held, [&] { return commit.references(site, assignments); });
+  const ReferencesPtr references = TRY(references_by(commit, site, assignments, held, goes_on));
   if (!references->unfetched.empty()) return Error(Reason::kInvalid, references->unfetched.substr(0, kLongestFault));
   if (listed_.size() > kMostListed) listed_.clear();
   if (faults_.size() > kMostFaults) faults_.clear();

@@ -11,7 +11,7 @@
 #include <set>
 #include <string>
 
-#include "delivery/fleet/commits/references.h"
+#include "delivery/fleet/commits/late_fetcher.h"
 #include "delivery/fleet/hub/recent.h"
 #include "delivery/fleet/protocol/frames.h"
 #include "lib/base/thread.h"
@@ -20,10 +20,16 @@ namespace skerry::fleet {
 
 // Of an index: it is not known without rendering something.
 inline bool needs_rendering(const Result<tree::Tree>& index) { return !index && index.error().is(Reason::kTimeout); }
+// Of one of those: the LateFetcher has to finish first.
+inline bool awaits_fetch(const Result<tree::Tree>& index) {
+  return needs_rendering(index) && index.error().retry_after_s > 0;
+}
 
 class Publisher {
  public:
-  Publisher(Commit::Services services, CommitReader::Tools tools) : services_(services), tools_(tools) {}
+  // `fetcher` may be null if the tools expand nothing.
+  Publisher(Commit::Services services, CommitReader::Tools tools, LateFetcher* fetcher = nullptr)
+      : services_(services), tools_(tools), fetcher_(fetcher) {}
 
   // The newest commit, which is saved. Also after a correction of it.
   void add(std::shared_ptr<ResolvedCommit> commit);
@@ -61,12 +67,16 @@ class Publisher {
   Result<tree::Tree> render_entry(const std::string& revision, const SiteProfile& site, const std::string& name);
   Result<tree::Tree> index_by(CommitReader& commit, const SiteProfile& site, Mutex* held,
                               const std::function<bool()>& goes_on);
+  Result<ReferencesPtr> references_by(CommitReader& commit, const SiteProfile& site,
+                                      const std::vector<Assignment>& assignments, Mutex* held,
+                                      const std::function<bool()>& goes_on);
   void keep_recent(const tree::Tree& made, bool is_in_memory);
   Result<tree::Tree> recent_tree(const tree::Digest& digest, bool is_in_memory,
                                  const std::function<Result<tree::Tree>()>& render);
 
   const Commit::Services services_;
   const CommitReader::Tools tools_;
+  LateFetcher* const fetcher_;
   std::shared_ptr<ResolvedCommit> newest_;
   std::list<std::shared_ptr<ResolvedCommit>> older_;  // a few, the last used first
   uint32_t commits_added_ = 0;

@@ -12,6 +12,7 @@ namespace {
 constexpr size_t kStatusWriters = 6;
 constexpr int kBeatsMissed = 3;
 constexpr milliseconds kRenderSlice{100};  // then the hub looks for a newer commit, or stops
+constexpr milliseconds kFetchPoll{500};
 // Each piece of news may be a write: a site has one every few seconds, and two hundred at once.
 constexpr seconds kNewsCost{3}, kNewsCredit{600};
 
@@ -278,7 +279,7 @@ void Roster::tell(Entry& site) {
     } else if (index->digest() != order.tree) {
       // Its labels or its API have changed since. It gets that commit as what it is now, but not while `wanted` is
       // out of date: the waves would offer that again.
-      if (site.due) return;
+      if (site.due && !site.is_fetching) return;
       Offer mended = site.offer;
       if (mended.before == mended.content) mended.before = index->digest();
       mended.content = index->digest();
@@ -395,9 +396,12 @@ void Roster::take_turn(const std::string& name, MonoTime end) {
   const auto goes_on = [&] { return !std::exchange(has_begun, true) || clock_.mono() < end; };
   const std::set<std::string> others = sites_.at(name).also_needs;
   const auto index = publisher_.prepare(revision_, *profile, lock_, goes_on);
-  bool is_done = !needs_rendering(index);
-  for (const std::string& other : others)
-    is_done = is_done && !needs_rendering(publisher_.prepare(other, *profile, lock_, goes_on));
+  bool is_done = !needs_rendering(index) || awaits_fetch(index), other_is_fetching = false;
+  for (auto other = others.begin(); is_done && other != others.end(); ++other) {
+    const auto prepared = publisher_.prepare(*other, *profile, lock_, goes_on);
+    other_is_fetching = other_is_fetching || awaits_fetch(prepared);
+    is_done = !needs_rendering(prepared) || awaits_fetch(prepared);
+  }
 
   // Meanwhile it may have gone, or become another; then it keeps the place in the line that it has now.
   const auto now = profile_to_render(name);
@@ -405,13 +409,19 @@ void Roster::take_turn(const std::string& name, MonoTime end) {
   Entry& site = sites_.at(name);
   if (site.due > clock_.mono()) return;  // another API, and back again
   if (!is_done) return set_due(site, clock_.mono());
-  set_due(site, std::nullopt);
+  // While it stays in line, it keeps the other commits that it needs.
+  set_due(site, other_is_fetching || awaits_fetch(index) ? std::optional(clock_.mono() + kFetchPoll) : std::nullopt);
   set_wanted(site, index);
   changed_();
 }
 
 void Roster::set_wanted(Entry& site, const Result<tree::Tree>& index) {
   site.wanted = index ? index->digest() : "";
+  site.is_fetching = awaits_fetch(index);
+  if (site.is_fetching) {
+    if (!site.due) set_due(site, clock_.mono() + kFetchPoll);
+    return tell(site);
+  }
   const std::string fault = index ? "" : "cannot send revision " + revision_ + " to sites: " + index.error().message;
   if (std::exchange(site.fault, fault) != fault) store(site);
   tell(site);

@@ -39,6 +39,7 @@ class Roster final : public client::Reconciler {
     // While it is in line for render_queued(): from when on, and which commits it needs beside the newest.
     std::optional<MonoTime> due{};
     std::set<std::string> also_needs{};
+    bool is_fetching = false;  // `wanted` is empty until the hub has fetched what the newest commit needs for it.
     // The more often its API changes, the longer it waits for that.
     Backoff rest{seconds(1), kLongestRest};
     MonoTime api_changed{};

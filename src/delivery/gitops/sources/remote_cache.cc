@@ -16,9 +16,9 @@ constexpr int64_t kUseRecordedEverySeconds = 86'400;
 
 std::string prefix_of_remotes(const std::string& source_key) { return "sources/" + source_key + "/remotes/"; }
 
-bool is_outage(const Error& error) { return error.is(Reason::kServiceUnavailable) || error.is(Reason::kTimeout); }
-
 }  // namespace
+
+bool is_outage(const Error& error) { return error.is(Reason::kServiceUnavailable) || error.is(Reason::kTimeout); }
 
 bool names_one_revision(const source::Origin& origin) {
   return !origin.pin.empty() || (split(origin.semver, '.').size() >= 3 && SemanticVersion::parse(origin.semver));

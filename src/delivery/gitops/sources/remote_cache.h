@@ -13,6 +13,8 @@ namespace skerry::gitops {
 
 // Whether it names a commit, a digest or an exact version.
 bool names_one_revision(const source::Origin& origin);
+// Whether a fetch has failed because its server is unreachable.
+bool is_outage(const Error& error);
 
 class RemoteCache {
  public:

@@ -1,0 +1,53 @@
+#include "delivery/fleet/commits/submodules.h"
+
+#include "delivery/render/objects.h"
+#include "lib/base/strings.h"
+#include "lib/tree/missing.h"
+
+namespace skerry::fleet {
+namespace {
+
+constexpr char kLeftOutRecord[] = "left-out";
+
+tree::MissingSubmodules required_submodules(const tree::Tree& files) {
+  return tree::missing_submodules(tree::without_optional(files));
+}
+
+// An application that cannot be rendered has none.
+std::set<std::string> objects_of_site(Layout& layout, const SiteProfile& site) {
+  std::set<std::string> all;
+  for (const Assignment& assignment : layout.assignments(site).value_or(std::vector<Assignment>()))
+    if (const Result<PackagePtr> package = layout.package(site, assignment.name))
+      for (const RenderedObjectPtr& object : (*package)->objects) all.insert(render::identity_of(object->value));
+  return all;
+}
+
+}  // namespace
+
+bool has_gained_submodule(const tree::Tree& before, const tree::Tree& now) {
+  const tree::MissingSubmodules lacked = tree::missing_submodules(before);
+  return !tree::newly_missing(tree::missing_submodules(now), lacked).empty() &&
+         tree::newly_missing(lacked, required_submodules(tree::mark_lost(now, before))).empty();
+}
+
+Status record_left_out(CommitStore& store, const std::string& revision, const tree::Tree& files) {
+  tree::MissingSubmodules optional = tree::missing_submodules(files);
+  for (const std::string& required : required_submodules(files)) optional.erase(required);
+  if (optional.empty()) return {};
+  return store.record_version(revision, kLeftOutRecord, join({optional.begin(), optional.end()}, "\n"));
+}
+
+Result<tree::Tree> require_unrecorded(CommitStore& store, const std::string& previous, const tree::Tree& files) {
+  const std::string lines = "\n" + TRY(store.recorded_version(previous, kLeftOutRecord)) + "\n";
+  return tree::mark_required(files,
+                             [&](const std::string& one) { return lines.find("\n" + one + "\n") == lines.npos; });
+}
+
+std::string removed_object(Layout& before, Layout& after, const SiteProfile& site) {
+  const std::set<std::string> kept = objects_of_site(after, site);
+  for (const std::string& object : objects_of_site(before, site))
+    if (!kept.contains(object)) return object;
+  return "";
+}
+
+}  // namespace skerry::fleet
