@@ -4,7 +4,7 @@ import json
 import os
 
 from compatibility.machines import CURRENT, restart, skerry, start_hub
-from e2e.delivery.fleet.remote_charts import Charts
+from e2e.delivery.fleet.remote_charts import TEMPLATE, Charts, manifest
 from e2e.delivery.gitops.git_server import GitServer
 from lib import IP, Lan, check, done, temp_dir
 
@@ -38,7 +38,11 @@ def is_stopped(what, files):
 
 lan = Lan()
 git = GitServer(temp_dir(), IP)
-git.commit({"fleet.yaml": json.dumps({"applications": [{"name": "shop", "path": "shop"}], "rollout": {"waves": [{"name": "all", "soak": "0s"}]}}),
+git.commit({"fleet.yaml": json.dumps({"siteValues": "sites", "applications": [{"name": "shop", "path": "shop"}], "rollout": {"waves": [{"name": "all", "soak": "0s"}]}}),
+            "sites/shop.yaml": "note: own", "own/templates/a.yaml": TEMPLATE, "own/Chart.yaml": "{apiVersion: v2, name: own, version: 1.0.0}",
+            "shop/source.yaml": manifest("Source", "kube-system/own", git={"url": git.url()}),
+            "shop/own.yaml": json.dumps({"apiVersion": "skerry.io/v1", "kind": "Application", "metadata": {"namespace": "kube-system", "name": "own"}, "spec": {
+                "source": "own", "path": "own", "targetNamespace": "default", "helm": {"valuesFiles": ["../sites/${site.name}.yaml"]}}}),
             "shop/menu.yaml": json.dumps({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "menu"}})})
 hub = start_hub(lan, os.environ["LAST"], git.url())
 charts = HiddenCharts("1.0.0", "1.1.0", "1.2.0")
@@ -48,7 +52,8 @@ arrives("1.0.0")
 restart(hub, CURRENT)
 restart(site, CURRENT)
 arrives("1.1.0")
-lan.until("the hub says that it leaves the chart to the site", lambda: "each site fetches" in str(fleet().get("notes")))
+lan.until("the hub says that it leaves the chart to the site", lambda: "each site fetches the chart" in str(fleet().get("notes")))
+check("1.0.0 own" in json.dumps(site.ask("GET", "/api/v1/namespaces/default/configmaps/own")), "a site that clones the repository still reads its values there")
 
 is_stopped("a new server that the hub cannot reach stops its commit", {"shop/new.yaml": HiddenCharts("1.0.0").helm_chart("new", "1.0.0")})
 check("HelmChart kube-system/new" in fleet()["message"], "and is named")

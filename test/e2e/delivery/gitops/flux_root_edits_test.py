@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
 """Live edits of a root Kustomization that is in Git, and a FluxInstance with its operator."""
+import json
+
 from follower import APPS, Follower, config, git, manifest
 from lib import check, done
 
@@ -30,9 +32,14 @@ s.until("a Kustomization that Git no longer updates overrides Git", lambda: s.va
 crd = manifest("apiextensions.k8s.io/v1", "CustomResourceDefinition", "fluxinstances." + GROUP, spec={
     "group": GROUP, "scope": "Namespaced", "names": {"kind": "FluxInstance", "plural": "fluxinstances"},
     "versions": [{"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": {"type": "object"}}}]})
-s.push({"site/operator.yaml": crd + manifest("v1", "ServiceAccount", "flux-operator"), "site/instance.yaml": manifest(GROUP + "/v1", "FluxInstance", "flux")})
-instance = f"/apis/{GROUP}/v1/namespaces/default/fluxinstances/flux"
-s.until("a FluxInstance is applied with its operator", lambda: s.get(instance))
-s.becomes("the operator leaves the directory", "Synced", s.push({"site/operator.yaml": crd}))
-check(s.get(instance), "and the FluxInstance is not pruned")
+INSTANCES = f"/apis/{GROUP}/v1/namespaces/default/fluxinstances/"
+CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
+status = s.becomes("the root is applied without the operator", "Synced", s.push({"site/instance.yaml": manifest(GROUP + "/v1", "FluxInstance", "flux")}))
+check("the Flux Operator is not installed" in str(status["notes"]), "and names the FluxInstance")
+s.push({"child/instance.yaml": manifest(GROUP + "/v1", "FluxInstance", "child", ns="default"),
+        "site/child.yaml": manifest("kustomize.toolkit.fluxcd.io/v1", "Kustomization", "child", ns="flux-system", spec={
+            "sourceRef": {"kind": "GitRepository", "name": "flux-system"}, "path": "child"})})
+s.becomes("another Kustomization needs the CRD, as in Flux", "DryRunFailed", name="ks.flux-system.child")
+s.must("POST", CRDS, json.loads(crd.removeprefix("---")))
+s.until("both are applied when the CRD appears, without a commit", lambda: s.get(INSTANCES + "flux") and s.get(INSTANCES + "child"))
 done()

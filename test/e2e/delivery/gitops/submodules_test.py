@@ -66,7 +66,7 @@ check(not any(one["path"] == "/base.git" for one in git.requests), "and is not f
 
 late = git.commit({"late.yaml": config("late")}, repo="hidden")
 git.commit({"app/a.yaml": config("app"), "app/kustomization.yaml": "resources: [a.yaml]", "linked/a.yaml": config("moved"),
-            "all/a.yaml": config("scanned")}, repo="partial")
+            "all/a.yaml": config("scanned"), "all/b.yaml": config("stays")}, repo="partial")
 s.make("Source", "partial", git={"url": git.url("partial"), "submodules": True}, secretRef={"name": "gitops-credentials"}, interval="1s")
 for name in ("app", "linked", "all"):
     s.make("Application", name, source="partial", path=name, targetNamespace="default", pruneLimit="100%")
@@ -75,21 +75,39 @@ pathlib.Path(git.folder("partial"), "linked/late.yaml").symlink_to("../all/sub/l
 commit = git.commit({"linked/a.yaml": None, "linked/b.yaml": config("b"), "all/a.yaml": None, **link("partial", "all/sub", "../late.git", late)}, repo="partial")
 s.becomes("an unreachable submodule does not stop an Application that does not need it", "Synced", commit, "app")
 for name in ("linked", "all"):
-    s.becomes(name + " may need it, and fails", "RenderFailed", commit, name, says="submodule all/sub: ")
-check(s.value("moved") and s.value("scanned"), "without pruning")
+    status = s.becomes(name + " may have moved objects into it", "PruneDeferred", commit, name, says="submodule all/sub@")
+    check("left out submodule all/sub: " in str(status["notes"]), "and reports what it has left out")
+check(s.value("moved") and s.value("scanned") and s.value("b"), "the rest is applied, without pruning")
+s.gitops("sync", "--prune", "kube-system/linked")
+s.until("the remedy prunes", lambda: not s.value("moved"))
+s.becomes("and ends the wait", "Synced", commit, "linked")
+git.commit({"linked/b.yaml": config("c")}, repo="partial")
+s.until("later removals do not wait for the same submodule", lambda: s.value("c") and not s.value("b"))
+check(s.value("scanned"), "but an unconfirmed one still does")
+s.make("Source", "new", git={"url": git.url("partial"), "submodules": True}, secretRef={"name": "gitops-credentials"})
+s.make("Application", "new", source="new", path="all", targetNamespace="kube-public")
+s.becomes("a new Source is applied without the submodule", "Synced", name="new")
+check(s.value("stays", "kube-public"), "and has the other objects")
 s.push({"overlay/kustomization.yaml": f"namePrefix: base-\nresources:\n- {git.url('partial')}//app\n"})
 s.until("nor does it stop a remote base", lambda: s.value("base-app"))
 pathlib.Path(git.folder("hidden")).rename(git.root + "/late.git")
 s.until("it is fetched when it is back, without a commit", lambda: s.value("late"))
+s.until("and what has not moved into it is pruned", lambda: not s.value("scanned"))
 
 s.must("POST", "/api/v1/namespaces", {"metadata": {"name": "team", "annotations": {"skerry.io/source-hosts": "127.0.0.1"}}})
 git.authorization = None
 s.make("Source", "common", "team", git={"url": git.url("common"), "submodules": True})
 s.make("Application", "common", "team", source="common")
-fails("a namespace's allowed hosts apply to submodules", OWN % "team" + "applications/common", "may not call 127.0.0.2")
+s.until("a namespace's allowed hosts apply to submodules", lambda: "may not call 127.0.0.2" in str(s.get(OWN % "team" + "applications/common")))
+
+large = git.commit({"large.txt": "a" * (9 << 20)}, repo="large")
+git.commit({"a.yaml": config("a"), **link("heavy", "sub", "../large.git", large)}, repo="heavy")
+s.make("Source", "heavy", "team", git={"url": git.url("heavy"), "submodules": True})
+s.make("Application", "heavy", "team", source="heavy")
+s.until("one that exceeds a limit is left out", lambda: "left out submodule sub: " in str(s.get(OWN % "team" + "applications/heavy")))
 
 s.push(link("repo", "site/common", "../gone.git", "1" * 40))
-fails("a submodule that cannot be fetched is named", SOURCE, "submodule site/common: ")
+s.becomes("a submodule that was read is not left out", "RenderFailed", says="submodule site/common: ")
 check(s.value("common") == "2", "and nothing is pruned")
 commit = s.push(link("repo", "site/common", "../gone.git", "1" * 40, "\tupdate = none\n"))
 s.until("update = none skips it", lambda: commit in s.get(SOURCE)["status"]["revision"])
