@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "delivery/gitops/applications/rehearsal.h"
+#include "delivery/gitops/applications/submodules.h"
 #include "kube/api/finalizers.h"
 #include "kube/api/pod.h"
 #include "lib/base/log.h"
@@ -94,6 +95,7 @@ Status ApplicationPass::keep() {
   TRY(run_failure_hooks());
   if (hook_was_running && !hook_is_running()) again_in(milliseconds(1));
   record_for_helm();
+  if (latest_) accept_missing_submodules(memory_.missing_submodules, record_, *latest_, status_);
   if (latest_ && new_apis_of(*latest_) != memory_.new_apis) again_in(milliseconds(1));
   observe_dependencies();
 

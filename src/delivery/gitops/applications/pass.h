@@ -50,7 +50,8 @@ class ApplicationPass {
 
     std::string rendered_for;  // digest of the Source's state and the inputs; what came of them:
     std::string rendered, revision, render_error;
-    std::string new_apis;  // new_apis_of() the latest release, as far as they have been considered
+    std::string new_apis;                      // new_apis_of() the latest release, as far as they have been considered
+    std::set<std::string> missing_submodules;  // of those files
     MonoTime render_again{};
     bool rendered_early = false;  // before its dependencies were ready
     bool rendered_after_restore = false;

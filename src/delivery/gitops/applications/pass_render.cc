@@ -4,6 +4,7 @@
 #include "delivery/gitops/applications/capabilities.h"
 #include "delivery/gitops/applications/pass.h"
 #include "lib/base/strings.h"
+#include "lib/tree/missing.h"
 
 namespace skerry::gitops {
 namespace {
@@ -60,6 +61,7 @@ std::optional<Release> ApplicationPass::newest_release() {
 Result<Release> ApplicationPass::render(const Inputs& inputs, const std::string& source, Result<Release> last) {
   const source::Snapshot snapshot = TRY(snapshot_of(source));
   memory_.revision = snapshot.revision;
+  memory_.missing_submodules = tree::missing_submodules(snapshot.tree);
   const auto digest_for = [&](const Release& release) {
     return shared_.releases.digest(self_.uid + inputs.text(snapshot.tree, release.files));
   };
