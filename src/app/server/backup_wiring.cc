@@ -8,7 +8,9 @@
 #include "delivery/fleet/site/decisions.h"
 #include "delivery/fleet/site/site.h"
 #include "delivery/gitops/applications/names.h"
+#include "delivery/gitops/restore/pending_restores.h"
 #include "delivery/gitops/restore/release_backup.h"
+#include "delivery/gitops/restore/restore_barrier.h"
 #include "lib/base/strings.h"
 #include "ops/backup/schedules/controller.h"
 #include "ops/backup/schedules/discovery.h"
@@ -59,7 +61,13 @@ backup::ScheduleSettings schedule_settings_of(const Options& options, const Layo
           .site_name = [own](client::Client& client) { return site_name_for_backups(*own, client); },
           .save_releases = gitops::save_releases,
           .is_release_state = gitops::is_release_state,
-          .restore_releases = gitops::restore_releases};
+          .restore_releases = gitops::restore_releases,
+          .restore_steps = {.announce = gitops::announce_restore,
+                            .raise_barrier = gitops::raise_restore_barrier,
+                            .behind_barrier = gitops::application_behind_barrier,
+                            .check_no_installation = gitops::check_no_installation,
+                            .review = gitops::review_restore},
+          .start_missed_restores = gitops::start_missed_restores};
 }
 
 }  // namespace

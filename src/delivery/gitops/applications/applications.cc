@@ -1,6 +1,7 @@
 #include "delivery/gitops/applications/applications.h"
 
 #include "delivery/gitops/applications/pass.h"
+#include "delivery/gitops/restore/restore_barrier.h"
 #include "delivery/gitops/translate/preparing_renderer.h"
 
 namespace skerry::gitops {
@@ -67,7 +68,8 @@ class ApplicationController final : public client::AddOn, client::Reconciler {
   Result<client::Outcome> reconcile(const client::Key& key) override {
     const auto [ns, name] = api::split_key(key);
     // Not from the cache: a pass must see the record that the last one wrote.
-    const auto application = shared_.context.client.get(applications_gvr(), ns, name);
+    auto application = shared_.context.client.get(applications_gvr(), ns, name);
+    if (application) application = pass_restore_barrier(shared_.context.client, *application);
     if (!application && !application.error().is(Reason::kNotFound)) return application.error();
     ApplicationPass::Memory& memory = (*memories_.lock())[key];
     if (const std::string uid = application ? (*application)->meta().uid : ""; uid != memory.uid) {

@@ -21,10 +21,14 @@ bool runs_only_at_install(const Release::Item& item) {
   return runs_to_completion(item.id) && is_only_for_install(item);
 }
 
-bool may_run_without_trace(const Release::Item& item) {
-  if (!runs_to_completion(item.id)) return false;
-  if (!item.hooks.empty()) return has_helm_event(item, "-install");
-  return json::find(item.object(), {"spec", "ttlSecondsAfterFinished"}).is_number();
+bool is_allowed_to_repeat(const Release::Item& item) {
+  return annotation_in(item.object(), kInstallHooksChoice) == kRunInstallHooks;
+}
+
+// A hook that upgrades run too counts, because a chart may render it differently for an installation.
+bool is_first_run(const Release::Item& item) {
+  if (!runs_to_completion(item.id) || is_allowed_to_repeat(item)) return false;
+  return item.hooks.empty() ? item.id.is("batch", "Job") : has_helm_event(item, "-install");
 }
 
 bool has_workload_in(const Release& release, const std::string& ns) {
@@ -37,37 +41,59 @@ bool has_field_named(const Release::Item& item, const std::string& name) {
   return item.text.find('"' + name + "\":") != std::string::npos;
 }
 
+// Whether a backup of its namespace would have an object of the release, had this hook or Job run.
+bool would_have_left_trace(const Release& release, const Release::Item& item) {
+  if (item.hooks.empty() && !has_field_named(item, "ttlSecondsAfterFinished")) return true;
+  return has_workload_in(release, item.id.ns) && !has_field_named(item, "persistentVolumeClaim");
+}
+
 }  // namespace
 
-std::vector<ObjectId> possibly_repeated(const Release& release, const std::set<std::string>& namespaces) {
-  std::vector<ObjectId> found;
-  for (const Release::Item& item : release.items) {
-    if (!namespaces.contains(item.id.ns) || !may_run_without_trace(item)) continue;
-    // Its workload would be in the backup if the release were not new.
-    if (!has_workload_in(release, item.id.ns) || has_field_named(item, "persistentVolumeClaim"))
-      found.push_back(item.id);
-  }
-  return found;
-}
-
-std::vector<ObjectId> install_hooks_outside(const Release& release, const std::set<std::string>& restored) {
+std::vector<ObjectId> first_runs(const Release& release) {
   std::vector<ObjectId> found;
   for (const Release::Item& item : release.items)
-    if (!restored.contains(item.id.ns) && runs_only_at_install(item)) found.push_back(item.id);
+    if (is_first_run(item)) found.push_back(item.id);
   return found;
 }
 
-std::set<std::string> uninitialized_namespaces(const Release& release, const std::set<std::string>& restored) {
-  std::set<std::string> found;
-  const auto is_skipped = [&](const Release::Item& item) {
-    return restored.contains(item.id.ns) && runs_only_at_install(item);
-  };
-  if (std::ranges::none_of(release.items, is_skipped)) return found;
+std::vector<ObjectId> possibly_repeated(const Release& release, const std::string& application,
+                                        const FormerSite& former) {
+  std::vector<ObjectId> found;
   for (const Release::Item& item : release.items) {
-    const bool has_claim = item.id.is("", "PersistentVolumeClaim") ||
-                           (item.id.is("apps", "StatefulSet") && has_field_named(item, "volumeClaimTemplates"));
-    if (has_claim && !restored.contains(item.id.ns)) found.insert(item.id.ns);
+    if (!is_first_run(item)) continue;
+    // A renamed Application has no restored object to be recognized by, so the namespace has to suffice.
+    const bool is_listed = std::ranges::any_of(former.applications, [&](const auto& entry) {
+      return entry.first == application || entry.second.contains(item.id.ns);
+    });
+    const bool is_known =
+        former.unrecorded.empty() || (former.unrecorded.contains(item.id.ns) && would_have_left_trace(release, item));
+    if (is_listed || !is_known) found.push_back(item.id);
   }
+  return found;
+}
+
+std::vector<ObjectId> first_runs_outside(const Release& release, const std::set<std::string>& restored) {
+  std::vector<ObjectId> found;
+  for (const Release::Item& item : release.items)
+    if (!restored.contains(item.id.ns) && is_first_run(item) && !has_helm_event(item, "-upgrade"))
+      found.push_back(item.id);
+  return found;
+}
+
+std::vector<ObjectId> chosen_install_hooks(const Release& release, const std::set<std::string>& restored, bool all) {
+  std::vector<ObjectId> found;
+  for (const Release::Item& item : release.items)
+    if (!restored.contains(item.id.ns) && runs_only_at_install(item) && (all || is_allowed_to_repeat(item)))
+      found.push_back(item.id);
+  return found;
+}
+
+std::vector<std::string> namespaces_with_claims(const Release& release) {
+  std::vector<std::string> found;
+  for (const Release::Item& item : release.items)
+    if (item.id.is("", "PersistentVolumeClaim") ||
+        (item.id.is("apps", "StatefulSet") && has_field_named(item, "volumeClaimTemplates")))
+      found.push_back(item.id.ns);
   return found;
 }
 
@@ -83,7 +109,10 @@ void select_install_hooks(Release& release, const std::vector<ObjectId>& chosen)
   for (Release::Item& item : release.items) {
     if (!is_only_for_install(item)) continue;
     // A chosen hook may need the others of its namespace, such as a ServiceAccount.
-    if (std::ranges::count(chosen, item.id.ns, &ObjectId::ns) > 0) {
+    const auto needs_it = [&](const ObjectId& hook) {
+      return runs_to_completion(item.id) ? hook.key() == item.id.key() : hook.ns == item.id.ns;
+    };
+    if (std::ranges::any_of(chosen, needs_it)) {
       if (std::ranges::count(item.hooks, "pre-install") > 0) item.hooks.emplace_back("pre-upgrade");
       if (std::ranges::count(item.hooks, "post-install") > 0) item.hooks.emplace_back("post-upgrade");
     } else if (!is_passive(item.id)) {

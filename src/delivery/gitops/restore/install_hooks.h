@@ -6,22 +6,26 @@
 #include <vector>
 
 #include "delivery/gitops/applications/release.h"
+#include "delivery/gitops/restore/former_site.h"
 
 namespace skerry::gitops {
 
-// An annotation of an Application, and its values.
+// An annotation of an Application, and its values. A hook or Job may have `run` too, as an answer in advance.
 inline constexpr char kInstallHooksChoice[] = "skerry.io/install-hooks";
 inline constexpr char kRunInstallHooks[] = "run", kSkipInstallHooks[] = "skip";
 
-// The hooks and Jobs that may have run on the data of these namespaces, whose backups do not tell.
-std::vector<ObjectId> possibly_repeated(const Release& release, const std::set<std::string>& namespaces);
-
-// The hooks outside the restored namespaces that only an installation runs. They may be needed there, but they may also
+// The install hooks and Jobs that an installation runs, except those that are annotated with `run`.
+std::vector<ObjectId> first_runs(const Release& release);
+// Those that may have run on the former site. It lists only the Applications that this one may have been.
+std::vector<ObjectId> possibly_repeated(const Release& release, const std::string& application,
+                                        const FormerSite& former);
+// Those outside the restored namespaces that an upgrade would not run. They may be needed there, but they may also
 // reach the restored data over the network.
-std::vector<ObjectId> install_hooks_outside(const Release& release, const std::set<std::string>& restored);
+std::vector<ObjectId> first_runs_outside(const Release& release, const std::set<std::string>& restored);
+// The install hooks outside the restored namespaces that are to run: `all`, or else those that are annotated.
+std::vector<ObjectId> chosen_install_hooks(const Release& release, const std::set<std::string>& restored, bool all);
 
-// The other namespaces in which the release has claims, which its skipped install hooks may have initialized.
-std::set<std::string> uninitialized_namespaces(const Release& release, const std::set<std::string>& restored);
+std::vector<std::string> namespaces_with_claims(const Release& release);
 
 // Whether an upgrade of the release would run a hook outside the restored namespaces.
 bool has_upgrade_hook_outside(const Release& release, const std::set<std::string>& restored);

@@ -1,6 +1,8 @@
 #include "delivery/gitops/restore/pending_restores.h"
 
 #include "delivery/gitops/applications/names.h"
+#include "delivery/gitops/restore/former_site.h"
+#include "delivery/gitops/restore/site_maps.h"
 #include "kube/api/site_backups.h"
 
 namespace skerry::gitops {
@@ -22,19 +24,17 @@ Status create_temporary_schedule(client::Client& client, const std::string& ns) 
   return create_unless_present(client, api::site_backups::schedules(), ns, std::move(schedule));
 }
 
-Result<Json> data_of_site_map(client::Client& client, const char* name) {
-  const auto map = client.get(api::kConfigMaps, kAdministratorsNamespace, name);
-  if (!map && !map.error().is(Reason::kNotFound)) return map.error();
-  return map ? json::find((*map)->json(), "data") : Json();
-}
-
 // Otherwise a namespace that is deleted and created again would get a temporary schedule.
 Status forget_discovered(client::Client& client, const std::string& ns) {
-  Json patch;
-  patch["data"][ns] = nullptr;
-  TRY(client.patch(api::kConfigMaps, kAdministratorsNamespace, api::site_backups::kDiscoveredMap,
-                   api::PatchType::kMerge, std::move(patch)));
-  return {};
+  return merge_into_site_map(client, api::site_backups::kDiscoveredMap, Json{{ns, nullptr}});
+}
+
+Result<std::set<std::string>> discovered_namespaces(client::Client& client) {
+  const Json in_bucket = TRY(data_of_site_map(client, api::site_backups::kDiscoveredMap));
+  std::set<std::string> namespaces;
+  for (const auto& item : json::object_or_empty(in_bucket).items()) namespaces.insert(item.key());
+  namespaces.erase(api::site_backups::kDiscoveryPending);
+  return namespaces;
 }
 
 bool has_backup_to_restore(const Json& schedule) {
@@ -98,6 +98,35 @@ Result<std::string> pending_discovery(client::Client& client) {
   const Json found = TRY(data_of_site_map(client, api::site_backups::kDiscoveredMap));
   return std::string(
       found.contains(api::site_backups::kDiscoveryPending) ? "the site is looking for backups in its bucket" : "");
+}
+
+// The bucket may also have namespaces that Git dropped long ago, which must not be restored.
+Result<UnreadBackups> unread_backups(client::Client& client) {
+  const std::set<std::string> in_bucket = TRY(discovered_namespaces(client));
+  if (in_bucket.empty()) return UnreadBackups();
+  const Json in_bundle = TRY(data_of_site_map(client, api::site_backups::kNamespacesMap));
+  const FormerSite former = TRY(FormerSite::read(client));
+  std::set<std::string> wanted;
+  for (const std::string& ns : in_bucket) {
+    if (former.namespaces.contains(ns)) continue;
+    const auto schedules = client.list(api::site_backups::schedules(), ns);
+    if (in_bundle.contains(ns) || (schedules && !schedules->items.empty())) wanted.insert(ns);
+  }
+  std::string pending = TRY(pending_restore(client, wanted));
+  return UnreadBackups{std::move(pending), wanted.empty() && former.namespaces.empty()};
+}
+
+Status start_missed_restores(client::Client& client) {
+  const api::List applications = TRY(client.list(applications_gvr()));
+  std::set<std::string> in_use;
+  for (const api::ObjectPtr& stored : applications.items) {
+    const Json status = json::find(stored->json(), "status");
+    for (const Json& entry : json::list_of(status, "objects")) in_use.insert(ObjectId::from_entry(entry).ns);
+  }
+  std::set<std::string> missed = TRY(discovered_namespaces(client));
+  std::erase_if(missed, [&](const std::string& ns) { return !in_use.contains(ns); });
+  TRY(pending_restore(client, missed));
+  return {};
 }
 
 }  // namespace skerry::gitops

@@ -1,5 +1,5 @@
-// Whether the namespaces of a release that is being installed have yet to be restored. Each function returns what to
-// wait for, or an empty text.
+// Whether the namespaces of a release that is being installed have yet to be restored. A returned text says what to
+// wait for, or is empty.
 #pragma once
 
 #include <set>
@@ -17,5 +17,15 @@ Result<std::string> pending_restore(client::Client& client, const std::set<std::
 Result<std::string> restore_in_progress(client::Client& client, const std::set<std::string>& namespaces);
 // A new site has not listed its bucket yet.
 Result<std::string> pending_discovery(client::Client& client);
+
+// The backups that may tell which Applications the former site had.
+struct UnreadBackups {
+  std::string waits_for{};     // a restore that is going to read one, and that this call starts if necessary
+  bool has_read_none = false;  // The bucket has backups, but nothing has asked for their namespaces.
+};
+Result<UnreadBackups> unread_backups(client::Client& client);
+
+// After the bucket has been listed: starts the restores that Applications may have stopped waiting for.
+Status start_missed_restores(client::Client& client);
 
 }  // namespace skerry::gitops

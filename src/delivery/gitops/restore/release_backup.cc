@@ -4,15 +4,14 @@
 
 #include "delivery/gitops/applications/record.h"
 #include "delivery/gitops/applications/release_store.h"
+#include "delivery/gitops/restore/install_hooks.h"
+#include "delivery/gitops/restore/restore_gaps.h"
 #include "delivery/gitops/restore/restored_secrets.h"
 #include "kube/api/volume_data.h"
 #include "lib/base/strings.h"
 
 namespace skerry::gitops {
 namespace {
-
-// An annotation of an Application. Its change causes a pass.
-constexpr char kRestoredAt[] = "skerry.io/restored-at";
 
 bool is_state_in(const ObjectId& id, const std::string& ns) { return id.ns == ns && has_backed_up_state(id); }
 
@@ -49,20 +48,17 @@ void describe_saved_release(SavedRelease& saved, const Record& record, const Rel
 }
 
 // Nothing if the Application has no state in the namespace.
-Result<std::optional<SavedRelease>> saved_release_of(const api::Object& object, const std::string& ns,
-                                                     const RestoredRelease& restored, ReleaseStore& releases) {
-  const std::optional<SavedRelease> nothing;
+std::optional<SavedRelease> saved_release_of(const api::Object& object, const Result<Release>& release,
+                                             const std::string& ns, const RestoredRelease& restored,
+                                             const ReleaseStore& releases) {
   const Json application = object.json();
   const Record record = Record::from_status(json::find(application, "status"));
-  if (record.current.empty()) return nothing;
-  if (record.healthy.empty() && record.occasion == "install" && !has_created_state(application)) return nothing;
-  TRY(releases.unlock());
-  const Result<Release> release = releases.load(object.meta().uid, record.current);
+  if (record.healthy.empty() && record.occasion == "install" && !has_created_state(application)) return std::nullopt;
   const auto has_state = [&](const auto& one) { return is_state_in(one.id, ns); };
   if (std::ranges::none_of(record.objects, has_state) && !(release && std::ranges::any_of(release->items, has_state)))
-    return nothing;
+    return std::nullopt;
   if (release && record.healthy.empty() && record.run == 1 && record.step < steps_before_restore(*release))
-    return nothing;
+    return std::nullopt;
 
   const SavedRelease inherited = restored.merged();
   SavedRelease saved{.seed = inherited.seed.empty() ? releases.seed(object.key()) : inherited.seed,
@@ -71,7 +67,7 @@ Result<std::optional<SavedRelease>> saved_release_of(const api::Object& object, 
   for (const Record::Entry& entry : record.objects)
     if (entry.id.ns == ns && entry.id.is("", "Secret") && !entry.held) saved.secrets.push_back(entry.id.name);
   if (release) describe_saved_release(saved, record, *release, ns, releases);
-  return std::optional(saved);
+  return saved;
 }
 
 // Whether no Application is going to continue it: the site is installed, and has none of that name.
@@ -87,11 +83,10 @@ bool may_have_restored_volumes(client::Client& client, const RestoredRelease& re
   const auto is_restored = [](const api::ObjectPtr& claim) {
     return !annotation_in(claim->json(), api::volume_data::kRestoredFrom).empty();
   };
-  return restored.application != kUnrecordedApplications &&
-         std::ranges::any_of(restored.by_namespace, [&](const auto& entry) {
-           const auto claims = client.list({"", "v1", "persistentvolumeclaims"}, entry.first);
-           return !claims || std::ranges::any_of(claims->items, is_restored);
-         });
+  return std::ranges::any_of(restored.by_namespace, [&](const auto& entry) {
+    const auto claims = client.list({"", "v1", "persistentvolumeclaims"}, entry.first);
+    return !claims || std::ranges::any_of(claims->items, is_restored);
+  });
 }
 
 // Null if there is none.
@@ -133,7 +128,7 @@ Status restore_release(client::AddOnContext& context, const std::string& ns, con
     if (saved.secret_values.empty()) saved.secret_values = earlier->second.secret_values;
     saved.has_lost_seed = saved.has_lost_seed || earlier->second.has_lost_seed;
   }
-  const RestoredRelease restored{.application = key, .by_namespace = {{ns, saved}}};
+  const RestoredRelease restored{.application = key, .by_namespace = {{ns, saved}}, .restored_at = context.clock.now()};
   TRY(restored.write(context.client));
   if (application.is_null()) return {};
   const ObjectId id = ObjectId::of(application);
@@ -141,6 +136,45 @@ Status restore_release(client::AddOnContext& context, const std::string& ns, con
   patch["metadata"]["annotations"][kRestoredAt] = format_rfc3339(context.clock.now(), 6);
   TRY(context.client.patch(applications_gvr(), id.ns, id.name, api::PatchType::kMerge, std::move(patch)));
   return {};
+}
+
+Result<std::string> cluster_uid_for_backups(client::Client& client) {
+  const api::ObjectPtr system = TRY(client.get(api::kNamespaces, "", kAdministratorsNamespace));
+  return system->meta().uid;
+}
+
+Result<bool> is_of_same_namespace(client::Client& client, const std::string& ns, const Json& contents) {
+  const api::ObjectPtr space = TRY(client.get(api::kNamespaces, "", ns));
+  return space->meta().uid == json::str(contents, {"namespace", "metadata", "uid"});
+}
+
+// Backups of earlier versions do not name their cluster.
+Result<bool> is_of_same_cluster(client::Client& client, const std::string& ns, const Json& contents) {
+  const std::string cluster = TRY(cluster_uid_for_backups(client));
+  if (cluster == json::str(contents, {"releases", kWholeSite, "cluster"})) return true;
+  return is_of_same_namespace(client, ns, contents);
+}
+
+// Forgets the former Applications that this machine has installed or renamed. The others go into its backups.
+Result<FormerSite> unsettled_former_site(client::Client& client, const api::List& applications,
+                                         const std::vector<RestoredRelease>& restored) {
+  FormerSite former = TRY(FormerSite::read(client));
+  FormerSite settled;
+  for (const api::ObjectPtr& application : applications.items)
+    if (has_been_healthy(application->json()))
+      settled.applications.insert(former.applications.extract(application->key()));
+  for (const RestoredRelease& one : restored)
+    if (one.merged().has_successor) settled.applications.insert(former.applications.extract(one.application));
+  TRY(settled.remove_from_stored(client));
+  return former;
+}
+
+Result<Json> describe_whole_site(client::Client& client, const std::string& ns, const FormerSite& site) {
+  Json whole;
+  whole["applications"] = site.to_json();
+  whole["cluster"] = TRY(cluster_uid_for_backups(client));
+  whole["namespacesWithoutBackups"] = TRY(namespaces_without_backups(client, ns));
+  return whole;
 }
 
 }  // namespace
@@ -159,13 +193,22 @@ Result<Json> save_releases(client::AddOnContext& context, const std::string& ns)
         may_have_restored_volumes(context.client, one) || !one.expire(context.client))
       saved[one.application] = one.by_namespace.at(ns).to_json();
   }
+  FormerSite site = TRY(unsettled_former_site(context.client, applications, listed));
   ReleaseStore releases(context);
   for (const api::ObjectPtr& application : applications.items) {
     const std::string key = application->key();
-    if (saved.contains(key) && !has_been_healthy(application->json())) continue;
-    if (const auto release = TRY(saved_release_of(*application, ns, restored[key], releases)))
-      saved[key] = release->to_json();
+    const Record record = Record::from_status(json::find(application->json(), "status"));
+    if (record.current.empty()) continue;
+    TRY(releases.unlock());
+    const Result<Release> release = releases.load(application->meta().uid, record.current);
+    std::set<std::string>& runs_in = site.applications[key];
+    if (release)
+      for (const ObjectId& run : first_runs(*release)) runs_in.insert(run.ns);
+    if (saved.contains(key) && record.healthy.empty()) continue;
+    if (const auto own = saved_release_of(*application, release, ns, restored[key], releases))
+      saved[key] = own->to_json();
   }
+  saved[kWholeSite] = TRY(describe_whole_site(context.client, ns, site));
   return saved;
 }
 
@@ -179,19 +222,25 @@ bool is_release_state(const Json& object, const Json& contents) {
          SavedRelease::from_json(json::find(contents, {"releases", application})).may_generate_secrets;
 }
 
+Status announce_restore(client::Client& client, const std::string& ns, const Json& contents) {
+  if (TRY(is_of_same_cluster(client, ns, contents))) return {};
+  return FormerSite::in_backup(ns, contents).add_to_stored(client);
+}
+
 Status restore_releases(client::AddOnContext& context, const std::string& ns, const Json& contents) {
-  const api::ObjectPtr space = TRY(context.client.get(api::kNamespaces, "", ns));
-  const bool is_own_backup = space->meta().uid == json::str(contents, {"namespace", "metadata", "uid"});
-  for (const auto& [key, saved] : releases_in_backup(contents)) {
-    const auto [own_ns, name] = api::split_key(key);
-    if (is_dns_label(own_ns) && is_dns_subdomain(name)) {
+  const bool is_own_backup = TRY(is_of_same_namespace(context.client, ns, contents));
+  for (const auto& [key, saved] : releases_in_backup(contents))
+    if (const auto [own_ns, name] = api::split_key(key); is_dns_label(own_ns) && is_dns_subdomain(name))
       TRY(restore_release(context, ns, contents, key, saved, is_own_backup));
-    } else if (key == kUnrecordedApplications && !is_own_backup) {
-      const RestoredRelease unrecorded{.application = key, .by_namespace = {{ns, saved}}};
-      TRY(unrecorded.write(context.client));
-    }
-  }
   return {};
+}
+
+Status review_restore(client::Client& client, const std::string& ns, const Json& contents) {
+  const bool is_foreign = !TRY(is_of_same_cluster(client, ns, contents));
+  if (is_foreign)
+    TRY(note_lost_claims(client,
+                         json::strings(json::find(contents, {"releases", kWholeSite, "namespacesWithoutBackups"}))));
+  return note_restore_gaps(client, ns, contents, is_foreign);
 }
 
 }  // namespace skerry::gitops

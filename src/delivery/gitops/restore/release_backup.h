@@ -11,8 +11,12 @@ namespace skerry::gitops {
 Result<Json> save_releases(client::AddOnContext& context, const std::string& ns);
 // Whether an object of the backup belongs to a release and cannot come from Git. `contents` is the backup.json.
 bool is_release_state(const Json& object, const Json& contents);
+// Comes before a restore changes anything. From then on, no Application that the backup lists is installed unasked.
+Status announce_restore(client::Client& client, const std::string& ns, const Json& contents);
 // Hands the backup's releases to their Applications. One that is installed already gets its release only if the backup
 // has other passwords.
 Status restore_releases(client::AddOnContext& context, const std::string& ns, const Json& contents);
+// Comes last, and records what is still missing.
+Status review_restore(client::Client& client, const std::string& ns, const Json& contents);
 
 }  // namespace skerry::gitops

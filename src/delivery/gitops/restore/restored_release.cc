@@ -1,5 +1,7 @@
 #include "delivery/gitops/restore/restored_release.h"
 
+#include <algorithm>
+
 #include "lib/base/strings.h"
 #include "lib/tree/tree.h"
 
@@ -8,7 +10,7 @@ namespace {
 
 // The Secret's label, and the annotation with the Application's key.
 constexpr char kRestoredReleaseMark[] = "skerry.io/restored-release";
-constexpr char kRestoredReleaseAdopter[] = "skerry.io/adopted-by";
+constexpr char kRestoredReleaseAdopter[] = "skerry.io/adopted-by", kNoAdopter[] = "none";
 constexpr seconds kAdoptionPeriod{3600};
 
 std::string restored_release_name(const std::string& application) {
@@ -21,7 +23,7 @@ RestoredRelease restored_release_in(const Json& secret) {
     const std::string text = base64_decode(json::str(secret, {"data", item.key()})).value_or("");
     restored.by_namespace[item.key()] = SavedRelease::from_json(json::parse_json(text).value_or(Json()));
   }
-  restored.created = parse_rfc3339(json::str(secret, {"metadata", "creationTimestamp"})).value_or(WallTime());
+  restored.restored_at = parse_rfc3339(annotation_in(secret, kRestoredAt)).value_or(WallTime());
   return restored;
 }
 
@@ -50,6 +52,7 @@ Status RestoredRelease::write(client::Client& client) const {
   secret["metadata"]["labels"][kRestoredReleaseMark] = "true";
   secret["metadata"]["annotations"][kRestoredReleaseMark] = application;
   secret["metadata"]["annotations"][kRestoredReleaseAdopter] = adopter;
+  if (restored_at != WallTime()) secret["metadata"]["annotations"][kRestoredAt] = format_rfc3339(restored_at);
   for (const auto& [ns, saved] : by_namespace) secret["data"][ns] = base64_encode(json::dump(saved.to_json()));
   auto written = client.create(api::kSecrets, kAdministratorsNamespace, secret);
   if (!written && written.error().is(Reason::kAlreadyExists))
@@ -58,16 +61,27 @@ Status RestoredRelease::write(client::Client& client) const {
 }
 
 Status RestoredRelease::expire(client::Client& client) const {
-  if (application == kUnrecordedApplications)
-    return client.remove(api::kSecrets, kAdministratorsNamespace, restored_release_name(application));
-  return RestoredRelease{.application = application, .adopter = "none"}.write(client);
+  return RestoredRelease{.application = application, .adopter = kNoAdopter}.write(client);
 }
 
 bool RestoredRelease::is_for(const std::string& uid) const {
   return !by_namespace.empty() && (adopter.empty() ? !merged().has_successor : adopter == uid);
 }
 
-bool RestoredRelease::is_overdue(WallTime now) const { return adopter.empty() && now - created > kAdoptionPeriod; }
+bool RestoredRelease::is_overdue(WallTime now) const { return adopter.empty() && now - restored_at > kAdoptionPeriod; }
+
+bool RestoredRelease::is_adopted() const { return !adopter.empty() && adopter != kNoAdopter; }
+
+// A Job that a user has chosen to skip may be listed under another namespace than its own.
+bool RestoredRelease::has_completed(const Release::Item& job) const {
+  return std::ranges::any_of(by_namespace, [&](const auto& entry) {
+    return (entry.first == job.id.ns || entry.second.jobs.contains(job.id.key())) && entry.second.has_completed(job);
+  });
+}
+
+void RestoredRelease::set_has_successor(bool has_successor) {
+  for (auto& entry : by_namespace) entry.second.has_successor = has_successor;
+}
 
 std::set<std::string> RestoredRelease::namespaces() const {
   std::set<std::string> names;

@@ -15,23 +15,29 @@
 
 namespace skerry::gitops {
 
+// An annotation of the Secret, and of the Application, where its change causes a pass.
+inline constexpr char kRestoredAt[] = "skerry.io/restored-at";
+
 struct RestoredRelease {
   std::string application{};  // "namespace/name"
   std::string adopter{};      // The UID of the Application that has continued the release, if one has.
   std::map<std::string, SavedRelease> by_namespace{};  // Empty if nothing was restored.
-  WallTime created{};
+  WallTime restored_at{};
 
   static Result<RestoredRelease> read(client::Client& client, const std::string& application);
   static Result<std::vector<RestoredRelease>> list(client::Client& client);
   // Namespaces that are stored but not in `by_namespace` stay, because their restores run at the same time.
   Status write(client::Client& client) const;
-  // No Application continues it any more, but one of its name still gets the seed.
+  // No Application continues it any more unless a user says so, but one of its name still gets the seed.
   Status expire(client::Client& client) const;
 
   // An Application that was deleted and created again after the restore is installed like any other.
   bool is_for(const std::string& uid) const;
   // Whether no Application has continued it in the time that a site needs to create all of its Applications.
   bool is_overdue(WallTime now) const;
+  bool is_adopted() const;
+  bool has_completed(const Release::Item& job) const;
+  void set_has_successor(bool has_successor);
   std::set<std::string> namespaces() const;
   SavedRelease merged() const;
   std::string digest() const;  // of what a rendering depends on

@@ -52,6 +52,21 @@ bool is_pod_of_workload(const Json& pod) {
                              [](const Json& owner) { return json::str(owner, "apiVersion") == "apps/v1"; });
 }
 
+// Certificates and registry credentials are renewed without any change to the data.
+bool may_belong_to_data(const Json& secret) {
+  const std::string type = json::str(secret, "type");
+  return is_restorable_secret(secret) && !is_being_deleted(secret) && !type.starts_with("helm.sh/") &&
+         type != "kubernetes.io/tls" && !type.starts_with("kubernetes.io/docker");
+}
+
+bool has_other_value(const Json& saved, const Json& present, size_t least_size) {
+  for (const auto& item : json::object_or_empty(json::find(saved, "data")).items())
+    if (json::find(present, {"data", item.key()}) != item.value() &&
+        json::str(saved, {"data", item.key()}).size() >= least_size)
+      return true;
+  return false;
+}
+
 }  // namespace
 
 Result<ChangedSecrets> find_changed_secrets(client::Client& client, const std::string& ns,
@@ -68,6 +83,21 @@ Result<ChangedSecrets> find_changed_secrets(client::Client& client, const std::s
     changed.values[id.name] = std::move(values);
   }
   return changed;
+}
+
+Result<std::vector<std::string>> find_unrestored_secrets(client::Client& client, const std::string& ns,
+                                                         const Json& contents) {
+  std::vector<std::string> names;
+  for (const Json& object : json::list_of(contents, "objects")) {
+    const bool is_managed = !annotation_in(object, kApplicationMark).empty();
+    // The others in kube-system are the keys of the former installation.
+    if (!may_belong_to_data(object) || (!is_managed && ns == kAdministratorsNamespace)) continue;
+    const std::string name = ObjectId::of(object).name;
+    const Json present = TRY(present_secret(client, ns, name));
+    if (present.is_null() ? !is_managed : has_other_value(object, present, is_managed ? kLargestRestoredValue + 1 : 0))
+      names.push_back(name);
+  }
+  return names;
 }
 
 Status write_restored_secrets(client::Client& client, const RestoredRelease& restored) {

@@ -16,6 +16,9 @@ struct ChangedSecrets {
 // Compares the Secrets that the Application has in a backup.json with those of the namespace.
 Result<ChangedSecrets> find_changed_secrets(client::Client& client, const std::string& ns,
                                             const std::string& application, const Json& contents);
+// The names of the Secrets that lack values of a backup.json, and that no Application is going to return to them.
+Result<std::vector<std::string>> find_unrestored_secrets(client::Client& client, const std::string& ns,
+                                                         const Json& contents);
 Status write_restored_secrets(client::Client& client, const RestoredRelease& restored);
 // Deletes the pods of workloads that use those Secrets, because containers read their environment only once.
 Status restart_users_of_secrets(client::Client& client, const RestoredRelease& restored);

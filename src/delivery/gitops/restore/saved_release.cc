@@ -111,8 +111,7 @@ std::map<std::string, SavedRelease> releases_in_backup(const Json& contents) {
   std::map<std::string, SavedRelease> releases;
   const Json& recorded = json::find(contents, "releases");
   for (const auto& item : json::object_or_empty(recorded).items())
-    releases[item.key()] = SavedRelease::from_json(item.value());
-  if (!recorded.is_object()) releases[kUnrecordedApplications] = {};
+    if (item.key() != kWholeSite) releases[item.key()] = SavedRelease::from_json(item.value());
   std::map<std::string, size_t> workload_bytes;
   for (const Json& object : json::list_of(contents, "objects")) {
     const ObjectId id = ObjectId::of(object);

@@ -45,8 +45,8 @@ struct SavedRelease {
   bool has_completed(const Release::Item& job) const;
 };
 
-// Stands for the Applications that have left no object in a backup without `releases`.
-inline constexpr char kUnrecordedApplications[] = "*";
+// The entry of a backup's `releases` that describes the rest of the site.
+inline constexpr char kWholeSite[] = "*";
 
 // By Application. `contents` is a backup.json; if it has no `releases`, they are inferred from its objects.
 std::map<std::string, SavedRelease> releases_in_backup(const Json& contents);

@@ -32,8 +32,10 @@ TEST_CASE("restore: a backup without release records is upgraded, and repeats no
 )")
                             .value();
   const auto releases = releases_in_backup(contents);
-  REQUIRE(releases.size() == 2);
-  CHECK(releases.contains(kUnrecordedApplications));
+  REQUIRE(releases.size() == 1);
+  const FormerSite former = FormerSite::from_json(FormerSite::in_backup("shop", contents).to_json());
+  CHECK(former.unrecorded.contains("shop"));
+  CHECK(former.applications.contains("kube-system/db"));
   const SavedRelease& saved = releases.at("kube-system/db");
   CHECK(saved.has_lost_seed);
   CHECK(!saved.is_continued_by(Release(), "inputs"));
@@ -96,17 +98,39 @@ TEST_CASE("restore: a release without a record is new only if it has a workload 
     Release release = one.has_workload ? workload : Release();
     release.items.push_back(job_to_restore("a, annotations: {helm.sh/hook: '" + one.hook + "'}", one.spec));
     CAPTURE(release.encode());
-    CHECK(possibly_repeated(release, {"shop"}).empty() != one.is_in_doubt);
-    CHECK(possibly_repeated(release, {"other"}).empty());
+    CHECK(possibly_repeated(release, "a/a", {.unrecorded = {"shop"}}).empty() != one.is_in_doubt);
+    CHECK(possibly_repeated(release, "a/a", {.unrecorded = {"other"}}).empty() == (one.hook == "pre-upgrade"));
+  }
+}
+
+TEST_CASE("restore: an Application is new unless the former site had its name, or hooks in the same namespace") {
+  struct Case {
+    std::string annotations, former, ran_in;
+    bool is_in_doubt;
+  };
+  const std::vector<Case> cases = {{"helm.sh/hook: pre-install", "a/same", "other", true},
+                                   {"helm.sh/hook: pre-install", "a/renamed", "shop", true},
+                                   {"helm.sh/hook: pre-install", "a/unrelated", "other", false},
+                                   {"helm.sh/hook: 'pre-install,pre-upgrade'", "a/same", "shop", true},
+                                   {"helm.sh/hook: pre-upgrade", "a/same", "shop", false},
+                                   {"", "a/same", "shop", true},
+                                   {"skerry.io/install-hooks: run", "a/same", "shop", false}};
+  for (const Case& one : cases) {
+    CAPTURE(one.annotations);
+    CAPTURE(one.former);
+    const Release release{.items = {job_to_restore("a, annotations: {" + one.annotations + "}", "{}")}};
+    FormerSite former;
+    former.applications[one.former].insert(one.ran_in);
+    CHECK(possibly_repeated(release, "a/same", FormerSite::from_json(former.to_json())).empty() != one.is_in_doubt);
   }
 }
 
 TEST_CASE("restore: a release waits an hour for its Application") {
   RestoredRelease restored;
-  CHECK(!restored.is_overdue(restored.created + seconds(3599)));
-  CHECK(restored.is_overdue(restored.created + seconds(3601)));
+  CHECK(!restored.is_overdue(restored.restored_at + seconds(3599)));
+  CHECK(restored.is_overdue(restored.restored_at + seconds(3601)));
   restored.adopter = "uid";
-  CHECK(!restored.is_overdue(restored.created + seconds(3601)));
+  CHECK(!restored.is_overdue(restored.restored_at + seconds(3601)));
 }
 
 }  // namespace

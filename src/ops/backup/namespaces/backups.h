@@ -30,6 +30,8 @@ struct BackupOptions {
   std::function<Result<Json>()> save_releases{};
   // Restoring: gets backup.json when the volumes and objects are restored. May be null.
   std::function<Status(const Json& contents)> restore_releases{};
+  // Restoring: gets backup.json to record what the namespace lacks of it. The last call counts. May be null.
+  std::function<Status(const Json& contents)> review{};
 };
 
 // `keep` is given the tar when the pods are thawed again. What there was, in words.

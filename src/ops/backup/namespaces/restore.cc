@@ -45,8 +45,9 @@ class Restorer {
 
   Result<std::string> run(archive::TarReader& backup) {
     TRY(make_namespace());
-    // This must not be skipped, and such a restore must not fail once it has filled the volumes.
+    // These must not be skipped, and such a restore must not fail once it has filled the volumes.
     if (options_.restore_releases && options_.skips_refused_objects) TRY(options_.restore_releases(contents_));
+    if (options_.review && options_.skips_refused_objects) TRY(options_.review(contents_));
     VolumeRestore volumes(cluster_, options_, ns_, contents_, id_);
     TRY(volumes.run(backup, [this](const std::string& claim) { return make_claim(claim); }));
     size_t failures = 0;
@@ -60,6 +61,9 @@ class Restorer {
     for (const auto& [object, path] : ownerless_) check(*object, give_owners(*object, path));
     if (options_.restore_releases && !options_.skips_refused_objects && failures == 0)
       TRY(options_.restore_releases(contents_));
+    if (Status reviewed = options_.review ? options_.review(contents_) : Status();
+        !reviewed && !options_.skips_refused_objects)
+      return reviewed.error();
     if (is_new_ && failures == 0) end_namespace();
     std::string told =
         std::to_string(made_) + " objects and " + std::to_string(volumes.filled()) + " volumes in namespace " + ns_;
@@ -187,11 +191,6 @@ class Restorer {
       if (auto there = cluster_.ask("GET", own)) {
         made = std::move(there);
         ++kept_;
-        if (options_.replaces_files && kind == "Secret" && !keeps_field_managers(object) &&
-            !json::str(object, "type").starts_with("helm.sh/") &&
-            json::find(*made, "data") != json::find(object, "data"))
-          options_.tell("Secret " + name_of(*made) +
-                        " keeps its present values, which differ from those in the backup");
       }
     } else {
       ++made_;

@@ -243,7 +243,7 @@ Status ScheduleController::attempt(const api::ObjectPtr& stored, const Schedule&
   const std::string& ns = stored->meta().ns;
   Cluster cluster(*own_api, context_.clock, stopping_);
   NamespaceBackups backups(
-      cluster, **bucket, *where,
+      context_, settings_.restore_steps, cluster, **bucket, *where,
       {.ns = ns,
        .freeze_limit = schedule.freeze_limit,
        .patience = kScheduledHolderPatience,

@@ -7,6 +7,7 @@
 
 #include "kube/client/add_on.h"
 #include "kube/kubeconfig/rest_config.h"
+#include "ops/backup/schedules/restore_steps.h"
 #include "store/snapshots/bucket.h"
 
 namespace skerry::backup {
@@ -23,6 +24,9 @@ struct ScheduleSettings {
   std::function<Result<Json>(client::AddOnContext&, const std::string& ns)> save_releases{};
   std::function<bool(const Json& object, const Json& contents)> is_release_state{};
   std::function<Status(client::AddOnContext&, const std::string& ns, const Json& contents)> restore_releases{};
+  RestoreSteps restore_steps{};
+  // Called when a new site has listed its bucket.
+  std::function<Status(client::Client&)> start_missed_restores{};
 };
 
 std::unique_ptr<client::AddOn> make_schedule_controller(client::AddOnContext& context, ScheduleSettings settings);

@@ -9,15 +9,16 @@ namespace skerry::backup {
 namespace {
 
 constexpr char kDiscoveryKey[] = "discovery", kDiscoveryNamespace[] = "kube-system";
-constexpr seconds kDiscoveryRetry{600};
+constexpr seconds kDiscoveryRetry{120};
 
 class BackupDiscovery final : public client::AddOn, client::Reconciler {
  public:
   BackupDiscovery(client::AddOnContext& context, std::unique_ptr<Bucket> bucket, std::string folder,
-                  const api::Gvr& applications)
+                  const api::Gvr& applications, std::function<Status(client::Client&)> start_missed_restores)
       : client_(context.client),
         bucket_(std::move(bucket)),
         folder_(std::move(folder)),
+        start_missed_restores_(std::move(start_missed_restores)),
         queue_("backup-discovery", *this, context.executor) {
     context.caches.of(applications).add_handler([this](const api::ObjectPtr& before, const api::ObjectPtr&) {
       if (!before) queue_.enqueue(kDiscoveryKey);
@@ -41,18 +42,26 @@ class BackupDiscovery final : public client::AddOn, client::Reconciler {
       LOG_WARN("backup", "cannot look for backups of this site: " << backups.error().message);
       return client::Outcome{kDiscoveryRetry};
     }
-    Json patch;
-    patch["data"][api::site_backups::kDiscoveryPending] = nullptr;
-    for (const StoredBackup& backup : *backups) patch["data"][backup.ns] = "true";
-    TRY(client_.patch(api::kConfigMaps, kDiscoveryNamespace, api::site_backups::kDiscoveredMap, api::PatchType::kMerge,
-                      std::move(patch)));
+    Json found = Json::object();
+    for (const StoredBackup& backup : *backups) found[backup.ns] = "true";
+    TRY(publish(found));
+    TRY(start_missed_restores_(client_));
+    TRY(publish(Json{{api::site_backups::kDiscoveryPending, nullptr}}));
     is_done_ = true;
     return client::Outcome{};
+  }
+
+  // A user who has deleted the ConfigMap wants no restores.
+  Status publish(const Json& data) {
+    const auto patched = client_.patch(api::kConfigMaps, kDiscoveryNamespace, api::site_backups::kDiscoveredMap,
+                                       api::PatchType::kMerge, Json{{"data", data}});
+    return patched || patched.error().is(Reason::kNotFound) ? Status() : patched.error();
   }
 
   client::Client& client_;
   const std::unique_ptr<Bucket> bucket_;
   const std::string folder_;
+  const std::function<Status(client::Client&)> start_missed_restores_;
   bool is_done_ = false;  // the reconciler's
   client::Controller queue_;
 };
@@ -67,6 +76,7 @@ Result<bool> begin_discovery(client::Client& client, bool is_new_site) {
   if (stored) TRY(client.remove(api::kConfigMaps, kDiscoveryNamespace, api::site_backups::kDiscoveredMap));
   Json map;
   map["metadata"]["name"] = api::site_backups::kDiscoveredMap;
+  map["metadata"]["labels"]["skerry.io/restore-state"] = "true";
   map["data"][api::site_backups::kDiscoveryPending] = "true";
   TRY(client.create(api::kConfigMaps, kDiscoveryNamespace, std::move(map)));
   return true;
@@ -82,8 +92,8 @@ Result<std::unique_ptr<client::AddOn>> make_backup_discovery(client::AddOnContex
   auto bucket = settings.open_bucket(context.clock);
   if (site.empty() || !bucket) return discovery;
   if (TRY(begin_discovery(context.client, is_new_site)))
-    discovery =
-        std::make_unique<BackupDiscovery>(context, std::move(*bucket), folder_of_backups(site, ""), applications);
+    discovery = std::make_unique<BackupDiscovery>(context, std::move(*bucket), folder_of_backups(site, ""),
+                                                  applications, settings.start_missed_restores);
   return discovery;
 }
 

@@ -40,13 +40,6 @@ std::string digest_of_volumes(const Json& claims) {
   return short_digest(identities);
 }
 
-bool is_unfinished_application_job(const Json& object) {
-  if (!has_annotation(object, "skerry.io/application")) return false;
-  if (kind_of(object) == "Pod") return has_annotation(object, "skerry.io/run") && !api::is_pod_terminal(object);
-  return !json::boolean(object, {"spec", "suspend"}) && !api::condition_is_true(object, "Complete") &&
-         !api::condition_is_true(object, "Failed");
-}
-
 }  // namespace
 
 Result<StoredBackups> list_stored_backups(Bucket& bucket, const std::string& folder, const std::string& prefix) {
@@ -133,16 +126,22 @@ Status NamespaceBackups::prune(const std::string& schedule, Retention keep) {
   return {};
 }
 
-// A hook or Job that was created for an empty namespace must not get the restored volumes. Its Application creates no
-// other while the restore is pending.
-Status NamespaceBackups::check_no_installation() {
-  const auto check = [](const Json& object) -> Status {
-    if (!is_unfinished_application_job(object)) return {};
-    return Error(Reason::kServiceUnavailable, "wait for the " + json::str(object, "kind") + " " + name_of(object) +
-                                                  " or delete it, because it would run on the restored data");
-  };
-  TRY(cluster_.for_each("/apis/batch/v1/namespaces/" + options_.ns + "/jobs", check));
-  return cluster_.for_each(core_path(options_.ns, "/pods"), check);
+// A hook or Job that was created for an empty site must not get the restored data.
+Status NamespaceBackups::exclude_installations(const StoredBackup& backup) {
+  if (backup.origin == origin_) return {};
+  {
+    archive::TarReader tar(TRY(store().get(backup.name())));
+    const Json contents = TRY(read_contents(tar));
+    TRY(steps_.announce(context_.client, options_.ns, contents));
+  }
+  TRY(steps_.raise_barrier(context_.client));
+  for (const MonoTime end = cluster_.clock().mono() + options_.patience;; sleep_for(milliseconds(200))) {
+    TRY(cluster_.goes_on());
+    const std::string application = TRY(steps_.behind_barrier(context_.client));
+    if (application.empty()) return steps_.check_no_installation(context_, options_.ns);
+    if (cluster_.clock().mono() >= end)
+      return Error(Reason::kTimeout, "the Application " + application + " is still being applied");
+  }
 }
 
 Result<std::string> NamespaceBackups::restore_with(const StoredBackup& backup, bool replaces) {
@@ -154,14 +153,17 @@ Result<std::string> NamespaceBackups::restore_with(const StoredBackup& backup, b
   options.replaces_files = replaces;
   // Pods use the volumes again before the objects are created, so a retry would replace what they have written since.
   options.skips_refused_objects = replaces;
+  options.review = [&](const Json& contents) { return steps_.review(context_.client, options_.ns, contents); };
   archive::Source tar = TRY(store().get(backup.name()));
-  if (!replaces) TRY(check_no_installation());
   const std::string summary = TRY(restore_backup(cluster_, options, std::move(tar)));
   TRY(supersede());
   return backup.name() + " (" + summary + ")";
 }
 
-Result<std::string> NamespaceBackups::restore(const StoredBackup& backup) { return restore_with(backup, false); }
+Result<std::string> NamespaceBackups::restore(const StoredBackup& backup) {
+  TRY(exclude_installations(backup));
+  return restore_with(backup, false);
+}
 
 // Reads the backup to its end, which authenticates it.
 Result<std::vector<std::string>> NamespaceBackups::verified_claims(const StoredBackup& backup) {
@@ -176,7 +178,7 @@ Result<std::vector<std::string>> NamespaceBackups::verified_claims(const StoredB
 
 Result<std::string> NamespaceBackups::replace(const StoredBackup& backup, const std::string& schedule) {
   const std::vector<std::string> in_backup = TRY(verified_claims(backup));
-  if (lineage() == Lineage::kBlank) TRY(check_no_installation());
+  TRY(exclude_installations(backup));
   const Json claims = TRY(list("persistentvolumeclaims"));
   std::vector<std::string> present;
   bool has_data = false;

@@ -5,6 +5,7 @@
 
 #include "ops/backup/incremental/store.h"
 #include "ops/backup/namespaces/backups.h"
+#include "ops/backup/schedules/restore_steps.h"
 #include "ops/backup/schedules/schedule.h"
 #include "ops/backup/schedules/stored.h"
 #include "store/snapshots/bucket.h"
@@ -15,8 +16,14 @@ class NamespaceBackups {
  public:
   // `options` name the namespace, and select what a blank installation restores besides is_site_data().
   // `folder` is from folder_of_backups().
-  NamespaceBackups(Cluster& cluster, Bucket& bucket, std::string folder, BackupOptions options)
-      : cluster_(cluster), bucket_(bucket), folder_(std::move(folder)), options_(std::move(options)) {}
+  NamespaceBackups(client::AddOnContext& context, const RestoreSteps& steps, Cluster& cluster, Bucket& bucket,
+                   std::string folder, BackupOptions options)
+      : context_(context),
+        steps_(steps),
+        cluster_(cluster),
+        bucket_(bucket),
+        folder_(std::move(folder)),
+        options_(std::move(options)) {}
 
   // Reads the namespace and lists its backups. It comes before all other calls.
   Status load();
@@ -41,10 +48,12 @@ class NamespaceBackups {
   Result<Json> list(const char* resource) { return cluster_.list(core_path(options_.ns, std::string("/") + resource)); }
   Result<std::vector<std::string>> verified_claims(const StoredBackup& backup);
   Result<std::string> restore_with(const StoredBackup& backup, bool replaces);
-  Status check_no_installation();
+  Status exclude_installations(const StoredBackup& backup);
   Status delete_users_of(const std::vector<std::string>& claims);
   Status delete_abandoned_holders();
 
+  client::AddOnContext& context_;
+  const RestoreSteps& steps_;
   Cluster& cluster_;
   Bucket& bucket_;
   const std::string folder_;

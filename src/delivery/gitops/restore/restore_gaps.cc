@@ -1,0 +1,73 @@
+#include "delivery/gitops/restore/restore_gaps.h"
+
+#include <algorithm>
+
+#include "delivery/gitops/restore/former_site.h"
+#include "delivery/gitops/restore/restored_secrets.h"
+#include "delivery/gitops/restore/site_maps.h"
+#include "kube/api/site_backups.h"
+#include "lib/base/strings.h"
+
+namespace skerry::gitops {
+namespace {
+
+constexpr char kNotRestoredMap[] = "site-not-restored";
+constexpr size_t kMostNamesInGap = 20;
+
+// Null if there are no names, which removes what an earlier restore has noted.
+Json gap_clause(const std::string& ns, const char* what, std::vector<std::string> names) {
+  if (names.empty()) return nullptr;
+  const char* more = names.size() > kMostNamesInGap ? " and more" : "";
+  names.resize(std::min(names.size(), kMostNamesInGap));
+  return "in namespace " + ns + ", " + what + ": " + join(names, ", ") + more;
+}
+
+// The claim of an ephemeral volume belongs to its pod.
+bool is_claim_with_data(const Json& claim) {
+  return json::str(claim, {"status", "phase"}) == "Bound" && !is_being_deleted(claim) &&
+         std::ranges::none_of(json::list_of(json::find(claim, "metadata"), "ownerReferences"),
+                              [](const Json& owner) { return json::str(owner, "kind") == "Pod"; });
+}
+
+std::vector<std::string> claims_without_volumes(const Json& contents) {
+  std::vector<std::string> names;
+  for (const Json& object : json::list_of(contents, "objects"))
+    if (const ObjectId id = ObjectId::of(object); id.is("", "PersistentVolumeClaim") && is_claim_with_data(object))
+      names.push_back(id.name);
+  for (const Json& volume : json::list_of(contents, "volumes")) std::erase(names, json::str(volume, "claim"));
+  return names;
+}
+
+}  // namespace
+
+Result<Json> namespaces_without_backups(client::Client& client, const std::string& ns) {
+  const api::List claims = TRY(client.list(api::kPersistentVolumeClaims));
+  const api::List schedules = TRY(client.list(api::site_backups::schedules()));
+  std::set<std::string> found;
+  for (const api::ObjectPtr& claim : claims.items)
+    if (claim->meta().ns != ns && is_claim_with_data(claim->json())) found.insert(claim->meta().ns);
+  for (const api::ObjectPtr& schedule : schedules.items)
+    if (!json::str(schedule->json(), {"status", "lastSuccessTime"}).empty()) found.erase(schedule->meta().ns);
+  return Json(found);
+}
+
+Status note_lost_claims(client::Client& client, const std::vector<std::string>& namespaces) {
+  const Json in_bucket = TRY(data_of_site_map(client, api::site_backups::kDiscoveredMap));
+  const FormerSite former = TRY(FormerSite::read(client));
+  if (former.namespaces.empty()) return {};  // The machine has not been replaced.
+  Json gaps;
+  for (const std::string& ns : namespaces)
+    if (is_dns_label(ns) && !in_bucket.contains(ns) && !former.namespaces.contains(ns))
+      gaps[ns + ".claims"] = "the claims in namespace " + ns + " had no backup";
+  return merge_into_site_map(client, kNotRestoredMap, gaps);
+}
+
+Status note_restore_gaps(client::Client& client, const std::string& ns, const Json& contents, bool is_foreign) {
+  Json gaps;
+  gaps[ns + ".secrets"] =
+      gap_clause(ns, "Secrets differ from the backup", TRY(find_unrestored_secrets(client, ns, contents)));
+  if (is_foreign) gaps[ns + ".claims"] = gap_clause(ns, "claims had no backup", claims_without_volumes(contents));
+  return merge_into_site_map(client, kNotRestoredMap, gaps);
+}
+
+}  // namespace skerry::gitops

@@ -1,0 +1,19 @@
+// Records what restores have not brought back. The health model reports it as RestoreIncomplete until a user deletes
+// the record, or another restore closes the gap.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "kube/client/client.h"
+
+namespace skerry::gitops {
+
+// For a backup of `ns`: the other namespaces that have bound claims, but no scheduled backup.
+Result<Json> namespaces_without_backups(client::Client& client, const std::string& ns);
+// Notes that their claims are lost, unless the bucket has backups of them after all.
+Status note_lost_claims(client::Client& client, const std::vector<std::string>& namespaces);
+// Compares the namespace with a backup.json. With `is_foreign`, another cluster has made the backup.
+Status note_restore_gaps(client::Client& client, const std::string& ns, const Json& contents, bool is_foreign);
+
+}  // namespace skerry::gitops

@@ -1,0 +1,13 @@
+// The ConfigMaps in kube-system that hold the state of a site's restores.
+#pragma once
+
+#include "kube/client/client.h"
+
+namespace skerry::gitops {
+
+// Null if there is no such ConfigMap.
+Result<Json> data_of_site_map(client::Client& client, const char* name);
+// A null value removes its key. The ConfigMap is created when it gets its first value.
+Status merge_into_site_map(client::Client& client, const char* name, const Json& data);
+
+}  // namespace skerry::gitops

@@ -1,0 +1,22 @@
+// What GitOps does around a scheduled restore (delivery/gitops/restore), in the order of the calls.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "kube/client/add_on.h"
+
+namespace skerry::backup {
+
+// `contents` is the backup.json.
+struct RestoreSteps {
+  std::function<Status(client::Client&, const std::string& ns, const Json& contents)> announce{};
+  std::function<Status(client::Client&)> raise_barrier{};
+  // Returns an Application that may still create a hook, or an empty text.
+  std::function<Result<std::string>(client::Client&)> behind_barrier{};
+  std::function<Status(client::AddOnContext&, const std::string& ns)> check_no_installation{};
+  // After the restore.
+  std::function<Status(client::Client&, const std::string& ns, const Json& contents)> review{};
+};
+
+}  // namespace skerry::backup
