@@ -18,7 +18,7 @@ SECRETS = "/api/v1/namespaces/shop/secrets"
 def layout(*more):
     names = ["site", "hook", "brief", *more]
     return {"fleet.yaml": json.dumps({"applications": [
-        *({"name": name, "path": name, "targetNamespace": "shop"} for name in names),
+        *({"name": name, "path": name, "targetNamespace": name if name == "far" else "shop"} for name in names),
         {"name": "backup", "path": "backup", "targetNamespace": "shop", "dependsOn": ["site"]}]})}
 
 
@@ -84,4 +84,12 @@ check("site-v1" in items(new, SECRETS), "a Secret that Git has removed stays, be
 remote.commit(chart("argo", "2"))
 new.patch(ARGO_PATH + "/argo", {"metadata": {"annotations": {"argocd.argoproj.io/refresh": "normal"}}})
 lan.until("a later commit removes a key of a restored Secret", lambda: list(items(new, SECRETS)["argo-keys"]["data"]) == ["key2"])
+
+for record in items(new, "/api/v1/namespaces/kube-system/secrets?labelSelector=skerry.io/restored-release"):
+    new.patch("/api/v1/namespaces/kube-system/secrets/" + record, {"metadata": {"annotations": {"skerry.io/restored-at": "2020-01-01T00:00:00Z"}}})
+await_backup(new, lan.until)
+push({**layout("added", "seed", "far"), "far/job.yaml": documents(job("far", "post-install"))})
+lan.until("the question does not expire, and covers other namespaces", lambda: is_undecided(new, "far"))
+new.must("DELETE", "/api/v1/namespaces/kube-system/configmaps?labelSelector=skerry.io/restore-state")
+lan.until("it ends when a user declares the replacement complete", lambda: jobs(new, "far"))
 done()

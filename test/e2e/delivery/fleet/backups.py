@@ -2,8 +2,8 @@
 import json
 from typing import Any
 
-from health import deployment
-from lib import SKERRY
+from health import cause, deployment
+from lib import SKERRY, check, sh
 
 SCHEDULE = "/apis/skerry.io/v1/namespaces/%s/backupschedules/%s"
 PASSPHRASE = ["--s3-passphrase", "kept at head office"]
@@ -37,3 +37,14 @@ def kubectl(site: Any, *argv: str) -> str:
 def in_database(server: Any, script: str, ns: str = "shop") -> str:
     """What a script prints in the database's pod, or kubectl's error."""
     return kubectl(server, "-n", ns, "exec", "deployment/db", "--", "sh", "-c", script)
+
+
+def accept_gaps(hub: Any, site: Any, words: str) -> None:
+    """Expects the cause RestoreIncomplete at the hub and at the site, and runs the command in its message."""
+    def message() -> str:
+        return str(cause(hub.status("oslo"), "RestoreIncomplete").get("message", ""))
+    hub.until("the hub says that " + words, lambda: words in message())
+    check(hub.status("oslo")["health"] != "Healthy", "the site is not healthy")
+    check(words in sh(*site.inside, SKERRY, "status", "-o", "json", "--timeout", "30s", *site.own, check=False).stdout, "skerry status agrees")
+    kubectl(site, *message().split("`")[1].split()[1:])
+    hub.until("the remedy ends the cause", lambda: not message())

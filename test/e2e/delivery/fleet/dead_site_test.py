@@ -6,10 +6,11 @@ import base64
 import json
 
 from fleet import Hub, Site
-from backups import PASSPHRASE, SCHEDULE, database, in_database, schedule, status
+from backups import PASSPHRASE, SCHEDULE, accept_gaps, database, in_database, schedule, status
 from e2e.ops.backup.s3_server import S3
 from health import cause
 from lib import IP, check, done, own_mounts, temp_dir
+from releases import is_synced
 
 own_mounts()
 SECRET = "/api/v1/namespaces/shop/secrets"
@@ -58,7 +59,8 @@ new.until("the database has its data", lambda: in_database(new, "cat /data/rows"
 check(in_database(new, "cat /data/starts") == "initialized\nfound\n", "it never started on an empty volume")
 check(base64.b64decode(new.must("GET", SECRET + "/made-on-site")["data"]["password"]) == b"tulip", "a Secret that is not in git is back")
 check(status(new)["restoredFrom"] in last["shop"], "the schedule names the backup")
-hub.sees("oslo", "Healthy")
+new.until("its Application is synced", lambda: is_synced(new, "db"))
+hub.until("the missed backup is a cause, although Git has no schedule for it", lambda: cause(hub.status("oslo"), "BackupFailed"))
 check(in_database(new, "cat /data/rows") == "sale\n", "the install hook has not emptied the restored volume")
 backs_up(new, "shop")
 check(last["shop"] in s3.objects, "the dead machine's last backup outlasts a retention of one")
@@ -68,6 +70,7 @@ in_database(new, "echo today >/data/rows", "late")
 new.must("POST", "/api/v1/namespaces/late/resourcequotas", {"metadata": {"name": "none"}, "spec": {"hard": {"secrets": "0"}}})
 kept = s3.names("/sites/oslo/late_")
 new.must("POST", SCHEDULE % ("late", ""), OFTEN)
+new.until("it takes over from the temporary schedule", lambda: status(new, "late").get("state") == "RestoreRequired")
 failed = hub.until("the hub says that a restore is required", lambda: cause(hub.status("oslo"), "BackupFailed"))
 name = last["late"].rsplit("/", 1)[1].removesuffix(".tar.sealed")
 check("skerry.io/restore=" + name in failed["message"], failed["message"])
@@ -86,6 +89,7 @@ new.until("the annotation replaces the data, with GitOps running", lambda: in_da
 replaced = new.until("the replaced data was saved first", lambda: [one for one in status(new, "late")["backups"] if one.endswith("_replaced")])
 new.until("a Secret that is refused does not repeat the restore", lambda: status(new, "late").get("handledRestore") == name)
 check(new.admin("GET", "/api/v1/namespaces/late/secrets/over-quota")[0] == 404, "which the quota has left out")
+accept_gaps(hub, new, "over-quota")
 restore(replaced[0])
 new.until("and can be restored in turn", lambda: in_database(new, "cat /data/rows", "late") == "today\n")
 backs_up(new, "late")

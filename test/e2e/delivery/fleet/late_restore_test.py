@@ -3,12 +3,14 @@
 import json
 
 from fleet import Hub, Site
-from backups import PASSPHRASE, SCHEDULE, database, in_database, schedule, status
+from backups import PASSPHRASE, SCHEDULE, accept_gaps, database, in_database, schedule, status
 from e2e.ops.backup.s3_server import S3
+from health import cause
 from lib import IP, check, done, own_mounts, temp_dir
-from releases import SECRET, await_backup, documents, job, jobs, passwords
+from releases import SECRET, await_backup, documents, is_synced, job, jobs, passwords
 
 own_mounts()
+SECRETS = "/api/v1/namespaces/shop/secrets"
 LOOKUP = """{{- $found := lookup "v1" "Secret" .Release.Namespace "kept" }}
 apiVersion: v1
 kind: Secret
@@ -33,6 +35,7 @@ s3 = S3(IP, temp_dir())
 
 def sell(site, text):
     site.until("the database has a sale", lambda: in_database(site, f"echo {text} $password >/data/rows && echo sold") == "sold\n")
+    site.must("POST", SECRETS, {"metadata": {"name": "by-hand"}, "stringData": {"password": text}})
     return passwords(site)
 
 
@@ -43,7 +46,7 @@ def restore(backup):
 def expect(text, generated):
     new.until(f"the database has the sale of {text}, and its password",
               lambda: in_database(new, f'[ "$(cat /data/rows)" = "{text} $password" ] && echo matches') == "matches\n")
-    hub.sees("oslo", "Healthy")
+    new.until("the Applications are synced", lambda: is_synced(new, "db") and is_synced(new, "init"))
     check(passwords(new) == generated and not jobs(new), "the Secrets match the data, and no install hook has run")
 
 
@@ -64,14 +67,25 @@ new.stop()
 new.argv += [*s3.flags, *PASSPHRASE]
 new.start()
 new.must("POST", SCHEDULE % ("shop", ""), schedule(schedule="@daily", suspend=True))
-new.until("the restore waits for the hook", lambda: "wait for the Job wipe or delete it" in status(new).get("message", ""))
+new.until("the restore waits for the hook", lambda: "wait for the Job shop/wipe or delete it" in status(new).get("message", ""))
 new.must("DELETE", "/apis/batch/v1/namespaces/shop/jobs/wipe?propagationPolicy=Background")
 restore(last)
+expect("yesterday", first)
+hub.until("a Secret that no Application manages is reported", lambda: "by-hand" in cause(hub.status("oslo"), "RestoreIncomplete").get("message", ""))
+replaced = new.until("the replaced data is listed", lambda: [name for name in status(new)["backups"] if name.endswith("_replaced")])[0]
+new.must("DELETE", SECRETS + "/by-hand")
+restore(None)
+new.until("the request is forgotten", lambda: "handledRestore" not in status(new))
+restore(last)
+hub.until("deleting it and repeating the restore ends the cause", lambda: not cause(hub.status("oslo"), "RestoreIncomplete"))
 expect("yesterday", first)
 
 hub.push({"db/templates/menu.yaml": "{apiVersion: v1, kind: ConfigMap, metadata: {name: menu}}"})
 hub.reaches("Complete")
 check(passwords(new) == first, "an upgrade keeps the passwords")
-restore(next(name for name in status(new)["backups"] if name.endswith("_replaced")))
+restore(replaced)
 expect("today", second)
+new.until("the restore has ended", lambda: status(new).get("handledRestore") == replaced)
+accept_gaps(hub, new, "Secrets differ from the backup: by-hand")
+hub.sees("oslo", "Healthy")
 done()

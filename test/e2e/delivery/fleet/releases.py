@@ -55,6 +55,10 @@ def is_undecided(site: Any, application: str) -> bool:
     return "RestoreUndecided" in json.dumps(items(site, APPLICATIONS).get(application))
 
 
+def is_synced(site: Any, application: str) -> bool:
+    return bool(items(site, APPLICATIONS).get(application, {}).get("status", {}).get("phase") == "Synced")
+
+
 def decide(site: Any, application: str, choice: str) -> None:
     site.patch(f"{APPLICATIONS}/{application}", {"metadata": {"annotations": {"skerry.io/install-hooks": choice}}})
 

@@ -52,7 +52,9 @@ def new_machine():
     return Site(hub, "oslo", hub.token("oslo"), *s3.flags, *PASSPHRASE)
 
 
-hub = Hub({"fleet.yaml": json.dumps({"applications": [{"name": "other", "path": "other"}]}), "other/a.yaml": documents(job("init", "post-install"))})
+INIT = job("init", "post-install")
+INIT["metadata"]["annotations"]["skerry.io/install-hooks"] = "run"
+hub = Hub({"fleet.yaml": json.dumps({"applications": [{"name": "other", "path": "other"}]}), "other/a.yaml": documents(INIT)})
 s3 = S3(IP, temp_dir())
 remote = GitServer(str(temp_dir()), address=IP)
 remote.commit({**chart("flux"), **chart("argo")})

@@ -1,0 +1,63 @@
+#!/usr/bin/env python3
+"""On a replaced site, hooks and Jobs outside the restored namespace could reach its data. Only new ones run unasked."""
+import json
+
+from fleet import Hub, Site
+from backups import PASSPHRASE, accept_gaps, schedule
+from e2e.ops.backup.s3_server import S3
+from lib import IP, check, done, temp_dir
+from releases import await_backup, chart, decide, documents, is_undecided, items, job, jobs, manifest
+
+
+def layout(**more):
+    """Maps the names of further applications to their folders, which are also their namespaces."""
+    folders = {"hook": "hook", "seed": "seed", "allowed": "allowed", **more}
+    return {"fleet.yaml": json.dumps({"applications": [
+        {"name": "backup", "path": "backup", "targetNamespace": "shop", "dependsOn": ["fresh"] if "fresh" in more else []},
+        *({"name": name, "path": folder, "targetNamespace": folder} for name, folder in folders.items())]})}
+
+
+def record_of_shop():
+    records = items(new, "/api/v1/namespaces/kube-system/secrets?labelSelector=skerry.io/restored-release").values()
+    return next(one["metadata"] for one in records if one["metadata"]["annotations"]["skerry.io/restored-release"] == "kube-system/shop")
+
+
+ALLOWED = job("init", "post-install")
+ALLOWED["metadata"]["annotations"]["skerry.io/install-hooks"] = "run"
+hub = Hub({**layout(former="moved", shop="shop"), **chart("shop"), "backup/schedule.yaml": documents(schedule(schedule="@every 2s")),
+           **{folder + "/job.yaml": documents(job("init", "pre-install")) for folder in ("hook", "moved", "fresh")},
+           "seed/job.yaml": documents(job("init")), "allowed/job.yaml": documents(ALLOWED)})
+s3 = S3(IP, temp_dir())
+old = Site(hub, "oslo", hub.token("oslo"), *s3.flags, *PASSPHRASE)
+hub.sees("oslo", "Healthy")
+STORAGE, CLAIMS = {"accessModes": ["ReadWriteOnce"], "storageClassName": ""}, "/api/v1/namespaces/default/persistentvolumeclaims"
+old.must("POST", "/api/v1/persistentvolumes", manifest("v1", "PersistentVolume", "logs", capacity={"storage": "1Mi"}, hostPath={"path": "/logs"}, **STORAGE))
+old.must("POST", CLAIMS, manifest("v1", "PersistentVolumeClaim", "logs", resources={"requests": {"storage": "1Mi"}}, **STORAGE))
+old.until("a claim without backups is bound", lambda: items(old, CLAIMS)["logs"]["status"]["phase"] == "Bound")
+await_backup(old, old.until)
+old.kill()
+hub.do("reset", "oslo")
+
+hub.push(layout(renamed="moved", fresh="fresh"))
+hub.until("the next commit is offered", lambda: hub.status("oslo")["offer"]["revision"] == hub.revision)
+new = Site(hub, "oslo", hub.token("oslo"), *s3.flags, *PASSPHRASE)
+new.until("a new application, and a hook that may be repeated, run unattended", lambda: jobs(new, "fresh") and jobs(new, "allowed"))
+CHOICES = {"hook": "skip", "seed": "skip", "renamed": "run"}
+new.until("the others wait for a decision", lambda: all(is_undecided(new, name) for name in CHOICES))
+check(not jobs(new, "moved"), "a renamed application has not run its hook")
+for application, choice in CHOICES.items():
+    decide(new, application, choice)
+accept_gaps(hub, new, "the claims in namespace default had no backup")
+hub.until("the site is healthy", lambda: hub.status("oslo").get("health") == "Healthy")
+check([jobs(new, ns) for ns in ("hook", "seed", "moved")] == [set(), set(), {"init"}], "only the chosen hook has run")
+
+await_backup(new, new.until)
+check(not record_of_shop()["annotations"]["skerry.io/adopted-by"], "a restored release waits for its application")
+new.patch("/api/v1/namespaces/kube-system/secrets/" + record_of_shop()["name"], {"metadata": {"annotations": {"skerry.io/restored-at": "2020-01-01T00:00:00Z"}}})
+new.until("it expires when it is old", lambda: record_of_shop()["annotations"]["skerry.io/adopted-by"] == "none")
+hub.push(layout(renamed="moved", fresh="fresh", shop="shop"))
+new.until("an application that comes after that waits for a decision", lambda: is_undecided(new, "shop"))
+decide(new, "shop", "skip")
+hub.reaches("Complete")
+check(not jobs(new) & {"shop-install", "shop-once"}, "and continues the release")
+done()
