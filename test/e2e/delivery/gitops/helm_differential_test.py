@@ -6,12 +6,13 @@ SEED is the first seed and SEQUENCES their number. The generator avoids the diff
 """
 import collections
 import concurrent.futures
+import hashlib
 import itertools
 import os
 import pathlib
 import random
 
-from applying import APPS, CHARTS, apply_chart, chart_archive, config_map, deployment, finish_pods, job, watch
+from applying import APPS, CHARTS, apply_chart, chart_archive, config_map, deployment, finish_pods, helm_chart, job, watch
 from lib import Server, check, done, poll, sh, skip, temp_dir
 
 HELM = os.path.abspath(os.environ.get("TEST_TOOLS", "build/test-tools")) + "/bin/helm"
@@ -33,8 +34,10 @@ def generate(seed):
     hooks = {name: (rng.random() < 0.4, hook_annotations(rng, rng.sample(PHASES, rng.randint(1, 4)))) for name in ("h1", "h2", "h4", "h5")}
     notes = {name: rng.choice([*IGNORED_BY_HELM, {"helm.sh/resource-policy": "keep"}]) for name in "abcd"}
     refuses = rng.choice([None] * 6 + ["pre-delete", "post-delete"])
+    fault = None
     for version in range(rng.randint(2, 4)):
         action = "upgrade" if version else "install"
+        follows_success = version and not fault
         fault = rng.choice([None] * 4 + ["pre-upgrade", "post-upgrade", "immutable"] if version else [None] * 12 + ["pre-install", "post-install"])
         if fault and action == "install":
             refuses = None
@@ -49,6 +52,8 @@ def generate(seed):
         yield action, objects, fault
         if fault and action == "install":
             break
+        if follows_success and not fault and rng.random() < 0.5:
+            yield "rollback", [], None
     yield "uninstall", [], refuses
 
 
@@ -67,7 +72,7 @@ def catch_up():
         assert poll(lambda: newest[kind] >= int(marker["metadata"]["resourceVersion"])), "a watch has ended"
 
 
-def history(namespace):
+def history(namespace, orders_pruning=True):
     """The hooks in their order with the set of other writes between them, and the objects that are left."""
     trace, objects, finished = [set()], {}, {}
     for _, change, one in sorted(events[namespace], key=lambda event: event[0]):
@@ -78,7 +83,8 @@ def history(namespace):
         finished[name] = is_hook and change != "DELETED" and bool(one.get("status", {}).get("conditions"))
         if change == "DELETED":
             del objects[name]
-            trace[-1].add("delete " + name)
+            if is_hook or orders_pruning:
+                trace[-1].add("delete " + name)
         elif objects.get(name) != content(one):
             objects[name] = content(one)
             if is_hook:
@@ -97,7 +103,16 @@ def has_ended(name, action, revision, failed):
     if action == "uninstall":
         return code == 404
     status = application.get("status", {}) if code == 200 else {}
+    if action == "rollback" and "pruneToken" in status:  # A documented difference: this pruning needs a confirmation, so it comes later.
+        s.patch(APPS + "helm-" + name, {"metadata": {"annotations": {"skerry.io/confirm-prune": status["pruneToken"]}}})
     return status.get("revision") == revision and status["phase"] == ("Synced" if not failed else "Failed" if action == "install" else "RolledBack")
+
+
+def apply_through_parent(name, archive, fails_later, **spec):
+    """Only a parent rolls back a release that has succeeded. It does so when its suspended hook is resumed and fails."""
+    hooks = [job(name, "Failed", {"helm.sh/hook": "post-upgrade", "helm.sh/hook-delete-policy": "hook-failed"}, suspend=True)] if fails_later else []
+    apply_chart(s, "parent-" + name, chart_archive([helm_chart(name, archive, **spec), *hooks]))
+    return "sha256:" + hashlib.sha256(archive).hexdigest()
 
 
 def compare(seed):
@@ -105,16 +120,29 @@ def compare(seed):
     ours, theirs = f"skerry-{seed}", f"helm-{seed}"
     s.namespace(ours)
     s.namespace(theirs)
-    for action, objects, fault in generate(seed):
-        revision = None
+    sequence = list(generate(seed))
+    actions = [step[0] for step in sequence]
+    has_parent = "rollback" in actions
+    revision = previous = None
+    for (action, objects, fault), following in itertools.zip_longest(sequence, actions[1:]):
         if action == "uninstall":
-            s.must("DELETE", CHARTS + ours)
+            s.must("DELETE", CHARTS + ("parent-" if has_parent else "") + ours)
             result = helm(theirs, "uninstall", "till")
+        elif action == "rollback":
+            hook = COLLECTIONS["Job"] % "namespaces/default/" + "/" + ours
+            poll(lambda: s.admin("GET", hook)[0] == 200)
+            s.patch(hook, {"spec": {"suspend": False}})
+            revision = previous
+            result = helm(theirs, "rollback", "till")
         else:
             archive = pathlib.Path(work, f"{seed}.tgz")
             archive.write_bytes(chart_archive(objects))
             policy = "abort" if fault and action == "install" else "reinstall"
-            revision = apply_chart(s, ours, archive.read_bytes(), targetNamespace=ours, failurePolicy=policy)
+            previous = revision
+            if has_parent:
+                revision = apply_through_parent(ours, archive.read_bytes(), following == "rollback", targetNamespace=ours)
+            else:
+                revision = apply_chart(s, ours, archive.read_bytes(), targetNamespace=ours, failurePolicy=policy)
             result = helm(theirs, action, "till", str(archive), "--disable-openapi-validation")
         if bool(result.returncode) != bool(fault):
             return f"helm {action} with the fault {fault}: {result.stderr}"
@@ -123,7 +151,7 @@ def compare(seed):
         steps.append(f"failed {action}" if fault else action)
         ended = poll(lambda: has_ended(ours, action, revision, fault))
         catch_up()
-        if not ended or not poll(lambda: history(ours) == history(theirs)):
+        if not ended or not poll(lambda: history(ours, not has_parent) == history(theirs, not has_parent)):
             return f"{action} with the fault {fault}\nHelm:   {history(theirs)}\nSkerry: {history(ours)}\n{s.admin('GET', APPS + 'helm-' + ours)[1].get('status')}"
     steps.extend("hook" for step in history(theirs)[0] if isinstance(step, str))
     return None
@@ -141,8 +169,11 @@ for marker in config_map("marker"), job("marker", suspend=True), deployment("mar
 
 first = int(os.environ.get("SEED", "1"))
 seeds = range(first, first + int(os.environ.get("SEQUENCES", "6")))
-with concurrent.futures.ThreadPoolExecutor(3) as pool:
-    for seed, difference in zip(seeds, pool.map(compare, seeds)):
-        check(not difference, f"seed {seed}: {difference or 'the same as Helm'}")
+# A parent that has rolled back defers the pruning of other Applications, so those sequences run alone.
+alone = [seed for seed in seeds if any(step[0] == "rollback" for step in generate(seed))]
+for threads, group in (3, [seed for seed in seeds if seed not in alone]), (1, alone):
+    with concurrent.futures.ThreadPoolExecutor(threads) as pool:
+        for seed, difference in zip(group, pool.map(compare, group)):
+            check(not difference, f"seed {seed}: {difference or 'the same as Helm'}")
 print(dict(collections.Counter(steps)))
 done()
