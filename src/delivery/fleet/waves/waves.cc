@@ -82,7 +82,7 @@ class WavePlanner {
     for (size_t i = 0; i < sites_.size(); ++i) {
       auto offer = state_.phase == WavePhase::kStopped ? way_back(sites_[i]) : way_forward(i);
       if (!offer) offer = retry(sites_[i]);
-      note_unchanged(sites_[i], offer);
+      if (auto noted = with_cause_noted(sites_[i], offer ? *offer : sites_[i].offer)) offer = std::move(noted);
       count(i, offer ? *offer : sites_[i].offer);
       if (offer) plan_.offers.emplace_back(i, std::move(*offer));
     }
@@ -247,6 +247,7 @@ class WavePlanner {
     Offer offer = site.offer;
     offer.content = offer.before;
     offer.revision = offer.before_revision;
+    offer.follows_site = false;
     offer.unchanged_by.clear();
     offer.at = now_;
     return offer;
@@ -257,13 +258,16 @@ class WavePlanner {
     return offer.revision == state_.revision || offer.unchanged_by == state_.revision;
   }
 
-  // Only a site that can still roll back needs the note, so most commits write nothing for unaffected sites.
-  void note_unchanged(const WaveSite& site, std::optional<Offer>& next) const {
-    const Offer& offer = next ? *next : site.offer;
-    const bool can_roll_back = was_moved(site) && !offer.before.empty() && offer.before != offer.content;
-    if (!can_roll_back || site.wanted != offer.content || matches_commit(offer)) return;
-    if (!next) next = site.offer;
-    next->unchanged_by = state_.revision;
+  // Stores what tells a later rollback from a change of the site. Only a site that has moved in this round needs that.
+  std::optional<Offer> with_cause_noted(const WaveSite& site, const Offer& offer) const {
+    if (!was_moved(site) || offer.before.empty() || offer.before == offer.content) return std::nullopt;
+    const bool is_unchanged = site.wanted == offer.content && !matches_commit(offer);
+    const bool follows_site = site.wanted == offer.before && (offer.follows_site || matches_commit(offer));
+    if (!is_unchanged && follows_site == offer.follows_site) return std::nullopt;
+    Offer noted = offer;
+    if (is_unchanged) noted.unchanged_by = state_.revision;
+    noted.follows_site = follows_site;
+    return noted;
   }
 
   std::optional<Offer> way_forward(size_t i) {
@@ -273,7 +277,7 @@ class WavePlanner {
     if (progressing && plan_.wave_of[i] > static_cast<int>(state_.wave)) return std::nullopt;
     const bool goes_back = plan_.wave_of[i] == kNoWave;
     Offer offer = site.offer;
-    offer.follows_site = goes_back && matches_commit(offer);
+    offer.follows_site = goes_back && (offer.follows_site || matches_commit(offer));
     offer.unchanged_by.clear();
     if (!(goes_back && !offer.follows_site ? may_return_now(site) : may_change_now(site))) return std::nullopt;
     if (!was_moved(site)) {

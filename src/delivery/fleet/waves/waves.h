@@ -27,7 +27,7 @@ struct Offer {
   std::vector<std::string> progressing_before{};
   WallTime retried{};          // when the site was last asked to retry what has failed
   std::string unchanged_by{};  // the newest later commit of the round that has left `content` as it is
-  bool follows_site = false;   // `content` equals `before` because the site has changed, for example its labels
+  bool follows_site = false;   // It goes back to `before` because the site has changed, for example its labels.
 
   bool is_rollback() const { return content == before && !follows_site; }
 

@@ -98,6 +98,20 @@ TEST_CASE("waves: a commit can roll a site back, but a changed label cannot") {
     }
 }
 
+TEST_CASE("waves: a changed label that has to wait does not become a rollback with the next commit") {
+  Fleet fleet;
+  fleet.push("new");
+  fleet.run(1min);
+  WaveSite& site = fleet.sites[0];
+  site.not_now = true;
+  site.wanted = "old";
+  fleet.offer();
+  fleet.revision += "+";
+  site.not_now = false;
+  fleet.offer();
+  CHECK((site.offer.content == "old" && !site.offer.is_rollback()));
+}
+
 TEST_CASE("waves: after a bad commit mid-way sites return to what last went through") {
   Fleet fleet;
   fleet.push("new");
