@@ -130,6 +130,7 @@ class GitopsCommand {
     Json patch;
     patch["metadata"]["annotations"][gitops::kSyncRequested] = request_;
     const bool fetched = TRY(ask(gitops::sources_gvr(), sources_, patch));
+    if (named_) patch["metadata"]["annotations"][gitops::kSyncRequested] = gitops::kSyncRender + request_;
     if (options_.flag("prune"))  // what was held back before that fetch, and so could be seen
       patch["metadata"]["annotations"][gitops::kConfirmPrune] = json::find(applications_[0], {"status", "pruneToken"});
     const bool applied = TRY(ask(gitops::applications_gvr(), applications_, patch));

@@ -1,7 +1,6 @@
 #include "delivery/gitops/applications/capabilities.h"
 
 #include <algorithm>
-#include <set>
 
 namespace skerry::gitops {
 
@@ -21,17 +20,6 @@ std::vector<std::string> apis_added_since(const Release& release, const api::Cat
   std::vector<std::string> added = release.missing_apis;
   std::erase_if(added, [&](const std::string& name) { return std::ranges::count(served, name) == 0; });
   return added;
-}
-
-bool only_adds_objects(const Release& before, Release after, const ToolRules& rules) {
-  after.interpret(rules);
-  std::multiset<std::string_view> unmatched;
-  for (const Release::Item& item : before.items) unmatched.insert(item.text);
-  for (const Release::Item& item : after.items)
-    if (unmatched.extract(item.text).empty() && !item.hooks.empty()) return false;
-  if (!unmatched.empty()) return false;
-  return after.items.size() == before.items.size() ||
-         std::ranges::count(steps_of(after, "upgrade", rules), ReleaseStep::kHook, &ReleaseStep::kind) == 0;
 }
 
 }  // namespace skerry::gitops

@@ -13,7 +13,5 @@ namespace skerry::gitops {
 std::vector<std::string> custom_api_versions(const api::Catalog& catalog);
 // The APIs that were missing when `release` was rendered, and are served now.
 std::vector<std::string> apis_added_since(const Release& release, const api::Catalog& catalog);
-// Whether an upgrade from `before` to `after` changes no object, deletes none and involves no hook.
-bool only_adds_objects(const Release& before, Release after, const ToolRules& rules);
 
 }  // namespace skerry::gitops

@@ -76,17 +76,6 @@ std::string child_key(const char* api_version, const char* kind, const std::stri
   return ObjectId{api_version, kind, ns, name}.key();
 }
 
-// With the values that another Application has yet to apply, `own` may want its objects again.
-std::string doubt_about_values(const std::string& ns, const Intent& own, const std::map<std::string, Intent>& all) {
-  for (const Intent::Input& input : own.inputs) {
-    const ObjectId id{"v1", input.kind, input.ns.empty() ? ns : input.ns, input.name};
-    for (const auto& [name, intent] : all)
-      if (intent.uid != own.uid && intent.unapplied.contains(id.key()))
-        return undecided_text(name, "has not applied the " + id.text());
-  }
-  return "";
-}
-
 }  // namespace
 
 std::vector<std::string> containers_of(const ObjectId& id) {
@@ -411,6 +400,26 @@ std::string Intents::user_of(const std::string& application, const Candidate& ca
   return "";
 }
 
+// With the definition or values that another Application has yet to apply, it may want its objects again.
+std::string Intents::doubt_about_settings(const std::string& application, const Intent& own) {
+  const std::string own_ns = api::split_key(application).first;
+  std::map<std::string, std::string> settings{{own.definition, "definition of " + application}};  // texts by key
+  for (const Intent::Input& input : own.inputs) {
+    const ObjectId id{"v1", input.kind, input.ns.empty() ? own_ns : input.ns, input.name};
+    settings[id.key()] = id.text();
+  }
+  for (auto& [ns, space] : namespaces_) {
+    if (ns != own_ns && ns != kAdministratorsNamespace) continue;  // Other tenants cannot delay it.
+    for (const auto& [name, intent] : space.intents)
+      for (const auto& [key, text] : settings) {
+        if (intent.uid == own.uid || !intent.unapplied.contains(key)) continue;
+        space.waiting.insert(application);
+        return undecided_text(api::make_key(ns, name), "has not applied the " + text);
+      }
+  }
+  return "";
+}
+
 Result<Backlog> Intents::backlog(const std::string& ns) {
   Backlog backlog{.serves_charts = serves_charts_};
   const std::vector<Translator::Unsettled> unsettled = TRY(translator_.unsettled(ns));
@@ -460,7 +469,7 @@ Result<Intents::Answer> Intents::ask(const std::string& application, const std::
   }
   const auto own = space.intents.find(name);
   if (answer.doubt.empty() && !unclaimed.empty() && own != space.intents.end())
-    answer.doubt = doubt_about_values(ns, own->second, space.intents);
+    answer.doubt = doubt_about_settings(application, own->second);
   for (const Doubt& doubt : space.doubts.value()) {
     if (doubt.application == name || (own != space.intents.end() && doubt.source == own->second.source)) continue;
     const auto concerns = [&](const std::string& object) { return !doubt.file || mentions_name(*doubt.file, object); };

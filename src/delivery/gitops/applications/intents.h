@@ -109,6 +109,7 @@ class Intents {
   void source_changed(const std::string& key);
   void invalidate(Namespace& space);
   void index(const std::string& application, const Intent& intent, bool add);
+  std::string doubt_about_settings(const std::string& application, const Intent& own);
   std::string user_of(const std::string& application, const Candidate& candidate) const;
 
   client::AddOnContext& context_;

@@ -17,6 +17,8 @@ inline constexpr char kConfirmPrune[] = "skerry.io/confirm-prune";
 inline constexpr char kNoSource[] = "-";  // as spec.source: it is rendered without files
 // A value of skerry.io/sync that starts like this applies the release again, with its hooks, even if nothing differs.
 inline constexpr char kSyncOperation[] = "operation-";
+// One that starts like this also renders a chart again with the APIs that have appeared since (capabilities.h).
+inline constexpr char kSyncRender[] = "render-";
 
 struct ObjectId {
   std::string api_version{}, kind{}, ns{}, name{};

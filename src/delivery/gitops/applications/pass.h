@@ -89,8 +89,7 @@ class ApplicationPass {
   Json previous_object(const ObjectId& id);
   Result<Release> render(const Inputs& inputs, const std::string& source, Result<Release> last);
   std::string new_apis_of(const Release& release);
-  Result<Release> render_with_new_apis(const Inputs& inputs, const tree::Tree& files, render::Cluster cluster,
-                                       Release last);
+  Result<Release> check_new_apis(const Inputs& inputs, const tree::Tree& files, render::Cluster cluster, Release last);
   void show_notes(const std::vector<std::string>& notes);
   Status consider(const Release& latest);
   bool may_begin(const Release& latest, const Rehearsal& rehearsal);

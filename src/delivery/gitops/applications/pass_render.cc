@@ -65,9 +65,10 @@ Result<Release> ApplicationPass::render(const Inputs& inputs, const std::string&
   const auto digest_for = [&](const Release& release) {
     return shared_.releases.digest(self_.uid + inputs.text(snapshot.tree, release.files));
   };
+  const bool takes_new_apis =
+      !memory_.new_apis.empty() && (request_.starts_with(kSyncRender) || request_.starts_with(kSyncOperation));
   // Not at every sync: a chart that uses the time or its revision would be upgraded, hooks and all.
-  const bool afresh =
-      asked_ && (record_.latest != record_.healthy || (last && last->looked_up) || !memory_.new_apis.empty());
+  const bool afresh = asked_ && (record_.latest != record_.healthy || (last && last->looked_up) || takes_new_apis);
   const bool unchanged = last && !afresh && digest_for(*last) == record_.inputs;
   // An earlier version of Skerry has not kept what Helm's record needs.
   const bool lacks_description =
@@ -79,7 +80,7 @@ Result<Release> ApplicationPass::render(const Inputs& inputs, const std::string&
   cluster.now = shared_.context.clock.now();
   cluster.fetch = [&](const render::Remote& remote) { return shared_.sources.fetch_remote(source, remote); };
   if (unchanged && !lacks_description)
-    return render_with_new_apis(inputs, snapshot.tree, std::move(cluster), std::move(*last));
+    return check_new_apis(inputs, snapshot.tree, std::move(cluster), std::move(*last));
   std::vector<std::string> warnings;
   std::optional<Release> former = unchanged || afresh ? std::nullopt : release_to_roll_back_to(inputs, snapshot.tree);
   Result<Release> rendered = former ? Result<Release>(std::move(*former))
@@ -104,24 +105,24 @@ std::string ApplicationPass::new_apis_of(const Release& release) {
   return join(apis_added_since(release, shared_.context.catalog), ", ");
 }
 
-// Nobody has asked for an upgrade, so anything but additional objects is only reported.
-Result<Release> ApplicationPass::render_with_new_apis(const Inputs& inputs, const tree::Tree& files,
-                                                      render::Cluster cluster, Release last) {
+// Only reports a difference. An upgrade would run Jobs and hooks, and no revert of a commit could undo it.
+Result<Release> ApplicationPass::check_new_apis(const Inputs& inputs, const tree::Tree& files, render::Cluster cluster,
+                                                Release last) {
   cluster.release_revision = static_cast<int>(json::integer(last.provenance, "revision", 1));
   cluster.now = WallTime(seconds(json::integer(last.provenance, "time")));
   std::vector<std::string> notes;
   Result<Release> release = render_release(inputs, files, std::move(cluster), notes);
-  const bool is_harmless = release && release->files == last.files && only_adds_objects(last, *release, rules_) &&
-                           (release->items.size() == last.items.size() || (!hub_rolls_back() && !parent_rolls_back()));
-  if (!is_harmless)
+  const bool is_same =
+      release && std::ranges::equal(release->items, last.items, {}, &Release::Item::text, &Release::Item::text);
+  if (!is_same)
     notes.insert(notes.begin(), "the chart was rendered before " + shortened(memory_.new_apis, kLongestNote / 3) +
                                     " existed; to render it again: skerry gitops sync " +
                                     api::make_key(self_.ns, self_.name));
   show_notes(notes);
-  if (!is_harmless) return last;
-  if (release->items.size() == last.items.size()) release->provenance = last.provenance;
-  record_.latest = TRY(shared_.releases.save(self_.uid, *release));
-  return release;
+  if (!is_same) return last;
+  last.missing_apis = std::move(release->missing_apis);
+  TRY(shared_.releases.save(self_.uid, last));
+  return last;
 }
 
 void ApplicationPass::show_notes(const std::vector<std::string>& notes) {
