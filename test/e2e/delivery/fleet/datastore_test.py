@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 """A site whose disk hangs or fails keeps sending heartbeats. Its hub, the alerts and `skerry status` name the datastore."""
 import json
-import os
 
 from disk_faults import FAILS, HANGS, disk_fault, write_fails
 from fleet import Hub, Site, config_map
@@ -21,7 +20,6 @@ check(not write_fails(site), "a write succeeds")
 
 probe = site.own[site.own.index("--data-dir") + 1] + "/server/disk-probe"
 hub.until("status has no finding", lambda: not status_reasons())
-written = os.stat(probe).st_mtime_ns
 with disk_fault(site, "error=EROFS", "openat", probe):  # Nothing writes meanwhile.
     hub.sees("shop", "Degraded", "Read-only file system")
 hub.sees("shop", "Healthy")
@@ -35,7 +33,6 @@ for fault, words in ((HANGS, "datastore does not respond"), (FAILS, "datastore f
         hub.until("it is an alert", lambda words=words: words in hub.do("alerts"))
     hub.sees("shop", "Healthy")
     hub.until("status has no finding", lambda: not status_reasons())
-check(os.stat(probe).st_mtime_ns == written, "the probes have not written to their file")
 
 member = Site(hub, "depot", hub.token("depot"), "--cluster-init")
 hub.sees("depot", "Healthy")

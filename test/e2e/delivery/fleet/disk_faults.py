@@ -1,10 +1,11 @@
 """Makes system calls of a running server hang or fail."""
 import contextlib
+import pathlib
 import shutil
 import subprocess
 from collections.abc import Iterator
 
-from lib import SKERRY, Server, sh, skip
+from lib import SKERRY, Server, require, sh, skip
 
 HANGS, FAILS = "delay_enter=600s", "error=EIO"
 
@@ -12,11 +13,18 @@ if not shutil.which("strace"):
     skip("strace is not installed")
 
 
+def is_traced(pid: int) -> bool:
+    with contextlib.suppress(OSError):  # A thread has exited.
+        return all("TracerPid:\t0\n" not in status.read_text() for status in pathlib.Path(f"/proc/{pid}/task").glob("*/status"))
+    return False
+
+
 @contextlib.contextmanager
 def disk_fault(server: Server, fault: str, calls: str = "fsync,fdatasync", path: str = "") -> Iterator[None]:
     tracer = subprocess.Popen(["strace", "-qq", "-f", "-o", "/dev/null", "-p", str(server.process.pid), *(["-P", path] if path else []),
                                "-e", "trace=" + calls, "-e", f"inject={calls}:{fault}"])
     try:
+        require("strace is attached", lambda: is_traced(server.process.pid))
         yield
     finally:
         tracer.kill()

@@ -23,4 +23,7 @@ lan.until("a server that is not a hub cannot join", lambda: not server.alive() a
 
 check_failover(hubs, pilot, [shop])
 lan.until("the site is reached through the new leader", lambda: hubs.follower().ask("GET", SITES + "shop/proxy" + MENU)[0] == 200)
+
+hubs.lose(hubs.leader())
+lan.until("a hub without a quorum does not know the state", lambda: "Unknown (no leading hub" in run(hubs.alive[0], "hub", "status")[1])
 done()
