@@ -218,7 +218,7 @@ bool is_release_state(const Json& object, const Json& contents) {
   // Nothing restores the objects of a release that only Helm manages, so its records would be untrue.
   if (type.starts_with("helm.sh/")) return json::find(object, {"metadata", "labels"}).contains("skerry.io/writer");
   if (application.empty()) return false;
-  return !contents.contains("releases") ||
+  return !contents.contains("releases") || !keys_of_other_managers(object).empty() ||
          SavedRelease::from_json(json::find(contents, {"releases", application})).may_generate_secrets;
 }
 

@@ -59,11 +59,18 @@ bool may_belong_to_data(const Json& secret) {
          type != "kubernetes.io/tls" && !type.starts_with("kubernetes.io/docker");
 }
 
-bool has_other_value(const Json& saved, const Json& present, size_t least_size) {
-  for (const auto& item : json::object_or_empty(json::find(saved, "data")).items())
-    if (json::find(present, {"data", item.key()}) != item.value() &&
-        json::str(saved, {"data", item.key()}).size() >= least_size)
-      return true;
+// Whether it lacks a value that comes neither from Git nor from write_restored_secrets().
+bool lacks_saved_value(const Json& present, const Json& saved, const Json& contents) {
+  const std::string application = annotation_in(saved, kApplicationMark);
+  if (application.empty() && present.is_null()) return true;
+  const bool is_written = SavedRelease::from_json(json::find(contents, {"releases", application})).may_generate_secrets;
+  const std::set<std::string> of_others = keys_of_other_managers(saved);
+  for (const auto& item : json::object_or_empty(json::find(saved, "data")).items()) {
+    const Json& value = json::find(present, {"data", item.key()});
+    if (value == item.value()) continue;
+    if (application.empty() || (of_others.contains(item.key()) && (!is_written || value.is_null()))) return true;
+    if (!value.is_null() && json::str(saved, {"data", item.key()}).size() > kLargestRestoredValue) return true;
+  }
   return false;
 }
 
@@ -85,6 +92,17 @@ Result<ChangedSecrets> find_changed_secrets(client::Client& client, const std::s
   return changed;
 }
 
+std::set<std::string> keys_of_other_managers(const Json& secret) {
+  std::set<std::string> keys;
+  for (const Json& entry : json::list_of(json::find(secret, "metadata"), "managedFields")) {
+    const std::string manager = json::str(entry, "manager");
+    if (manager == "skerry-gitops" || manager == "before-first-apply") continue;
+    for (const auto& item : json::object_or_empty(json::find(entry, {"fieldsV1", "f:data"})).items())
+      if (item.key().starts_with("f:")) keys.insert(item.key().substr(2));
+  }
+  return keys;
+}
+
 Result<std::vector<std::string>> find_unrestored_secrets(client::Client& client, const std::string& ns,
                                                          const Json& contents) {
   std::vector<std::string> names;
@@ -94,8 +112,7 @@ Result<std::vector<std::string>> find_unrestored_secrets(client::Client& client,
     if (!may_belong_to_data(object) || (!is_managed && ns == kAdministratorsNamespace)) continue;
     const std::string name = ObjectId::of(object).name;
     const Json present = TRY(present_secret(client, ns, name));
-    if (present.is_null() ? !is_managed : has_other_value(object, present, is_managed ? kLargestRestoredValue + 1 : 0))
-      names.push_back(name);
+    if (lacks_saved_value(present, object, contents)) names.push_back(name);
   }
   return names;
 }

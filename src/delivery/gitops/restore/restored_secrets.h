@@ -16,6 +16,8 @@ struct ChangedSecrets {
 // Compares the Secrets that the Application has in a backup.json with those of the namespace.
 Result<ChangedSecrets> find_changed_secrets(client::Client& client, const std::string& ns,
                                             const std::string& application, const Json& contents);
+// The keys that an operator or a user has written into a Secret of an Application. Git cannot bring them back.
+std::set<std::string> keys_of_other_managers(const Json& secret);
 // The names of the Secrets that lack values of a backup.json, and that no Application is going to return to them.
 Result<std::vector<std::string>> find_unrestored_secrets(client::Client& client, const std::string& ns,
                                                          const Json& contents);

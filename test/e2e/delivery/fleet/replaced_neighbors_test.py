@@ -3,7 +3,7 @@
 import json
 
 from fleet import Hub, Site
-from backups import PASSPHRASE, accept_gaps, schedule
+from backups import PASSPHRASE, SCHEDULE, accept_gaps, schedule, status
 from e2e.ops.backup.s3_server import S3
 from lib import IP, check, done, temp_dir
 from releases import await_backup, chart, decide, documents, is_undecided, items, job, jobs, manifest
@@ -22,11 +22,13 @@ def record_of_shop():
     return next(one["metadata"] for one in records if one["metadata"]["annotations"]["skerry.io/restored-release"] == "kube-system/shop")
 
 
+FILLED = "/api/v1/namespaces/shop/secrets/filled"
 ALLOWED = job("init", "post-install")
 ALLOWED["metadata"]["annotations"]["skerry.io/install-hooks"] = "run"
 hub = Hub({**layout(former="moved", shop="shop"), **chart("shop"), "backup/schedule.yaml": documents(schedule(schedule="@every 2s")),
            **{folder + "/job.yaml": documents(job("init", "pre-install")) for folder in ("hook", "moved", "fresh")},
-           "seed/job.yaml": documents(job("init")), "allowed/job.yaml": documents(ALLOWED)})
+           "seed/job.yaml": documents(job("init")), "allowed/job.yaml": documents(ALLOWED),
+           "backup/secret.yaml": documents(manifest("v1", "Secret", "filled"))})
 s3 = S3(IP, temp_dir())
 old = Site(hub, "oslo", hub.token("oslo"), *s3.flags, *PASSPHRASE)
 hub.sees("oslo", "Healthy")
@@ -34,6 +36,7 @@ STORAGE, CLAIMS = {"accessModes": ["ReadWriteOnce"], "storageClassName": ""}, "/
 old.must("POST", "/api/v1/persistentvolumes", manifest("v1", "PersistentVolume", "logs", capacity={"storage": "1Mi"}, hostPath={"path": "/logs"}, **STORAGE))
 old.must("POST", CLAIMS, manifest("v1", "PersistentVolumeClaim", "logs", resources={"requests": {"storage": "1Mi"}}, **STORAGE))
 old.until("a claim without backups is bound", lambda: items(old, CLAIMS)["logs"]["status"]["phase"] == "Bound")
+old.patch(FILLED, {"data": {"key": "b2xk"}})
 await_backup(old, old.until)
 old.kill()
 hub.do("reset", "oslo")
@@ -50,6 +53,7 @@ for application, choice in CHOICES.items():
 accept_gaps(hub, new, "the claims in namespace default had no backup")
 hub.until("the site is healthy", lambda: hub.status("oslo").get("health") == "Healthy")
 check([jobs(new, ns) for ns in ("hook", "seed", "moved")] == [set(), set(), {"init"}], "only the chosen hook has run")
+check(new.must("GET", FILLED).get("data") == {"key": "b2xk"}, "a value that an operator had added to a Secret from Git is back")
 
 await_backup(new, new.until)
 check(not record_of_shop()["annotations"]["skerry.io/adopted-by"], "a restored release waits for its application")
@@ -60,4 +64,9 @@ new.until("an application that comes after that waits for a decision", lambda: i
 decide(new, "shop", "skip")
 hub.reaches("Complete")
 check(not jobs(new) & {"shop-install", "shop-once"}, "and continues the release")
+
+new.patch(FILLED, {"data": {"key": "bmV3"}})
+new.patch(SCHEDULE % ("shop", "nightly"), {"metadata": {"annotations": {"skerry.io/restore": status(new)["restoredFrom"]}}})
+new.until("a late restore ends", lambda: status(new).get("handledRestore"))
+accept_gaps(hub, new, "Secrets differ from the backup: filled")
 done()
