@@ -20,12 +20,28 @@ tree::Tree require_what_was_read(const tree::Tree& files, const std::vector<std:
   });
 }
 
-Rendered with_missing_noted(Rendered out, const tree::Tree& files, const Recipe& recipe) {
-  const std::set<std::string> notes = tree::describe_missing(files);
+// Finds by bisection those of `placeholders` with which the rendering fails.
+void find_reached(std::span<const tree::File> placeholders,
+                  const std::function<bool(std::span<const tree::File>)>& fails_with,
+                  std::vector<tree::File>& reached) {
+  if (placeholders.empty() || !fails_with(placeholders)) return;
+  if (placeholders.size() == 1) return reached.push_back(placeholders.front());
+  find_reached(placeholders.first(placeholders.size() / 2), fails_with, reached);
+  find_reached(placeholders.subspan(placeholders.size() / 2), fails_with, reached);
+}
+
+Rendered with_left_out(Rendered out, const tree::Tree& files, const std::function<bool(const tree::Tree&)>& renders) {
+  const tree::Tree placeholders =
+      tree::filter(files, [](const tree::File& file) { return tree::is_placeholder(file.path); });
+  const auto fails_with = [&](std::span<const tree::File> some) {
+    return !renders(
+        tree::mount(without_placeholders(files), "", tree::Tree({some.begin(), some.end()}, files.contents())));
+  };
+  std::vector<tree::File> reached;
+  find_reached(placeholders.files(), fails_with, reached);
+  const std::set<std::string> notes = tree::describe_missing(tree::Tree(reached, files.contents()));
   out.notes.insert(out.notes.begin(), notes.begin(), notes.end());
-  // An Application is rendered again when one of these goes.
-  for (const tree::File& file : files.files())
-    if (tree::is_placeholder(file.path) && !recipe.only_reads) out.files.push_back(file.path);
+  for (const tree::File& file : reached) out.files.push_back(file.path);
   std::ranges::sort(out.files);
   return out;
 }
@@ -47,7 +63,8 @@ Result<Rendered> render_around_submodules(RenderTree strictly, const tree::Tree&
 
   Result<Rendered> partial =
       strictly(tree::without_optional(require_what_was_read(files, recipe.known_manifests)), recipe, observed);
-  if (partial) return with_missing_noted(std::move(*partial), files, recipe);
+  const auto renders = [&](const tree::Tree& some) { return strictly(some, recipe, observed).has_value(); };
+  if (partial) return with_left_out(std::move(*partial), files, renders);
 
   // A submodule is the cause if the outcome depends on its placeholder.
   hides_placeholders = true;

@@ -32,6 +32,7 @@ TEST_CASE("render: a missing submodule is left out with a note, unless it is nee
     } else {
       REQUIRE_MESSAGE(optional, spec);
       CHECK(optional->notes.at(0) == "left out submodule sub: it is down");
+      CHECK_MESSAGE(std::ranges::count_if(optional->files, tree::is_placeholder) == 1, spec);
       recipe.known_manifests = optional->files;
       CHECK_MESSAGE(render(files, recipe), spec);
     }

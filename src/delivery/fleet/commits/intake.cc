@@ -239,17 +239,22 @@ Status Intake::check_implied_layout(const Commit& draft, const std::shared_ptr<C
                                      "site, name it in that file's `clusters`");
 }
 
-// A site that gets rendered objects does not learn of a missing submodule, so it cannot defer pruning itself.
+// An older site cannot defer pruning, and no site can for an object that moves to another rendered application.
 Status Intake::check_removals(CommitReader& draft, const std::shared_ptr<Commit>& current) const {
-  const std::string submodule = tree::newly_missing(tree::missing_submodules(current->files()),
-                                                    tree::missing_submodules(draft.resolved()->commit->files()));
-  if (submodule.empty()) return {};
+  const tree::MissingSubmodules missing = tree::missing_submodules(draft.resolved()->commit->files());
+  if (missing.empty()) return {};
+  const std::string added = tree::newly_missing(tree::missing_submodules(current->files()), missing);
   const auto before =
       TRY(CommitReader::make(std::make_shared<ResolvedCommit>(current), tools_, CommitReader::Network::kNone));
-  for (const SiteProfile& site : hub_.sites(/*with_paused=*/true))
+  for (const SiteProfile& site : hub_.sites(/*with_paused=*/true)) {
+    const std::string submodule =
+        !added.empty() ? added
+                       : tree::newly_missing(left_out_for(before->layout(), site), left_out_for(draft.layout(), site));
+    if (submodule.empty()) continue;
     if (const std::string object = removed_object(before->layout(), draft.layout(), site); !object.empty())
       return Error(Reason::kInvalid, object + " is gone, and may have moved to the submodule " + submodule +
                                          ", which cannot be fetched" + tree::kHowToSkipSubmodule);
+  }
   return {};
 }
 

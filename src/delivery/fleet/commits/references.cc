@@ -112,6 +112,13 @@ std::optional<ResolvedCommit::Waiting> ResolvedCommit::next_waiting(const std::s
   return waiting_.empty() ? std::nullopt : std::optional<Waiting>(*waiting_.begin());
 }
 
+void ResolvedCommit::note_left_out(const std::vector<Assignment>& assignments) {
+  const MutexLock lock(mutex_);
+  for (const Assignment& one : assignments)
+    for (const std::string& placeholder : one.left_out)
+      add_remarks(remarks_.undelivered, {"application " + one.name + ": " + gitops::describe_left_out(placeholder)});
+}
+
 Remarks ResolvedCommit::remarks() const {
   const MutexLock lock(mutex_);
   return remarks_;

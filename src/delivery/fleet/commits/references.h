@@ -38,6 +38,7 @@ class ResolvedCommit {
   ReferencesPtr find(const std::string& inputs);  // null: not known
   ReferencesPtr keep(const std::string& inputs, References references, const Remarks& remarks);
   Remarks remarks() const;
+  void note_left_out(const std::vector<Assignment>& assignments);
   // Blocks. Returns whether the sites for which something has failed are worth another attempt.
   bool repair(MonoTime now);
 

@@ -43,6 +43,14 @@ Result<tree::Tree> require_unrecorded(CommitStore& store, const std::string& pre
                              [&](const std::string& one) { return lines.find("\n" + one + "\n") == lines.npos; });
 }
 
+std::set<std::string> left_out_for(Layout& layout, const SiteProfile& site) {
+  std::set<std::string> all;
+  for (const Assignment& assignment : layout.assignments(site).value_or(std::vector<Assignment>()))
+    for (const std::string& placeholder : assignment.left_out)
+      all.insert(placeholder.substr(0, placeholder.rfind('/')));
+  return all;
+}
+
 std::string removed_object(Layout& before, Layout& after, const SiteProfile& site) {
   const std::set<std::string> kept = objects_of_site(after, site);
   for (const std::string& object : objects_of_site(before, site))

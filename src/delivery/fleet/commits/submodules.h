@@ -14,6 +14,8 @@ Status record_left_out(CommitStore& store, const std::string& revision, const tr
 // For a hub that has lost the files of the revision `previous`: marks all others as required.
 Result<tree::Tree> require_unrecorded(CommitStore& store, const std::string& previous, const tree::Tree& files);
 
+// The directories of the missing submodules that the site's applications would read.
+std::set<std::string> left_out_for(Layout& layout, const SiteProfile& site);
 // An object that the hub renders for the site by `before` and not by `after`; empty if there is none.
 std::string removed_object(Layout& before, Layout& after, const SiteProfile& site);
 

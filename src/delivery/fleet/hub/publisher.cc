@@ -121,6 +121,7 @@ Result<tree::Tree> Publisher::index_by(CommitReader& commit, const SiteProfile& 
                                        const std::function<bool()>& goes_on) {
   const std::vector<Assignment> assignments =
       TRY(without_lock(held, [&] { return commit.layout().assignments(site); }));
+  commit.resolved()->note_left_out(assignments);
   const ReferencesPtr references = TRY(references_by(commit, site, assignments, held, goes_on));
   if (!references->unfetched.empty()) return Error(Reason::kInvalid, references->unfetched.substr(0, kLongestFault));
   if (listed_.size() > kMostListed) listed_.clear();

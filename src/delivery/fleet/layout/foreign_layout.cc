@@ -78,8 +78,9 @@ class RancherFleetLayout final : public Layout {
 class ArgoCdLayout final : public Layout {
  public:
   ArgoCdLayout(tree::Tree commit, std::vector<RenderedObjectPtr> objects, std::vector<std::string> warnings,
-               std::vector<Target> targets)
-      : commit_(std::move(commit)),
+               std::vector<Target> targets, std::set<std::string> left_out)
+      : left_out_(std::move(left_out)),
+        commit_(std::move(commit)),
         targets_(std::move(targets)),
         objects_(std::move(objects)),
         warnings_(std::move(warnings)) {
@@ -96,7 +97,8 @@ class ArgoCdLayout final : public Layout {
     std::string inputs = json::dump(cluster);
     for (size_t i = 0; i < objects_.size(); ++i)
       if (is_for(objects_[i]->value, cluster)) inputs += digests_[i];
-    return std::vector<Assignment>{{"argo-cd", tree::digest_of(inputs), true}};
+    return std::vector<Assignment>{
+        {.name = "argo-cd", .inputs = tree::digest_of(inputs), .refers = true, .left_out = left_out_}};
   }
 
   Result<PackagePtr> package(const SiteProfile& site, const std::string&) override {
@@ -118,6 +120,7 @@ class ArgoCdLayout final : public Layout {
     return json::str(object, "kind") != "Application" || render::is_destined_for(object, cluster);
   }
 
+  const std::set<std::string> left_out_;
   const tree::Tree commit_;
   const std::vector<Target> targets_;
   const std::vector<RenderedObjectPtr> objects_;
@@ -215,8 +218,10 @@ Result<std::unique_ptr<Layout>> read_foreign_layout(const tree::Tree& commit, co
           std::make_shared<const RenderedObject>(RenderedObject{std::move(object), rendered.origins[i], true}));
     else warnings.push_back(rendered.origins[i] + ": the " + kind + " is not Argo CD's, and is not sent to sites");
   }
-
-  return std::make_unique<ArgoCdLayout>(commit, std::move(objects), std::move(warnings), std::move(targets));
+  std::set<std::string> left_out(rendered.files.begin(), rendered.files.end());
+  std::erase_if(left_out, std::not_fn(tree::is_placeholder));
+  return std::make_unique<ArgoCdLayout>(commit, std::move(objects), std::move(warnings), std::move(targets),
+                                        std::move(left_out));
 }
 
 }  // namespace skerry::fleet

@@ -115,6 +115,7 @@ class CommitLayout final : public Layout {
       const bool refers = made_of->material && made_of->material->refers;
       out.push_back(
           {application.name, inputs_of(*made_of, site), refers, made_of->lacks_remote, application.is_cluster});
+      if (made_of->material) out.back().left_out = made_of->material->left_out;
     }
     return out;
   }
@@ -283,6 +284,8 @@ class CommitLayout final : public Layout {
       for (const std::string& path : variant.material->paths)
         if (!variant.material->chart || !is_for_others(path, recipe)) package.sources[path] = TRY(commit_.read(path));
       for (const std::string& path : recipe.values_files) package.sources[path] = TRY(commit_.read(path));
+      if (variant.material->chart && !takes_remotes(site))  // An older site would take it for a broken subchart.
+        for (const std::string& path : variant.material->left_out) package.sources.erase(path);
       package.remotes = variant.material->remotes.trees;
       for (const auto& [origin, files] : package.remotes)
         if (variant.material->remotes.has_range) package.sources[gitops::kRemoteVersionsFile] += files.digest() + "\n";
@@ -290,6 +293,7 @@ class CommitLayout final : public Layout {
     if (package.sources.empty()) {
       for (const char* key : {"path", "helm", "decryption", "variables"}) package.spec.erase(key);
       package.spec["format"] = "Manifests";
+      for (const std::string& path : variant.material->left_out) package.placeholders[path] = TRY(commit_.read(path));
     }
     return package;
   }
@@ -336,6 +340,7 @@ std::map<std::string, std::string> Package::files() const {
     items.append(items.empty() ? "" : ",\n").append(json::dump(object->value));
   }
   for (auto& [path, text] : out) text = R"({"apiVersion":"v1","kind":"List","items":[)" + text + "]}\n";
+  out.insert(placeholders.begin(), placeholders.end());
   return out;
 }
 

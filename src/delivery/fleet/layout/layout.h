@@ -6,6 +6,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -21,9 +22,10 @@ struct Assignment {
   // A digest of all that its package is made of: where that is the same, for whichever site and commit, so is the
   // package (or the error), and nobody need ask for it again.
   std::string inputs{};
-  bool refers = false;         // It may refer to charts or repositories, or have a BackupSchedule.
-  bool lacks_remote = false;   // Its package fails because a dependency or base cannot be fetched.
-  bool is_repository = false;  // as in Package
+  bool refers = false;               // It may refer to charts or repositories, or have a BackupSchedule.
+  bool lacks_remote = false;         // Its package fails because a dependency or base cannot be fetched.
+  bool is_repository = false;        // as in Package
+  std::set<std::string> left_out{};  // the placeholders of the missing submodules that it would read
 };
 
 // Something in the commit that is only for some sites: those of a selector, or else the one with a name.
@@ -56,6 +58,8 @@ struct Package {
   std::map<std::string, tree::Tree> remotes{};  // that `sources` need, by gitops::origin_key()
   // Its files are Layout::repository(), which is sent with the remotes. `sources` has only their digest.
   bool is_repository = false;
+  // Those of Assignment::left_out, by path. They travel with the objects, so that the site can defer pruning.
+  std::map<std::string, std::string> placeholders{};
 };
 using PackagePtr = std::shared_ptr<const Package>;
 

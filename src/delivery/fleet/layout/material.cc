@@ -2,6 +2,7 @@
 
 #include "delivery/gitops/expansion/expansion.h"
 #include "delivery/render/variables.h"
+#include "lib/tree/missing.h"
 
 namespace skerry::fleet {
 namespace {
@@ -39,6 +40,8 @@ Status read_application(render::Reading& reading, const render::Recipe& recipe, 
   render::Rendered content = TRY(tools.render(reading.tree, as_it_is, {}, material.remotes));
   for (const std::string& path : content.files)
     if (reading.tree.has(path)) reading.paths.insert(path);
+  for (const std::string& path : reading.paths)
+    if (tree::is_placeholder(path)) material.left_out.insert(path);
   reading.has_encrypted = content.has_encrypted;
   material.chart = content.format == render::Format::kHelm;
   material.repeatable = content.repeatable;

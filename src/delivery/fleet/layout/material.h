@@ -23,6 +23,7 @@ struct Material {
   bool has_encrypted = false;
   VariableNames variables{};
 
+  std::set<std::string> left_out{};  // as in Assignment
   UsedRemotes remotes{};
   bool refers = false;     // as in Assignment
   bool repeatable = true;  // as in render::Rendered

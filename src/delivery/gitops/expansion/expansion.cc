@@ -11,6 +11,7 @@
 #include "kube/api/application.h"
 #include "kube/client/tenant_calls.h"
 #include "lib/base/strings.h"
+#include "lib/tree/missing.h"
 #include "lib/tree/mount.h"
 
 namespace skerry::gitops {
@@ -199,6 +200,8 @@ class ExpansionRound {
                          " has no Kubernetes objects");
     if (json::boolean(application, {"spec", "manual"}))
       out_.notes.insert(subject + "it waits for a manual sync at each site");
+    for (const std::string& placeholder : rendering.left_out)
+      out_.undelivered.insert(subject + describe_left_out(placeholder));
     if (rendering.status) return;
     const std::string& cause = rendering.status.error().message;
     // The process has failed or a submodule is missing, which says nothing about the files, and what they refer to
@@ -225,6 +228,11 @@ class ExpansionRound {
 };
 
 }  // namespace
+
+std::string describe_left_out(const std::string& placeholder) {
+  return "the submodule " + placeholder.substr(0, placeholder.rfind('/')) + " cannot be fetched" +
+         tree::kHowToSkipSubmodule;
+}
 
 bool refers_to_files(const Json& object) {
   const ObjectId id = ObjectId::of(object);

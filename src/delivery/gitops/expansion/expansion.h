@@ -21,6 +21,9 @@ inline constexpr char kFetchAnnotation[] = "skerry.io/fetch";
 // Whether the object is of a kind that makes or configures a Source or an Application.
 bool refers_to_files(const Json& object);
 
+// For Expansion::undelivered, after the subject.
+std::string describe_left_out(const std::string& placeholder);
+
 // An Application of kube-system with a supplied Source.
 struct ExpansionRoot {
   std::string name{};

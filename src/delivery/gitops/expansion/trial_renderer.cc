@@ -9,6 +9,7 @@
 #include "delivery/render/objects.h"
 #include "kube/client/tenant_calls.h"
 #include "lib/base/strings.h"
+#include "lib/tree/missing.h"
 
 namespace skerry::gitops {
 namespace {
@@ -230,6 +231,7 @@ TrialRendering TrialRenderer::attempt(const Job& job, Inputs inputs, bool lacks_
   for (const tree::File& file : files.files())
     if (is_media_file(file) && observed->digests.contains(file.digest)) trial.contents.insert(file.digest);
   if (!trial.status) return trial;
+  std::ranges::copy_if(rendered->files, std::back_inserter(trial.left_out), tree::is_placeholder);
   trial.is_empty = rendered->objects.empty();
   for (Json& object : rendered->objects) take(std::move(object), trial);
   return trial;

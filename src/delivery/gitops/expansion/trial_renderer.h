@@ -23,6 +23,7 @@ struct TrialRendering {
   bool is_chart = false;
   bool is_certain = true;  // false: it depends on something that only the site has
   bool is_empty = false;
+  std::vector<std::string> left_out{};  // the placeholders of missing submodules that it has reached
 
   std::vector<Json> objects{};             // those of DeliveryKinds
   std::set<std::string> api_versions{};    // that its CRDs define, as in render::Cluster

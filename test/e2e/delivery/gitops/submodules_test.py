@@ -5,7 +5,7 @@ import pathlib
 
 from follower import OWN, Follower, config, git, manifest
 from git_server import GitServer
-from lib import check, done, temp_dir
+from lib import SKERRY, check, done, sh, temp_dir
 
 other = GitServer(temp_dir(), "127.0.0.2")
 SOURCE = OWN % "kube-system" + "sources/gitops"
@@ -69,7 +69,7 @@ git.commit({"app/a.yaml": config("app"), "app/kustomization.yaml": "resources: [
             "all/a.yaml": config("scanned"), "all/b.yaml": config("stays")}, repo="partial")
 s.make("Source", "partial", git={"url": git.url("partial"), "submodules": True}, secretRef={"name": "gitops-credentials"}, interval="1s")
 for name in ("app", "linked", "all"):
-    s.make("Application", name, source="partial", path=name, targetNamespace="default", pruneLimit="100%")
+    s.make("Application", name, source="partial", path=name, targetNamespace="kube-system" if name == "all" else "default", pruneLimit="100%")
     s.becomes(name + " is applied", "Synced", name=name)
 pathlib.Path(git.folder("partial"), "linked/late.yaml").symlink_to("../all/sub/late.yaml")
 commit = git.commit({"linked/a.yaml": None, "linked/b.yaml": config("b"), "all/a.yaml": None, **link("partial", "all/sub", "../late.git", late)}, repo="partial")
@@ -77,22 +77,27 @@ s.becomes("an unreachable submodule does not stop an Application that does not n
 for name in ("linked", "all"):
     status = s.becomes(name + " may have moved objects into it", "PruneDeferred", commit, name, says="submodule all/sub@")
     check("left out submodule all/sub: " in str(status["notes"]), "and reports what it has left out")
-check(s.value("moved") and s.value("scanned") and s.value("b"), "the rest is applied, without pruning")
+check(s.value("moved") and s.value("scanned", "kube-system") and s.value("b"), "the rest is applied, without pruning")
 s.gitops("sync", "--prune", "kube-system/linked")
 s.until("the remedy prunes", lambda: not s.value("moved"))
 s.becomes("and ends the wait", "Synced", commit, "linked")
 git.commit({"linked/b.yaml": config("c")}, repo="partial")
 s.until("later removals do not wait for the same submodule", lambda: s.value("c") and not s.value("b"))
-check(s.value("scanned"), "but an unconfirmed one still does")
+check(s.value("scanned", "kube-system"), "but an unconfirmed one still does")
 s.make("Source", "new", git={"url": git.url("partial"), "submodules": True}, secretRef={"name": "gitops-credentials"})
 s.make("Application", "new", source="new", path="all", targetNamespace="kube-public")
 s.becomes("a new Source is applied without the submodule", "Synced", name="new")
 check(s.value("stays", "kube-public"), "and has the other objects")
+check("lacks a Git submodule" in sh(SKERRY, "status", *s.own, "--config", "/dev/null", check=False).stdout, "skerry status reports it")
+s.patch(OWN % "kube-system" + "applications/app", {"spec": {"path": "all"}})
+s.becomes("a new path that leads to the submodule defers pruning too", "PruneDeferred", name="app")
+s.patch(OWN % "kube-system" + "applications/app", {"spec": {"path": "app"}})
+s.becomes("and the old one does not", "Synced", name="app")
 s.push({"overlay/kustomization.yaml": f"namePrefix: base-\nresources:\n- {git.url('partial')}//app\n"})
 s.until("nor does it stop a remote base", lambda: s.value("base-app"))
 pathlib.Path(git.folder("hidden")).rename(git.root + "/late.git")
 s.until("it is fetched when it is back, without a commit", lambda: s.value("late"))
-s.until("and what has not moved into it is pruned", lambda: not s.value("scanned"))
+s.until("and what has not moved into it is pruned", lambda: not s.value("scanned", "kube-system"))
 
 s.must("POST", "/api/v1/namespaces", {"metadata": {"name": "team", "annotations": {"skerry.io/source-hosts": "127.0.0.1"}}})
 git.authorization = None
