@@ -150,6 +150,7 @@ spec:
               appliedAt: {type: string, format: date-time}
               lastHandledSync: {type: string, description: The last value of the annotation skerry.io/sync that was acted on.}
               pruneToken: {type: string, description: "While pruning is held or deferred: the value of the annotation skerry.io/confirm-prune that confirms it."}
+              leftOut: {type: array, items: {type: string}, description: "The unreachable Git submodules that the last rendering would have read, as PATH@COMMIT."}
               missingSubmodules: {type: array, items: {type: string}, description: "The unreachable Git submodules that no longer defer pruning, as PATH@COMMIT."}
               notes: {type: array, items: {type: string}, description: What the last rendering skipped or warned about; the first 20.}
               progress: {type: object, x-kubernetes-preserve-unknown-fields: true, description: Where the controller goes on after a restart.}

@@ -115,7 +115,7 @@ std::string ApplicationPass::prune(const std::function<bool(const Json& live)>& 
   std::string delay;
   if (newest && std::ranges::any_of(leftovers, is_chosen)) answer = ask_others(leftovers, delay);
   if (!answer) leftovers.clear();
-  else if (answer->doubt.empty()) answer->doubt = doubt_about_submodules(memory_.missing_submodules, status_);
+  else if (answer->doubt.empty()) answer->doubt = doubt_about_submodules(memory_.missing_submodules, *latest_, status_);
   std::erase_if(leftovers, [&](const Leftover& leftover) {
     const ObjectId id = ObjectId::of(leftover.live);
     if (answer->heirs.contains(id.key()))

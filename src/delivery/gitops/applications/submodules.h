@@ -8,9 +8,10 @@
 namespace skerry::gitops {
 
 // Lists `missing` in the status, if the release that was rendered without them has all recorded objects.
+// Sets status.leftOut to those that it would have read.
 void accept_missing_submodules(const tree::MissingSubmodules& missing, const Record& record, const Release& latest,
                                Json& status);
 // Empty if all of `missing` are listed.
-std::string doubt_about_submodules(const tree::MissingSubmodules& missing, const Json& status);
+std::string doubt_about_submodules(const tree::MissingSubmodules& missing, const Release& latest, const Json& status);
 
 }  // namespace skerry::gitops
