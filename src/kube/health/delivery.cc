@@ -23,6 +23,8 @@ std::optional<Cause> reconcile_cause(const std::string& kind, const Json& object
   }
   if (is_ready && (of_objects == "Degraded" || of_objects == "Missing"))
     return cause_about(object, kind, Severity::kCritical, "ApplicationFailed", "is degraded", detail);
+  if (const auto left_out = json::strings(json::find(object, {"status", "leftOut"})); is_ready && !left_out.empty())
+    return cause_about(object, kind, Severity::kWarning, "SubmoduleLeftOut", "lacks a Git submodule", left_out.front());
   if (is_ready) return std::nullopt;
   Cause cause =
       cause_from_condition(object, kind, Severity::kWarning, kind + "NotReady", "is not ready (" + why + ")", "Ready");
