@@ -82,8 +82,8 @@ Json fleet_status(const Json& fleet, const WavePlan& plan, std::span<const SiteR
   for (const SiteRecord* site : sites) {
     ++in_state[site->state()];
     updated += !site->wanted.empty() && site->taken == site->wanted;
-    const bool is_reverted =
-        site->offer.round == plan.state.round && !site->wanted.empty() && site->wanted == site->offer.before;
+    const bool is_reverted = site->offer.round == plan.state.round && !site->wanted.empty() &&
+                             site->wanted == site->offer.before && !site->offer.follows_site;
     reverting += is_reverted && (site->taken != site->wanted || site->health == SiteHealth::kProgressing);
     if (!site->fault.empty() && faulty++ == 0) fault = site->name + ": " + site->fault;
   }
