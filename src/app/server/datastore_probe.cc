@@ -69,6 +69,7 @@ void add_member_faults(Json& result, const raft::Members& members, raft::MemberI
     const auto server = std::ranges::find(servers, std::to_string(member.id), &KnownServer::member);
     if (server == servers.end()) result["missingServers"].push_back(member.name);
     else if (!server->disk_fault.empty()) result["failingDisks"][member.name] = server->disk_fault;
+    else if (!server->serves) result["silentServers"].push_back(member.name);
   }
 }
 

@@ -37,10 +37,11 @@ TEST_CASE("disk probe: a voter that has been dropped from the list of servers is
     member.kind = kind;
   }
   Json result;
-  add_member_faults(result, members, 1, {{.name = "m2", .addresses = "192.0.2.2", .member = "2"}});
+  add_member_faults(result, members, 1, {{.name = "m2", .addresses = "192.0.2.2", .member = "2", .serves = false}});
   const health::Causes causes = health::member_causes(result);
   REQUIRE(causes.size() == 1);
   CHECK(causes[0].reason + " " + causes[0].name == "ServerDown m3");
+  CHECK(health::member_causes(result, true).at(1).name == "m2");
 }
 
 }  // namespace skerry::app

@@ -93,9 +93,12 @@ std::optional<Cause> datastore_cause(const Json& probe, WallTime now) {
                .since = now - duration};
 }
 
-Causes member_causes(const Json& probe) {
+Causes member_causes(const Json& probe, bool includes_silent) {
+  std::vector<std::string> down = json::strings(json::find(probe, "missingServers"));
+  if (includes_silent)
+    for (const std::string& name : json::strings(json::find(probe, "silentServers"))) down.push_back(name);
   Causes causes;
-  for (const std::string& name : json::strings(json::find(probe, "missingServers"))) {
+  for (const std::string& name : down) {
     causes.push_back(
         {Severity::kCritical, "ServerDown", "Server", "", name, "Server " + name + " does not serve the API"});
     causes.back().may_be_brief = true;  // It may have just joined.

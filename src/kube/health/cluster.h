@@ -20,14 +20,15 @@ Causes node_causes(const Json& node);
 Causes server_causes(const Json& slice, const Json& nodes);
 
 // A GET returns {} if the datastore has answered a probe. Otherwise it returns `seconds`, the time since the first
-// probe that did not succeed, and `error` if a probe has failed. With Raft, `failingDisks` maps other servers to the
-// faults of their disks, and `missingServers` names the voters that the list of servers lacks.
+// probe that did not succeed, and `error` if a probe has failed. With Raft, each other voter that has a fault is in
+// `failingDisks` with its error, in `silentServers` if its heartbeats have stopped, or in `missingServers` if the list
+// of servers lacks it.
 inline constexpr char kDatastorePath[] = "/v1-skerry/datastore";
 // Until then the severity is Unknown, because the disk may only be slow.
 inline constexpr seconds kDatastoreTimeout{10};
 std::optional<Cause> datastore_cause(const Json& probe, WallTime now);
-// Of the other servers. A server is dropped from the input of server_causes() when it has been down for an hour.
-Causes member_causes(const Json& probe);
+// Of the other servers. server_causes() also reports the silent ones, until they go missing after an hour.
+Causes member_causes(const Json& probe, bool includes_silent = false);
 
 std::optional<Cause> upgrade_cause(const Json& plan);
 

@@ -67,12 +67,9 @@ void check_datastore(const Facts& facts, Section& section) {
 // A member whose disk has failed is still reachable, so the member list does not show it as down.
 void check_serving_members(const Facts& facts, Section& section) {
   const bool has_unreachable = std::ranges::count(section.findings, "ServerDown", &Finding::reason) > 0;
-  for (const health::Causes& causes :
-       {health::member_causes(facts.datastore.value_or(Json())),
-        health::server_causes(facts.api_endpoints.value_or(Json()), facts.nodes.value_or(Json()))})
-    for (const health::Cause& cause : causes)
-      if (!has_unreachable || cause.reason != "ServerDown")
-        section.add(finding_for(cause, "For details, run there", "skerry status"));
+  for (const health::Cause& cause : health::member_causes(facts.datastore.value_or(Json()), true))
+    if (!has_unreachable || cause.reason != "ServerDown")
+      section.add(finding_for(cause, "For details, run there", "skerry status"));
 }
 
 // Returns the nodes that are not ready. The conditions of this machine's own node belong to the section "Machine".
