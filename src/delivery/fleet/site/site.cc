@@ -41,11 +41,12 @@ bool withdraws(const Order& order, const Order& taken) {
 }
 
 // The order, with what the site has run before it and what taking it means.
-std::string note_with_history(const Order& order, const Result<tree::Store::Root>& taken) {
+std::string note_with_history(const Order& order, const Result<tree::Store::Root>& taken, const Order& former) {
   constexpr size_t kMostEarlier = 64;
   const Order last = order_in(taken);
   // Trees and revisions: the tree of a revision changes with the site's CRDs.
   std::vector<std::string> earlier = json::strings(json::find(note_in(taken), "earlier"));
+  if (earlier.empty() && !former.tree.empty()) earlier = {former.tree, former.revision};  // An older version took it.
   if (taken) earlier.insert(earlier.begin(), {last.tree, last.revision});
   earlier.resize(std::min(earlier.size(), kMostEarlier));
   const bool ran_tree = std::ranges::count(earlier, order.tree) > 0;
@@ -231,10 +232,11 @@ Status RunningSite::take(const Order& order, const tree::Tree& whole) {
   const auto taken = store_.root(kTakenTree);
   const auto former = taken ? store_.load(taken->digest) : taken.error();
   const Order last = order_in(taken);
+  const std::string note = note_with_history(order, taken, order_in(store_.root(kFormerTree)));
   if (former) TRY(store_.set_root(kFormerTree, *former, taken->note));
   if (last.round != order.round || last.returns)
     TRY(former ? store_.set_root(kSettledTree, *former, taken->note) : store_.remove_root(kSettledTree));
-  TRY(store_.set_root(kTakenTree, whole, note_with_history(order, taken)));
+  TRY(store_.set_root(kTakenTree, whole, note));
   LOG_INFO("site", "taking " << order.revision);
   return {};
 }
