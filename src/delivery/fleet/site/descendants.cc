@@ -73,7 +73,7 @@ class DescendantWalk {
     for (InstalledApplication& root : states)
       if (const auto found = take({"skerry.io/v1", "Application", gitops::kAdministratorsNamespace, root.name})) {
         const Json application = found->json();
-        add_children(application, has_applied(root, application));
+        TRY(add_children(application, /*is_current=*/true, has_applied(root, application)));
         if (!is_settled_ && only_awaits_children(application)) root.state = kSiteProgressing;
       }
     has_children = !waiting_.empty();
@@ -87,7 +87,7 @@ class DescendantWalk {
  private:
   struct Child {
     ObjectId id;
-    bool is_current;  // its ancestors have finished
+    bool is_current;  // Its ancestors have finished, or wait for it.
     std::string parent;
     bool is_reverted;  // A rollback has changed its definition.
   };
@@ -97,16 +97,27 @@ class DescendantWalk {
     return node ? node.mapped() : nullptr;
   }
 
-  void add_children(const Json& application, bool has_finished) {
+  Status add_children(const Json& application, bool is_current, bool has_finished) {
     const ObjectId self = ObjectId::of(application);
     const std::string parent = reported_name_of(self);
     for (const std::string& key : json::strings(json::find(application, {"spec", "dependsOn"}))) {
       const auto [ns, name] = api::split_key(key);
       waiters.emplace(reported_name_of({"", "", ns.empty() ? self.ns : ns, name}), parent);
     }
-    for (const Json& entry : json::list_of(json::find(application, "status"), "objects"))
-      if (ObjectId id = ObjectId::from_entry(entry); may_make_application(id))
-        waiting_.push_back({std::move(id), has_finished || is_settled_, parent, json::boolean(entry, "reverted")});
+    for (const Json& entry : json::list_of(json::find(application, "status"), "objects")) {
+      ObjectId id = ObjectId::from_entry(entry);
+      if (!may_make_application(id)) continue;
+      const bool counts = is_settled_ || (is_current && (has_finished || TRY(awaits(self, id))));
+      waiting_.push_back({std::move(id), counts, parent, json::boolean(entry, "reverted")});
+    }
+    return {};
+  }
+
+  // Whether the parent has applied the child's newest definition, and goes on only when the child is healthy.
+  Result<bool> awaits(const ObjectId& parent, const ObjectId& child) {
+    const gitops::Backlog& work = *TRY(backlog(parent.ns));
+    const auto keys = work.awaited.find(parent.name);
+    return keys != work.awaited.end() && keys->second.contains(child.key());
   }
 
   Result<const gitops::Backlog*> backlog(const std::string& ns) {
@@ -193,7 +204,7 @@ class DescendantWalk {
     const bool is_repeated = obstacle && obstacle->state == kSiteDegraded && child.id.kind == "HelmChart" && state &&
                              state->state != kSiteHealthy;
     if (obstacle && !is_repeated) state = obstacle;
-    add_children(application, child.is_current && (!state || has_applied(*state, application)));
+    TRY(add_children(application, child.is_current, !state || has_applied(*state, application)));
     if (!state) return {};
     // An operator may create its CRD or namespace after it has become healthy. The hub's healthTimeout limits the wait.
     const bool may_recover = !is_settled_ && (state->cause == "PrerequisiteMissing" ||

@@ -432,6 +432,8 @@ Result<Backlog> Intents::backlog(const std::string& ns) {
   if (const auto space = namespaces_.find(ns); space != namespaces_.end()) copy.intents = space->second.intents;
   TRY(Survey(*this, ns, copy).run());
   for (const auto& entry : copy.outdated) backlog.applications.insert(entry.first);
+  for (auto& [name, intent] : copy.intents)
+    if (!intent.awaited.empty() && !copy.outdated.contains(name)) backlog.awaited[name] = std::move(intent.awaited);
   return backlog;
 }
 

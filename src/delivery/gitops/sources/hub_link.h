@@ -31,8 +31,9 @@ struct Pin {
 struct Backlog {
   std::set<std::string> applications{};  // that have not read their newest files and values, by name
   std::set<std::string> untranslated{};  // objects of Flux and Argo CD that have not been read, by ObjectId::key()
-  std::map<std::string, std::string> refused{};  // those that cannot be translated, with the reason
-  bool serves_charts = false;                    // HelmCharts are not left to another controller
+  std::map<std::string, std::string> refused{};            // those that cannot be translated, with the reason
+  std::map<std::string, std::set<std::string>> awaited{};  // Intent::awaited of the other Applications, by name
+  bool serves_charts = false;                              // HelmCharts are not left to another controller
 };
 
 class HubLink {
