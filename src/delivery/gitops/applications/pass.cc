@@ -166,20 +166,23 @@ Status ApplicationPass::consider(const Release& latest) {
                       (!is_current && current_ && record_.latest != record_.failed && is_told_to_roll_back(rollbacks));
   // An installation that has never succeeded still needs its install hooks.
   const std::string occasion = undoes && !record_.healthy.empty() ? "rollback" : occasion_for(latest);
+  const bool catches_up = occasion == "rollback" && !repeats_rollback && !record_.has_applied_latest();
+  const std::string runs_as = catches_up ? "upgrade" : occasion;
   Rehearsal rehearsal = rehearse(account_, application_, latest, occasion);
   pending_ = std::move(rehearsal.differences);
   for (const Release::Item& item : latest.items)
     if (rehearsal.changes.all.contains(item.id.key())) note_unapplied(item.id);
   if (record_.latest == record_.failed && !once_more) return {};
-  if (!is_current && TRY(awaits_settings(latest, occasion))) {
+  if (!is_current && TRY(awaits_settings(latest, runs_as))) {
     sync_is_postponed_ = once_more || json::boolean(spec_, "manual");
     return {};
   }
   if (undoes) rehearsal.refusal.clear();
-  if (occasion != "rollback" && !may_begin(latest, rehearsal)) return {};
+  if (runs_as != "rollback" && !may_begin(latest, rehearsal)) return {};
   if (json::boolean(spec_, "manual") && !asked_ && !is_retry) {
     hinder("SyncRequired", "to apply it: skerry gitops sync " + api::make_key(self_.ns, self_.name), false);
-  } else if (hook_is_running() && (!undoes || record_.is_rolling_back())) {  // a migration is not cut short
+  } else if (hook_is_running() && (!undoes || record_.is_rolling_back() ||
+                                   (catches_up && replaces_running_hook(latest)))) {  // a migration is not cut short
     hinder("HookRunning", "a hook of the previous revision has not finished yet", false);
     sync_is_postponed_ = json::boolean(spec_, "manual");
   } else if (!findings_.suspended) {
@@ -189,9 +192,7 @@ Status ApplicationPass::consider(const Release& latest) {
     pending_ = nullptr;
     intent_.doubt.clear();  // the steps tell what they leave unapplied
     record_.followed_rollbacks = rollbacks;
-    if (!repeats_rollback)
-      record_.catches_up =
-          occasion == "rollback" && shared_.sources.hub_link().has_missed_target() && !record_.has_applied_latest();
+    record_.catches_up = catches_up;
     record_.retries = is_retry ? record_.retries + 1 : 0;
     record_.forget_failure();
     status_["appliedRevision"] = memory_.revision;

@@ -109,6 +109,7 @@ class ApplicationPass {
   std::vector<ReleaseStep> current_steps() const;
   Status walk();
   bool hook_is_running() const;
+  bool replaces_running_hook(const Release& next) const;
   bool waits_for_health(const std::vector<ReleaseStep>& steps) const;
   Result<Health> take_step(const std::vector<ReleaseStep>& steps);
   Health health_after_hooks() const;

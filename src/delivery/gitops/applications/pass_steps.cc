@@ -53,7 +53,7 @@ Status ApplicationPass::walk() {
     if (health.state == Health::kHealthy && i + 1 == steps_before_restore(*current_)) health = await_restore();
     if (health.state != Health::kHealthy && !health.final) start_hooks_beside(steps);
     // A rollback brings back all that it can.
-    if (health.state == Health::kHealthy || (health.final && record_.is_rolling_back())) {
+    if (health.state == Health::kHealthy || (health.final && record_.skips_failures())) {
       if (health.final && steps[i].kind == ReleaseStep::kHook) record_.failed_rollback_hook = health.message;
       ++record_.step;
       if (!record_.has_returned()) record_.forget_failure();
@@ -81,9 +81,15 @@ bool ApplicationPass::hook_is_running() const {
   return record_.step < steps.size() && steps[record_.step].kind == ReleaseStep::kHook;
 }
 
+// Requires hook_is_running().
+bool ApplicationPass::replaces_running_hook(const Release& next) const {
+  const std::string key = current_steps()[record_.step].items[0]->id.key();
+  return std::ranges::any_of(next.items, [&](const Release::Item& item) { return item.id.key() == key; });
+}
+
 // Whether the objects of the current wave have to become healthy before the next step.
 bool ApplicationPass::waits_for_health(const std::vector<ReleaseStep>& steps) const {
-  if (has_step_after(steps, record_.step, ReleaseStep::kWave)) return !record_.is_rolling_back();
+  if (has_step_after(steps, record_.step, ReleaseStep::kWave)) return !record_.skips_failures();
   if (rules_.waits == ToolRules::Wait::kAlways || steps[record_.step].restores) return true;
   if (rules_.waits == ToolRules::Wait::kAfterHooks && record_.step + 1 == steps.size()) return true;
   const bool has_crds = record_.step == 0;
@@ -156,7 +162,8 @@ Health ApplicationPass::apply_wave(const std::vector<ReleaseStep>& steps) {
     const Health health = observe(item->id, applied.health);
     all_written = all_written && applied.is_written;
     const bool restores_volumes = step.restores && health.has_no_timeout;
-    const bool blocks = applied.is_written ? (waits && applied.is_awaited) || restores_volumes : !rolls_back;
+    const bool must_be_written = !rolls_back || (record_.catches_up && item->id.is("batch", "Job"));
+    const bool blocks = applied.is_written ? (waits && applied.is_awaited) || restores_volumes : must_be_written;
     const bool is_awaited = blocks && health.state != Health::kHealthy && !record_.excuses(item->id);
     if (is_awaited) keep_worse(worst, health);
     // In a rollback, the child's own webhook may be what rejects the write.

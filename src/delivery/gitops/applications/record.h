@@ -57,7 +57,9 @@ struct Record {
   std::string occasion{};
   std::string tool{};                  // ToolRules::name; empty if an earlier version began the run
   std::string failed_rollback_hook{};  // a message; the rollback has continued without the hook
-  bool catches_up = false;  // It rolls back to a release that was never applied here, and runs its upgrade hooks.
+  // It rolls back to a release that has never succeeded here. That release's migrations may not have run, so its
+  // hooks, waves and dependencies count as in an upgrade.
+  bool catches_up = false;
   int64_t run = 0;
   size_t step = 0;  // those before it are done
   // What a share in pruneLimit is measured against: how many objects there were before any of those began to leave that
@@ -77,6 +79,7 @@ struct Record {
   const char* next_occasion() const { return healthy.empty() ? "install" : "upgrade"; }
   bool has_returned() const { return !failed.empty() && failed != current; }
   bool is_rolling_back() const { return occasion == "rollback"; }
+  bool skips_failures() const { return is_rolling_back() && !catches_up; }
   std::string occasion_of_hooks() const { return catches_up && is_rolling_back() ? "upgrade" : occasion; }
   bool has_applied_latest() const;  // before the current release
   Entry* find(const ObjectId& id);
