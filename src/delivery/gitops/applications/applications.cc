@@ -1,8 +1,10 @@
 #include "delivery/gitops/applications/applications.h"
 
 #include "delivery/gitops/applications/pass.h"
+#include "delivery/gitops/restore/removed_applications.h"
 #include "delivery/gitops/restore/restore_barrier.h"
 #include "delivery/gitops/translate/preparing_renderer.h"
+#include "lib/base/log.h"
 
 namespace skerry::gitops {
 namespace {
@@ -65,6 +67,12 @@ class ApplicationController final : public client::AddOn, client::Reconciler {
 
   void wake(const std::string& key) { queue_of(key).enqueue_after(key, kGatherChanges); }
 
+  // A failure must not stop the deletion, because the Application's own webhook may be the cause.
+  void note_removal(const api::Object& application) {
+    if (const Status noted = remember_removal(shared_.context.client, releases_, application.json()); !noted)
+      LOG_WARN("gitops", application.key() << ": cannot record its removal: " << noted.error().message);
+  }
+
   Result<client::Outcome> reconcile(const client::Key& key) override {
     const auto [ns, name] = api::split_key(key);
     // Not from the cache: a pass must see the record that the last one wrote.
@@ -79,6 +87,7 @@ class ApplicationController final : public client::AddOn, client::Reconciler {
     }
     Result<client::Outcome> outcome = client::Outcome();
     if (application) {
+      if ((*application)->meta().deleting) note_removal(**application);
       const PreparingRenderer renderer(*renderer_, translator_, **application);
       const ApplicationPass::Shared shared{shared_.context, shared_.sources, releases_, interests_,
                                            intents_,        events_,         renderer,  translator_};

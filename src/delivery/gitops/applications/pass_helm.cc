@@ -24,18 +24,6 @@ bool has_secrets_only_in(const Json& application, const std::string& ns) {
   return !spec.contains("decryption") || json::str(spec, {"decryption", "namespace"}, own) == ns;
 }
 
-bool has_existing_claim(Account& account, const Release& release) {
-  for (const Release::Item& item : release.items) {
-    if (item.id.is("", "PersistentVolumeClaim") && account.owns(account.get(item.id).value_or(Json()))) return true;
-    const Json set = item.id.is("apps", "StatefulSet") ? item.object() : Json();
-    for (const Json& claim : json::list_of(json::find(set, "spec"), "volumeClaimTemplates")) {
-      const std::string name = json::str(claim, {"metadata", "name"}) + "-" + item.id.name + "-0";
-      if (!account.get({"v1", "PersistentVolumeClaim", item.id.ns, name}).value_or(Json()).is_null()) return true;
-    }
-  }
-  return false;
-}
-
 }  // namespace
 
 Result<HelmHistory> ApplicationPass::helm_history(const std::string& ns, const std::string& name) {
@@ -58,9 +46,6 @@ const char* ApplicationPass::occasion_for(const Release& release) {
     return restored == "restore" ? "restore" : "upgrade";
   if (record_.occasion == "restore") return record_.latest == record_.current ? "restore" : "upgrade";
   if (record_.occasion == "upgrade") return "upgrade";
-  // A rollback brings back an Application that the bad commit removed, and its claims still have their data.
-  if (record_.current.empty() && has_existing_claim(account_, release) && (hub_rolls_back() || parent_rolls_back()))
-    return "restore";
   return next_helm_revision(release.helm.ns, release.helm.name) > 1 ? "upgrade" : record_.next_occasion();
 }
 

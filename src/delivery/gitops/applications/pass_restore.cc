@@ -6,6 +6,7 @@
 #include "delivery/gitops/restore/generated_values.h"
 #include "delivery/gitops/restore/install_decision.h"
 #include "delivery/gitops/restore/pending_restores.h"
+#include "delivery/gitops/restore/removed_applications.h"
 #include "delivery/gitops/restore/renamed_release.h"
 #include "delivery/gitops/restore/restore_gaps.h"
 #include "delivery/gitops/restore/restored_secrets.h"
@@ -71,13 +72,17 @@ Result<Release> ApplicationPass::render_release(const Inputs& inputs, const tree
   as_before.release_revision = static_cast<int>(saved.revision);
   if (saved.time_s != 0) as_before.now = WallTime(seconds(saved.time_s));
   Result<Release> release = render_for(std::move(as_before));
-  const bool is_same = release && saved.is_continued_by(*release, json::str(release->provenance, "inputs")) &&
-                       chosen_hooks(*release).empty() && !has_upgrade_hook_outside(*release, namespaces);
-  if (!is_same) {
+  bool is_same = release && saved.is_continued_by(*release, json::str(release->provenance, "inputs")) &&
+                 chosen_hooks(*release).empty() && !has_upgrade_hook_outside(*release, namespaces);
+  if (!is_same || (saved.was_removed && has_recurring_hook(*release))) {
     cluster.release_revision =
         std::max(cluster.release_revision, static_cast<int>(std::max(saved.revision, saved.run)) + 1);
-    release = TRY(render_for(std::move(cluster)));
-    select_install_hooks(*release, chosen_hooks(*release));
+    // A chart may refuse to be upgraded without the Secrets that its removal has deleted.
+    if (Result<Release> upgrade = render_for(std::move(cluster)); upgrade || !is_same) {
+      release = TRY(std::move(upgrade));
+      select_install_hooks(*release, chosen_hooks(*release));
+      is_same = false;
+    }
   }
   release->provenance["restored"] = restored_mark(restored, application_);
   release->provenance["occasion"] = is_same ? "restore" : "upgrade";
@@ -147,6 +152,8 @@ Result<Health> ApplicationPass::await_schedules() {
 Result<Health> ApplicationPass::continue_restored_release() {
   RestoredRelease restored =
       TRY(find_restored_release(shared_.context.client, account_, api::make_key(self_.ns, self_.name), *current_));
+  if (record_.run == 1 && (hub_rolls_back() || parent_rolls_back()))
+    TRY(prepare_return(shared_.context.client, account_, shared_.releases, self_.uid, *current_, restored));
   if (TRY(awaits_install_decision(restored))) return waiting_for_restore(findings_.waits_for);
   const bool is_restored = restored.is_for(self_.uid);
   const Health rendering = waiting_for_restore("it has to be rendered with what was restored");
@@ -194,23 +201,19 @@ Result<bool> ApplicationPass::awaits_install_decision(RestoredRelease& restored)
 Status ApplicationPass::adopt_restored_release(RestoredRelease& restored) {
   client::Client& client = shared_.context.client;
   TRY(restart_with_restored_secrets(client, account_, restored, *current_));
-  TRY(note_lost_claims(client, namespaces_with_claims(*current_)));
+  if (!restored.merged().was_removed) TRY(note_lost_claims(client, namespaces_with_claims(*current_)));
   continue_record(record_, restored);
   TRY(save());
   TRY(mark_as_adopted(client, restored, *current_, self_.uid));
   tell(false, "Restored",
-       record_.occasion == "restore" ? "the release is restored from a backup, so no hooks run"
-                                     : "the release of a backup is upgraded, so no install hooks run on its data");
+       record_.occasion == "restore" ? "its former release is restored, so no hooks run"
+                                     : "its former release is upgraded, so no install hooks run on its data");
   return {};
 }
 
 // A Job without a TTL would still exist on the replaced machine, so later upgrades do not create it either.
 Result<bool> ApplicationPass::has_completed_before_restore(const Release::Item& job, bool has_ttl) {
   const std::string digest = shared_.releases.digest(job.text);
-  if (record_.occasion == "restore" && record_.healthy.empty() && !current_->provenance.contains("restored")) {
-    record_.jobs.set(digest, Health());  // A rollback has brought the Application back.
-    return true;
-  }
   if (record_.occasion == "install" && !record_.healthy.empty() && !record_.jobs.find(digest) &&
       TRY(skip_interrupted_job(shared_.context.client, application_, *current_, job.id))) {
     tell(true, "JobSkipped", job.id.text() + " is not created again, because it may have run before the backup");

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "delivery/gitops/applications/blockers.h"
 #include "delivery/gitops/restore/restored_secrets.h"
 
 namespace skerry::gitops {
@@ -92,8 +93,9 @@ Result<std::vector<Json>> create_what_hooks_expect(Account& account, const Relea
   std::vector<Json> workloads;
   for (const Release::Item& item : release.items) {
     const auto text = saved.workloads.find(item.id.key());
-    if (!needs_release || !item.hooks.empty() || text == saved.workloads.end()) continue;
-    Json manifest = TRY(json::parse_json(text->second));
+    const bool stands_in = saved.lacks_workloads && is_long_running_workload(item.id);
+    if (!needs_release || !item.hooks.empty() || (text == saved.workloads.end() && !stands_in)) continue;
+    Json manifest = TRY(json::parse_json(stands_in ? item.text : text->second));
     workloads.push_back(TRY(create_if_missing(account, std::move(manifest), release.secretive)));
   }
   return workloads;

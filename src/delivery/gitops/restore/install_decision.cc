@@ -24,6 +24,7 @@ Status record_as_run(client::Client& client, RestoredRelease& own, bool is_resto
     // Another namespace would make an unchanged release look changed.
     SavedRelease& saved = is_restored ? own.by_namespace.begin()->second : own.by_namespace[run.ns];
     saved.jobs.try_emplace(run.key());
+    if (!is_restored) saved.lacks_workloads = saved.workloads.empty();
   }
   return is_restored && own.by_namespace == before ? Status() : own.write(client);
 }
@@ -61,7 +62,7 @@ Result<InstallDecision> decide_installation(client::Client& client, const Json& 
   if (runs.empty()) return InstallDecision();
   if (choice != kSkipInstallHooks)
     return InstallDecision{"annotate the Application " + own.application + " with " + kInstallHooksChoice +
-                               "=skip or =run: " + runs[0].text() + " may have run before the backup",
+                               "=skip or =run: " + runs[0].text() + " may have run on the data before",
                            true};
   if (!is_restored) own.adopter.clear();
   TRY(record_as_run(client, own, is_restored, runs));

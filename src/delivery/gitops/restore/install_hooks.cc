@@ -105,6 +105,13 @@ bool has_upgrade_hook_outside(const Release& release, const std::set<std::string
   });
 }
 
+bool has_recurring_hook(const Release& release) {
+  const auto is_install = [](const std::string& moment) { return moment.ends_with("-install") || moment == "sync"; };
+  return std::ranges::any_of(release.items, [&](const Release::Item& item) {
+    return runs_to_completion(item.id) && std::ranges::any_of(item.hooks, is_install) && !is_only_for_install(item);
+  });
+}
+
 void select_install_hooks(Release& release, const std::vector<ObjectId>& chosen) {
   for (Release::Item& item : release.items) {
     if (!is_only_for_install(item)) continue;

@@ -30,6 +30,9 @@ std::vector<std::string> namespaces_with_claims(const Release& release);
 // Whether an upgrade of the release would run a hook outside the restored namespaces.
 bool has_upgrade_hook_outside(const Release& release, const std::set<std::string>& restored);
 
+// Whether it has a hook that both installations and upgrades run, such as one that creates a certificate.
+bool has_recurring_hook(const Release& release);
+
 // Makes an upgrade run no install hook, although Argo CD would, except for the `chosen` ones.
 void select_install_hooks(Release& release, const std::vector<ObjectId>& chosen);
 

@@ -62,7 +62,9 @@ SavedRelease SavedRelease::from_json(const Json& stored) {
           .secrets = json::strings(json::find(stored, "secrets")),
           .helm_release = json::str(stored, "helmRelease"),
           .secret_values = json::find(stored, "secretValues"),
-          .has_successor = json::boolean(stored, "hasSuccessor")};
+          .has_successor = json::boolean(stored, "hasSuccessor"),
+          .lacks_workloads = json::boolean(stored, "lacksWorkloads"),
+          .was_removed = json::boolean(stored, "wasRemoved")};
 }
 
 Json SavedRelease::to_json() const {
@@ -80,13 +82,17 @@ Json SavedRelease::to_json() const {
           {"secrets", secrets},
           {"helmRelease", helm_release},
           {"secretValues", secret_values},
-          {"hasSuccessor", has_successor}};
+          {"hasSuccessor", has_successor},
+          {"lacksWorkloads", lacks_workloads},
+          {"wasRemoved", was_removed}};
 }
 
 void SavedRelease::merge(const SavedRelease& other) {
   if (seed.empty()) seed = other.seed;
   has_lost_seed = has_lost_seed || other.has_lost_seed;
   has_successor = has_successor || other.has_successor;
+  lacks_workloads = lacks_workloads && other.lacks_workloads;
+  was_removed = was_removed && other.was_removed;
   if (objects != other.objects) inputs = objects = "";
   revision = std::max(revision, other.revision);
   run = std::max(run, other.run);

@@ -5,6 +5,7 @@
 #include "delivery/gitops/restore/generated_values.h"
 #include "delivery/gitops/restore/install_hooks.h"
 #include "delivery/gitops/restore/release_backup.h"
+#include "delivery/gitops/restore/removed_applications.h"
 #include "delivery/gitops/restore/restored_release.h"
 #include "lib/json/yaml.h"
 
@@ -122,6 +123,19 @@ TEST_CASE("restore: an Application is new unless the former site had its name, o
     FormerSite former;
     former.applications[one.former].insert(one.ran_in);
     CHECK(possibly_repeated(release, "a/same", FormerSite::from_json(former.to_json())).empty() != one.is_in_doubt);
+  }
+}
+
+TEST_CASE("restore: a rollback installs a removed Application again only if it has no data to lose") {
+  using enum WayToReturn;
+  // The flags are: recorded, installed, delete hooks, defines claims, has its own claim, has another claim.
+  const std::map<std::string, WayToReturn> cases = {{"000001", kInstall},  {"000110", kAsk},     {"100110", kInstall},
+                                                    {"110000", kContinue}, {"111000", kInstall}, {"111001", kContinue},
+                                                    {"111110", kContinue}, {"110100", kInstall}, {"110101", kAsk}};
+  for (const auto& one : cases) {
+    const auto is = [&](size_t flag) { return one.first[flag] == '1'; };
+    CAPTURE(one.first);
+    CHECK((way_to_return({is(0), is(1), is(2), is(3), is(4), is(5)}) == one.second));
   }
 }
 

@@ -10,11 +10,11 @@ Result<Json> data_of_site_map(client::Client& client, const char* name) {
   return map ? json::find((*map)->json(), "data") : Json();
 }
 
-Status merge_into_site_map(client::Client& client, const char* name, const Json& data) {
+Status merge_into_site_map(client::Client& client, const char* name, const Json& data, bool is_restore_state) {
   if (data.empty()) return {};
   Json map;
   map["metadata"]["name"] = name;
-  map["metadata"]["labels"]["skerry.io/restore-state"] = "true";
+  if (is_restore_state) map["metadata"]["labels"]["skerry.io/restore-state"] = "true";
   for (const auto& item : data.items())
     if (!item.value().is_null()) map["data"][item.key()] = item.value();
   const bool adds = map.contains("data");

@@ -1,0 +1,24 @@
+// Remembers whether deleted Applications had been installed, because a rollback may bring them back to their data.
+#pragma once
+
+#include "delivery/gitops/applications/account.h"
+#include "delivery/gitops/applications/release_store.h"
+#include "delivery/gitops/restore/restored_release.h"
+
+namespace skerry::gitops {
+
+struct ReturnFacts {
+  bool is_recorded = false, was_installed = false, had_delete_hooks = false;
+  bool defines_claims = false;
+  bool has_own_claim = false, has_other_claim = false;  // that exists, and that it defines or only mounts
+};
+enum class WayToReturn { kInstall, kContinue, kAsk };
+WayToReturn way_to_return(const ReturnFacts& facts);
+
+// Before the first pass of an Application that is being deleted.
+Status remember_removal(client::Client& client, ReleaseStore& releases, const Json& application);
+// For an Application that a rollback has created. To continue its release, this makes `own` a restored release.
+Status prepare_return(client::Client& client, Account& account, const ReleaseStore& releases, const std::string& uid,
+                      const Release& release, RestoredRelease& own);
+
+}  // namespace skerry::gitops
