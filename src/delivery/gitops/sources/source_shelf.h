@@ -20,6 +20,8 @@ class SourceShelf {
 
   // The key under which waits what was supplied while its Source is suspended.
   static std::string postponed(const std::string& key) { return key + "/next"; }
+  // The key of what a site had fetched by itself when its hub first sent the files.
+  static std::string before_hub(const std::string& key) { return key + "/own"; }
 
   Result<Note> note(const std::string& key) const;  // NotFound
   Result<source::Snapshot> load(const Note& note) const;

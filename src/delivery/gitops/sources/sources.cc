@@ -235,12 +235,30 @@ class Sources::Impl final : public client::Reconciler {
     const std::string key = key_of_source(object);
     const auto held = note_of(key, object);
     if (!held || is_supplied_source(object) || json::boolean(spec, "suspend")) return held.has_value();
-    if (const auto pin = hub_link.pinned(key, origin_of_source(spec)))
+    if (const auto pin = pin_of(object))
       return json::str(held->told, "digest") == pin->tree.digest() &&
              json::str(held->told, "revision") == pin->revision;
-    if (held->origin == digest_of_origin(spec, {})) return true;
-    const auto origin = origin_with_secrets(object);
-    return origin && held->origin == digest_of_origin(spec, origin->keys);
+    return is_for_spec(*held, object);
+  }
+
+  // A rollback to a bundle without a pin for the Source restores what it had fetched by itself. Otherwise it would
+  // resolve its range or branch to the version that is being undone.
+  std::optional<source::Snapshot> pin_of(const Json& object) {
+    const std::string key = key_of_source(object);
+    const source::Origin origin = origin_of_source(json::find(object, "spec"));
+    if (auto pin = hub_link.pinned(key, origin)) return pin;
+    if (!hub_link.is_rollback() || hub_link.holds_back(key, origin)) return std::nullopt;
+    const auto own = note_of(SourceShelf::before_hub(key), object);
+    if (!own || !is_for_spec(*own, object)) return std::nullopt;
+    auto snapshot = shelf_.load(*own);
+    return snapshot ? std::optional(std::move(*snapshot)) : std::nullopt;
+  }
+
+  bool rolls_back(const std::string& key) {
+    if (hub_link.rolls_back(key)) return true;
+    if (!hub_link.is_rollback()) return false;
+    const auto object = get(key);
+    return object && pin_of(*object);
   }
 
   void on_change(std::function<void(const std::string&)> handler) { handlers_.lock()->push_back(std::move(handler)); }
@@ -282,6 +300,13 @@ class Sources::Impl final : public client::Reconciler {
     if (note && note->owner != owner_of_tree(object))
       return Error(Reason::kNotFound, "the Source " + key + " has no files yet");
     return note;
+  }
+
+  bool is_for_spec(const SourceShelf::Note& note, const Json& object) {
+    const Json& spec = json::find(object, "spec");
+    if (note.origin == digest_of_origin(spec, {})) return true;
+    const auto origin = origin_with_secrets(object);
+    return origin && note.origin == digest_of_origin(spec, origin->keys);
   }
 
   bool is_outdated(const api::Object& object) const {
@@ -359,6 +384,17 @@ class Sources::Impl final : public client::Reconciler {
       announce(key);
     }
     progress.etag = fetched.etag;
+    if (!hub_link.is_rollback() && shelf_.note(SourceShelf::before_hub(key)))
+      TRY(shelf_.remove(SourceShelf::before_hub(key)));
+    return {};
+  }
+
+  Status keep_own_files(const std::string& key, const Json& status, const SourceShelf::Note& held) {
+    if (status.contains("fetchedBy") || hub_link.is_rollback() ||
+        json::str(status, "digest") != json::str(held.told, "digest") || !shelf_.is_whole(held))
+      return {};
+    const source::Snapshot files = TRY(shelf_.load(held));
+    TRY(shelf_.put(SourceShelf::before_hub(key), files, held));
     return {};
   }
 
@@ -369,7 +405,8 @@ class Sources::Impl final : public client::Reconciler {
     const source::Origin origin = origin_of_source(spec);
     const std::string asked = digest_of_origin(spec, {});
     const auto held = note_of(key, value);
-    if (const auto pin = hub_link.pinned(key, origin)) {
+    if (const auto pin = pin_of(value)) {
+      if (Status kept = held ? keep_own_files(key, json::find(value, "status"), *held) : Status(); !kept) return kept;
       if (held && held->origin == asked && is_up_to_date(value) && shelf_.is_whole(*held)) return Status();
       const auto stored = shelf_.put(key, *pin, {object.meta().uid, asked});
       if (!stored) return Status(stored.error());
@@ -409,6 +446,7 @@ class Sources::Impl final : public client::Reconciler {
       return object ? Status() : object.error();
     state_.lock()->supplies.erase(key);
     TRY(shelf_.remove(SourceShelf::postponed(key)));
+    TRY(shelf_.remove(SourceShelf::before_hub(key)));
     TRY(RemoteCache::remove_all(store_, key));
     TRY(shelf_.remove(key));
     announce(key);
@@ -482,9 +520,8 @@ Result<tree::Tree> Sources::fetch_remote(const std::string& key, const render::R
   return impl_->fetch_remote(key, remote);
 }
 HubLink& Sources::hub_link() { return impl_->hub_link; }
-bool Sources::has_pin(const Json& source) {
-  return hub_link().pinned(key_of_source(source), origin_of_source(json::find(source, "spec"))).has_value();
-}
+bool Sources::has_pin(const Json& source) { return impl_->pin_of(source).has_value(); }
+bool Sources::rolls_back(const std::string& key) { return impl_->rolls_back(key); }
 bool Sources::is_up_to_date(const Json& source) { return impl_->is_up_to_date(source); }
 Result<source::Fetched> Sources::fetch_origin(const std::string& ns, const source::Origin& origin,
                                               const source::Memo& memo) {

@@ -61,7 +61,7 @@ class Sources final : public SourceFiles {
   Result<tree::Tree> fetch_remote(const std::string& key, const render::Remote& remote);
 
   // Whether the files of a Source are those to which a hub has rolled the site back.
-  bool rolls_back(const std::string& key) { return hub_link().rolls_back(key); }
+  bool rolls_back(const std::string& key);
   HubLink& hub_link();
   // Whether the files of a Source are those that its spec, and its pin if it has one, ask for.
   bool is_up_to_date(const Json& source);
