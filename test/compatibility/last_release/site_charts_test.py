@@ -25,6 +25,14 @@ def fleet():
     return hub.must("GET", "/apis/skerry.io/v1/fleets/default")["status"]
 
 
+def config(name):
+    return json.dumps(site.ask("GET", "/api/v1/namespaces/default/configmaps/" + name))
+
+
+def site_rules():
+    return hub.must("GET", "/apis/skerry.io/v1/sites/shop")["status"]["facts"]["rules"]
+
+
 def arrives(version):
     revision = push({"shop/till.yaml": charts.helm_chart("till", version), "shop/new.yaml": "# none"})
     lan.until(f"the site runs {version}", lambda: version + " a" in json.dumps(site.ask("GET", "/api/v1/namespaces/default/configmaps/till")))
@@ -48,12 +56,29 @@ hub = start_hub(lan, os.environ["LAST"], git.url())
 charts = HiddenCharts("1.0.0", "1.1.0", "1.2.0")
 site = lan.machine("shop").run("server", "--hub", f"https://{hub.host}:7443", "--hub-token", skerry(hub, "hub", "token", "create", "shop"),
                                "--site-name", "shop", "--hub-heartbeat", "1s", executable=os.environ["LAST"])
+ranged = Charts("1.0.0", address=IP)
+lan.until("the site has a HelmChartConfig of its own", lambda: site.ask("POST", "/apis/helm.cattle.io/v1/namespaces/kube-system/helmchartconfigs", {
+    "apiVersion": "helm.cattle.io/v1", "kind": "HelmChartConfig", "metadata": {"name": "ranged"}, "spec": {"valuesContent": "note: local"}}))
+git.commit({"shop/ranged.yaml": ranged.helm_chart("ranged", "1.x", "fail")})
 arrives("1.0.0")
+lan.until("and resolves a range", lambda: "1.0.0 local" in config("ranged"))
 restart(hub, CURRENT)
+old_rules = site_rules()
 restart(site, CURRENT)
+lan.until("the site has told the hub what it has", lambda: site_rules() != old_rules)
+sources = "/apis/skerry.io/v1/namespaces/kube-system/sources/helm-ranged"
+site.patch(sources, {"metadata": {"annotations": {"skerry.io/sync": "settled"}}})
+lan.until("and has polled the range", lambda: site.must("GET", sources)["status"].get("lastHandledSync") == "settled")
+ranged.publish("1.1.0")
+quick = git.git("show", "HEAD:fleet.yaml")
+push({"fleet.yaml": quick.replace('"0s"', '"1h"')})
+lan.until("a chart that needs the site's values is rolled out", lambda: "1.1.0 local" in config("ranged") and "soaking" in fleet()["message"])
+skerry(hub, "hub", "abort")
+lan.until("the first rollback restores the version that the site had resolved", lambda: "1.0.0 local" in config("ranged"))
+git.commit({"fleet.yaml": quick})
 arrives("1.1.0")
 lan.until("the hub says that it leaves the chart to the site", lambda: "each site fetches the chart" in str(fleet().get("notes")))
-check("1.0.0 own" in json.dumps(site.ask("GET", "/api/v1/namespaces/default/configmaps/own")), "a site that clones the repository still reads its values there")
+check("1.0.0 own" in config("own"), "a site that clones the repository still reads its values there")
 
 is_stopped("a new server that the hub cannot reach stops its commit", {"shop/new.yaml": HiddenCharts("1.0.0").helm_chart("new", "1.0.0")})
 check("HelmChart kube-system/new" in fleet()["message"], "and is named")

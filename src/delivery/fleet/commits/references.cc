@@ -6,6 +6,7 @@
 #include "delivery/gitops/expansion/expansion.h"
 #include "delivery/gitops/expansion/site_values.h"
 #include "delivery/gitops/sources/remote_origin.h"
+#include "lib/base/strings.h"
 
 namespace skerry::fleet {
 namespace {
@@ -172,6 +173,7 @@ std::string CommitReader::inputs_of(const SiteProfile& site, const std::vector<A
   std::string inputs;
   for (const Assignment& assignment : assignments)
     if (is_expanded(site, assignment)) inputs += assignment.inputs;
+  if (!inputs.empty() && site.rules) inputs += join(site.rules->chart_configs, " ");
   return inputs.empty() ? "" : tree::digest_of(inputs).substr(0, 32);
 }
 
@@ -213,8 +215,9 @@ Result<References> CommitReader::find_references(const SiteProfile& site, const 
       remotes.pins.push_back({root_source_key(assignment.name), origin, source::Snapshot{files}});
   }
 
-  gitops::Expansion expansion =
-      expander_->expand(roots, site.rules ? site.rules->api_versions : std::vector<std::string>());
+  gitops::Expansion expansion = site.rules
+                                    ? expander_->expand(roots, site.rules->api_versions, site.rules->chart_configs)
+                                    : expander_->expand(roots, {});
   if (!expansion.unfetched.empty()) return Error(Reason::kInvalid, summarize_faults(expansion.unfetched));
   for (gitops::Pin& pin : expansion.pins)
     if (!pin.origin.empty() || !in_parcels.contains(pin.source)) remotes.pins.push_back(std::move(pin));
@@ -236,7 +239,8 @@ Result<References> CommitReader::find_references(const SiteProfile& site, const 
 }
 
 Status CommitReader::check(std::vector<SiteProfile> sites, const std::function<bool()>& goes_on) {
-  if (layout_->is_implied()) sites.emplace_back();  // It is the same for every site, so none is needed to check it.
+  // It is the same for every site, so none is needed to check it.
+  if (layout_->is_implied() && std::ranges::none_of(sites, takes_remotes)) sites.emplace_back();
   for (const SiteProfile& site : sites) {
     if (!goes_on()) return Error(Reason::kTimeout, "the check was cancelled");
     const auto assignments = layout_->assignments(site);

@@ -1,5 +1,6 @@
 #include "delivery/fleet/layout/site_profile.h"
 
+#include "lib/base/strings.h"
 #include "lib/tree/tree.h"
 
 namespace skerry::fleet {
@@ -18,7 +19,11 @@ Result<std::shared_ptr<const SiteRules>> SiteRules::parse(std::string text) {
     for (const std::string& kind : json::strings(*it)) rules.api_versions.push_back(it.key() + "/" + kind);
   }
   rules.takes_remotes = json::boolean(told, "remotes");
-  rules.api_digest = tree::digest_of(json::dump(kinds) + rules.kube_version + (rules.takes_remotes ? "+" : ""));
+  rules.chart_configs = json::strings(json::find(told, "chartConfigs"));
+  if (rules.chart_configs.size() > kMostChartConfigs)
+    return Error(Reason::kRequestEntityTooLarge, "a site's rules name too many HelmChartConfigs");
+  rules.api_digest = tree::digest_of(json::dump(kinds) + rules.kube_version + (rules.takes_remotes ? "+" : "") +
+                                     join(rules.chart_configs, " "));
   rules.text = std::move(text);
   return std::make_shared<const SiteRules>(std::move(rules));
 }

@@ -11,14 +11,15 @@ namespace skerry::fleet {
 
 // A site's API level, kinds, namespaces and policies (plan/facts.h). Alike at many sites: keep one for each digest.
 struct SiteRules {
-  static constexpr size_t kMaxBytes = 256 << 10, kLongestVersion = 64;
+  static constexpr size_t kMaxBytes = 256 << 10, kLongestVersion = 64, kMostChartConfigs = 200;
   static Result<std::shared_ptr<const SiteRules>> parse(std::string text);
 
   std::string text{}, digest{};
   std::string kube_version{};
-  std::vector<std::string> api_versions{};  // as in render::Cluster
-  std::string api_digest{};                 // of those two and the next
-  bool takes_remotes = false;               // protocol/remotes.h
+  std::vector<std::string> api_versions{};   // as in render::Cluster
+  std::vector<std::string> chart_configs{};  // its HelmChartConfigs, as "namespace/name"
+  std::string api_digest{};                  // of those three and the next
+  bool takes_remotes = false;                // protocol/remotes.h
 };
 
 struct SiteProfile {

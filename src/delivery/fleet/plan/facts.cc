@@ -2,6 +2,7 @@
 
 #include "delivery/fleet/layout/site_profile.h"
 #include "delivery/fleet/plan/room.h"
+#include "delivery/gitops/charts/helm_charts.h"
 #include "kube/api/catalog.h"
 #include "kube/api/version.h"
 
@@ -34,6 +35,10 @@ Result<std::string> gather_rules(client::Client& client, const admission::PodSec
         rules["customKinds"][json::str(spec, "group") + "/" + json::str(version, "name")].push_back(
             json::str(spec, {"names", "kind"}));
   }
+  const Result<api::List> configs = client.list(gitops::helm_chart_configs_gvr());
+  if (!configs && !configs.error().is(Reason::kNotFound)) return configs.error();
+  for (size_t i = 0; configs && i < std::min(configs->items.size(), SiteRules::kMostChartConfigs); ++i)
+    rules["chartConfigs"].push_back(configs->items[i]->key());
   rules["podSecurity"].push_back("enforce=" + pod_security.defaults.enforce.to_string());
   for (const std::string& ns : pod_security.exempt_namespaces) rules["podSecurityExempt"].push_back("namespace=" + ns);
   for (const std::string& name : pod_security.exempt_runtime_classes)

@@ -90,13 +90,14 @@ class ExpansionRound {
           for (const Json& object : output.rendering->objects) add_output(key, output.application, object, tenants);
   }
 
-  void translate() {
+  void translate(const std::vector<std::string>& chart_configs) {
     for (const bool makes_applications : {false, true})
       for (const auto& dialect : kinds_.dialects())
         for (const ForeignKind& kind : dialect->kinds)
           if (kind.translated && kind.makes_applications == makes_applications)
             for (const auto& entry : cluster_.all(kind.gvr())) translate_object(*dialect, entry.second);
-    for (const auto& entry : cluster_.all(helm_charts_gvr())) translate_helm_chart(entry.second);
+    for (const auto& entry : cluster_.all(helm_charts_gvr()))
+      translate_helm_chart(entry.second, std::ranges::count(chart_configs, entry.first) > 0);
   }
 
   void render(ExpandedOutputs& outputs) {
@@ -163,10 +164,12 @@ class ExpansionRound {
     for (Json& generated : translation->objects) add_generated(object, std::move(generated), left_to_site);
   }
 
-  void translate_helm_chart(const Json& chart) {
+  void translate_helm_chart(const Json& chart, bool site_has_config) {
     const ObjectId id = ObjectId::of(chart);
-    auto wanted = translate_chart(chart, cluster_.find({id.api_version, "HelmChartConfig", id.ns, id.name}));
+    const Json& config = cluster_.find({id.api_version, "HelmChartConfig", id.ns, id.name});
+    auto wanted = translate_chart(chart, config);
     if (!wanted) return report_refusal(chart, wanted.error());
+    if (site_has_config && config.is_null()) configured_at_site_.insert(api::make_key(id.ns, wanted->name));
     const Json& spec = json::find(chart, "spec");
     if (!add_chart_credentials(cluster_, id.ns, spec, wanted->secret)) wanted->secret["password"] = kSiteValue;
     const auto add = [&](const char* api_version, const char* kind, const char* field, Json content) {
@@ -190,7 +193,8 @@ class ExpansionRound {
     const auto fetch = [&](const source::Origin& origin) {
       return sources_.fetch_remote(api::make_key(ns, json::str(spec, "source")), origin);
     };
-    return renderer_.render({application, files->tree, cluster_, api_versions_, fetch});
+    const bool has_site_inputs = configured_at_site_.contains(api::make_key(ns, ObjectId::of(application).name));
+    return renderer_.render({application, files->tree, cluster_, api_versions_, fetch, has_site_inputs});
   }
 
   void judge(const Json& application, const TrialRendering& rendering, bool is_root) {
@@ -224,6 +228,7 @@ class ExpansionRound {
   ExpandedSources sources_;
   std::set<std::string> api_versions_, administrators_;
   std::set<std::string> root_sources_, root_applications_;  // of the roots that have files
+  std::set<std::string> configured_at_site_;                // Applications whose HelmChartConfig only the site has
   std::set<std::string> left_to_site_;                      // by ObjectId::key()
 };
 
@@ -242,7 +247,8 @@ bool refers_to_files(const Json& object) {
          id.is("skerry.io", "Application");
 }
 
-Expansion Expander::expand(const std::vector<ExpansionRoot>& roots, const std::vector<std::string>& api_versions) {
+Expansion Expander::expand(const std::vector<ExpansionRoot>& roots, const std::vector<std::string>& api_versions,
+                           const std::vector<std::string>& chart_configs) {
   renderer_.trim();
   ExpandedOutputs given;
   for (const ExpansionRoot& root : roots) {
@@ -258,7 +264,7 @@ Expansion Expander::expand(const std::vector<ExpansionRoot>& roots, const std::v
     ExpansionRound round(context_, kinds_, fetch_, renderer_, api_versions);
     for (const ExpansionRoot& root : roots) round.add_root(root);
     round.add_outputs(outputs);
-    round.translate();
+    round.translate(chart_configs);
     const ExpandedOutputs before = std::exchange(outputs, given);
     round.render(outputs);
     if (outputs == before) return round.finish();

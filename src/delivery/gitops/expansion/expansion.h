@@ -51,8 +51,9 @@ class Expander {
            CollectFacts collect)
       : context_(context), fetch_(std::move(fetch)), renderer_(renderer, kinds_, std::move(collect)) {}
 
-  // `api_versions`: those of the site's CRDs.
-  Expansion expand(const std::vector<ExpansionRoot>& roots, const std::vector<std::string>& api_versions);
+  // `api_versions`: those of the site's CRDs. `chart_configs`: the keys of its HelmChartConfigs.
+  Expansion expand(const std::vector<ExpansionRoot>& roots, const std::vector<std::string>& api_versions,
+                   const std::vector<std::string>& chart_configs = {});
 
  private:
   const client::AddOnContext& context_;

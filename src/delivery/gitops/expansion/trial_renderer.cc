@@ -120,7 +120,7 @@ void TrialRenderer::take(Json object, TrialRendering& into) const {
 }
 
 TrialPtr TrialRenderer::render(const Job& job) {
-  bool lacks_inputs = false;
+  bool lacks_inputs = job.has_site_inputs;
   Result<Inputs> inputs = inputs_without_site(job.cluster, job.application, lacks_inputs);
   if (!inputs) {
     TrialPtr& failed = renderings_[inputs.error().message];

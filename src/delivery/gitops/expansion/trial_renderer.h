@@ -48,6 +48,7 @@ class TrialRenderer {
     MemoryCluster& cluster;
     const std::set<std::string>& api_versions;  // for a second attempt
     std::function<Result<FetchResult>(const source::Origin&)> fetch;
+    bool has_site_inputs = false;  // The site adds values that the Application does not name.
   };
   // A chart that has referred to nothing and has had no facts for 32 sites is assumed to be the same for the others.
   TrialPtr render(const Job& job);

@@ -10,7 +10,8 @@ from lib import check, done, temp_dir
 from remote_charts import manifest
 
 SOURCE = "/apis/skerry.io/v1/namespaces/kube-system/sources/gitops"
-FLEET = {"applications": [{"name": "shop", "path": "shop", "pruneLimit": "100%"}, {"name": "late", "path": "late", "sites": "late=yes"}],
+FLEET = {"applications": [{"name": "shop", "path": "shop", "pruneLimit": "100%"},
+                          {"name": "late", "path": "late", "pruneLimit": "100%", "sites": "late=yes"}],
          "rollout": {"waves": [{"name": "all", "soak": "0s"}]}}
 
 
