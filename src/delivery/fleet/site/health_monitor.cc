@@ -268,7 +268,7 @@ void HealthMonitor::assess_local_applications(Assessment& out) {
     const api::Meta& meta = object->meta();
     const Json application = object->json();
     if (auto cause = health::reconcile_cause("Application", application);
-        cause && cause->severity == Severity::kUnknown)
+        cause && (cause->severity == Severity::kUnknown || cause->reason == "SubmoduleLeftOut"))
       add_cause(out, std::move(cause));
     if (meta.ns == gitops::kAdministratorsNamespace && api::find_label(meta.labels, kFromHub) != nullptr) continue;
     if (judged.contains(object->key())) continue;
