@@ -56,6 +56,13 @@ bool only_awaits_children(const Json& application) {
   return awaits && (json::str(ready, "status") == "True" || json::str(ready, "reason") == "Unhealthy");
 }
 
+// One failure that the Application is told to retry does not roll a fleet back. A second one does.
+bool awaits_first_retry(const Json& application) {
+  const Json& progress = json::find(application, {"status", "progress"});
+  const int64_t retries = json::integer(progress, "retries");
+  return retries == 0 ? progress.contains("retryAt") : retries == 1 && !progress.contains("failed");
+}
+
 std::string reported_name_of(const ObjectId& id) {
   return id.ns == gitops::kAdministratorsNamespace ? id.name : api::make_key(id.ns, id.name);
 }
@@ -81,7 +88,7 @@ class DescendantWalk {
     return {};
   }
 
-  bool is_catching_up = false, has_children = false;
+  bool is_catching_up = false, has_children = false, has_skipped = false;
   Waiters waiters;
 
  private:
@@ -205,10 +212,12 @@ class DescendantWalk {
                              state->state != kSiteHealthy;
     if (obstacle && !is_repeated) state = obstacle;
     TRY(add_children(application, child.is_current, !state || has_applied(*state, application)));
+    has_skipped = has_skipped || (stored && !state);
     if (!state) return {};
     // An operator may create its CRD or namespace after it has become healthy. The hub's healthTimeout limits the wait.
-    const bool may_recover = !is_settled_ && (state->cause == "PrerequisiteMissing" ||
-                                              (!state->phase.empty() && only_awaits_children(application)));
+    const bool may_recover =
+        !is_settled_ && (state->cause == "PrerequisiteMissing" || awaits_first_retry(application) ||
+                         (!state->phase.empty() && only_awaits_children(application)));
     if ((!child.is_current || may_recover) && state->state == kSiteDegraded)
       state = {.state = kSiteProgressing, .message = state->message};
     const ObjectId id = stored ? ObjectId::of(application) : child.id;
@@ -263,6 +272,7 @@ Status Descendants::add_to(std::vector<InstalledApplication>& applications, cons
   DescendantWalk walk(client_, sources_, settled_ == bundle);
   TRY(walk.run(applications));
   is_catching_up_ = walk.is_catching_up;
+  has_skipped_ = walk.has_skipped;
   const auto is_progressing = [](const InstalledApplication& one) { return one.state == kSiteProgressing; };
   if (settled_ == bundle) return {};
   settled_.clear();

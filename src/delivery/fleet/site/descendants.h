@@ -27,6 +27,8 @@ class Descendants {
   Status add_to(std::vector<InstalledApplication>& applications, const std::string& bundle);
   // The last result may change without a change to any Application.
   bool is_catching_up() const { return is_catching_up_; }
+  // The last result leaves out an Application that is suspended or waits for a manual sync.
+  bool has_skipped() const { return has_skipped_; }
 
  private:
   Status retry(const std::string& name);
@@ -37,7 +39,7 @@ class Descendants {
   std::string confirming_;  // the one of which the last look said so
   std::string reviewed_;    // the one that failures_ is about
   ProvisionalFailures failures_;
-  bool is_catching_up_ = false;
+  bool is_catching_up_ = false, has_skipped_ = false;
 };
 
 }  // namespace skerry::fleet

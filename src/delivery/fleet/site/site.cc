@@ -40,8 +40,14 @@ bool withdraws(const Order& order, const Order& taken) {
   return order.returns && !taken.returns && order.round != 0 && order.round == taken.round;
 }
 
-// The order, with what the site has run before it and what taking it means.
-std::string note_with_history(const Order& order, const Result<tree::Store::Root>& taken, const Order& former) {
+gitops::HubLink::Target target_in(const Json& note) {
+  using enum gitops::HubLink::Target;
+  return json::boolean(note, "wasMissed") ? kMissed : json::boolean(note, "wasFinished") ? kFinished : kTaken;
+}
+
+// The order, with what the site has run before it and what taking it means. `finished_tree` has been healthy.
+std::string note_with_history(const Order& order, const Result<tree::Store::Root>& taken, const Order& former,
+                              const std::string& finished_tree) {
   constexpr size_t kMostEarlier = 64;
   const Order last = order_in(taken);
   // Trees and revisions: the tree of a revision changes with the site's CRDs.
@@ -56,6 +62,11 @@ std::string note_with_history(const Order& order, const Result<tree::Store::Root
   Json note = order.to_json();
   note["isRollback"] = withdraws(order, last) || (order.returns && ran_tree && is_certain);
   note["wasMissed"] = withdraws(order, last) && !ran_tree && !ran_revision;
+  std::vector<std::string> finished = json::strings(json::find(note_in(taken), "finished"));
+  finished.push_back(finished_tree);
+  note["wasFinished"] = ran_tree && std::ranges::count(finished, order.tree) > 0;
+  for (const std::string& tree : earlier)
+    if (std::ranges::count(finished, tree) > 0) note["finished"].push_back(tree);
   note["earlier"] = earlier;
   return json::dump(note);
 }
@@ -139,7 +150,8 @@ class RunningSite final : public client::AddOn, client::Reconciler {
   // The reconciler's.
   Installer installer_;
   Descendants descendants_;
-  std::string arrived_;  // the taken tree, once it has been healthy
+  std::string arrived_;   // the taken tree, once it has been healthy
+  std::string finished_;  // likewise, if no Application was skipped
   std::vector<InstalledApplication> applications_;
   Json delivery_;  // the fields of the report that the last installation has set
   std::optional<int64_t> handled_attempt_;
@@ -232,7 +244,7 @@ Status RunningSite::take(const Order& order, const tree::Tree& whole) {
   const auto taken = store_.root(kTakenTree);
   const auto former = taken ? store_.load(taken->digest) : taken.error();
   const Order last = order_in(taken);
-  const std::string note = note_with_history(order, taken, order_in(store_.root(kFormerTree)));
+  const std::string note = note_with_history(order, taken, order_in(store_.root(kFormerTree)), finished_);
   if (former) TRY(store_.set_root(kFormerTree, *former, taken->note));
   if (last.round != order.round || last.returns)
     TRY(former ? store_.set_root(kSettledTree, *former, taken->note) : store_.remove_root(kSettledTree));
@@ -266,15 +278,17 @@ Result<Json> RunningSite::run_taken() {
     return store_.load(store_.root(kFormerTree).value_or(tree::Store::Root()).digest).value_or(tree::Tree());
   };
   const Json note = note_in(taken);
-  hub_link_.set_missed_target(json::boolean(note, "wasMissed"));
+  hub_link_.set_target(target_in(note));
   TRY(installer_.pin_remotes(whole, order.revision, arrived_.empty() ? former : nullptr,
                              json::boolean(note, "isRollback")));
   applications_ = TRY(installer_.install(whole, order.revision));
   TRY(descendants_.add_to(applications_, order.tree));
   std::stable_partition(applications_.begin(), applications_.end(),
                         [](const InstalledApplication& one) { return !one.message.empty(); });
-  if (std::ranges::all_of(applications_, [](const InstalledApplication& one) { return one.state == kSiteHealthy; }))
+  if (std::ranges::all_of(applications_, [](const InstalledApplication& one) { return one.state == kSiteHealthy; })) {
     arrived_ = order.tree;
+    if (!descendants_.has_skipped()) finished_ = order.tree;
+  }
   Json report;
   report["tree"] = order.tree;
   report["revision"] = order.revision;

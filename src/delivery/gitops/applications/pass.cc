@@ -166,7 +166,8 @@ Status ApplicationPass::consider(const Release& latest) {
                       (!is_current && current_ && record_.latest != record_.failed && is_told_to_roll_back(rollbacks));
   // An installation that has never succeeded still needs its install hooks.
   const std::string occasion = undoes && !record_.healthy.empty() ? "rollback" : occasion_for(latest);
-  const bool catches_up = occasion == "rollback" && !repeats_rollback && !record_.has_applied_latest();
+  const bool catches_up = occasion == "rollback" && !repeats_rollback && !record_.has_applied_latest() &&
+                          !(shared_.sources.hub_link().has_finished_target() && has_files_from_hub());
   const std::string runs_as = catches_up ? "upgrade" : occasion;
   Rehearsal rehearsal = rehearse(account_, application_, latest, occasion);
   pending_ = std::move(rehearsal.differences);

@@ -158,6 +158,7 @@ class ApplicationPass {
   std::optional<Release> release_to_roll_back_to(const Inputs& inputs, const tree::Tree& files);
   void announce_rollback_to(const Release& healthy);
   bool is_told_to_roll_back(const std::string& rollbacks_of_settings);
+  bool has_files_from_hub();
   bool hub_rolls_back() const;
   bool parent_rolls_back();
   void roll_back_admission();

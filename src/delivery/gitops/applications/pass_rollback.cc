@@ -92,8 +92,17 @@ std::optional<Release> ApplicationPass::release_to_roll_back_to(const Inputs& in
 bool ApplicationPass::is_told_to_roll_back(const std::string& rollbacks_of_settings) {
   if (!rollbacks_of_settings.empty() && rollbacks_of_settings != record_.followed_rollbacks) return true;
   const bool was_applied = record_.has_applied_latest();
-  if (hub_rolls_back()) return was_applied || memory_.revision != json::str(status_, "appliedRevision");
+  if (hub_rolls_back())
+    return was_applied || (has_files_from_hub() && memory_.revision != json::str(status_, "appliedRevision"));
   return was_applied && parent_rolls_back();
+}
+
+// A Source that the site fetches by itself can move forward while the hub rolls back.
+bool ApplicationPass::has_files_from_hub() {
+  return std::ranges::all_of(source_names_of(application_), [&](const std::string& name) {
+    const Json source = account_.neighbour(sources_gvr(), name).value_or(Json());
+    return json::find(source, "spec").contains("supplied") || (!source.is_null() && shared_.sources.has_pin(source));
+  });
 }
 
 bool ApplicationPass::hub_rolls_back() const { return parents_.hub_rolls_back(application_); }

@@ -55,9 +55,11 @@ class HubLink {
   bool holds_back(const std::string& source, const source::Origin& origin) const;
   bool rolls_back(const std::string& source) const;
   bool is_rollback() const;
-  // The site has missed the commit to which the hub rolls back, so that commit's upgrade hooks have never run here.
-  bool has_missed_target() const { return has_missed_target_; }
-  void set_missed_target(bool missed) { has_missed_target_ = missed; }
+  // How far the site had got with the commit to which the hub rolls back. Finished: every Application was healthy.
+  enum class Target { kMissed, kTaken, kFinished };
+  bool has_missed_target() const { return target_ == Target::kMissed; }
+  bool has_finished_target() const { return target_ == Target::kFinished; }
+  void set_target(Target target) { target_ = target; }
 
   // The Application controller sets it before anything starts.
   std::function<Result<Backlog>(const std::string& ns)> backlog;
@@ -66,7 +68,8 @@ class HubLink {
   using ByOrigin = std::map<std::string, std::optional<source::Snapshot>>;
 
   const std::function<void()> changed_;
-  std::atomic<bool> is_loading_{false}, is_installing_{false}, has_missed_target_{false};
+  std::atomic<bool> is_loading_{false}, is_installing_{false};
+  std::atomic<Target> target_{Target::kTaken};
   mutable Mutex mutex_;
   std::map<std::string, ByOrigin> pins_ GUARDED_BY(mutex_);
   bool hub_fetches_ GUARDED_BY(mutex_) = false;

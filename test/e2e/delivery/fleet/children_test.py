@@ -83,7 +83,7 @@ hub.do("abort")
 passes_gate("pre-rollback")
 hub.until("the objects of the new children are deleted", lambda: not any(map(value, CREATED)) and value("till") == "good")
 check(get(TILL)["status"]["progress"]["run"] == 3 and not value("mixed"), "the child has applied only what the commits describe")
-hub.until("values that have never been applied together get the upgrade hooks", lambda: value("pre-upgrade") == "good one")
+hub.until("values that have never been applied together are a rollback too", lambda: value("pre-rollback") == "good one")
 REMAINS = {"ConfigMap default/adopted": "configmaps/adopted", **{"PersistentVolumeClaim default/" + name: "persistentvolumeclaims/" + name for name in ("nested", "inner")}}
 hub.until("the hub names the objects that stay", lambda: all(name + " stays" in json.dumps(hub.status("oslo")) for name in REMAINS))
 hub.sees("oslo", "Degraded")
