@@ -182,6 +182,13 @@ void probe_agent(const StatusInstance& instance, milliseconds timeout, status::F
   if (facts.server_probe) facts.nodes = node ? Json::array({*node}) : Json::array();
 }
 
+// The server answers before a slow disk has finished the write that the question causes.
+void wait_for_slow_disk(const ProbeTarget& server, MonoTime deadline, Result<Json>& probe) {
+  while (probe && probe->contains("seconds") && !probe->contains("error") &&
+         seconds(json::integer(*probe, "seconds")) < health::kDatastoreTimeout && SystemClock().mono() < deadline)
+    probe = server.object(health::kDatastorePath).wait();
+}
+
 void probe_server(const StatusInstance& instance, milliseconds timeout, status::Facts& facts) {
   const auto credentials = own_server(instance.options, instance.layout);
   if (!credentials) {
@@ -223,6 +230,7 @@ void probe_server(const StatusInstance& instance, milliseconds timeout, status::
   facts.responds = success_of(
       facts.has_node && (!facts.local_pods || !facts.server_start_error.empty()) ? facts.local_pods : ping.wait());
   facts.api_ready = success_of(ready.wait());
+  wait_for_slow_disk(server, SystemClock().mono() + timeout, facts.datastore);
 }
 
 }  // namespace

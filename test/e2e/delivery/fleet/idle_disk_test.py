@@ -32,6 +32,10 @@ for calls, fault, words in (("fdatasync", FAILS, "Input/output error"), ("pwrite
     hub.stop()  # The next write on request would be due only in a minute.
     hub.start()
 
+lan.until("the hub is back", lambda: hub.ask("GET", "/apis/skerry.io/v1/fleets/default"))
+with disk_fault(hub, "delay_enter=2s", "fdatasync", probe_of(hub)):
+    check("DatastoreUnavailable" not in status_of(hub), "a slow write is no fault")
+
 first = hubs.start_site("shop", url_of(hub), "--hub-heartbeat", "1s", "--cluster-init")
 servers = [first, *(lan.machine().run("server", *first.joining()) for _ in range(2))]
 lan.wait_voters(first, 3)
