@@ -247,11 +247,13 @@ Status Intake::check_removals(CommitReader& draft, const std::shared_ptr<Commit>
   const auto before =
       TRY(CommitReader::make(std::make_shared<ResolvedCommit>(current), tools_, CommitReader::Network::kNone));
   for (const SiteProfile& site : hub_.sites(/*with_paused=*/true)) {
-    const std::string submodule =
-        !added.empty() ? added
-                       : tree::newly_missing(left_out_for(before->layout(), site), left_out_for(draft.layout(), site));
+    const std::set<std::string> left_out = left_out_for(draft.layout(), site);
+    std::string submodule =
+        !added.empty() ? added : tree::newly_missing(left_out_for(before->layout(), site), left_out);
+    const bool only_data = submodule.empty();  // A submodule that stays missing must not stop ordinary pruning.
+    if (only_data && !left_out.empty()) submodule = *left_out.begin();
     if (submodule.empty()) continue;
-    if (const std::string object = removed_object(before->layout(), draft.layout(), site); !object.empty())
+    if (const std::string object = removed_object(before->layout(), draft.layout(), site, only_data); !object.empty())
       return Error(Reason::kInvalid, object + " is gone, and may have moved to the submodule " + submodule +
                                          ", which cannot be fetched" + tree::kHowToSkipSubmodule);
   }

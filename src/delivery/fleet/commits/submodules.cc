@@ -1,5 +1,6 @@
 #include "delivery/fleet/commits/submodules.h"
 
+#include "delivery/gitops/applications/prune.h"
 #include "delivery/render/objects.h"
 #include "lib/base/strings.h"
 #include "lib/tree/missing.h"
@@ -14,11 +15,14 @@ tree::MissingSubmodules required_submodules(const tree::Tree& files) {
 }
 
 // An application that cannot be rendered has none.
-std::set<std::string> objects_of_site(Layout& layout, const SiteProfile& site) {
+std::set<std::string> objects_of_site(Layout& layout, const SiteProfile& site, bool only_data) {
   std::set<std::string> all;
   for (const Assignment& assignment : layout.assignments(site).value_or(std::vector<Assignment>()))
     if (const Result<PackagePtr> package = layout.package(site, assignment.name))
-      for (const RenderedObjectPtr& object : (*package)->objects) all.insert(render::identity_of(object->value));
+      for (const RenderedObjectPtr& object : (*package)->objects)
+        if (!only_data ||
+            (!gitops::holds_no_data(gitops::ObjectId::of(object->value)) && !gitops::is_kept(object->value)))
+          all.insert(render::identity_of(object->value));
   return all;
 }
 
@@ -51,9 +55,9 @@ std::set<std::string> left_out_for(Layout& layout, const SiteProfile& site) {
   return all;
 }
 
-std::string removed_object(Layout& before, Layout& after, const SiteProfile& site) {
-  const std::set<std::string> kept = objects_of_site(after, site);
-  for (const std::string& object : objects_of_site(before, site))
+std::string removed_object(Layout& before, Layout& after, const SiteProfile& site, bool only_data) {
+  const std::set<std::string> kept = objects_of_site(after, site, /*only_data=*/false);
+  for (const std::string& object : objects_of_site(before, site, only_data))
     if (!kept.contains(object)) return object;
   return "";
 }

@@ -17,6 +17,7 @@ Result<tree::Tree> require_unrecorded(CommitStore& store, const std::string& pre
 // The directories of the missing submodules that the site's applications would read.
 std::set<std::string> left_out_for(Layout& layout, const SiteProfile& site);
 // An object that the hub renders for the site by `before` and not by `after`; empty if there is none.
-std::string removed_object(Layout& before, Layout& after, const SiteProfile& site);
+// `only_data` restricts it to objects whose removal may lose data.
+std::string removed_object(Layout& before, Layout& after, const SiteProfile& site, bool only_data);
 
 }  // namespace skerry::fleet

@@ -211,6 +211,9 @@ class Intents::Survey {
         ++included->second.followers;
         included->second.needed_by = meta.name;
       }
+    if (!intent.left_out.empty())
+      doubts_.push_back(
+          {.text = undecided_text(meta.name, "lacks the submodule " + intent.left_out), .is_about_data = true});
     if (intent.doubt.empty()) return;
     Doubt doubt{.text = undecided_text(meta.name, intent.doubt), .application = meta.name};
     if (!intent.broken_file.empty() && source != nullptr && source->files)
@@ -473,6 +476,10 @@ Result<Intents::Answer> Intents::ask(const std::string& application, const std::
   if (answer.doubt.empty() && !unclaimed.empty() && own != space.intents.end())
     answer.doubt = doubt_about_settings(application, own->second);
   for (const Doubt& doubt : space.doubts.value()) {
+    if (doubt.is_about_data) {
+      answer.doubt_about_data = doubt.text;
+      continue;
+    }
     if (doubt.application == name || (own != space.intents.end() && doubt.source == own->second.source)) continue;
     const auto concerns = [&](const std::string& object) { return !doubt.file || mentions_name(*doubt.file, object); };
     if (std::ranges::none_of(unclaimed, concerns)) continue;
@@ -480,7 +487,7 @@ Result<Intents::Answer> Intents::ask(const std::string& application, const std::
     answer.doubt = doubt.text;
     break;
   }
-  if (!answer.doubt.empty()) space.waiting.insert(application);
+  if (!answer.doubt.empty() || !answer.doubt_about_data.empty()) space.waiting.insert(application);
   return answer;
 }
 

@@ -46,6 +46,7 @@ struct Intent {
   std::string doubt{};          // why it may want more than `wanted`: "failed to render"
   bool doubt_is_brief = false;  // it ends without anybody's help
   std::string broken_file{};    // the one file of the manifests directory that failed to render
+  std::string left_out{};       // the directory of a missing submodule that it would read
 
   bool operator==(const Intent&) const = default;
 };
@@ -82,6 +83,7 @@ class Intents {
     std::map<std::string, std::string> users{};  // likewise: one that wants objects which would be deleted with it
     std::string doubt{};                         // why somebody may want one of the other candidates
     bool doubt_is_brief = false;                 // then `heirs` and `users` are empty
+    std::string doubt_about_data{};  // a lasting doubt, which protects only the candidates that may hold data
   };
   // `application` has published. After an answer with a doubt it is woken when the answer may be another.
   Result<Answer> ask(const std::string& application, const std::vector<Candidate>& candidates);
@@ -94,6 +96,7 @@ class Intents {
     bool brief = false;
     std::string application{}, source{};  // it is no obstacle to this Application, or to those of this Source
     std::optional<std::string> file{};    // it only concerns objects whose names are in this text
+    bool is_about_data = false;
   };
   struct Namespace {
     std::map<std::string, Intent> intents;                 // by name

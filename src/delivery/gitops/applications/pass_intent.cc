@@ -1,5 +1,6 @@
 #include "delivery/gitops/applications/pass.h"
 #include "delivery/gitops/own/manifest_names.h"
+#include "lib/tree/missing.h"
 
 namespace skerry::gitops {
 namespace {
@@ -72,6 +73,9 @@ void ApplicationPass::publish_intent(bool complete) {
     if (goes && prunes && !findings_.suspended) intent.dropped.insert(key);
   }
 
+  if (latest_)
+    for (const std::string& path : latest_->files)
+      if (tree::is_placeholder(path)) intent.left_out = path.substr(0, path.rfind('/'));
   if (!complete) {
     intent.doubt_is_brief = true;
   } else if (!latest_ && !deleting) {

@@ -136,6 +136,12 @@ std::string ApplicationPass::prune(const std::function<bool(const Json& live)>& 
       return !leftover.is_undone || (!answer->doubt.empty() && !controls_admission(ObjectId::of(leftover.live)));
     });
   }
+  if (answer && answer->doubt.empty() && !answer->doubt_about_data.empty()) {
+    const auto has_data = [](const Leftover& one) { return !one.is_undone && !holds_no_data(ObjectId::of(one.live)); };
+    std::vector<Leftover> with_data;
+    std::ranges::copy_if(leftovers, std::back_inserter(with_data), has_data);
+    if (!with_data.empty() && !may_prune(with_data, answer->doubt_about_data)) std::erase_if(leftovers, has_data);
+  }
   std::erase_if(leftovers, std::not_fn(is_chosen));
 
   std::vector<std::string> names;
@@ -202,11 +208,19 @@ Result<bool> ApplicationPass::may_dismantle() {
   }
   status_.erase("pruneToken");
   if (leftovers.empty()) return true;
-  const std::optional<Intents::Answer> answer = ask_others(leftovers, findings_.waits_for);
+  std::optional<Intents::Answer> answer = ask_others(leftovers, findings_.waits_for);
   if (!answer) {
     TRY(report({"Deleting", "Deleting", findings_.waits_for}));
     return false;
   }
+  const auto loses_data = [&](const Leftover& leftover) {
+    const ObjectId id = ObjectId::of(leftover.live);
+    if (holds_no_data(id) || answer->heirs.contains(id.key()) || answer->users.contains(id.key())) return false;
+    const Result<Json> live = account_.get(id);
+    return !live || (account_.owns(*live) && !is_kept(*live));
+  };
+  if (answer->doubt.empty() && !answer->doubt_about_data.empty() && std::ranges::any_of(leftovers, loses_data))
+    answer->doubt = answer->doubt_about_data;
   if (!answer->doubt.empty() && !is_undone_ && !is_confirmed(tree::digest_of("delete " + self_.uid).substr(0, 12))) {
     for (Record::Entry& entry : record_.objects) entry.leaving = true;
     TRY(report({"Deleting", "Deleting",

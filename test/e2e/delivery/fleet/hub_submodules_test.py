@@ -55,6 +55,15 @@ hub.git.commit({"kustomization.yaml": "resources: [sub/i.yaml]", **link("sub", s
 lose_files({"shop/c.yaml": None, "late/kustomization.yaml": json.dumps({"resources": [hub.git.url("base")]})})
 hub.reaches("Degraded")
 check(oslo.text("c") is None, "later removals do not wait for it, even if the hub has lost its files")
+claim = json.dumps({"apiVersion": "v1", "kind": "PersistentVolumeClaim",
+                    "metadata": {"name": "data", "annotations": {"skerry.io/prune": "true", "skerry.io/health": "ignore"}},
+                    "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Mi"}}}})
+hub.push({"shop/claim.yaml": claim})
+hub.reaches("Degraded")
+hub.push({"shop/claim.yaml": None})
+stops("but that of data does", "PersistentVolumeClaim default/data is gone")
+hub.push({"shop/claim.yaml": claim})
+hub.reaches("Degraded")
 
 late = Site(hub, "late", hub.token("late", late="yes"))
 hub.until("a later site lacks the submodule of a base", lambda: "submodule sub: " in str(hub.status("late")))

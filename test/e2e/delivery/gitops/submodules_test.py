@@ -9,6 +9,12 @@ from lib import SKERRY, check, done, sh, temp_dir
 
 other = GitServer(temp_dir(), "127.0.0.2")
 SOURCE = OWN % "kube-system" + "sources/gitops"
+CLAIMS = "/api/v1/namespaces/default/persistentvolumeclaims/"
+
+
+def claim(name):
+    return manifest("v1", "PersistentVolumeClaim", name, {"skerry.io/prune": "true", "skerry.io/health": "ignore"}, "default",
+                    spec={"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Mi"}}})
 
 
 def link(repo, path, url, commit, more=""):
@@ -64,7 +70,7 @@ s.until("an Argo CD Application has them", lambda: s.value("inner", "kube-public
 s.until("a remote base has them unless its URL says otherwise", lambda: s.value("base-inner") and s.value("base-a"))
 check(not any(one["path"] == "/base.git" for one in git.requests), "and is not first downloaded as a file")
 
-late = git.commit({"late.yaml": config("late")}, repo="hidden")
+late = git.commit({"late.yaml": config("late"), "claim.yaml": claim("moves")}, repo="hidden")
 git.commit({"app/a.yaml": config("app"), "app/kustomization.yaml": "resources: [a.yaml]", "linked/a.yaml": config("moved"),
             "all/a.yaml": config("scanned"), "all/b.yaml": config("stays")}, repo="partial")
 s.make("Source", "partial", git={"url": git.url("partial"), "submodules": True}, secretRef={"name": "gitops-credentials"}, interval="1s")
@@ -93,10 +99,29 @@ s.patch(OWN % "kube-system" + "applications/app", {"spec": {"path": "all"}})
 s.becomes("a new path that leads to the submodule defers pruning too", "PruneDeferred", name="app")
 s.patch(OWN % "kube-system" + "applications/app", {"spec": {"path": "app"}})
 s.becomes("and the old one does not", "Synced", name="app")
+
+git.commit({"data/a.yaml": claim("moves") + claim("goes") + config("plain"), "data/b.yaml": config("rest"), "whole/a.yaml": claim("whole")}, repo="partial")
+for name in ("data", "whole"):
+    s.make("Application", name, source="partial", path=name, targetNamespace="default", pruneLimit="100%")
+    s.until(name + " has its claims", lambda name=name: s.get(CLAIMS + ("moves" if name == "data" else name)))
+s.becomes("all are applied", "Synced", name="data")
+commit = s.push({"data/a.yaml": claim("moves")}, repo="partial")
+s.becomes("data may have moved to the submodule that another Application has long lacked", "PruneDeferred", commit, "data", says="lacks the submodule all/sub")
+check(s.get(CLAIMS + "goes") and not s.value("plain"), "only what holds no data is pruned")
+s.gitops("sync", "--prune", "kube-system/data")
+s.until("the remedy prunes the rest", lambda: not s.get(CLAIMS + "goes"))
+moved = s.get(CLAIMS + "moves")["metadata"]["uid"]
+s.becomes("the next removal waits again", "PruneDeferred", s.push({"data/a.yaml": None}, repo="partial"), "data", says="lacks the submodule")
+s.must("DELETE", OWN % "kube-system" + "applications/whole")
+s.until("and so does a deleted Application", lambda: "lacks the submodule" in str(s.get(OWN % "kube-system" + "applications/whole")))
 s.push({"overlay/kustomization.yaml": f"namePrefix: base-\nresources:\n- {git.url('partial')}//app\n"})
 s.until("nor does it stop a remote base", lambda: s.value("base-app"))
 pathlib.Path(git.folder("hidden")).rename(git.root + "/late.git")
 s.until("it is fetched when it is back, without a commit", lambda: s.value("late"))
+s.patch(OWN % "kube-system" + "sources/new", {"metadata": {"annotations": {"skerry.io/sync": "back"}}})
+s.becomes("the wait ends", "Synced", name="data")
+s.until("as does the deletion", lambda: not s.get(CLAIMS + "whole"))
+check(s.get(CLAIMS + "moves")["metadata"]["uid"] == moved, "the claim that has moved was never deleted")
 s.until("and what has not moved into it is pruned", lambda: not s.value("scanned", "kube-system"))
 
 s.must("POST", "/api/v1/namespaces", {"metadata": {"name": "team", "annotations": {"skerry.io/source-hosts": "127.0.0.1"}}})
