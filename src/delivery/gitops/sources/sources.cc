@@ -238,7 +238,9 @@ class Sources::Impl final : public client::Reconciler {
     if (const auto pin = pin_of(object))
       return json::str(held->told, "digest") == pin->tree.digest() &&
              json::str(held->told, "revision") == pin->revision;
-    return is_for_spec(*held, object);
+    const bool is_leaving_hub = json::str(object, {"status", "fetchedBy"}) == kFetchedByHub &&
+                                held->etag == kFetchedByHub && !hub_link.holds_back(key, origin_of_source(spec));
+    return !is_leaving_hub && is_for_spec(*held, object);
   }
 
   // A rollback to a bundle without a pin for the Source restores what it had fetched by itself. Otherwise it would
@@ -369,7 +371,9 @@ class Sources::Impl final : public client::Reconciler {
     const uint64_t losses = store_.losses();
     source::Memo memo;
     if (std::exchange(progress.origin, asked) == asked && !progress.attempt) memo.failure = progress.attempt.error();
-    if (const auto held = note_of(key, value); held && (progress.whole_at == losses || shelf_.is_whole(*held))) {
+    // The hub's copy of a revision may lack files.
+    if (const auto held = note_of(key, value);
+        held && held->etag != kFetchedByHub && (progress.whole_at == losses || shelf_.is_whole(*held))) {
       progress.whole_at = losses;
       memo.objects = [&] { return shelf_.git_objects(key); };
       if (held->origin == asked) memo.revision = json::str(held->told, "revision");
@@ -408,7 +412,7 @@ class Sources::Impl final : public client::Reconciler {
     if (const auto pin = pin_of(value)) {
       if (Status kept = held ? keep_own_files(key, json::find(value, "status"), *held) : Status(); !kept) return kept;
       if (held && held->origin == asked && is_up_to_date(value) && shelf_.is_whole(*held)) return Status();
-      const auto stored = shelf_.put(key, *pin, {object.meta().uid, asked});
+      const auto stored = shelf_.put(key, *pin, {object.meta().uid, asked, kFetchedByHub});
       if (!stored) return Status(stored.error());
       announce(key);
       return Status();
