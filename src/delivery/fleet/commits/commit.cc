@@ -3,6 +3,7 @@
 #include "delivery/fleet/commits/submodules.h"
 #include "delivery/fleet/layout/fleet_file.h"
 #include "delivery/fleet/protocol/remotes.h"
+#include "delivery/gitops/expansion/withheld_files.h"
 #include "delivery/gitops/sources/remote_cache.h"
 #include "delivery/gitops/sources/remote_origin.h"
 #include "lib/tree/missing.h"
@@ -76,9 +77,12 @@ std::optional<Commit::Part> Commit::known_part(const std::string& key) const {
 
 // It may be any branch or mirror of the fleet's repository.
 Result<Commit::Part> Commit::part_with(const FetchRequest& request, source::Snapshot snapshot, bool is_own) const {
-  snapshot.tree = without_site_values(snapshot.tree, snapshot.tree, file());
+  const tree::Tree whole = snapshot.tree;
+  snapshot.tree = without_site_values(whole, whole, file());
   if (!is_own && TRY(services_.origins->is_own_repository(request.origin)))
     snapshot.tree = without_site_values(snapshot.tree, files(), file());
+  // A site can clone a Source by itself, so the expansion has to find out whether it needs the values.
+  if (request.interval.count() > 0) snapshot.tree = gitops::with_stubs(snapshot.tree, whole, file());
   return Part{request, FetchResult{std::move(snapshot)}, is_own};
 }
 

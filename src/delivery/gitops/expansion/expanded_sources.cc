@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "delivery/gitops/expansion/site_values.h"
+#include "delivery/gitops/expansion/withheld_files.h"
 #include "delivery/gitops/sources/remote_cache.h"
 #include "delivery/gitops/sources/remote_origin.h"
 #include "delivery/gitops/sources/source_rules.h"
@@ -15,6 +16,10 @@ namespace {
 
 bool is_masked_secret(const source::Secret& secret) {
   return std::ranges::any_of(secret, [](const auto& entry) { return has_site_value(entry.second); });
+}
+
+bool has_withheld_files(const std::optional<source::Snapshot>& snapshot) {
+  return snapshot && std::ranges::any_of(snapshot->tree.files(), is_withheld);
 }
 
 // A chart is sent as it is, also one that has all its files in one directory.
@@ -65,7 +70,11 @@ ExpandedSources::Entry& ExpandedSources::resolve(const std::string& key, bool is
                                     json::str(spec, {"git", "verify", "secretRef", "name"}))
                             .value_or(source::Secret());
   if (!has_site_value(describe_origin(request.origin))) entry.origin = origin_key(request.origin);
-  entry.files = report(source, request.origin, fetch(source, request, !credentials));
+  Result<FetchResult> result = fetch(source, request, !credentials);
+  // One that the repository does not use is for Applications that the hub cannot see.
+  if ((!is_needed || cloned_.contains(key)) && result && has_withheld_files(result->files))
+    result = FetchResult{.why_not = "the hub's copy would lack the siteValues directory"};
+  entry.files = report(source, request.origin, result);
   return entry;
 }
 
@@ -110,7 +119,27 @@ std::optional<source::Snapshot> ExpandedSources::report(const Json& object, cons
   return std::nullopt;
 }
 
+void ExpandedSources::note_withheld(const Json& application, const TrialRendering* rendering) {
+  const bool has_read = rendering != nullptr && rendering->reads_withheld;
+  if (!has_read && rendering != nullptr && rendering->is_certain) return;
+  const std::string ns = ObjectId::of(application).ns;
+  const Json& spec = json::find(application, "spec");
+  std::set<std::string> used{api::make_key(ns, json::str(spec, "source"))};
+  for (const Json& included : json::list_of(spec, "include"))
+    used.insert(api::make_key(ns, json::str(included, "source")));
+  for (const std::string& key : used) {
+    const Entry& entry = entries_[key];
+    if (!has_withheld_files(entry.files) || (!has_read && !names_withheld_file(application, entry.files->tree)))
+      continue;
+    cloned_.insert(key);
+    if (entry.is_resolved) continue;
+    for (const auto& [original, other] : entries_)  // A translator has supplied it with the files of another Source.
+      if (other.files && other.files->tree.digest() == entry.files->tree.digest()) cloned_.insert(original);
+  }
+}
+
 void ExpandedSources::note_use(const Json& application, const TrialRendering* rendering) {
+  note_withheld(application, rendering);
   Entry& entry = entries_[api::make_key(ObjectId::of(application).ns, json::str(application, {"spec", "source"}))];
   if (entry.files && (rendering == nullptr || !rendering->status))
     for (const tree::File& file : entry.files->tree.below(json::str(application, {"spec", "path"})))
@@ -124,7 +153,8 @@ void ExpandedSources::note_use(const Json& application, const TrialRendering* re
 }
 
 tree::Tree ExpandedSources::files_for_site(const Entry& entry) const {
-  const tree::Tree& all = entry.files->tree;
+  const tree::Tree all =
+      has_withheld_files(entry.files) ? tree::filter(entry.files->tree, std::not_fn(is_withheld)) : entry.files->tree;
   const bool is_chart = is_chart_tree(all);
   tree::Tree files = tree::filter(all, [&](const tree::File& file) {
     return is_chart || !is_media_file(file) || used_media_.contains(file.digest);

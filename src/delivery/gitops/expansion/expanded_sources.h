@@ -16,9 +16,10 @@ bool is_left_to_site(const Json& object);
 
 class ExpandedSources final : public SourceFiles {
  public:
-  // Failures and notes are added to `out`.
-  ExpandedSources(MemoryCluster& cluster, const FetchForSites& fetch, Expansion& out)
-      : cluster_(cluster), fetch_(fetch), out_(out) {}
+  // Failures and notes are added to `out`. `cloned` has the keys of the Sources whose withheld files the site needs,
+  // and note_use() adds to it for the next round.
+  ExpandedSources(MemoryCluster& cluster, const FetchForSites& fetch, Expansion& out, std::set<std::string>& cloned)
+      : cluster_(cluster), fetch_(fetch), out_(out), cloned_(cloned) {}
 
   // Fetches it the first time. NotFound if the hub does not have its files.
   Result<source::Snapshot> current(const std::string& key) override;
@@ -46,11 +47,13 @@ class ExpandedSources final : public SourceFiles {
   Result<FetchResult> fetch(const Json& source, FetchRequest request, bool lacks_credentials);
   std::optional<source::Snapshot> report(const Json& object, const source::Origin& origin,
                                          const Result<FetchResult>& result);
+  void note_withheld(const Json& application, const TrialRendering* rendering);
   tree::Tree files_for_site(const Entry& entry) const;
 
   MemoryCluster& cluster_;
   const FetchForSites& fetch_;
   Expansion& out_;
+  std::set<std::string>& cloned_;
   std::map<std::string, Entry> entries_;
   std::set<tree::Digest> used_media_;
 };

@@ -55,12 +55,12 @@ bool writes_as_tenant(const Json& application, const std::set<std::string>& admi
 class ExpansionRound {
  public:
   ExpansionRound(const client::AddOnContext& hub, const DeliveryKinds& kinds, const FetchForSites& fetch,
-                 TrialRenderer& renderer, const std::vector<std::string>& api_versions)
+                 TrialRenderer& renderer, const std::vector<std::string>& api_versions, std::set<std::string>& cloned)
       : kinds_(kinds),
         renderer_(renderer),
         cluster_(kinds),
         context_{cluster_, nullptr, hub.caches, hub.executor, hub.prompt, hub.clock, hub.random, hub.catalog, ""},
-        sources_(cluster_, fetch, out_),
+        sources_(cluster_, fetch, out_, cloned),
         api_versions_(api_versions.begin(), api_versions.end()) {}
 
   void add_root(const ExpansionRoot& root) {
@@ -260,14 +260,16 @@ Expansion Expander::expand(const std::vector<ExpansionRoot>& roots, const std::v
         expanded_object({"skerry.io/v1", "Application", kAdministratorsNamespace, root.name}, "spec", root.spec)};
   }
   ExpandedOutputs outputs = given;
+  std::set<std::string> cloned;
   for (int count = 0; count < kMostExpansionRounds && outputs.size() <= kMostExpandedApplications; ++count) {
-    ExpansionRound round(context_, kinds_, fetch_, renderer_, api_versions);
+    const size_t cloned_before = cloned.size();
+    ExpansionRound round(context_, kinds_, fetch_, renderer_, api_versions, cloned);
     for (const ExpansionRoot& root : roots) round.add_root(root);
     round.add_outputs(outputs);
     round.translate(chart_configs);
     const ExpandedOutputs before = std::exchange(outputs, given);
     round.render(outputs);
-    if (outputs == before) return round.finish();
+    if (outputs == before && cloned.size() == cloned_before) return round.finish();
   }
   return {.unfetched = {"a site may have at most 2,000 Applications, nested at most 30 levels deep"}};
 }

@@ -4,6 +4,7 @@
 
 #include "delivery/gitops/expansion/expansion.h"
 #include "delivery/gitops/expansion/site_values.h"
+#include "delivery/gitops/expansion/withheld_files.h"
 #include "delivery/gitops/sources/remote_origin.h"
 #include "delivery/render/flux_root.h"
 #include "delivery/render/objects.h"
@@ -150,14 +151,16 @@ TrialPtr TrialRenderer::cached(const Job& job, const Inputs& inputs, bool lacks_
                                                 join(api_versions, " ") + (lacks_inputs ? "?" : ""))];
   if (known) return known;
   weight_ += kWeightOfTrial;
-  if (const auto chart = charts_.find(place); chart != charts_.end() && chart->second.count > kSampledSites)
+  if (const auto chart = charts_.find(place);
+      chart != charts_.end() && chart->second.count > kSampledSites && !names_withheld_file(job.application, job.files))
     return known = chart->second.last;
 
   known = std::make_shared<TrialRendering>(attempt(job, inputs, lacks_inputs, api_versions));
   for (const Json& object : known->objects) weight_ += render::weight_of(object);
   if (!known->is_chart) return known;
   Repeats& repeats = charts_[place];
-  if (repeats.varies || !known->facts.empty() || std::ranges::any_of(known->objects, refers_to_files)) {
+  if (repeats.varies || known->reads_withheld || !known->facts.empty() ||
+      std::ranges::any_of(known->objects, refers_to_files)) {
     repeats = {.varies = true};
   } else if (known->status && counted_.insert(place).second) {
     // Without its ConfigMaps and Secrets, which have the values of one site.
@@ -230,6 +233,7 @@ TrialRendering TrialRenderer::attempt(const Job& job, Inputs inputs, bool lacks_
   }
   for (const tree::File& file : files.files())
     if (is_media_file(file) && observed->digests.contains(file.digest)) trial.contents.insert(file.digest);
+  trial.reads_withheld = observed->digests.contains(withheld_digest());
   if (!trial.status) return trial;
   std::ranges::copy_if(rendered->files, std::back_inserter(trial.left_out), tree::is_placeholder);
   trial.is_empty = rendered->objects.empty();

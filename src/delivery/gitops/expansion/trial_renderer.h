@@ -23,6 +23,7 @@ struct TrialRendering {
   bool is_chart = false;
   bool is_certain = true;  // false: it depends on something that only the site has
   bool is_empty = false;
+  bool reads_withheld = false;          // withheld_files.h
   std::vector<std::string> left_out{};  // the placeholders of missing submodules that it has reached
 
   std::vector<Json> objects{};             // those of DeliveryKinds

@@ -1,0 +1,43 @@
+#!/usr/bin/env python3
+"""A site clones the fleet's repository by itself exactly if it reads siteValues there, which the hub never sends."""
+import json
+
+from fleet import Hub, Site, config_map
+from git_server import GitServer
+from lib import IP, check, done
+from remote_charts import TEMPLATE, manifest
+
+SOURCES = "/apis/skerry.io/v1/namespaces/kube-system/sources/"
+
+
+def application(name, *values_files):
+    spec = {"source": name, "path": "chart", "targetNamespace": "default", "helm": {"valuesFiles": values_files}}
+    return json.dumps({"apiVersion": "skerry.io/v1", "kind": "Application", "metadata": {"namespace": "kube-system", "name": name}, "spec": spec})
+
+
+def is_from_hub(name):
+    return oslo.must("GET", SOURCES + name)["status"].get("fetchedBy") == "hub"
+
+
+fleet = {"siteValues": "sites", "applications": [{"name": "shop", "path": "shop"}], "rollout": {"waves": [{"name": "all", "soak": "0s"}]}}
+hub = Hub({"fleet.yaml": json.dumps(fleet), "shop/menu.yaml": config_map("menu", "one"), "sites/oslo.yaml": "note: own", "sites/bergen.yaml": "note: bergen",
+           "chart/templates/a.yaml": TEMPLATE, "chart/values.yaml": "note: none", "chart/Chart.yaml": "{apiVersion: v2, name: a, version: 1.0.0}"})
+url = GitServer(hub.git.root, IP).url()
+hub.patch(SOURCES + "gitops", {"spec": {"git": {"url": url}}})
+oslo = Site(hub, "oslo", hub.token("oslo"))
+hub.sees("oslo", "Healthy")
+hub.git.git("branch", "other")
+names = {"same": "main", "other": "other", "plain": "main"}
+hub.push({f"shop/{name}.yaml": application(name) for name in names} | {
+    f"shop/{name}-source.yaml": manifest("Source", "kube-system/" + name, git={"url": url, "branch": branch}) for name, branch in names.items()})
+hub.reaches("Complete")
+check(all(is_from_hub(name) and oslo.text(name) == "1.0.0 none" for name in names), "the hub sends the Sources that need no values")
+for name, branch in names.items():
+    shared = hub.git.git("ls-tree", "-r", "--name-only", branch, "chart", "shop").split()
+    check(oslo.must("GET", SOURCES + name)["status"]["files"] == len(shared), name + " has no file of any site's values")
+
+hub.push({f"shop/{name}.yaml": application(name, "../sites/${site.name}.yaml") for name in ("same", "other")})
+hub.reaches("Complete")
+check(oslo.text("same") == oslo.text("other") == "1.0.0 own", "the site reads its values, also from a branch that has not changed")
+check([name for name in names if is_from_hub(name)] == ["plain"] and "siteValues" in str(hub.status()["notes"]), "it clones only those Sources, with a note")
+done()
