@@ -59,7 +59,16 @@ Result<Release> ApplicationPass::render_release(const Inputs& inputs, const tree
     keep_generated_values(release, other, TRY(live_secrets_of(account_, release)));
     return release;
   };
-  if (!record_.healthy.empty() || !restored.is_for(self_.uid)) return render_for(std::move(cluster));
+  if (!record_.healthy.empty()) return render_for(std::move(cluster));
+  if (!restored.is_for(self_.uid)) {
+    Release first = TRY(render_for(cluster));
+    if (!needs_comparison_with_upgrade(first)) return first;
+    const size_t own_warnings = warnings.size();
+    cluster.release_revision = std::max(cluster.release_revision, 2);
+    if (const Result<Release> upgrade = render_for(std::move(cluster))) note_hooks_same_at_upgrade(first, *upgrade);
+    warnings.resize(own_warnings);
+    return first;
+  }
 
   if (restored.adopter.empty()) TRY(write_restored_secrets(shared_.context.client, restored));
   const std::set<std::string> namespaces = restored.namespaces();

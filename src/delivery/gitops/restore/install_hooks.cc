@@ -8,6 +8,8 @@
 namespace skerry::gitops {
 namespace {
 
+constexpr char kSameAtUpgrade[] = "sameAtUpgrade";  // in a release's provenance
+
 // Item::hooks cannot tell, because Argo CD gives an install hook the moments of an upgrade too.
 bool has_helm_event(const Release::Item& item, const char* suffix) {
   return !item.hooks.empty() && annotation_in(item.object(), "helm.sh/hook").find(suffix) != std::string::npos;
@@ -25,9 +27,33 @@ bool is_allowed_to_repeat(const Release::Item& item) {
   return annotation_in(item.object(), kInstallHooksChoice) == kRunInstallHooks;
 }
 
-// A hook that upgrades run too counts, because a chart may render it differently for an installation.
-bool is_first_run(const Release::Item& item) {
-  if (!runs_to_completion(item.id) || is_allowed_to_repeat(item)) return false;
+bool runs_at_install_and_upgrade(const Release::Item& item) {
+  return runs_to_completion(item.id) && has_helm_event(item, "-install") && has_helm_event(item, "-upgrade");
+}
+
+bool comes_from_chart(const Release& release) { return release.has_chart_files() || !release.helm.name.empty(); }
+
+// Such a hook runs on live data anyway. Only a chart can render it differently for an installation.
+bool is_repeated_by_upgrades(const Release& release, const Release::Item& item) {
+  return runs_at_install_and_upgrade(item) &&
+         (!comes_from_chart(release) || json::find(release.provenance, kSameAtUpgrade).contains(item.id.key()));
+}
+
+bool is_hook_or_its_input(const Release::Item& hook, const Release::Item& item) {
+  if (!item.id.is("", "ConfigMap") && !item.id.is("", "Secret")) return item.id.key() == hook.id.key();
+  return item.id.ns == hook.id.ns && hook.text.find('"' + item.id.name + '"') != std::string::npos;
+}
+
+std::multiset<std::string_view> texts_of_hook(const Release& release, const Release::Item& hook) {
+  std::multiset<std::string_view> texts;
+  for (const Release::Item& item : release.items)
+    if (is_hook_or_its_input(hook, item)) texts.insert(item.text);
+  return texts;
+}
+
+bool is_first_run(const Release& release, const Release::Item& item) {
+  if (!runs_to_completion(item.id) || is_allowed_to_repeat(item) || is_repeated_by_upgrades(release, item))
+    return false;
   return item.hooks.empty() ? item.id.is("batch", "Job") : has_helm_event(item, "-install");
 }
 
@@ -49,10 +75,20 @@ bool would_have_left_trace(const Release& release, const Release::Item& item) {
 
 }  // namespace
 
+bool needs_comparison_with_upgrade(const Release& release) {
+  return comes_from_chart(release) && std::ranges::any_of(release.items, runs_at_install_and_upgrade);
+}
+
+void note_hooks_same_at_upgrade(Release& release, const Release& upgrade) {
+  for (const Release::Item& item : release.items)
+    if (runs_at_install_and_upgrade(item) && texts_of_hook(release, item) == texts_of_hook(upgrade, item))
+      release.provenance[kSameAtUpgrade][item.id.key()] = true;
+}
+
 std::vector<ObjectId> first_runs(const Release& release) {
   std::vector<ObjectId> found;
   for (const Release::Item& item : release.items)
-    if (is_first_run(item)) found.push_back(item.id);
+    if (is_first_run(release, item)) found.push_back(item.id);
   return found;
 }
 
@@ -60,7 +96,7 @@ std::vector<ObjectId> possibly_repeated(const Release& release, const std::strin
                                         const FormerSite& former) {
   std::vector<ObjectId> found;
   for (const Release::Item& item : release.items) {
-    if (!is_first_run(item)) continue;
+    if (!is_first_run(release, item)) continue;
     // A renamed Application has no restored object to be recognized by, so the namespace has to suffice.
     const bool is_listed = std::ranges::any_of(former.applications, [&](const auto& entry) {
       return entry.first == application || entry.second.contains(item.id.ns);
@@ -75,7 +111,7 @@ std::vector<ObjectId> possibly_repeated(const Release& release, const std::strin
 std::vector<ObjectId> first_runs_outside(const Release& release, const std::set<std::string>& restored) {
   std::vector<ObjectId> found;
   for (const Release::Item& item : release.items)
-    if (!restored.contains(item.id.ns) && is_first_run(item) && !has_helm_event(item, "-upgrade"))
+    if (!restored.contains(item.id.ns) && is_first_run(release, item) && !has_helm_event(item, "-upgrade"))
       found.push_back(item.id);
   return found;
 }

@@ -14,7 +14,13 @@ namespace skerry::gitops {
 inline constexpr char kInstallHooksChoice[] = "skerry.io/install-hooks";
 inline constexpr char kRunInstallHooks[] = "run", kSkipInstallHooks[] = "skip";
 
-// The install hooks and Jobs that an installation runs, except those that are annotated with `run`.
+// Whether a chart has a hook that both installations and upgrades run.
+bool needs_comparison_with_upgrade(const Release& release);
+// Notes in the provenance which of those `upgrade` has unchanged, with the ConfigMaps and Secrets that they name.
+void note_hooks_same_at_upgrade(Release& release, const Release& upgrade);
+
+// The install hooks and Jobs that an installation runs, except those that are annotated with `run`, and those that
+// every upgrade runs unchanged.
 std::vector<ObjectId> first_runs(const Release& release);
 // Those that may have run on the former site. It lists only the Applications that this one may have been.
 std::vector<ObjectId> possibly_repeated(const Release& release, const std::string& application,

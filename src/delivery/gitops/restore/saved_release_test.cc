@@ -112,7 +112,7 @@ TEST_CASE("restore: an Application is new unless the former site had its name, o
   const std::vector<Case> cases = {{"helm.sh/hook: pre-install", "a/same", "other", true},
                                    {"helm.sh/hook: pre-install", "a/renamed", "shop", true},
                                    {"helm.sh/hook: pre-install", "a/unrelated", "other", false},
-                                   {"helm.sh/hook: 'pre-install,pre-upgrade'", "a/same", "shop", true},
+                                   {"helm.sh/hook: 'pre-install,pre-upgrade'", "a/same", "shop", false},
                                    {"helm.sh/hook: pre-upgrade", "a/same", "shop", false},
                                    {"", "a/same", "shop", true},
                                    {"skerry.io/install-hooks: run", "a/same", "shop", false}};
