@@ -141,11 +141,13 @@ Status ask_after_removal(client::Client& client, RestoredRelease& own) {
 }  // namespace
 
 WayToReturn way_to_return(const ReturnFacts& facts) {
-  if (!facts.is_recorded) return facts.has_own_claim ? WayToReturn::kAsk : WayToReturn::kInstall;
+  if (!facts.is_recorded)
+    return facts.has_own_claim || facts.was_healthy_with_commit ? WayToReturn::kAsk : WayToReturn::kInstall;
   if (!facts.was_installed) return WayToReturn::kInstall;
   if (facts.has_own_claim) return WayToReturn::kContinue;
-  if (facts.defines_claims) return facts.has_other_claim ? WayToReturn::kAsk : WayToReturn::kInstall;
-  return facts.had_delete_hooks && !facts.has_other_claim ? WayToReturn::kInstall : WayToReturn::kContinue;
+  // Its own data is gone, so it may need its install hooks, but they can reach other data over the network.
+  if (facts.defines_claims) return WayToReturn::kAsk;
+  return facts.had_delete_hooks && !facts.has_other_claim ? WayToReturn::kAsk : WayToReturn::kContinue;
 }
 
 Status remember_removal(client::Client& client, ReleaseStore& releases, const Json& application) {
@@ -170,16 +172,20 @@ Status remember_removal(client::Client& client, ReleaseStore& releases, const Js
 }
 
 Status prepare_return(client::Client& client, Account& account, const ReleaseStore& releases, const std::string& uid,
-                      const Release& release, RestoredRelease& own) {
+                      const Release& release, bool was_healthy_with_commit, RestoredRelease& own) {
   if (own.is_for(uid) || std::ranges::none_of(release.items, runs_to_completion, &Release::Item::id)) return {};
   const Json stored = TRY(data_of_site_map(client, kRemovalsMap));
   Json removal = json::object_or_empty(removal_in(stored, removal_key(own.application)));
   if (json::str(removal, "installs") == uid) return {};
-  const WayToReturn way = way_to_return(facts_of_return(account, release, removal));
-  if (way == WayToReturn::kAsk) return ask_after_removal(client, own);
+  if (json::str(removal, "asks") == uid) return ask_after_removal(client, own);
+  ReturnFacts facts = facts_of_return(account, release, removal);
+  facts.was_healthy_with_commit = was_healthy_with_commit;
+  const WayToReturn way = way_to_return(facts);
   if (way == WayToReturn::kContinue)
     return continue_after_removal(client, own, release, release_before_removal(removal, release, releases));
-  removal["installs"] = uid;  // After a crash, the claims that it is about to create would look like its former ones.
+  if (way == WayToReturn::kAsk) TRY(ask_after_removal(client, own));
+  // After a crash, the claims that it is about to create would look like its former ones.
+  removal[way == WayToReturn::kAsk ? "asks" : "installs"] = uid;
   return store_removal(client, stored, removal_key(own.application), std::move(removal));
 }
 

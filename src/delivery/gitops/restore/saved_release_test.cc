@@ -126,17 +126,18 @@ TEST_CASE("restore: an Application is new unless the former site had its name, o
   }
 }
 
-TEST_CASE("restore: a rollback installs a removed Application again only if it has no data to lose") {
+TEST_CASE("restore: a rollback installs a removed Application unasked only if it had not been installed") {
   using enum WayToReturn;
   // The flags are: recorded, installed, delete hooks, defines claims, has its own claim, has another claim.
-  const std::map<std::string, WayToReturn> cases = {{"000001", kInstall},  {"000110", kAsk},     {"100110", kInstall},
-                                                    {"110000", kContinue}, {"111000", kInstall}, {"111001", kContinue},
-                                                    {"111110", kContinue}, {"110100", kInstall}, {"110101", kAsk}};
+  const std::map<std::string, WayToReturn> cases = {{"000001", kInstall},  {"000110", kAsk}, {"100110", kInstall},
+                                                    {"110000", kContinue}, {"111000", kAsk}, {"111001", kContinue},
+                                                    {"111110", kContinue}, {"110100", kAsk}, {"110101", kAsk}};
   for (const auto& one : cases) {
     const auto is = [&](size_t flag) { return one.first[flag] == '1'; };
     CAPTURE(one.first);
     CHECK((way_to_return({is(0), is(1), is(2), is(3), is(4), is(5)}) == one.second));
   }
+  CHECK((way_to_return({.was_healthy_with_commit = true}) == kAsk));
 }
 
 TEST_CASE("restore: a release waits an hour for its Application") {
