@@ -1,5 +1,7 @@
 #include "app/server/backup_wiring.h"
 
+#include <algorithm>
+
 #include "app/commands/own_server.h"
 #include "app/config/layout_settings.h"
 #include "app/config/snapshot_settings.h"
@@ -83,7 +85,12 @@ gitops::Guest discover_backups(const Options& options, const Layout& layout) {
 }
 
 AddOnRow backup_schedules_row(const Options& options, const Layout& layout) {
-  const backup::ScheduleSettings settings = schedule_settings_of(options, layout);
+  backup::ScheduleSettings settings = schedule_settings_of(options, layout);
+  if (std::ranges::count(options.list("disable"), "gitops") > 0) {
+    // No controller creates the hooks of leftover Applications, and none would acknowledge the barrier.
+    settings.restore_steps.raise_barrier = [](client::Client&) { return Status(); };
+    settings.restore_steps.behind_barrier = [](client::Client&) -> Result<std::string> { return std::string(); };
+  }
   return {.name = "backups",
           .kinds = {backup::schedules_gvr()},
           .make = [settings](client::AddOnContext& context) -> Result<std::unique_ptr<client::AddOn>> {
