@@ -57,6 +57,14 @@ std::optional<Cause> restore_cause(const Json& config_map) {
     cause.summary = "The site has not listed its bucket yet, so it may have backups to restore";
     return cause;
   }
+  if (cause.name == api::site_backups::kDiscoveredMap && !data.empty()) {
+    cause.summary = "Namespaces with backups are not restored";
+    for (const auto& entry : data.items()) cause.detail += (cause.detail.empty() ? "" : ", ") + entry.key();
+    cause.detail.insert(
+        0, "create a BackupSchedule in each, or accept that with `kubectl -n kube-system delete configmap " +
+               cause.name + "`: ");
+    return cause;
+  }
   if (cause.name != "site-not-restored" || data.empty()) return std::nullopt;
   cause.summary = "A restore is incomplete";
   for (const auto& entry : data.items())

@@ -9,6 +9,7 @@
 #include "delivery/gitops/applications/names.h"
 #include "delivery/gitops/sources/sources.h"
 #include "kube/api/pod.h"
+#include "kube/api/site_backups.h"
 #include "kube/auth/certificates.h"
 #include "kube/auth/rotation.h"
 #include "kube/health/delivery.h"
@@ -300,7 +301,16 @@ void HealthMonitor::assess_restores(Assessment& out) const {
   labeled.label_selector = health::kRestoreStateLabel;
   const auto listed = context_.client.list(api::kConfigMaps, "kube-system", labeled);
   if (!listed) return add_cause(out, health::not_checked("restores", listed.error()));
-  for (const api::ObjectPtr& state : listed->items) add_cause(out, health::restore_cause(state->json()));
+  const bool is_progressing = std::ranges::count(out.causes, std::string("ApplicationProgressing"), &Cause::reason) > 0;
+  for (const api::ObjectPtr& state : listed->items) {
+    std::optional<Cause> cause = health::restore_cause(state->json());
+    if (cause && cause->name == api::site_backups::kDiscoveredMap && cause->severity == Severity::kWarning) {
+      // An Application that is being installed, or has not arrived yet, may still restore these namespaces.
+      if (is_progressing) continue;
+      cause->may_be_brief = applications_.all().empty();
+    }
+    add_cause(out, std::move(cause));
+  }
 }
 
 void HealthMonitor::assess_certificates(Assessment& out) {

@@ -123,6 +123,8 @@ Status start_missed_restores(client::Client& client) {
     const Json status = json::find(stored->json(), "status");
     for (const Json& entry : json::list_of(status, "objects")) in_use.insert(ObjectId::from_entry(entry).ns);
   }
+  if (const auto schedules = client.list(api::site_backups::schedules()))
+    for (const api::ObjectPtr& schedule : schedules->items) in_use.insert(schedule->meta().ns);
   std::set<std::string> missed = TRY(discovered_namespaces(client));
   std::erase_if(missed, [&](const std::string& ns) { return !in_use.contains(ns); });
   TRY(pending_restore(client, missed));

@@ -43,6 +43,14 @@ Status patch_schedule_status(client::Client& client, const api::Meta& schedule, 
   return {};
 }
 
+// From now on, the schedule reports on the namespace. A failure only leaves a warning that a user can accept.
+void unlist_discovered_namespace(client::Client& client, const std::string& ns) {
+  Json patch;
+  patch["data"][ns] = nullptr;
+  (void)client.patch(api::kConfigMaps, "kube-system", api::site_backups::kDiscoveredMap, api::PatchType::kMerge,
+                     std::move(patch));
+}
+
 // Deletes the temporary schedule of a namespace once it has another, which then shows what was restored.
 Status retire_temporary_schedule(client::Client& client, std::vector<api::ObjectPtr>& schedules) {
   const auto found = std::ranges::find_if(schedules, [](const api::ObjectPtr& schedule) {
@@ -177,6 +185,7 @@ Result<milliseconds> ScheduleController::attend(const api::ObjectPtr& stored) {
     // What a shutdown interrupts has not failed.
     if (stopping_ && json::str(patch, "state") != schedule_state::kScheduled)
       return Error(Reason::kServiceUnavailable, "the server is stopping");
+    if (json::boolean(patch, "checked")) unlist_discovered_namespace(context_.client, stored->meta().ns);
     return patch_schedule_status(context_.client, stored->meta(), std::move(patch));
   });
   const std::string request = restore_request_of(object);
