@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A commit removes applications, and its abort brings them back. Only what was not installed is installed."""
+"""A commit removes applications, and its abort brings them back. Only what was not installed is installed unasked."""
 import json
 
 from fleet import Hub, Site, config_map
@@ -28,10 +28,11 @@ def has_failed():
     return items(site, APPLICATIONS).get("failed", {}).get("status", {}).get("phase") == "Failed"
 
 
-EXPECTED = {"same": set(), "missed": {"missed-upgrade"}, "patched": {"patch"}, "emptied": {"init"}}
+EXPECTED = {"same": set(), "missed": {"missed-upgrade"}, "patched": {"patch"}, "emptied": {"init"}, "cleaned": set()}
 NAMES = [*EXPECTED, "failed"]
 hub = Hub({**layout(NAMES), "menu/a.yaml": config_map("menu", "soup"), **chart("same"), **chart("missed"),
            "patched/a.yaml": documents(INIT, job("patch", "post-install,post-upgrade")),
+           "cleaned/a.yaml": documents(INIT, job("clean", "pre-delete")),
            "emptied/a.yaml": documents(INIT, CLAIM), "failed/a.yaml": documents(FAILS, CLAIM)})
 site = Site(hub, "oslo", hub.token("oslo"))
 site.until("all but one are installed", lambda: all(is_synced(site, name) for name in EXPECTED) and has_failed())
@@ -45,9 +46,13 @@ site.start()
 remove_all(NAMES)
 site.must("DELETE", "/api/v1/namespaces/emptied/persistentvolumeclaims/data")
 hub.do("abort")
+site.until("after the loss of a claim or a delete hook, a user decides", lambda: is_undecided(site, "emptied") and is_undecided(site, "cleaned"))
+check(not jobs(site, "emptied") | jobs(site, "cleaned"), "no hook runs before that")
+decide(site, "emptied", "run")
+decide(site, "cleaned", "skip")
 site.until("they return, and the failed installation fails again", lambda: all(is_synced(site, name) for name in EXPECTED) and has_failed())
 ran = {name: jobs(site, name) for name in EXPECTED}
-check(ran == EXPECTED, f"an install hook runs only where the data is gone: {ran}")
+check(ran == EXPECTED, f"an install hook runs only where it was chosen: {ran}")
 
 hub.push(layout([], "2h"))
 remove_all(NAMES)
@@ -57,4 +62,14 @@ site.until("without a record, an application with data waits for a decision", la
 decide(site, "emptied", "skip")
 site.until("and follows it", lambda: is_synced(site, "emptied"))
 check(not jobs(site, "emptied"), "without its install hook")
+
+hub.push(layout(["patched"]))
+hub.until("a commit without the failing application is offered", lambda: hub.status("oslo")["offer"]["revision"] == hub.revision)
+hub.do("confirm", "oslo")
+hub.reaches("Complete")
+hub.push(layout([], "3h"))
+remove_all(["patched"])
+site.must("DELETE", "/api/v1/namespaces/kube-system/configmaps/removed-applications")
+hub.do("abort")
+site.until("without a record or a claim, it waits if the site was healthy with that commit", lambda: is_undecided(site, "patched"))
 done()
