@@ -38,6 +38,21 @@ std::vector<std::string> claims_without_volumes(const Json& contents) {
   return names;
 }
 
+// The backup's schedules, if all were made by hand and the namespace has no other now.
+Result<std::vector<std::string>> lost_schedules(client::Client& client, const std::string& ns, const Json& contents) {
+  std::vector<std::string> names;
+  const api::List present = TRY(client.list(api::site_backups::schedules(), ns));
+  for (const api::ObjectPtr& schedule : present.items)
+    if (schedule->meta().name != api::site_backups::kTemporaryName) return names;
+  for (const Json& object : json::list_of(contents, "objects")) {
+    const ObjectId id = ObjectId::of(object);
+    if (!id.is("skerry.io", "BackupSchedule")) continue;
+    if (!annotation_in(object, kApplicationMark).empty()) return std::vector<std::string>();
+    names.push_back(id.name);
+  }
+  return names;
+}
+
 }  // namespace
 
 Result<Json> namespaces_without_backups(client::Client& client, const std::string& ns) {
@@ -66,6 +81,8 @@ Status note_restore_gaps(client::Client& client, const std::string& ns, const Js
   Json gaps;
   gaps[ns + ".secrets"] =
       gap_clause(ns, "Secrets differ from the backup", TRY(find_unrestored_secrets(client, ns, contents)));
+  gaps[ns + ".schedules"] =
+      gap_clause(ns, "BackupSchedules have to be created again", TRY(lost_schedules(client, ns, contents)));
   if (is_foreign) gaps[ns + ".claims"] = gap_clause(ns, "claims had no backup", claims_without_volumes(contents));
   return merge_into_site_map(client, kNotRestoredMap, gaps);
 }

@@ -23,15 +23,17 @@ def gap():
     return cause(hub.status("oslo"), "RestoreIncomplete").get("message", "")
 
 
-RECURRING, BRANCHING, BY_HAND = ("same", "plain"), ("argument", "script"), ("dropped", "manual")
-hub = Hub({"fleet.yaml": json.dumps({"applications": [{"name": name, "path": name, "targetNamespace": name} for name in ("shop", *RECURRING, *BRANCHING)]}),
+RECURRING, BRANCHING, BY_HAND = ("same", "plain"), ("argument", "script"), ("dropped", "manual", "used")
+hub = Hub({"fleet.yaml": json.dumps({"applications": [{"name": name, "path": name, "targetNamespace": name} for name in ("shop", "used", *RECURRING, *BRANCHING)]}),
            "shop/schedule.yaml": documents(schedule(schedule="@every 2s")), "plain/job.yaml": documents(job("setup", "pre-install,pre-upgrade")),
+           "used/job.yaml": documents(job("seed")),
            **chart_with_hook("same"), **chart_with_hook("argument", argument=BRANCH), **chart_with_hook("script", script=BRANCH)})
 s3 = S3(IP, temp_dir())
 old = Site(hub, "oslo", hub.token("oslo"), *s3.flags, *PASSPHRASE)
 hub.sees("oslo", "Healthy")
+old.namespace("dropped")
+old.namespace("manual")
 for ns in BY_HAND:
-    old.namespace(ns)
     old.must("POST", f"/api/v1/namespaces/{ns}/secrets", manifest("v1", "Secret", "key"))
     old.must("POST", SCHEDULE % (ns, ""), schedule(schedule="@every 2s"))
 old.until("the schedules that were made by hand have backups", lambda: all(status(old, ns).get("backups") for ns in BY_HAND))
@@ -42,6 +44,7 @@ hub.do("reset", "oslo")
 new = Site(hub, "oslo", hub.token("oslo"), *s3.flags, *PASSPHRASE)
 new.until("hooks that every upgrade runs need no answer", lambda: all(jobs(new, name) and is_synced(new, name) for name in RECURRING))
 new.until("those that do more at an installation wait", lambda: all(is_undecided(new, name) for name in BRANCHING))
+accept_gaps(hub, new, "in namespace used, BackupSchedules have to be created again: nightly")
 hub.sees("oslo", "Progressing", "install-hooks=skip or =run")
 for application in BRANCHING:
     decide(new, application, "skip")
