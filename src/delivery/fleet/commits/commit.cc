@@ -81,8 +81,8 @@ Result<Commit::Part> Commit::part_with(const FetchRequest& request, source::Snap
   snapshot.tree = without_site_values(whole, whole, file());
   if (!is_own && TRY(services_.origins->is_own_repository(request.origin)))
     snapshot.tree = without_site_values(snapshot.tree, files(), file());
-  // A site can clone a Source by itself, so the expansion has to find out whether it needs the values.
-  if (request.interval.count() > 0) snapshot.tree = gitops::with_stubs(snapshot.tree, whole, file());
+  // A site can clone it by itself, so the expansion has to find out whether it needs the values.
+  snapshot.tree = gitops::with_stubs(snapshot.tree, whole, file());
   return Part{request, FetchResult{std::move(snapshot)}, is_own};
 }
 
@@ -155,7 +155,7 @@ Result<std::optional<Commit::Part>> Commit::own_part(const FetchRequest& request
   // Sites that have cloned it themselves may read their values from it, and the hub's copy has none.
   if (TRY(services_.origins->is_own_repository(request.origin)) && has_site_values(files(), file()) &&
       TRY(stays_with_sites(request)))
-    return std::optional(Part{request, FetchResult{.why_not = "the hub's copy would lack the siteValues directory"}});
+    return std::optional(Part{request, FetchResult{.why_not = gitops::kLacksSiteValues}});
   const Origins::Own own = TRY(services_.origins->is_own(request.origin, files()));
   if (own == Origins::Own::kSameFiles) {
     part = TRY(part_with(request, {files()}, /*is_own=*/true));

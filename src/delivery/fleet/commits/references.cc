@@ -5,6 +5,7 @@
 #include "delivery/fleet/requirements/requirements.h"
 #include "delivery/gitops/expansion/expansion.h"
 #include "delivery/gitops/expansion/site_values.h"
+#include "delivery/gitops/expansion/withheld_files.h"
 #include "delivery/gitops/sources/remote_origin.h"
 #include "lib/base/strings.h"
 
@@ -132,7 +133,7 @@ render::FetchRemote fetcher_of(const std::shared_ptr<Commit>& commit, CommitRead
     const auto result = network == CommitReader::Network::kAllowed ? commit->fetch(request) : commit->find(request);
     if (!result) return result.error();
     if (!result->files) return Error(Reason::kServiceUnavailable, result->why_not);
-    return result->files->tree;
+    return gitops::without_stubs(result->files->tree);
   };
 }
 

@@ -74,6 +74,17 @@ Result<Json> Parents::parent_of(const Json& application) {
   return parent;
 }
 
+Result<bool> Parents::is_local(const Json& application) {
+  Json ancestor = application;
+  for (int depth = 0; depth < kMostAncestors && !ancestor.is_null(); ++depth) {
+    const Json source = TRY(account_.neighbour(
+        {"skerry.io/v1", "Source", ObjectId::of(ancestor).ns, json::str(ancestor, {"spec", "source"})}));
+    if (!annotation_in(source, kExpectedRevision).empty()) return false;
+    ancestor = TRY(parent_of(ancestor));
+  }
+  return ancestor.is_null();
+}
+
 bool Parents::hub_rolls_back(const Json& application) const {
   return std::ranges::any_of(source_names_of(application), [&](const std::string& name) {
     return sources_.rolls_back(api::make_key(ObjectId::of(application).ns, name));

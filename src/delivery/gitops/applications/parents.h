@@ -28,6 +28,8 @@ class Parents {
   // The Application that applies an object, or null.
   Result<Json> applier_of(const ObjectId& id);
   Result<Json> parent_of(const Json& application);
+  // Whether neither it nor an ancestor has come from a hub.
+  Result<bool> is_local(const Json& application);
 
   bool hub_rolls_back(const Json& application) const;
   Result<bool> parent_rolls_back(const Json& application);

@@ -167,6 +167,7 @@ class ApplicationPass {
   Json ready_source(const std::string& name);
   std::optional<std::string> state_of_included();
   Result<source::Snapshot> snapshot_of(const std::string& source);
+  Status request_withheld_files(const tree::Tree& files);
 
   Result<HelmHistory> helm_history(const std::string& ns, const std::string& name);
   int64_t next_helm_revision(const std::string& ns, const std::string& name);

@@ -1,5 +1,9 @@
 // The Source of an Application, and those that it includes.
+#include <algorithm>
+
 #include "delivery/gitops/applications/pass.h"
+#include "delivery/gitops/expansion/withheld_files.h"
+#include "delivery/gitops/sources/source_rules.h"
 #include "kube/api/pod.h"
 #include "lib/tree/mount.h"
 
@@ -47,6 +51,23 @@ std::optional<std::string> ApplicationPass::state_of_included() {
 
 Result<source::Snapshot> ApplicationPass::snapshot_of(const std::string& source) {
   return files_of_application(shared_.sources, api::split_key(source).first, spec_);
+}
+
+// The hub leaves a Source to the site if an Application needs its siteValues, but it does not know the site's own
+// Applications. Fails until the site has fetched the Source.
+Status ApplicationPass::request_withheld_files(const tree::Tree& files) {
+  if (std::ranges::none_of(files.files(), is_withheld) || !names_withheld_file(application_, files)) return {};
+  if (!TRY(parents_.is_local(application_))) return {};
+  Json patch;
+  patch["metadata"]["annotations"][kFetchedFor] = self_.name;
+  for (const std::string& name : source_names_of(application_)) {
+    const source::Snapshot own = TRY(shared_.sources.current(api::make_key(self_.ns, name)));
+    const Json source = TRY(account_.neighbour(sources_gvr(), name));
+    if (annotation_in(source, kFetchedFor).empty() && std::ranges::any_of(own.tree.files(), is_withheld))
+      TRY(shared_.context.client.patch(sources_gvr(), self_.ns, name, api::PatchType::kMerge, patch));
+  }
+  return Error(Reason::kServiceUnavailable,
+               "it reads the fleet's siteValues, so the site has to fetch its Source first");
 }
 
 Result<source::Snapshot> files_of_application(SourceFiles& sources, const std::string& ns, const Json& spec) {

@@ -73,7 +73,7 @@ ExpandedSources::Entry& ExpandedSources::resolve(const std::string& key, bool is
   Result<FetchResult> result = fetch(source, request, !credentials);
   // One that the repository does not use is for Applications that the hub cannot see.
   if ((!is_needed || cloned_.contains(key)) && result && has_withheld_files(result->files))
-    result = FetchResult{.why_not = "the hub's copy would lack the siteValues directory"};
+    result = FetchResult{.why_not = kLacksSiteValues};
   entry.files = report(source, request.origin, result);
   return entry;
 }
@@ -147,17 +147,18 @@ void ExpandedSources::note_use(const Json& application, const TrialRendering* re
   if (rendering == nullptr) return;
   used_media_.insert(rendering->contents.begin(), rendering->contents.end());
   for (const auto& [origin, result] : rendering->remotes) {
-    const auto& files = entry.remotes[origin_key(origin)] = report(application, origin, result);
+    const auto files = report(application, origin, result);
+    if (const auto known = entry.remotes.try_emplace(origin_key(origin), files).first; result && !files)
+      known->second.reset();
     if (files && !names_one_revision(origin)) entry.versions.insert(files->tree.digest());
   }
 }
 
-tree::Tree ExpandedSources::files_for_site(const Entry& entry) const {
-  const tree::Tree all =
-      has_withheld_files(entry.files) ? tree::filter(entry.files->tree, std::not_fn(is_withheld)) : entry.files->tree;
+tree::Tree ExpandedSources::files_for_site(const Entry& entry, bool keeps_media) const {
+  const tree::Tree all = entry.origin.empty() ? without_stubs(entry.files->tree) : with_one_stub(entry.files->tree);
   const bool is_chart = is_chart_tree(all);
   tree::Tree files = tree::filter(all, [&](const tree::File& file) {
-    return is_chart || !is_media_file(file) || used_media_.contains(file.digest);
+    return is_chart || keeps_media || !is_media_file(file) || used_media_.contains(file.digest);
   });
   if (entry.versions.empty()) return files;
   const std::string directory(is_chart && !all.has("Chart.yaml") ? split(all.files().front().path, '/').front() : "");
@@ -166,6 +167,8 @@ tree::Tree ExpandedSources::files_for_site(const Entry& entry) const {
 }
 
 std::vector<Pin> ExpandedSources::pins(const std::set<std::string>& roots) {
+  // Unless the repository describes the whole site, Applications that the hub cannot see may read any file.
+  const bool keeps_media = !roots.contains(api::make_key(kAdministratorsNamespace, "gitops"));
   std::vector<Pin> pins;
   for (const auto& source : cluster_.all(sources_gvr())) {
     const std::string& key = source.first;
@@ -173,7 +176,7 @@ std::vector<Pin> ExpandedSources::pins(const std::set<std::string>& roots) {
     Pin own{key, entry.origin};
     if (entry.files && (!entry.origin.empty() || roots.contains(key))) {
       own.files = entry.files;
-      own.files->tree = files_for_site(entry);
+      own.files->tree = files_for_site(entry, keeps_media);
     }
     pins.push_back(std::move(own));
     for (const auto& [origin, files] : entry.remotes)

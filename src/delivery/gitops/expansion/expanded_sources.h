@@ -48,7 +48,7 @@ class ExpandedSources final : public SourceFiles {
   std::optional<source::Snapshot> report(const Json& object, const source::Origin& origin,
                                          const Result<FetchResult>& result);
   void note_withheld(const Json& application, const TrialRendering* rendering);
-  tree::Tree files_for_site(const Entry& entry) const;
+  tree::Tree files_for_site(const Entry& entry, bool keeps_media) const;
 
   MemoryCluster& cluster_;
   const FetchForSites& fetch_;

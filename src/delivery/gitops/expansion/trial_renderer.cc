@@ -37,6 +37,20 @@ class ObservedContents final : public tree::Contents {
   const tree::Tree files_;
 };
 
+using ObservedRemotes = std::map<size_t, std::shared_ptr<ObservedContents>>;  // by the index in TrialRendering::remotes
+
+// A remote base whose withheld files were read is left to the site. Returns whether none is.
+bool remove_stubs(TrialRendering& trial, const ObservedRemotes& observed) {
+  std::set<std::string> left_to_site;
+  for (const auto& [index, contents] : observed)
+    if (contents->digests.contains(withheld_digest())) left_to_site.insert(origin_key(trial.remotes[index].first));
+  for (auto& [origin, result] : trial.remotes) {
+    if (left_to_site.contains(origin_key(origin))) result = FetchResult{.why_not = kLacksSiteValues};
+    else if (result && result->files) result->files->tree = without_stubs(result->files->tree);
+  }
+  return left_to_site.empty();
+}
+
 // Sets `lacks_inputs` if the Application reads a ConfigMap or a Secret that the repository does not have.
 Result<Inputs> inputs_without_site(const MemoryCluster& cluster, Json application, bool& lacks_inputs) {
   Json& spec = application["spec"];
@@ -196,6 +210,7 @@ TrialRendering TrialRenderer::attempt(const Job& job, Inputs inputs, bool lacks_
   const auto observed = std::make_shared<ObservedContents>(job.files);
   const tree::Tree files({job.files.files().begin(), job.files.files().end()}, observed);
   bool has_all_remotes = true;
+  ObservedRemotes observed_remotes;
 
   render::Cluster cluster{.keep_encrypted = true, .api_versions = api_versions, .seed = "never leaves the hub"};
   using Text = const std::string&;
@@ -208,7 +223,11 @@ TrialRendering TrialRenderer::attempt(const Job& job, Inputs inputs, bool lacks_
   cluster.fetch = [&](const render::Remote& remote) -> Result<tree::Tree> {
     const source::Origin origin = TRY(origin_of_remote(remote));
     const FetchResult result = TRY(trial.remotes.emplace_back(origin, job.fetch(origin)).second);
-    if (result.files) return result.files->tree;
+    if (result.files) {
+      const tree::Tree& fetched = result.files->tree;
+      return tree::Tree({fetched.files().begin(), fetched.files().end()},
+                        observed_remotes[trial.remotes.size() - 1] = std::make_shared<ObservedContents>(fetched));
+    }
     has_all_remotes = false;
     return Error(Reason::kNotFound, result.why_not);
   };
@@ -220,6 +239,7 @@ TrialRendering TrialRenderer::attempt(const Job& job, Inputs inputs, bool lacks_
     cluster.lookup = lookup_with_site_values(*rendered, job.files, looked_up);
     if (cluster.lookup) rendered = renderer_.render(files, inputs.recipe, cluster, inputs.secret_values);
   }
+  has_all_remotes = remove_stubs(trial, observed_remotes) && has_all_remotes;
   // kustomize tries some URLs as a file before it clones them.
   if (rendered) std::erase_if(trial.remotes, [](const auto& remote) { return !remote.second; });
   else erase_file_probes(trial);

@@ -10,9 +10,16 @@ namespace {
 
 constexpr char kWithheldText[] = "# The hub withholds this file from sites.\n";
 
+// The topmost directory above `path` that has only stubs. Empty if there is none.
+std::string directory_of_stubs(const tree::Tree& files, const std::string& path) {
+  for (size_t end = path.find('/'); end != path.npos; end = path.find('/', end + 1))
+    if (const auto below = files.below(path.substr(0, end)); !below.empty() && std::ranges::all_of(below, is_withheld))
+      return path.substr(0, end);
+  return "";
+}
+
 bool is_among_stubs(const tree::Tree& files, const std::string& path) {
-  const auto siblings = files.below(path.substr(0, path.rfind('/')));
-  return !siblings.empty() && std::ranges::all_of(siblings, is_withheld);
+  return !directory_of_stubs(files, path + "/").empty();
 }
 
 // A path is relative to the top of the tree, or to the nearest field named "path".
@@ -38,6 +45,17 @@ tree::Tree with_stubs(const tree::Tree& sent, const tree::Tree& whole, const std
   for (const tree::File& file : whole.files())
     if (&file != skipped && !sent.has(file.path)) stubs[file.path] = kWithheldText;
   return stubs.empty() ? sent : tree::mount(sent, "", tree::Tree::of(stubs));
+}
+
+tree::Tree without_stubs(const tree::Tree& files) {
+  return std::ranges::any_of(files.files(), is_withheld) ? tree::filter(files, std::not_fn(is_withheld)) : files;
+}
+
+tree::Tree with_one_stub(const tree::Tree& files) {
+  const auto stub = std::ranges::find_if(files.files(), is_withheld);
+  if (stub == files.files().end()) return files;
+  return tree::mount(without_stubs(files), directory_of_stubs(files, stub->path),
+                     tree::Tree::of({{".skerry-withheld", kWithheldText}}));
 }
 
 const tree::Digest& withheld_digest() {

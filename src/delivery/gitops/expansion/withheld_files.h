@@ -9,8 +9,13 @@
 
 namespace skerry::gitops {
 
+inline constexpr char kLacksSiteValues[] = "the hub's copy would lack the siteValues directory";
+
 // `sent` with a stub for each further file of `whole`, except the fleet file.
 tree::Tree with_stubs(const tree::Tree& sent, const tree::Tree& whole, const std::string& fleet_file);
+tree::Tree without_stubs(const tree::Tree& files);
+// What a site gets: one stub that marks the directory, and has the name of no site.
+tree::Tree with_one_stub(const tree::Tree& files);
 const tree::Digest& withheld_digest();
 inline bool is_withheld(const tree::File& file) { return file.digest == withheld_digest(); }
 

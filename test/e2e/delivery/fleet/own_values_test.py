@@ -21,6 +21,7 @@ def is_from_hub(name):
 
 fleet = {"siteValues": "sites", "applications": [{"name": "shop", "path": "shop"}], "rollout": {"waves": [{"name": "all", "soak": "0s"}]}}
 hub = Hub({"fleet.yaml": json.dumps(fleet), "shop/menu.yaml": config_map("menu", "one"), "sites/oslo.yaml": "note: own", "sites/bergen.yaml": "note: bergen",
+           "logo.png": "a picture", "sites/base/kustomization.yaml": "resources: [a.yaml]", "sites/base/a.yaml": config_map("base", "remote"),
            "chart/templates/a.yaml": TEMPLATE, "chart/values.yaml": "note: none", "chart/Chart.yaml": "{apiVersion: v2, name: a, version: 1.0.0}"})
 url = GitServer(hub.git.root, IP).url()
 hub.patch(SOURCES + "gitops", {"spec": {"git": {"url": url}}})
@@ -34,10 +35,25 @@ hub.reaches("Complete")
 check(all(is_from_hub(name) and oslo.text(name) == "1.0.0 none" for name in names), "the hub sends the Sources that need no values")
 for name, branch in names.items():
     shared = hub.git.git("ls-tree", "-r", "--name-only", branch, "chart", "shop").split()
-    check(oslo.must("GET", SOURCES + name)["status"]["files"] == len(shared), name + " has no file of any site's values")
+    check(oslo.must("GET", SOURCES + name)["status"]["files"] == len(shared) + 2, name + " has the picture, and one stub in place of all sites' values")
 
 hub.push({f"shop/{name}.yaml": application(name, "../sites/${site.name}.yaml") for name in ("same", "other")})
 hub.reaches("Complete")
 check(oslo.text("same") == oslo.text("other") == "1.0.0 own", "the site reads its values, also from a branch that has not changed")
 check([name for name in names if is_from_hub(name)] == ["plain"] and "siteValues" in str(hub.status()["notes"]), "it clones only those Sources, with a note")
+
+overlay = json.loads(application("overlay"))
+overlay["spec"] = {"source": "plain", "path": "overlay", "targetNamespace": "default"}
+hub.push({"shop/overlay.yaml": json.dumps(overlay), "overlay/kustomization.yaml": json.dumps({"resources": [url + "//sites/base?ref=main"]})})
+hub.reaches("Complete")
+check(oslo.text("base") == "remote" and is_from_hub("plain"), "it also fetches a remote base in that directory")
+
+APPS = SOURCES.replace("sources", "applications")
+local = json.loads(application("local", "../sites/oslo.yaml"))
+local["spec"]["source"] = "plain"
+oslo.must("POST", APPS, local)
+hub.until("an Application that was created at the site gets its values too", lambda: oslo.text("local") == "1.0.0 own" and not is_from_hub("plain"))
+oslo.must("DELETE", APPS + "local")
+oslo.patch(SOURCES + "plain", {"metadata": {"annotations": {"skerry.io/fetched-for": None}}})
+hub.until("without it and the annotation, the hub supplies the Source again", lambda: is_from_hub("plain"))
 done()
