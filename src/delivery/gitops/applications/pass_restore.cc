@@ -163,7 +163,7 @@ Result<Health> ApplicationPass::continue_restored_release() {
       TRY(find_restored_release(shared_.context.client, account_, api::make_key(self_.ns, self_.name), *current_));
   if (record_.run == 1 && (hub_rolls_back() || parent_rolls_back()))
     TRY(prepare_return(shared_.context.client, account_, shared_.releases, self_.uid, *current_,
-                       hub_rolls_back() && shared_.sources.hub_link().has_finished_target(), restored));
+                       hub_rolls_back() && !shared_.sources.hub_link().has_missed_target(), restored));
   if (TRY(awaits_install_decision(restored))) return waiting_for_restore(findings_.waits_for);
   const bool is_restored = restored.is_for(self_.uid);
   const Health rendering = waiting_for_restore("it has to be rendered with what was restored");

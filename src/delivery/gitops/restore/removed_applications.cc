@@ -142,7 +142,7 @@ Status ask_after_removal(client::Client& client, RestoredRelease& own) {
 
 WayToReturn way_to_return(const ReturnFacts& facts) {
   if (!facts.is_recorded)
-    return facts.has_own_claim || facts.was_healthy_with_commit ? WayToReturn::kAsk : WayToReturn::kInstall;
+    return facts.has_own_claim || facts.has_taken_commit ? WayToReturn::kAsk : WayToReturn::kInstall;
   if (!facts.was_installed) return WayToReturn::kInstall;
   if (facts.has_own_claim) return WayToReturn::kContinue;
   // Its own data is gone, so it may need its install hooks, but they can reach other data over the network.
@@ -172,14 +172,14 @@ Status remember_removal(client::Client& client, ReleaseStore& releases, const Js
 }
 
 Status prepare_return(client::Client& client, Account& account, const ReleaseStore& releases, const std::string& uid,
-                      const Release& release, bool was_healthy_with_commit, RestoredRelease& own) {
+                      const Release& release, bool has_taken_commit, RestoredRelease& own) {
   if (own.is_for(uid) || std::ranges::none_of(release.items, runs_to_completion, &Release::Item::id)) return {};
   const Json stored = TRY(data_of_site_map(client, kRemovalsMap));
   Json removal = json::object_or_empty(removal_in(stored, removal_key(own.application)));
   if (json::str(removal, "installs") == uid) return {};
   if (json::str(removal, "asks") == uid) return ask_after_removal(client, own);
   ReturnFacts facts = facts_of_return(account, release, removal);
-  facts.was_healthy_with_commit = was_healthy_with_commit;
+  facts.has_taken_commit = has_taken_commit;
   const WayToReturn way = way_to_return(facts);
   if (way == WayToReturn::kContinue)
     return continue_after_removal(client, own, release, release_before_removal(removal, release, releases));

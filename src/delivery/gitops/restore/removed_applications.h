@@ -11,7 +11,7 @@ struct ReturnFacts {
   bool is_recorded = false, was_installed = false, had_delete_hooks = false;
   bool defines_claims = false;
   bool has_own_claim = false, has_other_claim = false;  // that exists, and that it defines or only mounts
-  bool was_healthy_with_commit = false;                 // The site has completely run the commit to which it returns.
+  bool has_taken_commit = false;                        // The site has had the commit to which it returns.
 };
 enum class WayToReturn { kInstall, kContinue, kAsk };
 WayToReturn way_to_return(const ReturnFacts& facts);
@@ -20,6 +20,6 @@ WayToReturn way_to_return(const ReturnFacts& facts);
 Status remember_removal(client::Client& client, ReleaseStore& releases, const Json& application);
 // For an Application that a rollback has created. To continue its release, this makes `own` a restored release.
 Status prepare_return(client::Client& client, Account& account, const ReleaseStore& releases, const std::string& uid,
-                      const Release& release, bool was_healthy_with_commit, RestoredRelease& own);
+                      const Release& release, bool has_taken_commit, RestoredRelease& own);
 
 }  // namespace skerry::gitops

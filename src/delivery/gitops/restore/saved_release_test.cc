@@ -137,7 +137,7 @@ TEST_CASE("restore: a rollback installs a removed Application unasked only if it
     CAPTURE(one.first);
     CHECK((way_to_return({is(0), is(1), is(2), is(3), is(4), is(5)}) == one.second));
   }
-  CHECK((way_to_return({.was_healthy_with_commit = true}) == kAsk));
+  CHECK((way_to_return({.has_taken_commit = true}) == kAsk));
 }
 
 TEST_CASE("restore: a release waits an hour for its Application") {
