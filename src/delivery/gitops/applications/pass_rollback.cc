@@ -4,6 +4,7 @@
 #include "delivery/gitops/applications/blockers.h"
 #include "delivery/gitops/applications/pass.h"
 #include "delivery/gitops/applications/retry.h"
+#include "delivery/gitops/translate/generated.h"
 
 namespace skerry::gitops {
 
@@ -101,7 +102,9 @@ bool ApplicationPass::is_told_to_roll_back(const std::string& rollbacks_of_setti
 bool ApplicationPass::has_files_from_hub() {
   return std::ranges::all_of(source_names_of(application_), [&](const std::string& name) {
     const Json source = account_.neighbour(sources_gvr(), name).value_or(Json());
-    return json::find(source, "spec").contains("supplied") || (!source.is_null() && shared_.sources.has_pin(source));
+    if (!json::find(source, "spec").contains("supplied")) return !source.is_null() && shared_.sources.has_pin(source);
+    return !json::find(source, {"metadata", "labels"})
+                .contains(kTranslatorLabel);  // It may be a copy of such a Source.
   });
 }
 
