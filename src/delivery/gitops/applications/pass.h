@@ -52,6 +52,7 @@ class ApplicationPass {
     std::string rendered, revision, render_error;
     std::string new_apis;                      // new_apis_of() the latest release, as far as they have been considered
     std::set<std::string> missing_submodules;  // of those files
+    std::set<std::string> clones;              // the Sources that files_of_clone() has read
     MonoTime render_again{};
     bool rendered_early = false;  // before its dependencies were ready
     bool rendered_after_restore = false;
@@ -167,7 +168,8 @@ class ApplicationPass {
   Json ready_source(const std::string& name);
   std::optional<std::string> state_of_included();
   Result<source::Snapshot> snapshot_of(const std::string& source);
-  Status request_withheld_files(const tree::Tree& files);
+  Result<tree::Tree> with_site_values(tree::Tree files);
+  Result<tree::Tree> files_of_clone(const std::string& source);
 
   Result<HelmHistory> helm_history(const std::string& ns, const std::string& name);
   int64_t next_helm_revision(const std::string& ns, const std::string& name);

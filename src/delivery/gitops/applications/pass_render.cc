@@ -61,7 +61,6 @@ std::optional<Release> ApplicationPass::newest_release() {
 Result<Release> ApplicationPass::render(const Inputs& inputs, const std::string& source, Result<Release> last) {
   const source::Snapshot snapshot = TRY(snapshot_of(source));
   memory_.revision = snapshot.revision;
-  TRY(request_withheld_files(snapshot.tree));
   memory_.missing_submodules = tree::missing_submodules(snapshot.tree);
   const auto digest_for = [&](const Release& release) {
     return shared_.releases.digest(self_.uid + inputs.text(snapshot.tree, release.files));

@@ -3,8 +3,9 @@
 
 #include "delivery/gitops/applications/pass.h"
 #include "delivery/gitops/expansion/withheld_files.h"
-#include "delivery/gitops/sources/source_rules.h"
 #include "kube/api/pod.h"
+#include "kube/client/tenant_calls.h"
+#include "lib/base/strings.h"
 #include "lib/tree/mount.h"
 
 namespace skerry::gitops {
@@ -46,28 +47,53 @@ std::optional<std::string> ApplicationPass::state_of_included() {
     intent_.inputs.push_back({"Source", name, json::str(source, {"metadata", "resourceVersion"})});
     state += json::str(entry, "at") + json::str(source, {"status", "digest"});
   }
+  for (const std::string& name : memory_.clones)
+    state += json::str(account_.neighbour(sources_gvr(), name).value_or(Json()), {"status", "digest"});
   return state;
 }
 
 Result<source::Snapshot> ApplicationPass::snapshot_of(const std::string& source) {
-  return files_of_application(shared_.sources, api::split_key(source).first, spec_);
+  source::Snapshot snapshot = TRY(files_of_application(shared_.sources, api::split_key(source).first, spec_));
+  snapshot.tree = TRY(with_site_values(std::move(snapshot.tree)));
+  return snapshot;
 }
 
 // The hub leaves a Source to the site if an Application needs its siteValues, but it does not know the site's own
-// Applications. Fails until the site has fetched the Source.
-Status ApplicationPass::request_withheld_files(const tree::Tree& files) {
-  if (std::ranges::none_of(files.files(), is_withheld) || !names_withheld_file(application_, files)) return {};
-  if (!TRY(parents_.is_local(application_))) return {};
-  Json patch;
-  patch["metadata"]["annotations"][kFetchedFor] = self_.name;
-  for (const std::string& name : source_names_of(application_)) {
-    const source::Snapshot own = TRY(shared_.sources.current(api::make_key(self_.ns, name)));
-    const Json source = TRY(account_.neighbour(sources_gvr(), name));
-    if (annotation_in(source, kFetchedFor).empty() && std::ranges::any_of(own.tree.files(), is_withheld))
-      TRY(shared_.context.client.patch(sources_gvr(), self_.ns, name, api::PatchType::kMerge, patch));
+// Applications. These get that directory from a second Source, so that the first still follows the hub's rollouts.
+Result<tree::Tree> ApplicationPass::with_site_values(tree::Tree files) {
+  if (std::ranges::none_of(files.files(), is_withheld) || !names_withheld_file(application_, files)) return files;
+  if (!TRY(parents_.is_local(application_))) return files;
+  Json parts = json::list_of(spec_, "include");
+  if (json::str(spec_, "source") != kNoSource) parts.push_back(json::object_of("source", json::str(spec_, "source")));
+  for (const Json& part : parts) {
+    const std::string name = json::str(part, "source");
+    const tree::Tree own = TRY(shared_.sources.current(api::make_key(self_.ns, name))).tree;
+    const auto stub = std::ranges::find_if(own.files(), is_withheld);
+    if (stub == own.files().end()) continue;
+    const std::string directory = stub->path.substr(0, stub->path.rfind('/'));
+    const tree::Tree whole = TRY(files_of_clone(name));
+    files = tree::mount(files, clean_path("./" + json::str(part, "at") + "/" + directory), whole.subtree(directory));
   }
-  return Error(Reason::kServiceUnavailable,
-               "it reads the fleet's siteValues, so the site has to fetch its Source first");
+  return files;
+}
+
+// The clone has the spec of `source`, and is deleted with the Application.
+Result<tree::Tree> ApplicationPass::files_of_clone(const std::string& source) {
+  const std::string name = "site-values-" + tree::digest_of(self_.uid + source).substr(0, 12);
+  memory_.clones.insert(name);
+  const Json original = TRY(account_.neighbour(sources_gvr(), source));
+  Json clone = TRY(account_.neighbour(sources_gvr(), name));
+  if (const bool is_new = clone.is_null(); json::find(clone, "spec") != json::find(original, "spec")) {
+    clone["spec"] = json::find(original, "spec");
+    clone["metadata"]["name"] = name;
+    clone["metadata"]["ownerReferences"][0] =
+        json::object_of("apiVersion", "skerry.io/v1", "kind", "Application", "name", self_.name, "uid", self_.uid);
+    if (client::is_written_by_tenant(original)) clone["metadata"]["annotations"][client::kWrittenByTenant] = "true";
+    client::Client& client = shared_.context.client;
+    TRY(is_new ? client.create(sources_gvr(), self_.ns, std::move(clone))
+               : client.update(sources_gvr(), self_.ns, std::move(clone)));
+  }
+  return TRY(shared_.sources.current(api::make_key(self_.ns, name))).tree;
 }
 
 Result<source::Snapshot> files_of_application(SourceFiles& sources, const std::string& ns, const Json& spec) {

@@ -97,8 +97,8 @@ Status SettingsCheck::check_inputs(const ObjectId& id, const Intent& read) {
     const std::string key = api::make_key(id.ns, name);
     const auto pin = context_.sources.hub_link().pinned(key, origin_of_source(json::find(source, "spec")));
     if (!json::boolean(source, {"spec", "suspend"}))
-      is_outdated |= !has_observed_spec(source) || (pin && context_.sources.has_pin(source) &&
-                                                    pin->tree.digest() != json::str(source, {"status", "digest"}));
+      is_outdated |=
+          !has_observed_spec(source) || (pin && pin->tree.digest() != json::str(source, {"status", "digest"}));
     if (name != read.source) continue;
     const Result<source::Snapshot> files = context_.sources.current(key);
     is_outdated |= has_newer_inputs(read, source, files ? &*files : nullptr, context_.client);

@@ -71,8 +71,7 @@ ExpandedSources::Entry& ExpandedSources::resolve(const std::string& key, bool is
                             .value_or(source::Secret());
   if (!has_site_value(describe_origin(request.origin))) entry.origin = origin_key(request.origin);
   Result<FetchResult> result = fetch(source, request, !credentials);
-  // One that the repository does not use is for Applications that the hub cannot see.
-  if ((!is_needed || cloned_.contains(key)) && result && has_withheld_files(result->files))
+  if (cloned_.contains(key) && result && has_withheld_files(result->files))
     result = FetchResult{.why_not = kLacksSiteValues};
   entry.files = report(source, request.origin, result);
   return entry;

@@ -6,9 +6,6 @@
 
 namespace skerry::gitops {
 
-// On a Source at a site: it is fetched there, whatever the hub sends. The value names the Application that needs that.
-inline constexpr char kFetchedFor[] = "skerry.io/fetched-for";
-
 inline constexpr size_t kMaxSourceHistory = 20;  // entries of status.history
 
 // Without the contents of its Secrets.

@@ -30,8 +30,6 @@ constexpr seconds kLongestRemoteFetch{120};  // a rendering waits for it
 
 bool is_supplied_source(const Json& object) { return !json::find(object, {"spec", "supplied"}).is_null(); }
 
-bool ignores_hub(const Json& object) { return json::find(object, {"metadata", "annotations"}).contains(kFetchedFor); }
-
 std::string key_of_source(const Json& object) {
   return api::make_key(json::str(object, {"metadata", "namespace"}), json::str(object, {"metadata", "name"}));
 }
@@ -248,7 +246,6 @@ class Sources::Impl final : public client::Reconciler {
   // A rollback to a bundle without a pin for the Source restores what it had fetched by itself. Otherwise it would
   // resolve its range or branch to the version that is being undone.
   std::optional<source::Snapshot> pin_of(const Json& object) {
-    if (ignores_hub(object)) return std::nullopt;
     const std::string key = key_of_source(object);
     const source::Origin origin = origin_of_source(json::find(object, "spec"));
     if (auto pin = hub_link.pinned(key, origin)) return pin;
@@ -368,9 +365,7 @@ class Sources::Impl final : public client::Reconciler {
     const std::string key = object.key();
     const source::Origin origin = TRY(origin_with_secrets(value));
     source::Limits limits = TRY(limits_of(value, origin));
-    const auto is_obsolete = [&] {
-      return is_outdated(object) || (!ignores_hub(value) && hub_link.pinned(key, origin));
-    };
+    const auto is_obsolete = [&] { return is_outdated(object) || hub_link.pinned(key, origin).has_value(); };
     limits.cancelled = is_obsolete;
     const std::string asked = digest_of_origin(json::find(value, "spec"), origin.keys);
     const uint64_t losses = store_.losses();
@@ -409,7 +404,6 @@ class Sources::Impl final : public client::Reconciler {
 
   // Nothing if the Source is to be fetched from its origin.
   std::optional<Status> take_from_hub(const api::Object& object, const Json& value) {
-    if (ignores_hub(value)) return std::nullopt;
     const std::string key = object.key();
     const Json& spec = json::find(value, "spec");
     const source::Origin origin = origin_of_source(spec);
