@@ -43,6 +43,9 @@ std::string origin_text(const Json& source) {
   return "";
 }
 
+// The same for "main@sha1:COMMIT" and for "COMMIT/PACKAGE", as a hub names the files of its own repository.
+std::string short_commit(const std::string& revision) { return revision.substr(revision.rfind(':') + 1, 12); }
+
 bool mentions_name(std::string_view text, std::string_view name) {
   const auto continues = [&](size_t at) {
     return at < text.size() && std::isalnum(static_cast<unsigned char>(text[at]));
@@ -249,7 +252,8 @@ class Intents::Survey {
   const std::set<std::string>& revisions_of(const std::string& origin) {
     if (revisions_.empty())
       for (const auto& [name, source] : sources_)
-        if (source.files && source.followers > 0) revisions_[origin_text(source.object)].insert(source.files->revision);
+        if (source.files && source.followers > 0)
+          revisions_[origin_text(source.object)].insert(short_commit(source.files->revision));
     return revisions_[origin];
   }
 

@@ -15,6 +15,12 @@ def application(name, *values_files):
     return json.dumps({"apiVersion": "skerry.io/v1", "kind": "Application", "metadata": {"namespace": "kube-system", "name": name}, "spec": spec})
 
 
+def push_to_all(files):
+    hub.push(files)
+    for source in oslo.must("GET", SOURCES)["items"]:
+        oslo.patch(SOURCES + source["metadata"]["name"], {"metadata": {"annotations": {"skerry.io/sync": hub.revision}}})
+
+
 def is_from_hub(name):
     return oslo.must("GET", SOURCES + name)["status"].get("fetchedBy") == "hub"
 
@@ -54,11 +60,11 @@ local["spec"]["source"] = "plain"
 oslo.must("POST", APPS, local)
 hub.until("an Application that was created at the site gets its values too", lambda: oslo.text("local") == "1.0.0 own" and is_from_hub("plain"))
 clone, = (SOURCES + one["metadata"]["name"] for one in oslo.must("GET", SOURCES)["items"] if one["metadata"]["name"].startswith("site-values-"))
-oslo.patch(clone, {"metadata": {"annotations": {"skerry.io/sync": hub.git.commit({"sites/oslo.yaml": "note: later"})}}})
+push_to_all({"sites/oslo.yaml": "note: later", "shop/menu.yaml": config_map("menu", "two")})
 hub.until("and follows them", lambda: oslo.text("local") == "1.0.0 later")
 oslo.must("DELETE", APPS + "local")
 hub.until("its second Source is deleted with it", lambda: oslo.admin("GET", clone)[0] == 404)
-hub.push({"shop/plain.yaml": None, "shop/overlay.yaml": None})
+push_to_all({"shop/plain.yaml": None, "shop/overlay.yaml": None})
 hub.reaches("Complete")
 check(is_from_hub("plain"), "the site does not clone a Source that nothing uses")
 done()
