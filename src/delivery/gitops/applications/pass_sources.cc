@@ -13,6 +13,14 @@ namespace {
 
 constexpr char kNoRevision[] = "none";
 
+// Apart from those that the hub has added to its copy.
+bool has_files_of(const tree::Tree& clone, const tree::Tree& from_hub) {
+  return std::ranges::all_of(from_hub.files(), [&](const tree::File& file) {
+    const tree::File* same = clone.find(file.path);
+    return is_withheld(file) || file.path == kRemoteVersionsFile || (same != nullptr && same->digest == file.digest);
+  });
+}
+
 }  // namespace
 
 // Null, with the obstacle noted, unless it has the files that its spec asks for.
@@ -72,6 +80,8 @@ Result<tree::Tree> ApplicationPass::with_site_values(tree::Tree files) {
     if (stub == own.files().end()) continue;
     const std::string directory = stub->path.substr(0, stub->path.rfind('/'));
     const tree::Tree whole = TRY(files_of_clone(name));
+    if (!has_files_of(whole, own))
+      return Error(Reason::kServiceUnavailable, "its siteValues and the Source " + name + " are at different commits");
     files = tree::mount(files, clean_path("./" + json::str(part, "at") + "/" + directory), whole.subtree(directory));
   }
   return files;
