@@ -21,7 +21,7 @@ def serves_again(what):
     s.wait_ready(120)
     s.wait_node()
     check(poll(lambda: "running" in json.dumps(s.must("GET", "/api/v1/namespaces/default/pods/p")["status"].get("containerStatuses", []))), what)
-    check("API server is unavailable" not in skerry("ready"), "`skerry ready` has nothing to complain of")
+    check(poll(lambda: "API server is unavailable" not in skerry("ready")), "`skerry ready` has nothing to complain of")
 
 
 s = Server(node=True)
