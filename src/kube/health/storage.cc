@@ -65,7 +65,7 @@ std::optional<Cause> restore_cause(const Json& config_map) {
                cause.name + "`: ");
     return cause;
   }
-  if (cause.name != "site-not-restored" || data.empty()) return std::nullopt;
+  if (cause.name != kNotRestoredMap || data.empty()) return std::nullopt;
   cause.summary = "A restore is incomplete";
   for (const auto& entry : data.items())
     cause.detail += (cause.detail.empty() ? "" : "; ") + json::str(data, entry.key());

@@ -3,14 +3,13 @@
 
 #include "delivery/gitops/applications/pass.h"
 #include "delivery/gitops/applications/prune.h"
+#include "delivery/gitops/restore/install_hooks.h"
 #include "delivery/render/objects.h"
 
 namespace skerry::gitops {
 namespace {
 
 constexpr char kHookRun[] = "skerry.io/run";  // on a hook: for which step of which run it was made
-
-bool has_moment(const Release::Item& item, const char* moment) { return std::ranges::count(item.hooks, moment) > 0; }
 
 }  // namespace
 

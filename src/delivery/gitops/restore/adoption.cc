@@ -3,21 +3,19 @@
 #include <algorithm>
 
 #include "delivery/gitops/applications/blockers.h"
+#include "delivery/gitops/restore/install_hooks.h"
 #include "delivery/gitops/restore/restored_secrets.h"
 
 namespace skerry::gitops {
 namespace {
 
-bool is_hook_for(const Release::Item& item, const char* moment) { return std::ranges::count(item.hooks, moment) > 0; }
-
 // A hook that also runs before an installation cannot rely on the release's objects.
 bool expects_running_release(const Release::Item& item) {
-  return !is_passive(item.id) && is_hook_for(item, "pre-upgrade") && !is_hook_for(item, "pre-install");
+  return !is_passive(item.id) && has_moment(item, "pre-upgrade") && !has_moment(item, "pre-install");
 }
 
 bool is_left_by_install(const Release::Item& item, const ToolRules& rules) {
-  const bool installs =
-      is_hook_for(item, "pre-install") || is_hook_for(item, "post-install") || is_hook_for(item, "sync");
+  const bool installs = has_moment(item, "pre-install") || has_moment(item, "post-install") || has_moment(item, "sync");
   return installs && is_passive(item.id) && !hook_is_removed(item.object(), true, rules);
 }
 

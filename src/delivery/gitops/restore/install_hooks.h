@@ -1,6 +1,7 @@
 // Which hooks a release runs after a restore, and when only a user can decide that. Pure.
 #pragma once
 
+#include <algorithm>
 #include <set>
 #include <string>
 #include <vector>
@@ -13,6 +14,10 @@ namespace skerry::gitops {
 // An annotation of an Application, and its values. A hook or Job may have `run` too, as an answer in advance.
 inline constexpr char kInstallHooksChoice[] = "skerry.io/install-hooks";
 inline constexpr char kRunInstallHooks[] = "run", kSkipInstallHooks[] = "skip";
+
+inline bool has_moment(const Release::Item& item, const char* moment) {
+  return std::ranges::count(item.hooks, moment) > 0;
+}
 
 // Whether a chart has a hook that both installations and upgrades run.
 bool needs_comparison_with_upgrade(const Release& release);

@@ -6,12 +6,12 @@
 #include "delivery/gitops/restore/restored_secrets.h"
 #include "delivery/gitops/restore/site_maps.h"
 #include "kube/api/site_backups.h"
+#include "kube/health/storage.h"
 #include "lib/base/strings.h"
 
 namespace skerry::gitops {
 namespace {
 
-constexpr char kNotRestoredMap[] = "site-not-restored";
 constexpr size_t kMostNamesInGap = 20;
 
 // Null if there are no names, which removes what an earlier restore has noted.
@@ -74,7 +74,7 @@ Status note_lost_claims(client::Client& client, const std::vector<std::string>& 
   for (const std::string& ns : namespaces)
     if (is_dns_label(ns) && !in_bucket.contains(ns) && !former.namespaces.contains(ns))
       gaps[ns + ".claims"] = "the claims in namespace " + ns + " had no backup";
-  return merge_into_site_map(client, kNotRestoredMap, gaps);
+  return merge_into_site_map(client, health::kNotRestoredMap, gaps);
 }
 
 Status note_restore_gaps(client::Client& client, const std::string& ns, const Json& contents, bool is_foreign) {
@@ -84,7 +84,7 @@ Status note_restore_gaps(client::Client& client, const std::string& ns, const Js
   gaps[ns + ".schedules"] =
       gap_clause(ns, "BackupSchedules have to be created again", TRY(lost_schedules(client, ns, contents)));
   if (is_foreign) gaps[ns + ".claims"] = gap_clause(ns, "claims had no backup", claims_without_volumes(contents));
-  return merge_into_site_map(client, kNotRestoredMap, gaps);
+  return merge_into_site_map(client, health::kNotRestoredMap, gaps);
 }
 
 }  // namespace skerry::gitops

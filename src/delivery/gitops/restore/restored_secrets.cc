@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "delivery/gitops/applications/takeover.h"
+
 namespace skerry::gitops {
 namespace {
 
@@ -96,7 +98,7 @@ std::set<std::string> keys_of_other_managers(const Json& secret) {
   std::set<std::string> keys;
   for (const Json& entry : json::list_of(json::find(secret, "metadata"), "managedFields")) {
     const std::string manager = json::str(entry, "manager");
-    if (manager == "skerry-gitops" || manager == "before-first-apply") continue;
+    if (manager == kFieldManager || manager == "before-first-apply") continue;
     for (const auto& item : json::object_or_empty(json::find(entry, {"fieldsV1", "f:data"})).items())
       if (item.key().starts_with("f:")) keys.insert(item.key().substr(2));
   }
