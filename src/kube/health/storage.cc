@@ -1,11 +1,43 @@
 #include "kube/health/storage.h"
 
+#include <algorithm>
+
 #include "kube/api/pod.h"
 #include "kube/api/replication_status.h"
 #include "kube/api/site_backups.h"
 #include "kube/api/volume_data.h"
 
 namespace skerry::health {
+namespace {
+
+// The claim of an ephemeral volume belongs to its pod, and always starts empty.
+bool may_have_lost_data(const Json& claim) {
+  return json::str(claim, {"metadata", "annotations", api::volume_data::kRestoredFrom}).empty() &&
+         std::ranges::none_of(json::list_of(json::find(claim, "metadata"), "ownerReferences"),
+                              [](const Json& owner) { return json::str(owner, "kind") == "Pod"; });
+}
+
+// A backup of an earlier version does not say which other namespaces had claims, so any of them may have had data.
+std::optional<Cause> unrecorded_claims_cause(const Json& former_site, const Json& claims) {
+  const Json& data = json::object_or_empty(json::find(former_site, "data"));
+  bool is_unrecorded = false;
+  for (const auto& entry : data.items()) is_unrecorded |= entry.key().starts_with(kUnrecordedNamespaceKey);
+  if (!is_unrecorded || is_ignored(former_site)) return std::nullopt;
+  std::string names;
+  for (const Json& claim : claims) {
+    const std::string ns = json::str(claim, {"metadata", "namespace"});
+    if (!data.contains(kRestoredNamespaceKey + ns) && may_have_lost_data(claim))
+      names += (names.empty() ? "" : ", ") + ns + "/" + json::str(claim, {"metadata", "name"});
+  }
+  if (names.empty()) return std::nullopt;
+  Cause cause = cause_about(former_site, "ConfigMap", Severity::kWarning, "RestoreIncomplete", "");
+  cause.summary = "Claims without a backup may have lost their data";
+  cause.detail = "to accept that, run `kubectl -n kube-system annotate configmap " + cause.name +
+                 " skerry.io/health=ignore`: " + names;
+  return cause;
+}
+
+}  // namespace
 
 std::optional<Cause> claim_cause(const Json& claim) {
   namespace data = api::volume_data;
@@ -48,7 +80,8 @@ std::optional<Cause> backup_cause(const Json& schedule) {
                      "is stale, and " + (last.empty() ? "has never succeeded" : "last succeeded at " + last), detail);
 }
 
-std::optional<Cause> restore_cause(const Json& config_map) {
+std::optional<Cause> restore_cause(const Json& config_map, const Json& claims) {
+  if (json::str(config_map, {"metadata", "name"}) == kFormerSiteMap) return unrecorded_claims_cause(config_map, claims);
   const Json& data = json::object_or_empty(json::find(config_map, "data"));
   Cause cause = cause_about(config_map, "ConfigMap", Severity::kWarning, "RestoreIncomplete", "");
   if (cause.name == api::site_backups::kDiscoveredMap && data.contains(api::site_backups::kDiscoveryPending)) {

@@ -13,6 +13,11 @@ std::optional<Cause> backup_cause(const Json& schedule);
 // Selects the ConfigMaps in kube-system that say what a replaced site has not restored.
 inline constexpr char kRestoreStateLabel[] = "skerry.io/restore-state";
 inline constexpr char kNotRestoredMap[] = "site-not-restored";
-std::optional<Cause> restore_cause(const Json& config_map);
+// It has a key with the first prefix for each restored namespace, and also one with the second if an earlier version
+// made the backup.
+inline constexpr char kFormerSiteMap[] = "site-former-applications";
+inline constexpr char kRestoredNamespaceKey[] = "namespace.", kUnrecordedNamespaceKey[] = "unrecorded.";
+// `claims` is the array of all PersistentVolumeClaims.
+std::optional<Cause> restore_cause(const Json& config_map, const Json& claims);
 
 }  // namespace skerry::health

@@ -100,6 +100,13 @@ void add_object_finding(const Facts& facts, const health::Cause& cause, Section&
   else section.add(finding_for(cause, "See its status and events", kubectl + " describe " + object), state_for(cause));
 }
 
+void check_restores(const Facts& facts, Section& section) {
+  if (!was_read(facts, facts.restore_states, "restores", section)) return;
+  for (const Json& state : *facts.restore_states)
+    if (const auto cause = health::restore_cause(state, facts.claims.value_or(Json())))
+      add_object_finding(facts, *cause, section);
+}
+
 void check_objects(const Facts& facts, const Result<Json>& objects, const std::string& what,
                    std::optional<health::Cause> (*judge)(const Json&), Section& section) {
   if (!was_read(facts, objects, what, section)) return;
@@ -185,7 +192,7 @@ Section assess_cluster(const Facts& facts) {
   check_objects(facts, facts.upgrade_plans, "UpgradePlans", health::upgrade_cause, section);
   check_objects(facts, facts.claims, "volumes", health::claim_cause, section);
   check_objects(facts, facts.backup_schedules, "backups", health::backup_cause, section);
-  check_objects(facts, facts.restore_states, "restores", health::restore_cause, section);
+  check_restores(facts, section);
   return section;
 }
 

@@ -32,6 +32,11 @@ def reported():
     return hub.must("GET", "/apis/skerry.io/v1/sites/oslo").get("status", {})
 
 
+def restore_gap(site):
+    report = json.loads(site.skerry("status", "-o", "json", "--timeout", "30s").stdout)
+    return "".join(one["message"] for one in report["cluster"]["findings"] if one["reason"] == "RestoreIncomplete")
+
+
 def push(files):
     revision = git.commit(files)[:12]
     hub.patch("/apis/skerry.io/v1/namespaces/kube-system/sources/gitops", {"metadata": {"annotations": {"skerry.io/sync": revision}}})
@@ -84,6 +89,15 @@ check("site-v1" in items(new, SECRETS), "a Secret that Git has removed stays, be
 remote.commit(chart("argo", "2"))
 new.patch(ARGO_PATH + "/argo", {"metadata": {"annotations": {"argocd.argoproj.io/refresh": "normal"}}})
 lan.until("a later commit removes a key of a restored Secret", lambda: list(items(new, SECRETS)["argo-keys"]["data"]) == ["key2"])
+
+CLAIM = manifest("v1", "PersistentVolumeClaim", "data", accessModes=["ReadWriteOnce"], resources={"requests": {"storage": "1Mi"}})
+for namespace in "shop", "default":
+    new.must("POST", f"/api/v1/namespaces/{namespace}/persistentvolumeclaims", CLAIM)
+gap = lan.until("a claim outside the restored namespace is reported", lambda: restore_gap(new))
+check(gap.endswith("`: default/data"), "and no other: " + gap)
+lan.until("the hub shows it", lambda: "default/data" in str(reported().get("causes")))
+new.kubectl(*gap.split("`")[1].split()[1:], client=(*new.inside, CURRENT, "kubectl"))
+lan.until("the remedy ends the cause", lambda: not restore_gap(new) and not reported().get("causes"))
 
 for record in items(new, "/api/v1/namespaces/kube-system/secrets?labelSelector=skerry.io/restored-release"):
     new.patch("/api/v1/namespaces/kube-system/secrets/" + record, {"metadata": {"annotations": {"skerry.io/restored-at": "2020-01-01T00:00:00Z"}}})
