@@ -42,7 +42,13 @@ Status execute_member(const Options& options) {
     return wrong_arguments("member", options.rest());
   }
   const Layout layout = layout_of(options);
-  if (store_kind(cluster_options(options), layout) == StoreKind::kEtcd)
+  const bool uses_etcd = store_kind(cluster_options(options), layout) == StoreKind::kEtcd;
+  if (uses_etcd && words[0] == "remove") {
+    TRY(ask_own_server(options, kMembersPath, body));
+    std::printf("Removed server %s.\n", words[1].c_str());
+    return {};
+  }
+  if (uses_etcd)
     return Error(
         Reason::kNotFound,
         "this cluster uses an external etcd and has no members. Run `skerry datastore status` to list its servers");

@@ -130,6 +130,13 @@ void housekeep(Executor& executor, registry::Registry& registry) {
   });
 }
 
+Result<Json> remove_etcd_server(Presence& presence, const Json& request) {
+  if (json::str(request, "action") != "remove")
+    return Error(Reason::kNotFound, "this cluster uses an external etcd and has no members");
+  TRY(presence.remove_server(json::str(request, "member")));
+  return Json::object();
+}
+
 }  // namespace
 
 Result<api::ClusterConfig> cluster_config(const Options& options) {
@@ -279,6 +286,10 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
     };
   serve_differences(server, options, layout, clock);
   TRY(serve_other_servers(server, {p->cluster_options_, layout, node_ip, clock, random}, p->membership_.get()));
+  if (kind == StoreKind::kEtcd)
+    server.commands[kMembersPath] = [&process = *p](const Json& body) {
+      return remove_etcd_server(*process.presence_, body);
+    };
   serve_replacements(server, {*p->control_plane_, *p->registry_, *p->pki_, p->membership_.get(), clock, random});
   p->server_ = std::make_unique<apiserver::Server>(
       server, apiserver::Server::Parts{p->control_plane_->pipeline(), *p->pki_, p->control_plane_->signer(),
@@ -402,6 +413,8 @@ Json ControlPlaneProcess::check_datastore(bool is_requested) const {
   Json result = datastore_probe_->check(is_requested);
   if (membership_ && presence_)
     add_member_faults(result, membership_->node().members(), membership_->node().identity().id, presence_->servers());
+  else if (presence_)
+    for (const std::string& name : presence_->missing_servers()) result["missingServers"].push_back(name);
   return result;
 }
 

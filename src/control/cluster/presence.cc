@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "control/cluster/registered_servers.h"
 #include "lib/base/log.h"
 
 namespace skerry::app {
@@ -51,6 +52,7 @@ Result<std::vector<store::Value>> Presence::listen() {
   std::erase_if(now, [&](const KnownServer& server) { return server.key() == self.key(); });
   if (!self.url().empty())
     now.insert(std::ranges::find_if(now, [&](const KnownServer& server) { return server.key() > self.key(); }), self);
+  if (!handlers_.has_member) *missing_.lock() = find_missing_servers(values, now);
   if (std::exchange(*servers_.lock(), now) != now) handlers_.changed(now);
   return values;
 }
@@ -62,11 +64,22 @@ Status Presence::speak(const std::vector<store::Value>& heard) {
   store::Transaction t;
   t.operations = roll_call_.to_forget();
   std::erase_if(t.operations, [&](const store::Operation& deletion) { return deletion.key == self.key(); });
+  if (!handlers_.has_member)
+    for (store::Operation& change : plan_registration(heard, self)) t.operations.push_back(std::move(change));
   t.is_volatile = t.operations.empty() && own != heard.end() && own->value && *own->value == self.value();
   t.deletes = true;  // also in a full store
   t.operations.push_back(
       {store::Operation::Kind::kPut, self.key(), make_bytes(self.value()), own == heard.end() ? 0 : own->revision});
   TRY(store_.commit(std::move(t)));
+  return {};
+}
+
+Status Presence::remove_server(const std::string& name) {
+  const store::Page stored = TRY(store_.read(KnownServer::kPrefix));
+  store::Transaction removal;
+  removal.operations = TRY(plan_server_removal(stored.values, servers(), name));
+  removal.deletes = true;
+  TRY(store_.commit(std::move(removal)));
   return {};
 }
 

@@ -38,6 +38,9 @@ class Presence {
   // All below: any thread.
   void set_addresses(std::string addresses) { self_.lock()->addresses = std::move(addresses); }
   std::vector<KnownServer> servers() const { return *servers_.lock(); }
+  // These two are for a store without members. See registered_servers.h.
+  std::vector<std::string> missing_servers() const { return *missing_.lock(); }
+  Status remove_server(const std::string& name);
   // The last round has reached the majority.
   bool in_touch() const { return in_touch_; }
 
@@ -50,6 +53,7 @@ class Presence {
   const Handlers handlers_;
   Guarded<KnownServer> self_;
   Guarded<std::vector<KnownServer>> servers_;
+  Guarded<std::vector<std::string>> missing_;
   std::atomic<bool> in_touch_{false};
   RollCall roll_call_;   // the executor's
   bool missed_ = false;  // likewise: the log says that the majority is missed

@@ -99,8 +99,9 @@ Causes member_causes(const Json& probe, bool includes_silent) {
     for (const std::string& name : json::strings(json::find(probe, "silentServers"))) down.push_back(name);
   Causes causes;
   for (const std::string& name : down) {
-    causes.push_back(
-        {Severity::kCritical, "ServerDown", "Server", "", name, "Server " + name + " does not serve the API"});
+    causes.push_back({Severity::kCritical, "ServerDown", "Server", "", name,
+                      "Server " + name + " does not serve the API",
+                      "if it is retired, run `skerry member remove " + name + "`"});
     causes.back().may_be_brief = true;  // It may have just joined.
   }
   const Json& disks = json::object_or_empty(json::find(probe, "failingDisks"));

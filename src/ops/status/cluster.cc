@@ -181,8 +181,8 @@ Section assess_cluster(const Facts& facts) {
     check_local_pods(facts, section);
     return section;
   }
-  if (facts.is_member) check_serving_members(facts, section);
-  else check_api_endpoints(facts, section);
+  if (!facts.is_member) check_api_endpoints(facts, section);
+  check_serving_members(facts, section);
   const std::set<std::string> down_nodes = check_nodes(facts, section);
   if (was_read(facts, facts.pods, "pods", section))
     check_pods(facts, *facts.pods, down_nodes, facts.commands.kubectl, section);
