@@ -55,6 +55,7 @@ Status execute_witness(const Options& options) {
   if (options.given("bind-address")) address = TRY(IpAddress::parse(options.text("bind-address")));
   auto service =
       TRY(raft::witness::Service::listen(folder, token, address, static_cast<uint16_t>(options.number("port"))));
+  service.enable_disk_probe();
   // It may end at any moment: what it has answered is on disk.
   for (const int signal : {SIGTERM, SIGINT}) std::signal(signal, [](int) { ::_exit(0); });
   log::write(log::Level::kInfo, "witness", "listening on port " + std::to_string(service.port()));

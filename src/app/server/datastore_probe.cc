@@ -73,4 +73,9 @@ void add_member_faults(Json& result, const raft::Members& members, raft::MemberI
   }
 }
 
+void add_witness_fault(Json& result, const raft::witness::Report& report) {
+  for (const auto& reach : report.reach)
+    if (reach.trouble && !reach.trouble->empty()) result["witnessFault"] = *reach.trouble;
+}
+
 }  // namespace skerry::app

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "app/server/background_probe.h"
-#include "app/server/disk_probe.h"
 #include "control/cluster/roll_call.h"
+#include "lib/os/disk_probe.h"
 #include "store/raft/node.h"
 #include "store/store/store.h"
 
@@ -39,8 +39,8 @@ class DatastoreProbe {
   store::Store& store_;
   const bool is_shared_;
   std::atomic<bool> is_write_requested_{false};
-  std::optional<DiskProbe> disk_;  // Only probe_disk() uses it.
-  uint64_t past_failures_ = 0;     // The failed writes before the last successful one of probe_store().
+  std::optional<os::DiskProbe> disk_;  // Only probe_disk() uses it.
+  uint64_t past_failures_ = 0;         // The failed writes before the last successful one of probe_store().
   // Only poll_disk() uses these two.
   MonoTime next_poll_{};
   uint64_t polled_run_ = 0;
@@ -50,5 +50,6 @@ class DatastoreProbe {
 // Adds what is wrong with the members other than `self` to a result of check().
 void add_member_faults(Json& result, const raft::Members& members, raft::MemberId self,
                        const std::vector<KnownServer>& servers);
+void add_witness_fault(Json& result, const raft::witness::Report& report);
 
 }  // namespace skerry::app

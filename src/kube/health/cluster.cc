@@ -104,6 +104,10 @@ Causes member_causes(const Json& probe, bool includes_silent) {
                       "if it is retired, run `skerry member remove " + name + "`"});
     causes.back().may_be_brief = true;  // It may have just joined.
   }
+  if (const std::string fault = json::str(probe, "witnessFault"); !fault.empty()) {
+    causes.push_back({Severity::kCritical, "ServerDown", "Server", "", "witness", "The witness is unavailable", fault});
+    causes.back().may_be_brief = true;  // One slow answer is enough for this fault.
+  }
   const Json& disks = json::object_or_empty(json::find(probe, "failingDisks"));
   for (const auto& disk : disks.items())
     causes.push_back({Severity::kCritical, "ServerDiskFailing", "Server", "", disk.key(),

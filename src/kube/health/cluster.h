@@ -23,6 +23,7 @@ Causes server_causes(const Json& slice, const Json& nodes);
 // probe that did not succeed, and `error` if a probe has failed. With Raft, each other voter that has a fault is in
 // `failingDisks` with its error, in `silentServers` if its heartbeats have stopped, or in `missingServers` if the list
 // of servers lacks it. With etcd, `missingServers` has the registered servers that the list lacks.
+// `witnessFault` is the error of a server that cannot use the witness.
 inline constexpr char kDatastorePath[] = "/v1-skerry/datastore";
 // Until then the severity is Unknown, because the disk may only be slow.
 inline constexpr seconds kDatastoreTimeout{10};

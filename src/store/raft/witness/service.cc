@@ -158,6 +158,11 @@ void Service::greet() {
   callers_.push_back({std::move(socket), std::move(said), SystemClock().mono() + kCallerPatience, from.ip()});
 }
 
+Result<Answer> Service::answer_request(const Request& request) {
+  if (disk_ && request.ask == Ask::kLook) TRY(disk_->run(SystemClock().mono(), false));
+  return answer_from_file(folder_, request);
+}
+
 bool Service::hear(Caller& caller) {
   std::string& said = caller.said;
   if (!receive_some(caller.socket.get(), said, kAskedBytes)) return false;
@@ -169,7 +174,7 @@ bool Service::hear(Caller& caller) {
     send_little(caller.socket.get(), std::string(kAnswerBytes + kSealBytes, '\0'));
     return false;
   }
-  const Result<Answer> answer = answer_from_file(folder_, *request);
+  const Result<Answer> answer = answer_request(*request);
   said += encode_answer(answer);
   said += seal(key, said);
   send_little(caller.socket.get(), std::string_view(said).substr(kAskedBytes));

@@ -10,12 +10,14 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "lib/base/clock.h"
 #include "lib/base/ip_address.h"
 #include "lib/base/result.h"
+#include "lib/os/disk_probe.h"
 #include "lib/os/fd.h"
 #include "store/raft/witness/rules.h"
 
@@ -35,6 +37,9 @@ class Service {
   // Records lie in `folder`. No `address`: all of both families. Port 0: any.
   static Result<Service> listen(std::string folder, std::string token, IpAddress address, uint16_t port);
   uint16_t port() const;
+  // From now on, a fault of the disk fails the servers' polls, which the page cache would otherwise answer. Votes do
+  // not depend on the probe.
+  void enable_disk_probe() { disk_.emplace(folder_ + "/disk-probe"); }
 
   // Waits for something to happen, for `time` at most (negative: for ever), and deals with it. By one thread.
   void serve(milliseconds time);
@@ -48,8 +53,10 @@ class Service {
   };
   void greet();
   bool hear(Caller& caller);  // false: done with it
+  Result<Answer> answer_request(const Request& request);
 
   std::string folder_, token_;
+  std::optional<os::DiskProbe> disk_;
   os::Fd door_;
   std::vector<Caller> callers_;  // the oldest first
 };

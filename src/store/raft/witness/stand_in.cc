@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "lib/base/log.h"
+#include "lib/os/disk_probe.h"
 #include "store/raft/witness/forms.h"
 #include "store/raft/witness/place.h"
 
@@ -14,6 +15,17 @@ constexpr auto kAskAgainAfter = milliseconds(200);
 // A leader that has reached neither the servers nor the witness for so long is left to step down.
 constexpr auto kWitnessGrace = milliseconds(500);
 constexpr char kReachMessage = 1;  // then the witness' id, a byte of flags, the trouble
+
+// A witness process probes its own disk. On a share, each server does that with a file of its own, after the record has
+// shown that the share is mounted.
+Errands::Go asking_with_disk_probe(const Member& witness, MemberId self) {
+  os::DiskProbe disk(witness.address + "/disk-probe-" + std::to_string(self));
+  return [witness, disk = std::move(disk)](const Request& request) mutable -> Result<Answer> {
+    const Answer answer = TRY(ask(witness, request));
+    if (request.ask == Ask::kLook && witness.address.starts_with('/')) TRY(disk.run(SystemClock().mono(), false));
+    return answer;
+  };
+}
 
 }  // namespace
 
@@ -40,8 +52,8 @@ void StandIn::follow(const Members& members) {
   stale_.clear();
   told_.clear();
   if (member)
-    errands_ = std::make_unique<Errands>([where = *member](const Request& request) { return ask(where, request); },
-                                         request(Ask::kLook, 0, 0), options_.look_every, wake_);
+    errands_ = std::make_unique<Errands>(asking_with_disk_probe(*member, options_.self), request(Ask::kLook, 0, 0),
+                                         options_.look_every, wake_);
 }
 
 Request StandIn::request(Ask ask, uint64_t term, uint64_t last_term) const {

@@ -86,7 +86,7 @@ a, b = shop.servers
 shop.lan.until("it is listed, and heard", lambda: any(row[:3] == ["witness", "witness", "heard"] for row in a.members()))
 check("no safer" not in shop.told(a), "the warning about two servers is gone")
 walk(shop, leader_then_witness, split)
-check(sum(os.path.getsize(f) for f in glob.glob(shop.witness.folder + "/*")) < 8192, "the witness has kept a few kB")
+check(sum(os.path.getsize(f) for f in glob.glob(shop.witness.folder + "/*")) < 12288, "the witness has kept a few kB")
 
 shop.lan.until("the witness is removed", lambda: b.skerry("member", "remove", "witness").returncode == 0 or len(b.members()) == 2)
 shop.lan.until("a wrong token is refused", lambda: "token does not match" in a.skerry("member", "add-witness", *shop.witness.where[:2], "guess").stderr)

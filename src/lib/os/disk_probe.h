@@ -11,7 +11,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/result.h"
 
-namespace skerry::app {
+namespace skerry::os {
 
 class DiskProbe {
  public:
@@ -35,4 +35,4 @@ class DiskProbe {
   Status allocated_;                                                   // The result of the last allocate_space().
 };
 
-}  // namespace skerry::app
+}  // namespace skerry::os

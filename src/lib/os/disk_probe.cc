@@ -1,4 +1,4 @@
-#include "app/server/disk_probe.h"
+#include "lib/os/disk_probe.h"
 
 #include <fcntl.h>
 #include <sys/statvfs.h>
@@ -10,7 +10,7 @@
 
 #include "lib/os/fd.h"
 
-namespace skerry::app {
+namespace skerry::os {
 namespace {
 
 constexpr size_t kProbeBlockBytes = 4096, kProbeSpaceBytes = 1 << 20;
@@ -28,7 +28,7 @@ bool is_nearly_full(int fd) {
 }  // namespace
 
 Status DiskProbe::run(MonoTime now, bool is_requested) {
-  const os::Fd fd(::open(file_.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600));
+  const Fd fd(::open(file_.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600));
   if (!fd) return errno_error("open " + file_, errno);
   // Without direct I/O, which some file systems lack, the sync still reaches the disk.
   (void)::fcntl(fd.get(), F_SETFL, O_DIRECT | O_NOATIME);
@@ -77,4 +77,4 @@ Status DiskProbe::allocate_space(int fd) const {
   return errno_error("allocate 1 MiB for " + file_, error == EOPNOTSUPP ? ENOSPC : error);
 }
 
-}  // namespace skerry::app
+}  // namespace skerry::os
