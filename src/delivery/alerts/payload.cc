@@ -9,6 +9,9 @@ namespace {
 
 // Alertmanager resolves an alert that is not sent again for this long, so it has to outlast a restart of the hub.
 constexpr std::chrono::hours kAlertLifetime{1};
+// An alert that expires keeps its annotations, whereas one that the hub resolves gets new ones.
+constexpr char kExpiryNote[] =
+    "If a resolved alert has this note, the hub has stopped reporting, and the state is unknown.";
 constexpr size_t kNamedSites = 10;
 
 bool is_fleet_group(const LabelMap& group) { return is_fleet_alert(group.at("alertname")); }
@@ -110,7 +113,10 @@ std::vector<std::string> alertmanager_bodies(const ReceiverSettings& receiver, c
   Json batch;
   for (const Notice& notice : notification.notices) {
     Json& alert = batch.emplace_back(alert_json(labels, notice));
-    if (!notice.ended) alert["endsAt"] = format_rfc3339(std::max(now, notice.started) + kAlertLifetime);
+    if (!notice.ended) {
+      alert["endsAt"] = format_rfc3339(std::max(now, notice.started) + kAlertLifetime);
+      alert["annotations"]["expiry"] = kExpiryNote;
+    }
     if (batch.size() == kAlertmanagerBatch) bodies.push_back(json::dump(std::exchange(batch, Json())));
   }
   if (!batch.empty()) bodies.push_back(json::dump(batch));

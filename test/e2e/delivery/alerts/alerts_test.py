@@ -129,6 +129,8 @@ for alert in FAULTS:
     hub.until(f"{alert} is resolved after a retry", lambda alert=alert: chat.summaries(alert) == [("firing", ["south-1"]), ("resolved", ["south-1"])])
 hub.until("Alertmanager resolves everything", lambda: manager.alerts() == [])
 hub.until("and passes that on", lambda: "resolved" in dict(manager.webhook.summaries("SiteOffline")))
+notes = {(one["status"], "expiry" in one["annotations"]) for message in manager.webhook.messages for one in message["alerts"]}
+check(notes == {("firing", True), ("resolved", False)}, "only the hub's resolution removes the note about expiry")
 
 south.report(causes=[{"severity": "Unknown", "reason": "NotChecked", "message": "Cannot read the servers"}])
 hub.sees("south-1", "Unknown", "Cannot read the servers")

@@ -26,4 +26,9 @@ lan.until("the site is reached through the new leader", lambda: hubs.follower().
 
 hubs.lose(hubs.leader())
 lan.until("a hub without a quorum does not know the state", lambda: "Unknown (no leading hub" in run(hubs.alive[0], "hub", "status")[1])
+last = hubs.alive[0]
+check("may be outdated" in run(last, "hub", "sites")[1], "hub sites warns")
+check(run(last, "hub", "alerts")[0] != 0, "hub alerts fails")
+lan.until("its readiness check fails", lambda: last.ask("GET", "/readyz")[0] in (500, 503))
+lan.until("it exports no state of the fleet", lambda: (answer := last.ask("GET", "/metrics"))[0] == 200 and "skerry_fleet_failed" not in str(answer[1]))
 done()
