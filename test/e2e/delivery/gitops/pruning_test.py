@@ -103,8 +103,12 @@ s.make("Source", "other", git={"url": git.url("other")}, interval="1h")
 s.becomes("it gets a Source", "Synced", name="c")
 s.patch(SOURCES + "other", {"spec": {"suspend": True}})
 s.becomes("a suspended Source defers pruning", "PruneDeferred", s.push({"a/y.yaml": None}), "a", says="other, which is suspended")
-s.patch(SOURCES + "other", {"spec": {"suspend": None, "git": {"url": git.url("missing")}}})
+git.down = True
+s.patch(SOURCES + "other", {"spec": {"suspend": None}})
 s.becomes("and so does a failing one", "PruneDeferred", name="a", says="other, which is failing")
+s.patch(SOURCES + "other", {"spec": {"git": {"url": git.url("missing")}}})
+s.becomes("and one that has only the files of its former URL", "PruneDeferred", name="a", says="c has no files")
+git.down = False
 s.patch(SOURCES + "other", {"spec": {"git": {"url": git.url("other")}}})
 s.until("until it is fetched", lambda: not s.value("y"))
 
