@@ -43,6 +43,7 @@ struct InstalledApplication {
   std::string phase{}, message{};
   std::string cause{};           // gitops::Health::reason
   bool is_about_health = false;  // its objects were accepted, but are not healthy or were not in time
+  bool is_untranslated = false;  // Its definition is refused, for example because a repository does not exist.
 
   // It does not try again unless it is asked to.
   bool has_failed() const;

@@ -4,6 +4,7 @@
 #include <deque>
 
 #include "delivery/fleet/protocol/report.h"
+#include "delivery/gitops/applications/parents.h"
 #include "delivery/gitops/applications/siblings.h"
 #include "delivery/gitops/charts/helm_charts.h"
 #include "delivery/gitops/translate/generated.h"
@@ -145,7 +146,7 @@ class DescendantWalk {
   // Why the Application is not what its maker says, or does not exist.
   Obstacle obstacle_of_maker(const ObjectId& id) {
     const auto refused = [&](const std::string& why) {
-      return found({.state = kSiteDegraded, .message = id.text() + ": " + why});
+      return found({.state = kSiteDegraded, .message = id.text() + ": " + why, .is_untranslated = true});
     };
     const auto unread = [&] { return found(catching_up(id.text() + " has not been read yet")); };
     if (id.kind == "HelmChart") {
@@ -165,10 +166,7 @@ class DescendantWalk {
 
   // A Source that cannot fetch a new version keeps the old one, with which its Application is healthy.
   Obstacle obstacle_of_sources(const Json& application) {
-    const Json& spec = json::find(application, "spec");
-    std::vector<std::string> names{json::str(spec, "source")};
-    for (const Json& included : json::list_of(spec, "include")) names.push_back(json::str(included, "source"));
-    for (const std::string& name : names) {
+    for (const std::string& name : gitops::source_names_of(application)) {
       const Json source =
           TRY(gitops::value_if_there(client_.get(gitops::sources_gvr(), ObjectId::of(application).ns, name)));
       if (source.is_null() || (has_observed_spec(source) && sources_.is_up_to_date(source))) continue;
@@ -218,7 +216,7 @@ class DescendantWalk {
     // An operator may create its CRD or namespace after it has become healthy. The hub's healthTimeout limits the wait.
     const bool may_recover =
         !is_settled_ && (state->cause == "PrerequisiteMissing" || awaits_first_retry(application) ||
-                         (child.may_lack_source && obstacle && !is_repeated) ||
+                         (child.may_lack_source && state->is_untranslated) ||
                          (!state->phase.empty() && only_awaits_children(application)));
     if ((!child.is_current || may_recover) && state->state == kSiteDegraded)
       state = {.state = kSiteProgressing, .message = state->message};

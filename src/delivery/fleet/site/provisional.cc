@@ -8,6 +8,7 @@ namespace skerry::fleet {
 namespace {
 
 bool may_be_cured_by_sibling(const InstalledApplication& one) {
+  if (one.is_untranslated) return true;
   // The owner of a shared object may be about to apply the same change.
   return one.has_failed() ? !one.is_about_health : one.state == kSiteDegraded && one.cause == "SharedObject";
 }

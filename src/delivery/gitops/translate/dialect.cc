@@ -14,7 +14,11 @@ bool Lookup::watch(const api::Gvr& gvr, const std::string& key) {
 Result<Json> Lookup::get(const api::Gvr& gvr, const std::string& ns, const std::string& name) {
   if (name.empty() || !watch(gvr, api::make_key(ns, name))) return Json();
   const auto found = context.client.get(gvr, ns, name);
-  if (!found) return found.error().is(Reason::kNotFound) ? Result<Json>(Json()) : found.error();
+  if (!found && !found.error().is(Reason::kNotFound)) return found.error();
+  if (!found) {
+    generations[missing_key(gvr, api::make_key(ns, name))] = 0;
+    return Json();
+  }
   generations[(*found)->meta().uid] = (*found)->meta().generation;
   return (*found)->json();
 }

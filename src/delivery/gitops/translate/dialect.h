@@ -40,7 +40,11 @@ class Lookup {
 
   client::AddOnContext& context;
   SourceFiles& sources;
-  std::map<std::string, int64_t> generations;  // of what get() has found, by uid
+  // Of what get() has found, by uid. What it has not found has 0, under its missing_key().
+  std::map<std::string, int64_t> generations;
+  static std::string missing_key(const api::Gvr& gvr, const std::string& key) {
+    return gvr.group_resource() + " " + key;
+  }
 
  private:
   bool watch(const api::Gvr& gvr, const std::string& key);  // false if the kind is not served

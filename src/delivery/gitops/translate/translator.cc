@@ -153,6 +153,7 @@ Result<std::vector<Translator::Unsettled>> Translator::unsettled(const std::stri
       const api::List all = TRY(context_.client.list(kind.gvr(), anywhere ? "" : namespace_of_applications));
       for (const api::ObjectPtr& object : all.items) {
         generations[object->meta().uid] = object->meta().generation;
+        generations[Lookup::missing_key(kind.gvr(), object->key())] = object->meta().generation;
         if (kind.makes_applications && !object->meta().deleting)
           makers.emplace_back(Subject{member.dialect.get(), &kind, foreign_id(kind, object->meta())}, object);
       }
