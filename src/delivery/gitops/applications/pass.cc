@@ -67,6 +67,7 @@ Result<client::Outcome> ApplicationPass::run() {
   if (auto current = shared_.releases.load(self_.uid, record_.current)) current_ = std::move(*current);
   if (current_) current_->interpret(rules_named(record_.tool));
   if (spec_.contains("flux") || (current_ && !current_->helm.name.empty())) account_.ignore_unknown_fields();
+  if (is_being_deleted(application_)) remove_clones();
   Status done = json::find(application_, {"metadata", "deletionTimestamp"}).is_null() ? keep() : dismantle();
   publish_intent(done.has_value());
   if (!waits_for_others_) memory_.waits_since.reset();

@@ -52,7 +52,9 @@ class ApplicationPass {
     std::string rendered, revision, render_error;
     std::string new_apis;                      // new_apis_of() the latest release, as far as they have been considered
     std::set<std::string> missing_submodules;  // of those files
-    std::set<std::string> clones;              // the Sources that files_of_clone() has read
+    bool lacks_site_values = false;            // the cause of render_error
+    // The namespaces and names of the Sources that files_of_clone() has read.
+    std::set<std::pair<std::string, std::string>> clones;
     MonoTime render_again{};
     bool rendered_early = false;  // before its dependencies were ready
     bool rendered_after_restore = false;
@@ -88,7 +90,8 @@ class ApplicationPass {
   Status set_finalizer(bool wanted);
   std::optional<Release> newest_release();
   Json previous_object(const ObjectId& id);
-  Result<Release> render(const Inputs& inputs, const std::string& source, Result<Release> last);
+  Result<Release> render(const Inputs& inputs, Result<Release> last);
+  Result<Release> render_files(const Inputs& inputs, const tree::Tree& files, Result<Release> last);
   std::string new_apis_of(const Release& release);
   Result<Release> check_new_apis(const Inputs& inputs, const tree::Tree& files, render::Cluster cluster, Release last);
   void show_notes(const std::vector<std::string>& notes);
@@ -167,9 +170,12 @@ class ApplicationPass {
 
   Json ready_source(const std::string& name);
   std::optional<std::string> state_of_included();
-  Result<source::Snapshot> snapshot_of(const std::string& source);
-  Result<tree::Tree> with_site_values(tree::Tree files);
+  Json original_source(const std::string& name);
+
+  Result<Release> render_with_site_values(const Inputs& inputs, const tree::Tree& files, Result<Release> last);
+  Result<tree::Tree> with_site_values(const tree::Tree& files);
   Result<tree::Tree> files_of_clone(const std::string& source);
+  void remove_clones();
 
   Result<HelmHistory> helm_history(const std::string& ns, const std::string& name);
   int64_t next_helm_revision(const std::string& ns, const std::string& name);

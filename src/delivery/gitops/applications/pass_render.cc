@@ -3,6 +3,7 @@
 
 #include "delivery/gitops/applications/capabilities.h"
 #include "delivery/gitops/applications/pass.h"
+#include "delivery/gitops/expansion/withheld_files.h"
 #include "lib/base/strings.h"
 #include "lib/tree/missing.h"
 
@@ -42,7 +43,7 @@ std::optional<Release> ApplicationPass::newest_release() {
   if (!known) memory_.renders.reset();
   if (!known || !holds) {
     memory_.revision = revision;
-    release = render(*inputs, api::make_key(self_.ns, name), std::move(release));
+    release = render(*inputs, std::move(release));
     // The Source's files may be ahead of its status, and may go back before the status has told of them.
     memory_.rendered_for = memory_.revision == revision ? state : "";
     if (memory_.revision != revision) again_in(seconds(1));
@@ -53,17 +54,26 @@ std::optional<Release> ApplicationPass::newest_release() {
   status_["revision"] = intent_.revision = memory_.revision;
   if (release && memory_.render_error.empty()) return std::move(*release);
   again_in(memory_.render_again - now_);
-  hinder("RenderFailed", memory_.render_error, true);
+  hinder(memory_.lacks_site_values ? "SourceNotReady" : "RenderFailed", memory_.render_error,
+         !memory_.lacks_site_values);
   return std::nullopt;
 }
 
-// `last` itself, if nothing has changed that it was made of.
-Result<Release> ApplicationPass::render(const Inputs& inputs, const std::string& source, Result<Release> last) {
-  const source::Snapshot snapshot = TRY(snapshot_of(source));
+Result<Release> ApplicationPass::render(const Inputs& inputs, Result<Release> last) {
+  memory_.lacks_site_values = false;
+  const source::Snapshot snapshot = TRY(files_of_application(shared_.sources, self_.ns, spec_));
   memory_.revision = snapshot.revision;
   memory_.missing_submodules = tree::missing_submodules(snapshot.tree);
+  if (std::ranges::any_of(snapshot.tree.files(), is_withheld))
+    return render_with_site_values(inputs, snapshot.tree, std::move(last));
+  return render_files(inputs, snapshot.tree, std::move(last));
+}
+
+// `last` itself, if nothing has changed that it was made of.
+Result<Release> ApplicationPass::render_files(const Inputs& inputs, const tree::Tree& files, Result<Release> last) {
+  const std::string source = api::make_key(self_.ns, json::str(spec_, "source"));
   const auto digest_for = [&](const Release& release) {
-    return shared_.releases.digest(self_.uid + inputs.text(snapshot.tree, release.files));
+    return shared_.releases.digest(self_.uid + inputs.text(files, release.files));
   };
   const bool takes_new_apis =
       !memory_.new_apis.empty() && (request_.starts_with(kSyncRender) || request_.starts_with(kSyncOperation));
@@ -79,18 +89,19 @@ Result<Release> ApplicationPass::render(const Inputs& inputs, const std::string&
       static_cast<int>(next_helm_revision(inputs.recipe.target_namespace, inputs.recipe.release_name));
   cluster.now = shared_.context.clock.now();
   cluster.fetch = [&](const render::Remote& remote) { return shared_.sources.fetch_remote(source, remote); };
-  if (unchanged && !lacks_description)
-    return check_new_apis(inputs, snapshot.tree, std::move(cluster), std::move(*last));
+  if (unchanged && !lacks_description) return check_new_apis(inputs, files, std::move(cluster), std::move(*last));
   std::vector<std::string> warnings;
-  std::optional<Release> former = unchanged || afresh ? std::nullopt : release_to_roll_back_to(inputs, snapshot.tree);
-  Result<Release> rendered = former ? Result<Release>(std::move(*former))
-                                    : render_release(inputs, snapshot.tree, std::move(cluster), warnings);
+  std::optional<Release> former = unchanged || afresh ? std::nullopt : release_to_roll_back_to(inputs, files);
+  Result<Release> rendered =
+      former ? Result<Release>(std::move(*former)) : render_release(inputs, files, std::move(cluster), warnings);
   if (lacks_description) {  // its objects stay as they are, so that no upgrade begins
     if (rendered) last->helm = std::move(rendered->helm);
     TRY(shared_.releases.save(self_.uid, *last));
     return last;
   }
   Release release = TRY(std::move(rendered));
+  memory_.lacks_site_values = reads_withheld_file(release.files, files);
+  if (memory_.lacks_site_values) return Error(Reason::kServiceUnavailable, kLacksSiteValues);
   show_notes(warnings);
   record_.latest = TRY(shared_.releases.save(self_.uid, release));
   record_.inputs = digest_for(release);

@@ -4,7 +4,6 @@
 #include "delivery/gitops/applications/blockers.h"
 #include "delivery/gitops/applications/pass.h"
 #include "delivery/gitops/applications/retry.h"
-#include "delivery/gitops/translate/generated.h"
 
 namespace skerry::gitops {
 
@@ -101,10 +100,8 @@ bool ApplicationPass::is_told_to_roll_back(const std::string& rollbacks_of_setti
 // A Source that the site fetches by itself can move forward while the hub rolls back.
 bool ApplicationPass::has_files_from_hub() {
   return std::ranges::all_of(source_names_of(application_), [&](const std::string& name) {
-    const Json source = account_.neighbour(sources_gvr(), name).value_or(Json());
-    if (!json::find(source, "spec").contains("supplied")) return !source.is_null() && shared_.sources.has_pin(source);
-    return !json::find(source, {"metadata", "labels"})
-                .contains(kTranslatorLabel);  // It may be a copy of such a Source.
+    const Json source = original_source(name);
+    return !source.is_null() && (json::find(source, "spec").contains("supplied") || shared_.sources.has_pin(source));
   });
 }
 

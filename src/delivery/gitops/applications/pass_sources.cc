@@ -1,25 +1,13 @@
 // The Source of an Application, and those that it includes.
-#include <algorithm>
-
 #include "delivery/gitops/applications/pass.h"
-#include "delivery/gitops/expansion/withheld_files.h"
+#include "delivery/gitops/translate/generated.h"
 #include "kube/api/pod.h"
-#include "kube/client/tenant_calls.h"
-#include "lib/base/strings.h"
 #include "lib/tree/mount.h"
 
 namespace skerry::gitops {
 namespace {
 
 constexpr char kNoRevision[] = "none";
-
-// Apart from those that the hub has added to its copy.
-bool has_files_of(const tree::Tree& clone, const tree::Tree& from_hub) {
-  return std::ranges::all_of(from_hub.files(), [&](const tree::File& file) {
-    const tree::File* same = clone.find(file.path);
-    return is_withheld(file) || file.path == kRemoteVersionsFile || (same != nullptr && same->digest == file.digest);
-  });
-}
 
 }  // namespace
 
@@ -55,55 +43,25 @@ std::optional<std::string> ApplicationPass::state_of_included() {
     intent_.inputs.push_back({"Source", name, json::str(source, {"metadata", "resourceVersion"})});
     state += json::str(entry, "at") + json::str(source, {"status", "digest"});
   }
-  for (const std::string& name : memory_.clones)
-    state += json::str(account_.neighbour(sources_gvr(), name).value_or(Json()), {"status", "digest"});
+  for (const auto& [ns, name] : memory_.clones)
+    state += json::str(account_.neighbour(sources_gvr(), name, ns).value_or(Json()), {"status", "digest"});
   return state;
 }
 
-Result<source::Snapshot> ApplicationPass::snapshot_of(const std::string& source) {
-  source::Snapshot snapshot = TRY(files_of_application(shared_.sources, api::split_key(source).first, spec_));
-  snapshot.tree = TRY(with_site_values(std::move(snapshot.tree)));
-  return snapshot;
-}
-
-// The hub leaves a Source to the site if an Application needs its siteValues, but it does not know the site's own
-// Applications. These get that directory from a second Source, so that the first still follows the hub's rollouts.
-Result<tree::Tree> ApplicationPass::with_site_values(tree::Tree files) {
-  if (std::ranges::none_of(files.files(), is_withheld) || !names_withheld_file(application_, files)) return files;
-  if (!TRY(parents_.is_local(application_))) return files;
-  Json parts = json::list_of(spec_, "include");
-  if (json::str(spec_, "source") != kNoSource) parts.push_back(json::object_of("source", json::str(spec_, "source")));
-  for (const Json& part : parts) {
-    const std::string name = json::str(part, "source");
-    const tree::Tree own = TRY(shared_.sources.current(api::make_key(self_.ns, name))).tree;
-    const auto stub = std::ranges::find_if(own.files(), is_withheld);
-    if (stub == own.files().end()) continue;
-    const std::string directory = stub->path.substr(0, stub->path.rfind('/'));
-    const tree::Tree whole = TRY(files_of_clone(name));
-    if (!has_files_of(whole, own))
-      return Error(Reason::kServiceUnavailable, "its siteValues and the Source " + name + " are at different commits");
-    files = tree::mount(files, clean_path("./" + json::str(part, "at") + "/" + directory), whole.subtree(directory));
-  }
-  return files;
-}
-
-// The clone has the spec of `source`, and is deleted with the Application.
-Result<tree::Tree> ApplicationPass::files_of_clone(const std::string& source) {
-  const std::string name = "site-values-" + tree::digest_of(self_.uid + source).substr(0, 12);
-  memory_.clones.insert(name);
-  const Json original = TRY(account_.neighbour(sources_gvr(), source));
-  Json clone = TRY(account_.neighbour(sources_gvr(), name));
-  if (const bool is_new = clone.is_null(); json::find(clone, "spec") != json::find(original, "spec")) {
-    clone["spec"] = json::find(original, "spec");
-    clone["metadata"]["name"] = name;
-    clone["metadata"]["ownerReferences"][0] =
-        json::object_of("apiVersion", "skerry.io/v1", "kind", "Application", "name", self_.name, "uid", self_.uid);
-    if (client::is_written_by_tenant(original)) clone["metadata"]["annotations"][client::kWrittenByTenant] = "true";
-    client::Client& client = shared_.context.client;
-    TRY(is_new ? client.create(sources_gvr(), self_.ns, std::move(clone))
-               : client.update(sources_gvr(), self_.ns, std::move(clone)));
-  }
-  return TRY(shared_.sources.current(api::make_key(self_.ns, name))).tree;
+// The Source itself or, for a translator's copy, the one whose files it has. Null while a copy has other files, so a
+// tenant gains nothing by writing the spec of a copy.
+Json ApplicationPass::original_source(const std::string& name) {
+  Json source = account_.neighbour(sources_gvr(), name).value_or(Json());
+  const std::string supplier = json::str(source, {"spec", "supplied", "by"});
+  if (!supplier.starts_with(kSupplierOfCopy)) return source;
+  const std::string key = supplier.substr(std::string_view(kSupplierOfCopy).size());
+  const auto [ns, own_name] = api::split_key(key);
+  Json original = account_.neighbour(sources_gvr(), own_name, ns).value_or(Json());
+  if (original.is_null() || !shared_.sources.is_up_to_date(original)) return nullptr;
+  const Result<source::Snapshot> theirs = shared_.sources.current(key);
+  const Result<source::Snapshot> ours = shared_.sources.current(api::make_key(self_.ns, name));
+  if (!theirs || !ours || theirs->tree.digest() != ours->tree.digest()) return nullptr;
+  return original;
 }
 
 Result<source::Snapshot> files_of_application(SourceFiles& sources, const std::string& ns, const Json& spec) {

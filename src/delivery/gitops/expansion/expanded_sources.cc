@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "delivery/gitops/applications/parents.h"
 #include "delivery/gitops/expansion/site_values.h"
 #include "delivery/gitops/expansion/withheld_files.h"
 #include "delivery/gitops/sources/remote_cache.h"
@@ -122,11 +123,8 @@ void ExpandedSources::note_withheld(const Json& application, const TrialRenderin
   const bool has_read = rendering != nullptr && rendering->reads_withheld;
   if (!has_read && rendering != nullptr && rendering->is_certain) return;
   const std::string ns = ObjectId::of(application).ns;
-  const Json& spec = json::find(application, "spec");
-  std::set<std::string> used{api::make_key(ns, json::str(spec, "source"))};
-  for (const Json& included : json::list_of(spec, "include"))
-    used.insert(api::make_key(ns, json::str(included, "source")));
-  for (const std::string& key : used) {
+  for (const std::string& name : source_names_of(application)) {
+    const std::string key = api::make_key(ns, name);
     const Entry& entry = entries_[key];
     if (!has_withheld_files(entry.files) || (!has_read && !names_withheld_file(application, entry.files->tree)))
       continue;

@@ -31,6 +31,10 @@ bool has_path_to_stubs(const Json& value, const std::string& base, const tree::T
   }
   if (!value.is_structured()) return false;
   const std::string directory = json::str(value, "path", base);
+  // Argo CD's filter may match the withheld files without matching the stub.
+  if (const std::string top = clean_path("./" + directory);
+      json::boolean(value, "recurse") && value.contains("include"))
+    return std::ranges::any_of(files.below(top == "." ? "" : top), is_withheld);
   for (const auto& item : value.items())
     if (item.key() != "values" && item.key() != "valuesObject" && has_path_to_stubs(item.value(), directory, files))
       return true;
@@ -55,7 +59,7 @@ tree::Tree with_one_stub(const tree::Tree& files) {
   const auto stub = std::ranges::find_if(files.files(), is_withheld);
   if (stub == files.files().end()) return files;
   return tree::mount(without_stubs(files), directory_of_stubs(files, stub->path),
-                     tree::Tree::of({{".skerry-withheld", kWithheldText}}));
+                     tree::Tree::of({{"skerry-withheld.yaml", kWithheldText}}));
 }
 
 const tree::Digest& withheld_digest() {
@@ -65,6 +69,10 @@ const tree::Digest& withheld_digest() {
 
 bool names_withheld_file(const Json& application, const tree::Tree& files) {
   return has_path_to_stubs(json::find(application, "spec"), "", files);
+}
+
+bool reads_withheld_file(const std::vector<std::string>& paths, const tree::Tree& files) {
+  return std::ranges::any_of(paths, [&](const std::string& path) { return !directory_of_stubs(files, path).empty(); });
 }
 
 }  // namespace skerry::gitops

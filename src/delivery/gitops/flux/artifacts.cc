@@ -5,6 +5,7 @@
 #include "delivery/gitops/flux/bootstrap.h"
 #include "delivery/gitops/flux/kinds.h"
 #include "delivery/gitops/flux/specs.h"
+#include "delivery/gitops/translate/generated.h"
 #include "kube/api/pod.h"
 #include "kube/client/tenant_calls.h"
 
@@ -175,7 +176,7 @@ Status Artifacts::attach(const Artifact& artifact, Json& application_spec, std::
     if (part.ns != ns) {
       name = "copy." + part.name;
       const std::string original = api::make_key(part.ns, part.name), copy = api::make_key(ns, name);
-      out.push_back(new_generated("Source", ns, name, {{"supplied", {{"by", "the Source " + original}}}}));
+      out.push_back(new_generated("Source", ns, name, {{"supplied", {{"by", kSupplierOfCopy + original}}}}));
       const Json source = TRY(lookup_.get(sources_gvr(), part.ns, part.name));
       const Json& ready = api::find_condition(source, "Ready");
       if (const auto files = lookup_.sources.current(original)) {

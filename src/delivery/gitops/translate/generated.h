@@ -12,6 +12,8 @@ inline constexpr char kTranslatorLabel[] = "skerry.io/translator";  // the diale
 // The ObjectId::key() of each owner, between commas.
 inline constexpr char kTranslatedFrom[] = "skerry.io/translated-from";
 std::vector<std::string> owners_of_generated(const Json& object);
+// spec.supplied.by of a Source that has the files of one in another namespace. The key of that Source follows.
+inline constexpr char kSupplierOfCopy[] = "the Source ";
 
 // The collections in which a dialect's generated objects are, in the order in which they are removed.
 std::vector<api::Gvr> generated_collections(const api::Catalog& catalog, const Dialect& dialect);

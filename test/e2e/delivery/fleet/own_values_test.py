@@ -8,6 +8,7 @@ from lib import IP, check, done
 from remote_charts import TEMPLATE, manifest
 
 SOURCES = "/apis/skerry.io/v1/namespaces/kube-system/sources/"
+APPS = SOURCES.replace("sources", "applications")
 
 
 def application(name, *values_files):
@@ -19,6 +20,14 @@ def push_to_all(files):
     hub.push(files)
     for source in oslo.must("GET", SOURCES)["items"]:
         oslo.patch(SOURCES + source["metadata"]["name"], {"metadata": {"annotations": {"skerry.io/sync": hub.revision}}})
+
+
+def reason(name):
+    return oslo.must("GET", APPS + name).get("status", {}).get("conditions", [{}])[0].get("reason")
+
+
+def clones():
+    return [one["metadata"]["name"] for one in oslo.must("GET", SOURCES)["items"] if one["metadata"]["name"].startswith("site-values-")]
 
 
 def is_from_hub(name):
@@ -54,21 +63,35 @@ hub.push({"shop/overlay.yaml": json.dumps(overlay), "overlay/kustomization.yaml"
 hub.reaches("Complete")
 check(oslo.text("base") == "remote" and is_from_hub("plain"), "it also fetches a remote base in that directory")
 
-APPS = SOURCES.replace("sources", "applications")
 local = json.loads(application("local", "../sites/oslo.yaml"))
 local["spec"]["source"] = "plain"
 oslo.must("POST", APPS, local)
 hub.until("an Application that was created at the site gets its values too", lambda: oslo.text("local") == "1.0.0 own" and is_from_hub("plain"))
-clone, = (SOURCES + one["metadata"]["name"] for one in oslo.must("GET", SOURCES)["items"] if one["metadata"]["name"].startswith("site-values-"))
+check(len(clones()) == 1, "through a second Source")
 hub.do("pause")
 push_to_all({"sites/oslo.yaml": "note: early", "shop/menu.yaml": config_map("menu", "early")})
 hub.until("the values are ahead of the rollout", lambda: "different commits" in oslo.must("GET", APPS + "local")["status"]["message"])
-check(oslo.text("local") == "1.0.0 own", "and are not mixed with its files")
+check(oslo.text("local") == "1.0.0 own" and reason("local") == "SourceNotReady", "so it waits, and they are not mixed with its files")
 hub.do("resume")
 push_to_all({"sites/oslo.yaml": "note: later", "shop/menu.yaml": config_map("menu", "two")})
 hub.until("and follows them", lambda: oslo.text("local") == "1.0.0 later")
 oslo.must("DELETE", APPS + "local")
-hub.until("its second Source is deleted with it", lambda: oslo.admin("GET", clone)[0] == 404)
+hub.until("its second Source is deleted with it", lambda: not clones())
+
+hub.push({"indirect/kustomization.yaml": "resources: [../sites/extra]", "sites/extra/kustomization.yaml": "resources: [a.yaml]",
+          "sites/extra/a.yaml": config_map("extra", "indirect"), "apart/a.yaml": config_map("apart", "one"),
+          "Chart.yaml": "{apiVersion: v2, name: top, version: 1.0.0}", "templates/a.yaml": config_map("top", "{{ .Files.Get `sites/oslo.yaml` }}")})
+hub.reaches("Complete")
+oslo.must("POST", APPS, local | {"spec": {"source": "plain", "path": "indirect", "targetNamespace": "default", "pruneLimit": "100%"}})
+hub.until("a kustomization that refers to the directory gets it", lambda: oslo.text("extra") == "indirect" and reason("local") == "Synced")
+oslo.patch(APPS + "local", {"spec": {"path": "typo"}})
+hub.until("a wrong path is still a failure", lambda: reason("local") == "RenderFailed")
+oslo.patch(APPS + "local", {"spec": {"path": "apart"}})
+hub.until("the second Source goes when it is no longer needed", lambda: oslo.text("apart") and not clones())
+oslo.patch(APPS + "local", {"spec": {"path": "."}})
+check(hub.until("a chart has the directory among its files", lambda: oslo.admin("GET", "/api/v1/namespaces/default/configmaps/top")[1].get("data")) == {"text": "note: later"},
+      "and is not installed without it")
+oslo.must("DELETE", APPS + "local")
 push_to_all({"shop/plain.yaml": None, "shop/overlay.yaml": None})
 hub.reaches("Complete")
 check(is_from_hub("plain"), "the site does not clone a Source that nothing uses")
