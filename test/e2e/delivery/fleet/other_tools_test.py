@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """A hub whose repository was written for Argo CD or Rancher Fleet: the Sites are the clusters."""
 import json
+import pathlib
 
 from fleet import Hub, Site, config_map
 from git_server import GitServer
@@ -13,6 +14,12 @@ oslo = Site(hub, "oslo", hub.token("oslo", env="prod"))
 hub.until("a site gets Fleet's customization for its labels", lambda: oslo.text("till") == "prod")
 hub.sees("oslo", "Healthy")
 check(oslo.text("lab") is None, "and no bundle for other clusters")
+
+pathlib.Path(hub.git.folder("repo"), "moved").mkdir()
+hub.git.git("update-index", "--add", "--cacheinfo", f"160000,{'1' * 40},moved")
+hub.push({"till/a.yaml": None, ".gitmodules": '[submodule "moved"]\npath = moved\nurl = ../gone.git\n'})
+hub.until("a commit is stopped if a file may have moved to a missing submodule", lambda: "the file till/a.yaml is gone" in hub.status()["message"])
+hub.git.git("revert", "--no-edit", "HEAD")
 
 work = GitServer(str(temp_dir()))
 work.commit({"prod/a.yaml": config_map("from-argo", "prod")})
