@@ -253,7 +253,10 @@ Status Intake::check_removals(CommitReader& draft, const std::shared_ptr<Commit>
     const bool only_data = submodule.empty();  // A submodule that stays missing must not stop ordinary pruning.
     if (only_data && !left_out.empty()) submodule = *left_out.begin();
     if (submodule.empty()) continue;
-    if (const std::string object = removed_object(before->layout(), draft.layout(), site, only_data); !object.empty())
+    std::string object = removed_object(before->layout(), draft.layout(), site, only_data);
+    if (object.empty() && !only_data)
+      object = removed_file(before->layout(), current->files(), draft.resolved()->commit->files(), site);
+    if (!object.empty())
       return Error(Reason::kInvalid, object + " is gone, and may have moved to the submodule " + submodule +
                                          ", which cannot be fetched" + tree::kHowToSkipSubmodule);
   }

@@ -14,20 +14,15 @@ tree::MissingSubmodules required_submodules(const tree::Tree& files) {
   return tree::missing_submodules(tree::without_optional(files));
 }
 
-// An application that cannot be rendered has none. Where only a site can render it, its files stand for its objects.
+// An application that cannot be rendered has none.
 std::set<std::string> objects_of_site(Layout& layout, const SiteProfile& site, bool only_data) {
   std::set<std::string> all;
-  for (const Assignment& assignment : layout.assignments(site).value_or(std::vector<Assignment>())) {
-    const Result<PackagePtr> package = layout.package(site, assignment.name);
-    if (!package) continue;
-    for (const RenderedObjectPtr& object : (*package)->objects)
-      if (!only_data ||
-          (!gitops::holds_no_data(gitops::ObjectId::of(object->value)) && !gitops::is_kept(object->value)))
-        all.insert(render::identity_of(object->value));
-    if (only_data || (*package)->objects_known || assignment.is_repository) continue;
-    for (const auto& [path, text] : (*package)->sources)
-      if (!tree::is_placeholder(path)) all.insert("the file " + path);
-  }
+  for (const Assignment& assignment : layout.assignments(site).value_or(std::vector<Assignment>()))
+    if (const Result<PackagePtr> package = layout.package(site, assignment.name))
+      for (const RenderedObjectPtr& object : (*package)->objects)
+        if (!only_data ||
+            (!gitops::holds_no_data(gitops::ObjectId::of(object->value)) && !gitops::is_kept(object->value)))
+          all.insert(render::identity_of(object->value));
   return all;
 }
 
@@ -64,6 +59,17 @@ std::string removed_object(Layout& before, Layout& after, const SiteProfile& sit
   const std::set<std::string> kept = objects_of_site(after, site, /*only_data=*/false);
   for (const std::string& object : objects_of_site(before, site, only_data))
     if (!kept.contains(object)) return object;
+  return "";
+}
+
+std::string removed_file(Layout& before, const tree::Tree& old_files, const tree::Tree& files,
+                         const SiteProfile& site) {
+  for (const Assignment& assignment : before.assignments(site).value_or(std::vector<Assignment>())) {
+    const Result<PackagePtr> package = before.package(site, assignment.name);
+    if (!package || (*package)->objects_known || assignment.is_repository) continue;
+    for (const auto& [path, text] : (*package)->sources)
+      if (old_files.has(path) && !files.has(path) && !tree::is_placeholder(path)) return "the file " + path;
+  }
   return "";
 }
 

@@ -19,5 +19,7 @@ std::set<std::string> left_out_for(Layout& layout, const SiteProfile& site);
 // An object that the hub renders for the site by `before` and not by `after`; empty if there is none.
 // `only_data` restricts it to objects whose removal may lose data.
 std::string removed_object(Layout& before, Layout& after, const SiteProfile& site, bool only_data);
+// Likewise a file of an application that only the site can render.
+std::string removed_file(Layout& before, const tree::Tree& old_files, const tree::Tree& files, const SiteProfile& site);
 
 }  // namespace skerry::fleet
