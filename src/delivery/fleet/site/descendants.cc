@@ -7,6 +7,7 @@
 #include "delivery/gitops/applications/parents.h"
 #include "delivery/gitops/applications/siblings.h"
 #include "delivery/gitops/charts/helm_charts.h"
+#include "delivery/gitops/flux/kinds.h"
 #include "delivery/gitops/translate/generated.h"
 #include "kube/api/pod.h"
 
@@ -223,6 +224,11 @@ class DescendantWalk {
     const ObjectId id = stored ? ObjectId::of(application) : child.id;
     state->name = reported_name_of(id);
     waiters.emplace(state->name, child.parent);
+    if (!stored &&
+        (id.kind == "Kustomization" || id.kind == "HelmRelease")) {  // dependsOn names its future Application.
+      const std::string name = gitops::flux::generated_name(id);
+      waiters.insert({{state->name, name}, {state->name, api::make_key(id.ns, name)}});
+    }
     states.push_back(std::move(*state));
     return {};
   }

@@ -44,6 +44,15 @@ hub.push({"repositories/gate.yaml": None})
 hub.reaches("Complete")
 check(value() == "first", "it is applied when the repository has arrived")
 
+SHOP = {"kind": "GitRepository", "name": "shop"}
+hub.push({"teams/base.yaml": manifest("Kustomization", "default/base", path="till", prune=True, sourceRef=SHOP | {"name": "typo"}),
+          "teams/top.yaml": manifest("Kustomization", "default/top", path="top", prune=True, sourceRef=SHOP, targetNamespace="default", dependsOn=[{"name": "base"}]),
+          "top/a.yaml": documents(config_map("top"))})
+hub.reaches("Stopped")
+check("there is no GitRepository default/typo" in hub.status()["message"], "a wrong name counts, although another Kustomization waits for that one")
+hub.push({"teams/base.yaml": None, "teams/top.yaml": None})
+hub.reaches("Complete")
+
 oslo.stop()
 hub.sees("oslo", "Offline")
 hub.push(files("stable"))
