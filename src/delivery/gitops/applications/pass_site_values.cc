@@ -1,13 +1,12 @@
 // The siteValues directory, for an Application that needs it although the hub has withheld it from the Source.
 //
 // The hub leaves a Source to the site if an Application reads that directory, but it does not know the site's own
-// Applications. These get the directory from a clone of the Source, so that the original still follows the rollouts.
+// Applications. These get their files from a clone of the Source, so that the original still follows the rollouts.
 #include <algorithm>
 
 #include "delivery/gitops/applications/pass.h"
 #include "delivery/gitops/expansion/withheld_files.h"
 #include "kube/client/tenant_calls.h"
-#include "lib/base/strings.h"
 #include "lib/tree/mount.h"
 
 namespace skerry::gitops {
@@ -55,13 +54,11 @@ Result<tree::Tree> ApplicationPass::with_site_values(const tree::Tree& files) {
   for (const Json& part : parts) {
     const std::string name = json::str(part, "source");
     const tree::Tree own = TRY(shared_.sources.current(api::make_key(self_.ns, name))).tree;
-    const auto stub = std::ranges::find_if(own.files(), is_withheld);
-    if (stub == own.files().end()) continue;
-    const std::string directory = stub->path.substr(0, stub->path.rfind('/'));
+    if (std::ranges::none_of(own.files(), is_withheld)) continue;
     const tree::Tree whole = TRY(files_of_clone(name));
     if (!has_files_of(whole, own))
       return Error(Reason::kServiceUnavailable, "its siteValues and the Source " + name + " are at different commits");
-    all = tree::mount(all, clean_path("./" + json::str(part, "at") + "/" + directory), whole.subtree(directory));
+    all = tree::mount(all, json::str(part, "at"), whole);  // New values may need the files that were added with them.
   }
   return all;
 }

@@ -22,6 +22,17 @@ bool is_among_stubs(const tree::Tree& files, const std::string& path) {
   return !directory_of_stubs(files, path + "/").empty();
 }
 
+// The filters of an Argo CD directory may match the withheld files without matching the stub.
+bool may_include_stubs(const Json& filters, const std::string& top, const tree::Tree& files) {
+  const auto below = files.below(top == "." ? "" : top);
+  const auto stub = std::ranges::find_if(below, is_withheld);
+  if (stub == below.end()) return false;
+  const std::string directory = directory_of_stubs(files, stub->path), include = json::str(filters, "include");
+  const std::string name = directory.substr(directory.rfind('/') + 1);
+  return include.find(name) != include.npos ||
+         (include.starts_with('*') && json::str(filters, "exclude").find(name) == std::string::npos);
+}
+
 // A path is relative to the top of the tree, or to the nearest field named "path".
 bool has_path_to_stubs(const Json& value, const std::string& base, const tree::Tree& files) {
   if (value.is_string()) {
@@ -31,10 +42,7 @@ bool has_path_to_stubs(const Json& value, const std::string& base, const tree::T
   }
   if (!value.is_structured()) return false;
   const std::string directory = json::str(value, "path", base);
-  // Argo CD's filter may match the withheld files without matching the stub.
-  if (const std::string top = clean_path("./" + directory);
-      json::boolean(value, "recurse") && value.contains("include"))
-    return std::ranges::any_of(files.below(top == "." ? "" : top), is_withheld);
+  if (json::boolean(value, "recurse")) return may_include_stubs(value, clean_path("./" + directory), files);
   for (const auto& item : value.items())
     if (item.key() != "values" && item.key() != "valuesObject" && has_path_to_stubs(item.value(), directory, files))
       return true;

@@ -75,6 +75,11 @@ check(oslo.text("local") == "1.0.0 own" and reason("local") == "SourceNotReady",
 hub.do("resume")
 push_to_all({"sites/oslo.yaml": "note: later", "shop/menu.yaml": config_map("menu", "two")})
 hub.until("and follows them", lambda: oslo.text("local") == "1.0.0 later")
+hub.reaches("Complete")
+hub.do("pause")
+push_to_all({"sites/oslo.yaml": "note: more", "chart/templates/b.yaml": "{{ if eq .Values.note `more` }}" + config_map("added-{{ .Release.Name }}", "new") + "{{ end }}"})
+hub.until("new values come with the files that were added for them", lambda: oslo.text("added-local"))
+hub.do("resume")
 oslo.must("DELETE", APPS + "local")
 hub.until("its second Source is deleted with it", lambda: not clones())
 
@@ -89,7 +94,7 @@ hub.until("a wrong path is still a failure", lambda: reason("local") == "RenderF
 oslo.patch(APPS + "local", {"spec": {"path": "apart"}})
 hub.until("the second Source goes when it is no longer needed", lambda: oslo.text("apart") and not clones())
 oslo.patch(APPS + "local", {"spec": {"path": "."}})
-check(hub.until("a chart has the directory among its files", lambda: oslo.admin("GET", "/api/v1/namespaces/default/configmaps/top")[1].get("data")) == {"text": "note: later"},
+check(hub.until("a chart has the directory among its files", lambda: oslo.admin("GET", "/api/v1/namespaces/default/configmaps/top")[1].get("data")) == {"text": "note: more"},
       "and is not installed without it")
 oslo.must("DELETE", APPS + "local")
 push_to_all({"shop/plain.yaml": None, "shop/overlay.yaml": None})
