@@ -98,8 +98,7 @@ class DescendantWalk {
     ObjectId id;
     bool is_current;  // Its ancestors have finished, or wait for it.
     std::string parent;
-    bool is_reverted;      // A rollback has changed its definition.
-    bool may_lack_source;  // Its parent has not finished, so the repository that it names may be yet to come.
+    bool is_reverted;  // A rollback has changed its definition.
   };
 
   api::ObjectPtr take(const ObjectId& maker) {
@@ -118,7 +117,7 @@ class DescendantWalk {
       ObjectId id = ObjectId::from_entry(entry);
       if (!may_make_application(id)) continue;
       const bool counts = is_settled_ || (is_current && (has_finished || TRY(awaits(self, id))));
-      waiting_.push_back({std::move(id), counts, parent, json::boolean(entry, "reverted"), !has_finished});
+      waiting_.push_back({std::move(id), counts, parent, json::boolean(entry, "reverted")});
     }
     return {};
   }
@@ -217,7 +216,6 @@ class DescendantWalk {
     // An operator may create its CRD or namespace after it has become healthy. The hub's healthTimeout limits the wait.
     const bool may_recover =
         !is_settled_ && (state->cause == "PrerequisiteMissing" || awaits_first_retry(application) ||
-                         (child.may_lack_source && state->is_untranslated) ||
                          (!state->phase.empty() && only_awaits_children(application)));
     if ((!child.is_current || may_recover) && state->state == kSiteDegraded)
       state = {.state = kSiteProgressing, .message = state->message};

@@ -5,7 +5,6 @@ import json
 from e2e.delivery.gitops.applying import APPS, chart_archive, config_map, documents, finish_pods, helm_chart, job
 from fleet import Hub, Site
 from lib import check, done
-from remote_charts import manifest
 
 HOOK = {"helm.sh/hook": "pre-upgrade"}
 NAMES = ["hook", "wave", "dependent", "parent"]
@@ -47,10 +46,4 @@ fails_at("v2")
 hub.sees("oslo", "Degraded")
 for name in "hook", "wave", "dependent", "child":
     check(site.must("GET", "/api/v1/namespaces/default/configmaps/" + name)["data"]["value"] == "v1", f"{name} stays at the migrated version")
-
-early = manifest("Kustomization", "default/early", path=".", prune=True, sourceRef={"kind": "GitRepository", "name": "later"})
-hub.push(files("v1", "Succeeded") | {"parent/early.yaml": early})
-states = hub.until("a child names a repository that does not exist yet", lambda: status("parent")["phase"] == "Progressing" and [
-    one["state"] for one in hub.status("oslo")["applications"].get("others", []) if one["name"] == "default/early" and "there is no" in one["message"]])
-check(states == ["Progressing"], "which is no failure while its parent is still being applied")
 done()
