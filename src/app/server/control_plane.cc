@@ -414,8 +414,7 @@ Json ControlPlaneProcess::check_datastore(bool is_requested) const {
   if (membership_) add_witness_fault(result, membership_->node().status().witness);
   if (membership_ && presence_)
     add_member_faults(result, membership_->node().members(), membership_->node().identity().id, presence_->servers());
-  else if (presence_)
-    for (const std::string& name : presence_->missing_servers()) result["missingServers"].push_back(name);
+  else if (presence_) add_etcd_server_faults(result, presence_->servers(), presence_->missing_servers());
   return result;
 }
 

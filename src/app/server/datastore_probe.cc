@@ -73,6 +73,13 @@ void add_member_faults(Json& result, const raft::Members& members, raft::MemberI
   }
 }
 
+void add_etcd_server_faults(Json& result, const std::vector<KnownServer>& servers,
+                            const std::vector<std::string>& missing) {
+  if (!missing.empty()) result["missingServers"] = missing;
+  for (const KnownServer& server : servers)
+    if (!server.serves) result["silentServers"].push_back(server.name);
+}
+
 void add_witness_fault(Json& result, const raft::witness::Report& report) {
   for (const auto& reach : report.reach)
     if (reach.trouble && !reach.trouble->empty()) result["witnessFault"] = *reach.trouble;

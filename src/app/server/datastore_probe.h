@@ -50,6 +50,8 @@ class DatastoreProbe {
 // Adds what is wrong with the members other than `self` to a result of check().
 void add_member_faults(Json& result, const raft::Members& members, raft::MemberId self,
                        const std::vector<KnownServer>& servers);
+void add_etcd_server_faults(Json& result, const std::vector<KnownServer>& servers,
+                            const std::vector<std::string>& missing);
 void add_witness_fault(Json& result, const raft::witness::Report& report);
 
 }  // namespace skerry::app

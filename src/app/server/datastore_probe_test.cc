@@ -18,9 +18,9 @@ TEST_CASE("datastore probe: a voter that has been dropped from the list of serve
   Json result;
   add_member_faults(result, members, 1, {{.name = "m2", .addresses = "192.0.2.2", .member = "2", .serves = false}});
   const health::Causes causes = health::member_causes(result);
-  REQUIRE(causes.size() == 1);
+  REQUIRE(causes.size() == 2);
   CHECK(causes[0].reason + " " + causes[0].name == "ServerDown m3");
-  CHECK(health::member_causes(result, true).at(1).name == "m2");
+  CHECK(causes[1].name == "m2");
 }
 
 }  // namespace skerry::app

@@ -93,10 +93,9 @@ std::optional<Cause> datastore_cause(const Json& probe, WallTime now) {
                .since = now - duration};
 }
 
-Causes member_causes(const Json& probe, bool includes_silent) {
+Causes member_causes(const Json& probe) {
   std::vector<std::string> down = json::strings(json::find(probe, "missingServers"));
-  if (includes_silent)
-    for (const std::string& name : json::strings(json::find(probe, "silentServers"))) down.push_back(name);
+  for (const std::string& name : json::strings(json::find(probe, "silentServers"))) down.push_back(name);
   Causes causes;
   for (const std::string& name : down) {
     causes.push_back({Severity::kCritical, "ServerDown", "Server", "", name,

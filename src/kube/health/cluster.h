@@ -22,14 +22,14 @@ Causes server_causes(const Json& slice, const Json& nodes);
 // A GET returns {} if the datastore has answered a probe. Otherwise it returns `seconds`, the time since the first
 // probe that did not succeed, and `error` if a probe has failed. With Raft, each other voter that has a fault is in
 // `failingDisks` with its error, in `silentServers` if its heartbeats have stopped, or in `missingServers` if the list
-// of servers lacks it. With etcd, `missingServers` has the registered servers that the list lacks.
+// of servers lacks it. With etcd, the last two are about the registered servers.
 // `witnessFault` is the error of a server that cannot use the witness.
 inline constexpr char kDatastorePath[] = "/v1-skerry/datastore";
 // Until then the severity is Unknown, because the disk may only be slow.
 inline constexpr seconds kDatastoreTimeout{10};
 std::optional<Cause> datastore_cause(const Json& probe, WallTime now);
 // Of the other servers. server_causes() also reports the silent ones, until they go missing after an hour.
-Causes member_causes(const Json& probe, bool includes_silent = false);
+Causes member_causes(const Json& probe);
 
 std::optional<Cause> upgrade_cause(const Json& plan);
 

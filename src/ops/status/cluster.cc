@@ -67,7 +67,7 @@ void check_datastore(const Facts& facts, Section& section) {
 // A member whose disk has failed is still reachable, so the member list does not show it as down.
 void check_serving_members(const Facts& facts, Section& section) {
   const bool has_unreachable = std::ranges::count(section.findings, "ServerDown", &Finding::reason) > 0;
-  for (const health::Cause& cause : health::member_causes(facts.datastore.value_or(Json()), true))
+  for (const health::Cause& cause : health::member_causes(facts.datastore.value_or(Json())))
     if (!has_unreachable || cause.reason != "ServerDown")
       section.add(finding_for(cause, "For details, run there", "skerry status"));
 }

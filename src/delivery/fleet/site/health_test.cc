@@ -54,6 +54,16 @@ TEST_CASE("report watchdog: a hung datastore degrades the last report, and a sta
   CHECK(health_after("{}") == "Unknown");
   watchdog.send(healthy, {});
   CHECK(health_after("{}") == "Healthy");
+
+  INFO("a dead server is reported once, and also at the moment when its heartbeat expires");
+  watchdog.send(yaml("{tree: t, health: Healthy, causes: [{reason: ServerDown, severity: Critical}]}"), {});
+  CHECK(health_after("{silentServers: [b]}") == "Degraded");
+  clock.passed += 60s;
+  CHECK(health_after("{silentServers: [b]}") == "Degraded");
+  CHECK(json::list_of(sent, "causes").size() == 1);
+  watchdog.send(healthy, {});
+  CHECK(health_of_site(sent) == "Degraded");
+  CHECK(health_after("{missingServers: [b]}") == "Degraded");
 }
 
 TEST_CASE("site: a node that is down excuses missing pods, but not a crash or a rejected object") {

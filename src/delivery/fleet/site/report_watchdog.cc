@@ -75,7 +75,11 @@ void ReportWatchdog::send_amended() {
     causes.insert(causes.begin(), cause.to_json());
     report["causes"] = std::move(causes);
   };
-  for (const Cause& cause : of_members_) put_first(cause);
+  // The report names a dead server only until its heartbeat expires. The probe's cause then follows without a gap.
+  const bool has_server_down = std::ranges::any_of(
+      json::list_of(report, "causes"), [](const Json& cause) { return json::str(cause, "reason") == "ServerDown"; });
+  for (const Cause& cause : of_members_)
+    if (!has_server_down || cause.reason != "ServerDown") put_first(cause);
   if (cause_) {
     put_first(*cause_);
     // The hub shows the problem first, and a failed datastore explains it.
