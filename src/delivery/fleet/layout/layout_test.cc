@@ -95,6 +95,8 @@ applications: [{name: a, path: ., helm: {valuesFiles: ['values-${site.name}.yaml
   CHECK(value_at(files, kOslo) == "a oslo-pin oslo-word");
   files["templates/upgrade.yaml"] = "{{if .Release.IsUpgrade}}{{end}}";
   CHECK_FALSE(package_of(files, kOslo)->sources.empty());
+  files["templates/upgrade.yaml"] = "{{with .Release}}{{if .IsInstall}}{{end}}{{end}}";
+  CHECK_FALSE(package_of(files, kOslo)->sources.empty());
   files.erase("templates/upgrade.yaml");
   files["templates/m.yaml"] += " {{randAlpha 20}}";
   CHECK(value_at(files, kOslo).starts_with("a oslo-pin oslo-word "));

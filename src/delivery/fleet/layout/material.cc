@@ -1,8 +1,12 @@
 #include "delivery/fleet/layout/material.h"
 
+#include <algorithm>
+#include <array>
+
 #include "delivery/gitops/expansion/expansion.h"
 #include "delivery/render/variables.h"
 #include "lib/tree/missing.h"
+#include "lib/tree/tar.h"
 
 namespace skerry::fleet {
 namespace {
@@ -16,21 +20,36 @@ void note_reading(render::Reading& reading, Material& material) {
   material.has_encrypted = reading.has_encrypted;
 }
 
-Status search_chart_file(const tree::Tree& files, const std::string& path, Material& material) {
+// Also for `with .Release` and `index`, and in a packed dependency.
+bool may_read_history(const std::string& path, const std::string& text, bool unpacks = true) {
+  if (path.ends_with(".txt") || path.ends_with(".md")) return false;
+  if (!path.ends_with(".tgz"))
+    return std::ranges::any_of(std::array{"IsUpgrade", "IsInstall", ".Revision"},
+                               [&](const char* word) { return text.find(word) != text.npos; });
+  if (!unpacks) return true;
+  const Result<tree::Tree> packed = tree::from_tar(text, {.files = 5000, .bytes = 32 << 20});
+  return !packed || std::ranges::any_of(packed->files(), [&](const tree::File& file) {
+    return may_read_history(file.path, packed->read(file.path).value_or(""), /*unpacks=*/false);
+  });
+}
+
+Status search_chart_file(const tree::Tree& files, const std::string& path, bool is_legacy, Material& material) {
   if (path.ends_with(".txt") || path.ends_with(".md")) return {};
   const std::string text = TRY(files.read(path));
   for (const char* word : {".Release.IsUpgrade", ".Release.IsInstall", ".Release.Revision"})
     material.asks_for_history |= text.find(word) != text.npos;
+  // An upgrade of the hub must not change where the current commit is rendered, because that would run hooks.
+  if (!is_legacy && !material.asks_for_history) material.asks_for_history = may_read_history(path, text);
   for (const char* word : {"skerry.io/v", "helm.cattle.io/", ".fluxcd.io/v", "argoproj.io/v"})
     material.refers |= text.find(word) != text.npos;
   material.refers |= path.ends_with(".tgz");
   return {};
 }
 
-Status search_chart(const render::Reading& chart, Material& material) {
-  for (const std::string& path : chart.paths) TRY(search_chart_file(chart.tree, path, material));
+Status search_chart(const render::Reading& chart, bool is_legacy, Material& material) {
+  for (const std::string& path : chart.paths) TRY(search_chart_file(chart.tree, path, is_legacy, material));
   for (const auto& [origin, files] : material.remotes.trees)
-    for (const tree::File& file : files.files()) TRY(search_chart_file(files, file.path, material));
+    for (const tree::File& file : files.files()) TRY(search_chart_file(files, file.path, is_legacy, material));
   return {};
 }
 
@@ -46,7 +65,7 @@ Status read_application(render::Reading& reading, const render::Recipe& recipe, 
   material.chart = content.format == render::Format::kHelm;
   material.repeatable = content.repeatable;
   material.refers = !material.remotes.trees.empty();
-  if (material.chart) TRY(search_chart(reading, material));
+  if (material.chart) TRY(search_chart(reading, tools.is_legacy, material));
   material.warnings = std::move(content.notes);
   material.placement = render::Placement(content.objects);
   const Json no_variables = SiteVariables().pick({});
