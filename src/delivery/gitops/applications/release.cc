@@ -93,6 +93,7 @@ bool runs_at(const Release::Item& item, const std::string& moment) {
 
 bool is_hook_of_phase(const Release::Item& item, const std::string& side, const std::string& occasion,
                       const ToolRules& rules) {
+  if (occasion == "rollback" && !rules.runs_rollback_hooks) return false;
   if (occasion != "restore") return runs_at(item, side + occasion);
   const bool was_created =
       runs_at(item, side + "install") || runs_at(item, side + "upgrade") || (side == "pre-" && runs_at(item, "sync"));

@@ -49,6 +49,7 @@ constexpr ToolRules kRulesOfTools[] = {
      .keeps_injected_values = false,
      .reruns_jobs = ToolRules::Rerun::kAsDrift},
     {.name = "ArgoCD",
+     .runs_rollback_hooks = false,
      .deletes_hooks_at_end = true,
      .reruns_completed_hooks = false,
      .failed_delete_hook = ToolRules::FailedDeleteHook::kBlocks,
