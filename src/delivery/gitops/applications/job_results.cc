@@ -1,6 +1,7 @@
 #include "delivery/gitops/applications/job_results.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "delivery/gitops/applications/names.h"
 #include "kube/api/pod.h"
@@ -31,16 +32,18 @@ JobResults JobResults::from_json(const Json& list) {
   JobResults results;
   for (const Json& entry : json::array_or_empty(list)) {
     const Health failure{Health::kDegraded, json::str(entry, "failure"), true, json::str(entry, "cause")};
-    results.entries_.push_back({json::str(entry, "digest"), entry.contains("failure") ? failure : Health()});
+    results.entries_.push_back({json::str(entry, "digest"), entry.contains("failure") ? failure : Health(),
+                                json::boolean(entry, "inherited")});
   }
   return results;
 }
 
 Json JobResults::to_json() const {
   Json list = Json::array();
-  for (const auto& [digest, result] : entries_) {
+  for (const auto& [digest, result, is_inherited] : entries_) {
     Json& entry = list.emplace_back();
     entry["digest"] = digest;
+    if (is_inherited) entry["inherited"] = true;
     if (result.state != Health::kHealthy) entry["failure"] = result.message;
     if (!result.reason.empty()) entry["cause"] = result.reason;
   }
@@ -56,6 +59,15 @@ void JobResults::set(const std::string& digest, const Health& result) {
   const auto entry = std::ranges::find(entries_, digest, &Entry::digest);
   if (entry == entries_.end()) entries_.push_back({digest, result});
   else entry->result = result;
+}
+
+void JobResults::inherit(const std::string& digest) {
+  if (!find(digest)) entries_.push_back({digest, Health(), true});
+}
+
+bool JobResults::take_inherited(const std::string& digest) {
+  const auto entry = std::ranges::find(entries_, digest, &Entry::digest);
+  return entry != entries_.end() && std::exchange(entry->is_inherited, false);
 }
 
 void JobResults::forget(const std::string& digest) {

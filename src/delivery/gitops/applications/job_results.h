@@ -31,6 +31,9 @@ class JobResults {
 
   std::optional<Health> find(const std::string& digest) const;
   void set(const std::string& digest, const Health& result);
+  // Records the success of a Job in another Application. It stays marked until take_inherited() has returned true.
+  void inherit(const std::string& digest);
+  bool take_inherited(const std::string& digest);
   void forget(const std::string& digest);
   void forget_failures();
   // Keeps the results of `current`, and the newest of the others for a rollback.
@@ -40,6 +43,7 @@ class JobResults {
   struct Entry {
     std::string digest;
     Health result;
+    bool is_inherited = false;
   };
   std::vector<Entry> entries_;  // oldest first
 };

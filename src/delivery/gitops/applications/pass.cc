@@ -162,6 +162,7 @@ Status ApplicationPass::consider(const Release& latest) {
     status_["appliedRevision"] = memory_.revision;
     return {};
   }
+  TRY(inherit_job_results(latest));  // Their former Application may be gone when this release begins.
   const std::string rollbacks = TRY(parents_.rollbacks_of_settings(application_));
   const bool undoes = repeats_rollback ||
                       (!is_current && current_ && record_.latest != record_.failed && is_told_to_roll_back(rollbacks));
@@ -188,7 +189,7 @@ Status ApplicationPass::consider(const Release& latest) {
     hinder("HookRunning", "a hook of the previous revision has not finished yet", false);
     sync_is_postponed_ = json::boolean(spec_, "manual");
   } else if (!findings_.suspended) {
-    if (hook_is_running())
+    if (!remove_unstarted_hook() && hook_is_running())
       tell(true, "HookNotRemoved",
            "the rollback does not wait for the hook " + current_steps()[record_.step].items[0]->id.text());
     pending_ = nullptr;

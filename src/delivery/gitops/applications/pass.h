@@ -127,6 +127,7 @@ class ApplicationPass {
   Applied apply_item(const Release::Item& item);
   void note_contested(const ObjectId& id, const Comparison& found);
   void hold(const Release::Item& item, bool reached);
+  bool has_relevant_health(const Release::Item& item) const;
   Health health_of_live(const Json& live);
   Health counted_health(const ObjectId& id, const Health& health);
   void observe_named_objects();
@@ -137,6 +138,7 @@ class ApplicationPass {
 
   Health with_pod_faults(const Json& live, Health health);
   void degrade_if_overdue();
+  bool is_unable_to_start(const Json& live);
 
   Json hook_object(const Release::Item& item, int64_t run) const;
   Result<Health> run_hook(Json object, const std::string& step, bool secretive, bool failed);
@@ -146,6 +148,7 @@ class ApplicationPass {
   Status clear_hook(const Json& object, bool succeeded);
   Status clear_hooks(const ReleaseStep& step, bool succeeded);
   Status run_failure_hooks();
+  bool remove_unstarted_hook();
   void clear_hooks_after_failure(const std::vector<ReleaseStep>& steps);
 
   std::set<std::string> job_digests(const Release& release) const;
@@ -166,6 +169,7 @@ class ApplicationPass {
   bool hub_rolls_back() const;
   bool parent_rolls_back();
   void roll_back_admission();
+  void roll_back_hook_objects();
   void note_rollback_of(const ObjectId& id, const Result<Comparison>& found);
 
   Json ready_source(const std::string& name);
@@ -176,6 +180,12 @@ class ApplicationPass {
   Result<tree::Tree> with_site_values(const tree::Tree& files);
   Result<tree::Tree> files_of_clone(const std::string& source);
   void remove_clones();
+
+  bool is_new_installation(const Release& release);
+  std::optional<Release> render_new_installation(const Inputs& inputs, const tree::Tree& files, render::Cluster cluster,
+                                                 std::vector<std::string>& warnings);
+  bool continues_other_application(const Release& release);
+  Status inherit_job_results(const Release& release);
 
   Result<HelmHistory> helm_history(const std::string& ns, const std::string& name);
   int64_t next_helm_revision(const std::string& ns, const std::string& name);

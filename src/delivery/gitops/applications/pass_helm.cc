@@ -41,11 +41,11 @@ int64_t ApplicationPass::next_helm_revision(const std::string& ns, const std::st
 
 // As with `helm upgrade --install`, a release that Helm has installed does not run its install hooks again.
 const char* ApplicationPass::occasion_for(const Release& release) {
-  if (!record_.healthy.empty()) return "upgrade";
+  if (!record_.healthy.empty()) return is_new_installation(release) ? "install" : "upgrade";
   if (const std::string restored = json::str(release.provenance, "occasion"); !restored.empty())
     return restored == "restore" ? "restore" : "upgrade";
   if (record_.occasion == "restore") return record_.latest == record_.current ? "restore" : "upgrade";
-  if (record_.occasion == "upgrade") return "upgrade";
+  if (record_.occasion == "upgrade" || continues_other_application(release)) return "upgrade";
   return next_helm_revision(release.helm.ns, release.helm.name) > 1 ? "upgrade" : record_.next_occasion();
 }
 

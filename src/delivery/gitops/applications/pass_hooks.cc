@@ -99,6 +99,17 @@ void ApplicationPass::clear_hooks_after_failure(const std::vector<ReleaseStep>& 
   if (!cleared) tell(true, "HookNotRemoved", cleared.error().message);
 }
 
+// Before another release begins. The hook would otherwise run whenever its image, Secret or node arrives.
+bool ApplicationPass::remove_unstarted_hook() {
+  if (!current_) return false;
+  const std::vector<ReleaseStep> steps = current_steps();
+  if (record_.step >= steps.size() || steps[record_.step].kind != ReleaseStep::kHook) return false;
+  const Json live =
+      account_.get(ObjectId::of(hook_object(*steps[record_.step].items[0], record_.run))).value_or(Json());
+  return account_.owns(live) && runs_to_completion(ObjectId::of(live)) && is_unable_to_start(live) &&
+         account_.remove(live).has_value();
+}
+
 // The SyncFail hooks of the release that has failed, one after the other, whatever becomes of each.
 Status ApplicationPass::run_failure_hooks() {
   if (record_.failed_run == 0 || !latest_ || record_.latest != record_.failed || findings_.suspended) return {};

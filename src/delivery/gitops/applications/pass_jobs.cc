@@ -18,7 +18,7 @@ void ApplicationPass::forget_jobs_that_run_again(const Release& next, const std:
   record_.jobs.trim(after);
   if (occasion == "restore") return;
   for (const std::string& digest : after) {
-    const bool is_added = !before.contains(digest) && occasion != "rollback";
+    const bool is_added = !record_.jobs.take_inherited(digest) && !before.contains(digest) && occasion != "rollback";
     if (is_added || rules_.reruns_jobs != ToolRules::Rerun::kNever) record_.jobs.forget(digest);
   }
 }

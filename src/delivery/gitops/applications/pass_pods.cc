@@ -56,6 +56,14 @@ Result<std::vector<Json>> list_doubtful_pods(const Json& workload, client::Clien
   return pods;
 }
 
+bool is_stuck_before_start(const Json& pod) {
+  for (const char* list : {"initContainerStatuses", "containerStatuses"})
+    for (const Json& container : json::list_of(json::find(pod, "status"), list))
+      if (!json::find(container, "state").contains("waiting") || !json::find(container, "lastState").empty())
+        return false;
+  return json::str(pod, {"status", "phase"}) == "Pending" && health::pod_fault(pod).has_value();
+}
+
 }  // namespace
 
 Health ApplicationPass::with_pod_faults(const Json& live, Health health) {
@@ -85,6 +93,15 @@ Health ApplicationPass::with_pod_faults(const Json& live, Health health) {
     break;
   }
   return health;
+}
+
+// Whether no container of a Job or Pod has run, and none is about to.
+bool ApplicationPass::is_unable_to_start(const Json& live) {
+  const Json& status = json::find(live, "status");
+  if (json::integer(status, "succeeded") + json::integer(status, "failed") > 0) return false;
+  const auto pods = list_doubtful_pods(live, account_.client(), shared_.interests, api::make_key(self_.ns, self_.name));
+  return pods && std::ssize(*pods) == json::integer(status, "active", 1) &&
+         std::ranges::all_of(*pods, is_stuck_before_start);
 }
 
 // Once a release is applied, no step waits for its objects, so this applies the timeout to them.

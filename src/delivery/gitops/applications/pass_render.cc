@@ -91,9 +91,10 @@ Result<Release> ApplicationPass::render_files(const Inputs& inputs, const tree::
   cluster.fetch = [&](const render::Remote& remote) { return shared_.sources.fetch_remote(source, remote); };
   if (unchanged && !lacks_description) return check_new_apis(inputs, files, std::move(cluster), std::move(*last));
   std::vector<std::string> warnings;
-  std::optional<Release> former = unchanged || afresh ? std::nullopt : release_to_roll_back_to(inputs, files);
+  std::optional<Release> chosen = unchanged || afresh ? std::nullopt : release_to_roll_back_to(inputs, files);
+  if (!chosen && !unchanged) chosen = render_new_installation(inputs, files, cluster, warnings);
   Result<Release> rendered =
-      former ? Result<Release>(std::move(*former)) : render_release(inputs, files, std::move(cluster), warnings);
+      chosen ? Result<Release>(std::move(*chosen)) : render_release(inputs, files, std::move(cluster), warnings);
   if (lacks_description) {  // its objects stay as they are, so that no upgrade begins
     if (rendered) last->helm = std::move(rendered->helm);
     TRY(shared_.releases.save(self_.uid, *last));

@@ -43,6 +43,7 @@ Status ApplicationPass::walk() {
   account_.use_release(*current_, record_.occasion);
   if (findings_.suspended) memory_.step_since = kWhenItGoesOn;
   else if (record_.is_rolling_back() && record_.step < steps.size()) roll_back_admission();
+  if (!findings_.suspended && record_.skips_failures() && record_.step == 0) roll_back_hook_objects();
   for (size_t i = 0; i < steps.size(); ++i) {
     if (i != record_.step || findings_.suspended) {
       if (steps[i].kind == ReleaseStep::kWave)
@@ -208,7 +209,7 @@ ApplicationPass::Applied ApplicationPass::apply_item(const Release::Item& item) 
   }
   if (mend && found->verdict != Comparison::kSame && !memory_.written.insert(key).second)
     memory_.repairs.next(key, now_);
-  Health health = account_.is_itself(item.id) ? Health() : counted_health(item.id, health_of_live(found->live));
+  Health health = has_relevant_health(item) ? counted_health(item.id, health_of_live(found->live)) : Health();
   // What was broken before may be cured by the other objects. Without a timeout, that wait would not end.
   health.final = health.final && (memory_.written.contains(key) || health.has_no_timeout || item.id.is("batch", "Job"));
   if (health.reason == health::reason::kUnschedulable && is_long_running_workload(item.id))
@@ -274,10 +275,17 @@ void ApplicationPass::hold(const Release::Item& item, bool reached) {
     note_difference(drift_, item.id, *found);
     if (repairs && pause.count() > 0) again_in(pause);
   }
-  if (!found->live.is_null() && !account_.is_itself(item.id))
+  if (!found->live.is_null() && has_relevant_health(item))
     observe(item.id, counted_health(item.id, health_of_live(found->live)));
   else if (found->live.is_null() && reached) observe(item.id, {Health::kMissing, "it does not exist"});
   else if (found->live.is_null()) unhealthy_[key] = {Health::kMissing, "it is waiting for an earlier sync wave"};
+}
+
+// A child that the release itself suspends would never become ready, and a rollback would resume it.
+bool ApplicationPass::has_relevant_health(const Release::Item& item) const {
+  const bool suspends_child = rules_.name == ToolRules().name && defines_application(item.id) &&
+                              json::boolean(item.object(), {"spec", "suspend"});
+  return !suspends_child && !account_.is_itself(item.id);
 }
 
 Health ApplicationPass::health_of_live(const Json& live) {
