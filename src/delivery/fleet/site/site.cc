@@ -279,6 +279,7 @@ Result<Json> RunningSite::run_taken() {
   };
   const Json note = note_in(taken);
   hub_link_.set_target(target_in(note));
+  hub_link_.set_told_to_return(order.returns);
   TRY(installer_.pin_remotes(whole, order.revision, arrived_.empty() ? former : nullptr,
                              json::boolean(note, "isRollback")));
   applications_ = TRY(installer_.install(whole, order.revision));

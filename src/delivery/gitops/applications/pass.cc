@@ -4,6 +4,7 @@
 
 #include "delivery/gitops/applications/rehearsal.h"
 #include "delivery/gitops/applications/submodules.h"
+#include "delivery/gitops/restore/earlier_releases.h"
 #include "kube/api/finalizers.h"
 #include "kube/api/pod.h"
 #include "lib/base/log.h"
@@ -168,8 +169,11 @@ Status ApplicationPass::consider(const Release& latest) {
                       (!is_current && current_ && record_.latest != record_.failed && is_told_to_roll_back(rollbacks));
   // An installation that has never succeeded still needs its install hooks.
   const std::string occasion = undoes && !record_.healthy.empty() ? "rollback" : occasion_for(latest);
-  const bool catches_up = occasion == "rollback" && !repeats_rollback && !record_.has_applied_latest() &&
-                          !(shared_.sources.hub_link().has_finished_target() && has_files_from_hub());
+  const bool is_new_here = occasion == "rollback" && !repeats_rollback && !record_.has_applied_latest() &&
+                           !(shared_.sources.hub_link().has_finished_target() && has_files_from_hub());
+  RollbackTarget target;
+  if (is_new_here) target = TRY(rollback_target_after_restore(latest));
+  const bool catches_up = is_new_here && !target.was_applied;
   const std::string runs_as = catches_up ? "upgrade" : occasion;
   Rehearsal rehearsal = rehearse(account_, application_, latest, occasion);
   pending_ = std::move(rehearsal.differences);
@@ -178,6 +182,10 @@ Status ApplicationPass::consider(const Release& latest) {
   if (record_.latest == record_.failed && !once_more) return {};
   if (!is_current && TRY(awaits_settings(latest, runs_as))) {
     sync_is_postponed_ = once_more || json::boolean(spec_, "manual");
+    return {};
+  }
+  if (!target.question.empty()) {
+    hinder("RestoreUndecided", target.question, false);
     return {};
   }
   if (undoes) rehearsal.refusal.clear();
@@ -196,6 +204,8 @@ Status ApplicationPass::consider(const Release& latest) {
     intent_.doubt.clear();  // the steps tell what they leave unapplied
     record_.followed_rollbacks = rollbacks;
     record_.catches_up = catches_up;
+    if (target.was_applied)
+      for (const std::string& digest : job_digests(latest)) record_.jobs.set(digest, Health());
     record_.retries = is_retry ? record_.retries + 1 : 0;
     record_.forget_failure();
     status_["appliedRevision"] = memory_.revision;

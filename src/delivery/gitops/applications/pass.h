@@ -29,6 +29,7 @@ namespace skerry::gitops {
 class HelmHistory;
 struct Rehearsal;
 struct RestoredRelease;
+struct RollbackTarget;
 struct SavedRelease;
 
 class ApplicationPass {
@@ -195,6 +196,8 @@ class ApplicationPass {
 
   Result<Release> render_release(const Inputs& inputs, const tree::Tree& files, render::Cluster cluster,
                                  std::vector<std::string>& warnings);
+  Result<RollbackTarget> rollback_target_after_restore(const Release& target);
+  Status prepare_if_returning(RestoredRelease& restored);
   Health await_restore();
   Result<bool> yields_to_restore();
   Result<bool> awaits_install_decision(RestoredRelease& restored);

@@ -3,6 +3,7 @@
 
 #include "delivery/gitops/applications/pass.h"
 #include "delivery/gitops/restore/adoption.h"
+#include "delivery/gitops/restore/earlier_releases.h"
 #include "delivery/gitops/restore/generated_values.h"
 #include "delivery/gitops/restore/install_decision.h"
 #include "delivery/gitops/restore/pending_restores.h"
@@ -23,7 +24,8 @@ constexpr milliseconds kRestorePoll{2000};
 
 // Changes whenever a restored release has to be rendered again.
 std::string restored_mark(const RestoredRelease& restored, const Json& application) {
-  return restored.digest() + annotation_in(application, kInstallHooksChoice);
+  return restored.digest() + annotation_in(application, kInstallHooksChoice) +
+         annotation_in(application, kRollbackJobsChoice);
 }
 
 Health waiting_for_restore(std::string message) {
@@ -83,12 +85,17 @@ Result<Release> ApplicationPass::render_release(const Inputs& inputs, const tree
   Result<Release> release = render_for(std::move(as_before));
   bool is_same = release && saved.is_continued_by(*release, json::str(release->provenance, "inputs")) &&
                  chosen_hooks(*release).empty() && !has_upgrade_hook_outside(*release, namespaces);
+  const bool is_of_backup = release && (saved.inputs == json::str(release->provenance, "inputs") ||
+                                        saved.objects == objects_digest(*release));
+  const bool rolls_back =
+      shared_.sources.hub_link().is_told_to_return() && !is_of_backup && !saved.was_removed && !saved.lacks_workloads;
   if (!is_same || (saved.was_removed && has_recurring_hook(*release))) {
     cluster.release_revision =
         std::max(cluster.release_revision, static_cast<int>(std::max(saved.revision, saved.run)) + 1);
     // A chart may refuse to be upgraded without the Secrets that its removal has deleted.
     if (Result<Release> upgrade = render_for(std::move(cluster)); upgrade || !is_same) {
       release = TRY(std::move(upgrade));
+      if (rolls_back) turn_into_rollback(shared_.releases, application_, restored, *release);
       select_install_hooks(*release, chosen_hooks(*release));
       is_same = false;
     }
@@ -161,9 +168,7 @@ Result<Health> ApplicationPass::await_schedules() {
 Result<Health> ApplicationPass::continue_restored_release() {
   RestoredRelease restored =
       TRY(find_restored_release(shared_.context.client, account_, api::make_key(self_.ns, self_.name), *current_));
-  if (record_.run == 1 && (hub_rolls_back() || parent_rolls_back()))
-    TRY(prepare_return(shared_.context.client, account_, shared_.releases, self_.uid, *current_,
-                       hub_rolls_back() && !shared_.sources.hub_link().has_missed_target(), restored));
+  TRY(prepare_if_returning(restored));
   if (TRY(awaits_install_decision(restored))) return waiting_for_restore(findings_.waits_for);
   const bool is_restored = restored.is_for(self_.uid);
   const Health rendering = waiting_for_restore("it has to be rendered with what was restored");
@@ -193,8 +198,43 @@ Result<Health> ApplicationPass::continue_restored_release() {
   }
   if (!is_restored) return Health();
 
+  if (const std::string question = json::str(current_->provenance, "question"); !question.empty()) {
+    hinder("RestoreUndecided", question, /*fault=*/false);
+    return waiting_for_restore(question);
+  }
+  if (json::boolean(current_->provenance, "wasApplied"))
+    TRY(record_jobs_as_completed(shared_.context.client, restored, *current_));
   if (restored.adopter.empty()) TRY(adopt_restored_release(restored));
   return recreate_what_hooks_expect(restored.merged());
+}
+
+Status ApplicationPass::prepare_if_returning(RestoredRelease& restored) {
+  if (record_.run != 1) return {};
+  client::Client& client = shared_.context.client;
+  const HubLink& hub = shared_.sources.hub_link();
+  // The former machine may have removed the Application, and no backup has the record of that.
+  const bool is_replaced = hub.is_told_to_return() && !TRY(FormerSite::read(client)).namespaces.empty();
+  if (!is_replaced && !hub_rolls_back() && !parent_rolls_back()) return {};
+  return prepare_return(client, account_, shared_.releases, self_.uid, *current_,
+                        is_replaced || (hub_rolls_back() && !hub.has_missed_target()), restored);
+}
+
+// For a rollback to a release that this machine has not applied.
+Result<RollbackTarget> ApplicationPass::rollback_target_after_restore(const Release& target) {
+  client::Client& client = shared_.context.client;
+  const RestoredRelease restored = TRY(RestoredRelease::read(client, api::make_key(self_.ns, self_.name)));
+  const FormerSite former = TRY(FormerSite::read(client));
+  std::vector<const Release::Item*> runs = hooks_that_rollback_omits(target);
+  const std::set<std::string> present = job_digests(*current_);
+  // The other tools create a missing Job in every rollback.
+  if (rules_.reruns_jobs == ToolRules::Rerun::kNever)
+    for (const Release::Item& item : target.items)
+      if (is_ordinary_job(item) && !present.contains(shared_.releases.digest(item.text))) runs.push_back(&item);
+  if (former.namespaces.empty()) runs.clear();
+  const SavedRelease saved = restored.is_for(self_.uid) ? restored.merged() : SavedRelease();
+  RollbackTarget judged = judge_rollback_target(shared_.releases, application_, saved, target, runs);
+  if (!judged.question.empty()) again_in(seconds(30));  // A user may declare the replacement complete.
+  return judged;
 }
 
 Result<bool> ApplicationPass::awaits_install_decision(RestoredRelease& restored) {

@@ -4,6 +4,7 @@
 
 #include "delivery/gitops/applications/record.h"
 #include "delivery/gitops/applications/release_store.h"
+#include "delivery/gitops/restore/earlier_releases.h"
 #include "delivery/gitops/restore/install_hooks.h"
 #include "delivery/gitops/restore/restore_gaps.h"
 #include "delivery/gitops/restore/restored_secrets.h"
@@ -64,6 +65,10 @@ std::optional<SavedRelease> saved_release_of(const api::Object& object, const Re
   SavedRelease saved{.seed = inherited.seed.empty() ? releases.seed(object.key()) : inherited.seed,
                      .has_lost_seed = inherited.has_lost_seed,
                      .run = record.run};
+  // An Application that was installed again has other data.
+  const std::string& uid = object.meta().uid;
+  saved.applied =
+      applied_releases(releases, uid, record, restored.is_for(uid) ? inherited.applied : std::vector<std::string>());
   for (const Record::Entry& entry : record.objects)
     if (entry.id.ns == ns && entry.id.is("", "Secret") && !entry.held) saved.secrets.push_back(entry.id.name);
   if (release) describe_saved_release(saved, record, *release, ns, releases);

@@ -41,8 +41,6 @@ std::string removal_digest(const ReleaseStore& releases, const std::string& text
   return releases.digest(text).substr(0, 16);
 }
 
-bool is_ordinary_job(const Release::Item& item) { return item.hooks.empty() && item.id.is("batch", "Job"); }
-
 void describe_removed_release(Json& removal, const Record& record, const Release& release,
                               const ReleaseStore& releases) {
   removal["inputs"] = removal_digest(releases, json::str(release.provenance, "inputs", "unknown"));

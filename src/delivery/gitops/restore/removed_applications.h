@@ -11,7 +11,7 @@ struct ReturnFacts {
   bool is_recorded = false, was_installed = false, had_delete_hooks = false;
   bool defines_claims = false;
   bool has_own_claim = false, has_other_claim = false;  // that exists, and that it defines or only mounts
-  bool has_taken_commit = false;                        // The site has had the commit to which it returns.
+  bool has_taken_commit = false;                        // The site may have had the commit to which it returns.
 };
 enum class WayToReturn { kInstall, kContinue, kAsk };
 WayToReturn way_to_return(const ReturnFacts& facts);

@@ -19,15 +19,6 @@ std::map<std::string, std::string> saved_texts(const Json& stored, const char* k
   return texts;
 }
 
-// Charts commonly have a hook that adds the CA, and no backup has the result, because the object is cluster-scoped.
-bool lacks_webhook_ca(const Release::Item& item) {
-  if (!item.id.kind.ends_with("WebhookConfiguration")) return false;
-  const Json object = item.object();
-  return std::ranges::any_of(json::list_of(object, "webhooks"), [](const Json& webhook) {
-    return json::str(webhook, {"clientConfig", "caBundle"}).empty();
-  });
-}
-
 // An operator may create claims and pods for it.
 bool is_operator_kind(const ObjectId& id) {
   const std::string_view group = api::split_api_version(id.api_version).first;
@@ -56,6 +47,7 @@ SavedRelease SavedRelease::from_json(const Json& stored) {
           .revision = count("revision"),
           .time_s = std::clamp<int64_t>(json::integer(stored, "time"), 0, UINT32_MAX),
           .run = count("run"),
+          .applied = json::strings(json::find(stored, "applied")),
           .jobs = saved_texts(stored, "jobs"),
           .lists_all_jobs = json::boolean(stored, "listsAllJobs"),
           .workloads = saved_texts(stored, "workloads"),
@@ -76,6 +68,7 @@ Json SavedRelease::to_json() const {
           {"revision", revision},
           {"time", time_s},
           {"run", run},
+          {"applied", applied},
           {"jobs", jobs},
           {"listsAllJobs", lists_all_jobs},
           {"workloads", workloads},
@@ -96,6 +89,7 @@ void SavedRelease::merge(const SavedRelease& other) {
   if (objects != other.objects) inputs = objects = "";
   revision = std::max(revision, other.revision);
   run = std::max(run, other.run);
+  std::erase_if(applied, [&](const std::string& digest) { return std::ranges::count(other.applied, digest) == 0; });
   jobs.insert(other.jobs.begin(), other.jobs.end());
   lists_all_jobs = lists_all_jobs && other.lists_all_jobs;
   workloads.insert(other.workloads.begin(), other.workloads.end());
@@ -147,6 +141,16 @@ std::string objects_digest(const Release& release) {
 
 std::string job_template_digest(const Release::Item& job) {
   return tree::digest_of(json::dump(json::find(job.object(), {"spec", "template"})));
+}
+
+bool is_ordinary_job(const Release::Item& item) { return item.hooks.empty() && item.id.is("batch", "Job"); }
+
+bool lacks_webhook_ca(const Release::Item& item) {
+  if (!item.id.kind.ends_with("WebhookConfiguration")) return false;
+  const Json object = item.object();
+  return std::ranges::any_of(json::list_of(object, "webhooks"), [](const Json& webhook) {
+    return json::str(webhook, {"clientConfig", "caBundle"}).empty();
+  });
 }
 
 bool is_restorable_secret(const Json& object) {

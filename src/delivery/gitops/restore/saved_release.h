@@ -21,6 +21,8 @@ struct SavedRelease {
   std::string inputs{}, objects{};
   int64_t revision = 1, time_s = 0;  // Its charts were rendered with these.
   int64_t run = 1;
+  // Both digests of the last releases that completed all their steps and Jobs, newest first.
+  std::vector<std::string> applied{};
 
   // The digests of the pod templates of its completed Jobs, by key. An empty digest stands for any template.
   std::map<std::string, std::string> jobs{};
@@ -57,6 +59,9 @@ std::map<std::string, SavedRelease> releases_in_backup(const Json& contents);
 std::string objects_digest(const Release& release);
 std::string job_template_digest(const Release::Item& job);
 
+bool is_ordinary_job(const Release::Item& item);
+// Charts commonly have a hook that adds the CA, and no backup has the result, because the object is cluster-scoped.
+bool lacks_webhook_ca(const Release::Item& item);
 // Whether it is a Secret whose values are valid in another cluster.
 bool is_restorable_secret(const Json& object);
 // Whether objects of this kind have or write the data that a backup restores.

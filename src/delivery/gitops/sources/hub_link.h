@@ -60,6 +60,9 @@ class HubLink {
   bool has_missed_target() const { return target_ == Target::kMissed; }
   bool has_finished_target() const { return target_ == Target::kFinished; }
   void set_target(Target target) { target_ = target; }
+  // The hub calls its order a rollback. Unlike is_rollback(), that holds on a machine that has had no order before.
+  bool is_told_to_return() const { return is_told_to_return_; }
+  void set_told_to_return(bool is_told) { is_told_to_return_ = is_told; }
 
   // The Application controller sets it before anything starts.
   std::function<Result<Backlog>(const std::string& ns)> backlog;
@@ -68,7 +71,7 @@ class HubLink {
   using ByOrigin = std::map<std::string, std::optional<source::Snapshot>>;
 
   const std::function<void()> changed_;
-  std::atomic<bool> is_loading_{false}, is_installing_{false};
+  std::atomic<bool> is_loading_{false}, is_installing_{false}, is_told_to_return_{false};
   std::atomic<Target> target_{Target::kTaken};
   mutable Mutex mutex_;
   std::map<std::string, ByOrigin> pins_ GUARDED_BY(mutex_);
