@@ -5,6 +5,7 @@
 #include "delivery/gitops/applications/prune.h"
 #include "delivery/gitops/applications/rehearsal.h"
 #include "delivery/gitops/applications/submodules.h"
+#include "delivery/gitops/restore/removed_applications.h"
 #include "lib/base/strings.h"
 
 namespace skerry::gitops {
@@ -326,6 +327,12 @@ Status ApplicationPass::stop_deletion(const std::vector<ReleaseStep>& steps, con
 
 // The last first, each when the one before has gone: an operator outlives the objects that it has to finalize.
 Health ApplicationPass::remove_objects() {
+  const auto keeps_secrets = [&] {
+    const Result<Release> last =
+        shared_.releases.load(self_.uid, record_.healthy.empty() ? record_.current : record_.healthy);
+    return last &&
+           needs_secrets_for_claims(shared_.context.client, account_, api::make_key(self_.ns, self_.name), *last);
+  };
   for (; !record_.objects.empty() && !record_.objects.back().unrestored; record_.objects.pop_back()) {
     const ObjectId id = record_.objects.back().id;
     if (spared_.contains(id.key())) continue;
@@ -333,6 +340,11 @@ Health ApplicationPass::remove_objects() {
     if (live && is_undone_ && account_.owns(*live) && is_kept(*live) && !id.is_foundation())
       tell(true, "Kept", id.text() + " stays after the rollback, because it is protected from pruning");
     if (live && (!account_.owns(*live) || is_kept(*live) || account_.is_itself(id))) continue;
+    if (live && !is_undone_ && is_restorable_secret(*live) && annotation_in(*live, "skerry.io/prune") != "true" &&
+        keeps_secrets()) {
+      tell(false, "Kept", id.text() + " stays, because it may have the password of a claim that stays");
+      continue;
+    }
     if (live) {
       const Status removed = account_.remove(*live, is_undone_);
       live = removed ? account_.get(id) : removed.error();

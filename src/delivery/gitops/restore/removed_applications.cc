@@ -148,6 +148,15 @@ WayToReturn way_to_return(const ReturnFacts& facts) {
   return facts.had_delete_hooks && !facts.has_other_claim ? WayToReturn::kAsk : WayToReturn::kContinue;
 }
 
+bool needs_secrets_for_claims(client::Client& client, Account& account, const std::string& application,
+                              const Release& release) {
+  const Result<RestoredRelease> restored = RestoredRelease::read(client, application);
+  const bool may_have_lost_seed = release.has_chart_files() && (!restored || restored->merged().has_lost_seed);
+  if (!may_have_lost_seed && !(release.looked_up && release.secretive)) return false;
+  const ReturnFacts facts = facts_of_return(account, release, Json());
+  return facts.has_own_claim || facts.has_other_claim;
+}
+
 Status remember_removal(client::Client& client, ReleaseStore& releases, const Json& application) {
   const Record record = Record::from_status(json::find(application, "status"));
   if (record.current.empty() || record.occasion == "delete" || record.occasion == kUndo) return {};

@@ -16,6 +16,11 @@ struct ReturnFacts {
 enum class WayToReturn { kInstall, kContinue, kAsk };
 WayToReturn way_to_return(const ReturnFacts& facts);
 
+// Whether its Secrets have to outlive the Application: a claim stays, and rendering the release again might not give
+// the passwords of that data.
+bool needs_secrets_for_claims(client::Client& client, Account& account, const std::string& application,
+                              const Release& release);
+
 // Before the first pass of an Application that is being deleted.
 Status remember_removal(client::Client& client, ReleaseStore& releases, const Json& application);
 // For an Application that a rollback has created. To continue its release, this makes `own` a restored release.
