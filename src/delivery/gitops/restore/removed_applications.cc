@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "delivery/gitops/applications/prune.h"
 #include "delivery/gitops/applications/record.h"
 #include "delivery/gitops/restore/former_site.h"
 #include "delivery/gitops/restore/site_maps.h"
@@ -80,10 +81,21 @@ bool may_have_any_claim(Account& account, const std::string& ns, const std::set<
   });
 }
 
+// Whether it still has an object that an uninstallation deletes, as after a rename. Then no delete hook has undone it.
+bool has_outlived_application(Account& account, const Release& release) {
+  return std::ranges::any_of(release.items, [&](const Release::Item& item) {
+    // The returning Application has created its Namespaces, CRDs and schedules by now.
+    if (!item.hooks.empty() || item.id.is_foundation() || item.id.is("skerry.io", "BackupSchedule")) return false;
+    const Json live = account.get(item.id).value_or(Json());
+    return !annotation_in(live, kApplicationMark).empty() && !is_kept(live) && !is_being_deleted(live);
+  });
+}
+
 ReturnFacts facts_of_return(Account& account, const Release& release, const Json& removal) {
-  ReturnFacts facts{.is_recorded = removal.contains("installed"),
-                    .was_installed = json::boolean(removal, "installed"),
-                    .had_delete_hooks = json::boolean(removal, "deleteHooks")};
+  ReturnFacts facts{
+      .is_recorded = removal.contains("installed"),
+      .was_installed = json::boolean(removal, "installed"),
+      .had_delete_hooks = json::boolean(removal, "deleteHooks") && !has_outlived_application(account, release)};
   for (const Release::Item& item : release.items) {
     if (item.id.ns.empty()) continue;
     const Json object = item.object();
