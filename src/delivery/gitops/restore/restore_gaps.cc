@@ -77,6 +77,12 @@ Status note_lost_claims(client::Client& client, const std::vector<std::string>& 
   return merge_into_site_map(client, health::kNotRestoredMap, gaps);
 }
 
+Status note_lost_keys(client::Client& client, const std::string& ns, std::vector<std::string> config_maps) {
+  Json gaps;
+  gaps[ns + ".configmaps"] = gap_clause(ns, "ConfigMaps lack keys of the backup", std::move(config_maps));
+  return merge_into_site_map(client, health::kNotRestoredMap, gaps);
+}
+
 Status note_restore_gaps(client::Client& client, const std::string& ns, const Json& contents, bool is_foreign) {
   Json gaps;
   gaps[ns + ".secrets"] =

@@ -13,6 +13,7 @@ namespace skerry::gitops {
 Result<Json> namespaces_without_backups(client::Client& client, const std::string& ns);
 // Notes that their claims are lost, unless the bucket has backups of them after all.
 Status note_lost_claims(client::Client& client, const std::vector<std::string>& namespaces);
+Status note_lost_keys(client::Client& client, const std::string& ns, std::vector<std::string> config_maps);
 // Compares the namespace with a backup.json. With `is_foreign`, another cluster has made the backup.
 Status note_restore_gaps(client::Client& client, const std::string& ns, const Json& contents, bool is_foreign);
 

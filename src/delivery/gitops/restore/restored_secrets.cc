@@ -99,10 +99,36 @@ std::set<std::string> keys_of_other_managers(const Json& secret) {
   for (const Json& entry : json::list_of(json::find(secret, "metadata"), "managedFields")) {
     const std::string manager = json::str(entry, "manager");
     if (manager == kFieldManager || manager == "before-first-apply") continue;
-    for (const auto& item : json::object_or_empty(json::find(entry, {"fieldsV1", "f:data"})).items())
-      if (item.key().starts_with("f:")) keys.insert(item.key().substr(2));
+    for (const char* part : {"f:data", "f:binaryData"})
+      for (const auto& item : json::object_or_empty(json::find(entry, {"fieldsV1", part})).items())
+        if (item.key().starts_with("f:")) keys.insert(item.key().substr(2));
   }
   return keys;
+}
+
+bool is_filled_config_map(const Json& object) {
+  const ObjectId id = ObjectId::of(object);
+  return id.is("", "ConfigMap") && id.ns != kAdministratorsNamespace && !is_being_deleted(object) &&
+         !annotation_in(object, kApplicationMark).empty() && !keys_of_other_managers(object).empty();
+}
+
+std::vector<std::string> refill_config_maps(client::Client& client, const std::string& ns, const Json& contents) {
+  std::vector<std::string> lacking;
+  for (const Json& saved : json::list_of(contents, "objects")) {
+    if (!is_filled_config_map(saved)) continue;
+    const std::string name = ObjectId::of(saved).name;
+    const auto stored = client.get(api::kConfigMaps, ns, name);
+    const Json present = stored ? (*stored)->json() : Json();
+    Json patch;
+    for (const std::string& key : keys_of_other_managers(saved))
+      for (const char* part : {"data", "binaryData"})
+        if (json::find(saved, part).contains(key) && !json::find(present, part).contains(key))
+          patch[part][key] = json::find(saved, {part, key});
+    if (patch.is_null()) continue;
+    if (!stored || !client.patch(api::kConfigMaps, ns, name, api::PatchType::kMerge, std::move(patch)))
+      lacking.push_back(name);
+  }
+  return lacking;
 }
 
 Result<std::vector<std::string>> find_unrestored_secrets(client::Client& client, const std::string& ns,

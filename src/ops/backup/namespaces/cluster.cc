@@ -84,8 +84,8 @@ Status Cluster::for_each(const std::string& path, const std::function<Status(Jso
     for (Json& item : page["items"]) {
       if (!item.contains("kind")) item["kind"] = kind.substr(0, kind.rfind("List"));
       item["apiVersion"] = version;
-      // A restore gives an Application's Secret its field managers back.
-      if (!path.ends_with("/secrets")) item["metadata"].erase("managedFields");
+      // A restore gives an Application's Secret or ConfigMap its field managers back.
+      if (!path.ends_with("/secrets") && !path.ends_with("/configmaps")) item["metadata"].erase("managedFields");
       TRY(take(std::move(item)));
     }
     next = json::str(page, {"metadata", "continue"});

@@ -86,9 +86,10 @@ class Restorer {
     return json::list_of(json::find(object, "metadata"), "ownerReferences");
   }
 
-  // Otherwise the restore would own each key of an Application's Secret, and no commit could remove one.
+  // Otherwise the restore would own each key of an Application's object, and no commit could remove one.
   static bool keeps_field_managers(const Json& object) {
-    return kind_of(object) == "Secret" &&
+    const bool has_managers = json::find(object, "metadata").contains("managedFields");
+    return (kind_of(object) == "Secret" || (kind_of(object) == "ConfigMap" && has_managers)) &&
            json::find(object, {"metadata", "annotations"}).contains("skerry.io/application");
   }
 
