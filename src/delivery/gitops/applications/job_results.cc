@@ -1,7 +1,6 @@
 #include "delivery/gitops/applications/job_results.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "delivery/gitops/applications/names.h"
 #include "kube/api/pod.h"
@@ -33,16 +32,17 @@ JobResults JobResults::from_json(const Json& list) {
   for (const Json& entry : json::array_or_empty(list)) {
     const Health failure{Health::kDegraded, json::str(entry, "failure"), true, json::str(entry, "cause")};
     results.entries_.push_back({json::str(entry, "digest"), entry.contains("failure") ? failure : Health(),
-                                json::boolean(entry, "inherited")});
+                                json::boolean(entry, "inherited"), parse_rfc3339(json::str(entry, "dropped"))});
   }
   return results;
 }
 
 Json JobResults::to_json() const {
   Json list = Json::array();
-  for (const auto& [digest, result, is_inherited] : entries_) {
+  for (const auto& [digest, result, is_inherited, dropped] : entries_) {
     Json& entry = list.emplace_back();
     entry["digest"] = digest;
+    if (dropped) entry["dropped"] = format_rfc3339(*dropped, 3);
     if (is_inherited) entry["inherited"] = true;
     if (result.state != Health::kHealthy) entry["failure"] = result.message;
     if (!result.reason.empty()) entry["cause"] = result.reason;
@@ -61,13 +61,25 @@ void JobResults::set(const std::string& digest, const Health& result) {
   else entry->result = result;
 }
 
-void JobResults::inherit(const std::string& digest) {
-  if (!find(digest)) entries_.push_back({digest, Health(), true});
+void JobResults::inherit(const JobResults& other, const std::string& digest, WallTime now) {
+  constexpr std::chrono::hours kLongestMove{24};
+  const auto theirs = std::ranges::find(other.entries_, digest, &Entry::digest);
+  if (theirs == other.entries_.end() || theirs->result.state != Health::kHealthy || is_inherited(digest)) return;
+  const auto own = std::ranges::find(entries_, digest, &Entry::digest);
+  const WallTime dropped = theirs->dropped.value_or(now);
+  if (now - dropped > kLongestMove || (own != entries_.end() && own->dropped > dropped)) return;
+  forget(digest);
+  entries_.push_back({digest, Health(), true});
 }
 
-bool JobResults::take_inherited(const std::string& digest) {
+bool JobResults::is_inherited(const std::string& digest) const {
   const auto entry = std::ranges::find(entries_, digest, &Entry::digest);
-  return entry != entries_.end() && std::exchange(entry->is_inherited, false);
+  return entry != entries_.end() && entry->is_inherited;
+}
+
+void JobResults::settle(const std::string& digest) {
+  if (const auto entry = std::ranges::find(entries_, digest, &Entry::digest); entry != entries_.end())
+    entry->is_inherited = false;
 }
 
 void JobResults::forget(const std::string& digest) {
@@ -78,8 +90,10 @@ void JobResults::forget_failures() {
   std::erase_if(entries_, [](const Entry& entry) { return entry.result.state != Health::kHealthy; });
 }
 
-void JobResults::trim(const std::set<std::string>& current) {
+void JobResults::trim(const std::set<std::string>& current, WallTime now) {
   constexpr ptrdiff_t kMostFormerJobs = 32;
+  for (Entry& entry : entries_)
+    entry.dropped = current.contains(entry.digest) ? std::nullopt : std::optional(entry.dropped.value_or(now));
   const auto end_of_former = std::stable_partition(entries_.begin(), entries_.end(),
                                                    [&](const Entry& entry) { return !current.contains(entry.digest); });
   if (end_of_former - entries_.begin() > kMostFormerJobs)

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "delivery/gitops/applications/health.h"
+#include "lib/base/clock.h"
 
 namespace skerry::gitops {
 
@@ -31,19 +32,21 @@ class JobResults {
 
   std::optional<Health> find(const std::string& digest) const;
   void set(const std::string& digest, const Health& result);
-  // Records the success of a Job in another Application. It stays marked until take_inherited() has returned true.
-  void inherit(const std::string& digest);
-  bool take_inherited(const std::string& digest);
+  // Copies a success if the other Application has the Job, or has dropped it recently and after this one did.
+  void inherit(const JobResults& other, const std::string& digest, WallTime now);
+  bool is_inherited(const std::string& digest) const;
+  void settle(const std::string& digest);  // The Job is in a healthy release, so it is no longer inherited.
   void forget(const std::string& digest);
   void forget_failures();
   // Keeps the results of `current`, and the newest of the others for a rollback.
-  void trim(const std::set<std::string>& current);
+  void trim(const std::set<std::string>& current, WallTime now);
 
  private:
   struct Entry {
     std::string digest;
     Health result;
     bool is_inherited = false;
+    std::optional<WallTime> dropped{};  // since when the current release lacks the Job
   };
   std::vector<Entry> entries_;  // oldest first
 };

@@ -283,6 +283,7 @@ Status ApplicationPass::begin(const std::string& id, Release release, const std:
   if (current_ && (current_->helm.name != release.helm.name || current_->helm.ns != release.helm.ns))
     remove_helm_records(*current_);
   release.interpret(rules_);
+  note_change_of_identity(release, occasion);
   forget_jobs_that_run_again(release, record_.catches_up ? "upgrade" : occasion);
   record_.begin(id, release, occasion, changes);
   // Only its parent undoes a release that was healthy. The newest commit still has it, so the pruning rules apply.

@@ -182,6 +182,8 @@ class ApplicationPass {
   Result<tree::Tree> files_of_clone(const std::string& source);
   void remove_clones();
 
+  std::optional<Release> release_replaced_by(const Release& release);
+  void note_change_of_identity(const Release& release, const std::string& occasion);
   bool is_new_installation(const Release& release);
   std::optional<Release> render_new_installation(const Inputs& inputs, const tree::Tree& files, render::Cluster cluster,
                                                  std::vector<std::string>& warnings);

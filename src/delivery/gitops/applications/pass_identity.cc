@@ -4,11 +4,22 @@
 
 #include "delivery/gitops/applications/blockers.h"
 #include "delivery/gitops/applications/pass.h"
+#include "delivery/gitops/applications/prune.h"
+#include "delivery/gitops/restore/install_hooks.h"
+#include "kube/api/volume_data.h"
 
 namespace skerry::gitops {
 namespace {
 
 bool is_ordinary_in_namespace(const Release::Item& item) { return item.hooks.empty() && !item.id.ns.empty(); }
+
+bool is_stateful(const ObjectId& id) {
+  return is_long_running_workload(id) || id.is("batch", "CronJob") || (!holds_no_data(id) && !id.is_foundation());
+}
+
+bool have_common_element(const std::set<std::string>& one, const std::set<std::string>& other) {
+  return std::ranges::find_first_of(one, other) != one.end();
+}
 
 // A chart that a hub has rendered arrives without the name of its release, which charts put in this label.
 std::set<std::string> instances_in(const Release& release) {
@@ -20,44 +31,97 @@ std::set<std::string> instances_in(const Release& release) {
   return instances;
 }
 
+bool has_install_hook(const Release& release) {
+  return std::ranges::any_of(release.items, [](const Release::Item& item) {
+    return has_moment(item, "pre-install") || has_moment(item, "post-install");
+  });
+}
+
 bool is_same_release(const Release& one, const Release& other) {
   if (!one.helm.name.empty() && !other.helm.name.empty())
     return one.helm.name == other.helm.name && one.helm.ns == other.helm.ns;
-  const auto has_install_hook = [](const Release::Item& item) {
-    return std::ranges::count(item.hooks, "pre-install") + std::ranges::count(item.hooks, "post-install") > 0;
-  };
-  if (std::ranges::none_of(other.items, has_install_hook)) return true;
+  if (!has_install_hook(other)) return true;
   const std::set<std::string> before = instances_in(one), after = instances_in(other);
-  return before.empty() || after.empty() || std::ranges::find_first_of(before, after) != before.end();
+  return before.empty() || after.empty() || have_common_element(before, after);
 }
 
-// The item itself unless it is a hook, and the claims that its pods would mount.
-std::vector<ObjectId> objects_used_by(const Release::Item& item) {
-  const Json object = item.object();
-  std::vector<ObjectId> ids = claims_of_workload(object);
-  if (is_ordinary_in_namespace(item)) ids.push_back(item.id);
-  const std::string suffix =
-      "-" + item.id.name + "-" + std::to_string(json::integer(object, {"spec", "ordinals", "start"}));
-  for (const Json& claim : json::list_of(json::find(object, "spec"), "volumeClaimTemplates"))
-    ids.push_back({"v1", "PersistentVolumeClaim", item.id.ns, json::str(claim, {"metadata", "name"}) + suffix});
+// A CronJob stands for the template of its Jobs.
+Json workload_in(const Release::Item& item) {
+  Json object = item.object();
+  if (item.id.is("batch", "CronJob")) object["spec"] = Json(json::find(object, {"spec", "jobTemplate", "spec"}));
+  return object;
+}
+
+// Those that it defines and that may have state, including the first claims of its StatefulSets.
+std::vector<ObjectId> stateful_objects_of(const Release& release) {
+  std::vector<ObjectId> ids;
+  for (const Release::Item& item : release.items) {
+    const Json object = item.object();
+    if (is_stateful(item.id) || item.id.is("", "Secret")) ids.push_back(item.id);
+    const std::string suffix =
+        "-" + item.id.name + "-" + std::to_string(json::integer(object, {"spec", "ordinals", "start"}));
+    for (const Json& claim : json::list_of(json::find(object, "spec"), "volumeClaimTemplates"))
+      ids.push_back({"v1", "PersistentVolumeClaim", item.id.ns, json::str(claim, {"metadata", "name"}) + suffix});
+  }
   return ids;
+}
+
+// The host and NFS directories to which the containers of its workloads can write.
+std::set<std::string> directories_of(const Release& release) {
+  std::set<std::string> paths;
+  for (const Release::Item& item : release.items) {
+    if (!item.hooks.empty()) continue;
+    const Json workload = workload_in(item);
+    const Json& pod =
+        item.id.is("", "Pod") ? json::find(workload, "spec") : json::find(workload, {"spec", "template", "spec"});
+    std::set<std::string> writable;
+    for (const Json& container : json::list_of(pod, "containers"))
+      for (const Json& mount : json::list_of(container, "volumeMounts"))
+        if (!json::boolean(mount, "readOnly")) writable.insert(json::str(mount, "name"));
+    for (const Json& volume : json::list_of(pod, "volumes"))
+      if (writable.contains(json::str(volume, "name")))
+        paths.insert(json::str(volume, {"hostPath", "path"}) + json::str(volume, {"nfs", "path"}));
+  }
+  paths.erase("");
+  return paths;
 }
 
 }  // namespace
 
-// Whether an installed Application now has another release, which Helm would install. If any of its objects or claims
-// exists, it is an upgrade, because an install hook could destroy their data.
+// The last healthy release, if this one has another name or namespace.
+std::optional<Release> ApplicationPass::release_replaced_by(const Release& release) {
+  if (spec_.contains("argoCD") || rules_.name == "Kustomization" || hub_rolls_back()) return std::nullopt;
+  Result<Release> healthy = shared_.releases.load(self_.uid, record_.healthy);
+  if (!healthy || is_same_release(*healthy, release)) return std::nullopt;
+  return std::move(*healthy);
+}
+
+// Helm installs a release with another name or namespace. If it would use existing data, it is an upgrade here, because
+// an install hook could destroy that.
 bool ApplicationPass::is_new_installation(const Release& release) {
-  if (record_.healthy.empty() || !current_ || spec_.contains("argoCD") || rules_.name == "Kustomization") return false;
-  if (is_same_release(*current_, release))
-    return record_.occasion == "install" && record_.current != record_.healthy && !hub_rolls_back();
-  const auto may_exist = [&](const ObjectId& id) {
+  const std::optional<Release> former = release_replaced_by(release);
+  if (!former || have_common_element(directories_of(*former), directories_of(release))) return false;
+  std::vector<ObjectId> used = stateful_objects_of(release);
+  for (const Release::Item& item : release.items)
+    std::ranges::copy(claims_of_workload(workload_in(item)), std::back_inserter(used));
+  return std::ranges::all_of(used, [&](const ObjectId& id) {
     const Result<Json> live = account_.get(id);
-    return !live || !live->is_null();
-  };
-  return !hub_rolls_back() && std::ranges::none_of(release.items, [&](const Release::Item& item) {
-    return std::ranges::any_of(objects_used_by(item), may_exist);
+    if (!live || live->is_null()) return live.has_value();
+    return std::ranges::count(record_.installing, id.key()) > 0 &&
+           annotation_in(*live, api::volume_data::kRestoredFrom).empty();
   });
+}
+
+// Before the release begins.
+void ApplicationPass::note_change_of_identity(const Release& release, const std::string& occasion) {
+  if (occasion == "install" && !record_.healthy.empty()) {
+    record_.installing.clear();
+    for (const ObjectId& id : stateful_objects_of(release)) record_.installing.push_back(id.key());
+  } else if (occasion == "upgrade" && has_install_hook(release) &&
+             (record_.healthy.empty() ? continues_other_application(release)
+                                      : release_replaced_by(release).has_value())) {
+    tell(true, "JobSkipped", "no install hooks run, because the release uses objects or data that exist already");
+  }
 }
 
 // A chart may refuse to be rendered as an upgrade without its Secrets, so the installation is tried first.
@@ -66,8 +130,7 @@ std::optional<Release> ApplicationPass::render_new_installation(const Inputs& in
                                                                 std::vector<std::string>& warnings) {
   if (record_.healthy.empty() || !current_ || current_->helm.name.empty() || spec_.contains("argoCD"))
     return std::nullopt;
-  const bool is_installing = record_.occasion == "install" && record_.current != record_.healthy;
-  if (!is_installing && current_->helm.name == inputs.recipe.release_name &&
+  if (record_.installing.empty() && current_->helm.name == inputs.recipe.release_name &&
       current_->helm.ns == inputs.recipe.target_namespace)
     return std::nullopt;
   cluster.release_revision = 1;
@@ -76,11 +139,11 @@ std::optional<Release> ApplicationPass::render_new_installation(const Inputs& in
   return std::nullopt;
 }
 
-// A chart that a hub has rendered has no Helm records, so only its workloads show that its Application was renamed.
+// A chart that a hub has rendered has no Helm records, so only its objects show that its Application was renamed.
 bool ApplicationPass::continues_other_application(const Release& release) {
   if (!release.helm.name.empty() || rules_.name != ToolRules().name) return false;
   return std::ranges::any_of(release.items, [&](const Release::Item& item) {
-    if (!item.hooks.empty() || !is_long_running_workload(item.id)) return false;
+    if (!item.hooks.empty() || !is_stateful(item.id)) return false;
     const std::string owner = annotation_in(account_.get(item.id).value_or(Json()), kApplicationMark);
     return !owner.empty() && owner != api::make_key(self_.ns, self_.name);
   });
@@ -89,15 +152,15 @@ bool ApplicationPass::continues_other_application(const Release& release) {
 // A completed Job that moves here may have been deleted already, so only its former Application knows that it has run.
 Status ApplicationPass::inherit_job_results(const Release& release) {
   if (rules_.reruns_jobs != ToolRules::Rerun::kNever) return {};
-  std::set<std::string> unknown = job_digests(release);
-  std::erase_if(unknown, [&](const std::string& digest) { return record_.jobs.find(digest).has_value(); });
-  if (unknown.empty()) return {};
+  std::set<std::string> added = job_digests(release);
+  if (current_)
+    for (const std::string& digest : job_digests(*current_)) added.erase(digest);
+  if (added.empty()) return {};
   const api::List applications = TRY(shared_.context.client.list(applications_gvr(), self_.ns));
   for (const api::ObjectPtr& application : applications.items) {
+    if (application->meta().uid == self_.uid) continue;
     const JobResults theirs = JobResults::from_json(json::find(application->json(), {"status", "progress", "jobs"}));
-    for (const std::string& digest : unknown)
-      if (const std::optional<Health> result = theirs.find(digest); result && result->state == Health::kHealthy)
-        record_.jobs.inherit(digest);
+    for (const std::string& digest : added) record_.jobs.inherit(theirs, digest, shared_.context.clock.now());
   }
   return {};
 }

@@ -15,10 +15,12 @@ std::set<std::string> ApplicationPass::job_digests(const Release& release) const
 void ApplicationPass::forget_jobs_that_run_again(const Release& next, const std::string& occasion) {
   const std::set<std::string> after = job_digests(next), before = current_ ? job_digests(*current_) : after;
   record_.jobs.forget_failures();
-  record_.jobs.trim(after);
+  record_.jobs.trim(after, shared_.context.clock.now());
+  if (current_ && record_.current == record_.healthy)
+    for (const std::string& digest : before) record_.jobs.settle(digest);
   if (occasion == "restore") return;
   for (const std::string& digest : after) {
-    const bool is_added = !record_.jobs.take_inherited(digest) && !before.contains(digest) && occasion != "rollback";
+    const bool is_added = !record_.jobs.is_inherited(digest) && !before.contains(digest) && occasion != "rollback";
     if (is_added || rules_.reruns_jobs != ToolRules::Rerun::kNever) record_.jobs.forget(digest);
   }
 }

@@ -135,7 +135,9 @@ void ApplicationPass::roll_back_hook_objects() {
     Result<Comparison> found = account_.compare(hook, current_->secretive, /*mend=*/true);
     if (found && found->verdict == Comparison::kToReplace)
       found = account_.compare(hook, current_->secretive, /*mend=*/true);
-    if (!found) record_.failed_rollback_hook = hook.id.text() + ": " + found.error().message;
+    if (found) continue;
+    record_.has_unrestored_hook = true;
+    findings_.unrestored.push_back(hook.id.text() + ": " + trouble(found.error()).message);
   }
 }
 

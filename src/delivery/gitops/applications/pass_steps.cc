@@ -43,7 +43,7 @@ Status ApplicationPass::walk() {
   account_.use_release(*current_, record_.occasion);
   if (findings_.suspended) memory_.step_since = kWhenItGoesOn;
   else if (record_.is_rolling_back() && record_.step < steps.size()) roll_back_admission();
-  if (!findings_.suspended && record_.skips_failures() && record_.step == 0) roll_back_hook_objects();
+  if (!findings_.suspended && std::exchange(record_.has_unrestored_hook, false)) roll_back_hook_objects();
   for (size_t i = 0; i < steps.size(); ++i) {
     if (i != record_.step || findings_.suspended) {
       if (steps[i].kind == ReleaseStep::kWave)

@@ -55,6 +55,8 @@ Record Record::from_status(const Json& status) {
   record.failed_run = json::integer(progress, "failedRun");
   record.retries = json::integer(progress, "retries") & 0x3fffffff;
   record.applied = json::strings(json::find(progress, "applied"));
+  record.installing = json::strings(json::find(progress, "installing"));
+  record.has_unrestored_hook = json::boolean(progress, "hasUnrestoredHook");
   record.jobs = JobResults::from_json(json::find(progress, "jobs"));
   record.failure_step = count_in(progress, "failureStep");
   record.before = static_cast<size_t>(json::integer(progress, "before"));
@@ -82,6 +84,8 @@ void Record::to_status(Json& status) const {
   progress["step"] = step;
   progress["before"] = before;
   if (catches_up) progress["catchesUp"] = true;
+  if (has_unrestored_hook) progress["hasUnrestoredHook"] = true;
+  if (!installing.empty()) progress["installing"] = installing;
   if (retries > 0) progress["retries"] = retries;
   if (!applied.empty()) progress["applied"] = applied;
   if (Json results = jobs.to_json(); !results.empty()) progress["jobs"] = std::move(results);
@@ -167,6 +171,7 @@ void Record::begin(const std::string& id, const Release& release, const std::str
                    .reverted = why == "rollback" && (entry.on_trial || is_undone) && !entry.held});
   }
   failed_rollback_hook.clear();
+  has_unrestored_hook = why == "rollback" && !catches_up;
   current = id;
   occasion = why;
   ++run;
@@ -177,6 +182,7 @@ void Record::begin(const std::string& id, const Release& release, const std::str
 
 void Record::complete(const Release& release) {
   constexpr size_t kMostAppliedDigests = 8;
+  if (healthy != current && occasion != "rollback") installing.clear();
   healthy = current;
   if (!has_returned()) {
     retries = 0;

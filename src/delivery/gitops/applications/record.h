@@ -52,6 +52,8 @@ struct Record {
   std::vector<std::string> applied{};  // ids and `inputs` of the last releases that came through all their steps
   std::string followed_rollbacks{};    // the last Parents::rollbacks_of_settings() that it has acted on
   JobResults jobs{};
+  // Keys of the objects that did not exist before an unfinished installation under another release name or namespace.
+  std::vector<std::string> installing{};
 
   // Of the run that applies `current`.
   std::string occasion{};
@@ -60,6 +62,7 @@ struct Record {
   // It rolls back to a release that has never succeeded here. That release's migrations may not have run, so its
   // hooks, waves and dependencies count as in an upgrade.
   bool catches_up = false;
+  bool has_unrestored_hook = false;  // a ConfigMap or Secret that the rollback has not been able to write yet
   int64_t run = 0;
   size_t step = 0;  // those before it are done
   // What a share in pruneLimit is measured against: how many objects there were before any of those began to leave that

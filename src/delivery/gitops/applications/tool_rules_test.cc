@@ -75,7 +75,7 @@ TEST_CASE("job results: those of the release and the newest others are stored") 
   JobResults results;
   results.set("failed", {Health::kDegraded, "", true});
   for (int i = 0; i < 40; ++i) results.set(std::to_string(i), {});
-  results.trim({"failed"});
+  results.trim({"failed"}, WallTime());
   results = JobResults::from_json(results.to_json());
   CHECK(results.find("failed").value_or(Health()).final);
   CHECK(!results.find("7"));
@@ -90,6 +90,17 @@ TEST_CASE("placeholders: an empty caBundle is left to the controller that has fi
   CHECK(json::dump(wanted) == json::dump(manifest));
   drop_filled_placeholders(wanted, {{{"cainjector", "v1", "", false}, "", fields}});
   CHECK(json::dump(wanted["webhooks"][0]["clientConfig"]) == R"({"url":""})");
+}
+
+TEST_CASE("job results: a Job that another Application dropped long ago runs again") {
+  JobResults former, soon, late;
+  former.set("seed", Health());
+  former.trim({}, WallTime());
+  former = JobResults::from_json(former.to_json());
+  soon.inherit(former, "seed", WallTime(std::chrono::hours(1)));
+  late.inherit(former, "seed", WallTime(std::chrono::hours(25)));
+  CHECK(JobResults::from_json(soon.to_json()).is_inherited("seed"));
+  CHECK_FALSE(late.find("seed").has_value());
 }
 
 }  // namespace

@@ -29,8 +29,10 @@ bool may_include_stubs(const Json& filters, const std::string& top, const tree::
   if (stub == below.end()) return false;
   const std::string directory = directory_of_stubs(files, stub->path), include = json::str(filters, "include");
   const std::string name = directory.substr(directory.rfind('/') + 1);
+  const bool has_wildcard =
+      include.starts_with('*') || include.find("{*") != include.npos || include.find(",*") != include.npos;
   return include.find(name) != include.npos ||
-         (include.starts_with('*') && json::str(filters, "exclude").find(name) == std::string::npos);
+         (has_wildcard && json::str(filters, "exclude").find(name + "/*") == std::string::npos);
 }
 
 // A path is relative to the top of the tree, or to the nearest field named "path".

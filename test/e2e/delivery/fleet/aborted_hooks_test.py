@@ -4,11 +4,12 @@ import json
 
 from e2e.delivery.gitops.applying import APPS, config_map, deployment, documents, job, resource
 from fleet import Hub, Site
-from lib import check, done
+from lib import MERGE, check, done
 from remote_charts import manifest
 
 CORE = "/api/v1/namespaces/default/"
 JOBS = "/apis/batch/v1/namespaces/default/jobs/"
+WEBHOOKS = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations/"
 NAMES = ("stuck", "running", "children")
 
 
@@ -50,7 +51,14 @@ hub.push(files("bad", "1h"))
 set_state("stuck", "Pending", {"waiting": {"reason": "CreateContainerConfigError", "message": 'secret "db" not found'}})
 set_state("running", "Running", {"running": {}})
 hub.until("the bad commit is being applied", lambda: value("env") == value("argo") == "bad")
+oslo.must("POST", WEBHOOKS, {"metadata": {"name": "down"}, "webhooks": [{
+    "name": "down.example.com", "sideEffects": "None", "admissionReviewVersions": ["v1"], "clientConfig": {"service": {"namespace": "default", "name": "none"}},
+    "matchConditions": [{"name": "env", "expression": "object.metadata.name == 'env'"}],
+    "rules": [{"apiGroups": [""], "apiVersions": ["v1"], "operations": ["UPDATE"], "resources": ["configmaps"]}]}]})
+hub.until("a webhook is down", lambda: oslo.admin("PATCH", CORE + "configmaps/env?dryRun=All", {"data": {"value": "x"}}, headers=MERGE)[0] != 200)
 hub.do("abort")
+hub.until("so the rollback is incomplete", lambda: "cannot roll back ConfigMap default/env" in oslo.must("GET", APPS + "stuck")["status"]["message"])
+oslo.must("DELETE", WEBHOOKS + "down")
 hub.until("a hook that could not start is deleted", lambda: oslo.admin("GET", JOBS + "stuck")[0] == 404)
 hub.until("the ConfigMap that is a hook is rolled back", lambda: value("env") == value("argo") == "good")
 hub.until("the rollback passes the hook that runs", lambda: oslo.must("GET", APPS + "running")["status"]["progress"]["occasion"] == "rollback")

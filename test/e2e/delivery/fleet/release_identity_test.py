@@ -4,7 +4,8 @@ import json
 
 from e2e.delivery.gitops.applying import APPS, chart_archive, config_map, deployment, documents, finish_pods, helm_chart, job, resource
 from fleet import Hub, Site
-from lib import check, done
+from git_server import GitServer
+from lib import IP, check, done
 
 CHART = "{apiVersion: v2, name: top, version: 1.0.0}"
 CLAIM = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Mi"}}}
@@ -49,11 +50,40 @@ check(ran == ["till-upgrade"], f"renamed applications run neither install hooks 
 check(value("default", "packed") == "true", "a packed dependency sees that it is upgraded")
 hub.until("the former ones are gone", lambda: all(oslo.admin("GET", APPS + name)[0] == 404 for name in ("first", "first-jobs")))
 check(runs_of({"jobs/seed.yaml": None, "spare/seed.yaml": SEED}) == [], "a Job that moves to another application does not run again")
-runs_of({"spare/seed.yaml": None})
-check(runs_of({"spare/seed.yaml": SEED}) == ["seed"], "but one that is removed and added again does")
+check(runs_of({"jobs/seed.yaml": SEED, "spare/seed.yaml": None}) == [], "nor when it moves back")
+runs_of({"jobs/seed.yaml": None})
+check(runs_of({"jobs/seed.yaml": SEED}) == ["seed"], "but one that is removed and added again does")
 
 ran = runs_of(files("second", "other"))
 check(ran == ["child-install", "till-install"] and value("other", "mode") == "true", f"a release in another namespace is installed: {ran}")
 ran = runs_of(files("second"))
 check("child-install" not in ran and value("default", "mode") == "false", f"unless its claim is there already: {ran}")
+
+
+def moved(name, result="Succeeded", **volume):
+    """The hooks that run when a chart gets this release name."""
+    till = deployment(name, replicas=0)
+    pod = till["spec"]["template"]["spec"]
+    pod["volumes"] = [{"name": "v", **(volume or {"emptyDir": {}})}]
+    pod["containers"][0]["volumeMounts"] = [{"name": "v", "mountPath": "/v"}]
+    hooks = [job(event, result, {"helm.sh/hook": "post-" + event}) for event in ("install", "upgrade")]
+    commit = hub.git.commit({"Chart.yaml": CHART, "templates/a.yaml": documents(till, resource("v1", "PersistentVolumeClaim", name, spec=CLAIM), *hooks)}, repo="own")
+    runs.clear()
+    oslo.must("POST", APPS.replace("applications", "sources"), {"metadata": {"name": commit}, "spec": {"git": {"url": reachable.url("own")}, "interval": "1h"}})
+    oslo.patch(APPS + "own", {"spec": {"source": commit, "helm": {"releaseName": name}}})
+    hub.until(f"{name} is applied", lambda: commit in (status := oslo.must("GET", APPS + "own").get("status", {})).get("revision", "")
+              and status["phase"] == ("Synced" if result == "Succeeded" else "RolledBack"))
+    return runs.copy()
+
+
+reachable = GitServer(hub.git.root, IP)
+oslo.must("POST", APPS, {"metadata": {"name": "own"}, "spec": {"source": "later", "targetNamespace": "default", "pruneLimit": "100%"}})
+check(moved("one") == moved("two", "Failed") == ["install"], "an installation under a new name fails")
+check(moved("two", "Failed", persistentVolumeClaim={"claimName": "one"}) == ["upgrade"], "it is not repeated on the former claim")
+check(moved("two", hostPath={"path": "/data"}) == ["install"], "but it is on the claim that it has created")
+check(moved("three", hostPath={"path": "/data"}) == ["upgrade"], "a shared directory prevents an installation too")
+LATE = {"persistentVolumeClaim": {"claimName": "late"}}
+check(moved("four", "Failed", **LATE) == ["install"], "an installation fails without a claim that it only mounts")
+oslo.must("POST", "/api/v1/namespaces/default/persistentvolumeclaims", resource("v1", "PersistentVolumeClaim", "late", spec=CLAIM))
+check(moved("four", **LATE) == ["upgrade"], "and is not repeated on what a user has put there")
 done()
