@@ -1,0 +1,90 @@
+#!/usr/bin/env python3
+"""A machine is replaced before or after an abort. The rollback repeats no Job or migration of the former machine unasked."""
+import json
+import re
+
+from fleet import Hub, Site
+from backups import PASSPHRASE, schedule
+from e2e.ops.backup.s3_server import S3
+from lib import IP, check, done, temp_dir
+from releases import APPLICATIONS, await_backup, decide, documents, is_synced, is_undecided, items, job, jobs, manifest
+
+MAPS = "/api/v1/namespaces/shop/configmaps"
+WRITTEN = {"data": {"id": "7"}, "binaryData": {"key": "AAE="}}
+
+
+def layout(soak, *more):
+    return {"fleet.yaml": json.dumps({
+        "applications": [{"name": name, "path": name, "targetNamespace": name if name in ("far", "gone") else "shop",
+                          "dependsOn": [] if name == "first" else ["first"]} for name in ("first", "db", "far", "near", *more)],
+        "rollout": {"waves": [{"name": "all", "soak": soak}]}})}
+
+
+def version(number):
+    def seed(name):
+        return [job(name)] if number == 1 else []
+    return {"db/a.yaml": documents(schedule(schedule="@every 2s"), manifest("v1", "ConfigMap", "db") | {"data": {f"v{number}": ""}},
+                                   job("migrate", "pre-upgrade"), job("undo", "pre-rollback"), *seed("seed")),
+            "near/a.yaml": documents(manifest("v1", "ConfigMap", "near"), *seed("near")),
+            "far/a.yaml": documents(manifest("v1", "ConfigMap", "far"), *seed("far"))}
+
+
+def new_machine():
+    return Site(hub, "oslo", hub.token("oslo"), *s3.flags, *PASSPHRASE)
+
+
+def await_revision(revision):
+    hub.until("the site is healthy", lambda: {"revision": revision, "health": "Healthy"}.items() <= hub.status("oslo").items())
+
+
+def upgrade_and_fail(soak):
+    hub.push(layout(soak) | version(2))
+    await_revision(hub.revision)
+    site.until("an application is removed", lambda: "gone" not in items(site, APPLICATIONS))
+    await_backup(site, site.until)
+    site.kill()
+    hub.do("reset", "oslo")
+
+
+def answer(application, choice):
+    question = site.until(application + " asks", lambda: re.search(r"with (\S+)=skip(-\w+) or", json.dumps(items(site, APPLICATIONS).get(application))))
+    check(application not in jobs(site) | jobs(site, "far"), "before its Job runs")
+    site.patch(f"{APPLICATIONS}/{application}", {"metadata": {"annotations": {question[1]: choice + question[2]}}})
+
+
+def skip_installations(*applications):
+    for name in applications:
+        site.until(name + " waits for a decision", lambda name=name: is_undecided(site, name))
+        decide(site, name, "skip")
+
+
+hub = Hub({**layout("0s", "gone"), **version(1), "first/a.yaml": documents(manifest("v1", "ConfigMap", "first")), "gone/a.yaml": documents(job("gone"))})
+s3 = S3(IP, temp_dir())
+site = new_machine()
+hub.sees("oslo", "Healthy")
+hub.reaches("Complete")
+FIRST = hub.revision
+for config_map in "first", "db":
+    site.patch(f"{MAPS}/{config_map}", WRITTEN)
+
+upgrade_and_fail("1h")
+site = new_machine()
+site.until("the replacement has the commit", lambda: all(is_synced(site, name) for name in ("db", "far", "near")))
+decide(site, "near", "run")  # That answers another question.
+hub.do("abort")
+answer("near", "skip")
+answer("far", "run")
+skip_installations("gone")
+await_revision(FIRST)
+check((jobs(site), jobs(site, "far"), jobs(site, "gone")) == ({"undo"}, {"far"}, set()), f"only the rollback hook and the chosen Job run: {jobs(site)}")
+
+upgrade_and_fail("2h")
+hub.do("abort")
+site = new_machine()
+skip_installations("near", "far", "gone")
+site.until("a machine that starts after the abort rolls back too", lambda: is_synced(site, "db"))
+check(jobs(site) == {"undo"}, f"with only the rollback hook: {jobs(site)}")
+maps = items(site, MAPS)
+check(WRITTEN.items() <= maps["first"].items(), "a ConfigMap that is created before the restore gets a program's keys back")
+check(maps["db"]["data"] == {"id": "7", "v1": ""}, f"so does a restored one, whose other keys follow Git: {maps['db']}")
+done()
