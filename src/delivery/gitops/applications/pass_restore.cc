@@ -202,8 +202,10 @@ Result<Health> ApplicationPass::continue_restored_release() {
     hinder("RestoreUndecided", question, /*fault=*/false);
     return waiting_for_restore(question);
   }
-  if (json::boolean(current_->provenance, "wasApplied"))
+  if (json::boolean(current_->provenance, "wasApplied")) {
+    record_.rolled_back_to = record_.current;
     TRY(record_jobs_as_completed(shared_.context.client, restored, *current_));
+  }
   if (restored.adopter.empty()) TRY(adopt_restored_release(restored));
   return recreate_what_hooks_expect(restored.merged());
 }
@@ -224,7 +226,7 @@ Result<RollbackTarget> ApplicationPass::rollback_target_after_restore(const Rele
   client::Client& client = shared_.context.client;
   const RestoredRelease restored = TRY(RestoredRelease::read(client, api::make_key(self_.ns, self_.name)));
   const FormerSite former = TRY(FormerSite::read(client));
-  std::vector<const Release::Item*> runs = hooks_that_rollback_omits(target);
+  std::vector<const Release::Item*> runs = hooks_that_rollback_omits(target, rules_);
   const std::set<std::string> present = job_digests(*current_);
   // The other tools create a missing Job in every rollback.
   if (rules_.reruns_jobs == ToolRules::Rerun::kNever)

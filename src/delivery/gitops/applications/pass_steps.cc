@@ -5,6 +5,7 @@
 #include "delivery/gitops/applications/health_expressions.h"
 #include "delivery/gitops/applications/pass.h"
 #include "delivery/gitops/applications/rehearsal.h"
+#include "delivery/gitops/restore/earlier_releases.h"
 #include "delivery/gitops/restore/saved_release.h"
 #include "kube/health/reasons.h"
 
@@ -54,7 +55,9 @@ Status ApplicationPass::walk() {
     if (health.state == Health::kHealthy && i + 1 == steps_before_restore(*current_)) health = await_restore();
     if (health.state != Health::kHealthy && !health.final) start_hooks_beside(steps);
     // A rollback brings back all that it can.
-    if (health.state == Health::kHealthy || (health.final && record_.skips_failures())) {
+    const bool skips_failure =
+        record_.skips_failures() || (record_.healthy.empty() && is_turned_rollback_hook(*current_, steps[i]));
+    if (health.state == Health::kHealthy || (health.final && skips_failure)) {
       if (health.final && steps[i].kind == ReleaseStep::kHook) record_.failed_rollback_hook = health.message;
       ++record_.step;
       if (!record_.has_returned()) record_.forget_failure();

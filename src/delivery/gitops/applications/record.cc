@@ -11,12 +11,19 @@ namespace skerry::gitops {
 namespace {
 
 constexpr std::pair<const char*, std::string Record::*> kRecordTexts[] = {
-    {"latest", &Record::latest},     {"current", &Record::current},
-    {"healthy", &Record::healthy},   {"failed", &Record::failed},
-    {"inputs", &Record::inputs},     {"failure", &Record::failure},
-    {"occasion", &Record::occasion}, {"cause", &Record::cause},
-    {"tool", &Record::tool},         {"followedRollbacks", &Record::followed_rollbacks},
-    {"retryAt", &Record::retry_at},  {"failedRollbackHook", &Record::failed_rollback_hook}};
+    {"latest", &Record::latest},
+    {"current", &Record::current},
+    {"healthy", &Record::healthy},
+    {"failed", &Record::failed},
+    {"inputs", &Record::inputs},
+    {"failure", &Record::failure},
+    {"occasion", &Record::occasion},
+    {"cause", &Record::cause},
+    {"tool", &Record::tool},
+    {"followedRollbacks", &Record::followed_rollbacks},
+    {"retryAt", &Record::retry_at},
+    {"failedRollbackHook", &Record::failed_rollback_hook},
+    {"rolledBackTo", &Record::rolled_back_to}};
 
 size_t count_in(const Json& object, const char* key) { return static_cast<size_t>(json::integer(object, key)); }
 
@@ -171,6 +178,7 @@ void Record::begin(const std::string& id, const Release& release, const std::str
                    .reverted = why == "rollback" && (entry.on_trial || is_undone) && !entry.held});
   }
   failed_rollback_hook.clear();
+  if (why == "rollback" && id != healthy) rolled_back_to = id;
   has_unrestored_hook = why == "rollback" && !catches_up;
   current = id;
   occasion = why;

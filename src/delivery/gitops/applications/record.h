@@ -51,6 +51,7 @@ struct Record {
   std::string retry_at{};              // when `failed` is begun again; empty: only on request
   std::vector<std::string> applied{};  // ids and `inputs` of the last releases that came through all their steps
   std::string followed_rollbacks{};    // the last Parents::rollbacks_of_settings() that it has acted on
+  std::string rolled_back_to{};        // by the last rollback that undid a healthy release
   JobResults jobs{};
   // Keys of the objects that did not exist before an unfinished installation under another release name or namespace.
   std::vector<std::string> installing{};

@@ -23,12 +23,16 @@ std::vector<std::string> applied_releases(const ReleaseStore& releases, const st
     return !result || result->state != Health::kHealthy;
   };
   std::vector<std::string> digests;
+  // A rollback may have reversed the migrations of the releases that were completed before it.
+  const bool is_undoing = record.is_rolling_back() && record.current != record.healthy;
   for (const std::string& id : record.applied) {
+    if (is_undoing && id != record.current) continue;
     const Result<Release> release = releases.load(uid, id);
     if (release && std::ranges::none_of(release->items, is_unfinished_job))
       digests.insert(digests.end(), {json::str(release->provenance, "inputs"), objects_digest(*release)});
+    if (id == record.rolled_back_to) break;
   }
-  digests.insert(digests.end(), inherited.begin(), inherited.end());
+  if (record.rolled_back_to.empty()) digests.insert(digests.end(), inherited.begin(), inherited.end());
   std::erase(digests, "");
   digests.resize(std::min(digests.size(), kMostSavedDigests));
   return digests;
@@ -52,18 +56,19 @@ RollbackTarget judge_rollback_target(const ReleaseStore& releases, const Json& a
                       " may have run on the data before"};
 }
 
-std::vector<const Release::Item*> hooks_that_rollback_omits(const Release& release) {
+std::vector<const Release::Item*> hooks_that_rollback_omits(const Release& release, const ToolRules& rules) {
   std::vector<const Release::Item*> hooks;
-  for (const ReleaseStep& step : steps_of(release, "upgrade"))
+  for (const ReleaseStep& step : steps_of(release, "upgrade", rules))
     if (step.kind == ReleaseStep::kHook && runs_to_completion(step.items[0]->id)) hooks.push_back(step.items[0]);
-  for (const ReleaseStep& step : steps_of(release, "rollback"))
+  for (const ReleaseStep& step : steps_of(release, "rollback", rules))
     if (step.kind == ReleaseStep::kHook) std::erase(hooks, step.items[0]);
   return hooks;
 }
 
 void turn_into_rollback(const ReleaseStore& releases, const Json& application, const RestoredRelease& restored,
                         Release& release) {
-  std::vector<const Release::Item*> runs = hooks_that_rollback_omits(release);
+  const ToolRules rules = rules_of(application);
+  std::vector<const Release::Item*> runs = hooks_that_rollback_omits(release, rules);
   // The new machine needs the hooks that set up what no backup has.
   const bool needs_ca = std::ranges::any_of(release.items, lacks_webhook_ca);
   std::erase_if(runs, [&](const Release::Item* hook) {
@@ -79,9 +84,15 @@ void turn_into_rollback(const ReleaseStore& releases, const Json& application, c
   for (Release::Item& item : release.items) {
     for (std::string& moment : item.hooks)
       if ((moment.ends_with("-upgrade") || moment == "sync") && std::ranges::count(runs, &item) > 0) moment = "skip";
+    if (!rules.runs_rollback_hooks) continue;
     if (has_moment(item, "pre-rollback")) item.hooks.emplace_back("pre-upgrade");
     if (has_moment(item, "post-rollback")) item.hooks.emplace_back("post-upgrade");
   }
+}
+
+bool is_turned_rollback_hook(const Release& release, const ReleaseStep& step) {
+  return step.kind == ReleaseStep::kHook && json::boolean(release.provenance, "wasApplied") &&
+         has_moment_ending(*step.items[0], "-rollback");
 }
 
 Status record_jobs_as_completed(client::Client& client, RestoredRelease& restored, const Release& release) {

@@ -24,12 +24,13 @@ struct RollbackTarget {
 // `runs` are the Jobs and hooks that depend on the result.
 RollbackTarget judge_rollback_target(const ReleaseStore& releases, const Json& application, const SavedRelease& saved,
                                      const Release& target, const std::vector<const Release::Item*>& runs);
-std::vector<const Release::Item*> hooks_that_rollback_omits(const Release& release);
+std::vector<const Release::Item*> hooks_that_rollback_omits(const Release& release, const ToolRules& rules);
 
 // For an upgrade of a restored release that the hub has ordered as a rollback. If the release had been applied, its
 // rollback hooks replace its upgrade hooks. The provenance gets `wasApplied` or `question`.
 void turn_into_rollback(const ReleaseStore& releases, const Json& application, const RestoredRelease& restored,
                         Release& release);
+bool is_turned_rollback_hook(const Release& release, const ReleaseStep& step);
 Status record_jobs_as_completed(client::Client& client, RestoredRelease& restored, const Release& release);
 
 }  // namespace skerry::gitops

@@ -118,11 +118,13 @@ std::vector<std::string> refill_config_maps(client::Client& client, const std::s
     if (!is_filled_config_map(saved)) continue;
     const std::string name = ObjectId::of(saved).name;
     const auto stored = client.get(api::kConfigMaps, ns, name);
-    const Json present = stored ? (*stored)->json() : Json();
+    const Json present = stored ? (*stored)->json_to_show() : Json();
+    const std::set<std::string> rewritten = keys_of_other_managers(present);
     Json patch;
     for (const std::string& key : keys_of_other_managers(saved))
       for (const char* part : {"data", "binaryData"})
-        if (json::find(saved, part).contains(key) && !json::find(present, part).contains(key))
+        if (json::find(saved, part).contains(key) && !rewritten.contains(key) &&
+            json::find(present, {part, key}) != json::find(saved, {part, key}))
           patch[part][key] = json::find(saved, {part, key});
     if (patch.is_null()) continue;
     if (!stored || !client.patch(api::kConfigMaps, ns, name, api::PatchType::kMerge, std::move(patch)))

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """A machine is replaced before or after an abort. The rollback repeats no Job or migration of the former machine unasked."""
+import base64
 import json
 import re
 
@@ -10,13 +11,14 @@ from lib import IP, check, done, temp_dir
 from releases import APPLICATIONS, await_backup, decide, documents, is_synced, is_undecided, items, job, jobs, manifest
 
 MAPS = "/api/v1/namespaces/shop/configmaps"
+UNDO = job("undo", "pre-rollback")
 WRITTEN = {"data": {"id": "7"}, "binaryData": {"key": "AAE="}}
 
 
 def layout(soak, *more):
     return {"fleet.yaml": json.dumps({
         "applications": [{"name": name, "path": name, "targetNamespace": name if name in ("far", "gone") else "shop",
-                          "dependsOn": [] if name == "first" else ["first"]} for name in ("first", "db", "far", "near", *more)],
+                          "drift": "Report", "dependsOn": [] if name == "first" else ["first"]} for name in ("first", "db", "far", "near", *more)],
         "rollout": {"waves": [{"name": "all", "soak": soak}]}})}
 
 
@@ -24,7 +26,7 @@ def version(number):
     def seed(name):
         return [job(name)] if number == 1 else []
     return {"db/a.yaml": documents(schedule(schedule="@every 2s"), manifest("v1", "ConfigMap", "db") | {"data": {f"v{number}": ""}},
-                                   job("migrate", "pre-upgrade"), job("undo", "pre-rollback"), *seed("seed")),
+                                   job("migrate", "pre-upgrade"), UNDO, *seed("seed")),
             "near/a.yaml": documents(manifest("v1", "ConfigMap", "near"), *seed("near")),
             "far/a.yaml": documents(manifest("v1", "ConfigMap", "far"), *seed("far"))}
 
@@ -58,7 +60,8 @@ def skip_installations(*applications):
         decide(site, name, "skip")
 
 
-hub = Hub({**layout("0s", "gone"), **version(1), "first/a.yaml": documents(manifest("v1", "ConfigMap", "first")), "gone/a.yaml": documents(job("gone"))})
+hub = Hub({**layout("0s", "gone"), **version(1), "first/a.yaml": documents(manifest("v1", "ConfigMap", "first") | {"data": {"id": ""}}),
+           "gone/a.yaml": documents(job("gone"))})
 s3 = S3(IP, temp_dir())
 site = new_machine()
 hub.sees("oslo", "Healthy")
@@ -78,13 +81,20 @@ skip_installations("gone")
 await_revision(FIRST)
 check((jobs(site), jobs(site, "far"), jobs(site, "gone")) == ({"undo"}, {"far"}, set()), f"only the rollback hook and the chosen Job run: {jobs(site)}")
 
+UNDO["spec"] |= {"completions": 1, "activeDeadlineSeconds": 1}
+hub.push(layout("0s", "gone") | version(1))
+hub.until("a commit makes the rollback hook fail", lambda: {"revision": hub.revision, "state": "Complete"}.items() <= hub.status().items())
 upgrade_and_fail("2h")
 hub.do("abort")
 site = new_machine()
 skip_installations("near", "far", "gone")
-site.until("a machine that starts after the abort rolls back too", lambda: is_synced(site, "db"))
+site.until("a machine that starts after the abort rolls back too, and reports the hook",
+           lambda: "RollbackIncomplete" in json.dumps(items(site, APPLICATIONS).get("db")))
 check(jobs(site) == {"undo"}, f"with only the rollback hook: {jobs(site)}")
 maps = items(site, MAPS)
+records = items(site, "/api/v1/namespaces/kube-system/secrets?labelSelector=skerry.io/restored-release").values()
+saved = next(one for one in records if one["metadata"]["annotations"]["skerry.io/restored-release"] == "kube-system/db")
+check(len(json.loads(base64.b64decode(saved["data"]["shop"]))["applied"]) == 6, "the backup has two digests for each release since the first rollback")
 check(WRITTEN.items() <= maps["first"].items(), "a ConfigMap that is created before the restore gets a program's keys back")
 check(maps["db"]["data"] == {"id": "7", "v1": ""}, f"so does a restored one, whose other keys follow Git: {maps['db']}")
 done()
