@@ -96,6 +96,8 @@ Result<Release> ApplicationPass::render_release(const Inputs& inputs, const tree
     if (Result<Release> upgrade = render_for(std::move(cluster)); upgrade || !is_same) {
       release = TRY(std::move(upgrade));
       if (rolls_back) turn_into_rollback(shared_.releases, application_, restored, *release);
+      // The former machine may have rolled back after its backup, before the commit was reverted in Git.
+      else if (!is_of_backup && is_listed_as_applied(saved, *release)) release->provenance["jobsHaveRun"] = true;
       select_install_hooks(*release, chosen_hooks(*release));
       is_same = false;
     }
@@ -202,10 +204,9 @@ Result<Health> ApplicationPass::continue_restored_release() {
     hinder("RestoreUndecided", question, /*fault=*/false);
     return waiting_for_restore(question);
   }
-  if (json::boolean(current_->provenance, "wasApplied")) {
-    record_.rolled_back_to = record_.current;
+  if (json::boolean(current_->provenance, "wasApplied")) record_.rolled_back_to = record_.current;
+  if (json::boolean(current_->provenance, "jobsHaveRun"))
     TRY(record_jobs_as_completed(shared_.context.client, restored, *current_));
-  }
   if (restored.adopter.empty()) TRY(adopt_restored_release(restored));
   return recreate_what_hooks_expect(restored.merged());
 }

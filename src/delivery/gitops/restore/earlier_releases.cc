@@ -38,14 +38,17 @@ std::vector<std::string> applied_releases(const ReleaseStore& releases, const st
   return digests;
 }
 
+bool is_listed_as_applied(const SavedRelease& saved, const Release& release) {
+  return std::ranges::count(saved.applied, json::str(release.provenance, "inputs")) > 0 ||
+         std::ranges::count(saved.applied, objects_digest(release)) > 0;
+}
+
 RollbackTarget judge_rollback_target(const ReleaseStore& releases, const Json& application, const SavedRelease& saved,
                                      const Release& target, const std::vector<const Release::Item*>& runs) {
   const std::string inputs = json::str(target.provenance, "inputs");
   const std::string token = releases.digest(inputs).substr(0, 6);
   const std::string choice = annotation_in(application, kRollbackJobsChoice);
-  if (std::ranges::count(saved.applied, inputs) > 0 || std::ranges::count(saved.applied, objects_digest(target)) > 0 ||
-      choice == "skip-" + token)
-    return {.was_applied = true};
+  if (is_listed_as_applied(saved, target) || choice == "skip-" + token) return {.was_applied = true};
   const auto run = std::ranges::find_if(runs, [](const Release::Item* item) {
     return annotation_in(item->object(), kInstallHooksChoice) != kRunInstallHooks;
   });
@@ -80,7 +83,7 @@ void turn_into_rollback(const ReleaseStore& releases, const Json& application, c
   const RollbackTarget target = judge_rollback_target(releases, application, restored.merged(), release, runs);
   if (!target.question.empty()) release.provenance["question"] = target.question;
   if (!target.was_applied) return;
-  release.provenance["wasApplied"] = true;
+  for (const char* key : {"wasApplied", "jobsHaveRun"}) release.provenance[key] = true;
   for (Release::Item& item : release.items) {
     for (std::string& moment : item.hooks)
       if ((moment.ends_with("-upgrade") || moment == "sync") && std::ranges::count(runs, &item) > 0) moment = "skip";

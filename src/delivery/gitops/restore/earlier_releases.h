@@ -17,6 +17,8 @@ inline constexpr char kRollbackJobsChoice[] = "skerry.io/rollback-jobs";
 std::vector<std::string> applied_releases(const ReleaseStore& releases, const std::string& uid, const Record& record,
                                           const std::vector<std::string>& inherited);
 
+bool is_listed_as_applied(const SavedRelease& saved, const Release& release);
+
 struct RollbackTarget {
   bool was_applied = false;  // Its Jobs and upgrade hooks have run on the data.
   std::string question{};    // Not empty if a user has to say that.
@@ -27,7 +29,7 @@ RollbackTarget judge_rollback_target(const ReleaseStore& releases, const Json& a
 std::vector<const Release::Item*> hooks_that_rollback_omits(const Release& release, const ToolRules& rules);
 
 // For an upgrade of a restored release that the hub has ordered as a rollback. If the release had been applied, its
-// rollback hooks replace its upgrade hooks. The provenance gets `wasApplied` or `question`.
+// rollback hooks replace its upgrade hooks. The provenance gets `wasApplied` and `jobsHaveRun`, or `question`.
 void turn_into_rollback(const ReleaseStore& releases, const Json& application, const RestoredRelease& restored,
                         Release& release);
 bool is_turned_rollback_hook(const Release& release, const ReleaseStep& step);
