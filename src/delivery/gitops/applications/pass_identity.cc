@@ -7,6 +7,7 @@
 #include "delivery/gitops/applications/prune.h"
 #include "delivery/gitops/restore/install_hooks.h"
 #include "kube/api/volume_data.h"
+#include "lib/base/strings.h"
 
 namespace skerry::gitops {
 namespace {
@@ -66,7 +67,7 @@ std::vector<ObjectId> stateful_objects_of(const Release& release) {
   return ids;
 }
 
-// The host and NFS directories to which the containers of its workloads can write.
+// The host and NFS directories that the containers of its workloads mount.
 std::set<std::string> directories_of(const Release& release) {
   std::set<std::string> paths;
   for (const Release::Item& item : release.items) {
@@ -74,15 +75,14 @@ std::set<std::string> directories_of(const Release& release) {
     const Json workload = workload_in(item);
     const Json& pod =
         item.id.is("", "Pod") ? json::find(workload, "spec") : json::find(workload, {"spec", "template", "spec"});
-    std::set<std::string> writable;
+    std::set<std::string> mounted;
     for (const Json& container : json::list_of(pod, "containers"))
-      for (const Json& mount : json::list_of(container, "volumeMounts"))
-        if (!json::boolean(mount, "readOnly")) writable.insert(json::str(mount, "name"));
+      for (const Json& mount : json::list_of(container, "volumeMounts")) mounted.insert(json::str(mount, "name"));
     for (const Json& volume : json::list_of(pod, "volumes"))
-      if (writable.contains(json::str(volume, "name")))
-        paths.insert(json::str(volume, {"hostPath", "path"}) + json::str(volume, {"nfs", "path"}));
+      if (mounted.contains(json::str(volume, "name")))
+        paths.insert(clean_path("/" + json::str(volume, {"hostPath", "path"}) + json::str(volume, {"nfs", "path"})));
   }
-  paths.erase("");
+  paths.erase("/");  // from the other kinds of volume
   return paths;
 }
 

@@ -96,8 +96,7 @@ Result<Release> ApplicationPass::render_release(const Inputs& inputs, const tree
     if (Result<Release> upgrade = render_for(std::move(cluster)); upgrade || !is_same) {
       release = TRY(std::move(upgrade));
       if (rolls_back) turn_into_rollback(shared_.releases, application_, restored, *release);
-      // The former machine may have rolled back after its backup, before the commit was reverted in Git.
-      else if (!is_of_backup && is_listed_as_applied(saved, *release)) release->provenance["jobsHaveRun"] = true;
+      else if (!is_of_backup) ask_about_reverted_jobs(shared_.releases, application_, restored, *release);
       select_install_hooks(*release, chosen_hooks(*release));
       is_same = false;
     }
@@ -233,8 +232,13 @@ Result<RollbackTarget> ApplicationPass::rollback_target_after_restore(const Rele
   if (rules_.reruns_jobs == ToolRules::Rerun::kNever)
     for (const Release::Item& item : target.items)
       if (is_ordinary_job(item) && !present.contains(shared_.releases.digest(item.text))) runs.push_back(&item);
-  if (former.namespaces.empty()) runs.clear();
   const SavedRelease saved = restored.is_for(self_.uid) ? restored.merged() : SavedRelease();
+  // A user may declare the replacement complete during the rollout that is then aborted.
+  const auto is_from_backup = [&](const std::string& id) {
+    const Result<Release> release = shared_.releases.load(self_.uid, id);
+    return release && release->provenance.contains("restored") && !saved.was_removed;
+  };
+  if (former.namespaces.empty() && std::ranges::none_of(record_.applied, is_from_backup)) runs.clear();
   RollbackTarget judged = judge_rollback_target(shared_.releases, application_, saved, target, runs);
   if (!judged.question.empty()) again_in(seconds(30));  // A user may declare the replacement complete.
   return judged;

@@ -9,6 +9,19 @@ namespace {
 
 constexpr size_t kMostSavedDigests = 16;  // two for each release
 
+bool is_listed_as_applied(const SavedRelease& saved, const Release& release) {
+  return std::ranges::count(saved.applied, json::str(release.provenance, "inputs")) > 0 ||
+         std::ranges::count(saved.applied, objects_digest(release)) > 0;
+}
+
+std::vector<const Release::Item*> jobs_that_would_run(const RestoredRelease& restored, const Release& release) {
+  std::vector<const Release::Item*> jobs;
+  for (const Release::Item& item : release.items)
+    if (is_ordinary_job(item) && restored.by_namespace.contains(item.id.ns) && !restored.has_completed(item))
+      jobs.push_back(&item);
+  return jobs;
+}
+
 bool has_moment_ending(const Release::Item& item, const char* suffix) {
   return std::ranges::any_of(item.hooks, [&](const std::string& moment) { return moment.ends_with(suffix); });
 }
@@ -36,11 +49,6 @@ std::vector<std::string> applied_releases(const ReleaseStore& releases, const st
   std::erase(digests, "");
   digests.resize(std::min(digests.size(), kMostSavedDigests));
   return digests;
-}
-
-bool is_listed_as_applied(const SavedRelease& saved, const Release& release) {
-  return std::ranges::count(saved.applied, json::str(release.provenance, "inputs")) > 0 ||
-         std::ranges::count(saved.applied, objects_digest(release)) > 0;
 }
 
 RollbackTarget judge_rollback_target(const ReleaseStore& releases, const Json& application, const SavedRelease& saved,
@@ -77,9 +85,7 @@ void turn_into_rollback(const ReleaseStore& releases, const Json& application, c
   std::erase_if(runs, [&](const Release::Item* hook) {
     return has_moment_ending(*hook, "-install") && (needs_ca || !restored.by_namespace.contains(hook->id.ns));
   });
-  for (const Release::Item& item : release.items)
-    if (is_ordinary_job(item) && restored.by_namespace.contains(item.id.ns) && !restored.has_completed(item))
-      runs.push_back(&item);
+  for (const Release::Item* job : jobs_that_would_run(restored, release)) runs.push_back(job);
   const RollbackTarget target = judge_rollback_target(releases, application, restored.merged(), release, runs);
   if (!target.question.empty()) release.provenance["question"] = target.question;
   if (!target.was_applied) return;
@@ -91,6 +97,17 @@ void turn_into_rollback(const ReleaseStore& releases, const Json& application, c
     if (has_moment(item, "pre-rollback")) item.hooks.emplace_back("pre-upgrade");
     if (has_moment(item, "post-rollback")) item.hooks.emplace_back("post-upgrade");
   }
+}
+
+void ask_about_reverted_jobs(const ReleaseStore& releases, const Json& application, const RestoredRelease& restored,
+                             Release& release) {
+  if (rules_of(application).reruns_jobs != ToolRules::Rerun::kNever ||
+      !is_listed_as_applied(restored.merged(), release))
+    return;
+  const RollbackTarget target =
+      judge_rollback_target(releases, application, SavedRelease(), release, jobs_that_would_run(restored, release));
+  if (!target.question.empty()) release.provenance["question"] = target.question;
+  if (target.was_applied) release.provenance["jobsHaveRun"] = true;
 }
 
 bool is_turned_rollback_hook(const Release& release, const ReleaseStep& step) {

@@ -17,8 +17,6 @@ inline constexpr char kRollbackJobsChoice[] = "skerry.io/rollback-jobs";
 std::vector<std::string> applied_releases(const ReleaseStore& releases, const std::string& uid, const Record& record,
                                           const std::vector<std::string>& inherited);
 
-bool is_listed_as_applied(const SavedRelease& saved, const Release& release);
-
 struct RollbackTarget {
   bool was_applied = false;  // Its Jobs and upgrade hooks have run on the data.
   std::string question{};    // Not empty if a user has to say that.
@@ -32,6 +30,10 @@ std::vector<const Release::Item*> hooks_that_rollback_omits(const Release& relea
 // rollback hooks replace its upgrade hooks. The provenance gets `wasApplied` and `jobsHaveRun`, or `question`.
 void turn_into_rollback(const ReleaseStore& releases, const Json& application, const RestoredRelease& restored,
                         Release& release);
+// For an upgrade to an earlier release that the backup lists. Only a user knows whether Git was reverted after an
+// abort, or in order to run its Jobs again.
+void ask_about_reverted_jobs(const ReleaseStore& releases, const Json& application, const RestoredRelease& restored,
+                             Release& release);
 bool is_turned_rollback_hook(const Release& release, const ReleaseStep& step);
 Status record_jobs_as_completed(client::Client& client, RestoredRelease& restored, const Release& release);
 

@@ -121,14 +121,17 @@ std::vector<std::string> refill_config_maps(client::Client& client, const std::s
     const Json present = stored ? (*stored)->json_to_show() : Json();
     const std::set<std::string> rewritten = keys_of_other_managers(present);
     Json patch;
+    bool differs_from_git = false;  // Its value may be newer than the backup.
     for (const std::string& key : keys_of_other_managers(saved))
-      for (const char* part : {"data", "binaryData"})
-        if (json::find(saved, part).contains(key) && !rewritten.contains(key) &&
-            json::find(present, {part, key}) != json::find(saved, {part, key}))
-          patch[part][key] = json::find(saved, {part, key});
-    if (patch.is_null()) continue;
-    if (!stored || !client.patch(api::kConfigMaps, ns, name, api::PatchType::kMerge, std::move(patch)))
-      lacking.push_back(name);
+      for (const char* part : {"data", "binaryData"}) {
+        const Json& value = json::find(saved, {part, key});
+        if (value.is_null() || rewritten.contains(key) || json::find(present, {part, key}) == value) continue;
+        if (json::str(present, {part, key}).empty()) patch[part][key] = value;
+        else differs_from_git = true;
+      }
+    const bool is_filled =
+        patch.is_null() || client.patch(api::kConfigMaps, ns, name, api::PatchType::kMerge, std::move(patch));
+    if (!is_filled || differs_from_git) lacking.push_back(name);
   }
   return lacking;
 }

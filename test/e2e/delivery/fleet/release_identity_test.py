@@ -81,7 +81,7 @@ oslo.must("POST", APPS, {"metadata": {"name": "own"}, "spec": {"source": "later"
 check(moved("one") == moved("two", "Failed") == ["install"], "an installation under a new name fails")
 check(moved("two", "Failed", persistentVolumeClaim={"claimName": "one"}) == ["upgrade"], "it is not repeated on the former claim")
 check(moved("two", hostPath={"path": "/data"}) == ["install"], "but it is on the claim that it has created")
-check(moved("three", hostPath={"path": "/data"}) == ["upgrade"], "a shared directory prevents an installation too")
+check(moved("three", hostPath={"path": "/data/"}) == ["upgrade"], "a shared directory prevents an installation too")
 LATE = {"persistentVolumeClaim": {"claimName": "late"}}
 check(moved("four", "Failed", **LATE) == ["install"], "an installation fails without a claim that it only mounts")
 oslo.must("POST", "/api/v1/namespaces/default/persistentvolumeclaims", resource("v1", "PersistentVolumeClaim", "late", spec=CLAIM))
