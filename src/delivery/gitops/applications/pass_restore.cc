@@ -34,6 +34,14 @@ Health waiting_for_restore(std::string message) {
   return health;
 }
 
+// A user may declare the replacement complete during a rollout that is aborted later.
+Result<bool> is_replacement_machine(client::Client& client, WallTime now) {
+  constexpr std::chrono::days kLongestRollout{90};
+  if (!TRY(FormerSite::read(client)).namespaces.empty()) return true;
+  const std::vector<RestoredRelease> all = TRY(RestoredRelease::list(client));
+  return std::ranges::any_of(all, [&](const RestoredRelease& one) { return now - one.restored_at < kLongestRollout; });
+}
+
 Result<std::map<std::string, Json>> live_secrets_of(Account& account, const Release& release) {
   std::map<std::string, Json> secrets;
   for (const Release::Item& item : release.items)
@@ -215,7 +223,7 @@ Status ApplicationPass::prepare_if_returning(RestoredRelease& restored) {
   client::Client& client = shared_.context.client;
   const HubLink& hub = shared_.sources.hub_link();
   // The former machine may have removed the Application, and no backup has the record of that.
-  const bool is_replaced = hub.is_told_to_return() && !TRY(FormerSite::read(client)).namespaces.empty();
+  const bool is_replaced = hub.is_told_to_return() && TRY(is_replacement_machine(client, shared_.context.clock.now()));
   if (!is_replaced && !hub_rolls_back() && !parent_rolls_back()) return {};
   return prepare_return(client, account_, shared_.releases, self_.uid, *current_,
                         is_replaced || (hub_rolls_back() && !hub.has_missed_target()), restored);
@@ -225,7 +233,6 @@ Status ApplicationPass::prepare_if_returning(RestoredRelease& restored) {
 Result<RollbackTarget> ApplicationPass::rollback_target_after_restore(const Release& target) {
   client::Client& client = shared_.context.client;
   const RestoredRelease restored = TRY(RestoredRelease::read(client, api::make_key(self_.ns, self_.name)));
-  const FormerSite former = TRY(FormerSite::read(client));
   std::vector<const Release::Item*> runs = hooks_that_rollback_omits(target, rules_);
   const std::set<std::string> present = job_digests(*current_);
   // The other tools create a missing Job in every rollback.
@@ -233,12 +240,7 @@ Result<RollbackTarget> ApplicationPass::rollback_target_after_restore(const Rele
     for (const Release::Item& item : target.items)
       if (is_ordinary_job(item) && !present.contains(shared_.releases.digest(item.text))) runs.push_back(&item);
   const SavedRelease saved = restored.is_for(self_.uid) ? restored.merged() : SavedRelease();
-  // A user may declare the replacement complete during the rollout that is then aborted.
-  const auto is_from_backup = [&](const std::string& id) {
-    const Result<Release> release = shared_.releases.load(self_.uid, id);
-    return release && release->provenance.contains("restored") && !saved.was_removed;
-  };
-  if (former.namespaces.empty() && std::ranges::none_of(record_.applied, is_from_backup)) runs.clear();
+  if (!TRY(is_replacement_machine(client, shared_.context.clock.now()))) runs.clear();
   RollbackTarget judged = judge_rollback_target(shared_.releases, application_, saved, target, runs);
   if (!judged.question.empty()) again_in(seconds(30));  // A user may declare the replacement complete.
   return judged;

@@ -74,6 +74,7 @@ upgrade_and_fail("1h")
 site = new_machine()
 site.until("the replacement has the commit", lambda: all(is_synced(site, name) for name in ("db", "far", "near")))
 decide(site, "near", "run")  # That answers another question.
+site.kubectl("-n", "kube-system", "delete", "configmaps", "-l", "skerry.io/restore-state")  # So does this.
 hub.do("abort")
 answer("near", "skip")
 answer("far", "run")
