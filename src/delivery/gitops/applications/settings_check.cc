@@ -118,7 +118,8 @@ Status SettingsCheck::compare_sources(const Json& applier) {
     const bool is_same_commit = commit_of_source(ours) == commit_of_source(theirs);
     const bool is_same_repository = !url_of(ours).empty() && url_of(ours) == url_of(theirs);
     shares_commits_ |= is_same_commit || is_same_repository || (is_pinned && !url_of(ours).empty());
-    if (is_pinned || is_same_commit || !is_same_repository || ns != self_.ns) continue;
+    const bool is_of_other_tenant = ns != self_.ns && ns != kAdministratorsNamespace;  // who must not delay it
+    if (is_pinned || is_same_commit || !is_same_repository || is_of_other_tenant) continue;
     const std::string request =
         "compare-" + tree::digest_of(commit_of_source(ours) + commit_of_source(theirs)).substr(0, 12);
     const bool is_new = fetches_.insert(request).second;
