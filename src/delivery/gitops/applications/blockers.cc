@@ -20,10 +20,6 @@ std::set<std::string> addresses_of_service(const Json& object) {
   return all;
 }
 
-const Json& pod_template_of(const Json& workload) {
-  return ObjectId::of(workload).is("", "Pod") ? workload : json::find(workload, {"spec", "template"});
-}
-
 }  // namespace
 
 bool share_service_address(const Json& a, const Json& b) {
@@ -56,6 +52,21 @@ bool fits_empty_node(const Json& workload, const Json& node) {
   api::ResourceAmounts needed = api::pod_requests(pod);
   needed.merge(api::containers_total(json::find(pod, "spec"), "limits"));  // A missing request defaults to the limit.
   return std::ranges::none_of(needed, [&](const auto& one) { return allocatable[one.first] < one.second; });
+}
+
+const Json& pod_template_of(const Json& workload) {
+  const ObjectId id = ObjectId::of(workload);
+  if (id.is("batch", "CronJob")) return json::find(workload, {"spec", "jobTemplate", "spec", "template"});
+  return id.is("", "Pod") ? workload : json::find(workload, {"spec", "template"});
+}
+
+std::set<std::string> claims_defined_by(const ObjectId& id, const Json& object) {
+  std::set<std::string> names;
+  if (id.is("", "PersistentVolumeClaim")) names.insert(id.name);
+  const std::string first = std::to_string(json::integer(object, {"spec", "ordinals", "start"}));
+  for (const Json& claim : json::list_of(json::find(object, "spec"), "volumeClaimTemplates"))
+    names.insert(json::str(claim, {"metadata", "name"}) + "-" + id.name + "-" + first);
+  return names;
 }
 
 std::vector<ObjectId> claims_of_workload(const Json& workload) {

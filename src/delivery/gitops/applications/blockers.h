@@ -1,6 +1,8 @@
 // Objects that can keep other objects from being applied or started, and are therefore pruned early. Pure.
 #pragma once
 
+#include <set>
+#include <string>
 #include <vector>
 
 #include "delivery/gitops/applications/names.h"
@@ -15,6 +17,10 @@ bool is_long_running_workload(const ObjectId& id);
 bool is_pod_of_workload(const api::Meta& pod, const ObjectId& workload);
 // Whether the node's labels, taints and size allow a pod of the workload, if there were no other pods.
 bool fits_empty_node(const Json& workload, const Json& node);
+// Of a Pod, the Pod itself.
+const Json& pod_template_of(const Json& workload);
+// The claim itself, or the claims of a StatefulSet's first pod.
+std::set<std::string> claims_defined_by(const ObjectId& id, const Json& object);
 // The claims that its pods mount by name.
 std::vector<ObjectId> claims_of_workload(const Json& workload);
 // Whether it makes the API server reject or change other objects.

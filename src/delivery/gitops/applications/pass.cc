@@ -134,6 +134,15 @@ Status ApplicationPass::set_finalizer(bool wanted) {
   return {};
 }
 
+// Null if there is none, or its file is lost. Valid until another release begins.
+const Release* ApplicationPass::healthy_release() {
+  if (record_.healthy.empty()) return nullptr;
+  if (current_ && record_.current == record_.healthy) return &*current_;
+  if (!healthy_)
+    if (Result<Release> stored = shared_.releases.load(self_.uid, record_.healthy)) healthy_ = std::move(*stored);
+  return healthy_ ? &*healthy_ : nullptr;
+}
+
 Json ApplicationPass::previous_object(const ObjectId& id) {
   if (!previous_) {
     previous_.emplace();

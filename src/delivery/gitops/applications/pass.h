@@ -90,6 +90,7 @@ class ApplicationPass {
   Status keep();
   Status set_finalizer(bool wanted);
   std::optional<Release> newest_release();
+  const Release* healthy_release();
   Json previous_object(const ObjectId& id);
   Result<Release> render(const Inputs& inputs, Result<Release> last);
   Result<Release> render_files(const Inputs& inputs, const tree::Tree& files, Result<Release> last);
@@ -182,7 +183,7 @@ class ApplicationPass {
   Result<tree::Tree> files_of_clone(const std::string& source);
   void remove_clones();
 
-  std::optional<Release> release_replaced_by(const Release& release);
+  const Release* release_replaced_by(const Release& release);
   void note_change_of_identity(const Release& release, const std::string& occasion);
   bool is_new_installation(const Release& release);
   std::optional<Release> render_new_installation(const Inputs& inputs, const tree::Tree& files, render::Cluster cluster,
@@ -260,6 +261,7 @@ class ApplicationPass {
   Record record_;
   std::optional<Release> current_, latest_;                     // no latest: there is an obstacle
   std::optional<std::map<std::string, std::string>> previous_;  // the objects of the last healthy release, by key
+  std::optional<Release> healthy_;                              // read it through healthy_release()
   Intent intent_;
   bool waits_for_others_ = false;
   bool sync_is_postponed_ = false;                       // the request stays open until the Source has been fetched

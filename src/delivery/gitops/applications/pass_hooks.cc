@@ -3,7 +3,6 @@
 
 #include "delivery/gitops/applications/pass.h"
 #include "delivery/gitops/applications/prune.h"
-#include "delivery/gitops/restore/install_hooks.h"
 #include "delivery/render/objects.h"
 
 namespace skerry::gitops {

@@ -46,23 +46,14 @@ bool is_same_release(const Release& one, const Release& other) {
   return before.empty() || after.empty() || have_common_element(before, after);
 }
 
-// A CronJob stands for the template of its Jobs.
-Json workload_in(const Release::Item& item) {
-  Json object = item.object();
-  if (item.id.is("batch", "CronJob")) object["spec"] = Json(json::find(object, {"spec", "jobTemplate", "spec"}));
-  return object;
-}
-
 // Those that it defines and that may have state, including the first claims of its StatefulSets.
 std::vector<ObjectId> stateful_objects_of(const Release& release) {
   std::vector<ObjectId> ids;
   for (const Release::Item& item : release.items) {
-    const Json object = item.object();
     if (is_stateful(item.id) || item.id.is("", "Secret")) ids.push_back(item.id);
-    const std::string suffix =
-        "-" + item.id.name + "-" + std::to_string(json::integer(object, {"spec", "ordinals", "start"}));
-    for (const Json& claim : json::list_of(json::find(object, "spec"), "volumeClaimTemplates"))
-      ids.push_back({"v1", "PersistentVolumeClaim", item.id.ns, json::str(claim, {"metadata", "name"}) + suffix});
+    if (item.id.is("", "PersistentVolumeClaim")) continue;
+    for (const std::string& name : claims_defined_by(item.id, item.object()))
+      ids.push_back({"v1", "PersistentVolumeClaim", item.id.ns, name});
   }
   return ids;
 }
@@ -72,9 +63,8 @@ std::set<std::string> directories_of(const Release& release) {
   std::set<std::string> paths;
   for (const Release::Item& item : release.items) {
     if (!item.hooks.empty()) continue;
-    const Json workload = workload_in(item);
-    const Json& pod =
-        item.id.is("", "Pod") ? json::find(workload, "spec") : json::find(workload, {"spec", "template", "spec"});
+    const Json workload = item.object();
+    const Json& pod = json::find(pod_template_of(workload), "spec");
     std::set<std::string> mounted;
     for (const Json& container : json::list_of(pod, "containers"))
       for (const Json& mount : json::list_of(container, "volumeMounts")) mounted.insert(json::str(mount, "name"));
@@ -88,22 +78,21 @@ std::set<std::string> directories_of(const Release& release) {
 
 }  // namespace
 
-// The last healthy release, if this one has another name or namespace.
-std::optional<Release> ApplicationPass::release_replaced_by(const Release& release) {
-  if (spec_.contains("argoCD") || rules_.name == "Kustomization" || hub_rolls_back()) return std::nullopt;
-  Result<Release> healthy = shared_.releases.load(self_.uid, record_.healthy);
-  if (!healthy || is_same_release(*healthy, release)) return std::nullopt;
-  return std::move(*healthy);
+// The last healthy release, if this one has another name or namespace. Otherwise null.
+const Release* ApplicationPass::release_replaced_by(const Release& release) {
+  if (spec_.contains("argoCD") || rules_.name == "Kustomization" || hub_rolls_back()) return nullptr;
+  const Release* healthy = healthy_release();
+  return healthy == nullptr || is_same_release(*healthy, release) ? nullptr : healthy;
 }
 
 // Helm installs a release with another name or namespace. If it would use existing data, it is an upgrade here, because
 // an install hook could destroy that.
 bool ApplicationPass::is_new_installation(const Release& release) {
-  const std::optional<Release> former = release_replaced_by(release);
-  if (!former || have_common_element(directories_of(*former), directories_of(release))) return false;
+  const Release* former = release_replaced_by(release);
+  if (former == nullptr || have_common_element(directories_of(*former), directories_of(release))) return false;
   std::vector<ObjectId> used = stateful_objects_of(release);
   for (const Release::Item& item : release.items)
-    std::ranges::copy(claims_of_workload(workload_in(item)), std::back_inserter(used));
+    std::ranges::copy(claims_of_workload(item.object()), std::back_inserter(used));
   return std::ranges::all_of(used, [&](const ObjectId& id) {
     const Result<Json> live = account_.get(id);
     if (!live || live->is_null()) return live.has_value();
@@ -119,7 +108,7 @@ void ApplicationPass::note_change_of_identity(const Release& release, const std:
     for (const ObjectId& id : stateful_objects_of(release)) record_.installing.push_back(id.key());
   } else if (occasion == "upgrade" && has_install_hook(release) &&
              (record_.healthy.empty() ? continues_other_application(release)
-                                      : release_replaced_by(release).has_value())) {
+                                      : release_replaced_by(release) != nullptr)) {
     tell(true, "JobSkipped", "no install hooks run, because the release uses objects or data that exist already");
   }
 }
@@ -158,7 +147,8 @@ Status ApplicationPass::inherit_job_results(const Release& release) {
   if (added.empty()) return {};
   const api::List applications = TRY(shared_.context.client.list(applications_gvr(), self_.ns));
   for (const api::ObjectPtr& application : applications.items) {
-    if (application->meta().uid == self_.uid) continue;
+    const auto is_mentioned = [&](const std::string& digest) { return application->contains(digest); };
+    if (application->meta().uid == self_.uid || std::ranges::none_of(added, is_mentioned)) continue;
     const JobResults theirs = JobResults::from_json(json::find(application->json(), {"status", "progress", "jobs"}));
     for (const std::string& digest : added) record_.jobs.inherit(theirs, digest, shared_.context.clock.now());
   }

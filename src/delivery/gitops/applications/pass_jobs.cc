@@ -7,7 +7,7 @@ namespace skerry::gitops {
 std::set<std::string> ApplicationPass::job_digests(const Release& release) const {
   std::set<std::string> digests;
   for (const Release::Item& item : release.items)
-    if (item.hooks.empty() && item.id.is("batch", "Job")) digests.insert(shared_.releases.digest(item.text));
+    if (is_ordinary_job(item)) digests.insert(shared_.releases.digest(item.text));
   return digests;
 }
 

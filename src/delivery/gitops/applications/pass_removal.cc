@@ -327,11 +327,13 @@ Status ApplicationPass::stop_deletion(const std::vector<ReleaseStep>& steps, con
 
 // The last first, each when the one before has gone: an operator outlives the objects that it has to finalize.
 Health ApplicationPass::remove_objects() {
+  std::optional<bool> needs_secrets;
   const auto keeps_secrets = [&] {
-    const Result<Release> last =
-        shared_.releases.load(self_.uid, record_.healthy.empty() ? record_.current : record_.healthy);
-    return last &&
-           needs_secrets_for_claims(shared_.context.client, account_, api::make_key(self_.ns, self_.name), *last);
+    const Release* last = record_.healthy.empty() ? &*current_ : healthy_release();
+    if (!needs_secrets)
+      needs_secrets = last != nullptr && needs_secrets_for_claims(shared_.context.client, account_,
+                                                                  api::make_key(self_.ns, self_.name), *last);
+    return *needs_secrets;
   };
   for (; !record_.objects.empty() && !record_.objects.back().unrestored; record_.objects.pop_back()) {
     const ObjectId id = record_.objects.back().id;

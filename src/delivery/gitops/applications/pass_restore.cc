@@ -93,8 +93,7 @@ Result<Release> ApplicationPass::render_release(const Inputs& inputs, const tree
   Result<Release> release = render_for(std::move(as_before));
   bool is_same = release && saved.is_continued_by(*release, json::str(release->provenance, "inputs")) &&
                  chosen_hooks(*release).empty() && !has_upgrade_hook_outside(*release, namespaces);
-  const bool is_of_backup = release && (saved.inputs == json::str(release->provenance, "inputs") ||
-                                        saved.objects == objects_digest(*release));
+  const bool is_of_backup = release && saved.describes(*release, json::str(release->provenance, "inputs"));
   const bool rolls_back =
       shared_.sources.hub_link().is_told_to_return() && !is_of_backup && !saved.was_removed && !saved.lacks_workloads;
   if (!is_same || (saved.was_removed && has_recurring_hook(*release))) {

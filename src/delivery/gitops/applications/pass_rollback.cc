@@ -4,7 +4,6 @@
 #include "delivery/gitops/applications/blockers.h"
 #include "delivery/gitops/applications/pass.h"
 #include "delivery/gitops/applications/retry.h"
-#include "delivery/gitops/restore/install_hooks.h"
 
 namespace skerry::gitops {
 

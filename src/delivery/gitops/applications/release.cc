@@ -87,16 +87,12 @@ Status tidy_manifest(Json& object) {
   return {};
 }
 
-bool runs_at(const Release::Item& item, const std::string& moment) {
-  return std::find(item.hooks.begin(), item.hooks.end(), moment) != item.hooks.end();
-}
-
 bool is_hook_of_phase(const Release::Item& item, const std::string& side, const std::string& occasion,
                       const ToolRules& rules) {
   if (occasion == "rollback" && !rules.runs_rollback_hooks) return false;
-  if (occasion != "restore") return runs_at(item, side + occasion);
-  const bool was_created =
-      runs_at(item, side + "install") || runs_at(item, side + "upgrade") || (side == "pre-" && runs_at(item, "sync"));
+  if (occasion != "restore") return has_moment(item, side + occasion);
+  const bool was_created = has_moment(item, side + "install") || has_moment(item, side + "upgrade") ||
+                           (side == "pre-" && has_moment(item, "sync"));
   return was_created && !runs_to_completion(item.id) && !hook_is_removed(item.object(), true, rules);
 }
 
@@ -142,7 +138,7 @@ void add_wave_steps(const Release& release, bool with_hooks, std::vector<Release
     size_t hook = clear.items.size();
     for (const Release::Item* item : items) {
       if (item->hooks.empty() && !item->id.is_foundation()) wave.items.push_back(item);
-      else if (with_hooks && runs_at(*item, "sync")) clear.items.push_back(item);
+      else if (with_hooks && has_moment(*item, "sync")) clear.items.push_back(item);
     }
     if (!wave.items.empty()) steps.push_back(std::move(wave));
     for (; hook < clear.items.size(); ++hook) steps.push_back({ReleaseStep::kHook, {clear.items[hook]}});
@@ -248,6 +244,12 @@ std::vector<ReleaseStep> steps_of(const Release& release, const std::string& occ
                           [](const ReleaseStep& step) { return step.kind != ReleaseStep::kClearHooks; });
   return steps;
 }
+
+bool has_moment(const Release::Item& item, std::string_view moment) {
+  return std::ranges::count(item.hooks, moment) > 0;
+}
+
+bool is_ordinary_job(const Release::Item& item) { return item.hooks.empty() && item.id.is("batch", "Job"); }
 
 bool runs_to_completion(const ObjectId& hook) {
   return hook.is("batch", "Job") || hook.is("", "Pod") || hook.is("argoproj.io", "Workflow");

@@ -53,6 +53,8 @@ struct ReleaseStep {
 // A restore has only those install and upgrade hooks that run nothing and stay, such as a generated Secret.
 std::vector<ReleaseStep> steps_of(const Release& release, const std::string& occasion, const ToolRules& rules = {});
 
+bool has_moment(const Release::Item& item, std::string_view moment);
+bool is_ordinary_job(const Release::Item& item);
 bool runs_to_completion(const ObjectId& hook);
 // Whether its delete policy asks to remove the hook of an earlier run. That is the default.
 bool hook_is_replaced(const Json& hook, const ToolRules& rules);

@@ -15,10 +15,6 @@ namespace skerry::gitops {
 inline constexpr char kInstallHooksChoice[] = "skerry.io/install-hooks";
 inline constexpr char kRunInstallHooks[] = "run", kSkipInstallHooks[] = "skip";
 
-inline bool has_moment(const Release::Item& item, const char* moment) {
-  return std::ranges::count(item.hooks, moment) > 0;
-}
-
 // Whether a chart has a hook that both installations and upgrades run.
 bool needs_comparison_with_upgrade(const Release& release);
 // Notes in the provenance which of those `upgrade` has unchanged, with the ConfigMaps and Secrets that they name.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "delivery/gitops/applications/blockers.h"
 #include "delivery/gitops/applications/prune.h"
 #include "delivery/gitops/applications/record.h"
 #include "delivery/gitops/restore/former_site.h"
@@ -61,16 +62,6 @@ void collect_claim_names(const Json& value, std::set<std::string>& names) {
   if (std::string name = json::str(value, {"persistentVolumeClaim", "claimName"}); !name.empty())
     names.insert(std::move(name));
   for (const Json& member : value) collect_claim_names(member, names);
-}
-
-std::set<std::string> claims_defined_by(const ObjectId& id, const Json& object) {
-  std::set<std::string> names;
-  if (id.is("", "PersistentVolumeClaim")) names.insert(id.name);
-  if (!id.is("apps", "StatefulSet")) return names;
-  const std::string first = std::to_string(json::integer(object, {"spec", "ordinals", "start"}));
-  for (const Json& claim : json::list_of(json::find(object, "spec"), "volumeClaimTemplates"))
-    names.insert(json::str(claim, {"metadata", "name"}) + "-" + id.name + "-" + first);
-  return names;
 }
 
 // A claim that cannot be read may have data.

@@ -95,13 +95,16 @@ void SavedRelease::merge(const SavedRelease& other) {
   workloads.insert(other.workloads.begin(), other.workloads.end());
 }
 
+bool SavedRelease::describes(const Release& release, const std::string& inputs_digest) const {
+  return inputs == inputs_digest || objects == objects_digest(release);
+}
+
 bool SavedRelease::is_continued_by(const Release& release, const std::string& inputs_digest) const {
-  return (inputs == inputs_digest || objects == objects_digest(release)) &&
-         std::ranges::none_of(release.items, lacks_webhook_ca);
+  return describes(release, inputs_digest) && std::ranges::none_of(release.items, lacks_webhook_ca);
 }
 
 bool SavedRelease::has_completed(const Release::Item& job) const {
-  if (!job.hooks.empty() || !job.id.is("batch", "Job")) return false;
+  if (!is_ordinary_job(job)) return false;
   if (const auto found = jobs.find(job.id.key()); found != jobs.end())
     return found->second.empty() || found->second == job_template_digest(job);
   return !lists_all_jobs && json::find(job.object(), {"spec", "ttlSecondsAfterFinished"}).is_number();
@@ -142,8 +145,6 @@ std::string objects_digest(const Release& release) {
 std::string job_template_digest(const Release::Item& job) {
   return tree::digest_of(json::dump(json::find(job.object(), {"spec", "template"})));
 }
-
-bool is_ordinary_job(const Release::Item& item) { return item.hooks.empty() && item.id.is("batch", "Job"); }
 
 bool lacks_webhook_ca(const Release::Item& item) {
   if (!item.id.kind.ends_with("WebhookConfiguration")) return false;

@@ -44,7 +44,9 @@ struct SavedRelease {
 
   // Adds what the backup of another namespace has, which may be older or newer.
   void merge(const SavedRelease& other);
-  // Whether the release, which was rendered from `inputs_digest`, can be applied without any hook.
+  // Whether the release, which was rendered from `inputs_digest`, has the same inputs or the same objects.
+  bool describes(const Release& release, const std::string& inputs_digest) const;
+  // Likewise, and it can be applied without any hook.
   bool is_continued_by(const Release& release, const std::string& inputs_digest) const;
   bool has_completed(const Release::Item& job) const;
 };
@@ -59,7 +61,6 @@ std::map<std::string, SavedRelease> releases_in_backup(const Json& contents);
 std::string objects_digest(const Release& release);
 std::string job_template_digest(const Release::Item& job);
 
-bool is_ordinary_job(const Release::Item& item);
 // Charts commonly have a hook that adds the CA, and no backup has the result, because the object is cluster-scoped.
 bool lacks_webhook_ca(const Release::Item& item);
 // Whether it is a Secret whose values are valid in another cluster.
