@@ -91,6 +91,7 @@ Result<Release> ApplicationPass::render_release(const Inputs& inputs, const tree
   as_before.release_revision = static_cast<int>(saved.revision);
   if (saved.time_s != 0) as_before.now = WallTime(seconds(saved.time_s));
   Result<Release> release = render_for(std::move(as_before));
+  if (release) release->interpret(rules_);
   bool is_same = release && saved.is_continued_by(*release, json::str(release->provenance, "inputs")) &&
                  chosen_hooks(*release).empty() && !has_upgrade_hook_outside(*release, namespaces);
   const bool is_of_backup = release && saved.describes(*release, json::str(release->provenance, "inputs"));
@@ -102,6 +103,7 @@ Result<Release> ApplicationPass::render_release(const Inputs& inputs, const tree
     // A chart may refuse to be upgraded without the Secrets that its removal has deleted.
     if (Result<Release> upgrade = render_for(std::move(cluster)); upgrade || !is_same) {
       release = TRY(std::move(upgrade));
+      release->interpret(rules_);
       if (rolls_back) turn_into_rollback(shared_.releases, application_, restored, *release);
       else if (!is_of_backup) ask_about_reverted_jobs(shared_.releases, application_, restored, *release);
       select_install_hooks(*release, chosen_hooks(*release));

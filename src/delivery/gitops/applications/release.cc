@@ -169,7 +169,8 @@ Result<Release> Release::of(std::vector<Json> objects) {
 }
 
 void Release::interpret(const ToolRules& rules) {
-  if (rules.reads_argo_annotations) return;
+  // A restore has interpreted it already, and has then selected the hooks that may run.
+  if (rules.reads_argo_annotations || provenance.contains("restored")) return;
   for (Item& item : items) {
     if ((item.hooks.empty() && item.wave == 0) || item.text.find("argocd.argoproj.io/") == std::string::npos) continue;
     Json object = item.object();

@@ -69,6 +69,20 @@ TEST_CASE("restore: upgrade hooks run if the namespaces have different versions,
   CHECK(!saved.is_continued_by(Release(), "2"));
 }
 
+TEST_CASE("restore: the selection of hooks also holds for a hook with annotations of both Helm and Argo CD") {
+  Release release = release_to_restore(
+      "{apiVersion: batch/v1, kind: Job, metadata: {name: a, namespace: shop, annotations: {helm.sh/hook: pre-install, "
+      "argocd.argoproj.io/hook: PreSync}}}");
+  const ToolRules& rules = rules_named("HelmRelease");
+  release.interpret(rules);
+  CHECK(!has_moment(release.items[0], "pre-upgrade"));
+  select_install_hooks(release, {release.items[0].id});
+  release.provenance["restored"] = "mark";
+  Release stored = Release::decode(release.encode()).value();
+  stored.interpret(rules);
+  CHECK(has_moment(stored.items[0], "pre-upgrade"));
+}
+
 TEST_CASE("restore: without the seed, generated values come from the restored Secret and the rest from the chart") {
   const auto secret = [](const std::string& password, const std::string& host, const std::string& more) {
     return release_to_restore(
