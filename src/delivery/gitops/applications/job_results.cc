@@ -32,18 +32,20 @@ JobResults JobResults::from_json(const Json& list) {
   for (const Json& entry : json::array_or_empty(list)) {
     const Health failure{Health::kDegraded, json::str(entry, "failure"), true, json::str(entry, "cause")};
     results.entries_.push_back({json::str(entry, "digest"), entry.contains("failure") ? failure : Health(),
-                                json::boolean(entry, "inherited"), parse_rfc3339(json::str(entry, "dropped"))});
+                                json::boolean(entry, "inherited"), parse_rfc3339(json::str(entry, "dropped")),
+                                json::boolean(entry, "skipped")});
   }
   return results;
 }
 
 Json JobResults::to_json() const {
   Json list = Json::array();
-  for (const auto& [digest, result, is_inherited, dropped] : entries_) {
+  for (const auto& [digest, result, is_inherited, dropped, is_skipped] : entries_) {
     Json& entry = list.emplace_back();
     entry["digest"] = digest;
     if (dropped) entry["dropped"] = format_rfc3339(*dropped, 3);
     if (is_inherited) entry["inherited"] = true;
+    if (is_skipped) entry["skipped"] = true;
     if (result.state != Health::kHealthy) entry["failure"] = result.message;
     if (!result.reason.empty()) entry["cause"] = result.reason;
   }
@@ -58,18 +60,27 @@ std::optional<Health> JobResults::find(const std::string& digest) const {
 void JobResults::set(const std::string& digest, const Health& result) {
   const auto entry = std::ranges::find(entries_, digest, &Entry::digest);
   if (entry == entries_.end()) entries_.push_back({digest, result});
-  else entry->result = result;
+  else *entry = {digest, result, entry->is_inherited, entry->dropped};
 }
 
-void JobResults::inherit(const JobResults& other, const std::string& digest, WallTime now) {
-  constexpr std::chrono::hours kLongestMove{24};
+void JobResults::skip(const std::string& digest) {
+  forget(digest);
+  entries_.push_back({.digest = digest, .result = Health(), .is_skipped = true});
+}
+
+bool JobResults::is_skipped(const std::string& digest) const {
+  const auto entry = std::ranges::find(entries_, digest, &Entry::digest);
+  return entry != entries_.end() && entry->is_skipped;
+}
+
+bool JobResults::inherit(const JobResults& other, const std::string& digest) {
   const auto theirs = std::ranges::find(other.entries_, digest, &Entry::digest);
-  if (theirs == other.entries_.end() || theirs->result.state != Health::kHealthy || is_inherited(digest)) return;
+  if (theirs == other.entries_.end() || theirs->result.state != Health::kHealthy || is_inherited(digest)) return false;
   const auto own = std::ranges::find(entries_, digest, &Entry::digest);
-  const WallTime dropped = theirs->dropped.value_or(now);
-  if (now - dropped > kLongestMove || (own != entries_.end() && own->dropped > dropped)) return;
+  if (own != entries_.end() && own->dropped > theirs->dropped.value_or(WallTime::max())) return false;
   forget(digest);
   entries_.push_back({digest, Health(), true});
+  return true;
 }
 
 bool JobResults::is_inherited(const std::string& digest) const {

@@ -32,8 +32,11 @@ class JobResults {
 
   std::optional<Health> find(const std::string& digest) const;
   void set(const std::string& digest, const Health& result);
-  // Copies a success if the other Application has the Job, or has dropped it recently and after this one did.
-  void inherit(const JobResults& other, const std::string& digest, WallTime now);
+  // The Job counts as completed without having run here, until set() records a real result.
+  void skip(const std::string& digest);
+  bool is_skipped(const std::string& digest) const;
+  // Copies a success if the other Application has the Job, or has dropped it after this one did. True if it is copied.
+  bool inherit(const JobResults& other, const std::string& digest);
   bool is_inherited(const std::string& digest) const;
   void settle(const std::string& digest);  // The Job is in a healthy release, so it is no longer inherited.
   void forget(const std::string& digest);
@@ -47,6 +50,7 @@ class JobResults {
     Health result;
     bool is_inherited = false;
     std::optional<WallTime> dropped{};  // since when the current release lacks the Job
+    bool is_skipped = false;
   };
   std::vector<Entry> entries_;  // oldest first
 };

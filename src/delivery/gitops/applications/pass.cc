@@ -213,14 +213,13 @@ Status ApplicationPass::consider(const Release& latest) {
     intent_.doubt.clear();  // the steps tell what they leave unapplied
     record_.followed_rollbacks = rollbacks;
     record_.catches_up = catches_up;
-    if (target.was_applied)
-      for (const std::string& digest : job_digests(latest)) record_.jobs.set(digest, Health());
     record_.retries = is_retry ? record_.retries + 1 : 0;
     record_.forget_failure();
     status_["appliedRevision"] = memory_.revision;
     if (const std::string fields = account_.ignored_fields(); !fields.empty())
       tell(true, "UnknownFields", "unknown fields are ignored: " + fields);
-    return begin(record_.latest, latest, occasion, rehearsal.changes);
+    return begin(record_.latest, latest, occasion, rehearsal.changes,
+                 target.was_applied ? job_digests(latest) : std::set<std::string>());
   }
   return {};
 }
@@ -288,12 +287,13 @@ bool ApplicationPass::dependencies_are_ready() {
 }
 
 Status ApplicationPass::begin(const std::string& id, Release release, const std::string& occasion,
-                              const ChangedObjects& changes) {
+                              const ChangedObjects& changes, const std::set<std::string>& skipped_jobs) {
   if (current_ && (current_->helm.name != release.helm.name || current_->helm.ns != release.helm.ns))
     remove_helm_records(*current_);
   release.interpret(rules_);
   note_change_of_identity(release, occasion);
   forget_jobs_that_run_again(release, record_.catches_up ? "upgrade" : occasion);
+  for (const std::string& digest : skipped_jobs) record_.jobs.skip(digest);
   record_.begin(id, release, occasion, changes);
   // Only its parent undoes a release that was healthy. The newest commit still has it, so the pruning rules apply.
   if (occasion == "rollback" && id != record_.healthy && !hub_rolls_back())

@@ -102,7 +102,8 @@ class ApplicationPass {
   void settle_health();
   void observe_dependencies();
   bool dependencies_are_ready();
-  Status begin(const std::string& id, Release release, const std::string& occasion, const ChangedObjects& changes);
+  Status begin(const std::string& id, Release release, const std::string& occasion, const ChangedObjects& changes,
+               const std::set<std::string>& skipped_jobs = {});
   void hinder(const char* reason, const std::string& message, bool fault);
   Status report(const Summary& summary);
   Status save();

@@ -141,16 +141,21 @@ bool ApplicationPass::continues_other_application(const Release& release) {
 // A completed Job that moves here may have been deleted already, so only its former Application knows that it has run.
 Status ApplicationPass::inherit_job_results(const Release& release) {
   if (rules_.reruns_jobs != ToolRules::Rerun::kNever) return {};
-  std::set<std::string> added = job_digests(release);
+  std::map<std::string, ObjectId> added;  // by digest
+  for (const Release::Item& item : release.items)
+    if (is_ordinary_job(item)) added[shared_.releases.digest(item.text)] = item.id;
   if (current_)
     for (const std::string& digest : job_digests(*current_)) added.erase(digest);
   if (added.empty()) return {};
   const api::List applications = TRY(shared_.context.client.list(applications_gvr(), self_.ns));
   for (const api::ObjectPtr& application : applications.items) {
-    const auto is_mentioned = [&](const std::string& digest) { return application->contains(digest); };
+    const auto is_mentioned = [&](const auto& job) { return application->contains(job.first); };
     if (application->meta().uid == self_.uid || std::ranges::none_of(added, is_mentioned)) continue;
     const JobResults theirs = JobResults::from_json(json::find(application->json(), {"status", "progress", "jobs"}));
-    for (const std::string& digest : added) record_.jobs.inherit(theirs, digest, shared_.context.clock.now());
+    for (const auto& [digest, id] : added)
+      if (record_.jobs.inherit(theirs, digest))
+        tell(true, "JobSkipped",
+             id.text() + " is not run, because it has completed in the Application " + application->key());
   }
   return {};
 }

@@ -3,6 +3,11 @@
 #include "lib/base/log.h"
 
 namespace skerry::gitops {
+namespace {
+
+bool has_job_ttl(const Release::Item& job) { return json::find(job.object(), {"spec", kJobTtl}).is_number(); }
+
+}  // namespace
 
 std::set<std::string> ApplicationPass::job_digests(const Release& release) const {
   std::set<std::string> digests;
@@ -19,9 +24,13 @@ void ApplicationPass::forget_jobs_that_run_again(const Release& next, const std:
   if (current_ && record_.current == record_.healthy)
     for (const std::string& digest : before) record_.jobs.settle(digest);
   if (occasion == "restore") return;
-  for (const std::string& digest : after) {
+  for (const Release::Item& item : next.items) {
+    if (!is_ordinary_job(item)) continue;
+    const std::string digest = shared_.releases.digest(item.text);
     const bool is_added = !record_.jobs.is_inherited(digest) && !before.contains(digest) && occasion != "rollback";
-    if (is_added || rules_.reruns_jobs != ToolRules::Rerun::kNever) record_.jobs.forget(digest);
+    // Had it run here, a Job without a TTL would still exist, and no tool would run it again.
+    const bool stays_skipped = record_.jobs.is_skipped(digest) && (occasion == "rollback" || !has_job_ttl(item));
+    if (is_added || (rules_.reruns_jobs != ToolRules::Rerun::kNever && !stays_skipped)) record_.jobs.forget(digest);
   }
 }
 
@@ -37,7 +46,8 @@ std::optional<Health> ApplicationPass::result_of_deleted_job(const Release::Item
   const std::string digest = shared_.releases.digest(item.text);
   const Result<Json> live = account_.get(item.id);
   if (!live || !live->is_null()) return std::nullopt;
-  const bool has_ttl = json::find(item.object(), {"spec", kJobTtl}).is_number();
+  if (record_.jobs.is_skipped(digest)) return Health();
+  const bool has_ttl = has_job_ttl(item);
   const Result<bool> is_restored = has_completed_before_restore(item, has_ttl);
   if (!is_restored) return trouble(is_restored.error());
   if (*is_restored) return Health();

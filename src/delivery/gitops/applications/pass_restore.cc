@@ -236,10 +236,8 @@ Result<RollbackTarget> ApplicationPass::rollback_target_after_restore(const Rele
   const RestoredRelease restored = TRY(RestoredRelease::read(client, api::make_key(self_.ns, self_.name)));
   std::vector<const Release::Item*> runs = hooks_that_rollback_omits(target, rules_);
   const std::set<std::string> present = job_digests(*current_);
-  // The other tools create a missing Job in every rollback.
-  if (rules_.reruns_jobs == ToolRules::Rerun::kNever)
-    for (const Release::Item& item : target.items)
-      if (is_ordinary_job(item) && !present.contains(shared_.releases.digest(item.text))) runs.push_back(&item);
+  for (const Release::Item& item : target.items)
+    if (is_ordinary_job(item) && !present.contains(shared_.releases.digest(item.text))) runs.push_back(&item);
   const SavedRelease saved = restored.is_for(self_.uid) ? restored.merged() : SavedRelease();
   if (!TRY(is_replacement_machine(client, shared_.context.clock.now()))) runs.clear();
   RollbackTarget judged = judge_rollback_target(shared_.releases, application_, saved, target, runs);

@@ -92,15 +92,16 @@ TEST_CASE("placeholders: an empty caBundle is left to the controller that has fi
   CHECK(json::dump(wanted["webhooks"][0]["clientConfig"]) == R"({"url":""})");
 }
 
-TEST_CASE("job results: a Job that another Application dropped long ago runs again") {
-  JobResults former, soon, late;
+TEST_CASE("job results: a moved Job stays completed, unless its new Application has dropped it since") {
+  JobResults former, heir;
   former.set("seed", Health());
   former.trim({}, WallTime());
   former = JobResults::from_json(former.to_json());
-  soon.inherit(former, "seed", WallTime(std::chrono::hours(1)));
-  late.inherit(former, "seed", WallTime(std::chrono::hours(25)));
-  CHECK(JobResults::from_json(soon.to_json()).is_inherited("seed"));
-  CHECK_FALSE(late.find("seed").has_value());
+  CHECK(heir.inherit(former, "seed"));
+  CHECK(JobResults::from_json(heir.to_json()).is_inherited("seed"));
+  heir.settle("seed");
+  heir.trim({}, WallTime(std::chrono::hours(1)));
+  CHECK_FALSE(heir.inherit(former, "seed"));
 }
 
 }  // namespace
