@@ -189,8 +189,8 @@ Status ApplicationPass::consider(const Release& latest) {
   for (const Release::Item& item : latest.items)
     if (rehearsal.changes.all.contains(item.id.key())) note_unapplied(item.id);
   if (record_.latest == record_.failed && !once_more) return {};
-  if (!is_current && TRY(awaits_settings(latest, runs_as))) {
-    sync_is_postponed_ = once_more || json::boolean(spec_, "manual");
+  if ((!is_current && TRY(awaits_settings(latest, runs_as))) || awaits_decision_about_move(latest, occasion)) {
+    sync_is_postponed_ = (once_more || json::boolean(spec_, "manual")) && findings_.obstacle != "InstallUndecided";
     return {};
   }
   if (!target.question.empty()) {
@@ -219,7 +219,7 @@ Status ApplicationPass::consider(const Release& latest) {
     if (const std::string fields = account_.ignored_fields(); !fields.empty())
       tell(true, "UnknownFields", "unknown fields are ignored: " + fields);
     return begin(record_.latest, latest, occasion, rehearsal.changes,
-                 target.was_applied ? job_digests(latest) : std::set<std::string>());
+                 target.was_applied ? job_digests(latest) : jobs_skipped_in_move(latest));
   }
   return {};
 }

@@ -12,6 +12,8 @@
 namespace skerry::gitops {
 namespace {
 
+constexpr char kRenderedAsNewInstallation[] = "newInstallation";  // in a release's provenance
+
 bool is_ordinary_in_namespace(const Release::Item& item) { return item.hooks.empty() && !item.id.ns.empty(); }
 
 bool is_stateful(const ObjectId& id) {
@@ -44,6 +46,13 @@ bool is_same_release(const Release& one, const Release& other) {
   if (!has_install_hook(other)) return true;
   const std::set<std::string> before = instances_in(one), after = instances_in(other);
   return before.empty() || after.empty() || have_common_element(before, after);
+}
+
+// Part of a user's answer, so that it does not decide a later move too. It is the same at every site.
+std::string token_of_identity(const Release& release) {
+  const std::string identity = release.helm.name.empty() ? json::dump(Json(instances_in(release)))
+                                                         : api::make_key(release.helm.ns, release.helm.name);
+  return "-" + tree::digest_of(identity).substr(0, 6);
 }
 
 // Those that it defines and that may have state, including the first claims of its StatefulSets.
@@ -85,11 +94,20 @@ const Release* ApplicationPass::release_replaced_by(const Release& release) {
   return healthy == nullptr || is_same_release(*healthy, release) ? nullptr : healthy;
 }
 
+// The answer may be on the definition, so that one commit gives it to a whole fleet.
+bool ApplicationPass::has_chosen_for_move(const Release& release, const char* choice) {
+  const std::string answer = choice + token_of_identity(release);
+  const Json definition = account_.neighbour(parents_.definition_of(application_)).value_or(Json());
+  return annotation_in(application_, kInstallHooksChoice) == answer ||
+         annotation_in(definition, kInstallHooksChoice) == answer;
+}
+
 // Helm installs a release with another name or namespace. If it would use existing data, it is an upgrade here, because
 // an install hook could destroy that.
 bool ApplicationPass::is_new_installation(const Release& release) {
   const Release* former = release_replaced_by(release);
-  if (former == nullptr || have_common_element(directories_of(*former), directories_of(release))) return false;
+  if (former == nullptr || has_chosen_for_move(release, kSkipInstallHooks)) return false;
+  if (have_common_element(directories_of(*former), directories_of(release))) return false;
   std::vector<ObjectId> used = stateful_objects_of(release);
   for (const Release::Item& item : release.items)
     std::ranges::copy(claims_of_workload(item.object()), std::back_inserter(used));
@@ -99,6 +117,39 @@ bool ApplicationPass::is_new_installation(const Release& release) {
     return std::ranges::count(record_.installing, id.key()) > 0 &&
            annotation_in(*live, api::volume_data::kRestoredFrom).empty();
   });
+}
+
+// The hooks and Jobs of a new installation may reach the former release's data over the network, and only a user knows
+// whether they do. If the release has to wait, the obstacle is noted.
+bool ApplicationPass::awaits_decision_about_move(const Release& release, const std::string& occasion) {
+  if (record_.healthy.empty() || record_.latest == record_.healthy) return false;
+  if (occasion == "upgrade" && release.provenance.contains(kRenderedAsNewInstallation)) {
+    memory_.rendered_for = record_.inputs = "";
+    again_in(milliseconds(1));
+    hinder("Progressing", "it has to be rendered as an upgrade", false);
+    return true;
+  }
+  if (occasion != "install" || has_chosen_for_move(release, kRunInstallHooks)) return false;
+  const std::vector<ObjectId> runs = first_runs(release);
+  if (runs.empty()) return false;
+  const std::string token = token_of_identity(release);
+  hinder("InstallUndecided",
+         "annotate the " + parents_.definition_of(application_).text() + " with " + kInstallHooksChoice + "=skip" +
+             token + " or =run" + token + ": the release has a new name or namespace, and " + runs[0].text() +
+             " may reach its former data",
+         false);
+  return true;
+}
+
+// Their digests.
+std::set<std::string> ApplicationPass::jobs_skipped_in_move(const Release& release) {
+  std::set<std::string> digests;
+  if (release_replaced_by(release) == nullptr || !has_chosen_for_move(release, kSkipInstallHooks)) return digests;
+  const std::vector<ObjectId> runs = first_runs(release);
+  for (const Release::Item& item : release.items)
+    if (is_ordinary_job(item) && std::ranges::count(runs, item.id.key(), &ObjectId::key) > 0)
+      digests.insert(shared_.releases.digest(item.text));
+  return digests;
 }
 
 // Before the release begins.
@@ -124,8 +175,10 @@ std::optional<Release> ApplicationPass::render_new_installation(const Inputs& in
     return std::nullopt;
   cluster.release_revision = 1;
   Result<Release> release = render_release(inputs, files, std::move(cluster), warnings);
-  if (release && is_new_installation(*release)) return std::move(*release);
-  return std::nullopt;
+  if (release) release->interpret(rules_);
+  if (!release || !is_new_installation(*release)) return std::nullopt;
+  release->provenance[kRenderedAsNewInstallation] = true;
+  return std::move(*release);
 }
 
 // A chart that a hub has rendered has no Helm records, so only its objects show that its Application was renamed.

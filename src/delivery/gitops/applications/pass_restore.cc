@@ -69,8 +69,8 @@ Result<Release> ApplicationPass::render_release(const Inputs& inputs, const tree
     keep_generated_values(release, other, TRY(live_secrets_of(account_, release)));
     return release;
   };
-  if (!record_.healthy.empty()) return render_for(std::move(cluster));
-  if (!restored.is_for(self_.uid)) {
+  if (!record_.healthy.empty() && cluster.release_revision > 1) return render_for(std::move(cluster));
+  if (!record_.healthy.empty() || !restored.is_for(self_.uid)) {
     Release first = TRY(render_for(cluster));
     if (!needs_comparison_with_upgrade(first)) return first;
     const size_t own_warnings = warnings.size();

@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """Install hooks and Jobs run once for each release, whichever Application has it and wherever it is rendered."""
 import json
+import re
 
-from e2e.delivery.gitops.applying import APPS, chart_archive, config_map, deployment, documents, finish_pods, helm_chart, job, resource
+from e2e.delivery.gitops.applying import APPS, CHARTS, chart_archive, config_map, deployment, documents, finish_pods, helm_chart, job, resource
 from fleet import Hub, Site
 from git_server import GitServer
 from lib import IP, check, done
@@ -23,9 +24,17 @@ def files(name="first", namespace="default"):
             "children/a.yaml": documents(helm_chart("child", chart, targetNamespace=namespace))}
 
 
-def runs_of(commit):
+def answer(application, choice, path=None):
+    """On the object at `path`, or on the Application."""
+    question = hub.until(application + " asks", lambda: re.search(r"with (\S+)=skip(-\w+) or", oslo.must("GET", APPS + application)["status"]["message"]))
+    oslo.patch(path or APPS + application, {"metadata": {"annotations": {question[1]: choice + question[2]}}})
+
+
+def runs_of(commit, *answers):
     runs.clear()
     hub.push(commit)
+    for one in answers:
+        answer(*one)
     hub.reaches("Complete")
     return sorted(runs)
 
@@ -54,13 +63,23 @@ check(runs_of({"jobs/seed.yaml": SEED, "spare/seed.yaml": None}) == [], "nor whe
 runs_of({"jobs/seed.yaml": None})
 check(runs_of({"jobs/seed.yaml": SEED}) == ["seed"], "but one that is removed and added again does")
 
-ran = runs_of(files("second", "other"))
-check(ran == ["child-install", "till-install"] and value("other", "mode") == "true", f"a release in another namespace is installed: {ran}")
-ran = runs_of(files("second"))
-check("child-install" not in ran and value("default", "mode") == "false", f"unless its claim is there already: {ran}")
+ran = runs_of(files("second", "other"), ("second", "run"), ("helm-child", "run", CHARTS + "child"))
+check(ran == ["child-install", "till-install"] and value("other", "mode") == "true", f"a release in another namespace is installed on request: {ran}")
+ran = runs_of(files("second"), ("second", "skip"))
+check(ran == ["child-upgrade", "till-upgrade"] and value("default", "mode") == "false", f"unless that is declined or its claim is there already: {ran}")
 
 
-def moved(name, result="Succeeded", **volume):
+def seeded(namespace, text):
+    chart = chart_archive([job("load"), config_map("seeded", text + " {{ .Release.IsInstall }}")])
+    return {"children/b.yaml": documents(helm_chart("seeded", chart, targetNamespace=namespace))}
+
+
+check(runs_of(seeded("default", "a")) == ["load"], "a chart has a plain Job")
+check(runs_of(seeded("other", "a"), ("helm-seeded", "skip")) == [] and value("other", "seeded") == "a false", "`skip` renders an upgrade without running the Job")
+check(runs_of(seeded("other", "b")) == [] and value("other", "seeded") == "b false", "and so does the next upgrade")
+
+
+def moved(name, result="Succeeded", choice=None, **volume):
     """The hooks that run when a chart gets this release name."""
     till = deployment(name, replicas=0)
     pod = till["spec"]["template"]["spec"]
@@ -71,6 +90,8 @@ def moved(name, result="Succeeded", **volume):
     runs.clear()
     oslo.must("POST", APPS.replace("applications", "sources"), {"metadata": {"name": commit}, "spec": {"git": {"url": reachable.url("own")}, "interval": "1h"}})
     oslo.patch(APPS + "own", {"spec": {"source": commit, "helm": {"releaseName": name}}})
+    if choice:
+        answer("own", choice)
     hub.until(f"{name} is applied", lambda: commit in (status := oslo.must("GET", APPS + "own").get("status", {})).get("revision", "")
               and status["phase"] == ("Synced" if result == "Succeeded" else "RolledBack"))
     return runs.copy()
@@ -78,12 +99,12 @@ def moved(name, result="Succeeded", **volume):
 
 reachable = GitServer(hub.git.root, IP)
 oslo.must("POST", APPS, {"metadata": {"name": "own"}, "spec": {"source": "later", "targetNamespace": "default", "pruneLimit": "100%"}})
-check(moved("one") == moved("two", "Failed") == ["install"], "an installation under a new name fails")
+check(moved("one") == moved("two", "Failed", "run") == ["install"], "an installation under a new name fails")
 check(moved("two", "Failed", persistentVolumeClaim={"claimName": "one"}) == ["upgrade"], "it is not repeated on the former claim")
 check(moved("two", hostPath={"path": "/data"}) == ["install"], "but it is on the claim that it has created")
 check(moved("three", hostPath={"path": "/data/"}) == ["upgrade"], "a shared directory prevents an installation too")
 LATE = {"persistentVolumeClaim": {"claimName": "late"}}
-check(moved("four", "Failed", **LATE) == ["install"], "an installation fails without a claim that it only mounts")
+check(moved("four", "Failed", "run", **LATE) == ["install"], "an installation fails without a claim that it only mounts")
 oslo.must("POST", "/api/v1/namespaces/default/persistentvolumeclaims", resource("v1", "PersistentVolumeClaim", "late", spec=CLAIM))
 check(moved("four", **LATE) == ["upgrade"], "and is not repeated on what a user has put there")
 done()
