@@ -408,22 +408,27 @@ std::string Intents::user_of(const std::string& application, const Candidate& ca
 }
 
 // With the definition or values that another Application has yet to apply, it may want its objects again.
-std::string Intents::doubt_about_settings(const std::string& application, const Intent& own) {
+std::string Intents::doubt_about_settings(const std::string& application, const Intent& own,
+                                          const std::set<std::string>& suppliers) {
   const std::string own_ns = api::split_key(application).first;
   std::map<std::string, std::string> settings{{own.definition, "definition of " + application}};  // texts by key
   for (const Intent::Input& input : own.inputs) {
     const ObjectId id{"v1", input.kind, input.ns.empty() ? own_ns : input.ns, input.name};
     settings[id.key()] = id.text();
   }
-  for (auto& [ns, space] : namespaces_) {
-    if (ns != own_ns && ns != kAdministratorsNamespace) continue;  // Other tenants cannot delay it.
-    for (const auto& [name, intent] : space.intents)
-      for (const auto& [key, text] : settings) {
-        if (intent.uid == own.uid || !intent.unapplied.contains(key)) continue;
-        space.waiting.insert(application);
-        return undecided_text(api::make_key(ns, name), "has not applied the " + text);
-      }
-  }
+  for (auto& [ns, space] : namespaces_)
+    for (const auto& [name, intent] : space.intents) {
+      const bool supplies_from_outside = ns != own_ns && suppliers.contains(api::make_key(ns, name));
+      // Another tenant cannot delay it merely by wanting its settings.
+      if (intent.uid == own.uid || (!supplies_from_outside && ns != own_ns && ns != kAdministratorsNamespace)) continue;
+      const bool is_unrendered = !intent.doubt.empty() && intent.unapplied.empty();
+      std::string why = supplies_from_outside && is_unrendered ? intent.doubt : "";
+      for (const auto& [key, text] : settings)
+        if (intent.unapplied.contains(key)) why = "has not applied the " + text;
+      if (why.empty()) continue;
+      space.waiting.insert(application);
+      return undecided_text(api::make_key(ns, name), why);
+    }
   return "";
 }
 
@@ -444,7 +449,8 @@ Result<Backlog> Intents::backlog(const std::string& ns) {
   return backlog;
 }
 
-Result<Intents::Answer> Intents::ask(const std::string& application, const std::vector<Candidate>& candidates) {
+Result<Intents::Answer> Intents::ask(const std::string& application, const std::vector<Candidate>& candidates,
+                                     const std::set<std::string>& suppliers) {
   const auto [ns, name] = api::split_key(application);
   std::lock_guard lock(mutex_);
   Namespace& space = namespaces_[ns];
@@ -478,7 +484,7 @@ Result<Intents::Answer> Intents::ask(const std::string& application, const std::
   }
   const auto own = space.intents.find(name);
   if (answer.doubt.empty() && !unclaimed.empty() && own != space.intents.end())
-    answer.doubt = doubt_about_settings(application, own->second);
+    answer.doubt = doubt_about_settings(application, own->second, suppliers);
   for (const Doubt& doubt : space.doubts.value()) {
     if (doubt.is_about_data) {
       answer.doubt_about_data = doubt.text;

@@ -86,7 +86,9 @@ class Intents {
     std::string doubt_about_data{};  // a lasting doubt, which protects only the candidates that may hold data
   };
   // `application` has published. After an answer with a doubt it is woken when the answer may be another.
-  Result<Answer> ask(const std::string& application, const std::vector<Candidate>& candidates);
+  // `suppliers` are the keys of the Applications that apply its settings.
+  Result<Answer> ask(const std::string& application, const std::vector<Candidate>& candidates,
+                     const std::set<std::string>& suppliers);
   // As it is now, whatever the last survey found.
   Result<Backlog> backlog(const std::string& ns);
 
@@ -112,7 +114,8 @@ class Intents {
   void source_changed(const std::string& key);
   void invalidate(Namespace& space);
   void index(const std::string& application, const Intent& intent, bool add);
-  std::string doubt_about_settings(const std::string& application, const Intent& own);
+  std::string doubt_about_settings(const std::string& application, const Intent& own,
+                                   const std::set<std::string>& suppliers);
   std::string user_of(const std::string& application, const Candidate& candidate) const;
 
   client::AddOnContext& context_;

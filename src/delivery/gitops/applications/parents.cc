@@ -39,6 +39,10 @@ std::vector<std::string> source_names_of(const Json& application) {
   return names;
 }
 
+bool lists_object(const Json& application, const ObjectId& id) {
+  return Record::from_status(json::find(application, "status")).find(id) != nullptr;
+}
+
 ObjectId Parents::definition_of(const Json& generated) const {
   const ObjectId self = ObjectId::of(generated);
   for (const Json& owner : json::list_of(json::find(generated, "metadata"), "ownerReferences"))
@@ -72,6 +76,17 @@ Result<Json> Parents::parent_of(const Json& application) {
   Json parent = TRY(applier_of(definition_of(application)));
   if (ObjectId::of(parent).key() == ObjectId::of(application).key()) return Json();
   return parent;
+}
+
+Result<std::set<std::string>> Parents::suppliers_of(const Json& application) {
+  const std::vector<ObjectId> settings = TRY(settings_of(application));
+  std::set<std::string> keys;
+  for (const ObjectId& setting : settings) {
+    const Json applier = TRY(applier_of(setting));
+    const ObjectId id = ObjectId::of(applier);
+    if (lists_object(applier, setting)) keys.insert(api::make_key(id.ns, id.name));
+  }
+  return keys;
 }
 
 Result<bool> Parents::is_local(const Json& application) {

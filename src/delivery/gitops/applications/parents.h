@@ -16,6 +16,9 @@ std::vector<ObjectId> value_objects_of(const Json& application);
 // The names of its Source and of those that it includes.
 std::vector<std::string> source_names_of(const Json& application);
 
+// Whether the object is in its record. The mark on an object proves nothing, because a tenant can write any.
+bool lists_object(const Json& application, const ObjectId& id);
+
 class Parents {
  public:
   Parents(Account& account, Sources& sources, Translator& translator)
@@ -28,6 +31,8 @@ class Parents {
   // The Application that applies an object, or null.
   Result<Json> applier_of(const ObjectId& id);
   Result<Json> parent_of(const Json& application);
+  // "namespace/name" of the Applications that apply its settings.
+  Result<std::set<std::string>> suppliers_of(const Json& application);
   // Whether neither it nor an ancestor has come from a hub.
   Result<bool> is_local(const Json& application);
 

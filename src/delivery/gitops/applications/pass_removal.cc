@@ -60,7 +60,10 @@ std::optional<Intents::Answer> ApplicationPass::ask_others(const std::vector<Lef
   for (const Leftover& leftover : leftovers)
     candidates.push_back({ObjectId::of(leftover.live), container_name(leftover.live)});
   publish_intent(true);
-  Result<Intents::Answer> answer = shared_.intents.ask(api::make_key(self_.ns, self_.name), candidates);
+  const Result<std::set<std::string>> suppliers =
+      is_being_deleted(application_) ? std::set<std::string>() : parents_.suppliers_of(application_);
+  Result<Intents::Answer> answer =
+      suppliers ? shared_.intents.ask(api::make_key(self_.ns, self_.name), candidates, *suppliers) : suppliers.error();
   if (!answer) {
     delay = trouble(answer.error()).message;
     return std::nullopt;
