@@ -87,6 +87,7 @@ Status ApplicationPass::keep() {
   }
   latest_ = newest_release();
   if (!latest_ && shared_.renderer.stopped()) return {};  // a rendering that was cut off is no fault to report
+  if (findings_.obstacle == "RenderFailed") TRY(postpone_render_failure());
   if (latest_) latest_->interpret(record_.latest == record_.current ? rules_named(record_.tool) : rules_);
   if (latest_ && !latest_->helm.name.empty()) account_.ignore_unknown_fields();
   const bool hook_was_running = hook_is_running();

@@ -27,6 +27,7 @@
 namespace skerry::gitops {
 
 class HelmHistory;
+struct PendingSettings;
 struct Rehearsal;
 struct RestoredRelease;
 struct RollbackTarget;
@@ -110,6 +111,9 @@ class ApplicationPass {
   void tell(bool warning, std::string_view reason, const std::string& message);
   void again_in(std::chrono::nanoseconds delay);
 
+  Result<PendingSettings> pending_settings(const std::string& inputs);
+  void wait_for_settings(const PendingSettings& pending);
+  Status postpone_render_failure();
   Result<bool> awaits_settings(const Release& latest, const std::string& occasion);
   bool prunes_or_runs_hooks(const Release& release, const std::string& occasion) const;
 

@@ -11,6 +11,7 @@ bool makes_application(const ObjectId& id) {
 
 std::string doubt_of_obstacle(const std::string& reason) {
   if (reason == "RenderFailed") return "failed to render";
+  if (reason == "Progressing") return "is waiting for its settings";
   if (reason == "InputsNotReady") return "lacks values or keys";
   if (reason == "AccountNotFound") return "has no ServiceAccount";
   return "has no files from its Source";

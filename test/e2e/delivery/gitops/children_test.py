@@ -45,6 +45,15 @@ s.push(files("f"))
 shows("nor is a parent that waits for the child", "f f")
 s.patch(APPS + "gitops", {"spec": {"dependsOn": None}})
 
+moved = files("moved", job("slow", notes={"helm.sh/hook": "pre-upgrade"}, suspend=True), path="moved")
+s.becomes("a child whose path is gone waits for its new one", "Progressing", s.push(moved | {"moved/a.yaml": moved["till/a.yaml"], "till/a.yaml": None}),
+          name="till", says="has not applied its change")
+SLOW = "/apis/batch/v1/namespaces/default/jobs/slow"
+s.until("while the parent runs a hook", lambda: s.get(SLOW).get("spec", {}).get("suspend"))
+s.patch(SLOW, {"spec": {"suspend": False}})
+shows("it gets the path", "moved moved")
+check("RenderFailed" not in s.kubectl("get", "events", "-n", "kube-system"), "without having reported a failure")
+
 s.make("Source", "second", git={"url": git.url()}, interval="1h")
 s.becomes("the child gets its own Source", "Synced", s.push(files("g", source="second")))
 for text, source in ("h", "second"), ("i", "gitops"):
