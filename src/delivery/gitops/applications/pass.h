@@ -184,7 +184,7 @@ class ApplicationPass {
   Json original_source(const std::string& name);
 
   Result<Release> render_with_site_values(const Inputs& inputs, const tree::Tree& files, Result<Release> last);
-  Result<tree::Tree> with_site_values(const tree::Tree& files);
+  Result<source::Snapshot> with_site_values(const std::string& name);
   Result<tree::Tree> files_of_clone(const std::string& source);
   void remove_clones();
 
@@ -287,6 +287,10 @@ class ApplicationPass {
   bool retry_ = false;                       // something has failed of which no watch will tell that it is over
   client::Outcome outcome_;
 };
+
+// The files of an Application's Source, with those of the included Sources mounted over them.
+Result<source::Snapshot> combine_sources(
+    const Json& spec, const std::function<Result<source::Snapshot>(const std::string& name)>& files_of);
 
 // At most so many bytes of a message, in whole characters.
 std::string shortened(const std::string& message, size_t most);

@@ -41,26 +41,22 @@ Result<Release> ApplicationPass::render_with_site_values(const Inputs& inputs, c
     if (plain || (!is_local && !memory_.lacks_site_values)) return plain;
     if (!memory_.lacks_site_values && !(last && reads_withheld_file(last->files, files))) failure = plain.error();
   }
-  const Result<tree::Tree> whole = with_site_values(files);
+  const Result<source::Snapshot> whole =
+      combine_sources(spec_, [&](const std::string& name) { return with_site_values(name); });
   memory_.lacks_site_values = !whole && !failure;
   if (!whole) return failure.value_or(whole.error());
-  return render_files(inputs, *whole, std::move(last));
+  return render_files(inputs, whole->tree, std::move(last));
 }
 
-Result<tree::Tree> ApplicationPass::with_site_values(const tree::Tree& files) {
-  tree::Tree all = without_stubs(files);
-  Json parts = json::list_of(spec_, "include");
-  if (json::str(spec_, "source") != kNoSource) parts.push_back(json::object_of("source", json::str(spec_, "source")));
-  for (const Json& part : parts) {
-    const std::string name = json::str(part, "source");
-    const tree::Tree own = TRY(shared_.sources.current(api::make_key(self_.ns, name))).tree;
-    if (std::ranges::none_of(own.files(), is_withheld)) continue;
-    const tree::Tree whole = TRY(files_of_clone(name));
-    if (!has_files_of(whole, own))
-      return Error(Reason::kServiceUnavailable, "its siteValues and the Source " + name + " are at different commits");
-    all = tree::mount(all, json::str(part, "at"), whole);  // New values may need the files that were added with them.
-  }
-  return all;
+// The files of one Source. New values may need the files that were added with them, so all come from the clone.
+Result<source::Snapshot> ApplicationPass::with_site_values(const std::string& name) {
+  source::Snapshot own = TRY(shared_.sources.current(api::make_key(self_.ns, name)));
+  if (std::ranges::none_of(own.tree.files(), is_withheld)) return own;
+  const tree::Tree whole = TRY(files_of_clone(name));
+  if (!has_files_of(whole, own.tree))
+    return Error(Reason::kServiceUnavailable, "its siteValues and the Source " + name + " are at different commits");
+  own.tree = tree::mount(without_stubs(own.tree), "", whole);
+  return own;
 }
 
 Result<tree::Tree> ApplicationPass::files_of_clone(const std::string& source) {

@@ -65,13 +65,17 @@ Json ApplicationPass::original_source(const std::string& name) {
 }
 
 Result<source::Snapshot> files_of_application(SourceFiles& sources, const std::string& ns, const Json& spec) {
+  return combine_sources(spec, [&](const std::string& name) { return sources.current(api::make_key(ns, name)); });
+}
+
+Result<source::Snapshot> combine_sources(
+    const Json& spec, const std::function<Result<source::Snapshot>(const std::string& name)>& files_of) {
   source::Snapshot snapshot{.revision = kNoRevision};
-  if (json::str(spec, "source") != kNoSource)
-    snapshot = TRY(sources.current(api::make_key(ns, json::str(spec, "source"))));
+  if (json::str(spec, "source") != kNoSource) snapshot = TRY(files_of(json::str(spec, "source")));
   for (const Json& entry : json::list_of(spec, "include")) {
     const std::string at = json::str(entry, "at");
     if (!tree::is_path(at)) return Error(Reason::kInvalid, "include: " + at + " is not a relative path");
-    const source::Snapshot other = TRY(sources.current(api::make_key(ns, json::str(entry, "source"))));
+    const source::Snapshot other = TRY(files_of(json::str(entry, "source")));
     snapshot.tree = tree::mount(snapshot.tree, at, other.tree);
   }
   return snapshot;

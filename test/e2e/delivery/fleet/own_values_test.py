@@ -38,7 +38,8 @@ fleet = {"siteValues": "sites", "applications": [{"name": "shop", "path": "shop"
 hub = Hub({"fleet.yaml": json.dumps(fleet), "shop/menu.yaml": config_map("menu", "one"), "sites/oslo.yaml": "note: own", "sites/bergen.yaml": "note: bergen",
            "logo.png": "a picture", "sites/base/kustomization.yaml": "resources: [a.yaml]", "sites/base/a.yaml": config_map("base", "remote"),
            "chart/templates/a.yaml": TEMPLATE, "chart/values.yaml": "note: none", "chart/Chart.yaml": "{apiVersion: v2, name: a, version: 1.0.0}"})
-url = GitServer(hub.git.root, IP).url()
+reachable = GitServer(hub.git.root, IP)
+url = reachable.url()
 hub.patch(SOURCES + "gitops", {"spec": {"git": {"url": url}}})
 oslo = Site(hub, "oslo", hub.token("oslo"))
 hub.sees("oslo", "Healthy")
@@ -80,6 +81,10 @@ hub.do("pause")
 push_to_all({"sites/oslo.yaml": "note: more", "chart/templates/b.yaml": "{{ if eq .Values.note `more` }}" + config_map("added-{{ .Release.Name }}", "new") + "{{ end }}"})
 hub.until("new values come with the files that were added for them", lambda: oslo.text("added-local"))
 hub.do("resume")
+hub.git.commit({"a.yaml": config_map("included", "{{ .Values.note }}")}, repo="templates")
+oslo.must("POST", SOURCES, {"metadata": {"name": "templates"}, "spec": {"git": {"url": reachable.url("templates")}}})
+oslo.patch(APPS + "local", {"spec": {"include": [{"source": "templates", "at": "chart/templates"}]}})
+hub.until("the file of an included Source replaces that of the second Source", lambda: oslo.text("included") == "more")
 oslo.must("DELETE", APPS + "local")
 hub.until("its second Source is deleted with it", lambda: not clones())
 
