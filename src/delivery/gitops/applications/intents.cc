@@ -418,18 +418,43 @@ std::string Intents::doubt_about_settings(const std::string& application, const 
   }
   for (auto& [ns, space] : namespaces_)
     for (const auto& [name, intent] : space.intents) {
-      const bool supplies_from_outside = ns != own_ns && suppliers.contains(api::make_key(ns, name));
       // Another tenant cannot delay it merely by wanting its settings.
-      if (intent.uid == own.uid || (!supplies_from_outside && ns != own_ns && ns != kAdministratorsNamespace)) continue;
-      const bool is_unrendered = !intent.doubt.empty() && intent.unapplied.empty();
-      std::string why = supplies_from_outside && is_unrendered ? intent.doubt : "";
-      for (const auto& [key, text] : settings)
-        if (intent.unapplied.contains(key)) why = "has not applied the " + text;
-      if (why.empty()) continue;
-      space.waiting.insert(application);
-      return undecided_text(api::make_key(ns, name), why);
+      if (ns != own_ns && ns != kAdministratorsNamespace && !suppliers.contains(api::make_key(ns, name))) continue;
+      for (const auto& [key, text] : settings) {
+        if (intent.uid == own.uid || !intent.unapplied.contains(key)) continue;
+        space.waiting.insert(application);
+        return undecided_text(api::make_key(ns, name), "has not applied the " + text);
+      }
     }
   return "";
+}
+
+// Leaves the namespace's own state as it is.
+Result<Intents::Namespace> Intents::survey_now(const std::string& ns) {
+  Namespace copy;
+  if (const auto space = namespaces_.find(ns); space != namespaces_.end()) copy.intents = space->second.intents;
+  TRY(Survey(*this, ns, copy).run());
+  return copy;
+}
+
+// They count like the Applications of its own namespace. The text is empty if there is no doubt.
+Result<Intents::Doubt> Intents::doubt_about_suppliers(const std::string& application,
+                                                      const std::set<std::string>& suppliers) {
+  for (const std::string& supplier : suppliers) {
+    const auto [ns, name] = api::split_key(supplier);
+    Namespace theirs = TRY(survey_now(ns));
+    Doubt found;
+    if (theirs.outdated.contains(name)) found = {undecided_text(name, "has not read its newest files"), true};
+    for (const Doubt& doubt : theirs.doubts.value())
+      if (found.text.empty() &&
+          (doubt.application == name || (!doubt.source.empty() && doubt.source == theirs.intents[name].source)))
+        found = doubt;
+    if (found.text.empty()) continue;
+    namespaces_[ns].waiting.insert(application);
+    found.text = "in the namespace " + ns + ", " + found.text;
+    return found;
+  }
+  return Doubt();
 }
 
 Result<Backlog> Intents::backlog(const std::string& ns) {
@@ -440,9 +465,7 @@ Result<Backlog> Intents::backlog(const std::string& ns) {
     else backlog.untranslated.insert(object.id.key());
   }
   std::lock_guard lock(mutex_);
-  Namespace copy;
-  if (const auto space = namespaces_.find(ns); space != namespaces_.end()) copy.intents = space->second.intents;
-  TRY(Survey(*this, ns, copy).run());
+  Namespace copy = TRY(survey_now(ns));
   for (const auto& entry : copy.outdated) backlog.applications.insert(entry.first);
   for (auto& [name, intent] : copy.intents)
     if (!intent.awaited.empty() && !copy.outdated.contains(name)) backlog.awaited[name] = std::move(intent.awaited);
@@ -458,7 +481,8 @@ Result<Intents::Answer> Intents::ask(const std::string& application, const std::
     space.outdated.clear();
     invalidate(space);
   }
-  if (space.outdated.empty() && !space.doubts) TRY(Survey(*this, ns, space).run());
+  // A supplier may just have written new values, which invalidates no survey of this namespace.
+  if (space.outdated.empty() && (!space.doubts || !suppliers.empty())) TRY(Survey(*this, ns, space).run());
   if (!space.outdated.empty()) {
     space.waiting.insert(application);
     return Answer{.doubt = undecided_text(space.outdated.begin()->first, "has not read its newest files"),
@@ -485,6 +509,11 @@ Result<Intents::Answer> Intents::ask(const std::string& application, const std::
   const auto own = space.intents.find(name);
   if (answer.doubt.empty() && !unclaimed.empty() && own != space.intents.end())
     answer.doubt = doubt_about_settings(application, own->second, suppliers);
+  if (answer.doubt.empty() && !unclaimed.empty()) {
+    const Doubt doubt = TRY(doubt_about_suppliers(application, suppliers));
+    if (doubt.brief) return Answer{.doubt = doubt.text, .doubt_is_brief = true};
+    answer.doubt = doubt.text;
+  }
   for (const Doubt& doubt : space.doubts.value()) {
     if (doubt.is_about_data) {
       answer.doubt_about_data = doubt.text;

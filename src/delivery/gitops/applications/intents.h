@@ -86,7 +86,7 @@ class Intents {
     std::string doubt_about_data{};  // a lasting doubt, which protects only the candidates that may hold data
   };
   // `application` has published. After an answer with a doubt it is woken when the answer may be another.
-  // `suppliers` are the keys of the Applications that apply its settings.
+  // `suppliers` are the keys of the Applications in other namespaces that apply its settings.
   Result<Answer> ask(const std::string& application, const std::vector<Candidate>& candidates,
                      const std::set<std::string>& suppliers);
   // As it is now, whatever the last survey found.
@@ -114,6 +114,8 @@ class Intents {
   void source_changed(const std::string& key);
   void invalidate(Namespace& space);
   void index(const std::string& application, const Intent& intent, bool add);
+  Result<Namespace> survey_now(const std::string& ns);
+  Result<Doubt> doubt_about_suppliers(const std::string& application, const std::set<std::string>& suppliers);
   std::string doubt_about_settings(const std::string& application, const Intent& own,
                                    const std::set<std::string>& suppliers);
   std::string user_of(const std::string& application, const Candidate& candidate) const;

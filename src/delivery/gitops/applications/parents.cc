@@ -84,7 +84,8 @@ Result<std::set<std::string>> Parents::suppliers_of(const Json& application) {
   for (const ObjectId& setting : settings) {
     const Json applier = TRY(applier_of(setting));
     const ObjectId id = ObjectId::of(applier);
-    if (lists_object(applier, setting)) keys.insert(api::make_key(id.ns, id.name));
+    if (id.ns != ObjectId::of(application).ns && lists_object(applier, setting))
+      keys.insert(api::make_key(id.ns, id.name));
   }
   return keys;
 }

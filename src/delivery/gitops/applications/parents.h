@@ -31,7 +31,7 @@ class Parents {
   // The Application that applies an object, or null.
   Result<Json> applier_of(const ObjectId& id);
   Result<Json> parent_of(const Json& application);
-  // "namespace/name" of the Applications that apply its settings.
+  // "namespace/name" of the Applications in other namespaces that apply its settings.
   Result<std::set<std::string>> suppliers_of(const Json& application);
   // Whether neither it nor an ancestor has come from a hub.
   Result<bool> is_local(const Json& application);

@@ -49,7 +49,7 @@ Status SettingsCheck::check_settings(const Json& application) {
   for (const ObjectId& id : settings) {
     const Json applier = TRY(context_.parents.applier_of(id));
     if (applier.is_null() || !appliers.insert(ObjectId::of(applier).key()).second) continue;
-    TRY(compare_sources(applier, id));
+    TRY(compare_sources(applier, settings));
     TRY(check_settings(applier));
     TRY(check_applier(applier, settings));
   }
@@ -108,7 +108,7 @@ Status SettingsCheck::check_inputs(const ObjectId& id, const Intent& read) {
 }
 
 // Two Sources of one repository are polled at different times, so either may be behind.
-Status SettingsCheck::compare_sources(const Json& applier, const ObjectId& setting) {
+Status SettingsCheck::compare_sources(const Json& applier, const std::vector<ObjectId>& settings) {
   const std::string ns = ObjectId::of(applier).ns;
   const Json theirs = TRY(context_.account.neighbour(sources_gvr(), json::str(applier, {"spec", "source"}), ns));
   const auto url_of = [](const Json& source) { return comparable_url(json::str(source, {"spec", "git", "url"})); };
@@ -118,7 +118,8 @@ Status SettingsCheck::compare_sources(const Json& applier, const ObjectId& setti
     const bool is_same_commit = commit_of_source(ours) == commit_of_source(theirs);
     const bool is_same_repository = !url_of(ours).empty() && url_of(ours) == url_of(theirs);
     shares_commits_ |= is_same_commit || is_same_repository || (is_pinned && !url_of(ours).empty());
-    if (is_pinned || is_same_commit || !is_same_repository || !lists_object(applier, setting)) continue;
+    if (is_pinned || is_same_commit || !is_same_repository) continue;
+    if (std::ranges::none_of(settings, [&](const ObjectId& id) { return lists_object(applier, id); })) continue;
     const std::string request =
         "compare-" + tree::digest_of(commit_of_source(ours) + commit_of_source(theirs)).substr(0, 12);
     const bool is_new = fetches_.insert(request).second;

@@ -47,7 +47,7 @@ class SettingsCheck {
   Status check_applier(const Json& applier, const std::vector<ObjectId>& settings);
   Status check_translation(const ObjectId& id);
   Status check_inputs(const ObjectId& id, const Intent& read);
-  Status compare_sources(const Json& applier, const ObjectId& setting);
+  Status compare_sources(const Json& applier, const std::vector<ObjectId>& settings);
   Status fetch_again(const Json& source, const std::string& request, bool is_new);
   void note(PendingSettings::State state, std::string message, std::string awaited = "");
 

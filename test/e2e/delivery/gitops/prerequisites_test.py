@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """An installed Application notices changes in what it relies on: CRDs, dependencies, its Source and its values."""
 from applying import config_map, documents, resource
-from follower import APPS, OWN, Follower, git
+from follower import APPS, CORE, OWN, Follower, git
 from lib import check, done
 
 HAS_MONITORS = '.Capabilities.APIVersions.Has "shop.example/v1/Monitor"'
@@ -63,12 +63,15 @@ s.make("Application", "values", "platform", source="own", path="platform", targe
 s.becomes("another tenant supplies values", "Synced", name="values", ns="platform")
 s.patch(OWN % "default" + "applications/named", {"spec": {"pruneLimit": "100%", "helm": {"values": None, "valuesFrom": [VALUES["valuesFrom"][0] | {"name": "supplied"}]}}})
 s.until("the chart uses them", lambda: s.value("kept") and not s.value("later"))
+kept = s.get(CORE + "configmaps/kept")["metadata"]["uid"]
 commit = git.commit({"platform/a.yaml": "{", "named/templates/a.yaml": documents(config_map("{{ .Values.newer | default `mixed` }}"))})
 s.patch(OWN % "default" + "sources/own", {"metadata": {"annotations": {"skerry.io/sync": commit}}})
-s.becomes("nothing is pruned while that tenant cannot render", "PruneDeferred", commit, name="named", ns="default", says="platform/values failed to render")
+s.becomes("nothing is pruned while that tenant cannot render", "PruneDeferred", commit, name="named", ns="default", says="platform, the Application values failed to render")
+s.kill()
+s.start()
 s.gitops("suspend", "platform/values")
 s.becomes("or has not applied them", "PruneDeferred", s.push({"platform/a.yaml": documents(config_map("supplied", "newer: kept"))}), name="named", ns="default", says="ConfigMap default/supplied")
-check(s.value("kept"), "so the object stays")
 s.gitops("resume", "platform/values")
-s.until("and is wanted again", lambda: s.value("kept") and not s.value("mixed"))
+s.until("its values arrive", lambda: not s.value("mixed"))
+check(s.get(CORE + "configmaps/kept")["metadata"]["uid"] == kept, "and the object has never been deleted, even by a restart")
 done()
