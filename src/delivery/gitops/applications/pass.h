@@ -160,6 +160,7 @@ class ApplicationPass {
 
   std::set<std::string> job_digests(const Release& release) const;
   void forget_jobs_that_run_again(const Release& next, const std::string& occasion);
+  bool stays_skipped(const Release::Item& job, const std::string& occasion) const;
   std::optional<Health> recorded_job_result(const ObjectId& id) const;
   std::optional<Health> result_of_deleted_job(const Release::Item& item, bool reached);
   Result<Comparison> compare_item(const Release::Item& item, bool mend);

@@ -40,12 +40,29 @@ bool has_install_hook(const Release& release) {
   });
 }
 
+bool is_job_of_chart(const Release::Item& item) {
+  return is_ordinary_job(item) &&
+         json::str(item.object(), {"metadata", "labels", "app.kubernetes.io/managed-by"}) == "Helm";
+}
+
 bool is_same_release(const Release& one, const Release& other) {
   if (!one.helm.name.empty() && !other.helm.name.empty())
     return one.helm.name == other.helm.name && one.helm.ns == other.helm.ns;
-  if (!has_install_hook(other)) return true;
+  if (!has_install_hook(other) && std::ranges::none_of(other.items, is_job_of_chart)) return true;
   const std::set<std::string> before = instances_in(one), after = instances_in(other);
   return before.empty() || after.empty() || have_common_element(before, after);
+}
+
+// The Jobs that run because they have another name or namespace now, even if the release is only upgraded.
+std::vector<const Release::Item*> jobs_new_in_move(const Release& former, const Release& release) {
+  const std::set<std::string> before = object_keys(former);
+  const std::vector<ObjectId> runs = first_runs(release);
+  std::vector<const Release::Item*> jobs;
+  for (const Release::Item& item : release.items)
+    if (is_ordinary_job(item) && !before.contains(item.id.key()) &&
+        std::ranges::count(runs, item.id.key(), &ObjectId::key) > 0)
+      jobs.push_back(&item);
+  return jobs;
 }
 
 // Part of a user's answer, so that it does not decide a later move too. It is the same at every site.
@@ -129,8 +146,13 @@ bool ApplicationPass::awaits_decision_about_move(const Release& release, const s
     hinder("Progressing", "it has to be rendered as an upgrade", false);
     return true;
   }
-  if (occasion != "install" || has_chosen_for_move(release, kRunInstallHooks)) return false;
-  const std::vector<ObjectId> runs = first_runs(release);
+  if (occasion == "rollback" || release_replaced_by(release) == nullptr ||
+      has_chosen_for_move(release, kRunInstallHooks))
+    return false;
+  std::vector<ObjectId> runs;
+  if (occasion == "install") runs = first_runs(release);
+  else if (!has_chosen_for_move(release, kSkipInstallHooks))
+    for (const Release::Item* job : jobs_new_in_move(*release_replaced_by(release), release)) runs.push_back(job->id);
   if (runs.empty()) return false;
   const std::string token = token_of_identity(release);
   hinder("InstallUndecided",
@@ -144,11 +166,10 @@ bool ApplicationPass::awaits_decision_about_move(const Release& release, const s
 // Their digests.
 std::set<std::string> ApplicationPass::jobs_skipped_in_move(const Release& release) {
   std::set<std::string> digests;
-  if (release_replaced_by(release) == nullptr || !has_chosen_for_move(release, kSkipInstallHooks)) return digests;
-  const std::vector<ObjectId> runs = first_runs(release);
-  for (const Release::Item& item : release.items)
-    if (is_ordinary_job(item) && std::ranges::count(runs, item.id.key(), &ObjectId::key) > 0)
-      digests.insert(shared_.releases.digest(item.text));
+  const Release* former = release_replaced_by(release);
+  if (former != nullptr && has_chosen_for_move(release, kSkipInstallHooks))
+    for (const Release::Item* job : jobs_new_in_move(*former, release))
+      digests.insert(shared_.releases.digest(job->text));
   return digests;
 }
 

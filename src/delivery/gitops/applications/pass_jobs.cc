@@ -1,5 +1,6 @@
 // Keeps the results of Jobs in the record, and decides when a deleted Job runs again.
 #include "delivery/gitops/applications/pass.h"
+#include "delivery/gitops/restore/saved_release.h"
 #include "lib/base/log.h"
 
 namespace skerry::gitops {
@@ -28,10 +29,23 @@ void ApplicationPass::forget_jobs_that_run_again(const Release& next, const std:
     if (!is_ordinary_job(item)) continue;
     const std::string digest = shared_.releases.digest(item.text);
     const bool is_added = !record_.jobs.is_inherited(digest) && !before.contains(digest) && occasion != "rollback";
-    // Had it run here, a Job without a TTL would still exist, and no tool would run it again.
-    const bool stays_skipped = record_.jobs.is_skipped(digest) && (occasion == "rollback" || !has_job_ttl(item));
-    if (is_added || (rules_.reruns_jobs != ToolRules::Rerun::kNever && !stays_skipped)) record_.jobs.forget(digest);
+    if (stays_skipped(item, occasion)) record_.jobs.skip(digest);
+    else if (is_added || rules_.reruns_jobs != ToolRules::Rerun::kNever ||
+             (occasion == "install" && record_.jobs.is_skipped(digest)))
+      record_.jobs.forget(digest);
   }
+}
+
+// Had it run here, a Job without a TTL would still exist, and only another pod template would run it again.
+bool ApplicationPass::stays_skipped(const Release::Item& job, const std::string& occasion) const {
+  const auto is_skipped = [&](const Release::Item& item) {
+    return record_.jobs.is_skipped(shared_.releases.digest(item.text));
+  };
+  if (occasion == "rollback" && is_skipped(job)) return true;
+  if (occasion == "install" || !current_ || has_job_ttl(job)) return false;
+  return std::ranges::any_of(current_->items, [&](const Release::Item& item) {
+    return item.id.key() == job.id.key() && is_skipped(item) && job_template_digest(item) == job_template_digest(job);
+  });
 }
 
 std::optional<Health> ApplicationPass::recorded_job_result(const ObjectId& id) const {

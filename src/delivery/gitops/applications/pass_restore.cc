@@ -273,6 +273,7 @@ Status ApplicationPass::adopt_restored_release(RestoredRelease& restored) {
 Result<bool> ApplicationPass::has_completed_before_restore(const Release::Item& job, bool has_ttl) {
   const std::string digest = shared_.releases.digest(job.text);
   if (record_.occasion == "install" && !record_.healthy.empty() && !record_.jobs.find(digest) &&
+      !has_chosen_for_move(*current_, kRunInstallHooks) &&
       TRY(skip_interrupted_job(shared_.context.client, application_, *current_, job.id))) {
     tell(true, "JobSkipped", job.id.text() + " is not created again, because it may have run before the backup");
     record_.jobs.set(digest, Health());

@@ -101,9 +101,7 @@ void turn_into_rollback(const ReleaseStore& releases, const Json& application, c
 
 void ask_about_reverted_jobs(const ReleaseStore& releases, const Json& application, const RestoredRelease& restored,
                              Release& release) {
-  if (rules_of(application).reruns_jobs != ToolRules::Rerun::kNever ||
-      !is_listed_as_applied(restored.merged(), release))
-    return;
+  if (!is_listed_as_applied(restored.merged(), release)) return;
   const RollbackTarget target =
       judge_rollback_target(releases, application, SavedRelease(), release, jobs_that_would_run(restored, release));
   if (!target.question.empty()) release.provenance["question"] = target.question;

@@ -70,13 +70,15 @@ check(ran == ["child-upgrade", "till-upgrade"] and value("default", "mode") == "
 
 
 def seeded(namespace, text):
-    chart = chart_archive([job("load"), config_map("seeded", text + " {{ .Release.IsInstall }}")])
+    chart = chart_archive([job("load", notes={"version": text}), config_map("seeded", text + " {{ .Release.IsInstall }}"),
+                           resource("v1", "PersistentVolumeClaim", "seeded", spec=CLAIM)])
     return {"children/b.yaml": documents(helm_chart("seeded", chart, targetNamespace=namespace))}
 
 
 check(runs_of(seeded("default", "a")) == ["load"], "a chart has a plain Job")
 check(runs_of(seeded("other", "a"), ("helm-seeded", "skip")) == [] and value("other", "seeded") == "a false", "`skip` renders an upgrade without running the Job")
-check(runs_of(seeded("other", "b")) == [] and value("other", "seeded") == "b false", "and so does the next upgrade")
+check(runs_of(seeded("other", "b")) == [] and value("other", "seeded") == "b false", "and so does the next version")
+check(runs_of(seeded("default", "b"), ("helm-seeded", "run")) == ["load"] and value("default", "seeded") == "b false", "an upgrade on a former claim asks about the Job too")
 
 
 def moved(name, result="Succeeded", choice=None, **volume):
