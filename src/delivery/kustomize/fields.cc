@@ -1,6 +1,8 @@
 #include "delivery/kustomize/fields.h"
 
 #include <algorithm>
+#include <array>
+#include <charconv>
 #include <span>
 
 #include "delivery/kustomize/bad.h"
@@ -340,6 +342,38 @@ void respell(Json& object, const Shape& shape, bool convert) {
   object = std::move(out);
 }
 
+// As sigs.k8s.io/yaml does it, which prints a fraction with single precision.
+void coerce_to_string(Json& value) {
+  if (value.is_number_float()) {
+    std::array<char, 32> text{};
+    const auto number = static_cast<float>(value.get<double>());
+    value = std::string(text.data(), std::to_chars(text.begin(), text.end(), number, std::chars_format::general).ptr);
+  } else if (value.is_number() || value.is_boolean()) {
+    value = json::dump(value);
+  }
+}
+
+void coerce_fields(Json& object, const Shape& shape, std::vector<std::string>& unknown) {
+  if (!object.is_object()) return;
+  Json known = Json::object();
+  for (const auto& item : object.items()) {
+    const auto member = std::ranges::find(shape.members, std::string_view(item.key()), &Member::name);
+    if (member == shape.members.end()) {
+      unknown.push_back(item.key());
+      continue;
+    }
+    Json& value = known[item.key()] = std::move(item.value());
+    if (member->type == FieldType::kString) coerce_to_string(value);
+    if (member->type == FieldType::kObject) coerce_fields(value, *member->shape, unknown);
+    if (!value.is_array() && !value.is_object()) continue;
+    for (Json& element : value) {
+      if (member->type == FieldType::kObjects) coerce_fields(element, *member->shape, unknown);
+      if (member->type == FieldType::kStrings || member->type == FieldType::kStringMap) coerce_to_string(element);
+    }
+  }
+  object = std::move(known);
+}
+
 }  // namespace
 
 Status normalize_kustomization(Json& fields) {
@@ -348,6 +382,13 @@ Status normalize_kustomization(Json& fields) {
                " into Go value of type types.Kustomization");
   respell(fields, kKustomization, false);
   return check(fields, kKustomization, "");
+}
+
+std::vector<std::string> coerce_kustomization(Json& fields) {
+  respell(fields, kKustomization, false);
+  std::vector<std::string> unknown;
+  coerce_fields(fields, kKustomization, unknown);
+  return unknown;
 }
 
 void normalize_plugin(Json& config) { respell(config, kPlugin, true); }

@@ -24,7 +24,7 @@ std::string with_case(std::string value, bool upper, bool all) {
 std::string without_affix(const std::string& value, const std::string& glob, bool suffix, bool longest) {
   for (size_t i = 0; i < value.size(); ++i) {
     const size_t size = longest ? value.size() - i : i + 1;
-    if (fnmatch(glob.c_str(), value.substr(suffix ? value.size() - size : 0, size).c_str(), FNM_PATHNAME) == 0)
+    if (fnmatch(glob.c_str(), value.substr(suffix ? value.size() - size : 0, size).c_str(), 0) == 0)
       return value.substr(suffix ? 0 : size, value.size() - size);
   }
   return value;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "delivery/kustomize/fields.h"
 #include "delivery/render/composition.h"
 #include "delivery/render/envsubst.h"
 #include "delivery/render/flux_artifact.h"
@@ -69,6 +70,52 @@ void add_to_kustomization(Json& kustomization, const Json& additions) {
       else override_flux_image(*same_image, entry);
     }
   }
+}
+
+Result<Json> read_flux_kustomization(Reading& reading, const std::string& file, std::vector<std::string>& ignored) {
+  const std::string text = TRY(reading.read(file));
+  auto documents = json::parse_yaml_stream(text, json::DuplicateKeys::kLastWins);
+  if (!documents) return error_at(file, documents.error().message);
+  if (documents->empty()) return Json::object();
+  if (!documents->front().is_object()) return error_at(file, "it is no kustomization");
+  if (documents->size() > 1) ignored.emplace_back("extra YAML documents");
+  return std::move(documents->front());
+}
+
+// Flux applies this prefix, but released versions of Skerry do not. Adding it would replace the deployed objects.
+bool drop_prefix_without_resources(Json& kustomization) {
+  if (!json::list_of(kustomization, "resources").empty() || kustomization.contains("namespace")) return false;
+  const bool had_prefix = !json::str(kustomization, "namePrefix").empty();
+  kustomization["namePrefix"] = "";
+  return had_prefix;
+}
+
+// Returns the warnings. `ignored` names what has been left out of the file so far.
+Result<std::vector<std::string>> prepare_for_kustomize(Json& kustomization, const std::string& file,
+                                                       std::vector<std::string> ignored) {
+  std::vector<std::string> warnings;
+  if (drop_prefix_without_resources(kustomization))
+    warnings.push_back(file + ": unlike in Flux, namePrefix is ignored without resources or a namespace");
+  for (const std::string& field : kustomize::coerce_kustomization(kustomization))
+    ignored.push_back("unknown field " + in_quotes(field));
+  Json& resources = kustomization["resources"];
+  if (resources.is_null()) resources = Json::array();  // or kustomize would refuse it as empty
+  if (ignored.empty()) return warnings;
+  // A misspelled `resources` would prune everything.
+  if (resources.empty() && json::list_of(kustomization, "bases").empty()) return error_at(file, join(ignored, ", "));
+  warnings.push_back(file + ": ignored, as in Flux: " + join(ignored, ", "));
+  return warnings;
+}
+
+bool is_kustomize_config(const Json& object) {
+  return json::str(object, "kind") == "Kustomization" &&
+         json::str(object, "apiVersion").starts_with("kustomize.config.k8s.io/");
+}
+
+void convert_labels_to_strings(Json& object) {
+  if (!json::find(object, {"metadata", "labels"}).is_object()) return;
+  for (Json& value : object["metadata"]["labels"])
+    if (value.is_number() || value.is_boolean()) value = json::dump(value);
 }
 
 Status substitute_for_flux(Rendered& out, const Json& variables) {
@@ -176,15 +223,12 @@ Result<Rendered> build_for_flux(Reading& reading, const std::string& path, const
     return Error(Reason::kNotFound, (path.empty() ? "." : path) + ": there is no such directory");
   std::string file = kustomization_in(files, path);
   Json kustomization = Json::object(), additions = json::object_or_empty(json::find(options, "kustomize"));
+  std::vector<std::string> ignored;
   if (file.empty()) {
     file = path_from(path, "kustomization.yaml");
     kustomization["resources"] = scanned_resources(files, path);
   } else {
-    const auto text = TRY(reading.read(file));
-    auto parsed = json::parse_yaml(text, json::DuplicateKeys::kLastWins);
-    if (!parsed) return error_at(file, parsed.error().message);
-    if (!parsed->is_object()) return error_at(file, "it is no kustomization");
-    kustomization = std::move(*parsed);
+    kustomization = TRY(read_flux_kustomization(reading, file, ignored));
   }
   if (json::boolean(options, "ignoreMissingComponents")) {
     std::vector<std::string> components = json::strings(json::find(additions, "components"));
@@ -193,14 +237,15 @@ Result<Rendered> build_for_flux(Reading& reading, const std::string& path, const
     additions["components"] = components;
   }
   add_to_kustomization(kustomization, additions);
-  if (json::list_of(kustomization, "resources").empty() && !kustomization.contains("namespace"))
-    kustomization["namePrefix"] = "";  // or kustomize would refuse it as empty
+  const auto warnings = TRY(prepare_for_kustomize(kustomization, file, std::move(ignored)));
 
   const tree::Tree changed = tree::mount(files, "", tree::Tree::of({{file, json::dump_yaml(kustomization)}}));
   Reading inner(changed, cluster);
   inner.load_restrictions = false;
   inner.refuses_helm_charts = kNoHelmCharts;
   Rendered out = TRY(read_original(inner, path, Format::kKustomize)).content;
+  extract_objects(out, [&](size_t i) { return is_kustomize_config(out.objects[i]); });
+  out.warnings.insert(out.warnings.end(), warnings.begin(), warnings.end());
   reading.paths.merge(inner.paths);
   reading.has_encrypted |= inner.has_encrypted;
   return out;
@@ -222,6 +267,7 @@ Result<Json> substitute_flux_variables(Json object, const Json& variables) {
 
 Status post_build_for_flux(Rendered& out, const Json& options) {
   TRY(substitute_for_flux(out, json::object_or_empty(json::find(options, "substitute"))));
+  if (out.format != Format::kHelm) std::ranges::for_each(out.objects, convert_labels_to_strings);
   for (Json& object : out.objects)
     for (const char* field : {"labels", "annotations"})
       for (const auto& item : json::object_or_empty(json::find(options, field)).items()) {
