@@ -107,11 +107,14 @@ class MemberOpening {
 
   Status catch_up(replica::ReplicatedStore& store) {
     LOG_INFO("server", "joining: waiting for the cluster's objects at " << self_.address);
-    Status done;
+    bool done = false;
     os::wait_interruptibly([&] {
       for (MonoTime heard = parts_.clock.mono(); parts_.clock.mono() - heard < kToHearFromLeader;) {
-        if (done = store.barrier(); done) return;
-        if (store.node().leadership().leader != 0) heard = parts_.clock.mono();
+        // A barrier blocks for seconds, and on a slow link the leader is known only for a moment after each message.
+        if (store.node().leadership().leader != 0) {
+          if (done = store.barrier().has_value(); done) return;
+          heard = parts_.clock.mono();
+        }
         sleep_for(milliseconds(20));
       }
     });

@@ -11,6 +11,7 @@ namespace {
 
 constexpr uint64_t kAppendBytes = 256 << 10;  // of a message, unless one entry is larger
 constexpr uint64_t kWindowBytes = 2 << 20;    // sent to a follower and not yet on its disk
+constexpr uint64_t kProbeBytes = 512;         // of entries that may be repeated with each heartbeat
 constexpr size_t kMaxHeld = 64;
 
 std::vector<libraft_server> servers_of(const Members& members) {
@@ -211,13 +212,22 @@ void Consensus::send_from_library(uint64_t now, const libraft_message& sent) {
   send_when_durable(sent.peer, std::move(message));
 }
 
+// Whether a follower that is not streamed to gets the entries after `index`. The library repeats them with each
+// heartbeat, and on a slow link the copies would hold up all heartbeats for minutes. So large ones go only where they
+// are known to fit, and not again before a follower that is still receiving them counts as silent.
+bool Consensus::probes_with_entries(uint64_t now, MemberId to, uint64_t index) const {
+  const Follower& follower = followers_.at(to);
+  if (now - follower.heard.value_or(leads_since_) >= 2 * settings_.election_ms) return false;
+  return log_.bytes(index, log_.last()) <= kProbeBytes || (index <= match(to) && now >= follower.next_large_probe);
+}
+
 // Puts in as many of `count` entries as are at hand and may be under way. False: it is not worth sending.
 bool Consensus::fill_append(uint64_t now, MemberId to, uint64_t count, Message& message) {
   Follower& follower = followers_[to];
   const bool streams = libraft_streams(raft_, to);
   const uint64_t first = message.index + 1;
-  const bool silent = now - follower.heard.value_or(leads_since_) >= 2 * settings_.election_ms;
-  if (count > 0 && (streams ? log_.bytes(match(to), message.index) < kWindowBytes : !silent) &&
+  if (count > 0 &&
+      (streams ? log_.bytes(match(to), message.index) < kWindowBytes : probes_with_entries(now, to, message.index)) &&
       find_member(members_, to)->kind != Kind::kWitness) {
     if (log_.at(first).data) {
       const uint64_t last = log_.fitting(first, message.index + count, kAppendBytes);
@@ -231,6 +241,9 @@ bool Consensus::fill_append(uint64_t now, MemberId to, uint64_t count, Message& 
     follower.fetched_first = 0;
     follower.fetched.clear();
   }
+  if (streams) follower.next_large_probe = 0;
+  else if (log_.bytes(message.index, message.index + message.entries.size()) > kProbeBytes)
+    follower.next_large_probe = now + 3 * settings_.election_ms;
   if (streams && message.entries.size() != count) libraft_rewind(raft_, to, first + message.entries.size());
   if (streams && count > 0 && message.entries.empty() && now - follower.sent_at < settings_.heartbeat_ms / 2)
     return false;

@@ -36,7 +36,7 @@ class Consensus {
     std::optional<uint64_t> heard;
     bool unfit = false;
     bool needs_snapshot = false;  // until somebody has seen to it
-    uint64_t sent_at = 0, told_commit = 0;
+    uint64_t sent_at = 0, told_commit = 0, next_large_probe = 0;
     uint64_t wanted = 0;  // the first of entries that have to be read from the disk for it; 0: none
     uint64_t fetched_first = 0;
     std::vector<LogEntry> fetched;
@@ -115,6 +115,7 @@ class Consensus {
   void forget_strangers(uint64_t now);
   uint64_t role_due() const;
   void send_from_library(uint64_t now, const libraft_message& sent);
+  bool probes_with_entries(uint64_t now, MemberId to, uint64_t index) const;
   bool fill_append(uint64_t now, MemberId to, uint64_t count, Message& message);
   void send_when_durable(MemberId to, Message message);
   void receive_append(uint64_t now, MemberId from, Message message);

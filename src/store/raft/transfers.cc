@@ -48,7 +48,8 @@ uint64_t Transfers::lowest_index() const {
 void Transfers::receive(uint64_t now, MemberId from, Message message) {
   if (message.type == Message::Type::kChunk) {
     if (message.round == installed_round_) return answer(from, message.round, message.size, true, false);
-    if (from != consensus_.leader() || message.term != consensus_.term()) return;
+    // Chunks can delay heartbeats until the leader is forgotten. Nobody else sends chunks in its term.
+    if ((consensus_.leader() != 0 && from != consensus_.leader()) || message.term != consensus_.term()) return;
     if (arrived()) return answer(from, message.round, message.round == in_->round ? in_->size : 0, false, false);
     if (chunks_.size() < 2 * kChunksUnderWay && message.body.size() <= 8 * kChunkBytes)
       chunks_.emplace_back(from, std::move(message));
@@ -61,13 +62,15 @@ void Transfers::receive(uint64_t now, MemberId from, Message message) {
   out.heard = now;
   out.failed |= message.rejected != 0;
   out.ended |= message.granted || out.failed;
-  if (!out.file || message.offset == out.answered || message.offset > out.chunk.size) return;
-  // Less than before: it has started anew, or the answer is late.
-  out.sent = message.offset < out.answered ? message.offset : std::max(out.sent, message.offset);
+  if (!out.file || message.offset > out.chunk.size) return;
+  // Less than before: it has started anew, or the answer is late. The same when asked: a chunk was lost.
+  const bool rewinds = message.offset < out.answered || (message.offset == out.answered && out.answered < out.asked);
+  if (rewinds) out.asked = 0;
+  out.sent = rewinds ? message.offset : std::max(out.sent, message.offset);
   out.answered = message.offset;
 }
 
-// Twice the last silence. On a slow link a chunk takes seconds, and copies of it would only delay the next ones.
+// Twice the last silence: on a slow link a chunk takes seconds.
 uint64_t Transfers::resend_due(uint64_t now, const Outgoing& out) const {
   const uint64_t election_ms = consensus_.settings().election_ms, silence = now - std::min(now, out.heard);
   return now + std::clamp(2 * silence, kResendAfter * election_ms, kLatestResend * election_ms);
@@ -172,12 +175,14 @@ void Transfers::send(uint64_t now, MemberId member, Outgoing& out) {
     auto file = std::move(out.file);
     return unlocked_([&] { file.reset(); });
   }
-  if (now >= out.due) {  // once all is there, an empty chunk asks whether it has been installed
-    out.sent = out.answered;
-    out.due = resend_due(now, out);
-  }
   Message chunk = out.chunk;
   chunk.offset = out.sent;
+  // An empty chunk asks what has arrived or been installed. On a slow link, copies would only delay the next chunks.
+  if (now >= out.due) {
+    if (out.answered >= out.asked) out.asked = out.sent;
+    out.due = resend_due(now, out);
+    return consensus_.post(member, std::move(chunk));
+  }
   chunk.body.resize(std::min(kChunkBytes, chunk.size - chunk.offset));
   out.sent += chunk.body.size();
   ssize_t got = 0;

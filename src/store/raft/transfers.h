@@ -47,6 +47,7 @@ class Transfers {
     std::shared_ptr<os::Fd> file;  // null: none is under way
     Message chunk;                 // what all its chunks have in common
     uint64_t sent = 0, answered = 0;
+    uint64_t asked = 0;  // what had been sent when the member was asked how much it has
     uint64_t heard = 0;
     uint64_t took = 0;  // to make it
     uint64_t due = 0;   // of sending again; without a file: none is made before
