@@ -58,6 +58,9 @@ for i in range(300):
     s.must("POST", "/api/v1/namespaces/app/configmaps", {"metadata": {"name": "c%d" % i}, "data": {"x": "y" * 2000}})
 
 # ---- snapshots
+# A restart empties the write-ahead log. Otherwise the last write could fill it, and after that checkpoint it would hold nothing to lose.
+s.stop()
+s.start()
 saved = snapshot("save", "mine").split()[1]
 s.must("POST", "/api/v1/namespaces/app/configmaps", {"metadata": {"name": "later"}})
 check("mine-" in saved and saved in snapshot("list"), "a running server is saved")
@@ -76,9 +79,11 @@ def put_back():
 
 
 # ---- lost, and damaged
+with open(store, "rb") as f:
+    check(b"/registry/configmaps/app/later" not in f.read(), "the last write is only in the write-ahead log")
 os.remove(store + "-wal")
 said = refuses()
-check("had been written" in said and "skerry snapshot list" in said and "--accept-data-loss" in said, "a lost log is noticed, and the way out named")
+check("had been written" in said and "skerry snapshot list" in said and "--accept-data-loss" in said, "a lost log is noticed, and the way out named: " + said)
 put_back()
 s.start()
 s.stop()
