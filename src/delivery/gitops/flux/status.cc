@@ -35,7 +35,7 @@ Json in_progress(Json status, const Json& object, const std::string& message, Wa
 }
 
 std::string failure_reason(const std::string& reason, bool is_release, bool was_applied) {
-  if (reason == "DependencyNotReady") return reason;
+  if (reason == "DependencyNotReady" || reason == "InstallUndecided") return reason;
   if (reason == "SourceNotReady") return is_release ? reason : "ArtifactFailed";
   if (is_release) return reason == "RolledBack" ? "RollbackSucceeded" : was_applied ? "UpgradeFailed" : "InstallFailed";
   if (reason == "RenderFailed" || reason == "InputsNotReady") return "BuildFailed";
