@@ -124,7 +124,8 @@ TEST_CASE("raft: large entries are not repeated with each heartbeat on a slow li
   link.run(120'000, true);
   CHECK(link.leader.consensus.match(2) == link.leader.consensus.log().last());
   CHECK(link.joiner.consensus.leader() == 1);
-  CHECK(link.leader.transport.bytes_sent < 3 * kValueBytes);
+  // After each silence the unanswered messages are sent once more: 5 + 4 + 3 + 2 + 1 fifths, plus heartbeats.
+  CHECK(link.leader.transport.bytes_sent < kValueBytes * 31 / 10);
 }
 
 }  // namespace
