@@ -47,14 +47,6 @@ Json scanned_resources(const tree::Tree& files, const std::string& directory) {
   return resources;
 }
 
-// The name and the version are replaced separately.
-void override_flux_image(Json& image, const Json& with) {
-  if (!image.is_object() || !with.is_object()) return;
-  if (with.contains("newTag") || with.contains("digest"))
-    for (const char* field : {"newTag", "digest"}) image.erase(field);
-  image.update(with);
-}
-
 void add_to_kustomization(Json& kustomization, const Json& additions) {
   for (const auto& item : json::object_or_empty(additions).items()) {
     Json& field = kustomization[item.key()];
@@ -67,7 +59,7 @@ void add_to_kustomization(Json& kustomization, const Json& additions) {
         return item.key() == "images" && json::find(other, "name") == json::find(entry, "name");
       });
       if (same_image == field.end()) field.push_back(entry);
-      else override_flux_image(*same_image, entry);
+      else *same_image = entry;
     }
   }
 }

@@ -109,14 +109,14 @@ TEST_CASE_FIXTURE(FluxRepository, "flux root: a broken JSON manifest is an error
   CHECK(value().starts_with("north/a.json"));
 }
 
-TEST_CASE_FIXTURE(FluxRepository, "flux root: a new tag keeps the image name of the kustomization") {
+TEST_CASE_FIXTURE(FluxRepository, "flux root: an entry of images replaces that of the kustomization") {
   files = {
       {"north/kustomization.yaml", "{resources: [a.yaml], images: [{name: till, newName: own/till, digest: d}]}"},
       {"north/a.yaml", "{apiVersion: v1, kind: Pod, metadata: {name: a}, spec: {containers: [{image: till}]}}\n---\n" +
                            kustomization("flux-system", "images: [{name: till, newTag: v2}]")}};
   const auto out = render(tree::Tree::of(files), recipe);
   REQUIRE(out);
-  CHECK(json::dump(Json(out->objects)).find("\"own/till:v2\"") != std::string::npos);
+  CHECK(json::dump(Json(out->objects)).find("\"till:v2\"") != std::string::npos);
 }
 
 }  // namespace

@@ -120,7 +120,7 @@ first = git.commit({
             {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}}]}),
     "base/kustomization.yaml": BASE, "base/till.yaml": TILL, "base/till.env": "mode=fast\n",
     "component/kustomization.yaml": "{apiVersion: kustomize.config.k8s.io/v1alpha1, kind: Component, resources: [a.yaml]}", "component/a.yaml": widget("extra", "${site}"),
-    "overlay/kustomization.yaml": "{resources: [../base], namespace: replaced, namePrefix: replaced-, images: [{name: till, newTag: replaced}]}",
+    "overlay/kustomization.yaml": "{resources: [../base], namespace: replaced, namePrefix: replaced-, images: [{name: till, newTag: replaced}, {name: setup, newName: replaced}]}",
     "lenient/kustomization.yaml": "Resources: [../base]\nowner: shop\nnameSuffix: -1\nimages: [{name: till, newTag: 1.10, why: test}]\n"
                                   "commonAnnotations: {a: yes, b: 2.0, c: 3.14159265, d: 20240101.5}\n---\nnamePrefix: unread-\n",
     "emptied/kustomization.yaml": "resources: [a.yaml]", "emptied/a.yaml": config("emptied", ns="default")})
