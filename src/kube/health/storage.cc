@@ -20,9 +20,7 @@ bool may_have_lost_data(const Json& claim) {
 // A backup of an earlier version does not say which other namespaces had claims, so any of them may have had data.
 std::optional<Cause> unrecorded_claims_cause(const Json& former_site, const Json& claims) {
   const Json& data = json::object_or_empty(json::find(former_site, "data"));
-  bool is_unrecorded = false;
-  for (const auto& entry : data.items()) is_unrecorded |= entry.key().starts_with(kUnrecordedNamespaceKey);
-  if (!is_unrecorded || is_ignored(former_site)) return std::nullopt;
+  if (!has_unrecorded_claims(former_site)) return std::nullopt;
   std::string names;
   for (const Json& claim : claims) {
     const std::string ns = json::str(claim, {"metadata", "namespace"});
@@ -78,6 +76,12 @@ std::optional<Cause> backup_cause(const Json& schedule) {
   const std::string last = json::str(status, "lastSuccessTime");
   return cause_about(schedule, "BackupSchedule", Severity::kWarning, "BackupStale",
                      "is stale, and " + (last.empty() ? "has never succeeded" : "last succeeded at " + last), detail);
+}
+
+bool has_unrecorded_claims(const Json& config_map) {
+  for (const auto& entry : json::object_or_empty(json::find(config_map, "data")).items())
+    if (entry.key().starts_with(kUnrecordedNamespaceKey)) return !is_ignored(config_map);
+  return false;
 }
 
 std::optional<Cause> restore_cause(const Json& config_map, const Json& claims) {

@@ -17,7 +17,8 @@ inline constexpr char kNotRestoredMap[] = "site-not-restored";
 // made the backup.
 inline constexpr char kFormerSiteMap[] = "site-former-applications";
 inline constexpr char kRestoredNamespaceKey[] = "namespace.", kUnrecordedNamespaceKey[] = "unrecorded.";
-// `claims` is the array of all PersistentVolumeClaims.
+bool has_unrecorded_claims(const Json& config_map);
+// `claims` is the array of all PersistentVolumeClaims. It is read only if has_unrecorded_claims().
 std::optional<Cause> restore_cause(const Json& config_map, const Json& claims);
 
 }  // namespace skerry::health

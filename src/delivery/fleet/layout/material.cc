@@ -20,6 +20,11 @@ void note_reading(render::Reading& reading, Material& material) {
   material.has_encrypted = reading.has_encrypted;
 }
 
+bool names_history_field(const std::string& text) {
+  return std::ranges::any_of(std::array{".Release.IsUpgrade", ".Release.IsInstall", ".Release.Revision"},
+                             [&](const char* word) { return text.find(word) != text.npos; });
+}
+
 // Also for `with .Release` and `index`, and in a packed dependency.
 bool may_read_history(const std::string& path, const std::string& text, bool unpacks = true) {
   if (path.ends_with(".txt") || path.ends_with(".md")) return false;
@@ -36,10 +41,9 @@ bool may_read_history(const std::string& path, const std::string& text, bool unp
 Status search_chart_file(const tree::Tree& files, const std::string& path, bool is_legacy, Material& material) {
   if (path.ends_with(".txt") || path.ends_with(".md")) return {};
   const std::string text = TRY(files.read(path));
-  for (const char* word : {".Release.IsUpgrade", ".Release.IsInstall", ".Release.Revision"})
-    material.asks_for_history |= text.find(word) != text.npos;
   // An upgrade of the hub must not change where the current commit is rendered, because that would run hooks.
-  if (!is_legacy && !material.asks_for_history) material.asks_for_history = may_read_history(path, text);
+  if (!material.asks_for_history)
+    material.asks_for_history = is_legacy ? names_history_field(text) : may_read_history(path, text);
   for (const char* word : {"skerry.io/v", "helm.cattle.io/", ".fluxcd.io/v", "argoproj.io/v"})
     material.refers |= text.find(word) != text.npos;
   material.refers |= path.ends_with(".tgz");

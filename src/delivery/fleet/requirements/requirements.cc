@@ -1,6 +1,7 @@
 #include "delivery/fleet/requirements/requirements.h"
 
 #include "delivery/gitops/applications/names.h"
+#include "delivery/gitops/applications/siblings.h"
 #include "delivery/gitops/own/chore.h"
 #include "kube/api/site_backups.h"
 #include "lib/base/strings.h"
@@ -25,9 +26,7 @@ void collect_pod_images(const Json& value, std::set<std::string>& images) {
 }
 
 Result<Json> read_site_map(client::Client& client, const char* name) {
-  const auto map = client.get(api::kConfigMaps, gitops::kAdministratorsNamespace, name);
-  if (map) return (*map)->json();
-  return map.error().is(Reason::kNotFound) ? Result<Json>(Json()) : map.error();
+  return gitops::value_if_there(client.get(api::kConfigMaps, gitops::kAdministratorsNamespace, name));
 }
 
 // A null `wanted` removes it.

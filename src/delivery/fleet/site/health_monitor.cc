@@ -302,9 +302,10 @@ void HealthMonitor::assess_restores(Assessment& out) const {
   const auto listed = context_.client.list(api::kConfigMaps, "kube-system", labeled);
   if (!listed) return add_cause(out, health::not_checked("restores", listed.error()));
   const bool is_progressing = std::ranges::count(out.causes, std::string("ApplicationProgressing"), &Cause::reason) > 0;
-  const Json claims = listed->items.empty() ? Json() : without_templates(claims_);
   for (const api::ObjectPtr& state : listed->items) {
-    std::optional<Cause> cause = health::restore_cause(state->json(), claims);
+    const Json map = state->json();
+    std::optional<Cause> cause =
+        health::restore_cause(map, health::has_unrecorded_claims(map) ? without_templates(claims_) : Json());
     if (cause && cause->name == api::site_backups::kDiscoveredMap && cause->severity == Severity::kWarning) {
       // An Application that is being installed, or has not arrived yet, may still restore these namespaces.
       if (is_progressing) continue;

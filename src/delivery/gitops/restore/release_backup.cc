@@ -4,6 +4,7 @@
 
 #include "delivery/gitops/applications/record.h"
 #include "delivery/gitops/applications/release_store.h"
+#include "delivery/gitops/applications/siblings.h"
 #include "delivery/gitops/restore/earlier_releases.h"
 #include "delivery/gitops/restore/install_hooks.h"
 #include "delivery/gitops/restore/restore_gaps.h"
@@ -97,9 +98,7 @@ bool may_have_restored_volumes(client::Client& client, const RestoredRelease& re
 // Null if there is none.
 Result<Json> application_named(client::Client& client, const std::string& key) {
   const auto [ns, name] = api::split_key(key);
-  const auto application = client.get(applications_gvr(), ns, name);
-  if (application) return (*application)->json();
-  return application.error().is(Reason::kNotFound) ? Result<Json>(Json()) : application.error();
+  return value_if_there(client.get(applications_gvr(), ns, name));
 }
 
 // Secrets may also differ from those of the backup because Git has changed them.

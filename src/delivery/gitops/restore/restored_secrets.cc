@@ -2,19 +2,13 @@
 
 #include <algorithm>
 
+#include "delivery/gitops/applications/siblings.h"
 #include "delivery/gitops/applications/takeover.h"
 
 namespace skerry::gitops {
 namespace {
 
 constexpr size_t kLargestRestoredValue = 64 << 10;  // in base64; a larger one is no password, and they share one Secret
-
-// Null if there is none.
-Result<Json> present_secret(client::Client& client, const std::string& ns, const std::string& name) {
-  const auto secret = client.get(api::kSecrets, ns, name);
-  if (secret) return (*secret)->json();
-  return secret.error().is(Reason::kNotFound) ? Result<Json>(Json()) : secret.error();
-}
 
 // Null if none differs. Keys that the Secret no longer has are left out.
 Json values_that_differ(const Json& values, const Json& secret) {
@@ -84,7 +78,7 @@ Result<ChangedSecrets> find_changed_secrets(client::Client& client, const std::s
   for (const Json& object : json::list_of(contents, "objects")) {
     const ObjectId id = ObjectId::of(object);
     if (!is_restorable_secret(object) || annotation_in(object, kApplicationMark) != application) continue;
-    const Json present = TRY(present_secret(client, ns, id.name));
+    const Json present = TRY(value_if_there(client.get(api::kSecrets, ns, id.name)));
     const std::string owner = annotation_in(present, kApplicationMark);
     Json values = values_that_differ(json::find(object, "data"), present);
     if (values.is_null() || api::split_key(owner).first != api::split_key(application).first) continue;
@@ -144,7 +138,7 @@ Result<std::vector<std::string>> find_unrestored_secrets(client::Client& client,
     // The others in kube-system are the keys of the former installation.
     if (!may_belong_to_data(object) || (!is_managed && ns == kAdministratorsNamespace)) continue;
     const std::string name = ObjectId::of(object).name;
-    const Json present = TRY(present_secret(client, ns, name));
+    const Json present = TRY(value_if_there(client.get(api::kSecrets, ns, name)));
     if (lacks_saved_value(present, object, contents)) names.push_back(name);
   }
   return names;
@@ -153,7 +147,7 @@ Result<std::vector<std::string>> find_unrestored_secrets(client::Client& client,
 Status write_restored_secrets(client::Client& client, const RestoredRelease& restored) {
   for (const auto& [ns, saved] : restored.by_namespace)
     for (const auto& item : json::object_or_empty(saved.secret_values).items()) {
-      const Json secret = TRY(present_secret(client, ns, item.key()));
+      const Json secret = TRY(value_if_there(client.get(api::kSecrets, ns, item.key())));
       const Json values = values_that_differ(item.value(), secret);
       if (!values.is_null() && annotation_in(secret, kApplicationMark) == restored.application)
         TRY(write_secret_values(client, secret, values));
