@@ -37,10 +37,10 @@ spec:
                 required: [name]
                 properties: {name: {type: string, minLength: 1, maxLength: 253}}
               alerts:
-                description: The alerts to send. The default is all.
+                description: The alerts to send. The default is all but Watchdog.
                 type: array
                 maxItems: 16
-                items: {type: string, enum: [SiteOffline, SiteDegraded, BackupStale, CertificateExpiring, RolloutStopped, FleetFailed, SiteHealthUnknown, HubDatastoreUnavailable]}
+                items: {type: string, enum: [SiteOffline, SiteDegraded, BackupStale, CertificateExpiring, RolloutStopped, FleetFailed, SiteHealthUnknown, HubDatastoreUnavailable, Watchdog]}
               sites: {type: string, maxLength: 2048, description: "A label selector, such as region=north. The default is all sites."}
               groupBy:
                 description: The Site labels whose values share a notification. The key site stands for the site's name. The default is region.

@@ -24,8 +24,11 @@ inline constexpr Rule kSiteOffline{"SiteOffline", "critical"}, kSiteDegraded{"Si
     kRolloutStopped{"RolloutStopped", "critical", true}, kFleetFailed{"FleetFailed", "critical", true},
     kSiteHealthUnknown{"SiteHealthUnknown", "warning"},
     kHubDatastoreUnavailable{"HubDatastoreUnavailable", "critical", true};
+// It always fires, so that its absence shows a silent hub. Only a receiver that names it gets it.
+inline constexpr Rule kWatchdog{"Watchdog", "none", true};
 inline constexpr std::array kRules{kSiteOffline,    kSiteDegraded, kBackupStale,       kCertificateExpiring,
-                                   kRolloutStopped, kFleetFailed,  kSiteHealthUnknown, kHubDatastoreUnavailable};
+                                   kRolloutStopped, kFleetFailed,  kSiteHealthUnknown, kHubDatastoreUnavailable,
+                                   kWatchdog};
 
 // Returns null for an unknown name.
 const Rule* find_rule(std::string_view name);

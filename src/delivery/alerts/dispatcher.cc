@@ -48,14 +48,18 @@ LabelMap Dispatcher::group_of(const Alert& alert) const {
 
 void Dispatcher::update(const Routing& routing, const Alerts& firing, WallTime now) {
   routing_ = routing;
-  for (const AlertPtr& alert : firing) {
-    if (!is_routed(routing, *alert)) continue;
+  const auto fire = [&](const AlertPtr& alert) {
     Member& member =
         groups_[group_of(*alert)].members.try_emplace(alert->subject, Member{.started = now}).first->second;
     member.alert = alert;
     member.ended.reset();
     member.is_current = true;
-  }
+  };
+  for (const AlertPtr& alert : firing)
+    if (is_routed(routing, *alert)) fire(alert);
+  if (routing.alerts.contains(kWatchdog.name))
+    fire(std::make_shared<const Alert>(
+        Alert{kWatchdog.name, "hub", "If this alert ends, the state of the fleet is unknown"}));
   for (auto& [labels, group] : groups_) end_missing_members(group, now);
   std::erase_if(groups_, [](const auto& entry) { return entry.second.members.empty(); });
 }

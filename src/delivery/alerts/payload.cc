@@ -9,6 +9,7 @@ namespace {
 
 // Alertmanager resolves an alert that is not sent again for this long, so it has to outlast a restart of the hub.
 constexpr std::chrono::hours kAlertLifetime{1};
+constexpr std::chrono::minutes kWatchdogLifetime{5};  // It must end long before the others do.
 // An alert that expires keeps its annotations, whereas one that the hub resolves gets new ones.
 constexpr char kExpiryNote[] =
     "If a resolved alert has this note, the hub has stopped reporting, and the state is unknown.";
@@ -110,11 +111,12 @@ std::vector<std::string> alertmanager_bodies(const ReceiverSettings& receiver, c
                                              WallTime now) {
   const LabelMap labels = common_labels(receiver, notification.group);
   std::vector<std::string> bodies;
+  const std::chrono::minutes lifetime = labels.at("alertname") == kWatchdog.name ? kWatchdogLifetime : kAlertLifetime;
   Json batch;
   for (const Notice& notice : notification.notices) {
     Json& alert = batch.emplace_back(alert_json(labels, notice));
     if (!notice.ended) {
-      alert["endsAt"] = format_rfc3339(std::max(now, notice.started) + kAlertLifetime);
+      alert["endsAt"] = format_rfc3339(std::max(now, notice.started) + lifetime);
       alert["annotations"]["expiry"] = kExpiryNote;
     }
     if (batch.size() == kAlertmanagerBatch) bodies.push_back(json::dump(std::exchange(batch, Json())));

@@ -3,6 +3,7 @@
 import json
 import socket
 import time
+from datetime import datetime
 
 from e2e.delivery.alerts.receivers import RECEIVERS, Alertmanager, Webhook, receiver
 from e2e.delivery.fleet.fleet import Hub, config_map
@@ -151,6 +152,11 @@ check(message["groupLabels"]["revision"] == hub.revision and has_metric("skerry_
 hub.until("it is an event, and reaches Alertmanager", lambda: events("RolloutStopped") == ["default"] and at_alertmanager("RolloutStopped"))
 hub.push({"menu/a.yaml": config_map("menu", "three")})
 hub.until("the next commit resolves it", lambda: chat.about("RolloutStopped")[-1]["status"] == "resolved")
+
+hub.must("POST", RECEIVERS, receiver("watchdog", type="Alertmanager", url=manager.url, alerts=["Watchdog"], **QUICK))
+watchdog = hub.until("a receiver that names Watchdog gets it", lambda: at_alertmanager("Watchdog"))[0]
+ends, updated = (datetime.fromisoformat(watchdog[key][:19]) for key in ("endsAt", "updatedAt"))
+check((ends - updated).total_seconds() <= 300 and not chat.about("Watchdog"), "it ends after 5 minutes of silence, and no other receiver gets it")
 
 hub.must("DELETE", RECEIVERS + "/outages")
 hub.until("a deleted receiver leaves no state", lambda: hub.admin("GET", "/api/v1/namespaces/kube-system/configmaps/hub-alerts-outages")[0] == 404)
