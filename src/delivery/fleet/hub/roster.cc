@@ -110,6 +110,9 @@ void Roster::welcome(const VisitPtr& visit) {
   has["rules"] = site->rules ? site->rules->digest : "";
   has["room"] = tree::digest_of(site->room);
   if (Json hold = site->hold(); !hold.is_null()) has["hold"] = std::move(hold);
+  // A machine that replaces the site has lost their data.
+  if (Json last = json::parse_json(site->report).value_or(Json()); last.contains("namespacesWithoutBackups"))
+    has["namespacesWithoutBackups"] = std::move(last["namespacesWithoutBackups"]);
   site->heartbeat = std::max(visit->heartbeat, kHeartbeat);
   site->key_ids = visit->key_ids;
   if (!site->key_ids.empty()) {

@@ -10,7 +10,7 @@ namespace {
 
 constexpr size_t kReportedName = 64, kReportedText = 240, kReportedCauseText = 400, kReportedLogLine = 160;
 constexpr size_t kReportedTroubles = 3, kReportedNodes = 16, kReportedVersions = 4, kReportedCauses = 5,
-                 kReportedBackups = 4, kReportedCertificates = 3;
+                 kReportedBackups = 4, kReportedCertificates = 3, kReportedNamespaces = 8;
 
 void copy_report_texts(const Json& from, Json& to, std::initializer_list<const char*> keys, size_t most) {
   for (const char* key : keys)
@@ -68,6 +68,10 @@ void copy_reported_backup(const Json& from, Json& to) {
   to["stale"] = json::boolean(from, "stale");
 }
 
+void copy_reported_name(const Json& from, Json& to) {
+  to = short_line(from.is_string() ? from.get<std::string>() : "", kReportedName);
+}
+
 void copy_reported_certificate(const Json& from, Json& to) {
   copy_report_texts(from, to, {"name"}, 2 * kReportedName);
   copy_report_time(from, to, "notAfter");
@@ -97,7 +101,8 @@ void shrink_report(Json& report) {
     if (drop_last_entry(report, "causes", 1)) {
       report["moreCauses"] = std::min<int64_t>(report_count(report, "moreCauses") + 1, 1000000);
     } else if (!drop_last_entry(report, "certificates", 0) && !drop_last_entry(report, "backups", 0) &&
-               !drop_last_entry(report, "nodes", 0) && !drop_last_entry(report["applications"], "others", 1)) {
+               !drop_last_entry(report, "nodes", 0) && !drop_last_entry(report["applications"], "others", 1) &&
+               !drop_last_entry(report, "namespacesWithoutBackups", 1)) {
       return;
     }
   }
@@ -127,6 +132,7 @@ Json bounded_report(const Json& said) {
   copy_reported_versions(said, report);
   copy_report_list(said, report, "troubles", kReportedTroubles, copy_reported_trouble);
   copy_report_list(said, report, "backups", kReportedBackups, copy_reported_backup);
+  copy_report_list(said, report, "namespacesWithoutBackups", kReportedNamespaces, copy_reported_name);
   copy_report_list(said, report, "certificates", kReportedCertificates, copy_reported_certificate);
   copy_report_list(said, report, "causes", kReportedCauses, copy_reported_cause);
   const size_t left_out = json::list_of(said, "causes").size() - json::list_of(report, "causes").size();

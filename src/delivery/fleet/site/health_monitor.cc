@@ -7,6 +7,7 @@
 #include "delivery/fleet/protocol/report.h"
 #include "delivery/fleet/site/decisions.h"
 #include "delivery/gitops/applications/names.h"
+#include "delivery/gitops/restore/restore_gaps.h"
 #include "delivery/gitops/sources/sources.h"
 #include "kube/api/pod.h"
 #include "kube/api/site_backups.h"
@@ -281,9 +282,12 @@ void HealthMonitor::assess_local_applications(Assessment& out) {
 }
 
 void HealthMonitor::assess_backups(Assessment& out) {
+  const std::vector<api::ObjectPtr> stored = objects_of_optional_kind("backupschedules", out);
+  for (const std::string& ns : gitops::namespaces_without_backups(claims_.all(), stored))
+    out.fields["namespacesWithoutBackups"].push_back(ns);
   std::vector<Json> schedules;
-  for (const api::ObjectPtr& schedule : objects_of_optional_kind("backupschedules", out))
-    schedules.push_back(schedule->json());
+  schedules.reserve(stored.size());
+  for (const api::ObjectPtr& schedule : stored) schedules.push_back(schedule->json());
   std::stable_partition(schedules.begin(), schedules.end(), [](const Json& schedule) {
     return json::boolean(schedule, {"status", "stale"});
   });

@@ -6,6 +6,7 @@
 #include "delivery/fleet/layout/site_profile.h"
 #include "delivery/fleet/protocol/report.h"
 #include "delivery/fleet/site/inherited_hold.h"
+#include "delivery/gitops/restore/restore_gaps.h"
 #include "kube/auth/tokens.h"
 #include "lib/base/backoff.h"
 #include "lib/base/log.h"
@@ -277,7 +278,10 @@ Status Uplink::hear(Talk& talk, const Frame& frame) {
   }
   if (frame.type == FrameType::kWelcome) {
     const Json has = TRY(json::parse_json(frame.body));
-    if (!store_.root("taken")) TRY(inherit_hold(client_, json::find(has, "hold")));
+    if (!store_.root("taken")) {
+      TRY(inherit_hold(client_, json::find(has, "hold")));
+      TRY(gitops::inherit_lost_claims(client_, json::strings(json::find(has, "namespacesWithoutBackups"))));
+    }
     talk.rules = json::str(has, "rules");
     talk.room = json::str(has, "room");
     prober_.connected(json::str(has, "term"), dialer_.connect_time());

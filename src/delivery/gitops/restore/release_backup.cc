@@ -241,7 +241,9 @@ Status restore_releases(client::AddOnContext& context, const std::string& ns, co
 
 Status review_restore(client::Client& client, const std::string& ns, const Json& contents) {
   const bool is_foreign = !TRY(is_of_same_cluster(client, ns, contents));
-  if (is_foreign)
+  const FormerSite former = TRY(FormerSite::read(client));
+  const bool is_replacement = is_foreign && !former.namespaces.empty();
+  if (is_replacement)
     TRY(note_lost_claims(client,
                          json::strings(json::find(contents, {"releases", kWholeSite, "namespacesWithoutBackups"}))));
   if (is_foreign) TRY(note_lost_keys(client, ns, refill_config_maps(client, ns, contents)));

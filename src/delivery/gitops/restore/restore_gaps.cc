@@ -58,23 +58,36 @@ Result<std::vector<std::string>> lost_schedules(client::Client& client, const st
 Result<Json> namespaces_without_backups(client::Client& client, const std::string& ns) {
   const api::List claims = TRY(client.list(api::kPersistentVolumeClaims));
   const api::List schedules = TRY(client.list(api::site_backups::schedules()));
-  std::set<std::string> found;
-  for (const api::ObjectPtr& claim : claims.items)
-    if (claim->meta().ns != ns && is_claim_with_data(claim->json())) found.insert(claim->meta().ns);
-  for (const api::ObjectPtr& schedule : schedules.items)
-    if (!json::str(schedule->json(), {"status", "lastSuccessTime"}).empty()) found.erase(schedule->meta().ns);
+  std::set<std::string> found = namespaces_without_backups(claims.items, schedules.items);
+  found.erase(ns);
   return Json(found);
+}
+
+std::set<std::string> namespaces_without_backups(const std::vector<api::ObjectPtr>& claims,
+                                                 const std::vector<api::ObjectPtr>& schedules) {
+  std::set<std::string> found;
+  for (const api::ObjectPtr& claim : claims)
+    if (!found.contains(claim->meta().ns) && is_claim_with_data(claim->json())) found.insert(claim->meta().ns);
+  for (const api::ObjectPtr& schedule : schedules)
+    if (!json::str(schedule->json(), {"status", "lastSuccessTime"}).empty()) found.erase(schedule->meta().ns);
+  return found;
 }
 
 Status note_lost_claims(client::Client& client, const std::vector<std::string>& namespaces) {
   const Json in_bucket = TRY(data_of_site_map(client, api::site_backups::kDiscoveredMap));
   const FormerSite former = TRY(FormerSite::read(client));
-  if (former.namespaces.empty()) return {};  // The machine has not been replaced.
   Json gaps;
   for (const std::string& ns : namespaces)
     if (is_dns_label(ns) && !in_bucket.contains(ns) && !former.namespaces.contains(ns))
       gaps[ns + ".claims"] = "the claims in namespace " + ns + " had no backup";
   return merge_into_site_map(client, health::kNotRestoredMap, gaps);
+}
+
+Status inherit_lost_claims(client::Client& client, std::vector<std::string> namespaces) {
+  if (namespaces.empty()) return {};
+  const api::List claims = TRY(client.list(api::kPersistentVolumeClaims));
+  for (const api::ObjectPtr& claim : claims.items) std::erase(namespaces, claim->meta().ns);
+  return note_lost_claims(client, namespaces);
 }
 
 Status note_lost_keys(client::Client& client, const std::string& ns, std::vector<std::string> config_maps) {

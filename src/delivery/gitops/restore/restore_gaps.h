@@ -2,6 +2,7 @@
 // the record, or another restore closes the gap.
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -11,8 +12,12 @@ namespace skerry::gitops {
 
 // For a backup of `ns`: the other namespaces that have bound claims, but no scheduled backup.
 Result<Json> namespaces_without_backups(client::Client& client, const std::string& ns);
+std::set<std::string> namespaces_without_backups(const std::vector<api::ObjectPtr>& claims,
+                                                 const std::vector<api::ObjectPtr>& schedules);
 // Notes that their claims are lost, unless the bucket has backups of them after all.
 Status note_lost_claims(client::Client& client, const std::vector<std::string>& namespaces);
+// The same for those in the last report that the hub has. One that has claims here was reported by this cluster.
+Status inherit_lost_claims(client::Client& client, std::vector<std::string> namespaces);
 Status note_lost_keys(client::Client& client, const std::string& ns, std::vector<std::string> config_maps);
 // Compares the namespace with a backup.json. With `is_foreign`, another cluster has made the backup.
 Status note_restore_gaps(client::Client& client, const std::string& ns, const Json& contents, bool is_foreign);
