@@ -70,6 +70,11 @@ bool lacks_saved_value(const Json& present, const Json& saved, const Json& conte
   return false;
 }
 
+bool has_keys_of_programs(const Json& object) {
+  return ObjectId::of(object).is("", "ConfigMap") && !is_being_deleted(object) &&
+         !annotation_in(object, kApplicationMark).empty() && !keys_of_other_managers(object).empty();
+}
+
 }  // namespace
 
 Result<ChangedSecrets> find_changed_secrets(client::Client& client, const std::string& ns,
@@ -101,31 +106,30 @@ std::set<std::string> keys_of_other_managers(const Json& secret) {
 }
 
 bool is_filled_config_map(const Json& object) {
-  const ObjectId id = ObjectId::of(object);
-  return id.is("", "ConfigMap") && id.ns != kAdministratorsNamespace && !is_being_deleted(object) &&
-         !annotation_in(object, kApplicationMark).empty() && !keys_of_other_managers(object).empty();
+  return has_keys_of_programs(object) && ObjectId::of(object).ns != kAdministratorsNamespace;
 }
 
 std::vector<std::string> refill_config_maps(client::Client& client, const std::string& ns, const Json& contents) {
   std::vector<std::string> lacking;
   for (const Json& saved : json::list_of(contents, "objects")) {
-    if (!is_filled_config_map(saved)) continue;
+    if (!has_keys_of_programs(saved)) continue;
     const std::string name = ObjectId::of(saved).name;
     const auto stored = client.get(api::kConfigMaps, ns, name);
     const Json present = stored ? (*stored)->json_to_show() : Json();
     const std::set<std::string> rewritten = keys_of_other_managers(present);
     Json patch;
-    bool differs_from_git = false;  // Its value may be newer than the backup.
+    bool keeps_other_value = false;  // Its value may be newer than the backup.
     for (const std::string& key : keys_of_other_managers(saved))
       for (const char* part : {"data", "binaryData"}) {
         const Json& value = json::find(saved, {part, key});
-        if (value.is_null() || rewritten.contains(key) || json::find(present, {part, key}) == value) continue;
-        if (json::str(present, {part, key}).empty()) patch[part][key] = value;
-        else differs_from_git = true;
+        if (value.is_null() || json::find(present, {part, key}) == value) continue;
+        if (ns != kAdministratorsNamespace && !rewritten.contains(key) && json::str(present, {part, key}).empty())
+          patch[part][key] = value;
+        else keeps_other_value = true;
       }
     const bool is_filled =
         patch.is_null() || client.patch(api::kConfigMaps, ns, name, api::PatchType::kMerge, std::move(patch));
-    if (!is_filled || differs_from_git) lacking.push_back(name);
+    if (!is_filled || keeps_other_value) lacking.push_back(name);
   }
   return lacking;
 }

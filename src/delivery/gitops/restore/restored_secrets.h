@@ -21,7 +21,7 @@ std::set<std::string> keys_of_other_managers(const Json& secret);
 // Whether it is an Application's ConfigMap with such keys. Those in kube-system describe the former installation.
 bool is_filled_config_map(const Json& object);
 // Adds such keys of a backup.json where the Application has created the ConfigMap before the restore. A key that has
-// been written again stays as it is. Returns the names of the ConfigMaps that still lack keys.
+// been written again stays as it is, and so does kube-system. Returns the ConfigMaps that still lack such values.
 std::vector<std::string> refill_config_maps(client::Client& client, const std::string& ns, const Json& contents);
 // The names of the Secrets that lack values of a backup.json, and that no Application is going to return to them.
 Result<std::vector<std::string>> find_unrestored_secrets(client::Client& client, const std::string& ns,
