@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "delivery/render/glob.h"
 #include "lib/base/strings.h"
 #include "lib/tree/mount.h"
 
@@ -27,12 +28,18 @@ bool may_include_stubs(const Json& filters, const std::string& top, const tree::
   const auto below = files.below(top == "." ? "" : top);
   const auto stub = std::ranges::find_if(below, is_withheld);
   if (stub == below.end()) return false;
-  const std::string directory = directory_of_stubs(files, stub->path), include = json::str(filters, "include");
-  const std::string name = directory.substr(directory.rfind('/') + 1);
-  const bool has_wildcard =
-      include.starts_with('*') || include.find("{*") != include.npos || include.find(",*") != include.npos;
-  return include.find(name) != include.npos ||
-         (has_wildcard && json::str(filters, "exclude").find(name + "/*") == std::string::npos);
+  const std::string name = stub->path.substr(top == "." ? 0 : top.size() + 1);
+  const std::string directory = name.substr(0, name.rfind('/') + 1);
+  const std::string include = json::str(filters, "include"), exclude = json::str(filters, "exclude");
+  const auto matches = [](const std::string& pattern, const std::string& text) {
+    return render::Glob(pattern, render::Glob::kAcrossSlashes).matches(text);
+  };
+  if (matches(exclude, name) && (matches(exclude, directory) || matches(include, name))) return false;
+  // The names in the directory are unknown, so it is enough that a beginning of the pattern leads there.
+  for (size_t size = 0; !include.empty() && size <= include.size(); ++size)
+    if (const std::string start = include.substr(0, size); matches(start, directory) || matches(start + "}", directory))
+      return true;
+  return false;
 }
 
 // A path is relative to the top of the tree, or to the nearest field named "path".

@@ -17,6 +17,8 @@ TEST_CASE("withheld files: a filtered directory needs them only if its filters c
   CHECK(needs_them(".", "{apps/*,sites/oslo/*}", ""));
   CHECK(needs_them(".", "*/oslo/*", ""));
   CHECK(needs_them(".", "{apps/*,*/oslo/*}", "sites/test/*"));
+  CHECK(needs_them(".", "s?tes/oslo/*", "sites/*/test.yaml"));
+  CHECK_FALSE(needs_them(".", "websites/*", ""));
   CHECK_FALSE(needs_them(".", "apps/*.yaml", ""));
   CHECK_FALSE(needs_them(".", "*.yaml", "sites/*"));
   CHECK_FALSE(needs_them("apps", "*.yaml", ""));
