@@ -10,6 +10,8 @@ namespace skerry::gitops {
 namespace {
 
 constexpr char kWithheldText[] = "# The hub withholds this file from sites.\n";
+constexpr char kStubName[] = "skerry-withheld.yaml";
+constexpr size_t kLongestExaminedFilter = 1024;  // The time grows with its square.
 
 // The topmost directory above `path` that has only stubs. Empty if there is none.
 std::string directory_of_stubs(const tree::Tree& files, const std::string& path) {
@@ -28,13 +30,14 @@ bool may_include_stubs(const Json& filters, const std::string& top, const tree::
   const auto below = files.below(top == "." ? "" : top);
   const auto stub = std::ranges::find_if(below, is_withheld);
   if (stub == below.end()) return false;
-  const std::string name = stub->path.substr(top == "." ? 0 : top.size() + 1);
-  const std::string directory = name.substr(0, name.rfind('/') + 1);
+  const std::string directory = (directory_of_stubs(files, stub->path) + "/").erase(0, top == "." ? 0 : top.size() + 1);
+  const std::string name = directory + kStubName;
   const std::string include = json::str(filters, "include"), exclude = json::str(filters, "exclude");
   const auto matches = [](const std::string& pattern, const std::string& text) {
     return render::Glob(pattern, render::Glob::kAcrossSlashes).matches(text);
   };
   if (matches(exclude, name) && (matches(exclude, directory) || matches(include, name))) return false;
+  if (include.size() > kLongestExaminedFilter) return true;
   // The names in the directory are unknown, so it is enough that a beginning of the pattern leads there.
   for (size_t size = 0; !include.empty() && size <= include.size(); ++size)
     if (const std::string start = include.substr(0, size); matches(start, directory) || matches(start + "}", directory))
@@ -76,7 +79,7 @@ tree::Tree with_one_stub(const tree::Tree& files) {
   const auto stub = std::ranges::find_if(files.files(), is_withheld);
   if (stub == files.files().end()) return files;
   return tree::mount(without_stubs(files), directory_of_stubs(files, stub->path),
-                     tree::Tree::of({{"skerry-withheld.yaml", kWithheldText}}));
+                     tree::Tree::of({{kStubName, kWithheldText}}));
 }
 
 const tree::Digest& withheld_digest() {
