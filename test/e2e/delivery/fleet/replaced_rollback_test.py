@@ -5,7 +5,7 @@ import json
 import re
 
 from fleet import Hub, Site
-from backups import PASSPHRASE, schedule
+from backups import PASSPHRASE, SCHEDULE, accept_gaps, schedule, status
 from e2e.ops.backup.s3_server import S3
 from lib import IP, check, done, temp_dir
 from releases import APPLICATIONS, await_backup, decide, documents, is_synced, is_undecided, items, job, jobs, manifest
@@ -114,4 +114,8 @@ site.until("a machine starts after a revert in Git", lambda: is_synced(site, "db
 check(jobs(site) == {"migrate"}, f"that is an upgrade, but the Job has run on this data: {jobs(site)}")
 hub.until("a key that differs from the backup is reported", lambda: "ConfigMaps lack keys of the backup: first" in str(hub.status("oslo")))
 check(items(site, MAPS)["first"]["data"] == {"id": "from Git"}, "and keeps the newer value")
+site.patch(f"{MAPS}/db", {"data": {"id": "written again"}})
+site.patch(SCHEDULE % ("shop", "nightly"), {"metadata": {"annotations": {"skerry.io/restore": status(site)["restoredFrom"]}}})
+site.until("a late restore ends", lambda: status(site).get("handledRestore"))
+accept_gaps(hub, site, "ConfigMaps lack keys of the backup: db, first")
 done()
