@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 """Skerry applies what the real `flux build` prints: for the root and its children, in the first sync and in a later one."""
 import json
 import os
