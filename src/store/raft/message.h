@@ -37,7 +37,8 @@ struct Message {
     kRemoved = 13,       // the receiver is not among the members that were committed at `index`
     kChunk = 14,         // `body` lies at `offset` of snapshot `round`, of `size` bytes, made at (`index`, `log_term`);
                          // the one entry has its members
-    kChunkResult = 15,   // has `offset` bytes of `round`; `granted`: and has installed it; `rejected`: gives up
+    kChunkResult = 15,   // has `offset` bytes of `round`; `granted`: and has installed it; `rejected`: gives up;
+                         // `quiet`: no chunk is missing before the one that it answers. Earlier versions never say so
   };
 
   Type type = Type::kAppend;

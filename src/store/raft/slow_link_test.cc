@@ -83,21 +83,21 @@ struct SteppedMember {
 struct SlowLink {
   static constexpr uint64_t kLeaderBase = 5;
 
-  explicit SlowLink(uint64_t joiner_base) : joiner(2, joiner_base) {
+  explicit SlowLink(uint64_t joiner_base, size_t value_bytes = kValueBytes) : joiner(2, joiner_base) {
     REQUIRE(leader.consensus.is_leader());
-    const Bytes value = make_bytes(std::string(kValueBytes, 'x'));
+    const Bytes value = make_bytes(std::string(value_bytes, 'x'));
     const uint64_t term = leader.consensus.term();
     const Bytes tenth = make_bytes(value->substr(0, kValueBytes / 10));
     leader.consensus.submit(now, std::vector<LogEntry>(10, {term, LogEntry::Type::kCommand, tenth}));
     REQUIRE(leader.machine.apply(std::vector<Entry>{{leader.consensus.log().last(), term, value}}));
   }
 
-  void run(uint64_t duration_ms, bool heartbeats_arrive) {
+  void run(uint64_t duration_ms, bool heartbeats_arrive, bool chunks_arrive = true) {
     for (const uint64_t end = now + duration_ms; now < end; now += kStepMs) {
       leader.step(now);
       joiner.step(now);
       if (heartbeats_arrive) joiner.receive(now, leader, Channel::kRaft);
-      joiner.receive(now, leader, Channel::kSnapshot);
+      if (chunks_arrive) joiner.receive(now, leader, Channel::kSnapshot);
       leader.receive(now, joiner, Channel::kRaft);
     }
   }
@@ -117,6 +117,15 @@ TEST_CASE("raft: a snapshot crosses a slow link once, even if heartbeats are hel
     CHECK(link.joiner.consensus.leader() == 1);
     CHECK(link.leader.transport.bytes_sent < kValueBytes * 11 / 10);
   }
+}
+
+TEST_CASE("raft: chunks that are only delayed are not sent again") {
+  SlowLink link(2, 4 * kValueBytes);
+  link.run(9'000, true);
+  link.run(5'000, true, false);
+  link.run(125'000, true);
+  CHECK(link.joiner.transfers.arrived());
+  CHECK(link.leader.transport.bytes_sent < 4 * kValueBytes * 11 / 10);
 }
 
 TEST_CASE("raft: large entries are not repeated with each heartbeat on a slow link") {

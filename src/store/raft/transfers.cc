@@ -64,7 +64,8 @@ void Transfers::receive(uint64_t now, MemberId from, Message message) {
   out.ended |= message.granted || out.failed;
   if (!out.file || message.offset > out.chunk.size) return;
   // Less than before: it has started anew, or the answer is late. The same when asked: a chunk was lost.
-  const bool rewinds = message.offset < out.answered || (message.offset == out.answered && out.answered < out.asked);
+  const bool rewinds =
+      message.offset < out.answered || (message.offset == out.answered && out.answered < out.asked && !message.quiet);
   if (rewinds) out.asked = 0;
   out.sent = rewinds ? message.offset : std::max(out.sent, message.offset);
   out.answered = message.offset;
@@ -76,13 +77,14 @@ uint64_t Transfers::resend_due(uint64_t now, const Outgoing& out) const {
   return now + std::clamp(2 * silence, kResendAfter * election_ms, kLatestResend * election_ms);
 }
 
-void Transfers::answer(MemberId to, uint64_t round, uint64_t offset, bool done, bool gives_up) {
+void Transfers::answer(MemberId to, uint64_t round, uint64_t offset, bool done, bool gives_up, bool lacks_no_chunk) {
   Message message;
   message.type = Message::Type::kChunkResult;
   message.round = round;
   message.offset = offset;
   message.granted = done;
   message.rejected = gives_up;
+  message.quiet = lacks_no_chunk;
   consensus_.post(to, std::move(message));
 }
 
@@ -224,7 +226,7 @@ void Transfers::store(uint64_t now, MemberId from, const Message& chunk) {
   if (fits) in.written += chunk.body.size();
   in.whole = in.written == in.size;
   if (in.whole) in.file.reset();
-  answer(from, in.round, in.written, false, false);
+  answer(from, in.round, in.written, false, false, chunk.offset <= in.written);
 }
 
 void Transfers::installed(const Status& outcome) {

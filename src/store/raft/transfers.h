@@ -65,7 +65,7 @@ class Transfers {
   void make(uint64_t now, MemberId member);
   void send(uint64_t now, MemberId member, Outgoing& out);
   void store(uint64_t now, MemberId from, const Message& chunk);
-  void answer(MemberId to, uint64_t round, uint64_t offset, bool done, bool gives_up);
+  void answer(MemberId to, uint64_t round, uint64_t offset, bool done, bool gives_up, bool lacks_no_chunk = false);
 
   Consensus& consensus_;
   StateMachine& machine_;
