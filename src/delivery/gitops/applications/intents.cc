@@ -409,17 +409,20 @@ std::string Intents::user_of(const std::string& application, const Candidate& ca
 
 // With the definition or values that another Application has yet to apply, it may want its objects again.
 std::string Intents::doubt_about_settings(const std::string& application, const Intent& own,
-                                          const std::set<std::string>& suppliers) {
+                                          const Suppliers& suppliers) {
   const std::string own_ns = api::split_key(application).first;
   std::map<std::string, std::string> settings{{own.definition, "definition of " + application}};  // texts by key
   for (const Intent::Input& input : own.inputs) {
     const ObjectId id{"v1", input.kind, input.ns.empty() ? own_ns : input.ns, input.name};
     settings[id.key()] = id.text();
   }
+  if (!suppliers.applications.empty()) settings.insert(suppliers.settings.begin(), suppliers.settings.end());
+  // Another tenant cannot delay it merely by wanting its settings.
+  std::set<std::string> trusted{own_ns, kAdministratorsNamespace};
+  for (const auto& supplier : suppliers.applications) trusted.insert(api::split_key(supplier.first).first);
   for (auto& [ns, space] : namespaces_)
     for (const auto& [name, intent] : space.intents) {
-      // Another tenant cannot delay it merely by wanting its settings.
-      if (ns != own_ns && ns != kAdministratorsNamespace && !suppliers.contains(api::make_key(ns, name))) continue;
+      if (!trusted.contains(ns)) break;
       for (const auto& [key, text] : settings) {
         if (intent.uid == own.uid || !intent.unapplied.contains(key)) continue;
         space.waiting.insert(application);
@@ -438,21 +441,23 @@ Result<Intents::Namespace> Intents::survey_now(const std::string& ns) {
 }
 
 // They count like the Applications of its own namespace. The text is empty if there is no doubt.
-Result<Intents::Doubt> Intents::doubt_about_suppliers(const std::string& application,
-                                                      const std::set<std::string>& suppliers) {
-  for (const std::string& supplier : suppliers) {
+Result<Intents::Doubt> Intents::doubt_about_suppliers(const std::string& application, const Suppliers& suppliers) {
+  for (const auto& [supplier, gives_up] : suppliers.applications) {
     const auto [ns, name] = api::split_key(supplier);
     Namespace theirs = TRY(survey_now(ns));
-    Doubt found;
-    if (theirs.outdated.contains(name)) found = {undecided_text(name, "has not read its newest files"), true};
-    for (const Doubt& doubt : theirs.doubts.value())
-      if (found.text.empty() &&
-          (doubt.application == name || (!doubt.source.empty() && doubt.source == theirs.intents[name].source)))
-        found = doubt;
-    if (found.text.empty()) continue;
+    const bool all_count = gives_up || theirs.dropped.contains(name);
+    bool is_brief = all_count ? !theirs.outdated.empty() : theirs.outdated.contains(name), is_undecided = is_brief;
+    for (const Doubt& doubt : theirs.doubts.value()) {
+      if (!all_count && doubt.application != name &&
+          (doubt.source.empty() || doubt.source != theirs.intents[name].source))
+        continue;
+      is_undecided = true;
+      is_brief |= doubt.brief;
+    }
+    if (!is_undecided) continue;
     namespaces_[ns].waiting.insert(application);
-    found.text = "in the namespace " + ns + ", " + found.text;
-    return found;
+    // The cause is not told, because the asker may have no access to that namespace.
+    return Doubt{"its settings from the Application " + supplier + " may be outdated", is_brief};
   }
   return Doubt();
 }
@@ -473,7 +478,7 @@ Result<Backlog> Intents::backlog(const std::string& ns) {
 }
 
 Result<Intents::Answer> Intents::ask(const std::string& application, const std::vector<Candidate>& candidates,
-                                     const std::set<std::string>& suppliers) {
+                                     const Suppliers& suppliers) {
   const auto [ns, name] = api::split_key(application);
   std::lock_guard lock(mutex_);
   Namespace& space = namespaces_[ns];
@@ -482,7 +487,7 @@ Result<Intents::Answer> Intents::ask(const std::string& application, const std::
     invalidate(space);
   }
   // A supplier may just have written new values, which invalidates no survey of this namespace.
-  if (space.outdated.empty() && (!space.doubts || !suppliers.empty())) TRY(Survey(*this, ns, space).run());
+  if (space.outdated.empty() && (!space.doubts || !suppliers.applications.empty())) TRY(Survey(*this, ns, space).run());
   if (!space.outdated.empty()) {
     space.waiting.insert(application);
     return Answer{.doubt = undecided_text(space.outdated.begin()->first, "has not read its newest files"),

@@ -51,6 +51,13 @@ struct Intent {
   bool operator==(const Intent&) const = default;
 };
 
+// Where an Application's settings come from, directly or through its ancestors (parents.h).
+struct Suppliers {
+  std::map<std::string, std::string> settings{};  // ObjectId::text() by key
+  // "namespace/name" of those in other namespaces. True: it is giving a setting up, so any neighbor may take that over.
+  std::map<std::string, bool> applications{};
+};
+
 // Names for the Namespace and the CRD whose deletion would delete this object too.
 std::vector<std::string> containers_of(const ObjectId& id);
 // That name of a Namespace or CRD; empty for other objects.
@@ -86,9 +93,8 @@ class Intents {
     std::string doubt_about_data{};  // a lasting doubt, which protects only the candidates that may hold data
   };
   // `application` has published. After an answer with a doubt it is woken when the answer may be another.
-  // `suppliers` are the keys of the Applications in other namespaces that apply its settings.
   Result<Answer> ask(const std::string& application, const std::vector<Candidate>& candidates,
-                     const std::set<std::string>& suppliers);
+                     const Suppliers& suppliers);
   // As it is now, whatever the last survey found.
   Result<Backlog> backlog(const std::string& ns);
 
@@ -115,9 +121,8 @@ class Intents {
   void invalidate(Namespace& space);
   void index(const std::string& application, const Intent& intent, bool add);
   Result<Namespace> survey_now(const std::string& ns);
-  Result<Doubt> doubt_about_suppliers(const std::string& application, const std::set<std::string>& suppliers);
-  std::string doubt_about_settings(const std::string& application, const Intent& own,
-                                   const std::set<std::string>& suppliers);
+  Result<Doubt> doubt_about_suppliers(const std::string& application, const Suppliers& suppliers);
+  std::string doubt_about_settings(const std::string& application, const Intent& own, const Suppliers& suppliers);
   std::string user_of(const std::string& application, const Candidate& candidate) const;
 
   client::AddOnContext& context_;

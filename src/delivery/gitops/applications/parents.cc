@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "delivery/gitops/applications/record.h"
+#include "lib/base/strings.h"
 
 namespace skerry::gitops {
 namespace {
@@ -78,16 +79,27 @@ Result<Json> Parents::parent_of(const Json& application) {
   return parent;
 }
 
-Result<std::set<std::string>> Parents::suppliers_of(const Json& application) {
-  const std::vector<ObjectId> settings = TRY(settings_of(application));
-  std::set<std::string> keys;
-  for (const ObjectId& setting : settings) {
-    const Json applier = TRY(applier_of(setting));
-    const ObjectId id = ObjectId::of(applier);
-    if (id.ns != ObjectId::of(application).ns && lists_object(applier, setting))
-      keys.insert(api::make_key(id.ns, id.name));
+Result<Suppliers> Parents::suppliers_of(const Json& application) {
+  constexpr size_t kMostSuppliers = 64;
+  Suppliers suppliers;
+  std::set<std::string> visited;
+  std::vector<ObjectId> settings = TRY(settings_of(application));
+  for (size_t i = 0; i < settings.size() && visited.size() < kMostSuppliers; ++i) {
+    const ObjectId id = settings[i];
+    suppliers.settings[id.key()] = id.text();
+    const std::string mark = annotation_in(TRY(account_.neighbour(id)), kApplicationMark);
+    const auto [ns, name] = api::split_key(mark);
+    if (!is_dns_label(ns) || !is_dns_subdomain(name)) continue;
+    const Json applier = TRY(account_.neighbour(applications_gvr(), name, ns));
+    Record record = Record::from_status(json::find(applier, "status"));
+    const Record::Entry* entry = record.find(id);
+    if (ns != ObjectId::of(application).ns)
+      suppliers.applications[mark] |= entry == nullptr || entry->leaving || is_being_deleted(applier);
+    if (!visited.insert(mark).second || entry == nullptr) continue;
+    const std::vector<ObjectId> more = TRY(settings_of(applier));
+    settings.insert(settings.end(), more.begin(), more.end());
   }
-  return keys;
+  return suppliers;
 }
 
 Result<bool> Parents::is_local(const Json& application) {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "delivery/gitops/applications/account.h"
+#include "delivery/gitops/applications/intents.h"
 
 namespace skerry::gitops {
 
@@ -31,8 +32,7 @@ class Parents {
   // The Application that applies an object, or null.
   Result<Json> applier_of(const ObjectId& id);
   Result<Json> parent_of(const Json& application);
-  // "namespace/name" of the Applications in other namespaces that apply its settings.
-  Result<std::set<std::string>> suppliers_of(const Json& application);
+  Result<Suppliers> suppliers_of(const Json& application);
   // Whether neither it nor an ancestor has come from a hub.
   Result<bool> is_local(const Json& application);
 

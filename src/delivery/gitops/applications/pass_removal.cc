@@ -60,8 +60,8 @@ std::optional<Intents::Answer> ApplicationPass::ask_others(const std::vector<Lef
   for (const Leftover& leftover : leftovers)
     candidates.push_back({ObjectId::of(leftover.live), container_name(leftover.live)});
   publish_intent(true);
-  const Result<std::set<std::string>> suppliers =
-      is_being_deleted(application_) ? std::set<std::string>() : parents_.suppliers_of(application_);
+  const Result<Suppliers> suppliers =
+      is_being_deleted(application_) ? Suppliers() : parents_.suppliers_of(application_);
   Result<Intents::Answer> answer =
       suppliers ? shared_.intents.ask(api::make_key(self_.ns, self_.name), candidates, *suppliers) : suppliers.error();
   if (!answer) {

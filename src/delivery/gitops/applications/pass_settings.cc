@@ -3,6 +3,7 @@
 
 #include "delivery/gitops/applications/pass.h"
 #include "delivery/gitops/applications/settings_check.h"
+#include "kube/api/pod.h"
 
 namespace skerry::gitops {
 

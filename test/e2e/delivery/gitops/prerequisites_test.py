@@ -66,7 +66,7 @@ s.until("the chart uses them", lambda: s.value("kept") and not s.value("later"))
 kept = s.get(CORE + "configmaps/kept")["metadata"]["uid"]
 commit = git.commit({"platform/a.yaml": "{", "named/templates/a.yaml": documents(config_map("{{ .Values.newer | default `mixed` }}"))})
 s.patch(OWN % "default" + "sources/own", {"metadata": {"annotations": {"skerry.io/sync": commit}}})
-s.becomes("nothing is pruned while that tenant cannot render", "PruneDeferred", commit, name="named", ns="default", says="platform, the Application values failed to render")
+s.becomes("nothing is pruned while that tenant cannot render", "PruneDeferred", commit, name="named", ns="default", says="platform/values may be outdated")
 s.kill()
 s.start()
 s.gitops("suspend", "platform/values")
@@ -74,4 +74,25 @@ s.becomes("or has not applied them", "PruneDeferred", s.push({"platform/a.yaml":
 s.gitops("resume", "platform/values")
 s.until("its values arrive", lambda: not s.value("mixed"))
 check(s.get(CORE + "configmaps/kept")["metadata"]["uid"] == kept, "and the object has never been deleted, even by a restart")
+
+
+def successor(path):
+    return resource("skerry.io/v1", "Application", "next", metadata={"name": "next", "namespace": "platform"},
+                    spec={"source": "own", "path": path, "targetNamespace": "default"})
+
+
+def defers(what, key, files):
+    commit = s.push(files | {"named/templates/a.yaml": documents(config_map("{{ .Values.%s | default `mixed` }}" % key))})
+    s.becomes(what, "PruneDeferred", commit, name="named", ns="default")
+
+
+s.becomes("the root adds another supplier", "Synced", s.push({"root/b.yaml": documents(successor("next")), "next/a.yaml": documents(config_map("spare"))}))
+defers("nor while the values move to it and it cannot render", "third", {"platform/a.yaml": documents(config_map("other")), "next/a.yaml": "{"})
+s.push({"next/a.yaml": documents(config_map("supplied", "third: kept"))})
+s.until("they have moved", lambda: not s.value("mixed"))
+s.gitops("suspend", "gitops")
+defers("nor while the supplier waits for its own path", "fourth", {"root/b.yaml": documents(successor("last")), "last/a.yaml": documents(config_map("supplied", "fourth: kept"))})
+s.gitops("resume", "gitops")
+s.until("it gets the path", lambda: not s.value("mixed"))
+check(s.get(CORE + "configmaps/kept")["metadata"]["uid"] == kept, "the object is still the same")
 done()
