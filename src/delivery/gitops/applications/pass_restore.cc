@@ -182,8 +182,9 @@ Result<Health> ApplicationPass::continue_restored_release() {
   if (TRY(awaits_install_decision(restored))) return waiting_for_restore(findings_.waits_for);
   const bool is_restored = restored.is_for(self_.uid);
   const Health rendering = waiting_for_restore("it has to be rendered with what was restored");
-  if (current_->looked_up && (is_restored || steps_before_restore(*current_) > 1)) {
-    // It may have looked for its Secrets before they were restored.
+  if (!restored.leftover.seed.empty() ||
+      (current_->looked_up && (is_restored || steps_before_restore(*current_) > 1))) {
+    // It may have been rendered before its seed or its Secrets were restored.
     const bool renders_again = !std::exchange(memory_.rendered_after_restore, true);
     if (renders_again) {
       memory_.rendered_for = record_.inputs = "";

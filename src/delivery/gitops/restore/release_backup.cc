@@ -7,6 +7,7 @@
 #include "delivery/gitops/applications/siblings.h"
 #include "delivery/gitops/restore/earlier_releases.h"
 #include "delivery/gitops/restore/install_hooks.h"
+#include "delivery/gitops/restore/removed_applications.h"
 #include "delivery/gitops/restore/restore_gaps.h"
 #include "delivery/gitops/restore/restored_secrets.h"
 #include "kube/api/volume_data.h"
@@ -14,6 +15,20 @@
 
 namespace skerry::gitops {
 namespace {
+
+// In the entry kWholeSite: the seeds of the Applications that have left the namespace, while their claims stay.
+constexpr char kLeftovers[] = "leftovers";
+
+bool is_application_key(const std::string& key) {
+  const auto [ns, name] = api::split_key(key);
+  return is_dns_label(ns) && is_dns_subdomain(name);
+}
+
+SavedRelease seed_of(const std::string& key, const RestoredRelease& restored, const ReleaseStore& releases) {
+  const SavedRelease inherited = restored.merged();
+  return {.seed = inherited.seed.empty() ? releases.seed(key) : inherited.seed,
+          .has_lost_seed = inherited.has_lost_seed};
+}
 
 bool is_state_in(const ObjectId& id, const std::string& ns) { return id.ns == ns && has_backed_up_state(id); }
 
@@ -62,14 +77,12 @@ std::optional<SavedRelease> saved_release_of(const api::Object& object, const Re
   if (release && record.healthy.empty() && record.run == 1 && record.step < steps_before_restore(*release))
     return std::nullopt;
 
-  const SavedRelease inherited = restored.merged();
-  SavedRelease saved{.seed = inherited.seed.empty() ? releases.seed(object.key()) : inherited.seed,
-                     .has_lost_seed = inherited.has_lost_seed,
-                     .run = record.run};
+  SavedRelease saved = seed_of(object.key(), restored, releases);
+  saved.run = record.run;
   // An Application that was installed again has other data.
   const std::string& uid = object.meta().uid;
-  saved.applied =
-      applied_releases(releases, uid, record, restored.is_for(uid) ? inherited.applied : std::vector<std::string>());
+  saved.applied = applied_releases(releases, uid, record,
+                                   restored.is_for(uid) ? restored.merged().applied : std::vector<std::string>());
   for (const Record::Entry& entry : record.objects)
     if (entry.id.ns == ns && entry.id.is("", "Secret") && !entry.held) saved.secrets.push_back(entry.id.name);
   if (release) describe_saved_release(saved, record, *release, ns, releases);
@@ -107,9 +120,8 @@ Result<bool> has_other_passwords(client::AddOnContext& context, const SavedRelea
   if (!saved.may_generate_secrets || (is_own_backup && present.by_namespace.empty())) return false;
   ReleaseStore releases(context);
   TRY(releases.unlock());
-  const SavedRelease inherited = present.merged();
-  const std::string seed = inherited.seed.empty() ? releases.seed(present.application) : inherited.seed;
-  if (!saved.seed.empty() && saved.seed != seed) return true;
+  const SavedRelease inherited = seed_of(present.application, present, releases);
+  if (!saved.seed.empty() && saved.seed != inherited.seed) return true;
   return !saved.secret_values.empty() && (saved.has_lost_seed || inherited.has_lost_seed);
 }
 
@@ -140,6 +152,40 @@ Status restore_release(client::AddOnContext& context, const std::string& ns, con
   patch["metadata"]["annotations"][kRestoredAt] = format_rfc3339(context.clock.now(), 6);
   TRY(context.client.patch(applications_gvr(), id.ns, id.name, api::PatchType::kMerge, std::move(patch)));
   return {};
+}
+
+// An Application that returns to its claims must generate the same passwords.
+Result<Json> leftovers_of(client::Client& client, ReleaseStore& releases, const std::string& ns, const Json& saved,
+                          std::map<std::string, RestoredRelease>& restored) {
+  Json leftovers = Json::object();
+  api::List objects = TRY(client.list(api::kPersistentVolumeClaims, ns));
+  if (objects.items.empty()) return leftovers;
+  const api::List secrets = TRY(client.list(api::kSecrets, ns));
+  objects.items.insert(objects.items.end(), secrets.items.begin(), secrets.items.end());
+  std::set<std::string> keys = TRY(removed_charts_in(client, ns));  // The claims of a StatefulSet have no mark.
+  for (const api::ObjectPtr& object : objects.items) keys.insert(annotation_in(object->json(), kApplicationMark));
+  for (const auto& [key, one] : restored)
+    if (!one.leftover.seed.empty() && TRY(application_named(client, key)).is_null()) keys.insert(key);
+  for (const std::string& key : keys) {
+    if (!is_application_key(key) || saved.contains(key)) continue;
+    TRY(releases.unlock());
+    leftovers[key] = seed_of(key, restored[key], releases).to_json();
+  }
+  return leftovers;
+}
+
+Status restore_leftover(client::AddOnContext& context, const std::string& ns, const Json& contents,
+                        const std::string& key, SavedRelease saved) {
+  RestoredRelease present = TRY(RestoredRelease::read(context.client, key));
+  if (present.merged().seed == saved.seed) return {};
+  const Json application = TRY(application_named(context.client, key));
+  const auto has_state = [&](const Json& entry) { return is_state_in(ObjectId::from_entry(entry), ns); };
+  if (std::ranges::any_of(json::list_of(json::find(application, "status"), "objects"), has_state) &&
+      has_been_healthy(application))
+    return restore_release(context, ns, contents, key, std::move(saved), /*is_own_backup=*/false);
+  saved.has_lost_seed |= has_created_state(application);  // Its present Secrets must keep their values.
+  present.leftover = std::move(saved);
+  return present.write_leftover(context.client);
 }
 
 Result<std::string> cluster_uid_for_backups(client::Client& client) {
@@ -213,6 +259,7 @@ Result<Json> save_releases(client::AddOnContext& context, const std::string& ns)
       saved[key] = own->to_json();
   }
   saved[kWholeSite] = TRY(describe_whole_site(context.client, ns, site));
+  saved[kWholeSite][kLeftovers] = TRY(leftovers_of(context.client, releases, ns, saved, restored));
   return saved;
 }
 
@@ -222,6 +269,7 @@ bool is_release_state(const Json& object, const Json& contents) {
   // Nothing restores the objects of a release that only Helm manages, so its records would be untrue.
   if (type.starts_with("helm.sh/")) return json::find(object, {"metadata", "labels"}).contains("skerry.io/writer");
   if (application.empty()) return false;
+  if (json::find(contents, {"releases", kWholeSite, kLeftovers}).contains(application)) return true;
   return !contents.contains("releases") || !keys_of_other_managers(object).empty() ||
          SavedRelease::from_json(json::find(contents, {"releases", application})).may_generate_secrets;
 }
@@ -234,8 +282,11 @@ Status announce_restore(client::Client& client, const std::string& ns, const Jso
 Status restore_releases(client::AddOnContext& context, const std::string& ns, const Json& contents) {
   const bool is_own_backup = TRY(is_of_same_namespace(context.client, ns, contents));
   for (const auto& [key, saved] : releases_in_backup(contents))
-    if (const auto [own_ns, name] = api::split_key(key); is_dns_label(own_ns) && is_dns_subdomain(name))
-      TRY(restore_release(context, ns, contents, key, saved, is_own_backup));
+    if (is_application_key(key)) TRY(restore_release(context, ns, contents, key, saved, is_own_backup));
+  if (TRY(is_of_same_cluster(context.client, ns, contents))) return {};
+  for (const auto& item : json::object_or_empty(json::find(contents, {"releases", kWholeSite, kLeftovers})).items())
+    if (is_application_key(item.key()))
+      TRY(restore_leftover(context, ns, contents, item.key(), SavedRelease::from_json(item.value())));
   return {};
 }
 

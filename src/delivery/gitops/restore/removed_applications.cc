@@ -177,8 +177,20 @@ Status remember_removal(client::Client& client, ReleaseStore& releases, const Js
 
   Json removal = {{"uid", uid}, {"installed", was_installed}};
   if (release && !record.healthy.empty()) describe_removed_release(removal, record, *release, releases);
+  if (release && release->has_chart_files())
+    removal.update({{"name", name}, {"namespaces", namespaces_with_state(*release)}});
   TRY(store_removal(client, stored, removal_key(name), std::move(removal)));
   return record.healthy.empty() ? Status() : former_site_with(name).remove_from_stored(client);
+}
+
+Result<std::set<std::string>> removed_charts_in(client::Client& client, const std::string& ns) {
+  const Json stored = TRY(data_of_site_map(client, kRemovalsMap));
+  std::set<std::string> keys;
+  for (const auto& item : json::object_or_empty(stored).items())
+    if (const Json removal = removal_in(stored, item.key());
+        std::ranges::count(json::strings(json::find(removal, "namespaces")), ns) > 0)
+      keys.insert(json::str(removal, "name"));
+  return keys;
 }
 
 Status prepare_return(client::Client& client, Account& account, const ReleaseStore& releases, const std::string& uid,

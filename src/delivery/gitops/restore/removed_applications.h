@@ -23,6 +23,8 @@ bool needs_secrets_for_claims(client::Client& client, Account& account, const st
 
 // Before the first pass of an Application that is being deleted.
 Status remember_removal(client::Client& client, ReleaseStore& releases, const Json& application);
+// The keys of the deleted Applications whose charts had state in the namespace.
+Result<std::set<std::string>> removed_charts_in(client::Client& client, const std::string& ns);
 // For an Application that a rollback has created. To continue its release, this makes `own` a restored release.
 Status prepare_return(client::Client& client, Account& account, const ReleaseStore& releases, const std::string& uid,
                       const Release& release, bool has_taken_commit, RestoredRelease& own);

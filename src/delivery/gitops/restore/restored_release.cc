@@ -11,6 +11,7 @@ namespace {
 // The Secret's label, and the annotation with the Application's key.
 constexpr char kRestoredReleaseMark[] = "skerry.io/restored-release";
 constexpr char kRestoredReleaseAdopter[] = "skerry.io/adopted-by", kNoAdopter[] = "none";
+constexpr char kLeftoverKey[] = "_leftover";  // The other keys are namespaces.
 constexpr seconds kAdoptionPeriod{3600};
 
 std::string restored_release_name(const std::string& application) {
@@ -21,10 +22,22 @@ RestoredRelease restored_release_in(const Json& secret) {
   RestoredRelease restored{annotation_in(secret, kRestoredReleaseMark), annotation_in(secret, kRestoredReleaseAdopter)};
   for (const auto& item : json::object_or_empty(json::find(secret, "data")).items()) {
     const std::string text = base64_decode(json::str(secret, {"data", item.key()})).value_or("");
-    restored.by_namespace[item.key()] = SavedRelease::from_json(json::parse_json(text).value_or(Json()));
+    (item.key() == kLeftoverKey ? restored.leftover : restored.by_namespace[item.key()]) =
+        SavedRelease::from_json(json::parse_json(text).value_or(Json()));
   }
   restored.restored_at = parse_rfc3339(annotation_in(secret, kRestoredAt)).value_or(WallTime());
   return restored;
+}
+
+Status merge_restored_release(client::Client& client, const std::string& application, Json secret) {
+  const std::string name = restored_release_name(application);
+  secret["metadata"]["name"] = name;
+  secret["metadata"]["labels"][kRestoredReleaseMark] = "true";
+  secret["metadata"]["annotations"][kRestoredReleaseMark] = application;
+  auto written = client.create(api::kSecrets, kAdministratorsNamespace, secret);
+  if (!written && written.error().is(Reason::kAlreadyExists))
+    written = client.patch(api::kSecrets, kAdministratorsNamespace, name, api::PatchType::kMerge, std::move(secret));
+  return written ? Status() : written.error();
 }
 
 }  // namespace
@@ -46,18 +59,17 @@ Result<std::vector<RestoredRelease>> RestoredRelease::list(client::Client& clien
 }
 
 Status RestoredRelease::write(client::Client& client) const {
-  const std::string name = restored_release_name(application);
   Json secret;
-  secret["metadata"]["name"] = name;
-  secret["metadata"]["labels"][kRestoredReleaseMark] = "true";
-  secret["metadata"]["annotations"][kRestoredReleaseMark] = application;
   secret["metadata"]["annotations"][kRestoredReleaseAdopter] = adopter;
   if (restored_at != WallTime()) secret["metadata"]["annotations"][kRestoredAt] = format_rfc3339(restored_at);
   for (const auto& [ns, saved] : by_namespace) secret["data"][ns] = base64_encode(json::dump(saved.to_json()));
-  auto written = client.create(api::kSecrets, kAdministratorsNamespace, secret);
-  if (!written && written.error().is(Reason::kAlreadyExists))
-    written = client.patch(api::kSecrets, kAdministratorsNamespace, name, api::PatchType::kMerge, std::move(secret));
-  return written ? Status() : written.error();
+  return merge_restored_release(client, application, std::move(secret));
+}
+
+Status RestoredRelease::write_leftover(client::Client& client) const {
+  Json secret;
+  secret["data"][kLeftoverKey] = base64_encode(json::dump(leftover.to_json()));
+  return merge_restored_release(client, application, std::move(secret));
 }
 
 Status RestoredRelease::expire(client::Client& client) const {
@@ -92,6 +104,8 @@ std::set<std::string> RestoredRelease::namespaces() const {
 SavedRelease RestoredRelease::merged() const {
   SavedRelease all = by_namespace.empty() ? SavedRelease() : by_namespace.begin()->second;
   for (const auto& [ns, saved] : by_namespace) all.merge(saved);
+  if (all.seed.empty()) all.seed = leftover.seed;
+  all.has_lost_seed |= leftover.has_lost_seed;
   return all;
 }
 

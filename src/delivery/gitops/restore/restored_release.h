@@ -23,11 +23,14 @@ struct RestoredRelease {
   std::string adopter{};      // The UID of the Application that has continued the release, if one has.
   std::map<std::string, SavedRelease> by_namespace{};  // Empty if nothing was restored.
   WallTime restored_at{};
+  // Only a seed: the Application had left claims behind when the backup was made. write() does not store it.
+  SavedRelease leftover{};
 
   static Result<RestoredRelease> read(client::Client& client, const std::string& application);
   static Result<std::vector<RestoredRelease>> list(client::Client& client);
   // Namespaces that are stored but not in `by_namespace` stay, because their restores run at the same time.
   Status write(client::Client& client) const;
+  Status write_leftover(client::Client& client) const;
   // No Application continues it any more unless a user says so, but one of its name still gets the seed.
   Status expire(client::Client& client) const;
 
