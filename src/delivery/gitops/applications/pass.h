@@ -192,9 +192,13 @@ class ApplicationPass {
   const Release* release_replaced_by(const Release& release);
   void note_change_of_identity(const Release& release, const std::string& occasion);
   bool is_new_installation(const Release& release);
+  std::string choice_of_definition();
   bool has_chosen_for_move(const Release& release, const char* choice);
   bool awaits_decision_about_move(const Release& release, const std::string& occasion);
   std::set<std::string> jobs_skipped_in_move(const Release& release);
+  std::string question_about_move(const Release& release, const ObjectId& run) const;
+  std::vector<ObjectId> decide_restored_move(const RestoredRelease& restored, Release& release);
+  void keep_secrets_of_former_claims(const Release& next);
   std::optional<Release> render_new_installation(const Inputs& inputs, const tree::Tree& files, render::Cluster cluster,
                                                  std::vector<std::string>& warnings);
   bool continues_other_application(const Release& release);

@@ -6,6 +6,7 @@
 #include "delivery/gitops/applications/pass.h"
 #include "delivery/gitops/applications/prune.h"
 #include "delivery/gitops/restore/install_hooks.h"
+#include "delivery/gitops/restore/removed_applications.h"
 #include "kube/api/volume_data.h"
 #include "lib/base/strings.h"
 
@@ -53,15 +54,12 @@ bool is_same_release(const Release& one, const Release& other) {
   return before.empty() || after.empty() || have_common_element(before, after);
 }
 
-// The Jobs that run because they have another name or namespace now, even if the release is only upgraded.
-std::vector<const Release::Item*> jobs_new_in_move(const Release& former, const Release& release) {
-  const std::set<std::string> before = object_keys(former);
+// These would run even if the moved release is only upgraded.
+std::vector<const Release::Item*> jobs_of_move(const Release& release) {
   const std::vector<ObjectId> runs = first_runs(release);
   std::vector<const Release::Item*> jobs;
   for (const Release::Item& item : release.items)
-    if (is_ordinary_job(item) && !before.contains(item.id.key()) &&
-        std::ranges::count(runs, item.id.key(), &ObjectId::key) > 0)
-      jobs.push_back(&item);
+    if (is_ordinary_job(item) && std::ranges::count(runs, item.id.key(), &ObjectId::key) > 0) jobs.push_back(&item);
   return jobs;
 }
 
@@ -82,6 +80,14 @@ std::vector<ObjectId> stateful_objects_of(const Release& release) {
       ids.push_back({"v1", "PersistentVolumeClaim", item.id.ns, name});
   }
   return ids;
+}
+
+// Likewise, and the claims that it only mounts.
+std::vector<ObjectId> objects_used_by(const Release& release) {
+  std::vector<ObjectId> used = stateful_objects_of(release);
+  for (const Release::Item& item : release.items)
+    std::ranges::copy(claims_of_workload(item.object()), std::back_inserter(used));
+  return used;
 }
 
 // The host and NFS directories that the containers of its workloads mount.
@@ -112,11 +118,20 @@ const Release* ApplicationPass::release_replaced_by(const Release& release) {
 }
 
 // The answer may be on the definition, so that one commit gives it to a whole fleet.
+std::string ApplicationPass::choice_of_definition() {
+  return annotation_in(account_.neighbour(parents_.definition_of(application_)).value_or(Json()), kInstallHooksChoice);
+}
+
 bool ApplicationPass::has_chosen_for_move(const Release& release, const char* choice) {
   const std::string answer = choice + token_of_identity(release);
-  const Json definition = account_.neighbour(parents_.definition_of(application_)).value_or(Json());
-  return annotation_in(application_, kInstallHooksChoice) == answer ||
-         annotation_in(definition, kInstallHooksChoice) == answer;
+  return annotation_in(application_, kInstallHooksChoice) == answer || choice_of_definition() == answer;
+}
+
+std::string ApplicationPass::question_about_move(const Release& release, const ObjectId& run) const {
+  const std::string token = token_of_identity(release);
+  return "annotate the " + parents_.definition_of(application_).text() + " with " + kInstallHooksChoice + "=skip" +
+         token + " or =run" + token + ": the release has a new name or namespace, and " + run.text() +
+         " may reach its former data";
 }
 
 // Helm installs a release with another name or namespace. If it would use existing data, it is an upgrade here, because
@@ -125,10 +140,7 @@ bool ApplicationPass::is_new_installation(const Release& release) {
   const Release* former = release_replaced_by(release);
   if (former == nullptr || has_chosen_for_move(release, kSkipInstallHooks)) return false;
   if (have_common_element(directories_of(*former), directories_of(release))) return false;
-  std::vector<ObjectId> used = stateful_objects_of(release);
-  for (const Release::Item& item : release.items)
-    std::ranges::copy(claims_of_workload(item.object()), std::back_inserter(used));
-  return std::ranges::all_of(used, [&](const ObjectId& id) {
+  return std::ranges::all_of(objects_used_by(release), [&](const ObjectId& id) {
     const Result<Json> live = account_.get(id);
     if (!live || live->is_null()) return live.has_value();
     return std::ranges::count(record_.installing, id.key()) > 0 &&
@@ -152,24 +164,60 @@ bool ApplicationPass::awaits_decision_about_move(const Release& release, const s
   std::vector<ObjectId> runs;
   if (occasion == "install") runs = first_runs(release);
   else if (!has_chosen_for_move(release, kSkipInstallHooks))
-    for (const Release::Item* job : jobs_new_in_move(*release_replaced_by(release), release)) runs.push_back(job->id);
+    for (const Release::Item* job : jobs_of_move(release)) runs.push_back(job->id);
   if (runs.empty()) return false;
-  const std::string token = token_of_identity(release);
-  hinder("InstallUndecided",
-         "annotate the " + parents_.definition_of(application_).text() + " with " + kInstallHooksChoice + "=skip" +
-             token + " or =run" + token + ": the release has a new name or namespace, and " + runs[0].text() +
-             " may reach its former data",
-         false);
+  hinder("InstallUndecided", question_about_move(release, runs[0]), false);
   return true;
+}
+
+// The same decision for a release that has been renamed since its backup. The provenance gets `jobsHaveRun` or
+// `question`. Returns the install hooks that are to run.
+std::vector<ObjectId> ApplicationPass::decide_restored_move(const RestoredRelease& restored, Release& release) {
+  const SavedRelease saved = restored.merged();
+  if (saved.helm_release.empty() || release.helm.name.empty() || saved.helm_release == release.helm.name ||
+      spec_.contains("argoCD") || status_.contains("healthyRevision"))
+    return {};
+  if (has_chosen_for_move(release, kSkipInstallHooks)) {
+    release.provenance["jobsHaveRun"] = true;
+    return {};
+  }
+  const bool uses_restored_data = std::ranges::any_of(objects_used_by(release), [&](const ObjectId& id) {
+    const Result<Json> live = account_.get(id);
+    return !live || !annotation_in(*live, api::volume_data::kRestoredFrom).empty() ||
+           saved.workloads.contains(id.key()) ||
+           (id.is("", "Secret") && std::ranges::count(saved.secrets, id.name) > 0);
+  });
+  std::vector<ObjectId> runs = uses_restored_data ? std::vector<ObjectId>() : first_runs_outside(release, {});
+  for (const Release::Item* job : jobs_of_move(release))
+    if (!restored.has_completed(*job)) runs.push_back(job->id);
+  const bool runs_all = has_chosen_for_move(release, kRunInstallHooks);
+  if (!runs_all && !runs.empty()) release.provenance["question"] = question_about_move(release, runs[0]);
+  return uses_restored_data ? std::vector<ObjectId>() : chosen_install_hooks(release, {}, runs_all);
+}
+
+// Before `next` begins. The claims that it leaves behind stay, so the Secrets with their passwords are not pruned
+// either.
+void ApplicationPass::keep_secrets_of_former_claims(const Release& next) {
+  const Release* healthy = healthy_release();
+  if (healthy == nullptr || !healthy->has_chart_files()) return;
+  const std::set<std::string> wanted = object_keys(next);
+  Release dropped{.files = healthy->files, .secretive = healthy->secretive, .looked_up = healthy->looked_up};
+  for (const Release::Item& item : healthy->items)
+    if (item.hooks.empty() && !wanted.contains(item.id.key())) dropped.items.push_back(item);
+  if (namespaces_with_claims(dropped).empty() && is_same_release(*healthy, next)) return;
+  if (!needs_secrets_for_claims(shared_.context.client, account_, api::make_key(self_.ns, self_.name), dropped)) return;
+  for (const Release::Item& item : dropped.items) {
+    if (!may_stay_with_claim(item.object())) continue;
+    if (std::erase_if(record_.objects, [&](const Record::Entry& entry) { return entry.id.key() == item.id.key(); }) > 0)
+      tell(false, "Kept", item.id.text() + kStaysWithClaim);
+  }
 }
 
 // Their digests.
 std::set<std::string> ApplicationPass::jobs_skipped_in_move(const Release& release) {
   std::set<std::string> digests;
-  const Release* former = release_replaced_by(release);
-  if (former != nullptr && has_chosen_for_move(release, kSkipInstallHooks))
-    for (const Release::Item* job : jobs_new_in_move(*former, release))
-      digests.insert(shared_.releases.digest(job->text));
+  if (release_replaced_by(release) != nullptr && has_chosen_for_move(release, kSkipInstallHooks))
+    for (const Release::Item* job : jobs_of_move(release)) digests.insert(shared_.releases.digest(job->text));
   return digests;
 }
 

@@ -25,11 +25,14 @@ void ApplicationPass::forget_jobs_that_run_again(const Release& next, const std:
   if (current_ && record_.current == record_.healthy)
     for (const std::string& digest : before) record_.jobs.settle(digest);
   if (occasion == "restore") return;
+  // Only the move has deleted these Jobs, and they have run on the data to which the release returns.
+  const bool undoes_move = occasion == "rollback" && current_ &&
+                           (current_->helm.name != next.helm.name || current_->helm.ns != next.helm.ns);
   for (const Release::Item& item : next.items) {
     if (!is_ordinary_job(item)) continue;
     const std::string digest = shared_.releases.digest(item.text);
     const bool is_added = !record_.jobs.is_inherited(digest) && !before.contains(digest) && occasion != "rollback";
-    if (stays_skipped(item, occasion)) record_.jobs.skip(digest);
+    if (stays_skipped(item, occasion) || (undoes_move && record_.jobs.find(digest))) record_.jobs.skip(digest);
     else if (is_added || rules_.reruns_jobs != ToolRules::Rerun::kNever ||
              (occasion == "install" && record_.jobs.is_skipped(digest)))
       record_.jobs.forget(digest);

@@ -345,9 +345,8 @@ Health ApplicationPass::remove_objects() {
     if (live && is_undone_ && account_.owns(*live) && is_kept(*live) && !id.is_foundation())
       tell(true, "Kept", id.text() + " stays after the rollback, because it is protected from pruning");
     if (live && (!account_.owns(*live) || is_kept(*live) || account_.is_itself(id))) continue;
-    if (live && !is_undone_ && is_restorable_secret(*live) && annotation_in(*live, "skerry.io/prune") != "true" &&
-        keeps_secrets()) {
-      tell(false, "Kept", id.text() + " stays, because it may have the password of a claim that stays");
+    if (live && !is_undone_ && may_stay_with_claim(*live) && keeps_secrets()) {
+      tell(false, "Kept", id.text() + kStaysWithClaim);
       continue;
     }
     if (live) {

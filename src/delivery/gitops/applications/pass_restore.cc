@@ -81,6 +81,7 @@ Result<Release> ApplicationPass::render_release(const Inputs& inputs, const tree
   }
 
   if (restored.adopter.empty()) TRY(write_restored_secrets(shared_.context.client, restored));
+  const std::string mark = restored_mark(restored, application_) + choice_of_definition();
   const std::set<std::string> namespaces = restored.namespaces();
   const bool runs_all = annotation_in(application_, kInstallHooksChoice) == kRunInstallHooks;
   const auto chosen_hooks = [&](const Release& of) {
@@ -106,11 +107,13 @@ Result<Release> ApplicationPass::render_release(const Inputs& inputs, const tree
       release->interpret(rules_);
       if (rolls_back) turn_into_rollback(shared_.releases, application_, restored, *release);
       else if (!is_of_backup) ask_about_reverted_jobs(shared_.releases, application_, restored, *release);
-      select_install_hooks(*release, chosen_hooks(*release));
+      std::vector<ObjectId> chosen = rolls_back ? std::vector<ObjectId>() : decide_restored_move(restored, *release);
+      std::ranges::copy(chosen_hooks(*release), std::back_inserter(chosen));
+      select_install_hooks(*release, chosen);
       is_same = false;
     }
   }
-  release->provenance["restored"] = restored_mark(restored, application_);
+  release->provenance["restored"] = mark;
   release->provenance["occasion"] = is_same ? "restore" : "upgrade";
   return release;
 }
@@ -192,7 +195,7 @@ Result<Health> ApplicationPass::continue_restored_release() {
     }
     if (renders_again || !latest_ || record_.latest != record_.current) return rendering;
   }
-  const std::string mark = restored_mark(restored, application_);
+  const std::string mark = restored_mark(restored, application_) + choice_of_definition();
   if (is_restored && json::str(current_->provenance, "restored") != mark) {
     // Without a latest release there is an obstacle, and its end causes a pass.
     if (!latest_) return rendering;

@@ -160,6 +160,10 @@ bool needs_secrets_for_claims(client::Client& client, Account& account, const st
   return facts.has_own_claim || facts.has_other_claim;
 }
 
+bool may_stay_with_claim(const Json& object) {
+  return is_restorable_secret(object) && annotation_in(object, "skerry.io/prune") != "true";
+}
+
 Status remember_removal(client::Client& client, ReleaseStore& releases, const Json& application) {
   const Record record = Record::from_status(json::find(application, "status"));
   if (record.current.empty() || record.occasion == "delete" || record.occasion == kUndo) return {};

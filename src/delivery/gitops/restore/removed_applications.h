@@ -21,6 +21,9 @@ WayToReturn way_to_return(const ReturnFacts& facts);
 bool needs_secrets_for_claims(client::Client& client, Account& account, const std::string& application,
                               const Release& release);
 
+bool may_stay_with_claim(const Json& object);
+inline constexpr char kStaysWithClaim[] = " stays, because it may have the password of a claim that stays";
+
 // Before the first pass of an Application that is being deleted.
 Status remember_removal(client::Client& client, ReleaseStore& releases, const Json& application);
 // The keys of the deleted Applications whose charts had state in the namespace.
