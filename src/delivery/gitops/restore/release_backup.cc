@@ -265,7 +265,7 @@ Result<Json> save_releases(client::AddOnContext& context, const std::string& ns)
 
 bool is_release_state(const Json& object, const Json& contents) {
   const std::string type = json::str(object, "type"), application = annotation_in(object, kApplicationMark);
-  if (!is_restorable_secret(object)) return is_filled_config_map(object);
+  if (!is_restorable_secret(object)) return is_filled_config_map(object, contents);
   // Nothing restores the objects of a release that only Helm manages, so its records would be untrue.
   if (type.starts_with("helm.sh/")) return json::find(object, {"metadata", "labels"}).contains("skerry.io/writer");
   if (application.empty()) return false;
@@ -292,9 +292,7 @@ Status restore_releases(client::AddOnContext& context, const std::string& ns, co
 
 Status review_restore(client::Client& client, const std::string& ns, const Json& contents) {
   const bool is_foreign = !TRY(is_of_same_cluster(client, ns, contents));
-  const FormerSite former = TRY(FormerSite::read(client));
-  const bool is_replacement = is_foreign && !former.namespaces.empty();
-  if (is_replacement)
+  if (is_foreign)
     TRY(note_lost_claims(client,
                          json::strings(json::find(contents, {"releases", kWholeSite, "namespacesWithoutBackups"}))));
   if (is_foreign) TRY(note_lost_keys(client, ns, refill_config_maps(client, ns, contents)));

@@ -38,6 +38,16 @@ std::vector<std::string> claims_without_volumes(const Json& contents) {
   return names;
 }
 
+Status note_claims_without_backup(client::Client& client, const FormerSite& former,
+                                  const std::vector<std::string>& namespaces) {
+  const Json in_bucket = TRY(data_of_site_map(client, api::site_backups::kDiscoveredMap));
+  Json gaps;
+  for (const std::string& ns : namespaces)
+    if (is_dns_label(ns) && !in_bucket.contains(ns) && !former.namespaces.contains(ns))
+      gaps[ns + ".claims"] = "the claims in namespace " + ns + " had no backup";
+  return merge_into_site_map(client, health::kNotRestoredMap, gaps);
+}
+
 // The backup's schedules, if all were made by hand and the namespace has no other now.
 Result<std::vector<std::string>> lost_schedules(client::Client& client, const std::string& ns, const Json& contents) {
   std::vector<std::string> names;
@@ -74,25 +84,37 @@ std::set<std::string> namespaces_without_backups(const std::vector<api::ObjectPt
 }
 
 Status note_lost_claims(client::Client& client, const std::vector<std::string>& namespaces) {
-  const Json in_bucket = TRY(data_of_site_map(client, api::site_backups::kDiscoveredMap));
   const FormerSite former = TRY(FormerSite::read(client));
-  Json gaps;
-  for (const std::string& ns : namespaces)
-    if (is_dns_label(ns) && !in_bucket.contains(ns) && !former.namespaces.contains(ns))
-      gaps[ns + ".claims"] = "the claims in namespace " + ns + " had no backup";
-  return merge_into_site_map(client, health::kNotRestoredMap, gaps);
+  if (former.namespaces.empty()) return {};  // The machine has not been replaced.
+  return note_claims_without_backup(client, former, namespaces);
 }
 
 Status inherit_lost_claims(client::Client& client, std::vector<std::string> namespaces) {
   if (namespaces.empty()) return {};
   const api::List claims = TRY(client.list(api::kPersistentVolumeClaims));
   for (const api::ObjectPtr& claim : claims.items) std::erase(namespaces, claim->meta().ns);
-  return note_lost_claims(client, namespaces);
+  return note_claims_without_backup(client, TRY(FormerSite::read(client)), namespaces);
 }
 
 Status note_lost_keys(client::Client& client, const std::string& ns, std::vector<std::string> config_maps) {
   Json gaps;
   gaps[ns + ".configmaps"] = gap_clause(ns, "ConfigMaps lack keys of the backup", std::move(config_maps));
+  return merge_into_site_map(client, health::kNotRestoredMap, gaps);
+}
+
+Status note_overwritten_keys(client::Client& client, Account& account, const Release& release) {
+  const FormerSite former = TRY(FormerSite::read(client));
+  Json gaps;
+  for (const Release::Item& item : release.items) {
+    if (!item.hooks.empty() || !item.id.is("", "ConfigMap") || !former.namespaces.contains(item.id.ns)) continue;
+    const auto live = client.get(api::kConfigMaps, item.id.ns, item.id.name);
+    if (!live || !overwrites_keys_of_others(item.object(), (*live)->json_to_show())) continue;
+    if (const Result<Comparison> found = account.compare(item, release.secretive, /*mend=*/false);
+        !found || found->verdict == Comparison::kSame)
+      continue;
+    gaps[item.id.ns + ".configmap." + tree::digest_of(item.id.name).substr(0, 12)] =
+        gap_clause(item.id.ns, "Git has replaced restored values in the ConfigMap", {item.id.name});
+  }
   return merge_into_site_map(client, health::kNotRestoredMap, gaps);
 }
 

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "delivery/gitops/applications/account.h"
 #include "kube/client/client.h"
 
 namespace skerry::gitops {
@@ -19,6 +20,8 @@ Status note_lost_claims(client::Client& client, const std::vector<std::string>& 
 // The same for those in the last report that the hub has. One that has claims here was reported by this cluster.
 Status inherit_lost_claims(client::Client& client, std::vector<std::string> namespaces);
 Status note_lost_keys(client::Client& client, const std::string& ns, std::vector<std::string> config_maps);
+// Before the first apply of a release: the restored values that programs wrote and that its ConfigMaps will replace.
+Status note_overwritten_keys(client::Client& client, Account& account, const Release& release);
 // Compares the namespace with a backup.json. With `is_foreign`, another cluster has made the backup.
 Status note_restore_gaps(client::Client& client, const std::string& ns, const Json& contents, bool is_foreign);
 

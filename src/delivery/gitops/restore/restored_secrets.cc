@@ -70,9 +70,16 @@ bool lacks_saved_value(const Json& present, const Json& saved, const Json& conte
   return false;
 }
 
-bool has_keys_of_programs(const Json& object) {
-  return ObjectId::of(object).is("", "ConfigMap") && !is_being_deleted(object) &&
-         !annotation_in(object, kApplicationMark).empty() && !keys_of_other_managers(object).empty();
+// Of an Application's ConfigMap. A backup of an earlier version does not say who wrote a key, so all count.
+std::set<std::string> keys_of_programs(const Json& object, const Json& contents) {
+  std::set<std::string> keys;
+  if (!ObjectId::of(object).is("", "ConfigMap") || is_being_deleted(object) ||
+      annotation_in(object, kApplicationMark).empty())
+    return keys;
+  if (contents.contains("releases") || json::boolean(object, "immutable")) return keys_of_other_managers(object);
+  for (const char* part : {"data", "binaryData"})
+    for (const auto& item : json::object_or_empty(json::find(object, part)).items()) keys.insert(item.key());
+  return keys;
 }
 
 }  // namespace
@@ -105,21 +112,31 @@ std::set<std::string> keys_of_other_managers(const Json& secret) {
   return keys;
 }
 
-bool is_filled_config_map(const Json& object) {
-  return has_keys_of_programs(object) && ObjectId::of(object).ns != kAdministratorsNamespace;
+bool is_filled_config_map(const Json& object, const Json& contents) {
+  return !keys_of_programs(object, contents).empty() && ObjectId::of(object).ns != kAdministratorsNamespace;
+}
+
+bool overwrites_keys_of_others(const Json& manifest, const Json& live) {
+  for (const std::string& key : keys_of_other_managers(live))
+    for (const char* part : {"data", "binaryData"})
+      if (const Json& value = json::find(manifest, {part, key});
+          !value.is_null() && value != json::find(live, {part, key}))
+        return true;
+  return false;
 }
 
 std::vector<std::string> refill_config_maps(client::Client& client, const std::string& ns, const Json& contents) {
   std::vector<std::string> lacking;
   for (const Json& saved : json::list_of(contents, "objects")) {
-    if (!has_keys_of_programs(saved)) continue;
+    const std::set<std::string> keys = keys_of_programs(saved, contents);
+    if (keys.empty()) continue;
     const std::string name = ObjectId::of(saved).name;
     const auto stored = client.get(api::kConfigMaps, ns, name);
     const Json present = stored ? (*stored)->json_to_show() : Json();
     const std::set<std::string> rewritten = keys_of_other_managers(present);
     Json patch;
     bool keeps_other_value = false;  // Its value may be newer than the backup.
-    for (const std::string& key : keys_of_other_managers(saved))
+    for (const std::string& key : keys)
       for (const char* part : {"data", "binaryData"}) {
         const Json& value = json::find(saved, {part, key});
         if (value.is_null() || json::find(present, {part, key}) == value) continue;

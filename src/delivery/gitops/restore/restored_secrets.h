@@ -18,8 +18,11 @@ Result<ChangedSecrets> find_changed_secrets(client::Client& client, const std::s
                                             const std::string& application, const Json& contents);
 // The keys that an operator or a user has written into a Secret of an Application. Git cannot bring them back.
 std::set<std::string> keys_of_other_managers(const Json& secret);
-// Whether it is an Application's ConfigMap with such keys. Those in kube-system describe the former installation.
-bool is_filled_config_map(const Json& object);
+// Whether it is an Application's ConfigMap in that backup.json that may have such keys. Those in kube-system describe
+// the former installation.
+bool is_filled_config_map(const Json& object, const Json& contents);
+// Whether applying the manifest would replace the value of such a key.
+bool overwrites_keys_of_others(const Json& manifest, const Json& live);
 // Adds such keys of a backup.json where the Application has created the ConfigMap before the restore. A key that has
 // been written again stays as it is, and so does kube-system. Returns the ConfigMaps that still lack such values.
 std::vector<std::string> refill_config_maps(client::Client& client, const std::string& ns, const Json& contents);
