@@ -17,19 +17,28 @@ bool may_have_lost_data(const Json& claim) {
                               [](const Json& owner) { return json::str(owner, "kind") == "Pod"; });
 }
 
+bool has_key_with_prefix(const Json& data, std::string_view prefix) {
+  for (auto entry = data.begin(); entry != data.end(); ++entry)
+    if (entry.key().starts_with(prefix)) return true;
+  return false;
+}
+
 // A backup of an earlier version does not say which other namespaces had claims, so any of them may have had data.
 std::optional<Cause> unrecorded_claims_cause(const Json& former_site, const Json& claims) {
   const Json& data = json::object_or_empty(json::find(former_site, "data"));
   if (!has_unrecorded_claims(former_site)) return std::nullopt;
+  const bool is_unrecorded = has_key_with_prefix(data, kUnrecordedNamespaceKey);
   std::string names;
   for (const Json& claim : claims) {
     const std::string ns = json::str(claim, {"metadata", "namespace"});
+    if (!is_unrecorded && !data.contains(kExpectedNamespaceKey + ns)) continue;
     if (!data.contains(kRestoredNamespaceKey + ns) && may_have_lost_data(claim))
       names += (names.empty() ? "" : ", ") + ns + "/" + json::str(claim, {"metadata", "name"});
   }
   if (names.empty()) return std::nullopt;
   Cause cause = cause_about(former_site, "ConfigMap", Severity::kWarning, "RestoreIncomplete", "");
-  cause.summary = "Claims without a backup may have lost their data";
+  cause.summary = is_unrecorded ? "Claims without a backup may have lost their data"
+                                : "The backups of the former machine's claims are not restored";
   cause.detail = "to accept that, run `kubectl -n kube-system annotate configmap " + cause.name +
                  " skerry.io/health=ignore`: " + names;
   return cause;
@@ -79,9 +88,9 @@ std::optional<Cause> backup_cause(const Json& schedule) {
 }
 
 bool has_unrecorded_claims(const Json& config_map) {
-  for (const auto& entry : json::object_or_empty(json::find(config_map, "data")).items())
-    if (entry.key().starts_with(kUnrecordedNamespaceKey)) return !is_ignored(config_map);
-  return false;
+  const Json& data = json::object_or_empty(json::find(config_map, "data"));
+  return !is_ignored(config_map) &&
+         (has_key_with_prefix(data, kUnrecordedNamespaceKey) || has_key_with_prefix(data, kExpectedNamespaceKey));
 }
 
 std::optional<Cause> restore_cause(const Json& config_map, const Json& claims) {

@@ -17,6 +17,8 @@ inline constexpr char kNotRestoredMap[] = "site-not-restored";
 // made the backup.
 inline constexpr char kFormerSiteMap[] = "site-former-applications";
 inline constexpr char kRestoredNamespaceKey[] = "namespace.", kUnrecordedNamespaceKey[] = "unrecorded.";
+// This key says that the hub knows of a backup of the namespace, which the machine may be unable to find.
+inline constexpr char kExpectedNamespaceKey[] = "expected.";
 bool has_unrecorded_claims(const Json& config_map);
 // `claims` is the array of all PersistentVolumeClaims. It is read only if has_unrecorded_claims().
 std::optional<Cause> restore_cause(const Json& config_map, const Json& claims);

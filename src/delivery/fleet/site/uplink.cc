@@ -280,7 +280,8 @@ Status Uplink::hear(Talk& talk, const Frame& frame) {
     const Json has = TRY(json::parse_json(frame.body));
     if (!store_.root("taken")) {
       TRY(inherit_hold(client_, json::find(has, "hold")));
-      TRY(gitops::inherit_lost_claims(client_, json::strings(json::find(has, "namespacesWithoutBackups"))));
+      TRY(gitops::inherit_lost_claims(client_, json::strings(json::find(has, "namespacesWithoutBackups")),
+                                      json::strings(json::find(has, "namespacesWithBackups"))));
     }
     talk.rules = json::str(has, "rules");
     talk.room = json::str(has, "room");

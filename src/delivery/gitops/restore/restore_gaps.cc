@@ -5,6 +5,7 @@
 #include "delivery/gitops/restore/former_site.h"
 #include "delivery/gitops/restore/restored_secrets.h"
 #include "delivery/gitops/restore/site_maps.h"
+#include "delivery/gitops/sources/sources.h"
 #include "kube/api/site_backups.h"
 #include "kube/health/storage.h"
 #include "lib/base/strings.h"
@@ -89,11 +90,18 @@ Status note_lost_claims(client::Client& client, const std::vector<std::string>& 
   return note_claims_without_backup(client, former, namespaces);
 }
 
-Status inherit_lost_claims(client::Client& client, std::vector<std::string> namespaces) {
-  if (namespaces.empty()) return {};
-  const api::List claims = TRY(client.list(api::kPersistentVolumeClaims));
-  for (const api::ObjectPtr& claim : claims.items) std::erase(namespaces, claim->meta().ns);
-  return note_claims_without_backup(client, TRY(FormerSite::read(client)), namespaces);
+Status inherit_lost_claims(client::Client& client, const std::vector<std::string>& without_backups,
+                           const std::vector<std::string>& with_backups) {
+  if (without_backups.empty() && with_backups.empty()) return {};
+  // A cluster that has Sources from the hub has made that report itself, on another server or before a snapshot.
+  const api::List sources = TRY(client.list(sources_gvr(), kAdministratorsNamespace));
+  for (const api::ObjectPtr& source : sources.items)
+    if (!annotation_in(source->json(), kExpectedRevision).empty()) return {};
+  Json expected;
+  for (const std::string& ns : with_backups)
+    if (is_dns_label(ns)) expected[health::kExpectedNamespaceKey + ns] = ns;
+  TRY(merge_into_site_map(client, health::kFormerSiteMap, expected));
+  return note_claims_without_backup(client, TRY(FormerSite::read(client)), without_backups);
 }
 
 Status note_lost_keys(client::Client& client, const std::string& ns, std::vector<std::string> config_maps) {

@@ -56,6 +56,7 @@ first = sell(old, "yesterday")
 old.must("POST", SCHEDULE % ("shop", ""), schedule(schedule="@every 3s"))
 await_backup(old, old.until)
 last = status(old)["backups"][0]
+hub.until("the hub knows of the backup", lambda: "lastSuccessTime" in str(hub.status("oslo").get("backups")))
 old.lose_power()
 
 hub.do("reset", "oslo")
@@ -63,6 +64,7 @@ new = Site(hub, "oslo", hub.token("oslo"), "--node-name", "spare", node=True)
 second = sell(new, "today")
 check(len(first) == 2 and all(first[name] != second[name] for name in first), "without the bucket's settings, the machine generates new passwords")
 new.until("an install hook waits for its node", lambda: jobs(new))
+hub.until("the hub says that the backup is missing", lambda: "shop/data" in cause(hub.status("oslo"), "RestoreIncomplete").get("message", ""))
 new.stop()
 new.argv += [*s3.flags, *PASSPHRASE]
 new.start()
