@@ -79,6 +79,14 @@ check(runs_of(seeded("default", "a")) == ["load"], "a chart has a plain Job")
 check(runs_of(seeded("other", "a"), ("helm-seeded", "skip")) == [] and value("other", "seeded") == "a false", "`skip` renders an upgrade without running the Job")
 check(runs_of(seeded("other", "b")) == [] and value("other", "seeded") == "b false", "and so does the next version")
 check(runs_of(seeded("default", "b"), ("helm-seeded", "run")) == ["load"] and value("default", "seeded") == "b false", "an upgrade on a former claim asks about the Job too")
+soaking = json.loads(files("second")["fleet.yaml"]) | {"rollout": {"waves": [{"name": "all", "soak": "1h"}]}}
+runs.clear()
+hub.push(seeded("other", "c") | {"fleet.yaml": json.dumps(soaking)})
+answer("helm-seeded", "skip")
+hub.until("another move soaks", lambda: "soaking" in hub.status()["message"])
+hub.do("abort")
+hub.until("it is aborted", lambda: oslo.admin("GET", "/api/v1/namespaces/other/configmaps/seeded")[0] == 404)
+check(oslo.admin("GET", "/apis/batch/v1/namespaces/default/jobs/load")[0] == 404 and not runs, "without repeating the Job")
 
 
 def moved(name, result="Succeeded", choice=None, **volume):

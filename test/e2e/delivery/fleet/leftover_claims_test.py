@@ -1,0 +1,66 @@
+#!/usr/bin/env python3
+"""A chart that was removed, moved or renamed finds its passwords again, and repeats no Job, also on a replacement machine."""
+import json
+import re
+
+from fleet import Hub, Site
+from backups import PASSPHRASE, accept_gaps, schedule
+from e2e.ops.backup.s3_server import S3
+from lib import IP, check, done, temp_dir
+from releases import APPLICATIONS, SECRET, await_backup, documents, is_synced, items, job, jobs, manifest, passwords
+
+RELEASE = "{{ .Release.Name }}"
+LOOKUP = SECRET.replace("randAlphaNum 16", "(lookup `v1` `Secret` .Release.Namespace .Release.Name | dig `data` `password` `bmV3` | b64dec)")
+SETTINGS = "/api/v1/namespaces/shop/configmaps/settings"
+
+
+def layout(*removed, **names):
+    applications = [{"name": name, "path": name, "targetNamespace": "shop", "pruneLimit": "100%", "helm": {"releaseName": names.get(name, name)}}
+                    for name in ("removed", "moved", "skip", "run") if name not in removed]
+    base = {"name": "base", "path": "base", "targetNamespace": "shop", "drift": "Report"}
+    return {"fleet.yaml": json.dumps({"applications": [base, *applications], "rollout": {"waves": [{"name": "all", "soak": "0s"}]}})}
+
+
+def chart(name, secret, *more):
+    claim = manifest("v1", "PersistentVolumeClaim", RELEASE, accessModes=["ReadWriteOnce"], resources={"requests": {"storage": "1Mi"}})
+    return {name + "/Chart.yaml": "{apiVersion: v2, name: till, version: 1.0.0}", name + "/templates/secret.yaml": secret,
+            name + "/templates/a.yaml": documents(claim, *more)}
+
+
+def new_machine():
+    return Site(hub, "oslo", hub.token("oslo"), *s3.flags, *PASSPHRASE)
+
+
+RUNS = job(RELEASE + "-seed"), job(RELEASE + "-init", "post-install")
+hub = Hub(layout() | chart("removed", SECRET) | chart("moved", LOOKUP) | chart("skip", SECRET, *RUNS) | chart("run", SECRET, *RUNS)
+          | {"base/a.yaml": documents(schedule(schedule="@every 2s"), manifest("v1", "ConfigMap", "settings") | {"data": {"id": "unset"}})})
+s3 = S3(IP, temp_dir())
+site = new_machine()
+hub.sees("oslo", "Healthy")
+site.patch(SETTINGS, {"data": {"id": "7"}})
+generated = passwords(site)
+kept = items(site, "/api/v1/namespaces/shop/secrets")["moved"]["metadata"]["uid"]
+
+hub.push(layout("removed", moved="elsewhere"))
+hub.reaches("Complete")
+site.until("a chart is removed", lambda: "removed" not in items(site, APPLICATIONS))
+check(items(site, "/api/v1/namespaces/shop/secrets")["moved"]["metadata"]["uid"] == kept, "a Secret that a moved chart looks up stays with its claim")
+site.patch("/api/v1/namespaces/shop/secrets/moved", {"data": {"password": "b2xk"}})
+await_backup(site, site.until)
+site.kill()
+hub.kubectl("delete", "site", "oslo")
+
+hub.push(layout(skip="skip-2", run="run-2"))
+hub.reaches("Complete")
+site = new_machine()
+for choice in "skip", "run":
+    question = site.until("a release that was renamed since the backup asks", lambda choice=choice: re.search(
+        r"with (\S+)=skip(-\w+) or", json.dumps(items(site, APPLICATIONS).get(choice))))
+    check(not jobs(site), "before anything runs")
+    site.patch(f"{APPLICATIONS}/{choice}", {"metadata": {"annotations": {question[1]: choice + question[2]}}})
+site.until("all are applied", lambda: all(is_synced(site, name) for name in ("base", "removed", "moved", "skip", "run")))
+check(jobs(site) == {"run-2-seed", "run-2-init"}, f"only what was chosen has run: {jobs(site)}")
+check(passwords(site)["removed"] == generated["removed"], "the removed chart generates its former password")
+check(passwords(site)["moved"] == {"password": "b2xk"}, "and the moved one finds its own")
+accept_gaps(hub, site, "Git has replaced restored values in the ConfigMap: settings")
+done()
