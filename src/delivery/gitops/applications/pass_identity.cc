@@ -177,22 +177,27 @@ std::vector<ObjectId> ApplicationPass::decide_restored_move(const RestoredReleas
   if (saved.helm_release.empty() || release.helm.name.empty() || saved.helm_release == release.helm.name ||
       spec_.contains("argoCD") || status_.contains("healthyRevision"))
     return {};
-  if (has_chosen_for_move(release, kSkipInstallHooks)) {
+  // The restore may need the same annotation for its own question, so that answer counts for the Jobs too.
+  const std::string plain = annotation_in(application_, kInstallHooksChoice);
+  if (plain == kSkipInstallHooks || has_chosen_for_move(release, kSkipInstallHooks)) {
     release.provenance["jobsHaveRun"] = true;
     return {};
   }
-  const bool uses_restored_data = std::ranges::any_of(objects_used_by(release), [&](const ObjectId& id) {
+  const auto is_restored = [&](const ObjectId& id) {
     const Result<Json> live = account_.get(id);
     return !live || !annotation_in(*live, api::volume_data::kRestoredFrom).empty() ||
            saved.workloads.contains(id.key()) ||
            (id.is("", "Secret") && std::ranges::count(saved.secrets, id.name) > 0);
-  });
-  std::vector<ObjectId> runs = uses_restored_data ? std::vector<ObjectId>() : first_runs_outside(release, {});
+  };
+  const bool uses_former_data =
+      !directories_of(release).empty() || std::ranges::any_of(objects_used_by(release), is_restored);
+  std::vector<ObjectId> runs = uses_former_data ? std::vector<ObjectId>() : first_runs_outside(release, {});
   for (const Release::Item* job : jobs_of_move(release))
     if (!restored.has_completed(*job)) runs.push_back(job->id);
   const bool runs_all = has_chosen_for_move(release, kRunInstallHooks);
-  if (!runs_all && !runs.empty()) release.provenance["question"] = question_about_move(release, runs[0]);
-  return uses_restored_data ? std::vector<ObjectId>() : chosen_install_hooks(release, {}, runs_all);
+  if (!runs_all && plain != kRunInstallHooks && !runs.empty())
+    release.provenance["question"] = question_about_move(release, runs[0]);
+  return uses_former_data ? std::vector<ObjectId>() : chosen_install_hooks(release, {}, runs_all);
 }
 
 // Before `next` begins. The claims that it leaves behind stay, so the Secrets with their passwords are not pruned

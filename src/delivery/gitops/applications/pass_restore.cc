@@ -266,7 +266,7 @@ Status ApplicationPass::adopt_restored_release(RestoredRelease& restored) {
   client::Client& client = shared_.context.client;
   TRY(restart_with_restored_secrets(client, account_, restored, *current_));
   if (!restored.merged().was_removed) TRY(note_lost_claims(client, namespaces_with_claims(*current_)));
-  continue_record(record_, restored);
+  continue_record(record_, restored, *current_);
   TRY(save());
   TRY(mark_as_adopted(client, restored, *current_, self_.uid));
   tell(false, "Restored",

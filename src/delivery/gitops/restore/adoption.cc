@@ -45,13 +45,15 @@ void begin_again_for_restore(Record& record) {
   ++record.run;
 }
 
-void continue_record(Record& record, const RestoredRelease& restored) {
+void continue_record(Record& record, const RestoredRelease& restored, const Release& release) {
   const SavedRelease all = restored.merged();
   record.run = std::max({record.run, all.run + 1, all.revision + 1});
   for (Record::Entry& entry : record.objects) entry.on_trial = false;
+  // Such a Secret may have the only copy of the password of a claim that has left the release too.
+  const bool keeps_secrets = release.looked_up || all.has_lost_seed;
   for (const auto& [ns, saved] : restored.by_namespace)
     for (const std::string& name : saved.secrets)
-      if (const ObjectId id{"v1", "Secret", ns, name}; record.find(id) == nullptr)
+      if (const ObjectId id{"v1", "Secret", ns, name}; !keeps_secrets && record.find(id) == nullptr)
         record.objects.push_back({.id = id, .leaving = true});
   record.before = std::max(record.before, record.objects.size());
 }

@@ -16,7 +16,7 @@ SETTINGS = "/api/v1/namespaces/shop/configmaps/settings"
 
 def layout(*removed, **names):
     applications = [{"name": name, "path": name, "targetNamespace": "shop", "pruneLimit": "100%", "helm": {"releaseName": names.get(name, name)}}
-                    for name in ("removed", "moved", "skip", "run") if name not in removed]
+                    for name in ("removed", "moved", "skip", "run", "share") if name not in removed]
     base = {"name": "base", "path": "base", "targetNamespace": "shop", "drift": "Report"}
     return {"fleet.yaml": json.dumps({"applications": [base, *applications], "rollout": {"waves": [{"name": "all", "soak": "0s"}]}})}
 
@@ -32,7 +32,11 @@ def new_machine():
 
 
 RUNS = job(RELEASE + "-seed"), job(RELEASE + "-init", "post-install")
+SHARE = manifest("batch/v1", "CronJob", RELEASE, schedule="@daily", suspend=True, jobTemplate={"spec": {"template": {"spec": {
+    "restartPolicy": "Never", "volumes": [{"name": "v", "nfs": {"server": "127.0.0.1", "path": "/shop"}}],
+    "containers": [{"name": "c", "image": "none", "volumeMounts": [{"name": "v", "mountPath": "/v"}]}]}}}})
 hub = Hub(layout() | chart("removed", SECRET) | chart("moved", LOOKUP) | chart("skip", SECRET, *RUNS) | chart("run", SECRET, *RUNS)
+          | chart("share", SECRET, SHARE, RUNS[1])
           | {"base/a.yaml": documents(schedule(schedule="@every 2s"), manifest("v1", "ConfigMap", "settings") | {"data": {"id": "unset"}})})
 s3 = S3(IP, temp_dir())
 site = new_machine()
@@ -50,7 +54,7 @@ await_backup(site, site.until)
 site.kill()
 hub.kubectl("delete", "site", "oslo")
 
-hub.push(layout(skip="skip-2", run="run-2"))
+hub.push(layout(skip="skip-2", run="run-2", share="share-2"))
 hub.reaches("Complete")
 site = new_machine()
 for choice in "skip", "run":
@@ -58,9 +62,10 @@ for choice in "skip", "run":
         r"with (\S+)=skip(-\w+) or", json.dumps(items(site, APPLICATIONS).get(choice))))
     check(not jobs(site), "before anything runs")
     site.patch(f"{APPLICATIONS}/{choice}", {"metadata": {"annotations": {question[1]: choice + question[2]}}})
-site.until("all are applied", lambda: all(is_synced(site, name) for name in ("base", "removed", "moved", "skip", "run")))
+site.until("all are applied", lambda: all(is_synced(site, name) for name in ("base", "removed", "moved", "skip", "run", "share")))
 check(jobs(site) == {"run-2-seed", "run-2-init"}, f"only what was chosen has run: {jobs(site)}")
 check(passwords(site)["removed"] == generated["removed"], "the removed chart generates its former password")
 check(passwords(site)["moved"] == {"password": "b2xk"}, "and the moved one finds its own")
+check("elsewhere" in passwords(site), "and keeps that of the claim that it leaves")
 accept_gaps(hub, site, "Git has replaced restored values in the ConfigMap: settings")
 done()
