@@ -94,7 +94,7 @@ Result<Suppliers> Parents::suppliers_of(const Json& application) {
     Record record = Record::from_status(json::find(applier, "status"));
     const Record::Entry* entry = record.find(id);
     if (ns != ObjectId::of(application).ns)
-      suppliers.applications[mark] |= entry == nullptr || entry->leaving || is_being_deleted(applier);
+      suppliers.applications[mark] |= (entry != nullptr && entry->leaving) || is_being_deleted(applier);
     if (!visited.insert(mark).second || entry == nullptr) continue;
     const std::vector<ObjectId> more = TRY(settings_of(applier));
     settings.insert(settings.end(), more.begin(), more.end());
