@@ -58,7 +58,7 @@ ARGO = manifest("argoproj.io/v1alpha1", "Application", "argo", project="default"
 HOOK = job("wipe", "post-install")
 HOOK["metadata"]["annotations"]["helm.sh/hook-delete-policy"] = "hook-succeeded"
 git.commit({**layout(), **chart("site"), "site/templates/brief.yaml": documents(job("site-brief", ttlSecondsAfterFinished=3)),
-            "site/templates/map.yaml": documents(manifest("v1", "ConfigMap", "filled") | {"data": {"version": "{{ .Chart.Version }}"}}),
+            "site/templates/map.yaml": documents(manifest("v1", "ConfigMap", "filled") | {"data": {"version": "{{ .Chart.Version }}", "flag": "on"}}),
             "hook/job.yaml": documents(HOOK),
             "brief/job.yaml": documents(job("brief", ttlSecondsAfterFinished=3)),
             "backup/schedule.yaml": documents(manifest("skerry.io/v1", "BackupSchedule", "nightly", schedule="@every 2s"))})
@@ -87,9 +87,11 @@ settle(new, 7)
 ran = jobs(new) | {one["involvedObject"]["name"] for one in items(new, "/api/v1/namespaces/shop/events?fieldSelector=involvedObject.kind=Job").values()}
 check(ran == {"site-upgrade", "argo-upgrade", "added-install", "added-once", "seed"}, f"only the new Applications are installed: {ran}")
 check(len(generated) == 2 and generated.items() <= passwords(new).items(), "the charts have the same passwords")
-check(new.must("GET", FILLED)["data"] == {"id": "7", "version": "2.0.0"}, "a key that a program wrote is back, and the others follow Git")
+check(new.must("GET", FILLED)["data"] == {"id": "7", "version": "2.0.0", "flag": "on"}, "a key that a program wrote is back, and the others follow Git")
 check("site-v1" in items(new, SECRETS), "a Secret that Git has removed stays, because such a backup does not say whether it was being kept")
 
+push({"site/templates/map.yaml": documents(manifest("v1", "ConfigMap", "filled"))})
+lan.until("a commit removes only the keys that Git had", lambda: new.must("GET", FILLED).get("data") == {"id": "7"})
 remote.commit(chart("argo", "2"))
 new.patch(ARGO_PATH + "/argo", {"metadata": {"annotations": {"argocd.argoproj.io/refresh": "normal"}}})
 lan.until("a later commit removes a key of a restored Secret", lambda: list(items(new, SECRETS)["argo-keys"]["data"]) == ["key2"])

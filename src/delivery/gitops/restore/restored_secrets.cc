@@ -76,7 +76,8 @@ std::set<std::string> keys_of_programs(const Json& object, const Json& contents)
   if (!ObjectId::of(object).is("", "ConfigMap") || is_being_deleted(object) ||
       annotation_in(object, kApplicationMark).empty())
     return keys;
-  if (contents.contains("releases") || json::boolean(object, "immutable")) return keys_of_other_managers(object);
+  if (contents.contains("releases") || json::boolean(object, "immutable"))
+    return keys_of_other_managers(object, /*or_unknown=*/true);
   for (const char* part : {"data", "binaryData"})
     for (const auto& item : json::object_or_empty(json::find(object, part)).items()) keys.insert(item.key());
   return keys;
@@ -100,11 +101,11 @@ Result<ChangedSecrets> find_changed_secrets(client::Client& client, const std::s
   return changed;
 }
 
-std::set<std::string> keys_of_other_managers(const Json& secret) {
+std::set<std::string> keys_of_other_managers(const Json& secret, bool or_unknown) {
   std::set<std::string> keys;
   for (const Json& entry : json::list_of(json::find(secret, "metadata"), "managedFields")) {
     const std::string manager = json::str(entry, "manager");
-    if (manager == kFieldManager || manager == "before-first-apply") continue;
+    if (manager == kFieldManager || (manager == "before-first-apply" && !or_unknown)) continue;
     for (const char* part : {"f:data", "f:binaryData"})
       for (const auto& item : json::object_or_empty(json::find(entry, {"fieldsV1", part})).items())
         if (item.key().starts_with("f:")) keys.insert(item.key().substr(2));
@@ -117,7 +118,7 @@ bool is_filled_config_map(const Json& object, const Json& contents) {
 }
 
 bool overwrites_keys_of_others(const Json& manifest, const Json& live) {
-  for (const std::string& key : keys_of_other_managers(live))
+  for (const std::string& key : keys_of_other_managers(live, /*or_unknown=*/true))
     for (const char* part : {"data", "binaryData"})
       if (const Json& value = json::find(manifest, {part, key});
           !value.is_null() && value != json::find(live, {part, key}))

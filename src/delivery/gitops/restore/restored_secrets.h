@@ -17,7 +17,8 @@ struct ChangedSecrets {
 Result<ChangedSecrets> find_changed_secrets(client::Client& client, const std::string& ns,
                                             const std::string& application, const Json& contents);
 // The keys that an operator or a user has written into a Secret of an Application. Git cannot bring them back.
-std::set<std::string> keys_of_other_managers(const Json& secret);
+// `or_unknown` adds those that a backup of an earlier version has restored.
+std::set<std::string> keys_of_other_managers(const Json& secret, bool or_unknown = false);
 // Whether it is an Application's ConfigMap in that backup.json that may have such keys. Those in kube-system describe
 // the former installation.
 bool is_filled_config_map(const Json& object, const Json& contents);

@@ -15,16 +15,18 @@ namespace {
 
 // Backups of earlier versions have none. The Application may then remove a key that one of its releases has had, but no
 // other, because a controller may have added it.
-Json field_managers_of(const Json& secret) {
-  if (const Json& saved = json::find(secret, {"metadata", "managedFields"}); !saved.is_null()) return saved;
+Json field_managers_of(const Json& object) {
+  if (const Json& saved = json::find(object, {"metadata", "managedFields"}); !saved.is_null()) return saved;
   const auto entry = [](const char* manager, const char* operation) {
     return Json{{"manager", manager}, {"operation", operation}, {"apiVersion", "v1"}, {"fieldsType", "FieldsV1"}};
   };
   Json own = entry("skerry-gitops", "Apply"), unknown = entry("before-first-apply", "Update");
   own["fieldsV1"]["f:metadata"]["f:annotations"]["f:skerry.io/application"] = Json::object();
-  unknown["fieldsV1"]["f:type"] = Json::object();
-  for (const auto& item : json::object_or_empty(json::find(secret, "data")).items())
-    unknown["fieldsV1"]["f:data"]["f:" + item.key()] = Json::object();
+  unknown["fieldsV1"] = Json::object();
+  if (kind_of(object) == "Secret") unknown["fieldsV1"]["f:type"] = Json::object();
+  for (const std::string part : {"data", "binaryData"})
+    for (const auto& item : json::object_or_empty(json::find(object, part)).items())
+      unknown["fieldsV1"]["f:" + part]["f:" + item.key()] = Json::object();
   return Json::array({own, unknown});
 }
 
@@ -88,8 +90,7 @@ class Restorer {
 
   // Otherwise the restore would own each key of an Application's object, and no commit could remove one.
   static bool keeps_field_managers(const Json& object) {
-    const bool has_managers = json::find(object, "metadata").contains("managedFields");
-    return (kind_of(object) == "Secret" || (kind_of(object) == "ConfigMap" && has_managers)) &&
+    return (kind_of(object) == "Secret" || kind_of(object) == "ConfigMap") &&
            json::find(object, {"metadata", "annotations"}).contains("skerry.io/application");
   }
 
