@@ -68,7 +68,8 @@ backup::ScheduleSettings schedule_settings_of(const Options& options, const Layo
                             .raise_barrier = gitops::raise_restore_barrier,
                             .behind_barrier = gitops::application_behind_barrier,
                             .check_no_installation = gitops::check_no_installation,
-                            .review = gitops::review_restore},
+                            .review = gitops::review_restore,
+                            .decline = gitops::decline_restore},
           .start_missed_restores = gitops::start_missed_restores};
 }
 

@@ -10,7 +10,9 @@
 #include "delivery/gitops/restore/removed_applications.h"
 #include "delivery/gitops/restore/restore_gaps.h"
 #include "delivery/gitops/restore/restored_secrets.h"
+#include "delivery/gitops/restore/site_maps.h"
 #include "kube/api/volume_data.h"
+#include "kube/health/storage.h"
 #include "lib/base/strings.h"
 
 namespace skerry::gitops {
@@ -288,6 +290,10 @@ Status restore_releases(client::AddOnContext& context, const std::string& ns, co
     if (is_application_key(item.key()))
       TRY(restore_leftover(context, ns, contents, item.key(), SavedRelease::from_json(item.value())));
   return {};
+}
+
+Status decline_restore(client::Client& client, const std::string& ns) {
+  return merge_into_site_map(client, health::kFormerSiteMap, Json{{health::kExpectedNamespaceKey + ns, nullptr}});
 }
 
 Status review_restore(client::Client& client, const std::string& ns, const Json& contents) {

@@ -18,5 +18,7 @@ Status announce_restore(client::Client& client, const std::string& ns, const Jso
 Status restore_releases(client::AddOnContext& context, const std::string& ns, const Json& contents);
 // Comes last, and records what is still missing.
 Status review_restore(client::Client& client, const std::string& ns, const Json& contents);
+// The backup of the former machine is no longer reported as missing.
+Status decline_restore(client::Client& client, const std::string& ns);
 
 }  // namespace skerry::gitops

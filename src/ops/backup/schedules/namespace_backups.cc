@@ -221,6 +221,11 @@ Status NamespaceBackups::delete_users_of(const std::vector<std::string>& claims)
   }
 }
 
+Status NamespaceBackups::decline_restore() {
+  TRY(steps_.decline(context_.client, options_.ns));
+  return supersede();
+}
+
 Status NamespaceBackups::supersede() {
   const StoredBackup* newest = newest_backup(stored_);
   if (newest == nullptr) return {};

@@ -42,6 +42,7 @@ class NamespaceBackups {
   Result<std::string> replace(const StoredBackup& backup, const std::string& schedule);
   // Records in the Namespace that its data supersedes all backups so far.
   Status supersede();
+  Status decline_restore();  // Likewise, at the request of a user.
 
  private:
   BackupStore store() const { return {bucket_, cluster_.clock(), folder_, options_.ns}; }

@@ -17,6 +17,8 @@ struct RestoreSteps {
   std::function<Status(client::AddOnContext&, const std::string& ns)> check_no_installation{};
   // After the restore.
   std::function<Status(client::Client&, const std::string& ns, const Json& contents)> review{};
+  // Instead of all others, if a user keeps the present data.
+  std::function<Status(client::Client&, const std::string& ns)> decline{};
 };
 
 }  // namespace skerry::backup

@@ -84,7 +84,7 @@ Status ScheduleRun::run(const Schedule& schedule, const std::string& request, bo
 
 Status ScheduleRun::handle_request(const std::string& request) {
   if (request == kNoRestore) {
-    if (const Status noted = backups_.supersede(); !noted)
+    if (const Status noted = backups_.decline_restore(); !noted)
       return fail(schedule_state::kRetrying, noted.error().message);
   } else {
     const StoredBackups stored = backups_.stored();
