@@ -4,7 +4,7 @@ import json
 import re
 
 from fleet import Hub, Site
-from backups import PASSPHRASE, accept_gaps, schedule
+from backups import PASSPHRASE, SCHEDULE, accept_gaps, schedule
 from e2e.ops.backup.s3_server import S3
 from lib import IP, check, done, temp_dir
 from releases import APPLICATIONS, SECRET, await_backup, documents, is_synced, items, job, jobs, manifest, passwords
@@ -68,4 +68,14 @@ check(passwords(site)["removed"] == generated["removed"], "the removed chart gen
 check(passwords(site)["moved"] == {"password": "b2xk"}, "and the moved one finds its own")
 check("elsewhere" in passwords(site), "and keeps that of the claim that it leaves")
 accept_gaps(hub, site, "Git has replaced restored values in the ConfigMap: settings")
+
+hub.until("the hub knows of a backup", lambda: "lastSuccessTime" in str(hub.status("oslo").get("backups")))
+site.kill()
+hub.do("reset", "oslo")
+s3 = S3(IP, temp_dir())
+site = new_machine()
+hub.until("a machine with a wrong bucket reports its empty claims", lambda: "claims are not restored" in str(hub.status("oslo").get("causes")))
+site.until("its schedule has begun", lambda: is_synced(site, "base"))
+site.patch(SCHEDULE % ("shop", "nightly"), {"metadata": {"annotations": {"skerry.io/restore": "none"}}})
+hub.until("until the restore is declined", lambda: hub.status("oslo").get("health") == "Healthy")
 done()
