@@ -419,7 +419,7 @@ std::string Intents::doubt_about_settings(const std::string& application, const 
   if (!suppliers.applications.empty()) settings.insert(suppliers.settings.begin(), suppliers.settings.end());
   // Another tenant cannot delay it merely by wanting its settings.
   std::set<std::string> trusted{own_ns, kAdministratorsNamespace};
-  for (const auto& supplier : suppliers.applications) trusted.insert(api::split_key(supplier.first).first);
+  for (const std::string& supplier : suppliers.applications) trusted.insert(api::split_key(supplier).first);
   for (auto& [ns, space] : namespaces_)
     for (const auto& [name, intent] : space.intents) {
       if (!trusted.contains(ns)) break;
@@ -442,15 +442,15 @@ Result<Intents::Namespace> Intents::survey_now(const std::string& ns) {
 
 // They count like the Applications of its own namespace. The text is empty if there is no doubt.
 Result<Intents::Doubt> Intents::doubt_about_suppliers(const std::string& application, const Suppliers& suppliers) {
-  for (const auto& [supplier, gives_up] : suppliers.applications) {
+  for (const std::string& supplier : suppliers.applications) {
     const auto [ns, name] = api::split_key(supplier);
     Namespace theirs = TRY(survey_now(ns));
-    const bool all_count = gives_up || theirs.dropped.contains(name);
-    bool is_brief = all_count ? !theirs.outdated.empty() : theirs.outdated.contains(name), is_undecided = is_brief;
+    const Intent& intent = theirs.intents[name];
+    const bool all_count = suppliers.may_change || theirs.dropped.contains(name);
+    bool is_brief = all_count ? !theirs.outdated.empty() : theirs.outdated.contains(name);
+    bool is_undecided = is_brief || intent.has_unapplied_definition;
     for (const Doubt& doubt : theirs.doubts.value()) {
-      if (!all_count && doubt.application != name &&
-          (doubt.source.empty() || doubt.source != theirs.intents[name].source))
-        continue;
+      if (!all_count && doubt.application != name && (doubt.source.empty() || doubt.source != intent.source)) continue;
       is_undecided = true;
       is_brief |= doubt.brief;
     }

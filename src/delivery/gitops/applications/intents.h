@@ -38,10 +38,11 @@ struct Intent {
   // Keys of the Applications, HelmCharts and the like that it owns, and of those among them that it is about to remove.
   std::set<std::string> children{}, dropped{};
 
-  std::string definition{};           // its key; see parents.h
-  std::set<std::string> unapplied{};  // keys of the settings that the newest release has yet to change
-  std::set<std::string> awaited{};    // keys of the Applications, or their definitions, that it is waiting for
-  bool expects_settings = false;      // It waits for them, but not for the steps of another Application.
+  std::string definition{};               // its key; see parents.h
+  std::set<std::string> unapplied{};      // keys of the settings that the newest release has yet to change
+  std::set<std::string> awaited{};        // keys of the Applications, or their definitions, that it is waiting for
+  bool has_unapplied_definition = false;  // of an Application or Source in any namespace
+  bool expects_settings = false;          // It waits for them, but not for the steps of another Application.
 
   std::string doubt{};          // why it may want more than `wanted`: "failed to render"
   bool doubt_is_brief = false;  // it ends without anybody's help
@@ -54,8 +55,8 @@ struct Intent {
 // Where an Application's settings come from, directly or through its ancestors (parents.h).
 struct Suppliers {
   std::map<std::string, std::string> settings{};  // ObjectId::text() by key
-  // "namespace/name" of those in other namespaces. True: it is giving a setting up, so any neighbor may take that over.
-  std::map<std::string, bool> applications{};
+  std::set<std::string> applications{};           // "namespace/name" of those in other namespaces
+  bool may_change = false;  // One of them is giving a setting up, so any of their neighbors may take that over.
 };
 
 // Names for the Namespace and the CRD whose deletion would delete this object too.

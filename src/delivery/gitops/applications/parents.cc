@@ -93,8 +93,8 @@ Result<Suppliers> Parents::suppliers_of(const Json& application) {
     const Json applier = TRY(account_.neighbour(applications_gvr(), name, ns));
     Record record = Record::from_status(json::find(applier, "status"));
     const Record::Entry* entry = record.find(id);
-    if (ns != ObjectId::of(application).ns)
-      suppliers.applications[mark] |= (entry != nullptr && entry->leaving) || is_being_deleted(applier);
+    suppliers.may_change |= (entry != nullptr && entry->leaving) || is_being_deleted(applier);
+    if (ns != ObjectId::of(application).ns) suppliers.applications.insert(mark);
     if (!visited.insert(mark).second || entry == nullptr) continue;
     const std::vector<ObjectId> more = TRY(settings_of(applier));
     settings.insert(settings.end(), more.begin(), more.end());

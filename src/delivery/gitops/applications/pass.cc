@@ -212,6 +212,7 @@ Status ApplicationPass::consider(const Release& latest) {
            "the rollback does not wait for the hook " + current_steps()[record_.step].items[0]->id.text());
     pending_ = nullptr;
     intent_.doubt.clear();  // the steps tell what they leave unapplied
+    intent_.has_unapplied_definition = false;
     record_.followed_rollbacks = rollbacks;
     record_.catches_up = catches_up;
     record_.retries = is_retry ? record_.retries + 1 : 0;

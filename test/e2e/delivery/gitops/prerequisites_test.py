@@ -76,8 +76,8 @@ s.until("its values arrive", lambda: not s.value("mixed"))
 check(s.get(CORE + "configmaps/kept")["metadata"]["uid"] == kept, "and the object has never been deleted, even by a restart")
 
 
-def successor(path):
-    return resource("skerry.io/v1", "Application", "next", metadata={"name": "next", "namespace": "platform"},
+def successor(path, name="next"):
+    return resource("skerry.io/v1", "Application", name, metadata={"name": name, "namespace": "platform"},
                     spec={"source": "own", "path": path, "targetNamespace": "default"})
 
 
@@ -94,5 +94,8 @@ s.gitops("suspend", "gitops")
 defers("nor while the supplier waits for its own path", "fourth", {"root/b.yaml": documents(successor("last")), "last/a.yaml": documents(config_map("supplied", "fourth: kept"))})
 s.gitops("resume", "gitops")
 s.until("it gets the path", lambda: not s.value("mixed"))
+defers("nor while the root replaces it with one that cannot render", "fifth", {"root/b.yaml": documents(successor("other", "renamed")), "other/a.yaml": "{"})
+s.push({"other/a.yaml": documents(config_map("supplied", "fifth: kept"))})
+s.until("that one takes the values over", lambda: not s.value("mixed"))
 check(s.get(CORE + "configmaps/kept")["metadata"]["uid"] == kept, "the object is still the same")
 done()
