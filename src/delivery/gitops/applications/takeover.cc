@@ -72,7 +72,8 @@ api::FieldSet dropped_fields(const api::FieldSet& theirs, const api::FieldSet& o
     const Json* had = locate_step(previous, step).value;
     if (own == ours.below.end() && had == nullptr) continue;
     const Json* has = locate_step(wanted, step).value;
-    const bool independent = step == "f:labels" || step == "f:annotations" || step == "f:data";
+    const bool independent =
+        step == "f:labels" || step == "f:annotations" || step == "f:data" || step == "f:binaryData";
     if (has == nullptr && !independent) out.add(step, below);
     else out.add(step, dropped_fields(below, own == ours.below.end() ? kNone : own->second, had, has));
   }
