@@ -5,7 +5,7 @@
 // pass_intent.cc tells the other Applications what this one wants, pass_helm.cc keeps Helm's release records,
 // pass_jobs.cc keeps the results of Jobs, pass_rollback.cc handles failures, pass_restore.cc continues the
 // release of a backup, pass_settings.cc waits for the parent, pass_undo.cc handles a deletion by a rollback,
-// pass_render.cc renders.
+// pass_render.cc renders, pass_identity.cc handles renamed and moved releases.
 #pragma once
 
 #include <functional>
@@ -197,6 +197,8 @@ class ApplicationPass {
   bool awaits_decision_about_move(const Release& release, const std::string& occasion);
   std::set<std::string> jobs_skipped_in_move(const Release& release);
   std::string question_about_move(const Release& release, const ObjectId& run) const;
+  bool is_renamed_since_backup(const RestoredRelease& restored, const Release& release) const;
+  std::string choice_for_restore(const RestoredRelease& restored, const Release& release);
   std::vector<ObjectId> decide_restored_move(const RestoredRelease& restored, Release& release);
   void keep_secrets_of_former_claims(const Release& next);
   std::optional<Release> render_new_installation(const Inputs& inputs, const tree::Tree& files, render::Cluster cluster,

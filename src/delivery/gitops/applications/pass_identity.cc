@@ -108,6 +108,14 @@ std::set<std::string> directories_of(const Release& release) {
   return paths;
 }
 
+// A backup lacks some workloads, so it proves nothing if it has none with a directory.
+bool may_share_directory(const SavedRelease& saved, const Release& release) {
+  Release former;
+  for (const auto& workload : saved.workloads) former.items.push_back({.text = workload.second});
+  const std::set<std::string> before = directories_of(former), after = directories_of(release);
+  return before.empty() ? !after.empty() : have_common_element(before, after);
+}
+
 }  // namespace
 
 // The last healthy release, if this one has another name or namespace. Otherwise null.
@@ -170,16 +178,26 @@ bool ApplicationPass::awaits_decision_about_move(const Release& release, const s
   return true;
 }
 
-// The same decision for a release that has been renamed since its backup. The provenance gets `jobsHaveRun` or
+bool ApplicationPass::is_renamed_since_backup(const RestoredRelease& restored, const Release& release) const {
+  const std::string former = restored.merged().helm_release;
+  return !former.empty() && !release.helm.name.empty() && former != release.helm.name && restored.is_for(self_.uid) &&
+         !spec_.contains("argoCD") && !status_.contains("healthyRevision");
+}
+
+// The questions about a restore and about a move share an annotation, so an answer to the second counts for both.
+std::string ApplicationPass::choice_for_restore(const RestoredRelease& restored, const Release& release) {
+  if (is_renamed_since_backup(restored, release))
+    for (const char* choice : {kSkipInstallHooks, kRunInstallHooks})
+      if (has_chosen_for_move(release, choice)) return choice;
+  return annotation_in(application_, kInstallHooksChoice);
+}
+
+// The decision about a move, for a release that has been renamed since its backup. The provenance gets `jobsHaveRun` or
 // `question`. Returns the install hooks that are to run.
 std::vector<ObjectId> ApplicationPass::decide_restored_move(const RestoredRelease& restored, Release& release) {
   const SavedRelease saved = restored.merged();
-  if (saved.helm_release.empty() || release.helm.name.empty() || saved.helm_release == release.helm.name ||
-      spec_.contains("argoCD") || status_.contains("healthyRevision"))
-    return {};
-  // The restore may need the same annotation for its own question, so that answer counts for the Jobs too.
-  const std::string plain = annotation_in(application_, kInstallHooksChoice);
-  if (plain == kSkipInstallHooks || has_chosen_for_move(release, kSkipInstallHooks)) {
+  if (!is_renamed_since_backup(restored, release)) return {};
+  if (choice_for_restore(restored, release) == kSkipInstallHooks) {
     release.provenance["jobsHaveRun"] = true;
     return {};
   }
@@ -190,13 +208,12 @@ std::vector<ObjectId> ApplicationPass::decide_restored_move(const RestoredReleas
            (id.is("", "Secret") && std::ranges::count(saved.secrets, id.name) > 0);
   };
   const bool uses_former_data =
-      !directories_of(release).empty() || std::ranges::any_of(objects_used_by(release), is_restored);
+      may_share_directory(saved, release) || std::ranges::any_of(objects_used_by(release), is_restored);
   std::vector<ObjectId> runs = uses_former_data ? std::vector<ObjectId>() : first_runs_outside(release, {});
   for (const Release::Item* job : jobs_of_move(release))
     if (!restored.has_completed(*job)) runs.push_back(job->id);
   const bool runs_all = has_chosen_for_move(release, kRunInstallHooks);
-  if (!runs_all && plain != kRunInstallHooks && !runs.empty())
-    release.provenance["question"] = question_about_move(release, runs[0]);
+  if (!runs_all && !runs.empty()) release.provenance["question"] = question_about_move(release, runs[0]);
   return uses_former_data ? std::vector<ObjectId>() : chosen_install_hooks(release, {}, runs_all);
 }
 

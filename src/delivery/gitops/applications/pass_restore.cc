@@ -83,8 +83,8 @@ Result<Release> ApplicationPass::render_release(const Inputs& inputs, const tree
   if (restored.adopter.empty()) TRY(write_restored_secrets(shared_.context.client, restored));
   const std::string mark = restored_mark(restored, application_) + choice_of_definition();
   const std::set<std::string> namespaces = restored.namespaces();
-  const bool runs_all = annotation_in(application_, kInstallHooksChoice) == kRunInstallHooks;
   const auto chosen_hooks = [&](const Release& of) {
+    const bool runs_all = choice_for_restore(restored, of) == kRunInstallHooks;
     return status_.contains("healthyRevision") ? std::vector<ObjectId>()
                                                : chosen_install_hooks(of, namespaces, runs_all);
   };
@@ -253,7 +253,8 @@ Result<RollbackTarget> ApplicationPass::rollback_target_after_restore(const Rele
 
 Result<bool> ApplicationPass::awaits_install_decision(RestoredRelease& restored) {
   if (status_.contains("healthyRevision")) return false;
-  const InstallDecision decision = TRY(decide_installation(shared_.context.client, application_, restored, *current_));
+  const InstallDecision decision = TRY(decide_installation(
+      shared_.context.client, self_.uid, choice_for_restore(restored, *current_), restored, *current_));
   if (decision.waits_for.empty()) return false;
   // A fault would make the hub roll back a commit that is not to blame.
   if (decision.needs_user) hinder("RestoreUndecided", decision.waits_for, /*fault=*/false);
@@ -266,7 +267,7 @@ Status ApplicationPass::adopt_restored_release(RestoredRelease& restored) {
   client::Client& client = shared_.context.client;
   TRY(restart_with_restored_secrets(client, account_, restored, *current_));
   if (!restored.merged().was_removed) TRY(note_lost_claims(client, namespaces_with_claims(*current_)));
-  continue_record(record_, restored, *current_);
+  continue_record(client, record_, restored, *current_);
   TRY(save());
   TRY(mark_as_adopted(client, restored, *current_, self_.uid));
   tell(false, "Restored",

@@ -45,12 +45,13 @@ void begin_again_for_restore(Record& record) {
   ++record.run;
 }
 
-void continue_record(Record& record, const RestoredRelease& restored, const Release& release) {
+void continue_record(client::Client& client, Record& record, const RestoredRelease& restored, const Release& release) {
   const SavedRelease all = restored.merged();
   record.run = std::max({record.run, all.run + 1, all.revision + 1});
   for (Record::Entry& entry : record.objects) entry.on_trial = false;
   // Such a Secret may have the only copy of the password of a claim that has left the release too.
-  const bool keeps_secrets = release.looked_up || all.has_lost_seed;
+  const bool keeps_secrets = (release.looked_up || all.has_lost_seed) &&
+                             (!namespaces_with_claims(release).empty() || may_have_restored_volumes(client, restored));
   for (const auto& [ns, saved] : restored.by_namespace)
     for (const std::string& name : saved.secrets)
       if (const ObjectId id{"v1", "Secret", ns, name}; !keeps_secrets && record.find(id) == nullptr)

@@ -11,7 +11,7 @@ namespace skerry::gitops {
 // may return to them.
 void begin_again_for_restore(Record& record);
 // Continues the numbers of the runs, and enters the restored Secrets that have left the Source, so they are pruned.
-void continue_record(Record& record, const RestoredRelease& restored, const Release& release);
+void continue_record(client::Client& client, Record& record, const RestoredRelease& restored, const Release& release);
 // Values that come from Git replace those of the backup before the pods read them.
 Status restart_with_restored_secrets(client::Client& client, Account& account, const RestoredRelease& restored,
                                      const Release& release);

@@ -46,11 +46,10 @@ Result<std::vector<ObjectId>> runs_in_doubt(client::Client& client, const Restor
   return possibly_repeated(release, own.application, former);
 }
 
-Result<InstallDecision> decide_installation(client::Client& client, const Json& application, RestoredRelease& own,
-                                            const Release& release) {
-  const std::string choice = annotation_in(application, kInstallHooksChoice);
+Result<InstallDecision> decide_installation(client::Client& client, const std::string& uid, const std::string& choice,
+                                            RestoredRelease& own, const Release& release) {
   if (choice == kRunInstallHooks || first_runs(release).empty()) return InstallDecision();
-  const bool is_restored = own.is_for(json::str(application, {"metadata", "uid"}));
+  const bool is_restored = own.is_for(uid);
   UnreadBackups unread;
   if (!is_restored) unread = TRY(unread_backups(client));
   if (!unread.waits_for.empty()) return InstallDecision{unread.waits_for};

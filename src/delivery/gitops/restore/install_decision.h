@@ -15,8 +15,8 @@ struct InstallDecision {
   bool needs_user = false;
 };
 // If the user has chosen to skip, this stores that in `own`.
-Result<InstallDecision> decide_installation(client::Client& client, const Json& application, RestoredRelease& own,
-                                            const Release& release);
+Result<InstallDecision> decide_installation(client::Client& client, const std::string& uid, const std::string& choice,
+                                            RestoredRelease& own, const Release& release);
 
 // An Application that does not wait for its Jobs is installed while they run. If one is deleted to let a restore
 // proceed, drift repair must not create it again. Returns whether it is skipped, and stores that.

@@ -11,7 +11,6 @@
 #include "delivery/gitops/restore/restore_gaps.h"
 #include "delivery/gitops/restore/restored_secrets.h"
 #include "delivery/gitops/restore/site_maps.h"
-#include "kube/api/volume_data.h"
 #include "kube/health/storage.h"
 #include "lib/base/strings.h"
 
@@ -97,17 +96,6 @@ bool is_abandoned_release(const RestoredRelease& restored, const api::List& appl
          std::ranges::all_of(applications.items, [&](const api::ObjectPtr& application) {
            return application->key() != restored.application && has_been_healthy(application->json());
          });
-}
-
-// Its Application may come much later, and must not install itself over restored data then.
-bool may_have_restored_volumes(client::Client& client, const RestoredRelease& restored) {
-  const auto is_restored = [](const api::ObjectPtr& claim) {
-    return !annotation_in(claim->json(), api::volume_data::kRestoredFrom).empty();
-  };
-  return std::ranges::any_of(restored.by_namespace, [&](const auto& entry) {
-    const auto claims = client.list({"", "v1", "persistentvolumeclaims"}, entry.first);
-    return !claims || std::ranges::any_of(claims->items, is_restored);
-  });
 }
 
 // Null if there is none.
@@ -241,6 +229,7 @@ Result<Json> save_releases(client::AddOnContext& context, const std::string& ns)
   for (const RestoredRelease& one : listed) {
     restored[one.application] = one;
     if (!one.adopter.empty() || !one.by_namespace.contains(ns)) continue;
+    // Its Application may come much later, and must not install itself over restored data then.
     if (!is_abandoned_release(one, applications, context.clock.now()) ||
         may_have_restored_volumes(context.client, one) || !one.expire(context.client))
       saved[one.application] = one.by_namespace.at(ns).to_json();

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kube/api/volume_data.h"
 #include "lib/base/strings.h"
 #include "lib/tree/tree.h"
 
@@ -114,6 +115,16 @@ std::string RestoredRelease::digest() const {
   for (const auto& [ns, saved] : by_namespace)
     text += join({ns, saved.seed, saved.inputs, saved.objects, std::to_string(saved.run), ""}, " ");
   return tree::digest_of(text);
+}
+
+bool may_have_restored_volumes(client::Client& client, const RestoredRelease& restored) {
+  const auto is_restored = [](const api::ObjectPtr& claim) {
+    return !annotation_in(claim->json(), api::volume_data::kRestoredFrom).empty();
+  };
+  return std::ranges::any_of(restored.by_namespace, [&](const auto& entry) {
+    const auto claims = client.list({"", "v1", "persistentvolumeclaims"}, entry.first);
+    return !claims || std::ranges::any_of(claims->items, is_restored);
+  });
 }
 
 }  // namespace skerry::gitops

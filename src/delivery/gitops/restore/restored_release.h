@@ -46,4 +46,6 @@ struct RestoredRelease {
   std::string digest() const;  // of what a rendering depends on
 };
 
+bool may_have_restored_volumes(client::Client& client, const RestoredRelease& restored);
+
 }  // namespace skerry::gitops

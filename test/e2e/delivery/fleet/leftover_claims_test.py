@@ -7,7 +7,7 @@ from fleet import Hub, Site
 from backups import PASSPHRASE, SCHEDULE, accept_gaps, schedule
 from e2e.ops.backup.s3_server import S3
 from lib import IP, check, done, temp_dir
-from releases import APPLICATIONS, SECRET, await_backup, documents, is_synced, items, job, jobs, manifest, passwords
+from releases import APPLICATIONS, SECRET, await_backup, decide, documents, is_synced, is_undecided, items, job, jobs, manifest, passwords
 
 RELEASE = "{{ .Release.Name }}"
 LOOKUP = SECRET.replace("randAlphaNum 16", "(lookup `v1` `Secret` .Release.Namespace .Release.Name | dig `data` `password` `bmV3` | b64dec)")
@@ -32,10 +32,12 @@ def new_machine():
 
 
 RUNS = job(RELEASE + "-seed"), job(RELEASE + "-init", "post-install")
+FAR = job("far", "post-install")
+FAR["metadata"]["namespace"] = "default"
 SHARE = manifest("batch/v1", "CronJob", RELEASE, schedule="@daily", suspend=True, jobTemplate={"spec": {"template": {"spec": {
     "restartPolicy": "Never", "volumes": [{"name": "v", "nfs": {"server": "127.0.0.1", "path": "/shop"}}],
     "containers": [{"name": "c", "image": "none", "volumeMounts": [{"name": "v", "mountPath": "/v"}]}]}}}})
-hub = Hub(layout() | chart("removed", SECRET) | chart("moved", LOOKUP) | chart("skip", SECRET, *RUNS) | chart("run", SECRET, *RUNS)
+hub = Hub(layout() | chart("removed", SECRET) | chart("moved", LOOKUP) | chart("skip", SECRET, *RUNS) | chart("run", SECRET, *RUNS, FAR)
           | chart("share", SECRET, SHARE, RUNS[1])
           | {"base/a.yaml": documents(schedule(schedule="@every 2s"), manifest("v1", "ConfigMap", "settings") | {"data": {"id": "unset"}})})
 s3 = S3(IP, temp_dir())
@@ -57,13 +59,15 @@ hub.kubectl("delete", "site", "oslo")
 hub.push(layout(skip="skip-2", run="run-2", share="share-2"))
 hub.reaches("Complete")
 site = new_machine()
+site.until("a hook outside the backup needs an answer, which does not cover the move", lambda: is_undecided(site, "run"))
+decide(site, "run", "run")
 for choice in "skip", "run":
     question = site.until("a release that was renamed since the backup asks", lambda choice=choice: re.search(
         r"with (\S+)=skip(-\w+) or", json.dumps(items(site, APPLICATIONS).get(choice))))
     check(not jobs(site), "before anything runs")
     site.patch(f"{APPLICATIONS}/{choice}", {"metadata": {"annotations": {question[1]: choice + question[2]}}})
 site.until("all are applied", lambda: all(is_synced(site, name) for name in ("base", "removed", "moved", "skip", "run", "share")))
-check(jobs(site) == {"run-2-seed", "run-2-init"}, f"only what was chosen has run: {jobs(site)}")
+check(jobs(site) == {"run-2-seed", "run-2-init"} and jobs(site, "default") == {"far"}, f"only what was chosen has run: {jobs(site)}")
 check(passwords(site)["removed"] == generated["removed"], "the removed chart generates its former password")
 check(passwords(site)["moved"] == {"password": "b2xk"}, "and the moved one finds its own")
 check("elsewhere" in passwords(site), "and keeps that of the claim that it leaves")
