@@ -8,7 +8,6 @@
 #include "delivery/gitops/restore/install_hooks.h"
 #include "delivery/gitops/restore/removed_applications.h"
 #include "kube/api/volume_data.h"
-#include "lib/base/strings.h"
 
 namespace skerry::gitops {
 namespace {
@@ -90,30 +89,9 @@ std::vector<ObjectId> objects_used_by(const Release& release) {
   return used;
 }
 
-// The host and NFS directories that the containers of its workloads mount.
-std::set<std::string> directories_of(const Release& release) {
-  std::set<std::string> paths;
-  for (const Release::Item& item : release.items) {
-    if (!item.hooks.empty()) continue;
-    const Json workload = item.object();
-    const Json& pod = json::find(pod_template_of(workload), "spec");
-    std::set<std::string> mounted;
-    for (const Json& container : json::list_of(pod, "containers"))
-      for (const Json& mount : json::list_of(container, "volumeMounts")) mounted.insert(json::str(mount, "name"));
-    for (const Json& volume : json::list_of(pod, "volumes"))
-      if (mounted.contains(json::str(volume, "name")))
-        paths.insert(clean_path("/" + json::str(volume, {"hostPath", "path"}) + json::str(volume, {"nfs", "path"})));
-  }
-  paths.erase("/");  // from the other kinds of volume
-  return paths;
-}
-
-// A backup lacks some workloads, so it proves nothing if it has none with a directory.
 bool may_share_directory(const SavedRelease& saved, const Release& release) {
-  Release former;
-  for (const auto& workload : saved.workloads) former.items.push_back({.text = workload.second});
-  const std::set<std::string> before = directories_of(former), after = directories_of(release);
-  return before.empty() ? !after.empty() : have_common_element(before, after);
+  const std::set<std::string> mounted = directories_of(release);
+  return saved.directories ? have_common_element(*saved.directories, mounted) : !mounted.empty();
 }
 
 }  // namespace
@@ -186,10 +164,11 @@ bool ApplicationPass::is_renamed_since_backup(const RestoredRelease& restored, c
 
 // The questions about a restore and about a move share an annotation, so an answer to the second counts for both.
 std::string ApplicationPass::choice_for_restore(const RestoredRelease& restored, const Release& release) {
-  if (is_renamed_since_backup(restored, release))
+  std::string plain = annotation_in(application_, kInstallHooksChoice);
+  if (plain != kSkipInstallHooks && is_renamed_since_backup(restored, release))
     for (const char* choice : {kSkipInstallHooks, kRunInstallHooks})
       if (has_chosen_for_move(release, choice)) return choice;
-  return annotation_in(application_, kInstallHooksChoice);
+  return plain;
 }
 
 // The decision about a move, for a release that has been renamed since its backup. The provenance gets `jobsHaveRun` or

@@ -83,8 +83,8 @@ Result<Release> ApplicationPass::render_release(const Inputs& inputs, const tree
   if (restored.adopter.empty()) TRY(write_restored_secrets(shared_.context.client, restored));
   const std::string mark = restored_mark(restored, application_) + choice_of_definition();
   const std::set<std::string> namespaces = restored.namespaces();
+  const bool runs_all = annotation_in(application_, kInstallHooksChoice) == kRunInstallHooks;
   const auto chosen_hooks = [&](const Release& of) {
-    const bool runs_all = choice_for_restore(restored, of) == kRunInstallHooks;
     return status_.contains("healthyRevision") ? std::vector<ObjectId>()
                                                : chosen_install_hooks(of, namespaces, runs_all);
   };

@@ -19,6 +19,11 @@ bool is_left_by_install(const Release::Item& item, const ToolRules& rules) {
   return installs && is_passive(item.id) && !hook_is_removed(item.object(), true, rules);
 }
 
+bool uses_claim(const Release::Item& item) {
+  const Json object = item.object();
+  return !claims_defined_by(item.id, object).empty() || !claims_of_workload(object).empty();
+}
+
 Result<Json> create_if_missing(Account& account, Json object, bool secretive) {
   Json live = TRY(account.get(ObjectId::of(object)));
   return live.is_null() ? account.apply(std::move(object), secretive) : live;
@@ -50,8 +55,9 @@ void continue_record(client::Client& client, Record& record, const RestoredRelea
   record.run = std::max({record.run, all.run + 1, all.revision + 1});
   for (Record::Entry& entry : record.objects) entry.on_trial = false;
   // Such a Secret may have the only copy of the password of a claim that has left the release too.
-  const bool keeps_secrets = (release.looked_up || all.has_lost_seed) &&
-                             (!namespaces_with_claims(release).empty() || may_have_restored_volumes(client, restored));
+  const bool keeps_secrets =
+      (release.looked_up || all.has_lost_seed) &&
+      (std::ranges::any_of(release.items, uses_claim) || may_have_restored_volumes(client, restored));
   for (const auto& [ns, saved] : restored.by_namespace)
     for (const std::string& name : saved.secrets)
       if (const ObjectId id{"v1", "Secret", ns, name}; !keeps_secrets && record.find(id) == nullptr)

@@ -57,6 +57,7 @@ void describe_saved_release(SavedRelease& saved, const Record& record, const Rel
     saved.objects = objects_digest(release);
   }
   saved.helm_release = release.helm.name;
+  saved.directories = directories_of(release);
   saved.lists_all_jobs = true;
   for (const Release::Item& item : release.items) {
     if (item.id.ns != ns || !item.id.is("batch", "Job")) continue;

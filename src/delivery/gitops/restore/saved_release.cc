@@ -5,6 +5,7 @@
 #include "delivery/gitops/applications/blockers.h"
 #include "kube/api/catalog.h"
 #include "kube/api/pod.h"
+#include "lib/base/strings.h"
 #include "lib/tree/tree.h"
 
 namespace skerry::gitops {
@@ -17,6 +18,12 @@ std::map<std::string, std::string> saved_texts(const Json& stored, const char* k
   for (const auto& item : json::object_or_empty(json::find(stored, key)).items())
     if (item.value().is_string()) texts[item.key()] = item.value().get<std::string>();
   return texts;
+}
+
+std::optional<std::set<std::string>> saved_directories(const Json& stored) {
+  if (!json::find(stored, "directories").is_array()) return std::nullopt;
+  const std::vector<std::string> paths = json::strings(json::find(stored, "directories"));
+  return std::set(paths.begin(), paths.end());
 }
 
 // An operator may create claims and pods for it.
@@ -56,7 +63,8 @@ SavedRelease SavedRelease::from_json(const Json& stored) {
           .secret_values = json::find(stored, "secretValues"),
           .has_successor = json::boolean(stored, "hasSuccessor"),
           .lacks_workloads = json::boolean(stored, "lacksWorkloads"),
-          .was_removed = json::boolean(stored, "wasRemoved")};
+          .was_removed = json::boolean(stored, "wasRemoved"),
+          .directories = saved_directories(stored)};
 }
 
 Json SavedRelease::to_json() const {
@@ -77,7 +85,8 @@ Json SavedRelease::to_json() const {
           {"secretValues", secret_values},
           {"hasSuccessor", has_successor},
           {"lacksWorkloads", lacks_workloads},
-          {"wasRemoved", was_removed}};
+          {"wasRemoved", was_removed},
+          {"directories", directories ? Json(*directories) : Json()}};
 }
 
 void SavedRelease::merge(const SavedRelease& other) {
@@ -86,6 +95,7 @@ void SavedRelease::merge(const SavedRelease& other) {
   has_successor = has_successor || other.has_successor;
   lacks_workloads = lacks_workloads && other.lacks_workloads;
   was_removed = was_removed && other.was_removed;
+  if (directories != other.directories) directories.reset();
   if (objects != other.objects) inputs = objects = "";
   revision = std::max(revision, other.revision);
   run = std::max(run, other.run);
@@ -175,6 +185,23 @@ size_t steps_before_restore(const Release& release) {
     return item.hooks.empty() && item.id.is("skerry.io", "BackupSchedule");
   };
   return std::ranges::any_of(release.items, is_schedule) ? 2 : 1;
+}
+
+std::set<std::string> directories_of(const Release& release) {
+  std::set<std::string> paths;
+  for (const Release::Item& item : release.items) {
+    if (!item.hooks.empty()) continue;
+    const Json workload = item.object();
+    const Json& pod = json::find(pod_template_of(workload), "spec");
+    std::set<std::string> mounted;
+    for (const Json& container : json::list_of(pod, "containers"))
+      for (const Json& mount : json::list_of(container, "volumeMounts")) mounted.insert(json::str(mount, "name"));
+    for (const Json& volume : json::list_of(pod, "volumes"))
+      if (mounted.contains(json::str(volume, "name")))
+        paths.insert(clean_path("/" + json::str(volume, {"hostPath", "path"}) + json::str(volume, {"nfs", "path"})));
+  }
+  paths.erase("/");  // from the other kinds of volume
+  return paths;
 }
 
 std::set<std::string> namespaces_with_state(const Release& release) {

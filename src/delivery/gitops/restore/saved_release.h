@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -34,9 +35,10 @@ struct SavedRelease {
 
   // The values of the backup for Secrets that had others at the restore, by name and key, in base64.
   Json secret_values{};
-  bool has_successor = false;    // An Application with another name has continued it.
-  bool lacks_workloads = false;  // No backup has them, so those of the new release stand in.
-  bool was_removed = false;      // It comes from removed_applications.h instead of a backup.
+  bool has_successor = false;                          // An Application with another name has continued it.
+  bool lacks_workloads = false;                        // No backup has them, so those of the new release stand in.
+  bool was_removed = false;                            // It comes from removed_applications.h instead of a backup.
+  std::optional<std::set<std::string>> directories{};  // directories_of() it, if the backup has them
 
   static SavedRelease from_json(const Json& stored);
   Json to_json() const;
@@ -71,6 +73,8 @@ bool has_backed_up_state(const ObjectId& id);
 bool is_passive(const ObjectId& id);
 // How many of its first steps may be taken before a restore: the Namespaces and CRDs, and its BackupSchedules.
 size_t steps_before_restore(const Release& release);
+// The host and NFS directories that the containers of its workloads mount.
+std::set<std::string> directories_of(const Release& release);
 // The namespaces that must be restored before the release is applied.
 std::set<std::string> namespaces_with_state(const Release& release);
 

@@ -34,11 +34,14 @@ def new_machine():
 RUNS = job(RELEASE + "-seed"), job(RELEASE + "-init", "post-install")
 FAR = job("far", "post-install")
 FAR["metadata"]["namespace"] = "default"
+MOUNTING = [{"name": "c", "image": "none", "volumeMounts": [{"name": "v", "mountPath": "/v"}]}]
 SHARE = manifest("batch/v1", "CronJob", RELEASE, schedule="@daily", suspend=True, jobTemplate={"spec": {"template": {"spec": {
     "restartPolicy": "Never", "volumes": [{"name": "v", "nfs": {"server": "127.0.0.1", "path": "/shop"}}],
-    "containers": [{"name": "c", "image": "none", "volumeMounts": [{"name": "v", "mountPath": "/v"}]}]}}}})
+    "containers": MOUNTING}}}})
+CACHE = manifest("apps/v1", "Deployment", RELEASE, replicas=0, selector={"matchLabels": {"a": "b"}}, template={"metadata": {"labels": {"a": "b"}}, "spec": {
+    "volumes": [{"name": "v", "hostPath": {"path": "/cache/" + RELEASE}}], "containers": MOUNTING}})
 hub = Hub(layout() | chart("removed", SECRET) | chart("moved", LOOKUP) | chart("skip", SECRET, *RUNS) | chart("run", SECRET, *RUNS, FAR)
-          | chart("share", SECRET, SHARE, RUNS[1])
+          | chart("share", SECRET, SHARE, CACHE, RUNS[1])
           | {"base/a.yaml": documents(schedule(schedule="@every 2s"), manifest("v1", "ConfigMap", "settings") | {"data": {"id": "unset"}})})
 s3 = S3(IP, temp_dir())
 site = new_machine()
