@@ -98,4 +98,17 @@ defers("nor while the root replaces it with one that cannot render", "fifth", {"
 s.push({"other/a.yaml": documents(config_map("supplied", "fifth: kept"))})
 s.until("that one takes the values over", lambda: not s.value("mixed"))
 check(s.get(CORE + "configmaps/kept")["metadata"]["uid"] == kept, "the object is still the same")
+
+
+def waves(service, timeout):
+    children = [resource("skerry.io/v1", "Application", name, metadata={"name": name, "namespace": ns, "annotations": {"skerry.io/wave": wave}},
+                         spec={"source": source, "path": name, "targetNamespace": "default", "timeout": timeout, "pruneLimit": "100%"})
+                for name, ns, source, wave in (("early", "default", "own", "1"), ("late", "kube-system", "gitops", "2"))]
+    return s.push({"root/c.yaml": documents(*children), "late/a.yaml": documents(config_map("late")),
+                   "early/a.yaml": documents(resource("v1", "Service", service, spec={"type": "NodePort", "ports": [{"port": 80, "nodePort": 30080}]}))})
+
+
+s.becomes("the root has children in two waves", "Synced", waves("old", "10m"))
+s.becomes("the later wave does not keep the earlier child from freeing its node port", "Synced", waves("new", "11m"))
+s.until("for its renamed Service", lambda: s.get(CORE + "services/new") and not s.get(CORE + "services/old"))
 done()
