@@ -448,13 +448,9 @@ Result<Intents::Doubt> Intents::doubt_about_suppliers(const std::string& applica
     const Intent& intent = theirs.intents[name];
     const bool all_count = suppliers.may_change || theirs.dropped.contains(name);
     bool is_brief = all_count ? !theirs.outdated.empty() : theirs.outdated.contains(name);
-    // Its later waves may be waiting for this removal.
-    const bool is_in_waves = intent.has_unapplied_definition && !intent.awaited.empty() && !all_count;
-    bool is_undecided = is_brief || (intent.has_unapplied_definition && !is_in_waves);
+    bool is_undecided = is_brief || intent.has_unapplied_definition;
     for (const Doubt& doubt : theirs.doubts.value()) {
-      const bool is_its_own =
-          doubt.source.empty() ? doubt.application == name && !is_in_waves : doubt.source == intent.source;
-      if (!all_count && !is_its_own) continue;
+      if (!all_count && doubt.application != name && (doubt.source.empty() || doubt.source != intent.source)) continue;
       is_undecided = true;
       is_brief |= doubt.brief;
     }

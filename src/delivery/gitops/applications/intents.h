@@ -41,7 +41,7 @@ struct Intent {
   std::string definition{};               // its key; see parents.h
   std::set<std::string> unapplied{};      // keys of the settings that the newest release has yet to change
   std::set<std::string> awaited{};        // keys of the Applications, or their definitions, that it is waiting for
-  bool has_unapplied_definition = false;  // Its newest files change an Application or Source, in any namespace.
+  bool has_unapplied_definition = false;  // of an Application or Source in any namespace
   bool expects_settings = false;          // It waits for them, but not for the steps of another Application.
 
   std::string doubt{};          // why it may want more than `wanted`: "failed to render"

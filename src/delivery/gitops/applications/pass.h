@@ -237,11 +237,12 @@ class ApplicationPass {
     bool is_undone = false;  // It came with the revision that is rolled back, so pruneLimit does not apply.
   };
   std::vector<Leftover> find_leftovers(std::set<std::string>& settled);
-  std::optional<Intents::Answer> ask_others(const std::vector<Leftover>& leftovers, std::string& delay);
+  std::optional<Intents::Answer> ask_others(const std::vector<Leftover>& leftovers, bool asks_suppliers,
+                                            std::string& delay);
   bool is_confirmed(const std::string& token);
   std::string how_to_confirm() const;
   bool may_prune(const std::vector<Leftover>& leftovers, const std::string& doubt);
-  std::string prune(const std::function<bool(const Json& live)>& only = nullptr);
+  std::string prune(const std::function<bool(const Json& live)>& only = nullptr, bool asks_suppliers = true);
   void prune_blockers();
   bool blocks_new_workload(const Json& workload);
   Result<bool> may_dismantle();

@@ -35,7 +35,7 @@ bool ApplicationPass::defines_application(const ObjectId& id) const {
 void ApplicationPass::note_unapplied(const ObjectId& id) {
   const bool steers =
       makes_application(id) || id.is("skerry.io", "Source") || id.is("helm.cattle.io", "HelmChartConfig");
-  intent_.has_unapplied_definition |= latest_ && (steers || shared_.translator.translates(id));
+  intent_.has_unapplied_definition |= steers;
   if ((steers && id.ns == self_.ns) || shared_.translator.translates(id))
     intent_.doubt = "has not applied the " + id.kind + " " + id.name;
   if (steers || shared_.translator.translates(id) || id.is("", "ConfigMap") || id.is("", "Secret"))

@@ -53,15 +53,15 @@ std::vector<ApplicationPass::Leftover> ApplicationPass::find_leftovers(std::set<
 }
 
 // Nothing while the answer is expected soon; `delay` then says what is waited for.
-std::optional<Intents::Answer> ApplicationPass::ask_others(const std::vector<Leftover>& leftovers, std::string& delay) {
+std::optional<Intents::Answer> ApplicationPass::ask_others(const std::vector<Leftover>& leftovers, bool asks_suppliers,
+                                                           std::string& delay) {
   constexpr seconds kLongestWait{120}, kAskAgain{30};
   std::vector<Intents::Candidate> candidates;
   candidates.reserve(leftovers.size());
   for (const Leftover& leftover : leftovers)
     candidates.push_back({ObjectId::of(leftover.live), container_name(leftover.live)});
   publish_intent(true);
-  const Result<Suppliers> suppliers =
-      is_being_deleted(application_) ? Suppliers() : parents_.suppliers_of(application_);
+  const Result<Suppliers> suppliers = asks_suppliers ? parents_.suppliers_of(application_) : Suppliers();
   Result<Intents::Answer> answer =
       suppliers ? shared_.intents.ask(api::make_key(self_.ns, self_.name), candidates, *suppliers) : suppliers.error();
   if (!answer) {
@@ -109,7 +109,7 @@ bool ApplicationPass::may_prune(const std::vector<Leftover>& leftovers, const st
 
 // Removes the leftovers that `only` accepts, or all. pruneLimit is always judged for all of them.
 // Returns a message while other Applications are waited for.
-std::string ApplicationPass::prune(const std::function<bool(const Json& live)>& only) {
+std::string ApplicationPass::prune(const std::function<bool(const Json& live)>& only, bool asks_suppliers) {
   const auto is_chosen = [&](const Leftover& leftover) { return !only || only(leftover.live); };
   std::set<std::string> settled;
   std::vector<Leftover> leftovers = find_leftovers(settled);
@@ -117,7 +117,7 @@ std::string ApplicationPass::prune(const std::function<bool(const Json& live)>& 
   const bool newest = latest_ && (record_.latest == record_.current || record_.latest == record_.failed);
   std::optional<Intents::Answer> answer;
   std::string delay;
-  if (newest && std::ranges::any_of(leftovers, is_chosen)) answer = ask_others(leftovers, delay);
+  if (newest && std::ranges::any_of(leftovers, is_chosen)) answer = ask_others(leftovers, asks_suppliers, delay);
   if (!answer) leftovers.clear();
   else if (answer->doubt.empty()) answer->doubt = doubt_about_submodules(memory_.missing_submodules, *latest_, status_);
   std::erase_if(leftovers, [&](const Leftover& leftover) {
@@ -171,11 +171,13 @@ std::string ApplicationPass::prune(const std::function<bool(const Json& live)>& 
 void ApplicationPass::prune_blockers() {
   // With a doubt, a later wave has an Application that may want them.
   if ((blocked_services_.empty() && unschedulable_workloads_.empty()) || !intent_.doubt.empty()) return;
-  prune([&](const Json& live) {
+  const auto is_blocker = [&](const Json& live) {
     if (!rules_.prunes_blockers || has_sync_option(live, "PruneLast=true")) return false;
     const auto needs_address = [&](const Json& service) { return share_service_address(live, service); };
     return std::ranges::any_of(blocked_services_, needs_address) || blocks_new_workload(live);
-  });
+  };
+  // A parent's later waves may be waiting for this removal, which deletes no claim or Secret.
+  prune(is_blocker, /*asks_suppliers=*/false);
 }
 
 // Whether it has a pod on a node that an unschedulable workload of this release could otherwise use.
@@ -212,7 +214,7 @@ Result<bool> ApplicationPass::may_dismantle() {
   }
   status_.erase("pruneToken");
   if (leftovers.empty()) return true;
-  std::optional<Intents::Answer> answer = ask_others(leftovers, findings_.waits_for);
+  std::optional<Intents::Answer> answer = ask_others(leftovers, /*asks_suppliers=*/false, findings_.waits_for);
   if (!answer) {
     TRY(report({"Deleting", "Deleting", findings_.waits_for}));
     return false;
