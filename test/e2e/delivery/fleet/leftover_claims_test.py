@@ -71,6 +71,7 @@ for choice in "skip", "run":
     site.patch(f"{APPLICATIONS}/{choice}", {"metadata": {"annotations": {question[1]: choice + question[2]}}})
 site.until("all are applied", lambda: all(is_synced(site, name) for name in ("base", "removed", "moved", "skip", "run", "share")))
 check(jobs(site) == {"run-2-seed", "run-2-init"} and jobs(site, "default") == {"far"}, f"only what was chosen has run: {jobs(site)}")
+site.until("the hook that a shared directory prevents is reported", lambda: items(site, "/api/v1/events?fieldSelector=reason=JobSkipped,involvedObject.name=share"))
 check(passwords(site)["removed"] == generated["removed"], "the removed chart generates its former password")
 check(passwords(site)["moved"] == {"password": "b2xk"}, "and the moved one finds its own")
 check("elsewhere" in passwords(site), "and keeps that of the claim that it leaves")
