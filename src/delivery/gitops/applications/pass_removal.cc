@@ -117,6 +117,7 @@ std::string ApplicationPass::prune(const std::function<bool(const Json& live)>& 
   const bool newest = latest_ && (record_.latest == record_.current || record_.latest == record_.failed);
   std::optional<Intents::Answer> answer;
   std::string delay;
+  asks_suppliers = asks_suppliers && !record_.has_returned();  // Its own rollback removes only what has just failed.
   if (newest && std::ranges::any_of(leftovers, is_chosen)) answer = ask_others(leftovers, asks_suppliers, delay);
   if (!answer) leftovers.clear();
   else if (answer->doubt.empty()) answer->doubt = doubt_about_submodules(memory_.missing_submodules, *latest_, status_);

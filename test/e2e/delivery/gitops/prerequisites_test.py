@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """An installed Application notices changes in what it relies on: CRDs, dependencies, its Source and its values."""
-from applying import config_map, documents, resource
+from applying import config_map, documents, job, resource
 from follower import APPS, CORE, OWN, Follower, git
 from lib import check, done
 
@@ -115,4 +115,7 @@ moving = s.until("with an object", lambda: s.get(CORE + "configmaps/moving"))["m
 s.becomes("the later wave does not keep the earlier child from freeing its node port", "Synced", waves("new", "11m", "heir"))
 s.until("for its renamed Service", lambda: s.get(CORE + "services/new") and not s.get(CORE + "services/old"))
 check(s.get(CORE + "configmaps/moving")["metadata"]["uid"] == moving, "while an object that moves to the later wave stays")
+git.commit({"early/c.yaml": documents(job("check", notes={"skerry.io/wave": "1"}, activeDeadlineSeconds=1))})
+s.becomes("the earlier child fails after another rename", "RolledBack", waves("bad", "12m", "heir"), name="early", ns="default")
+s.until("and its rollback frees the port too", lambda: s.get(CORE + "services/new") and not s.get(CORE + "services/bad"))
 done()
