@@ -13,8 +13,6 @@ namespace skerry::gitops {
 namespace {
 
 constexpr char kRenderedAsNewInstallation[] = "newInstallation";  // in a release's provenance
-constexpr char kSkipsInstallHooks[] =
-    "no install hooks run, because the release uses objects or data that exist already";
 
 bool is_ordinary_in_namespace(const Release::Item& item) { return item.hooks.empty() && !item.id.ns.empty(); }
 
@@ -190,7 +188,9 @@ std::vector<ObjectId> ApplicationPass::decide_restored_move(const RestoredReleas
   };
   const bool uses_former_data =
       may_share_directory(saved, release) || std::ranges::any_of(objects_used_by(release), is_restored);
-  if (uses_former_data && has_install_hook(release)) tell(true, "JobSkipped", kSkipsInstallHooks);
+  if (uses_former_data && has_install_hook(release))
+    tell(true, "JobSkipped",
+         "the renamed release is upgraded instead of installed, because it may use its former data");
   std::vector<ObjectId> runs = uses_former_data ? std::vector<ObjectId>() : first_runs_outside(release, {});
   for (const Release::Item* job : jobs_of_move(release))
     if (!restored.has_completed(*job)) runs.push_back(job->id);
@@ -233,7 +233,7 @@ void ApplicationPass::note_change_of_identity(const Release& release, const std:
   } else if (occasion == "upgrade" && has_install_hook(release) &&
              (record_.healthy.empty() ? continues_other_application(release)
                                       : release_replaced_by(release) != nullptr)) {
-    tell(true, "JobSkipped", kSkipsInstallHooks);
+    tell(true, "JobSkipped", "no install hooks run, because the release uses objects or data that exist already");
   }
 }
 
