@@ -100,22 +100,22 @@ s.until("that one takes the values over", lambda: not s.value("mixed"))
 check(s.get(CORE + "configmaps/kept")["metadata"]["uid"] == kept, "the object is still the same")
 
 
-def waves(service, timeout, holder):
+def waves(service, timeout, holder, files):
     children = [resource("skerry.io/v1", "Application", name, metadata={"name": name, "namespace": ns, "annotations": {"skerry.io/wave": wave}},
                          spec={"source": source, "path": name, "targetNamespace": "default", "timeout": timeout, "pruneLimit": "100%"})
                 for name, ns, source, wave in sorted({("early", "default", "own", "1"), ("late", "kube-system", "gitops", "2"),
                                                       (holder, "default", "own", "1" if holder == "early" else "2")})]
     return s.push({"root/c.yaml": documents(*children), "late/a.yaml": documents(config_map("late")),
                    "early/a.yaml": documents(resource("v1", "Service", service, spec={"type": "NodePort", "ports": [{"port": 80, "nodePort": 30080}]})),
-                   **({} if holder == "early" else {"early/b.yaml": None}), holder + "/b.yaml": documents(config_map("moving"))})
+                   **files, holder + "/b.yaml": documents(config_map("moving"))})
 
 
-s.becomes("the root has children in two waves", "Synced", waves("old", "10m", "early"))
+s.becomes("the root has children in two waves", "Synced", waves("old", "10m", "early", {}))
 moving = s.until("with an object", lambda: s.get(CORE + "configmaps/moving"))["metadata"]["uid"]
-s.becomes("the later wave does not keep the earlier child from freeing its node port", "Synced", waves("new", "11m", "heir"))
+s.becomes("the later wave does not keep the earlier child from freeing its node port", "Synced", waves("new", "11m", "heir", {"early/b.yaml": None}))
 s.until("for its renamed Service", lambda: s.get(CORE + "services/new") and not s.get(CORE + "services/old"))
 check(s.get(CORE + "configmaps/moving")["metadata"]["uid"] == moving, "while an object that moves to the later wave stays")
-git.commit({"early/c.yaml": documents(job("check", notes={"skerry.io/wave": "1"}, activeDeadlineSeconds=1))})
-s.becomes("the earlier child fails after another rename", "RolledBack", waves("bad", "12m", "heir"), name="early", ns="default")
+FAILING = {"early/c.yaml": documents(job("check", notes={"skerry.io/wave": "1"}, activeDeadlineSeconds=1))}
+s.becomes("the earlier child fails after another rename", "RolledBack", waves("bad", "12m", "heir", FAILING), name="early", ns="default")
 s.until("and its rollback frees the port too", lambda: s.get(CORE + "services/new") and not s.get(CORE + "services/bad"))
 done()
