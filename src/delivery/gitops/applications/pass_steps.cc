@@ -179,12 +179,8 @@ Health ApplicationPass::apply_wave(const std::vector<ReleaseStep>& steps) {
   // The wave of Namespaces and CRDs comes before the hooks, even if no other wave follows.
   if (!prunes || record_.step == 0 || step.restores || has_step_after(steps, record_.step, ReleaseStep::kWave))
     return worst;
-  const auto is_due = [&](const Json& live) { return rolls_back || !has_sync_option(live, "PruneLast=true"); };
-  const std::string delay = prune(is_due);
-  // A former workload may hold a lock or quota that the new one needs, while a parent's later waves wait for that.
-  if (worst.state != Health::kHealthy && !findings_.deferred.empty())
-    prune([&](const Json& live) { return is_due(live) && is_long_running_workload(ObjectId::of(live)); },
-          /*asks_suppliers=*/false);
+  const std::string delay =
+      prune([&](const Json& live) { return rolls_back || !has_sync_option(live, "PruneLast=true"); });
   if (delay.empty() || worst.state != Health::kHealthy) return worst;
   return {.state = Health::kProgressing, .message = delay, .has_no_timeout = true};
 }
