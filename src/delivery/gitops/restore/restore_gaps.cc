@@ -39,14 +39,20 @@ std::vector<std::string> claims_without_volumes(const Json& contents) {
   return names;
 }
 
+// The hub, each backup and each Application may tell of the same loss. It is reported once, so an acceptance lasts.
 Status note_claims_without_backup(client::Client& client, const FormerSite& former,
                                   const std::vector<std::string>& namespaces) {
   const Json in_bucket = TRY(data_of_site_map(client, api::site_backups::kDiscoveredMap));
-  Json gaps;
-  for (const std::string& ns : namespaces)
-    if (is_dns_label(ns) && !in_bucket.contains(ns) && !former.namespaces.contains(ns))
-      gaps[ns + ".claims"] = "the claims in namespace " + ns + " had no backup";
-  return merge_into_site_map(client, health::kNotRestoredMap, gaps);
+  const Json known = TRY(data_of_site_map(client, health::kFormerSiteMap));
+  Json gaps, reported;
+  for (const std::string& ns : namespaces) {
+    const std::string key = "reported." + ns;
+    if (!is_dns_label(ns) || in_bucket.contains(ns) || former.namespaces.contains(ns) || known.contains(key)) continue;
+    gaps[ns + ".claims"] = "the claims in namespace " + ns + " had no backup";
+    reported[key] = ns;
+  }
+  TRY(merge_into_site_map(client, health::kNotRestoredMap, gaps));
+  return merge_into_site_map(client, health::kFormerSiteMap, reported);
 }
 
 // The backup's schedules, if all were made by hand and the namespace has no other now.

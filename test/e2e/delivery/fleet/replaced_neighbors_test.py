@@ -68,5 +68,6 @@ check(not jobs(new) & {"shop-install", "shop-once"}, "and continues the release"
 new.patch(FILLED, {"data": {"key": "bmV3"}})
 new.patch(SCHEDULE % ("shop", "nightly"), {"metadata": {"annotations": {"skerry.io/restore": status(new)["restoredFrom"]}}})
 new.until("a late restore ends", lambda: status(new).get("handledRestore"))
+check("default.claims" not in new.must("GET", "/api/v1/namespaces/kube-system/configmaps/site-not-restored")["data"], "the accepted loss is not reported again")
 accept_gaps(hub, new, "Secrets differ from the backup: filled")
 done()
