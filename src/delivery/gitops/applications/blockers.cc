@@ -77,6 +77,12 @@ std::vector<ObjectId> claims_of_workload(const Json& workload) {
   return claims;
 }
 
+bool has_ephemeral_volume(const Json& workload) {
+  return std::ranges::any_of(
+      json::list_of(json::find(pod_template_of(workload), "spec"), "volumes"),
+      [](const Json& volume) { return volume.contains("emptyDir") || volume.contains("ephemeral"); });
+}
+
 bool controls_admission(const ObjectId& id) {
   return id.api_version.starts_with("admissionregistration.k8s.io/") || id.is("", "ResourceQuota") ||
          id.is("", "LimitRange");

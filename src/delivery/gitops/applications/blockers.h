@@ -23,6 +23,8 @@ const Json& pod_template_of(const Json& workload);
 std::set<std::string> claims_defined_by(const ObjectId& id, const Json& object);
 // The claims that its pods mount by name.
 std::vector<ObjectId> claims_of_workload(const Json& workload);
+// Whether its pods have a volume that is deleted with them.
+bool has_ephemeral_volume(const Json& workload);
 // Whether it makes the API server reject or change other objects.
 bool controls_admission(const ObjectId& id);
 

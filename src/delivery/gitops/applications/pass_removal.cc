@@ -177,8 +177,14 @@ void ApplicationPass::prune_blockers() {
     const auto needs_address = [&](const Json& service) { return share_service_address(live, service); };
     return std::ranges::any_of(blocked_services_, needs_address) || blocks_new_workload(live);
   };
-  // A parent's later waves may be waiting for this removal, which deletes no claim or Secret.
-  prune(is_blocker, /*asks_suppliers=*/false);
+  // A parent's later waves may be waiting for this removal, so it waits for them only if it would delete data.
+  const auto has_data = [](const Json& live) {
+    return has_ephemeral_volume(live) ||
+           json::str(live, {"spec", "persistentVolumeClaimRetentionPolicy", "whenDeleted"}) == "Delete";
+  };
+  for (const bool with_data : {false, true})
+    prune([&](const Json& live) { return has_data(live) == with_data && is_blocker(live); },
+          /*asks_suppliers=*/with_data);
 }
 
 // Whether it has a pod on a node that an unschedulable workload of this release could otherwise use.

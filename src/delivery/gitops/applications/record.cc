@@ -245,7 +245,7 @@ Summary summarize(const Record& record, const Findings& f) {
   if (record.has_returned()) return {"RolledBack", "RolledBack", failure + also(gaps), false, true};
   if (!record.failed.empty() || record.retries > 0)
     return {"Failed", "HealthCheckFailed", failure + also(f.unpruned), false, true};
-  if (!f.waits_for.empty()) return {"Progressing", "Progressing", f.waits_for + also(f.unpruned)};
+  if (!f.waits_for.empty()) return {"Progressing", "Progressing", f.waits_for + also(f.unpruned) + also(f.deferred)};
   if (!gaps.empty()) return {"OutOfSync", "RollbackIncomplete", gaps, false, true};
   const bool well = f.health.state == Health::kHealthy;
   if (!f.unpruned.empty()) return {"OutOfSync", "PruneHeld", f.unpruned, false, true};
