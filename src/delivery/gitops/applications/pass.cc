@@ -290,8 +290,7 @@ bool ApplicationPass::dependencies_are_ready() {
 
 Status ApplicationPass::begin(const std::string& id, Release release, const std::string& occasion,
                               const ChangedObjects& changes, const std::set<std::string>& skipped_jobs) {
-  if (current_ && (current_->helm.name != release.helm.name || current_->helm.ns != release.helm.ns))
-    remove_helm_records(*current_);
+  if (current_ && !current_->helm.is_same(release.helm)) remove_helm_records(*current_);
   release.interpret(rules_);
   note_change_of_identity(release, occasion);
   if (occasion != "rollback") keep_secrets_of_former_claims(release);

@@ -46,8 +46,7 @@ bool is_job_of_chart(const Release::Item& item) {
 }
 
 bool is_same_release(const Release& one, const Release& other) {
-  if (!one.helm.name.empty() && !other.helm.name.empty())
-    return one.helm.name == other.helm.name && one.helm.ns == other.helm.ns;
+  if (!one.helm.name.empty() && !other.helm.name.empty()) return one.helm.is_same(other.helm);
   if (!has_install_hook(other) && std::ranges::none_of(other.items, is_job_of_chart)) return true;
   const std::set<std::string> before = instances_in(one), after = instances_in(other);
   return before.empty() || after.empty() || have_common_element(before, after);
@@ -60,6 +59,14 @@ std::vector<const Release::Item*> jobs_of_move(const Release& release) {
   for (const Release::Item& item : release.items)
     if (is_ordinary_job(item) && std::ranges::count(runs, item.id.key(), &ObjectId::key) > 0) jobs.push_back(&item);
   return jobs;
+}
+
+// The install hooks that an upgrade would not run, and that are not marked as safe to repeat.
+std::vector<ObjectId> risky_hooks_of_move(const Release& release) {
+  std::vector<ObjectId> hooks = first_runs(release);
+  for (const Release::Item* job : jobs_of_move(release))
+    std::erase_if(hooks, [&](const ObjectId& id) { return id.key() == job->id.key(); });
+  return hooks;
 }
 
 // Part of a user's answer, so that it does not decide a later move too. It is the same at every site.
@@ -121,11 +128,16 @@ std::string ApplicationPass::question_about_move(const Release& release, const O
 }
 
 // Helm installs a release with another name or namespace. If it would use existing data, it is an upgrade here, because
-// an install hook could destroy that.
+// an install hook could destroy that. Without new claims, a hook's data is elsewhere, as in an external database.
 bool ApplicationPass::is_new_installation(const Release& release) {
   const Release* former = release_replaced_by(release);
   if (former == nullptr || has_chosen_for_move(release, kSkipInstallHooks)) return false;
+  // Rendered as an upgrade, a chart may leave out the hooks that have prevented its installation.
+  if (!release.helm.name.empty() && !former->helm.name.empty() &&
+      !release.provenance.contains(kRenderedAsNewInstallation))
+    return false;
   if (have_common_element(directories_of(*former), directories_of(release))) return false;
+  if (namespaces_with_claims(release).empty() && !risky_hooks_of_move(release).empty()) return false;
   return std::ranges::all_of(objects_used_by(release), [&](const ObjectId& id) {
     const Result<Json> live = account_.get(id);
     if (!live || live->is_null()) return live.has_value();
@@ -134,8 +146,8 @@ bool ApplicationPass::is_new_installation(const Release& release) {
   });
 }
 
-// The hooks and Jobs of a new installation may reach the former release's data over the network, and only a user knows
-// whether they do. If the release has to wait, the obstacle is noted.
+// The new claims of a moved release may need its install hooks, but these may also reach the former data over the
+// network. Only a user knows. If the release has to wait, the obstacle is noted.
 bool ApplicationPass::awaits_decision_about_move(const Release& release, const std::string& occasion) {
   if (record_.healthy.empty() || record_.latest == record_.healthy) return false;
   if (occasion == "upgrade" && release.provenance.contains(kRenderedAsNewInstallation)) {
@@ -144,13 +156,8 @@ bool ApplicationPass::awaits_decision_about_move(const Release& release, const s
     hinder("Progressing", "it has to be rendered as an upgrade", false);
     return true;
   }
-  if (occasion == "rollback" || release_replaced_by(release) == nullptr ||
-      has_chosen_for_move(release, kRunInstallHooks))
-    return false;
-  std::vector<ObjectId> runs;
-  if (occasion == "install") runs = first_runs(release);
-  else if (!has_chosen_for_move(release, kSkipInstallHooks))
-    for (const Release::Item* job : jobs_of_move(release)) runs.push_back(job->id);
+  if (occasion != "install" || has_chosen_for_move(release, kRunInstallHooks)) return false;
+  const std::vector<ObjectId> runs = risky_hooks_of_move(release);
   if (runs.empty()) return false;
   hinder("InstallUndecided", question_about_move(release, runs[0]), false);
   return true;
@@ -233,7 +240,7 @@ void ApplicationPass::note_change_of_identity(const Release& release, const std:
   } else if (occasion == "upgrade" && has_install_hook(release) &&
              (record_.healthy.empty() ? continues_other_application(release)
                                       : release_replaced_by(release) != nullptr)) {
-    tell(true, "JobSkipped", "no install hooks run, because the release uses objects or data that exist already");
+    tell(true, "JobSkipped", "no install hooks run, because the release may use objects or data that exist already");
   }
 }
 
@@ -249,8 +256,8 @@ std::optional<Release> ApplicationPass::render_new_installation(const Inputs& in
   cluster.release_revision = 1;
   Result<Release> release = render_release(inputs, files, std::move(cluster), warnings);
   if (release) release->interpret(rules_);
+  if (release) release->provenance[kRenderedAsNewInstallation] = true;
   if (!release || !is_new_installation(*release)) return std::nullopt;
-  release->provenance[kRenderedAsNewInstallation] = true;
   return std::move(*release);
 }
 

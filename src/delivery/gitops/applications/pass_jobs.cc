@@ -26,8 +26,7 @@ void ApplicationPass::forget_jobs_that_run_again(const Release& next, const std:
     for (const std::string& digest : before) record_.jobs.settle(digest);
   if (occasion == "restore") return;
   // Only the move has deleted these Jobs, and they have run on the data to which the release returns.
-  const bool undoes_move = occasion == "rollback" && current_ &&
-                           (current_->helm.name != next.helm.name || current_->helm.ns != next.helm.ns);
+  const bool undoes_move = occasion == "rollback" && current_ && !current_->helm.is_same(next.helm);
   for (const Release::Item& item : next.items) {
     if (!is_ordinary_job(item)) continue;
     const std::string digest = shared_.releases.digest(item.text);

@@ -28,6 +28,8 @@ struct Release {
     std::string name{}, ns{};        // of Helm's release; empty: it is not a chart
     std::string description{};       // render::Rendered::release, as text
     bool has_secret_values = false;  // from a Secret or a file of SOPS
+
+    bool is_same(const Helm& other) const { return name == other.name && ns == other.ns; }
   };
   Helm helm{};
   Json provenance{};                        // what a restore needs to render it again; not part of its id

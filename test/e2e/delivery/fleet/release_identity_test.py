@@ -63,27 +63,28 @@ check(runs_of({"jobs/seed.yaml": SEED, "spare/seed.yaml": None}) == [], "nor whe
 runs_of({"jobs/seed.yaml": None})
 check(runs_of({"jobs/seed.yaml": SEED}) == ["seed"], "but one that is removed and added again does")
 
-ran = runs_of(files("second", "other"), ("second", "run"), ("helm-child", "run", CHARTS + "child"))
-check(ran == ["child-install", "till-install"] and value("other", "mode") == "true", f"a release in another namespace is installed on request: {ran}")
-ran = runs_of(files("second"), ("second", "skip"))
-check(ran == ["child-upgrade", "till-upgrade"] and value("default", "mode") == "false", f"unless that is declined or its claim is there already: {ran}")
+ran = runs_of(files("second", "other"), ("helm-child", "run", CHARTS + "child"))
+check(ran == ["child-install", "till-upgrade"] and value("other", "mode") == "true", f"in another namespace, only a release with new claims asks, and is installed: {ran}")
+ran = runs_of(files("second"))
+check(ran == ["child-upgrade", "till-upgrade"] and value("default", "mode") == "false", f"unless its claim is there already: {ran}")
+ran = runs_of(files("third") | {"chart/templates/a.yaml": documents(*release("renamed"))})
+check(ran == ["renamed-install"], f"a release whose application is renamed with it is installed: {ran}")
 
 
 def seeded(namespace, text):
     chart = chart_archive([job("load", notes={"version": text}), config_map("seeded", text + " {{ .Release.IsInstall }}"),
-                           resource("v1", "PersistentVolumeClaim", "seeded", spec=CLAIM)])
+                           resource("v1", "PersistentVolumeClaim", "seeded", spec=CLAIM), job("init", notes={"helm.sh/hook": "post-install"})])
     return {"children/b.yaml": documents(helm_chart("seeded", chart, targetNamespace=namespace))}
 
 
-check(runs_of(seeded("default", "a")) == ["load"], "a chart has a plain Job")
+check(runs_of(seeded("default", "a")) == ["init", "load"], "a chart has a hook and a plain Job")
 check(runs_of(seeded("other", "a"), ("helm-seeded", "skip")) == [] and value("other", "seeded") == "a false", "`skip` renders an upgrade without running the Job")
 check(runs_of(seeded("other", "b")) == [] and value("other", "seeded") == "b false", "and so does the next version")
-check(runs_of(seeded("default", "b"), ("helm-seeded", "run")) == ["load"] and value("default", "seeded") == "b false", "an upgrade on a former claim asks about the Job too")
-soaking = json.loads(files("second")["fleet.yaml"]) | {"rollout": {"waves": [{"name": "all", "soak": "1h"}]}}
+check(runs_of(seeded("default", "b")) == ["load"] and value("default", "seeded") == "b false", "without an answer, a move creates the Job, as Helm does")
+soaking = json.loads(files("third")["fleet.yaml"]) | {"rollout": {"waves": [{"name": "all", "soak": "1h"}]}}
 runs.clear()
 hub.push(seeded("other", "c") | {"fleet.yaml": json.dumps(soaking)})
-answer("helm-seeded", "skip")
-hub.until("another move soaks", lambda: "soaking" in hub.status()["message"])
+hub.until("another move soaks, for which the earlier answer holds", lambda: "soaking" in hub.status()["message"])
 hub.do("abort")
 hub.until("it is aborted", lambda: oslo.admin("GET", "/api/v1/namespaces/other/configmaps/seeded")[0] == 404)
 check(oslo.admin("GET", "/apis/batch/v1/namespaces/default/jobs/load")[0] == 404 and not runs, "without repeating the Job")
