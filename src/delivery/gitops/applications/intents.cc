@@ -442,9 +442,11 @@ Result<Intents::Namespace> Intents::survey_now(const std::string& ns) {
 
 // They count like the Applications of its own namespace. The text is empty if there is no doubt.
 Result<Intents::Doubt> Intents::doubt_about_suppliers(const std::string& application, const Suppliers& suppliers) {
+  std::map<std::string, Namespace> surveyed;
   for (const std::string& supplier : suppliers.applications) {
     const auto [ns, name] = api::split_key(supplier);
-    Namespace theirs = TRY(survey_now(ns));
+    Namespace& theirs = surveyed[ns];
+    if (!theirs.doubts) theirs = TRY(survey_now(ns));
     const Intent& intent = theirs.intents[name];
     const bool all_count = suppliers.may_change || theirs.dropped.contains(name);
     bool is_brief = all_count ? !theirs.outdated.empty() : theirs.outdated.contains(name);

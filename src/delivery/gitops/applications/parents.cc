@@ -40,10 +40,6 @@ std::vector<std::string> source_names_of(const Json& application) {
   return names;
 }
 
-bool lists_object(const Json& application, const ObjectId& id) {
-  return Record::from_status(json::find(application, "status")).find(id) != nullptr;
-}
-
 ObjectId Parents::definition_of(const Json& generated) const {
   const ObjectId self = ObjectId::of(generated);
   for (const Json& owner : json::list_of(json::find(generated, "metadata"), "ownerReferences"))

@@ -17,9 +17,6 @@ std::vector<ObjectId> value_objects_of(const Json& application);
 // The names of its Source and of those that it includes.
 std::vector<std::string> source_names_of(const Json& application);
 
-// Whether the object is in its record. The mark on an object proves nothing, because a tenant can write any.
-bool lists_object(const Json& application, const ObjectId& id);
-
 class Parents {
  public:
   Parents(Account& account, Sources& sources, Translator& translator)

@@ -119,7 +119,9 @@ Status SettingsCheck::compare_sources(const Json& applier, const std::vector<Obj
     const bool is_same_repository = !url_of(ours).empty() && url_of(ours) == url_of(theirs);
     shares_commits_ |= is_same_commit || is_same_repository || (is_pinned && !url_of(ours).empty());
     if (is_pinned || is_same_commit || !is_same_repository) continue;
-    if (std::ranges::none_of(settings, [&](const ObjectId& id) { return lists_object(applier, id); })) continue;
+    // The mark on an object proves nothing, because a tenant can write any.
+    Record record = Record::from_status(json::find(applier, "status"));
+    if (std::ranges::none_of(settings, [&](const ObjectId& id) { return record.find(id) != nullptr; })) continue;
     const std::string request =
         "compare-" + tree::digest_of(commit_of_source(ours) + commit_of_source(theirs)).substr(0, 12);
     const bool is_new = fetches_.insert(request).second;
