@@ -317,34 +317,9 @@ Status check(const Json& object, const Shape& shape, const std::string& prefix) 
   return {};
 }
 
-// Renames the fields of `object` and of the objects in it. `convert` also turns other scalars into strings.
-void respell(Json& object, const Shape& shape, bool convert) {
-  if (!object.is_object()) return;
-  const auto to_text = [](Json& value) {
-    if (value.is_number() || value.is_boolean()) value = json::dump(value);
-  };
-  Json out = Json::object();
-  for (auto& [name, value] : object.items()) {
-    const std::string lower = to_lower(name);
-    const auto member = std::ranges::find_if(shape.members, [&](const Member& m) { return to_lower(m.name) == lower; });
-    if (member == shape.members.end()) {
-      out[name] = std::move(value);
-      continue;
-    }
-    if (member->type == FieldType::kObject) respell(value, *member->shape, convert);
-    if (member->type == FieldType::kString && convert) to_text(value);
-    if (member->type == FieldType::kObjects && value.is_array())
-      for (Json& item : value) respell(item, *member->shape, convert);
-    if (member->type == FieldType::kStrings && value.is_array() && convert)
-      for (Json& item : value) to_text(item);
-    out[std::string(member->name)] = std::move(value);
-  }
-  object = std::move(out);
-}
-
-// As sigs.k8s.io/yaml does it, which prints a fraction with single precision.
-void coerce_to_string(Json& value) {
-  if (value.is_number_float()) {
+// sigs.k8s.io/yaml prints a fraction with single precision.
+void coerce_to_string(Json& value, bool single_precision) {
+  if (value.is_number_float() && single_precision) {
     std::array<char, 32> text{};
     const auto number = static_cast<float>(value.get<double>());
     value = std::string(text.data(), std::to_chars(text.begin(), text.end(), number, std::chars_format::general).ptr);
@@ -353,25 +328,30 @@ void coerce_to_string(Json& value) {
   }
 }
 
-void coerce_fields(Json& object, const Shape& shape, std::vector<std::string>& unknown) {
+// Renames the fields of `object` and of the objects in it. `convert` also turns other scalars into strings. With
+// `unknown`, it reads the object as Flux does: it converts the values of maps too, and moves unknown names there.
+void respell(Json& object, const Shape& shape, bool convert, std::vector<std::string>* unknown = nullptr) {
   if (!object.is_object()) return;
-  Json known = Json::object();
-  for (const auto& item : object.items()) {
-    const auto member = std::ranges::find(shape.members, std::string_view(item.key()), &Member::name);
+  const bool as_flux = unknown != nullptr;
+  Json out = Json::object();
+  for (auto& [name, value] : object.items()) {
+    const std::string lower = to_lower(name);
+    const auto member = std::ranges::find_if(shape.members, [&](const Member& m) { return to_lower(m.name) == lower; });
     if (member == shape.members.end()) {
-      unknown.push_back(item.key());
+      if (as_flux) unknown->push_back(name);
+      else out[name] = std::move(value);
       continue;
     }
-    Json& value = known[item.key()] = std::move(item.value());
-    if (member->type == FieldType::kString) coerce_to_string(value);
-    if (member->type == FieldType::kObject) coerce_fields(value, *member->shape, unknown);
-    if (!value.is_array() && !value.is_object()) continue;
-    for (Json& element : value) {
-      if (member->type == FieldType::kObjects) coerce_fields(element, *member->shape, unknown);
-      if (member->type == FieldType::kStrings || member->type == FieldType::kStringMap) coerce_to_string(element);
-    }
+    if (member->type == FieldType::kObject) respell(value, *member->shape, convert, unknown);
+    if (member->type == FieldType::kString && convert) coerce_to_string(value, as_flux);
+    if (member->type == FieldType::kObjects && value.is_array())
+      for (Json& item : value) respell(item, *member->shape, convert, unknown);
+    if ((member->type == FieldType::kStrings && value.is_array() && convert) ||
+        (member->type == FieldType::kStringMap && value.is_object() && as_flux))
+      for (Json& item : value) coerce_to_string(item, as_flux);
+    out[std::string(member->name)] = std::move(value);
   }
-  object = std::move(known);
+  object = std::move(out);
 }
 
 }  // namespace
@@ -385,9 +365,8 @@ Status normalize_kustomization(Json& fields) {
 }
 
 std::vector<std::string> coerce_kustomization(Json& fields) {
-  respell(fields, kKustomization, false);
   std::vector<std::string> unknown;
-  coerce_fields(fields, kKustomization, unknown);
+  respell(fields, kKustomization, true, &unknown);
   return unknown;
 }
 
