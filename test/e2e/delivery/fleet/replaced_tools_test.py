@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""An abort repeats no migration or Job of Argo CD or Flux, whether or not the machine is replaced before or after it."""
+"""An abort repeats no migration of Argo CD or Flux, even if the machine is replaced. Only a Job that Argo CD has pruned may run again."""
 import json
 
 from fleet import Hub, Site
