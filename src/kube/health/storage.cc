@@ -24,10 +24,23 @@ bool has_key_with_prefix(const Json& data, std::string_view prefix) {
 }
 
 // A backup of an earlier version does not say which other namespaces had claims, so any of them may have had data.
+bool lacks_list_of_claims(const Json& data) {
+  return has_key_with_prefix(data, kUnrecordedNamespaceKey) ||
+         (data.contains(kUnlistedClaimsKey) && !has_key_with_prefix(data, kRestoredNamespaceKey));
+}
+
+bool lacks_expected_backup(const Json& data) {
+  for (auto entry = data.begin(); entry != data.end(); ++entry)
+    if (entry.key().starts_with(kExpectedNamespaceKey) &&
+        !data.contains(kRestoredNamespaceKey + json::str(data, entry.key())))
+      return true;
+  return false;
+}
+
 std::optional<Cause> unrecorded_claims_cause(const Json& former_site, const Json& claims) {
   const Json& data = json::object_or_empty(json::find(former_site, "data"));
   if (!has_unrecorded_claims(former_site)) return std::nullopt;
-  const bool is_unrecorded = has_key_with_prefix(data, kUnrecordedNamespaceKey);
+  const bool is_unrecorded = lacks_list_of_claims(data);
   std::string names;
   for (const Json& claim : claims) {
     const std::string ns = json::str(claim, {"metadata", "namespace"});
@@ -89,8 +102,7 @@ std::optional<Cause> backup_cause(const Json& schedule) {
 
 bool has_unrecorded_claims(const Json& config_map) {
   const Json& data = json::object_or_empty(json::find(config_map, "data"));
-  return !is_ignored(config_map) &&
-         (has_key_with_prefix(data, kUnrecordedNamespaceKey) || has_key_with_prefix(data, kExpectedNamespaceKey));
+  return !is_ignored(config_map) && (lacks_list_of_claims(data) || lacks_expected_backup(data));
 }
 
 std::optional<Cause> restore_cause(const Json& config_map, const Json& claims) {

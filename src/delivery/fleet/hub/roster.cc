@@ -110,12 +110,7 @@ void Roster::welcome(const VisitPtr& visit) {
   has["rules"] = site->rules ? site->rules->digest : "";
   has["room"] = tree::digest_of(site->room);
   if (Json hold = site->hold(); !hold.is_null()) has["hold"] = std::move(hold);
-  // A machine that replaces an installed site has to know which data it lacks.
-  if (const Json last = json::parse_json(site->report).value_or(Json()); last.contains("tree")) {
-    if (last.contains("namespacesWithoutBackups")) has["namespacesWithoutBackups"] = last["namespacesWithoutBackups"];
-    for (const Json& backup : json::list_of(last, "backups"))
-      if (backup.contains("lastSuccessTime")) has["namespacesWithBackups"].push_back(json::str(backup, "namespace"));
-  }
+  has.update(site->claims());
   site->heartbeat = std::max(visit->heartbeat, kHeartbeat);
   site->key_ids = visit->key_ids;
   if (!site->key_ids.empty()) {

@@ -158,6 +158,17 @@ Json SiteRecord::hold() const {
           {"until", json::str(said, "heldUntil")}};
 }
 
+Json SiteRecord::claims() const {
+  Json fields = Json::object();
+  if (taken.empty()) return fields;
+  const Json said = json::parse_json(report).value_or(Json());
+  if (!said.contains("claimsListed")) fields["hasUnlistedClaims"] = true;
+  if (said.contains("namespacesWithoutBackups")) fields["namespacesWithoutBackups"] = said["namespacesWithoutBackups"];
+  for (const Json& backup : json::list_of(said, "backups"))
+    if (backup.contains("lastSuccessTime")) fields["namespacesWithBackups"].push_back(json::str(backup, "namespace"));
+  return fields;
+}
+
 Order SiteRecord::order(const RolloutPolicy& policy) const {
   if ((paused && !taken.empty()) || offer.content.empty()) return {};
   const bool returns = offer.is_rollback();

@@ -20,6 +20,8 @@ struct SiteRecord : WaveSite {
   std::string_view state() const;
   // The hold that it has reported, for a machine that replaces it; null if there is none.
   Json hold() const;
+  // Likewise, the fields of the welcome frame that tell which namespaces had data.
+  Json claims() const;
   // Of its offer, but for the size.
   Order order(const RolloutPolicy& policy) const;
 

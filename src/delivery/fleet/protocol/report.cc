@@ -121,7 +121,8 @@ Json bounded_report(const Json& said) {
   Json report;
   const std::string health = json::str(said, "health");
   report["health"] = health == kSiteHealthy || health == kSiteDegraded ? health : kSiteProgressing;
-  if (json::boolean(said, "excused")) report["excused"] = true;
+  for (const char* flag : {"excused", "claimsListed"})
+    if (json::boolean(said, flag)) report[flag] = true;
   copy_report_texts(said, report, {"tree", "revision", "version"}, kReportedName);
   copy_report_texts(said, report, {"held", "heldUntil", "waiting", "problem"}, kReportedText);
   const Json& applications = json::find(said, "applications");
@@ -139,6 +140,7 @@ Json bounded_report(const Json& said) {
   if (const int64_t more = report_count(said, "moreCauses") + static_cast<int64_t>(left_out); more > 0)
     report["moreCauses"] = std::min<int64_t>(more, 1000000);
   shrink_report(report);
+  if (json::list_of(report, "backups").size() < json::list_of(said, "backups").size()) report.erase("claimsListed");
   return report;
 }
 

@@ -306,10 +306,14 @@ void HealthMonitor::assess_restores(Assessment& out) const {
   const auto listed = context_.client.list(api::kConfigMaps, "kube-system", labeled);
   if (!listed) return add_cause(out, health::not_checked("restores", listed.error()));
   const bool is_progressing = std::ranges::count(out.causes, std::string("ApplicationProgressing"), &Cause::reason) > 0;
+  out.fields["claimsListed"] = true;
   for (const api::ObjectPtr& state : listed->items) {
     const Json map = state->json();
+    const bool has_unrecorded_claims = health::has_unrecorded_claims(map);
     std::optional<Cause> cause =
-        health::restore_cause(map, health::has_unrecorded_claims(map) ? without_templates(claims_) : Json());
+        health::restore_cause(map, has_unrecorded_claims ? without_templates(claims_) : Json());
+    // The next machine must not lose the doubt, if this one is replaced before it has any claims.
+    if (has_unrecorded_claims || (cause && cause->name == health::kNotRestoredMap)) out.fields["claimsListed"] = false;
     if (cause && cause->name == api::site_backups::kDiscoveredMap && cause->severity == Severity::kWarning) {
       // An Application that is being installed, or has not arrived yet, may still restore these namespaces.
       if (is_progressing) continue;

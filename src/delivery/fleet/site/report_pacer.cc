@@ -13,7 +13,7 @@ constexpr seconds kHubReportInterval{3};  // a hub disconnects a site that keeps
 Json urgent_part(const Json& report) {
   Json urgent = Json::object();
   for (const char* key : {"tree", "revision", "health", "excused", "held", "heldUntil", "waiting", "problem", "nodes",
-                          "versions", "namespacesWithoutBackups"})
+                          "versions", "namespacesWithoutBackups", "claimsListed"})
     urgent[key] = json::find(report, key);
   for (const Json& cause : json::list_of(report, "causes"))
     if (json::str(cause, "severity") != kInfoCause)

@@ -281,7 +281,8 @@ Status Uplink::hear(Talk& talk, const Frame& frame) {
     if (!store_.root("taken")) {
       TRY(inherit_hold(client_, json::find(has, "hold")));
       TRY(gitops::inherit_lost_claims(client_, json::strings(json::find(has, "namespacesWithoutBackups")),
-                                      json::strings(json::find(has, "namespacesWithBackups"))));
+                                      json::strings(json::find(has, "namespacesWithBackups")),
+                                      json::boolean(has, "hasUnlistedClaims")));
     }
     talk.rules = json::str(has, "rules");
     talk.room = json::str(has, "room");

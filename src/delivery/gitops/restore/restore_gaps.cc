@@ -40,14 +40,15 @@ std::vector<std::string> claims_without_volumes(const Json& contents) {
 }
 
 // The hub, each backup and each Application may tell of the same loss. It is reported once, so an acceptance lasts.
-Status note_claims_without_backup(client::Client& client, const FormerSite& former,
+Status note_claims_without_backup(client::Client& client, const Json& known,
                                   const std::vector<std::string>& namespaces) {
   const Json in_bucket = TRY(data_of_site_map(client, api::site_backups::kDiscoveredMap));
-  const Json known = TRY(data_of_site_map(client, health::kFormerSiteMap));
   Json gaps, reported;
   for (const std::string& ns : namespaces) {
     const std::string key = "reported." + ns;
-    if (!is_dns_label(ns) || in_bucket.contains(ns) || former.namespaces.contains(ns) || known.contains(key)) continue;
+    if (!is_dns_label(ns) || in_bucket.contains(ns) || known.contains(health::kRestoredNamespaceKey + ns) ||
+        known.contains(key))
+      continue;
     gaps[ns + ".claims"] = "the claims in namespace " + ns + " had no backup";
     reported[key] = ns;
   }
@@ -91,14 +92,14 @@ std::set<std::string> namespaces_without_backups(const std::vector<api::ObjectPt
 }
 
 Status note_lost_claims(client::Client& client, const std::vector<std::string>& namespaces) {
-  const FormerSite former = TRY(FormerSite::read(client));
-  if (former.namespaces.empty()) return {};  // The machine has not been replaced.
-  return note_claims_without_backup(client, former, namespaces);
+  const Json known = TRY(data_of_site_map(client, health::kFormerSiteMap));
+  if (FormerSite::from_json(known).namespaces.empty()) return {};  // The machine has not been replaced.
+  return note_claims_without_backup(client, known, namespaces);
 }
 
 Status inherit_lost_claims(client::Client& client, const std::vector<std::string>& without_backups,
-                           const std::vector<std::string>& with_backups) {
-  if (without_backups.empty() && with_backups.empty()) return {};
+                           const std::vector<std::string>& with_backups, bool has_unlisted) {
+  if (without_backups.empty() && with_backups.empty() && !has_unlisted) return {};
   // A cluster that has Sources from the hub has made that report itself, on another server or before a snapshot.
   const api::List sources = TRY(client.list(sources_gvr(), kAdministratorsNamespace));
   for (const api::ObjectPtr& source : sources.items)
@@ -106,8 +107,9 @@ Status inherit_lost_claims(client::Client& client, const std::vector<std::string
   Json expected;
   for (const std::string& ns : with_backups)
     if (is_dns_label(ns)) expected[health::kExpectedNamespaceKey + ns] = ns;
+  if (has_unlisted && without_backups.empty()) expected[health::kUnlistedClaimsKey] = "true";
   TRY(merge_into_site_map(client, health::kFormerSiteMap, expected));
-  return note_claims_without_backup(client, TRY(FormerSite::read(client)), without_backups);
+  return note_claims_without_backup(client, TRY(data_of_site_map(client, health::kFormerSiteMap)), without_backups);
 }
 
 Status note_lost_keys(client::Client& client, const std::string& ns, std::vector<std::string> config_maps) {
@@ -122,9 +124,11 @@ Status note_overwritten_keys(client::Client& client, Account& account, const Rel
   for (const Release::Item& item : release.items) {
     if (!item.hooks.empty() || !item.id.is("", "ConfigMap") || !former.namespaces.contains(item.id.ns)) continue;
     const auto live = client.get(api::kConfigMaps, item.id.ns, item.id.name);
+    if (!live && !live.error().is(Reason::kNotFound)) return live.error();
     if (!live || !overwrites_keys_of_others(item.object(), (*live)->json_to_show())) continue;
+    // The write may succeed although this dry run fails.
     if (const Result<Comparison> found = account.compare(item, release.secretive, /*mend=*/false);
-        !found || found->verdict == Comparison::kSame)
+        found && found->verdict == Comparison::kSame)
       continue;
     gaps[item.id.ns + ".configmap." + tree::digest_of(item.id.name).substr(0, 12)] =
         gap_clause(item.id.ns, "Git has replaced restored values in the ConfigMap", {item.id.name});

@@ -17,9 +17,10 @@ std::set<std::string> namespaces_without_backups(const std::vector<api::ObjectPt
                                                  const std::vector<api::ObjectPtr>& schedules);
 // Notes that their claims are lost, unless the bucket has backups of them after all.
 Status note_lost_claims(client::Client& client, const std::vector<std::string>& namespaces);
-// For the namespaces in the last report that the hub has from the former machine.
+// For the namespaces in the last report that the hub has from the former machine. With `has_unlisted`, other
+// namespaces may have had claims too.
 Status inherit_lost_claims(client::Client& client, const std::vector<std::string>& without_backups,
-                           const std::vector<std::string>& with_backups);
+                           const std::vector<std::string>& with_backups, bool has_unlisted);
 Status note_lost_keys(client::Client& client, const std::string& ns, std::vector<std::string> config_maps);
 // Before the first apply of a release: the restored values that programs wrote and that its ConfigMaps will replace.
 Status note_overwritten_keys(client::Client& client, Account& account, const Release& release);
