@@ -1,6 +1,7 @@
 // A release may change its name or namespace within one Application, or move to another Application. Install hooks and
 // Jobs follow the release.
 #include <algorithm>
+#include <array>
 
 #include "delivery/gitops/applications/blockers.h"
 #include "delivery/gitops/applications/pass.h"
@@ -71,9 +72,20 @@ std::vector<ObjectId> risky_hooks_of_move(const Release& release) {
 
 // Part of a user's answer, so that it does not decide a later move too. It is the same at every site.
 std::string token_of_identity(const Release& release) {
-  const std::string identity = release.helm.name.empty() ? json::dump(Json(instances_in(release)))
-                                                         : api::make_key(release.helm.ns, release.helm.name);
-  return "-" + tree::digest_of(identity).substr(0, 6);
+  if (!release.helm.name.empty()) return "-" + api::make_key(release.helm.ns, release.helm.name);
+  const std::set<std::string> instances = instances_in(release);
+  return "-" + (instances.empty() ? "" : *instances.rbegin());
+}
+
+// Claims, directories, or a custom resource for which an operator is likely to create claims.
+bool defines_storage(const Release& release) {
+  const auto asks_operator = [](const Release::Item& item) {
+    if (!is_ordinary_in_namespace(item) || holds_no_data(item.id)) return false;
+    return std::ranges::any_of(std::array{"\"storage", "\"persistence\":", "\"volume\":", "\"volumeClaim"},
+                               [&](const char* field) { return item.text.find(field) != std::string::npos; });
+  };
+  return !namespaces_with_claims(release).empty() || !directories_of(release).empty() ||
+         std::ranges::any_of(release.items, asks_operator);
 }
 
 // Those that it defines and that may have state, including the first claims of its StatefulSets.
@@ -128,16 +140,17 @@ std::string ApplicationPass::question_about_move(const Release& release, const O
 }
 
 // Helm installs a release with another name or namespace. If it would use existing data, it is an upgrade here, because
-// an install hook could destroy that. Without new claims, a hook's data is elsewhere, as in an external database.
+// an install hook could destroy that. Without new storage, a hook's data is elsewhere, as in an external database.
 bool ApplicationPass::is_new_installation(const Release& release) {
   const Release* former = release_replaced_by(release);
   if (former == nullptr || has_chosen_for_move(release, kSkipInstallHooks)) return false;
-  // Rendered as an upgrade, a chart may leave out the hooks that have prevented its installation.
-  if (!release.helm.name.empty() && !former->helm.name.empty() &&
-      !release.provenance.contains(kRenderedAsNewInstallation))
-    return false;
   if (have_common_element(directories_of(*former), directories_of(release))) return false;
-  if (namespaces_with_claims(release).empty() && !risky_hooks_of_move(release).empty()) return false;
+  // Rendered as an upgrade, a chart may leave out the hooks that have prevented its installation.
+  const bool may_hide_hooks = !release.helm.name.empty() && !former->helm.name.empty() &&
+                              !release.provenance.contains(kRenderedAsNewInstallation);
+  if (!defines_storage(release) && !has_chosen_for_move(release, kRunInstallHooks) &&
+      (may_hide_hooks || !risky_hooks_of_move(release).empty()))
+    return false;
   return std::ranges::all_of(objects_used_by(release), [&](const ObjectId& id) {
     const Result<Json> live = account_.get(id);
     if (!live || live->is_null()) return live.has_value();

@@ -66,7 +66,7 @@ site.until("a hook outside the backup needs an answer, which does not cover the 
 decide(site, "run", "run")
 for choice in "skip", "run":
     question = site.until("a release that was renamed since the backup asks", lambda choice=choice: re.search(
-        r"with (\S+)=skip(-\w+) or", json.dumps(items(site, APPLICATIONS).get(choice))))
+        r"with (\S+)=skip(-\S+) or", json.dumps(items(site, APPLICATIONS).get(choice))))
     check(not jobs(site), "before anything runs")
     site.patch(f"{APPLICATIONS}/{choice}", {"metadata": {"annotations": {question[1]: choice + question[2]}}})
 site.until("all are applied", lambda: all(is_synced(site, name) for name in ("base", "removed", "moved", "skip", "run", "share")))

@@ -26,7 +26,7 @@ def files(name="first", namespace="default"):
 
 def answer(application, choice, path=None):
     """On the object at `path`, or on the Application."""
-    question = hub.until(application + " asks", lambda: re.search(r"with (\S+)=skip(-\w+) or", oslo.must("GET", APPS + application)["status"]["message"]))
+    question = hub.until(application + " asks", lambda: re.search(r"with (\S+)=skip(-\S+) or", oslo.must("GET", APPS + application)["status"]["message"]))
     oslo.patch(path or APPS + application, {"metadata": {"annotations": {question[1]: choice + question[2]}}})
 
 
@@ -67,8 +67,18 @@ ran = runs_of(files("second", "other"), ("helm-child", "run", CHARTS + "child"))
 check(ran == ["child-install", "till-upgrade"] and value("other", "mode") == "true", f"in another namespace, only a release with new claims asks, and is installed: {ran}")
 ran = runs_of(files("second"))
 check(ran == ["child-upgrade", "till-upgrade"] and value("default", "mode") == "false", f"unless its claim is there already: {ran}")
-ran = runs_of(files("third") | {"chart/templates/a.yaml": documents(*release("renamed"))})
-check(ran == ["renamed-install"], f"a release whose application is renamed with it is installed: {ran}")
+
+
+def guarded(namespace, notes=None):
+    hooks = job("guarded-{{ .Release.IsInstall }}", notes={"helm.sh/hook": "pre-{{ ternary `install` `upgrade` .Release.IsInstall }}"})
+    chart = helm_chart("guarded", chart_archive([config_map("guarded"), hooks]), targetNamespace=namespace)
+    chart["metadata"]["annotations"] = notes or {}
+    return {"children/c.yaml": documents(chart)}
+
+
+check(runs_of(guarded("default")) == ["guarded-true"], "a chart without storage renders its install hook only for an installation")
+check(runs_of(guarded("other")) == ["guarded-false"], "its move is an upgrade")
+check(runs_of(guarded("default", {"skerry.io/install-hooks": "run-default/guarded"})) == ["guarded-true"], "unless the commit asks for an installation")
 
 
 def seeded(namespace, text):
@@ -81,7 +91,7 @@ check(runs_of(seeded("default", "a")) == ["init", "load"], "a chart has a hook a
 check(runs_of(seeded("other", "a"), ("helm-seeded", "skip")) == [] and value("other", "seeded") == "a false", "`skip` renders an upgrade without running the Job")
 check(runs_of(seeded("other", "b")) == [] and value("other", "seeded") == "b false", "and so does the next version")
 check(runs_of(seeded("default", "b")) == ["load"] and value("default", "seeded") == "b false", "without an answer, a move creates the Job, as Helm does")
-soaking = json.loads(files("third")["fleet.yaml"]) | {"rollout": {"waves": [{"name": "all", "soak": "1h"}]}}
+soaking = json.loads(files("second")["fleet.yaml"]) | {"rollout": {"waves": [{"name": "all", "soak": "1h"}]}}
 runs.clear()
 hub.push(seeded("other", "c") | {"fleet.yaml": json.dumps(soaking)})
 hub.until("another move soaks, for which the earlier answer holds", lambda: "soaking" in hub.status()["message"])
