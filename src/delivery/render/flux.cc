@@ -66,6 +66,8 @@ void add_to_kustomization(Json& kustomization, const Json& additions) {
 
 Result<Json> read_flux_kustomization(Reading& reading, const std::string& file, std::vector<std::string>& ignored) {
   const std::string text = TRY(reading.read(file));
+  // A stream gets a final newline, which would change a block scalar at the end of the file.
+  if (auto only = json::parse_yaml(text, json::DuplicateKeys::kLastWins); only && only->is_object()) return only;
   auto documents = json::parse_yaml_stream(text, json::DuplicateKeys::kLastWins);
   if (!documents) return error_at(file, documents.error().message);
   if (documents->empty()) return Json::object();
@@ -82,12 +84,16 @@ bool drop_prefix_without_resources(Json& kustomization) {
   return had_prefix;
 }
 
-// Returns the warnings. `ignored` names what has been left out of the file so far.
+// Returns the warnings. What is left out of the file is added to `ignored`.
 Result<std::vector<std::string>> prepare_for_kustomize(Json& kustomization, const std::string& file,
-                                                       std::vector<std::string> ignored) {
+                                                       std::vector<std::string>& ignored) {
   std::vector<std::string> warnings;
   if (drop_prefix_without_resources(kustomization))
     warnings.push_back(file + ": unlike in Flux, namePrefix is ignored without resources or a namespace");
+  for (const Json& image : json::list_of(kustomization, "images"))
+    if (const Json& tag = json::find(image, "newTag"); tag.is_number_float())
+      warnings.push_back(file + ": as in Flux, newTag is read as the number " + json::dump(tag) +
+                         ", because it has no quotes");
   for (const std::string& field : kustomize::coerce_kustomization(kustomization))
     ignored.push_back("unknown field " + in_quotes(field));
   Json& resources = kustomization["resources"];
@@ -228,8 +234,9 @@ Result<Rendered> build_for_flux(Reading& reading, const std::string& path, const
     std::erase_if(components, [&](const std::string& one) { return !files.has_folder(path_from(path, one)); });
     additions["components"] = components;
   }
+  const bool names_resources = kustomization.contains("resources");
   add_to_kustomization(kustomization, additions);
-  const auto warnings = TRY(prepare_for_kustomize(kustomization, file, std::move(ignored)));
+  const auto warnings = TRY(prepare_for_kustomize(kustomization, file, ignored));
 
   const tree::Tree changed = tree::mount(files, "", tree::Tree::of({{file, json::dump_yaml(kustomization)}}));
   Reading inner(changed, cluster);
@@ -238,6 +245,8 @@ Result<Rendered> build_for_flux(Reading& reading, const std::string& path, const
   Rendered out = TRY(read_original(inner, path, Format::kKustomize)).content;
   extract_objects(out, [&](size_t i) { return is_kustomize_config(out.objects[i]); });
   out.warnings.insert(out.warnings.end(), warnings.begin(), warnings.end());
+  if (!ignored.empty()) out.doubt = "a part of " + file + " is ignored (" + ignored.front() + ")";
+  else if (out.objects.empty() && !names_resources) out.doubt = file + " has no `resources`";
   reading.paths.merge(inner.paths);
   reading.has_encrypted |= inner.has_encrypted;
   return out;

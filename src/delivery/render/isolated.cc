@@ -119,6 +119,7 @@ Result<Json> attend(Channel& child, const tree::Tree& files, const Cluster& clus
 
 void complete(Rendered& out, const Json& last) {
   out.definitions = std::min(static_cast<size_t>(json::integer(last, "definitions")), out.objects.size());
+  out.doubt = json::str(last, "doubt");
   out.warnings = json::strings(json::find(last, "warnings"));
   out.notes = json::strings(json::find(last, "notes"));
   for (const Format format : {Format::kKustomize, Format::kHelm})

@@ -117,6 +117,7 @@ Status tell_result(Rendered out) {
   }
   Json last;
   last["definitions"] = out.definitions;
+  last["doubt"] = out.doubt;
   last["warnings"] = out.warnings;
   last["notes"] = out.notes;
   last["format"] = static_cast<int>(out.format);

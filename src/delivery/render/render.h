@@ -93,6 +93,7 @@ struct Rendered {
   bool repeatable = true;              // false: a chart asked for lookup, chance or the time
   bool has_encrypted = false;          // some file was one of SOPS
   Json release{};                      // of a chart, if asked for: describe_release() in chart_release.h
+  std::string doubt{};                 // why objects may be missing by mistake, which defers pruning
 };
 
 // Invalid, with file and line where they are known; NotFound if nothing is at the path.

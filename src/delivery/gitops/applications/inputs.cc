@@ -167,6 +167,7 @@ Result<Release> Inputs::render(const render::Renderer& renderer, const tree::Tre
   release.secretive = saw_secrets || rendered->has_encrypted;
   release.looked_up = looked_up;
   release.missing_apis.assign(missing_apis.begin(), missing_apis.end());
+  release.doubt = rendered->doubt;
   release.kustomizes_charts = !rendered->release.is_object() && release.has_chart_files();
   if (const Json& helm = rendered->release; helm.is_object())
     release.helm = {json::str(helm, "name"), json::str(helm, "namespace"), json::dump(helm),

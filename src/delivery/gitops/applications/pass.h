@@ -288,7 +288,8 @@ class ApplicationPass {
   std::vector<std::pair<Json, int64_t>> finished_jobs_;  // each with the TTL of its manifest
   Health uncounted_health_;                              // the worst of the objects that spec.waitFor leaves out
   Findings findings_;
-  std::set<std::string> spared_;             // keys of the entries that stay when the Application is deleted
+  std::set<std::string> spared_;  // keys of the entries that stay when the Application is deleted
+  std::optional<std::set<std::string>> confirmed_removals_;
   std::map<std::string, Health> unhealthy_;  // by key
   Json drift_ = Json::array();               // from the current release
   Json pending_;                             // from the latest, where that is another

@@ -95,7 +95,12 @@ bool ApplicationPass::may_prune(const std::vector<Leftover>& leftovers, const st
     if (!leftover.is_undone || !doubt.empty()) keys.insert(leftover.key);
   if (doubt.empty() && record_.allows_removal(keys, object_keys(*current_).size(), json::find(spec_, "pruneLimit")))
     return true;
-  if (is_confirmed(record_.prune_token(keys))) return true;
+  // A pass may prune in several parts, and each part changes the token.
+  if (confirmed_removals_ && std::ranges::includes(*confirmed_removals_, keys)) return true;
+  if (is_confirmed(record_.prune_token(keys))) {
+    confirmed_removals_ = std::move(keys);
+    return true;
+  }
   const std::string count = std::to_string(keys.size());
   const auto is_held = [&](const Record::Entry& entry) { return entry.held && keys.contains(entry.id.key()); };
   if (std::ranges::any_of(record_.objects, is_held))
@@ -121,6 +126,7 @@ std::string ApplicationPass::prune(const std::function<bool(const Json& live)>& 
   if (newest && std::ranges::any_of(leftovers, is_chosen)) answer = ask_others(leftovers, asks_suppliers, delay);
   if (!answer) leftovers.clear();
   else if (answer->doubt.empty()) answer->doubt = doubt_about_submodules(memory_.missing_submodules, *latest_, status_);
+  if (answer && answer->doubt.empty() && !record_.has_returned()) answer->doubt = latest_->doubt;
   std::erase_if(leftovers, [&](const Leftover& leftover) {
     const ObjectId id = ObjectId::of(leftover.live);
     if (answer->heirs.contains(id.key()))

@@ -193,6 +193,7 @@ std::string Release::encode() const {
   if (!provenance.is_null()) head["provenance"] = provenance;
   if (looked_up) head["lookedUp"] = true;
   if (!missing_apis.empty()) head["missingApis"] = missing_apis;
+  if (!doubt.empty()) head["doubt"] = doubt;
   if (kustomizes_charts) head["kustomizesCharts"] = true;
   if (!helm.name.empty())
     head["helm"] = {{"name", helm.name},
@@ -216,6 +217,7 @@ Result<Release> Release::decode(std::string_view text) {
       {}, json::strings(json::find(head, "files")), json::boolean(head, "secretive"), json::boolean(head, "lookedUp")};
   release.provenance = json::find(head, "provenance");
   release.missing_apis = json::strings(json::find(head, "missingApis"));
+  release.doubt = json::str(head, "doubt");
   release.kustomizes_charts = json::boolean(head, "kustomizesCharts");
   const Json& helm = json::find(head, "helm");
   release.helm = {json::str(helm, "name"), json::str(helm, "namespace"), json::str(helm, "description"),

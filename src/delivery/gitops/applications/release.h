@@ -34,6 +34,7 @@ struct Release {
   Helm helm{};
   Json provenance{};                        // what a restore needs to render it again; not part of its id
   std::vector<std::string> missing_apis{};  // that a chart looked for in .Capabilities
+  std::string doubt{};                      // render::Rendered::doubt
 
   // Invalid where a wave is no number.
   static Result<Release> of(std::vector<Json> objects);

@@ -43,7 +43,7 @@ TRANSFORMS = {
     "patches": [{"patch": manifest("apps/v1", "Deployment", "till", ns="default", spec={"minReadySeconds": 5})},
                 {"patch": '[{"op": "add", "path": "/spec/revisionHistoryLimit", "value": 2}]', "target": {"labelSelector": "team=own"}}]}
 CHILDREN = {"overlay": {**TRANSFORMS, "targetNamespace": "flux-system", "namePrefix": "a-", "nameSuffix": "-z"},
-            "scanned": {"targetNamespace": "default", "namePrefix": "b-", "postBuild": POST_BUILD}, "lenient": {}, "emptied": {}}
+            "scanned": {"targetNamespace": "default", "namePrefix": "b-", "postBuild": POST_BUILD}, "lenient": {}, "unended": {"targetNamespace": "default"}, "emptied": {}}
 
 
 def kustomization(name, **spec):
@@ -123,15 +123,23 @@ first = git.commit({
     "overlay/kustomization.yaml": "{resources: [../base], namespace: replaced, namePrefix: replaced-, images: [{name: till, newTag: replaced}, {name: setup, newName: replaced}]}",
     "lenient/kustomization.yaml": "Resources: [../base]\nowner: shop\nnameSuffix: -1\nimages: [{name: till, newTag: 1.10, why: test}]\n"
                                   "commonAnnotations: {a: yes, b: 2.0, c: 3.14159265, d: 20240101.5}\n---\nnamePrefix: unread-\n",
+    "unended/kustomization.yaml": "secretGenerator:\n- name: unended\n  literals:\n  - |\n    password=abc",
     "emptied/kustomization.yaml": "resources: [a.yaml]", "emptied/a.yaml": config("emptied", ns="default")})
 s = Follower("--gitops", git.url(), "--gitops-path", "north")
 compare_all(first, "oslo", 1)
 compare_all(s.push({**settings("bergen"), "emptied/kustomization.yaml": "resources:\n# - a.yaml\n"}), "bergen", 2)
-check('unknown field "owner"' in " ".join(s.get(APPS + "ks.flux-system.lenient")["status"]["notes"]), "an ignored field is named")
+notes = " ".join(s.get(APPS + "ks.flux-system.lenient")["status"]["notes"])
+check('unknown field "owner"' in notes and "the number 1.1," in notes, "an ignored field and a shortened tag are named")
 
 # The differences that protect deployed objects.
 last = s.push({"lenient/kustomization.yaml": "resource: [../base]", "emptied/kustomization.yaml": "{bases: [a.yaml], namePrefix: new-}"})
 s.becomes("a misspelled `resources` is refused", "RenderFailed", name="ks.flux-system.lenient", says='unknown field "resource"')
 status = s.becomes("a kustomization with only `bases` is applied", "Synced", last, "ks.flux-system.emptied")
 check(s.value("emptied") and "namePrefix is ignored" in str(status["notes"]), "under the names that earlier releases gave, with a note")
+for text, cause in ("{resources: [b.yaml], base: [a.yaml]}", 'unknown field "base"'), ("", "has no `resources`"):
+    last = s.push({"emptied/kustomization.yaml": text, "emptied/b.yaml": config("second", ns="default")})
+    s.becomes("a likely mistake defers pruning", "PruneDeferred", last, "ks.flux-system.emptied", says=cause)
+    check(s.value("emptied"), "so the object stays")
+s.gitops("sync", "--prune", "kube-system/ks.flux-system.emptied")
+s.until("until that is confirmed", lambda: not s.value("emptied"))
 done()
