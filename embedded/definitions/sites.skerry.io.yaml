@@ -56,7 +56,7 @@ spec:
               health: {type: string, description: "Of the whole site, as last reported: Healthy, Progressing, Degraded or Unknown."}
               revisionHealth: {type: string, description: "The same for the hub's applications alone. Only this stops rollouts."}
               namespacesWithoutBackups: {type: array, items: {type: string}, description: "Up to 8 namespaces that have bound claims, but no scheduled backup."}
-              claimsListed: {type: boolean, description: "Whether backups and namespacesWithoutBackups account for the site's claims. It is absent for earlier versions, and during an incomplete restore."}
+              claimsListed: {type: boolean, description: "Whether backups and namespacesWithoutBackups account for the site's claims. It is false during an incomplete restore, and absent for earlier versions."}
               excused: {type: boolean, description: "Its applications lack pods while a node is down, which does not count against the commit."}
               since: {type: string, format: date-time, description: When tree or revisionHealth last changed.}
               causes:

@@ -45,7 +45,8 @@ std::optional<Cause> unrecorded_claims_cause(const Json& former_site, const Json
   for (const Json& claim : claims) {
     const std::string ns = json::str(claim, {"metadata", "namespace"});
     if (!is_unrecorded && !data.contains(kExpectedNamespaceKey + ns)) continue;
-    if (!data.contains(kRestoredNamespaceKey + ns) && may_have_lost_data(claim))
+    if (!data.contains(kRestoredNamespaceKey + ns) && !data.contains(kReportedNamespaceKey + ns) &&
+        may_have_lost_data(claim))
       names += (names.empty() ? "" : ", ") + ns + "/" + json::str(claim, {"metadata", "name"});
   }
   if (names.empty()) return std::nullopt;

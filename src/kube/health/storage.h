@@ -19,6 +19,8 @@ inline constexpr char kFormerSiteMap[] = "site-former-applications";
 inline constexpr char kRestoredNamespaceKey[] = "namespace.", kUnrecordedNamespaceKey[] = "unrecorded.";
 // This key says that the hub knows of a backup of the namespace, which the machine may be unable to find.
 inline constexpr char kExpectedNamespaceKey[] = "expected.";
+// This key says that the loss of the namespace's claims has been reported in another way, or accepted.
+inline constexpr char kReportedNamespaceKey[] = "reported.";
 // This key says that the hub does not know which namespaces had claims. It counts until a backup has been read.
 inline constexpr char kUnlistedClaimsKey[] = "unlisted-claims";
 bool has_unrecorded_claims(const Json& config_map);

@@ -116,4 +116,20 @@ TEST_CASE("hub: only the roll-out that is on its way is aborted, and only a stop
   CHECK(after(WavePhase::kComplete, R"({"attempt":1})").revision == "b");
 }
 
+TEST_CASE("hub: a replacement machine learns whether the last report lists all claims") {
+  const auto has_unlisted = [](const Json& report) {
+    SiteRecord site, after_restart;
+    site.take_report(report, {});
+    after_restart.take_status(site.status());
+    CHECK(after_restart.claims() == site.claims());
+    return site.claims().contains("hasUnlistedClaims");
+  };
+  CHECK_FALSE(has_unlisted({{"tree", "a"}, {"claimsListed", true}}));
+  CHECK_FALSE(has_unlisted({{"version", "earlier"}}));
+  CHECK(has_unlisted({{"tree", "a"}}));
+  CHECK(has_unlisted({{"claimsListed", false}}));
+  CHECK(has_unlisted(
+      {{"tree", "a"}, {"claimsListed", true}, {"namespacesWithoutBackups", std::vector<std::string>(9, "shop")}}));
+}
+
 }  // namespace skerry::fleet

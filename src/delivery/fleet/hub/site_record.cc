@@ -160,9 +160,10 @@ Json SiteRecord::hold() const {
 
 Json SiteRecord::claims() const {
   Json fields = Json::object();
-  if (taken.empty()) return fields;
   const Json said = json::parse_json(report).value_or(Json());
-  if (!said.contains("claimsListed")) fields["hasUnlistedClaims"] = true;
+  if (said.contains("claimsListed") ? !json::boolean(said, "claimsListed") : !taken.empty())
+    fields["hasUnlistedClaims"] = true;
+  if (taken.empty()) return fields;
   if (said.contains("namespacesWithoutBackups")) fields["namespacesWithoutBackups"] = said["namespacesWithoutBackups"];
   for (const Json& backup : json::list_of(said, "backups"))
     if (backup.contains("lastSuccessTime")) fields["namespacesWithBackups"].push_back(json::str(backup, "namespace"));

@@ -121,8 +121,8 @@ Json bounded_report(const Json& said) {
   Json report;
   const std::string health = json::str(said, "health");
   report["health"] = health == kSiteHealthy || health == kSiteDegraded ? health : kSiteProgressing;
-  for (const char* flag : {"excused", "claimsListed"})
-    if (json::boolean(said, flag)) report[flag] = true;
+  if (json::boolean(said, "excused")) report["excused"] = true;
+  if (said.contains("claimsListed")) report["claimsListed"] = false;
   copy_report_texts(said, report, {"tree", "revision", "version"}, kReportedName);
   copy_report_texts(said, report, {"held", "heldUntil", "waiting", "problem"}, kReportedText);
   const Json& applications = json::find(said, "applications");
@@ -140,7 +140,11 @@ Json bounded_report(const Json& said) {
   if (const int64_t more = report_count(said, "moreCauses") + static_cast<int64_t>(left_out); more > 0)
     report["moreCauses"] = std::min<int64_t>(more, 1000000);
   shrink_report(report);
-  if (json::list_of(report, "backups").size() < json::list_of(said, "backups").size()) report.erase("claimsListed");
+  const auto is_whole = [&](const char* list) {
+    return json::list_of(report, list).size() == json::list_of(said, list).size();
+  };
+  if (json::boolean(said, "claimsListed") && is_whole("backups") && is_whole("namespacesWithoutBackups"))
+    report["claimsListed"] = true;
   return report;
 }
 

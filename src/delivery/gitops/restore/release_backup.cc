@@ -283,7 +283,10 @@ Status restore_releases(client::AddOnContext& context, const std::string& ns, co
 }
 
 Status decline_restore(client::Client& client, const std::string& ns) {
-  return merge_into_site_map(client, health::kFormerSiteMap, Json{{health::kExpectedNamespaceKey + ns, nullptr}});
+  Json data{{health::kExpectedNamespaceKey + ns, nullptr}};
+  if (TRY(data_of_site_map(client, health::kFormerSiteMap)).contains(health::kUnlistedClaimsKey))
+    data[health::kReportedNamespaceKey + ns] = ns;
+  return merge_into_site_map(client, health::kFormerSiteMap, data);
 }
 
 Status review_restore(client::Client& client, const std::string& ns, const Json& contents) {

@@ -45,7 +45,7 @@ Status note_claims_without_backup(client::Client& client, const Json& known,
   const Json in_bucket = TRY(data_of_site_map(client, api::site_backups::kDiscoveredMap));
   Json gaps, reported;
   for (const std::string& ns : namespaces) {
-    const std::string key = "reported." + ns;
+    const std::string key = health::kReportedNamespaceKey + ns;
     if (!is_dns_label(ns) || in_bucket.contains(ns) || known.contains(health::kRestoredNamespaceKey + ns) ||
         known.contains(key))
       continue;
@@ -107,7 +107,7 @@ Status inherit_lost_claims(client::Client& client, const std::vector<std::string
   Json expected;
   for (const std::string& ns : with_backups)
     if (is_dns_label(ns)) expected[health::kExpectedNamespaceKey + ns] = ns;
-  if (has_unlisted && without_backups.empty()) expected[health::kUnlistedClaimsKey] = "true";
+  if (has_unlisted) expected[health::kUnlistedClaimsKey] = "true";
   TRY(merge_into_site_map(client, health::kFormerSiteMap, expected));
   return note_claims_without_backup(client, TRY(data_of_site_map(client, health::kFormerSiteMap)), without_backups);
 }
