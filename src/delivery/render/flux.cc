@@ -245,7 +245,7 @@ Result<Rendered> build_for_flux(Reading& reading, const std::string& path, const
   Rendered out = TRY(read_original(inner, path, Format::kKustomize)).content;
   extract_objects(out, [&](size_t i) { return is_kustomize_config(out.objects[i]); });
   out.warnings.insert(out.warnings.end(), warnings.begin(), warnings.end());
-  if (!ignored.empty()) out.doubt = "a part of " + file + " is ignored (" + ignored.front() + ")";
+  if (!ignored.empty()) out.doubt = "a part of " + file + " is ignored (" + join(ignored, ", ") + ")";
   else if (out.objects.empty() && !names_resources) out.doubt = file + " has no `resources`";
   reading.paths.merge(inner.paths);
   reading.has_encrypted |= inner.has_encrypted;

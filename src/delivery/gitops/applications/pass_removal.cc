@@ -126,7 +126,9 @@ std::string ApplicationPass::prune(const std::function<bool(const Json& live)>& 
   if (newest && std::ranges::any_of(leftovers, is_chosen)) answer = ask_others(leftovers, asks_suppliers, delay);
   if (!answer) leftovers.clear();
   else if (answer->doubt.empty()) answer->doubt = doubt_about_submodules(memory_.missing_submodules, *latest_, status_);
-  if (answer && answer->doubt.empty() && !record_.has_returned()) answer->doubt = latest_->doubt;
+  if (answer && answer->doubt.empty() && !record_.has_returned() &&
+      tree::digest_of(latest_->doubt) != record_.harmless_doubt)
+    answer->doubt = latest_->doubt;
   std::erase_if(leftovers, [&](const Leftover& leftover) {
     const ObjectId id = ObjectId::of(leftover.live);
     if (answer->heirs.contains(id.key()))

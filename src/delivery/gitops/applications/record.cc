@@ -21,6 +21,7 @@ constexpr std::pair<const char*, std::string Record::*> kRecordTexts[] = {
     {"cause", &Record::cause},
     {"tool", &Record::tool},
     {"followedRollbacks", &Record::followed_rollbacks},
+    {"harmlessDoubt", &Record::harmless_doubt},
     {"retryAt", &Record::retry_at},
     {"failedRollbackHook", &Record::failed_rollback_hook},
     {"rolledBackTo", &Record::rolled_back_to}};
@@ -130,6 +131,11 @@ bool Record::excuses(const ObjectId& id) const {
   for (const Entry& entry : objects)
     if (entry.excused && entry.id.key() == id.key()) return true;
   return false;
+}
+
+bool Record::has_only_objects_of(const Release& release) const {
+  const std::set<std::string> keys = object_keys(release);
+  return std::ranges::all_of(objects, [&](const Entry& entry) { return keys.contains(entry.id.key()); });
 }
 
 void Record::forget_failure() {

@@ -52,6 +52,7 @@ struct Record {
   std::vector<std::string> applied{};  // ids and `inputs` of the last releases that came through all their steps
   std::string followed_rollbacks{};    // the last Parents::rollbacks_of_settings() that it has acted on
   std::string rolled_back_to{};        // by the last rollback that undid a healthy release
+  std::string harmless_doubt{};        // digest of a Release::doubt with which no object was missing
   JobResults jobs{};
   // Keys of the objects that did not exist before an unfinished installation under another release name or namespace.
   std::vector<std::string> installing{};
@@ -88,6 +89,7 @@ struct Record {
   bool has_applied_latest() const;  // before the current release
   Entry* find(const ObjectId& id);
   bool excuses(const ObjectId& id) const;
+  bool has_only_objects_of(const Release& release) const;
   void forget_failure();
   // Begins a run and enters its objects.
   void begin(const std::string& id, const Release& release, const std::string& why, const ChangedObjects& changes);

@@ -28,9 +28,7 @@ void accept_missing_submodules(const tree::MissingSubmodules& missing, const Rec
     status.erase("missingSubmodules");
     return;
   }
-  const std::set<std::string> keys = object_keys(latest);
-  if (std::ranges::all_of(record.objects, [&](const Record::Entry& entry) { return keys.contains(entry.id.key()); }))
-    status["missingSubmodules"] = submodule_entries(latest, missing);
+  if (record.has_only_objects_of(latest)) status["missingSubmodules"] = submodule_entries(latest, missing);
 }
 
 std::string doubt_about_submodules(const tree::MissingSubmodules& missing, const Release& latest, const Json& status) {

@@ -123,7 +123,7 @@ first = git.commit({
     "overlay/kustomization.yaml": "{resources: [../base], namespace: replaced, namePrefix: replaced-, images: [{name: till, newTag: replaced}, {name: setup, newName: replaced}]}",
     "lenient/kustomization.yaml": "Resources: [../base]\nowner: shop\nnameSuffix: -1\nimages: [{name: till, newTag: 1.10, why: test}]\n"
                                   "commonAnnotations: {a: yes, b: 2.0, c: 3.14159265, d: 20240101.5}\n---\nnamePrefix: unread-\n",
-    "unended/kustomization.yaml": "secretGenerator:\n- name: unended\n  literals:\n  - |\n    password=abc",
+    "unended/a.yaml": config("unended"), "unended/kustomization.yaml": "resources: [a.yaml]\nsecretGenerator:\n- name: unended\n  literals:\n  - |\n    password=abc",
     "emptied/kustomization.yaml": "resources: [a.yaml]", "emptied/a.yaml": config("emptied", ns="default")})
 s = Follower("--gitops", git.url(), "--gitops-path", "north")
 compare_all(first, "oslo", 1)
