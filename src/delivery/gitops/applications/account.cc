@@ -43,15 +43,15 @@ Error without_values(Error error, const api::Resource& row, Json object) {
 
 // Flux's annotations that say that an object which exists is not to be changed.
 bool is_left_alone_by_flux(const Json& wanted, const Json& live) {
-  const std::string policy = to_lower(annotation_in(wanted, "kustomize.toolkit.fluxcd.io/ssa"));
-  return policy == "ifnotpresent" || policy == "ignore" || is_reconcile_disabled(wanted) || is_reconcile_disabled(live);
+  return has_flux_policy(wanted, "kustomize.toolkit.fluxcd.io/ssa", "ifnotpresent") || is_reconcile_disabled(wanted) ||
+         is_reconcile_disabled(live);
 }
 
 bool may_be_replaced(const Json& application, const Json& wanted, const Json& live) {
   const Json& flux = json::find(application, {"spec", "flux"});
   const bool forced = json::boolean(flux, "force") ||
-                      (!flux.is_null() && annotation_in(wanted, "kustomize.toolkit.fluxcd.io/force") == "enabled");
-  return !is_kept(live) &&
+                      (!flux.is_null() && has_flux_policy(wanted, "kustomize.toolkit.fluxcd.io/force", "enabled"));
+  return (!is_kept(live) || (forced && ObjectId::of(live).is("batch", "Job"))) &&
          (forced || annotation_in(wanted, "skerry.io/replace") == "true" || has_sync_option(wanted, "Force=true"));
 }
 
@@ -76,7 +76,8 @@ bool is_partial_manifest(const Json& wanted) {
   if (id.is("", "Secret") || id.is("", "ConfigMap"))
     if (json::find(wanted, "data").empty() && json::find(wanted, "binaryData").empty()) return true;
   const std::string policy = to_lower(annotation_in(wanted, "kustomize.toolkit.fluxcd.io/ssa"));
-  return !policy.empty() && policy != "override";
+  return (!policy.empty() && policy != "override") ||
+         has_flux_policy(wanted, "kustomize.toolkit.fluxcd.io/ssa", "merge");
 }
 
 bool is_scaled_by_other(const api::ManagedEntries& owners) {

@@ -1,7 +1,6 @@
 #include "delivery/gitops/applications/prune.h"
 
 #include <algorithm>
-#include <array>
 
 #include "kube/api/catalog.h"
 #include "lib/base/strings.h"
@@ -19,9 +18,8 @@ bool within_prune_limit(const Json& limit, size_t vanishing, size_t before, size
 }
 
 bool is_reconcile_disabled(const Json& object) {
-  return std::ranges::any_of(std::array{"annotations", "labels"}, [&](const char* place) {
-    return json::str(object, {"metadata", place, "kustomize.toolkit.fluxcd.io/reconcile"}) == "disabled";
-  });
+  return has_flux_policy(object, "kustomize.toolkit.fluxcd.io/reconcile", "disabled") ||
+         has_flux_policy(object, "kustomize.toolkit.fluxcd.io/ssa", "ignore");
 }
 
 bool holds_no_data(const ObjectId& id) {
@@ -35,9 +33,9 @@ bool holds_no_data(const ObjectId& id) {
 
 bool is_kept(const Json& object) {
   if (const std::string said = annotation_in(object, "skerry.io/prune"); !said.empty()) return said != "true";
-  if (annotation_in(object, "helm.sh/resource-policy") == "keep" || is_reconcile_disabled(object)) return true;
-  for (const char* place : {"annotations", "labels"})
-    if (json::str(object, {"metadata", place, "kustomize.toolkit.fluxcd.io/prune"}) == "disabled") return true;
+  if (to_lower(trim(annotation_in(object, "helm.sh/resource-policy"))) == "keep" || is_reconcile_disabled(object) ||
+      has_flux_policy(object, "kustomize.toolkit.fluxcd.io/prune", "disabled"))
+    return true;
   for (const char* option : {"Prune=false", "Delete=false", "Prune=confirm", "Delete=confirm"})
     if (has_sync_option(object, option)) return true;
   const ObjectId id = ObjectId::of(object);
