@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "delivery/gitops/applications/blockers.h"
 #include "delivery/gitops/applications/difference.h"
 #include "delivery/gitops/applications/job_results.h"
 #include "delivery/gitops/applications/prune.h"
@@ -78,6 +79,16 @@ bool is_partial_manifest(const Json& wanted) {
   const std::string policy = to_lower(annotation_in(wanted, "kustomize.toolkit.fluxcd.io/ssa"));
   return (!policy.empty() && policy != "override") ||
          has_flux_policy(wanted, "kustomize.toolkit.fluxcd.io/ssa", "merge");
+}
+
+// The server keeps the deprecated alias equal to serviceAccountName. Unless the alias is applied too, it stays when a
+// manifest drops the name, and brings that back.
+void add_service_account_alias(Json& object) {
+  const ObjectId id = ObjectId::of(object);
+  const bool is_cron_job = id.is("batch", "CronJob");
+  const std::string name = json::str(pod_template_of(object), {"spec", "serviceAccountName"});
+  if (name.empty() || (id.api_version != "apps/v1" && !is_cron_job)) return;
+  (is_cron_job ? object["spec"]["jobTemplate"] : object)["spec"]["template"]["spec"]["serviceAccount"] = name;
 }
 
 bool is_scaled_by_other(const api::ManagedEntries& owners) {
@@ -429,6 +440,7 @@ Status Account::try_to_create(Json object, bool secretive) {
 }
 
 Result<Json> Account::apply(Json object, bool secretive, bool dry_run) {
+  add_service_account_alias(object);
   object["metadata"]["annotations"][kApplicationMark] = key_;
   api::Request request;
   request.verb = api::Verb::kPatch;
