@@ -226,7 +226,8 @@ Status Account::check_claim(const Json& live) {
   return {};
 }
 
-void Account::use_release(const Release& release, const std::string& occasion) {
+void Account::use_release(const Release& release, const std::string& occasion, Json rewritten) {
+  rewritten_ = std::move(rewritten);
   rolls_back_ = occasion == "rollback";
   autoscaled_.clear();
   for (const Release::Item& item : release.items) {
@@ -235,6 +236,21 @@ void Account::use_release(const Release& release, const std::string& occasion) {
     autoscaled_.insert(
         ObjectId{"", json::str(target, "kind", "Deployment"), item.id.ns, json::str(target, "name")}.text());
   }
+}
+
+// spec.ignore and the object's own exemption, without the paths that the release has to write.
+Json Account::ignore_rules_for(const Release::Item& item) const {
+  Json rules = json::find(application_, {"spec", "ignore"});
+  if (item.text.find("/driftDetection") != std::string::npos && rules_of(application_).ignores_only_drift &&
+      disables_drift_detection(item.object()))
+    rules.push_back({{"paths", Json::array({""})}});
+  const std::vector<std::string> rewritten = json::strings(json::find(rewritten_, item.id.key()));
+  for (Json& rule : rules) {
+    std::vector<std::string> paths = json::strings(json::find(rule, "paths"));
+    for (const std::string& path : rewritten) std::erase(paths, path);
+    rule["paths"] = paths;
+  }
+  return rules;
 }
 
 bool Account::is_autoscaled(const ObjectId& id) {
@@ -297,7 +313,7 @@ Result<Comparison> Account::compare_once(const Release::Item& item, bool secreti
     if (auto shared = is_moving ? std::nullopt : compare_shared(item, out.live)) return std::move(*shared);
     return free.error();
   }
-  const Json& rules = json::find(application_, {"spec", "ignore"});
+  const Json rules = ignore_rules_for(item);
   const std::string version = json::str(out.live, {"metadata", "resourceVersion"});
   const std::string state = tree::digest_of(item.text + json::dump(rules) + version).substr(0, 15);
   if (agreed_before_.contains(state) || agreeing_.contains(state)) {
@@ -307,6 +323,7 @@ Result<Comparison> Account::compare_once(const Release::Item& item, bool secreti
 
   Json wanted = item.object();
   if (json::find(application_, "spec").contains("flux") && is_left_alone_by_flux(wanted, out.live)) return out;
+  if (owns(out.live) && is_ignored_whole(wanted, rules)) return out;
   leave_to_others(wanted, out.live, rules);
   const api::ManagedEntries owners = api::read_managed((*stored)->managed_fields());
   if (rules_of(application_).keeps_injected_values) drop_filled_placeholders(wanted, owners);

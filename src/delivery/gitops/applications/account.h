@@ -45,8 +45,8 @@ class Account {
   // From here on, writes drop the fields that a kind does not have, as Helm 3 does. Otherwise they are refused.
   void ignore_unknown_fields() { ignores_unknown_fields_ = true; }
   std::string ignored_fields() const;  // so far, for a message
-  // Names the release whose items are compared from here on.
-  void use_release(const Release& release, const std::string& occasion);
+  // Names the release whose items are compared from here on. `rewritten` is that of its Record.
+  void use_release(const Release& release, const std::string& occasion, Json rewritten = nullptr);
 
   Result<Json> get(const ObjectId& id);                         // null if there is none, or no such kind
   Result<Json> lookup(const ObjectId& id, size_t most_weight);  // as a chart asks; wakes nobody
@@ -89,6 +89,7 @@ class Account {
                                            bool secretive);
   Result<Comparison> compare_once(const Release::Item& item, bool secretive, bool mend, bool creates);
   std::optional<Comparison> compare_shared(const Release::Item& item, const Json& live);
+  Json ignore_rules_for(const Release::Item& item) const;
   bool is_autoscaled(const ObjectId& id);
 
   client::AddOnContext& context_;
@@ -103,6 +104,7 @@ class Account {
   std::unique_ptr<client::Client> limited_;
   client::Client* client_ = nullptr;
   bool rolls_back_ = false;
+  Json rewritten_;
   std::set<std::string> autoscaled_;  // ObjectId::text() of the targets of the release's autoscalers
   bool ignores_unknown_fields_ = false;
   std::set<std::string> ignored_fields_;

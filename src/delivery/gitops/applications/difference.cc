@@ -1,5 +1,6 @@
 #include "delivery/gitops/applications/difference.h"
 
+#include <fnmatch.h>
 #include <algorithm>
 
 #include "delivery/gitops/applications/names.h"
@@ -54,6 +55,13 @@ void take_live_value(Json& wanted, const Json& live, std::string_view pointer) {
   }
 }
 
+bool rule_selects(const Json& rule, const ObjectId& id) {
+  const std::string group(api::split_api_version(id.api_version).first);
+  return json::str(rule, "kind", id.kind) == id.kind && json::str(rule, "name", id.name) == id.name &&
+         (id.ns.empty() || json::str(rule, "namespace", id.ns) == id.ns) &&
+         fnmatch(json::str(rule, "group", "*").c_str(), group.c_str(), 0) == 0;
+}
+
 }  // namespace
 
 std::string pointer_step(std::string_view key) {
@@ -71,8 +79,31 @@ Json differing_fields(const Json& live, const Json& wanted, bool secretive) {
 std::vector<std::string> ignored_paths(const ObjectId& id, const Json& rules) {
   std::vector<std::string> paths;
   for (const Json& rule : json::array_or_empty(rules))
-    if (json::str(rule, "kind", id.kind) == id.kind && json::str(rule, "name", id.name) == id.name)
+    if (rule_selects(rule, id))
       for (std::string& path : json::strings(json::find(rule, "paths"))) paths.push_back(std::move(path));
+  std::erase(paths, "");
+  return paths;
+}
+
+bool is_ignored_whole(const Json& wanted, const Json& rules) {
+  return std::ranges::any_of(json::array_or_empty(rules), [&](const Json& rule) {
+    return std::ranges::count(json::strings(json::find(rule, "paths")), "") > 0 &&
+           rule_selects(rule, ObjectId::of(wanted));
+  });
+}
+
+bool disables_drift_detection(const Json& object) {
+  return has_flux_policy(object, "helm.toolkit.fluxcd.io/driftDetection", "disabled");
+}
+
+std::vector<std::string> changed_paths(const Json& before, const Json& after, const Json& rules) {
+  std::vector<std::string> paths = ignored_paths(ObjectId::of(after), rules);
+  if (is_ignored_whole(after, rules) || disables_drift_detection(after)) paths.emplace_back();
+  std::erase_if(paths, [&](const std::string& path) {
+    Json as_before = after;
+    take_live_value(as_before, before, path);
+    return as_before == after;
+  });
   return paths;
 }
 

@@ -16,6 +16,11 @@ void leave_to_others(Json& wanted, const Json& live, const Json& rules);
 
 // The JSON pointers that `rules`, which is spec.ignore, has for an object.
 std::vector<std::string> ignored_paths(const ObjectId& id, const Json& rules);
+// Whether a rule has the empty pointer for it, which ignored_paths() leaves out.
+bool is_ignored_whole(const Json& wanted, const Json& rules);
+bool disables_drift_detection(const Json& object);  // in a HelmRelease
+// The pointers that a HelmRelease ignores, and at which two manifests of an object differ.
+std::vector<std::string> changed_paths(const Json& before, const Json& after, const Json& rules);
 std::string pointer_step(std::string_view key);  // "/a~1b" for "a/b"
 
 }  // namespace skerry::gitops

@@ -295,6 +295,7 @@ Status ApplicationPass::begin(const std::string& id, Release release, const std:
   if (current_ && !current_->helm.is_same(release.helm)) remove_helm_records(*current_);
   release.interpret(rules_);
   note_change_of_identity(release, occasion);
+  note_rewritten_paths(release);
   if (occasion != "rollback") keep_secrets_of_former_claims(release);
   forget_jobs_that_run_again(release, record_.catches_up ? "upgrade" : occasion);
   for (const std::string& digest : skipped_jobs) record_.jobs.skip(digest);

@@ -93,6 +93,7 @@ class ApplicationPass {
   std::optional<Release> newest_release();
   const Release* healthy_release();
   Json previous_object(const ObjectId& id);
+  void note_rewritten_paths(const Release& next);
   Result<Release> render(const Inputs& inputs, Result<Release> last);
   Result<Release> render_files(const Inputs& inputs, const tree::Tree& files, Result<Release> last);
   std::string new_apis_of(const Release& release);

@@ -1,4 +1,5 @@
 // What a pass tells Helm about the release of a chart, and what it learns from Helm.
+#include "delivery/gitops/applications/difference.h"
 #include "delivery/gitops/applications/pass.h"
 #include "delivery/gitops/charts/helm_history.h"
 #include "delivery/gitops/restore/saved_release.h"
@@ -47,6 +48,20 @@ const char* ApplicationPass::occasion_for(const Release& release) {
   if (record_.occasion == "restore") return record_.latest == record_.current ? "restore" : "upgrade";
   if (record_.occasion == "upgrade" || continues_other_application(release)) return "upgrade";
   return next_helm_revision(release.helm.ns, release.helm.name) > 1 ? "upgrade" : record_.next_occasion();
+}
+
+// Before `next` begins. The paths of an unfinished run stay, because it may not have written them.
+void ApplicationPass::note_rewritten_paths(const Release& next) {
+  if (!rules_.ignores_only_drift || !current_) return;
+  std::map<std::string, const Release::Item*> before;
+  for (const Release::Item& item : current_->items) before[item.id.key()] = &item;
+  for (const Release::Item& item : next.items) {
+    const auto old = before.find(item.id.key());
+    if (old == before.end() || old->second->text == item.text) continue;
+    std::vector<std::string> paths = changed_paths(old->second->object(), item.object(), json::find(spec_, "ignore"));
+    for (std::string& path : json::strings(json::find(record_.rewritten, old->first))) paths.push_back(std::move(path));
+    if (!paths.empty()) record_.rewritten[old->first] = std::set<std::string>(paths.begin(), paths.end());
+  }
 }
 
 // The Application does not depend on it: its account may have no rights on Secrets.

@@ -41,7 +41,7 @@ std::vector<ReleaseStep> ApplicationPass::current_steps() const {
 Status ApplicationPass::walk() {
   if (TRY(yields_to_restore())) return {};
   const std::vector<ReleaseStep> steps = current_steps();
-  account_.use_release(*current_, record_.occasion);
+  account_.use_release(*current_, record_.occasion, record_.rewritten);
   if (findings_.suspended) memory_.step_since = kWhenItGoesOn;
   else if (record_.is_rolling_back() && record_.step < steps.size()) roll_back_admission();
   if (!findings_.suspended && std::exchange(record_.has_unrestored_hook, false)) roll_back_hook_objects();

@@ -64,6 +64,7 @@ Record Record::from_status(const Json& status) {
   record.retries = json::integer(progress, "retries") & 0x3fffffff;
   record.applied = json::strings(json::find(progress, "applied"));
   record.installing = json::strings(json::find(progress, "installing"));
+  if (json::find(progress, "rewritten").is_object()) record.rewritten = progress["rewritten"];
   record.has_unrestored_hook = json::boolean(progress, "hasUnrestoredHook");
   record.jobs = JobResults::from_json(json::find(progress, "jobs"));
   record.failure_step = count_in(progress, "failureStep");
@@ -94,6 +95,7 @@ void Record::to_status(Json& status) const {
   if (catches_up) progress["catchesUp"] = true;
   if (has_unrestored_hook) progress["hasUnrestoredHook"] = true;
   if (!installing.empty()) progress["installing"] = installing;
+  if (!rewritten.empty()) progress["rewritten"] = rewritten;
   if (retries > 0) progress["retries"] = retries;
   if (!applied.empty()) progress["applied"] = applied;
   if (Json results = jobs.to_json(); !results.empty()) progress["jobs"] = std::move(results);
@@ -197,6 +199,7 @@ void Record::begin(const std::string& id, const Release& release, const std::str
 void Record::complete(const Release& release) {
   constexpr size_t kMostAppliedDigests = 8;
   if (healthy != current && occasion != "rollback") installing.clear();
+  if (std::ranges::none_of(objects, &Entry::unrestored)) rewritten = nullptr;
   healthy = current;
   if (!has_returned()) {
     retries = 0;

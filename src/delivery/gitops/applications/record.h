@@ -56,6 +56,8 @@ struct Record {
   JobResults jobs{};
   // Keys of the objects that did not exist before an unfinished installation under another release name or namespace.
   std::vector<std::string> installing{};
+  // By an object's key: the list of ignored paths that this run has to write (ToolRules::ignores_only_drift).
+  Json rewritten{};
 
   // Of the run that applies `current`.
   std::string occasion{};

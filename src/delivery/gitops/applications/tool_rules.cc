@@ -40,6 +40,7 @@ constexpr ToolRules kRulesOfTools[] = {
      .prunes_before_waiting = true,
      .requires_server_dry_run = false,
      .shares_objects = true,
+     .ignores_only_drift = true,
      .reruns_jobs = ToolRules::Rerun::kAsDrift},
     {.name = "Kustomization",
      .reports_health_beyond_wait_for = true,

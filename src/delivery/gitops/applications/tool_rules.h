@@ -32,6 +32,7 @@ struct ToolRules {
   bool requires_server_dry_run = true;
   bool shares_objects = false;        // with the Application that owns them; otherwise the release is refused
   bool keeps_injected_values = true;  // see drop_filled_placeholders()
+  bool ignores_only_drift = false;    // A release that changes a field of spec.ignore writes it.
 
   // When a Job that has finished and was deleted runs again with the same manifest.
   enum class Rerun { kNever, kInNextRun, kAsDrift };

@@ -44,8 +44,10 @@ void add_ignore_rules(const Json& differences, const char* field, Json& spec, Tr
     }
     if (entry.contains("managedFieldsManagers"))
       out.ignored.push_back(std::string(field) + ": managedFieldsManagers is not supported");
-    for (const char* key : {"kind", "name"})
+    for (const char* key : {"kind", "name", "namespace"})
       if (const std::string value = json::str(entry, key); !value.empty() && value != "*") rule[key] = value;
+    // With a kind, a missing or wrong group is tolerated.
+    if (!rule.contains("kind") && json::find(entry, "group").is_string()) rule["group"] = entry["group"];
     if (!rule["paths"].empty()) spec["ignore"].push_back(std::move(rule));
   }
 }

@@ -80,16 +80,21 @@ Result<Json> common_application_spec(const Json& object, const FieldPlace& spec)
 
 // Flux's rules select by regular expressions; only plain names are taken.
 Json ignore_rules(const FieldPlace& rules) {
+  const auto is_pattern = [](const std::string& name) { return name.find_first_of("*+?|([^$") != std::string::npos; };
   Json out = Json::array();
   for (const FieldPlace& rule : rules.items()) {
     rule.only("paths target");
-    rule["target"].only("group version kind name");
+    rule["target"].only("group version kind name namespace");
     Json& entry = out.emplace_back(Json{{"paths", json::strings(rule["paths"].value())}});
     for (const char* field : {"kind", "name"}) {
       copy_text(entry, field, rule["target"][field]);
-      if (json::str(entry, field).find_first_of("*+?|([^$") != std::string::npos)
-        rule["target"][field].ignore("Skerry takes it as a plain name");
+      if (is_pattern(json::str(entry, field))) rule["target"][field].ignore("Skerry takes it as a plain name");
     }
+    for (const char* field : {"group", "namespace"}) {
+      if (is_pattern(rule["target"][field].text())) rule["target"][field].ignore("it is not a plain name");
+      else copy_text(entry, field, rule["target"][field]);
+    }
+    if (entry.contains("kind")) entry.erase("group");  // A wrong one is tolerated.
   }
   return out;
 }
