@@ -204,6 +204,28 @@ Health health_of(const Json& object) {
   return seen != 0 && behind ? not_seen_yet() : conventional_health(object);
 }
 
+Health health_by_operator(const Json& object) {
+  constexpr struct {
+    const char *group, *kind, *condition;
+  } kRequired[] = {
+      {"bitnami.com", "SealedSecret", "Synced"},
+      {"cert-manager.io", "Certificate", "Ready"},
+      {"cert-manager.io", "ClusterIssuer", "Ready"},
+      {"cert-manager.io", "Issuer", "Ready"},
+      {"external-secrets.io", "ClusterSecretStore", "Ready"},
+      {"external-secrets.io", "ExternalSecret", "Ready"},
+      {"external-secrets.io", "SecretStore", "Ready"},
+      {"postgresql.cnpg.io", "Cluster", "Ready"},
+  };
+  const ObjectId id = ObjectId::of(object);
+  for (const auto& rule : kRequired) {
+    if (!id.is(rule.group, rule.kind) || condition_is(object, rule.condition, "True")) continue;
+    if (!condition_is(object, rule.condition, "False")) return not_seen_yet();
+    return {Health::kDegraded, condition_says(object, rule.condition)};
+  }
+  return {};
+}
+
 Health health_of_hook(const Json& object) {
   const ObjectId id = ObjectId::of(object);
   if (id.is_foundation() || id.is("batch", "Job")) return health_of(object);

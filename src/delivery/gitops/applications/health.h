@@ -22,6 +22,8 @@ struct Health {
 
 // Kinds that are not known are judged by observedGeneration and the conditions Stalled, Reconciling and Ready.
 Health health_of(const Json& object);
+// Whether the object of a well-known operator has the condition that shows its success. Others are healthy.
+Health health_by_operator(const Json& object);
 // Of a hook: Jobs and pods are healthy when they have ended well, everything else by being there.
 Health health_of_hook(const Json& object);
 

@@ -7,6 +7,7 @@
 #include "delivery/gitops/applications/rehearsal.h"
 #include "delivery/gitops/restore/earlier_releases.h"
 #include "delivery/gitops/restore/saved_release.h"
+#include "kube/health/cause.h"
 #include "kube/health/reasons.h"
 
 namespace skerry::gitops {
@@ -293,7 +294,22 @@ bool ApplicationPass::has_relevant_health(const Release::Item& item) const {
 
 Health ApplicationPass::health_of_live(const Json& live) {
   if (const std::optional<Health> custom = health_by_expressions(spec_, live)) return *custom;
-  return with_pod_faults(live, result_of_job(live).value_or(health_of(live)));
+  Health found = with_pod_faults(live, result_of_job(live).value_or(health_of(live)));
+  if (found.state != Health::kHealthy || health::is_ignored(live)) return found;
+  // Only Argo CD waits for these. With the other tools, a later step may install the operator or the StorageClass.
+  Health doubt = health_by_operator(live);
+  if (doubt.state != Health::kHealthy && rules_.name == "ArgoCD") return doubt;
+  const ObjectId id = ObjectId::of(live);
+  if (id.is("", "PersistentVolumeClaim") && json::str(live, {"status", "phase"}) == "Pending") {
+    const ObjectId storage{"storage.k8s.io/v1", "StorageClass", "", json::str(live, {"spec", "storageClassName"})};
+    if (!storage.name.empty() && account_.neighbour(storage).value_or(Json()).is_null())
+      doubt = {Health::kProgressing, "it is not bound, and there is no " + storage.text()};
+  }
+  if (doubt.state != Health::kHealthy && (!spec_.contains("waitFor") || rules_.reports_health_beyond_wait_for)) {
+    doubt.message = id.text() + ": " + shortened(doubt.message, kLongestHealthMessage);
+    keep_worse(uncounted_health_, doubt);
+  }
+  return found;
 }
 
 // Whatever waitFor says, other objects cannot be applied before a Namespace or CRD is there, or before a BackupSchedule
