@@ -19,6 +19,8 @@ inline constexpr char kNoSource[] = "-";  // as spec.source: it is rendered with
 inline constexpr char kSyncOperation[] = "operation-";
 // One that starts like this also renders a chart again with the APIs that have appeared since (capabilities.h).
 inline constexpr char kSyncRender[] = "render-";
+// One that starts like this repairs drift only if spec.drift says so.
+inline constexpr char kSyncRetry[] = "flux-reconcile-";
 
 struct ObjectId {
   std::string api_version{}, kind{}, ns{}, name{};

@@ -161,8 +161,10 @@ Status ApplicationPass::consider(const Release& latest) {
   const bool is_current = record_.latest == record_.current;
   const bool repeats_rollback = asked_ && is_current && !record_.failed_rollback_hook.empty();
   const bool is_retry = !asked_ && retry_is_due();
+  const bool is_resumed = rules_.name == "HelmRelease" && !record_.failed.empty() && !findings_.suspended &&
+                          json::str(saved_status_, "phase") == "Suspended";
   const bool once_more =
-      is_retry || repeats_rollback ||
+      is_retry || repeats_rollback || is_resumed ||
       (asked_ && (!record_.failed.empty() || annotation_in(application_, kSyncRequested).starts_with(kSyncOperation)));
   if (is_current && !once_more) {
     if (!current_) current_ = latest;  // its file was lost
@@ -204,12 +206,13 @@ Status ApplicationPass::consider(const Release& latest) {
   if (runs_as != "rollback" && !may_begin(latest, rehearsal)) return {};
   if (json::boolean(spec_, "manual") && !asked_ && !is_retry) {
     hinder("SyncRequired", "to apply it: skerry gitops sync " + api::make_key(self_.ns, self_.name), false);
-  } else if (hook_is_running() && (!undoes || record_.is_rolling_back() ||
-                                   (catches_up && replaces_running_hook(latest)))) {  // a migration is not cut short
+  } else if (running_hook_exists() &&
+             (!undoes || record_.is_rolling_back() ||
+              (catches_up && replaces_running_hook(latest)))) {  // a migration is not cut short
     hinder("HookRunning", "a hook of the previous revision has not finished yet", false);
     sync_is_postponed_ = json::boolean(spec_, "manual");
   } else if (!findings_.suspended) {
-    if (!remove_unstarted_hook() && hook_is_running())
+    if (!remove_unstarted_hook() && running_hook_exists())
       tell(true, "HookNotRemoved",
            "the rollback does not wait for the hook " + current_steps()[record_.step].items[0]->id.text());
     pending_ = nullptr;

@@ -120,7 +120,10 @@ class ApplicationPass {
 
   std::vector<ReleaseStep> current_steps() const;
   Status walk();
+  bool repairs_drift() const;
   bool hook_is_running() const;
+  bool running_hook_exists();
+  Result<bool> has_disabled_hooks();
   bool replaces_running_hook(const Release& next) const;
   bool waits_for_health(const std::vector<ReleaseStep>& steps) const;
   Result<Health> take_step(const std::vector<ReleaseStep>& steps);

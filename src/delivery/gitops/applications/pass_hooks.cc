@@ -98,6 +98,22 @@ void ApplicationPass::clear_hooks_after_failure(const std::vector<ReleaseStep>& 
   if (!cleared) tell(true, "HookNotRemoved", cleared.error().message);
 }
 
+// A user may have deleted a hook that hangs, so that the next commit can begin.
+bool ApplicationPass::running_hook_exists() {
+  if (!hook_is_running()) return false;
+  const Result<Json> live =
+      account_.get(ObjectId::of(hook_object(*current_steps()[record_.step].items[0], record_.run)));
+  return !live || !live->is_null();
+}
+
+// For the current run. It reads the HelmRelease, because one that is being deleted is not translated again.
+Result<bool> ApplicationPass::has_disabled_hooks() {
+  if (rules_.name != "HelmRelease") return false;
+  const Json release = TRY(account_.neighbour(parents_.definition_of(application_)));
+  const std::string action = record_.occasion == "delete" ? "uninstall" : record_.occasion_of_hooks();
+  return json::boolean(release, {"spec", action, "disableHooks"});
+}
+
 // Before another release begins. The hook would otherwise run whenever its image, Secret or node arrives.
 bool ApplicationPass::remove_unstarted_hook() {
   if (!current_) return false;

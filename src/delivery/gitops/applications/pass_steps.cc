@@ -118,7 +118,7 @@ Result<Health> ApplicationPass::take_step(const std::vector<ReleaseStep>& steps)
     if (static_cast<int64_t>(record_.step) != json::integer(saved_status_, {"progress", "step"}))
       TRY(save());  // or a hook that has ended and is gone would run again after a crash
     if (step.kind == ReleaseStep::kHook) {
-      health = run_hook_of_step(*step.items[0], record_.step);
+      if (!TRY(has_disabled_hooks())) health = run_hook_of_step(*step.items[0], record_.step);
     } else if (Status cleared = clear_hooks(step, true); !cleared) {
       health = trouble(cleared.error());
     } else if (rules_.waits == ToolRules::Wait::kAfterHooks && record_.step + 1 == steps.size()) {
@@ -192,7 +192,7 @@ ApplicationPass::Applied ApplicationPass::apply_item(const Release::Item& item) 
   // What was written in this step and differs again has drifted.
   const bool again = memory_.written.contains(key);
   const milliseconds pause = again ? memory_.repairs.left(key, now_) : milliseconds(0);
-  const bool mend = !again || (pause.count() == 0 && (asked_ || json::str(spec_, "drift") == "Repair"));
+  const bool mend = !again || (pause.count() == 0 && repairs_drift());
   if (pause.count() > 0) again_in(pause);
   const Result<Comparison> found = compare_item(item, mend);
   if (!found) {
@@ -239,6 +239,10 @@ void ApplicationPass::note_contested(const ObjectId& id, const Comparison& found
              note_health(id, {.state = Health::kDegraded, .message = why, .reason = "SharedObject"}));
 }
 
+bool ApplicationPass::repairs_drift() const {
+  return (asked_ && !request_.starts_with(kSyncRetry)) || json::str(spec_, "drift") == "Repair";
+}
+
 // `reached`: its step is done; else it is only looked at.
 void ApplicationPass::hold(const Release::Item& item, bool reached) {
   if (const std::optional<Health> result = result_of_deleted_job(item, reached)) {
@@ -248,8 +252,7 @@ void ApplicationPass::hold(const Release::Item& item, bool reached) {
   const std::string key = item.id.key();
   const Record::Entry* entry = record_.is_rolling_back() ? record_.find(item.id) : nullptr;
   const bool unrestored = entry != nullptr && entry->unrestored;
-  const bool repairs =
-      reached && !findings_.suspended && (asked_ || unrestored || json::str(spec_, "drift") == "Repair");
+  const bool repairs = reached && !findings_.suspended && (unrestored || repairs_drift());
   const milliseconds pause = asked_ || unrestored ? milliseconds(0) : memory_.repairs.left(key, now_);
   bool mend = repairs && pause.count() == 0;
   const Status housed = mend ? account_.ensure_namespace(namespace_to_create(spec_)) : Status();

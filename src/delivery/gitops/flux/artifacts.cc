@@ -207,12 +207,13 @@ Json source_for(const Json& repository, const std::string& ns, const std::string
   return new_generated("Source", ns, name, std::move(spec));
 }
 
-Status forward_request(Lookup& lookup, Json& generated, const std::string& request) {
+Status forward_request(Lookup& lookup, Json& generated, const std::string& request, const char* prefix) {
   if (request.empty()) return {};
   const ObjectId id = ObjectId::of(generated);
   const Json live = TRY(lookup.get(id.kind == "Source" ? sources_gvr() : applications_gvr(), id.ns, id.name));
   if (annotation_in(live, kForwardedRequest) == request) return {};
-  for (const char* key : {kForwardedRequest, kSyncRequested}) generated["metadata"]["annotations"][key] = request;
+  generated["metadata"]["annotations"][kForwardedRequest] = request;
+  generated["metadata"]["annotations"][kSyncRequested] = prefix + request;
   return {};
 }
 

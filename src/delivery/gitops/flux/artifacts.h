@@ -49,7 +49,7 @@ class Artifacts {
 
 // The Source with that spec, for a source object of Flux.
 Json source_for(const Json& repository, const std::string& ns, const std::string& name, Json spec);
-// Passes a request to reconcile on to a Source or Application, once.
-Status forward_request(Lookup& lookup, Json& generated, const std::string& request);
+// Passes a request to reconcile on to a Source or Application, once. `prefix` says what kind of sync it is.
+Status forward_request(Lookup& lookup, Json& generated, const std::string& request, const char* prefix = "");
 
 }  // namespace skerry::gitops::flux

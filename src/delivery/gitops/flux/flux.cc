@@ -39,7 +39,9 @@ class ObjectTranslator {
 
  private:
   Status add(Json generated) {
-    TRY(forward_request(lookup_, generated, annotation_in(object_, kRequestedAt)));
+    const std::string request = annotation_in(object_, kRequestedAt);
+    const char* prefix = annotation_in(object_, "reconcile.fluxcd.io/forceAt") == request ? kSyncOperation : kSyncRetry;
+    TRY(forward_request(lookup_, generated, request, id_.kind == "HelmRelease" ? prefix : ""));
     out_.objects.push_back(std::move(generated));
     return {};
   }

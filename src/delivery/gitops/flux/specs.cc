@@ -126,10 +126,12 @@ void add_release_actions(Json& out, const FieldPlace& spec) {
       "timeout strategy remediation disableWait disableHooks disableOpenAPIValidation disableSchemaValidation crds ";
   install.only(both + "createNamespace replace skipCRDs");
   upgrade.only(both + "cleanupOnFail force");
-  spec["rollback"].only("cleanupOnFail");
-  spec["uninstall"].only("keepHistory deletionPropagation");
+  spec["rollback"].only("cleanupOnFail disableHooks");
+  spec["uninstall"].only("keepHistory deletionPropagation disableHooks");
   if (spec["test"]["enable"].boolean()) spec["test"].ignore("Skerry does not run a chart's tests");
+  const bool installs_longer = timeout_of(install.value()) > timeout_of(upgrade.value());
   for (const FieldPlace& action : {install, upgrade}) copy_text(out, "timeout", action["timeout"]);
+  if (installs_longer) copy_text(out, "timeout", install["timeout"]);
   if (install["createNamespace"].boolean()) out["createNamespace"] = true;
   if (install["disableWait"].boolean() || upgrade["disableWait"].boolean()) out["waitFor"] = Json::array();
   if (install["skipCRDs"].boolean() || install["crds"].text() == "Skip") out["flux"]["skipCRDs"] = true;
@@ -139,9 +141,6 @@ void add_release_actions(Json& out, const FieldPlace& spec) {
   // Unlike a Kustomization's, Helm's `force` overwrites an object and never deletes it.
   if (upgrade["force"].boolean()) upgrade["force"].ignore("Skerry always uses server-side apply");
   if (install["disableHooks"].boolean() && upgrade["disableHooks"].boolean()) out["flux"]["skipHooks"] = true;
-  else
-    for (const FieldPlace& action : {install, upgrade})
-      if (action["disableHooks"].boolean()) action["disableHooks"].ignore("it must be set for install and upgrade");
 
   const FieldPlace remediation = upgrade["remediation"];
   if (remediation["strategy"].text() == "uninstall") remediation["strategy"].ignore("Skerry rolls back instead");
