@@ -19,10 +19,6 @@ bool is_only_for_install(const Release::Item& item) {
   return has_helm_event(item, "-install") && !has_helm_event(item, "-upgrade");
 }
 
-bool runs_only_at_install(const Release::Item& item) {
-  return runs_to_completion(item.id) && is_only_for_install(item);
-}
-
 bool is_allowed_to_repeat(const Release::Item& item) {
   return annotation_in(item.object(), kInstallHooksChoice) == kRunInstallHooks;
 }
@@ -74,6 +70,10 @@ bool would_have_left_trace(const Release& release, const Release::Item& item) {
 }
 
 }  // namespace
+
+bool runs_only_at_install(const Release::Item& item) {
+  return runs_to_completion(item.id) && is_only_for_install(item);
+}
 
 bool needs_comparison_with_upgrade(const Release& release) {
   return comes_from_chart(release) && std::ranges::any_of(release.items, runs_at_install_and_upgrade);

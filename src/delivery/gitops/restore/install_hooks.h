@@ -37,6 +37,7 @@ std::vector<std::string> namespaces_with_claims(const Release& release);
 // Whether an upgrade of the release would run a hook outside the restored namespaces.
 bool has_upgrade_hook_outside(const Release& release, const std::set<std::string>& restored);
 
+bool runs_only_at_install(const Release::Item& item);
 // Whether it has a hook that both installations and upgrades run, such as one that creates a certificate.
 bool has_recurring_hook(const Release& release);
 

@@ -6,6 +6,7 @@
 #include "delivery/gitops/applications/prune.h"
 #include "delivery/gitops/applications/record.h"
 #include "delivery/gitops/restore/former_site.h"
+#include "delivery/gitops/restore/install_hooks.h"
 #include "delivery/gitops/restore/site_maps.h"
 #include "lib/tree/tree.h"
 
@@ -212,6 +213,23 @@ Status prepare_return(client::Client& client, Account& account, const ReleaseSto
   if (way == WayToReturn::kAsk) TRY(ask_after_removal(client, own));
   // After a crash, the claims that it is about to create would look like its former ones.
   removal[way == WayToReturn::kAsk ? "asks" : "installs"] = uid;
+  return store_removal(client, stored, removal_key(own.application), std::move(removal));
+}
+
+Status prepare_reinstallation(client::Client& client, Account& account, const ReleaseStore& releases,
+                              const std::string& uid, const Release& release, RestoredRelease& own) {
+  if (own.is_for(uid) || std::ranges::none_of(release.items, runs_only_at_install)) return {};
+  const Json stored = TRY(data_of_site_map(client, kRemovalsMap));
+  Json removal = removal_in(stored, removal_key(own.application));
+  if (!json::boolean(removal, "installed") || json::str(removal, "installs") == uid) return {};
+  for (const Release::Item& item : release.items) {
+    if (!item.hooks.empty() || !item.id.is("", "PersistentVolumeClaim")) continue;
+    const Json live = TRY(account.get(item.id));
+    // A chart that keeps its claim expects to be installed on it again.
+    if (account.owns(live) && !is_being_deleted(live) && annotation_in(live, "helm.sh/resource-policy").empty())
+      return continue_after_removal(client, own, release, release_before_removal(removal, release, releases));
+  }
+  removal["installs"] = uid;
   return store_removal(client, stored, removal_key(own.application), std::move(removal));
 }
 

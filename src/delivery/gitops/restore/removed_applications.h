@@ -31,5 +31,9 @@ Result<std::set<std::string>> removed_charts_in(client::Client& client, const st
 // For an Application that a rollback has created. To continue its release, this makes `own` a restored release.
 Status prepare_return(client::Client& client, Account& account, const ReleaseStore& releases, const std::string& uid,
                       const Release& release, bool has_taken_commit, RestoredRelease& own);
+// Likewise for one that a commit or a user has created again. It continues only on a claim that Helm would have
+// deleted.
+Status prepare_reinstallation(client::Client& client, Account& account, const ReleaseStore& releases,
+                              const std::string& uid, const Release& release, RestoredRelease& own);
 
 }  // namespace skerry::gitops
