@@ -290,8 +290,15 @@ Result<client::Outcome> Translator::reconcile_object(const Subject& subject) {
   const Json object = stored ? stored->json() : Json();
   bool orphan = !ours || has_finalizer(object, "orphan") || subject.dialect->orphans(object);
   if (!orphan) orphan = TRY(goes_with_its_tool(context_.client, *subject.dialect, *subject.kind, id.ns));
-  if (TRY(Generated(lookup, *subject.dialect, id).remove_all(orphan)) && stored)
+  if (TRY(Generated(lookup, *subject.dialect, id).remove_all(orphan)) && stored) {
     TRY(set_finalizer(row->gvr(), stored, false, ours ? subject.dialect->finalizers : std::vector<std::string>()));
+  } else if (ours && api::condition_is_true(object, "Ready")) {
+    Json deleting = object;
+    deleting["status"].erase("conditions");
+    set_foreign_condition(deleting["status"], object, "Ready", "False", "Deleting",
+                          "it is being deleted; `skerry gitops status` shows the progress", context_.clock.now());
+    TRY(context_.client.update_status(row->gvr(), id.ns, std::move(deleting)));
+  }
   return client::Outcome{};
 }
 
