@@ -222,8 +222,9 @@ Status HubCommand::change_fleet() {
       return Error(Reason::kConflict, "no rollout is in progress. To undo one that is complete, revert its commit");
     spec["abort"] = json::str(now, {"status", "revision"});
   } else if (verb_ == "retry") {
+    const std::string state = json::str(now, {"status", "state"});
     const bool has_failures =
-        json::str(now, {"status", "state"}) == "Degraded" || json::integer(now, {"status", "sites", "degraded"}) > 0;
+        state == "Degraded" || state == "Failed" || json::integer(now, {"status", "sites", "degraded"}) > 0;
     if (phase != "Stopped" && !has_failures)
       return Error(Reason::kConflict,
                    "cannot retry a rollout that has not stopped, and no site is degraded. See `skerry hub status`");

@@ -273,6 +273,10 @@ void HealthMonitor::assess_local_applications(Assessment& out) {
         cause && (cause->severity == Severity::kUnknown || cause->reason == "SubmoduleLeftOut"))
       add_cause(out, std::move(cause));
     if (meta.ns == gitops::kAdministratorsNamespace && api::find_label(meta.labels, kFromHub) != nullptr) continue;
+    if (const std::string why = json::str(api::find_condition(application, "Ready"), "reason");
+        why == "Suspended" || why == "SyncRequired")
+      add_cause(out, health::cause_about(application, "Application", Severity::kInfo, "ApplicationNotApplied",
+                                         why == "Suspended" ? "is suspended" : "waits for a manual sync"));
     if (judged.contains(object->key())) continue;
     const Json& status = json::find(application, "status");
     if (application_verdict(application, json::str(status, "revision")) == kSiteDegraded)
