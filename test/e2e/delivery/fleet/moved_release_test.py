@@ -52,6 +52,7 @@ check(installed and uid("till") == installed and not uid("uninstalled"), "the re
 
 hub.push(files("0s", *NESTED, PARKED))
 hub.reaches("Complete")
+hub.until("the hub names the suspended one", lambda: "parked is suspended" in hub.do("sites", "oslo"))
 soaks(files("1h", *NESTED, kustomization("parked")))
 hub.do("abort")
 hub.sees("oslo", "Degraded", "suspended")
