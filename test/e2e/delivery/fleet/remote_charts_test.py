@@ -87,6 +87,7 @@ private.server.authorization = "Basic " + base64.b64encode(b"hub:secret").decode
 hub.push({"plain/till.yaml": private.helm_chart("till", "3.0.0"), "plain/lan.yaml": lan.helm_chart("lan", "4.0.0", annotations={"skerry.io/fetch": "site"})})
 stops("401")
 check(not lan.server.requests, "the hub does not fetch what is left to the sites")
+hub.do("retry")  # It fails if the hub refuses it in this state.
 hub.must("POST", "/api/v1/namespaces/kube-system/secrets", {"metadata": {"name": "charts"}, "stringData": {"username": "hub", "password": "secret"}})
 hub.must("POST", "/apis/skerry.io/v1/namespaces/kube-system/sources",
          json.loads(manifest("Source", "kube-system/charts", chart={"url": private.url}, secretRef={"name": "charts"}, suspend=True)))

@@ -137,7 +137,7 @@ s.becomes("a misspelled `resources` is refused", "RenderFailed", name="ks.flux-s
 status = s.becomes("a kustomization with only `bases` is applied", "Synced", last, "ks.flux-system.emptied")
 check(s.value("emptied") and "namePrefix is ignored" in str(status["notes"]), "under the names that earlier releases gave, with a note")
 for text, cause in ("{resources: [b.yaml], base: [a.yaml]}", 'unknown field "base"'), ("", "has no `resources`"):
-    last = s.push({"emptied/kustomization.yaml": text, "emptied/b.yaml": config("second", ns="default")})
+    last = s.push({"emptied/kustomization.yaml": text, "emptied/b.yaml": config("second", ns="default"), "lenient/kustomization.yaml": "resources: [../base]"})
     s.becomes("a likely mistake defers pruning", "PruneDeferred", last, "ks.flux-system.emptied", says=cause)
     check(s.value("emptied"), "so the object stays")
 s.gitops("sync", "--prune", "kube-system/ks.flux-system.emptied")
