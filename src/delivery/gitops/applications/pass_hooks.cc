@@ -3,6 +3,7 @@
 
 #include "delivery/gitops/applications/pass.h"
 #include "delivery/gitops/applications/prune.h"
+#include "delivery/gitops/restore/install_hooks.h"
 #include "delivery/render/objects.h"
 
 namespace skerry::gitops {
@@ -106,12 +107,22 @@ bool ApplicationPass::running_hook_exists() {
   return !live || !live->is_null();
 }
 
-// For the current run. It reads the HelmRelease, because one that is being deleted is not translated again.
-Result<bool> ApplicationPass::has_disabled_hooks() {
-  if (rules_.name != "HelmRelease") return false;
+// It reads the HelmRelease, because one that is being deleted is not translated again.
+Result<std::string> ApplicationPass::actions_without_hooks() {
+  std::string actions;
+  if (rules_.name != "HelmRelease") return actions;
   const Json release = TRY(account_.neighbour(parents_.definition_of(application_)));
-  const std::string action = record_.occasion == "delete" ? "uninstall" : record_.occasion_of_hooks();
-  return json::boolean(release, {"spec", action, "disableHooks"});
+  for (const char* action : {"install", "upgrade", "rollback", "uninstall"})
+    if (json::boolean(release, {"spec", action, "disableHooks"})) actions.append("/").append(action);
+  return actions;
+}
+
+// A change of the setting affects only a deletion at once, so that it cuts no migration short.
+Result<bool> ApplicationPass::is_disabled_hook(const Release::Item& hook) {
+  if (record_.occasion == "delete") return TRY(actions_without_hooks()).ends_with("/uninstall");
+  // After a restore, an upgrade runs the install hooks that were chosen.
+  const bool installs = record_.occasion == "upgrade" && runs_only_at_install(hook);
+  return record_.disabled_hooks.find("/" + (installs ? "install" : record_.occasion_of_hooks())) != std::string::npos;
 }
 
 // Before another release begins. The hook would otherwise run whenever its image, Secret or node arrives.

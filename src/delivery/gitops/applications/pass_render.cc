@@ -77,8 +77,10 @@ Result<Release> ApplicationPass::render_files(const Inputs& inputs, const tree::
   };
   const bool takes_new_apis =
       !memory_.new_apis.empty() && (request_.starts_with(kSyncRender) || request_.starts_with(kSyncOperation));
+  const bool is_forced = rules_.name == "HelmRelease" && request_.starts_with(kSyncOperation);
   // Not at every sync: a chart that uses the time or its revision would be upgraded, hooks and all.
-  const bool afresh = asked_ && (record_.latest != record_.healthy || (last && last->looked_up) || takes_new_apis);
+  const bool afresh =
+      asked_ && (record_.latest != record_.healthy || (last && last->looked_up) || takes_new_apis || is_forced);
   const bool unchanged = last && !afresh && digest_for(*last) == record_.inputs;
   // An earlier version of Skerry has not kept what Helm's record needs.
   const bool lacks_description =

@@ -115,10 +115,12 @@ Result<Health> ApplicationPass::take_step(const std::vector<ReleaseStep>& steps)
   if (step.kind == ReleaseStep::kWave) {
     health = record_.occasion == "delete" ? remove_objects() : apply_wave(steps);
   } else {
-    if (static_cast<int64_t>(record_.step) != json::integer(saved_status_, {"progress", "step"}))
-      TRY(save());  // or a hook that has ended and is gone would run again after a crash
+    const bool is_new = static_cast<int64_t>(record_.step) != json::integer(saved_status_, {"progress", "step"});
+    if (is_new) TRY(save());  // or a hook that has ended and is gone would run again after a crash
     if (step.kind == ReleaseStep::kHook) {
-      if (!TRY(has_disabled_hooks())) health = run_hook_of_step(*step.items[0], record_.step);
+      if (!is_new && findings_.obstacle == "HookRunning" && !running_hook_exists())
+        health = {Health::kProgressing, "its hook was deleted"};
+      else if (!TRY(is_disabled_hook(*step.items[0]))) health = run_hook_of_step(*step.items[0], record_.step);
     } else if (Status cleared = clear_hooks(step, true); !cleared) {
       health = trouble(cleared.error());
     } else if (rules_.waits == ToolRules::Wait::kAfterHooks && record_.step + 1 == steps.size()) {

@@ -129,9 +129,12 @@ void add_release_actions(Json& out, const FieldPlace& spec) {
   spec["rollback"].only("cleanupOnFail disableHooks");
   spec["uninstall"].only("keepHistory deletionPropagation disableHooks");
   if (spec["test"]["enable"].boolean()) spec["test"].ignore("Skerry does not run a chart's tests");
-  const bool installs_longer = timeout_of(install.value()) > timeout_of(upgrade.value());
-  for (const FieldPlace& action : {install, upgrade}) copy_text(out, "timeout", action["timeout"]);
-  if (installs_longer) copy_text(out, "timeout", install["timeout"]);
+  const FieldPlace &for_install = install["timeout"] ? install : spec,
+                   &for_upgrade = upgrade["timeout"] ? upgrade : spec;
+  const bool installs_longer = timeout_of(for_install.value()) > timeout_of(for_upgrade.value());
+  for (const FieldPlace& action :
+       {installs_longer ? for_upgrade : for_install, installs_longer ? for_install : for_upgrade})
+    copy_text(out, "timeout", action["timeout"]);
   if (install["createNamespace"].boolean()) out["createNamespace"] = true;
   if (install["disableWait"].boolean() || upgrade["disableWait"].boolean()) out["waitFor"] = Json::array();
   if (install["skipCRDs"].boolean() || install["crds"].text() == "Skip") out["flux"]["skipCRDs"] = true;
