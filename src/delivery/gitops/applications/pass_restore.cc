@@ -232,7 +232,9 @@ Status ApplicationPass::prepare_if_returning(RestoredRelease& restored) {
   // The former machine may have removed the Application, and no backup has the record of that.
   const bool is_replaced = hub.is_told_to_return() && TRY(is_replacement_machine(client, shared_.context.clock.now()));
   if (!is_replaced && !hub_rolls_back() && !parent_rolls_back())
-    return prepare_reinstallation(client, account_, shared_.releases, self_.uid, *current_, restored);
+    return record_.occasion != "install"
+               ? Status()
+               : prepare_reinstallation(client, account_, shared_.releases, self_.uid, *current_, restored);
   return prepare_return(client, account_, shared_.releases, self_.uid, *current_,
                         is_replaced || (hub_rolls_back() && !hub.has_missed_target()), restored);
 }

@@ -83,6 +83,14 @@ bool has_outlived_application(Account& account, const Release& release) {
   });
 }
 
+// Skerry keeps these claims. A chart that keeps its claims itself expects to be installed on them again.
+bool loses_claims_in_helm(const Release::Item& item) {
+  const bool is_claim = item.id.is("", "PersistentVolumeClaim");
+  if (!item.hooks.empty() || (!is_claim && !item.id.is("apps", "StatefulSet"))) return false;
+  const Json object = item.object();
+  return annotation_in(object, "helm.sh/resource-policy").empty() && (is_claim || is_kept(object));
+}
+
 ReturnFacts facts_of_return(Account& account, const Release& release, const Json& removal) {
   ReturnFacts facts{
       .is_recorded = removal.contains("installed"),
@@ -218,18 +226,20 @@ Status prepare_return(client::Client& client, Account& account, const ReleaseSto
 
 Status prepare_reinstallation(client::Client& client, Account& account, const ReleaseStore& releases,
                               const std::string& uid, const Release& release, RestoredRelease& own) {
-  if (own.is_for(uid) || std::ranges::none_of(release.items, runs_only_at_install)) return {};
-  const Json stored = TRY(data_of_site_map(client, kRemovalsMap));
-  Json removal = removal_in(stored, removal_key(own.application));
-  if (!json::boolean(removal, "installed") || json::str(removal, "installs") == uid) return {};
+  const bool is_chart = !release.helm.name.empty() || release.has_chart_files() ||
+                        std::ranges::any_of(release.items, runs_only_at_install);
+  if (own.is_for(uid) || !is_chart || first_runs(release).empty() ||
+      std::ranges::none_of(release.items, loses_claims_in_helm))
+    return {};
   for (const Release::Item& item : release.items) {
-    if (!item.hooks.empty() || !item.id.is("", "PersistentVolumeClaim")) continue;
+    if (!loses_claims_in_helm(item)) continue;
     const Json live = TRY(account.get(item.id));
-    // A chart that keeps its claim expects to be installed on it again.
-    if (account.owns(live) && !is_being_deleted(live) && annotation_in(live, "helm.sh/resource-policy").empty())
-      return continue_after_removal(client, own, release, release_before_removal(removal, release, releases));
+    if (account.owns(live) && !is_being_deleted(live))
+      return prepare_return(client, account, releases, uid, release, /*has_taken_commit=*/false, own);
   }
-  removal["installs"] = uid;
+  const Json stored = TRY(data_of_site_map(client, kRemovalsMap));
+  Json removal = json::object_or_empty(removal_in(stored, removal_key(own.application)));
+  if (std::exchange(removal["installs"], uid) == uid) return {};
   return store_removal(client, stored, removal_key(own.application), std::move(removal));
 }
 

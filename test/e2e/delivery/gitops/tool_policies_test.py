@@ -17,9 +17,9 @@ def create(kind, name, ns="default", **spec):
     s.until(f"the {kind} {name} is created", lambda: s.admin("POST", path, resource(VERSIONS[kind], kind, name, spec=spec))[0] == 201)
 
 
-def create_release(**spec):
+def create_release(reason="Synced", **spec):
     create("HelmRelease", "till", chart={"spec": {"chart": "./chart", "sourceRef": SOURCE, "reconcileStrategy": "Revision"}}, **spec)
-    s.becomes("and installed", "Synced", name="hr.default.till")
+    s.becomes("and is " + reason, reason, name="hr.default.till")
 
 
 def delete_release():
@@ -125,6 +125,12 @@ delete_release()
 s.kubectl("delete", "pvc", "data")
 create_release()
 check(runs == ["install"], f"unless the claim was deleted: {runs}")
+delete_release()
+s.must("DELETE", "/api/v1/namespaces/kube-system/configmaps/removed-applications")
+create_release("RestoreUndecided")
+s.patch(APPS + "hr.default.till", {"metadata": {"annotations": {"skerry.io/install-hooks": "skip"}}})
+s.becomes("without a record of the removal, a user decides", "Synced", name="hr.default.till")
+check(not runs, "before the hook runs")
 
 s.must("POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", resource("apiextensions.k8s.io/v1", "CustomResourceDefinition", "sealedsecrets.bitnami.com", spec={
     "group": "bitnami.com", "scope": "Namespaced", "names": {"kind": "SealedSecret", "plural": "sealedsecrets"},
