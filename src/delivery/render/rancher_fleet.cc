@@ -47,8 +47,9 @@ Json ignore_rules(const Json& options) {
   for (const Json& patch : json::list_of(json::find(options, "diff"), "comparePatches")) {
     Json rule = {{"paths", json::strings(json::find(patch, "jsonPointers"))}};
     for (const Json& operation : json::list_of(patch, "operations"))
-      if (json::str(operation, "op") == "remove") rule["paths"].push_back(json::str(operation, "path"));
-    for (const char* field : {"kind", "name"})
+      if (json::str(operation, "op") == "remove" && !json::str(operation, "path").empty())
+        rule["paths"].push_back(json::str(operation, "path"));
+    for (const char* field : {"kind", "name", "namespace"})
       if (!json::str(patch, field).empty()) rule[field] = patch[field];
     if (!rule["paths"].empty()) rules.push_back(std::move(rule));
   }

@@ -46,7 +46,7 @@ class Account {
   void ignore_unknown_fields() { ignores_unknown_fields_ = true; }
   std::string ignored_fields() const;  // so far, for a message
   // Names the release whose items are compared from here on. `rewritten` is that of its Record.
-  void use_release(const Release& release, const std::string& occasion, Json rewritten = nullptr);
+  void use_release(const Release& release, const std::string& occasion, Json rewritten);
 
   Result<Json> get(const ObjectId& id);                         // null if there is none, or no such kind
   Result<Json> lookup(const ObjectId& id, size_t most_weight);  // as a chart asks; wakes nobody

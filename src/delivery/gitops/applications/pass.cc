@@ -189,7 +189,7 @@ Status ApplicationPass::consider(const Release& latest) {
   if (is_new_here) target = TRY(rollback_target_after_restore(latest));
   const bool catches_up = is_new_here && !target.was_applied;
   const std::string runs_as = catches_up ? "upgrade" : occasion;
-  Rehearsal rehearsal = rehearse(account_, application_, latest, occasion);
+  Rehearsal rehearsal = rehearse(account_, application_, latest, occasion, paths_to_rewrite(latest));
   pending_ = std::move(rehearsal.differences);
   for (const Release::Item& item : latest.items)
     if (rehearsal.changes.all.contains(item.id.key())) note_unapplied(item.id);
@@ -299,7 +299,7 @@ Status ApplicationPass::begin(const std::string& id, Release release, const std:
   if (current_ && !current_->helm.is_same(release.helm)) remove_helm_records(*current_);
   release.interpret(rules_);
   note_change_of_identity(release, occasion);
-  note_rewritten_paths(release);
+  record_.rewritten = paths_to_rewrite(release);
   if (occasion != "rollback") keep_secrets_of_former_claims(release);
   forget_jobs_that_run_again(release, record_.catches_up ? "upgrade" : occasion);
   for (const std::string& digest : skipped_jobs) record_.jobs.skip(digest);

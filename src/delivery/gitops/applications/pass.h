@@ -93,7 +93,7 @@ class ApplicationPass {
   std::optional<Release> newest_release();
   const Release* healthy_release();
   Json previous_object(const ObjectId& id);
-  void note_rewritten_paths(const Release& next);
+  Json paths_to_rewrite(const Release& next) const;
   Result<Release> render(const Inputs& inputs, Result<Release> last);
   Result<Release> render_files(const Inputs& inputs, const tree::Tree& files, Result<Release> last);
   std::string new_apis_of(const Release& release);

@@ -50,18 +50,27 @@ const char* ApplicationPass::occasion_for(const Release& release) {
   return next_helm_revision(release.helm.ns, release.helm.name) > 1 ? "upgrade" : record_.next_occasion();
 }
 
-// Before `next` begins. The paths of an unfinished run stay, because it may not have written them.
-void ApplicationPass::note_rewritten_paths(const Release& next) {
-  if (!rules_.ignores_only_drift || !current_) return;
+// Record::rewritten for a run of `next`. It includes what an unfinished run has not written.
+Json ApplicationPass::paths_to_rewrite(const Release& next) const {
+  Json all;
+  if (!rules_.ignores_only_drift) return all;
   std::map<std::string, const Release::Item*> before;
-  for (const Release::Item& item : current_->items) before[item.id.key()] = &item;
+  if (current_)
+    for (const Release::Item& item : current_->items) before[item.id.key()] = &item;
+  const Json& rules = json::find(spec_, "ignore");
   for (const Release::Item& item : next.items) {
-    const auto old = before.find(item.id.key());
-    if (old == before.end() || old->second->text == item.text) continue;
-    std::vector<std::string> paths = changed_paths(old->second->object(), item.object(), json::find(spec_, "ignore"));
-    for (std::string& path : json::strings(json::find(record_.rewritten, old->first))) paths.push_back(std::move(path));
-    if (!paths.empty()) record_.rewritten[old->first] = std::set<std::string>(paths.begin(), paths.end());
+    const std::string key = item.id.key();
+    std::vector<std::string> paths;
+    if (const auto old = before.find(key); old != before.end()) {
+      if (old->second->text != item.text) paths = changed_paths(old->second->object(), item.object(), rules);
+    } else if (!item.id.is("", "ConfigMap") && !item.id.is("", "Secret")) {  // These may have restored values.
+      if (const Json object = item.object(); is_ignored_whole(object, rules) || disables_drift_detection(object))
+        paths = {""};
+    }
+    for (std::string& path : json::strings(json::find(record_.rewritten, key))) paths.push_back(std::move(path));
+    if (!paths.empty()) all[key] = std::set<std::string>(paths.begin(), paths.end());
   }
+  return all;
 }
 
 // The Application does not depend on it: its account may have no rights on Secrets.

@@ -209,6 +209,7 @@ ApplicationPass::Applied ApplicationPass::apply_item(const Release::Item& item) 
   if (found->is_contested) note_contested(item.id, *found);
   if (!found->takeover.empty()) tell(false, "TakenOver", item.id.text() + " " + found->takeover);
   if (found->verdict == Comparison::kToReplace) return {{Health::kProgressing, "it is being replaced"}};
+  if (mend && record_.rewritten.contains(key)) record_.rewritten.erase(key);
   if (found->live.is_null()) {
     if (json::str(spec_, "drift") != "Repair" && memory_.written.erase(key) > 0) retry_ = true;
     return {{Health::kMissing, "it does not exist"}};

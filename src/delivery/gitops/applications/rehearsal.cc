@@ -144,10 +144,11 @@ class Rehearser {
 
 }  // namespace
 
-Rehearsal rehearse(Account& account, const Json& application, const Release& release, const std::string& occasion) {
+Rehearsal rehearse(Account& account, const Json& application, const Release& release, const std::string& occasion,
+                   Json rewritten) {
   Rehearsal out;
   Rehearser rehearser(account, application, release);
-  account.use_release(release, occasion);
+  account.use_release(release, occasion, std::move(rewritten));
   bool is_prepared = false;
   for (const ReleaseStep& step : steps_of(release, occasion, rules_of(application))) {
     if (step.kind == ReleaseStep::kClearHooks) continue;

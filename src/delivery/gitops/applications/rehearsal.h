@@ -16,7 +16,8 @@ struct Rehearsal {
 };
 
 // What depends on other objects of the release, as those of a kind that it defines, is tried as far as it can be.
-Rehearsal rehearse(Account& account, const Json& application, const Release& release, const std::string& occasion);
+Rehearsal rehearse(Account& account, const Json& application, const Release& release, const std::string& occasion,
+                   Json rewritten);
 
 // Whether `item` is a Service that was refused only for a node port or cluster IP, which `release` takes away from
 // another Service of the Application.

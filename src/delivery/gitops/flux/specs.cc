@@ -90,6 +90,11 @@ Json ignore_rules(const FieldPlace& rules) {
       copy_text(entry, field, rule["target"][field]);
       if (is_pattern(json::str(entry, field))) rule["target"][field].ignore("Skerry takes it as a plain name");
     }
+    const bool selects_more = rule["target"]["labelSelector"] || rule["target"]["annotationSelector"] ||
+                              is_pattern(rule["target"]["group"].text() + rule["target"]["namespace"].text());
+    if (std::vector<std::string> paths = json::strings(entry["paths"]);
+        selects_more && !entry.contains("kind") && std::erase(paths, "") > 0)
+      entry["paths"] = paths;  // It would exempt all objects.
     for (const char* field : {"group", "namespace"}) {
       if (is_pattern(rule["target"][field].text())) rule["target"][field].ignore("it is not a plain name");
       else copy_text(entry, field, rule["target"][field]);
