@@ -30,6 +30,17 @@ Json copy_list(const api::FieldPlace& from, std::string_view members) {
   return list;
 }
 
+bool has_flux_policy(const Json& object, std::string_view key, std::string_view value) {
+  return to_lower(json::str(object, {"metadata", "annotations", key})) == value ||
+         to_lower(json::str(object, {"metadata", "labels", key})) == value;
+}
+
+bool is_only_created(const Json& object) {
+  return has_flux_policy(object, "kustomize.toolkit.fluxcd.io/ssa", "ifnotpresent") ||
+         has_flux_policy(object, "kustomize.toolkit.fluxcd.io/ssa", "ignore") ||
+         has_flux_policy(object, "kustomize.toolkit.fluxcd.io/reconcile", "disabled");
+}
+
 Json flux_metadata_options(const Json& object, const api::FieldPlace& spec) {
   Json options;
   spec["commonMetadata"].only("labels annotations");

@@ -47,13 +47,6 @@ Result<Json> data_after_apply(const Json& reference, const std::vector<Json>& ob
 
 }  // namespace
 
-bool is_only_created(const Json& object) {
-  const Json& annotations = json::find(object, {"metadata", "annotations"});
-  const std::string policy = to_lower(json::str(annotations, "kustomize.toolkit.fluxcd.io/ssa"));
-  return policy == "ifnotpresent" || policy == "ignore" ||
-         json::str(annotations, "kustomize.toolkit.fluxcd.io/reconcile") == "disabled";
-}
-
 Result<std::string> flux_root_keys(const Json& kustomization, const Cluster& cluster) {
   const std::string ns = json::str(kustomization, {"metadata", "namespace"});
   const std::string name = json::str(kustomization, {"spec", "decryption", "secretRef", "name"});

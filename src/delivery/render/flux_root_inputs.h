@@ -5,9 +5,6 @@
 
 namespace skerry::render {
 
-// Returns whether Flux's annotations say that the object is not updated once it exists.
-bool is_only_created(const Json& object);
-
 // Returns the age keys in the Secret of the Kustomization's `decryption`. A missing Secret is an error only if the
 // cluster has no other keys.
 Result<std::string> flux_root_keys(const Json& kustomization, const Cluster& cluster);

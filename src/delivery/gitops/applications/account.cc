@@ -8,6 +8,7 @@
 #include "delivery/gitops/applications/job_results.h"
 #include "delivery/gitops/applications/prune.h"
 #include "delivery/gitops/applications/tolerance.h"
+#include "delivery/render/flux_options.h"
 #include "delivery/render/objects.h"
 #include "kube/api/application.h"
 #include "lib/base/strings.h"
@@ -44,14 +45,14 @@ Error without_values(Error error, const api::Resource& row, Json object) {
 
 // Flux's annotations that say that an object which exists is not to be changed.
 bool is_left_alone_by_flux(const Json& wanted, const Json& live) {
-  return has_flux_policy(wanted, "kustomize.toolkit.fluxcd.io/ssa", "ifnotpresent") || is_reconcile_disabled(wanted) ||
-         is_reconcile_disabled(live);
+  return render::is_only_created(wanted) || is_reconcile_disabled(live);
 }
 
 bool may_be_replaced(const Json& application, const Json& wanted, const Json& live) {
   const Json& flux = json::find(application, {"spec", "flux"});
-  const bool forced = json::boolean(flux, "force") ||
-                      (!flux.is_null() && has_flux_policy(wanted, "kustomize.toolkit.fluxcd.io/force", "enabled"));
+  const bool forced =
+      json::boolean(flux, "force") ||
+      (!flux.is_null() && render::has_flux_policy(wanted, "kustomize.toolkit.fluxcd.io/force", "enabled"));
   return (!is_kept(live) || (forced && ObjectId::of(live).is("batch", "Job"))) &&
          (forced || annotation_in(wanted, "skerry.io/replace") == "true" || has_sync_option(wanted, "Force=true"));
 }
@@ -78,7 +79,7 @@ bool is_partial_manifest(const Json& wanted) {
     if (json::find(wanted, "data").empty() && json::find(wanted, "binaryData").empty()) return true;
   const std::string policy = to_lower(annotation_in(wanted, "kustomize.toolkit.fluxcd.io/ssa"));
   return (!policy.empty() && policy != "override") ||
-         has_flux_policy(wanted, "kustomize.toolkit.fluxcd.io/ssa", "merge");
+         render::has_flux_policy(wanted, "kustomize.toolkit.fluxcd.io/ssa", "merge");
 }
 
 // The server keeps the deprecated alias equal to serviceAccountName. Unless the alias is applied too, it stays when a

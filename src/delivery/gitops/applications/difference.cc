@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "delivery/gitops/applications/names.h"
+#include "delivery/render/flux_options.h"
 #include "lib/base/strings.h"
 
 namespace skerry::gitops {
@@ -93,7 +94,7 @@ bool is_ignored_whole(const Json& wanted, const Json& rules) {
 }
 
 bool disables_drift_detection(const Json& object) {
-  return has_flux_policy(object, "helm.toolkit.fluxcd.io/driftDetection", "disabled");
+  return render::has_flux_policy(object, "helm.toolkit.fluxcd.io/driftDetection", "disabled");
 }
 
 std::vector<std::string> changed_paths(const Json& before, const Json& after, const Json& rules) {

@@ -60,11 +60,6 @@ bool annotation_lists(const Json& object, std::string_view key, std::string_view
   return false;
 }
 
-bool has_flux_policy(const Json& object, std::string_view key, std::string_view value) {
-  return to_lower(annotation_in(object, key)) == value ||
-         to_lower(json::str(object, {"metadata", "labels", key})) == value;
-}
-
 bool has_sync_option(const Json& object, std::string_view option) {
   return annotation_lists(object, "argocd.argoproj.io/sync-options", option);
 }

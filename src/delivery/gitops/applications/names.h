@@ -43,7 +43,5 @@ std::string annotation_in(const Json& object, std::string_view key);  // empty i
 // Whether an annotation, a list with commas, has that word.
 bool annotation_lists(const Json& object, std::string_view key, std::string_view word);
 bool has_sync_option(const Json& object, std::string_view option);  // of Argo CD: "Prune=false"
-// Flux reads its policies from labels and annotations, in any letter case. `value` is in lower case.
-bool has_flux_policy(const Json& object, std::string_view key, std::string_view value);
 
 }  // namespace skerry::gitops

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "delivery/render/flux_options.h"
 #include "kube/api/catalog.h"
 #include "lib/base/strings.h"
 
@@ -18,8 +19,7 @@ bool within_prune_limit(const Json& limit, size_t vanishing, size_t before, size
 }
 
 bool is_reconcile_disabled(const Json& object) {
-  return has_flux_policy(object, "kustomize.toolkit.fluxcd.io/reconcile", "disabled") ||
-         has_flux_policy(object, "kustomize.toolkit.fluxcd.io/ssa", "ignore");
+  return render::has_flux_policy(object, "kustomize.toolkit.fluxcd.io/reconcile", "disabled");
 }
 
 bool holds_no_data(const ObjectId& id) {
@@ -34,7 +34,8 @@ bool holds_no_data(const ObjectId& id) {
 bool is_kept(const Json& object) {
   if (const std::string said = annotation_in(object, "skerry.io/prune"); !said.empty()) return said != "true";
   if (to_lower(trim(annotation_in(object, "helm.sh/resource-policy"))) == "keep" || is_reconcile_disabled(object) ||
-      has_flux_policy(object, "kustomize.toolkit.fluxcd.io/prune", "disabled"))
+      render::has_flux_policy(object, "kustomize.toolkit.fluxcd.io/ssa", "ignore") ||
+      render::has_flux_policy(object, "kustomize.toolkit.fluxcd.io/prune", "disabled"))
     return true;
   for (const char* option : {"Prune=false", "Delete=false", "Prune=confirm", "Delete=confirm"})
     if (has_sync_option(object, option)) return true;
