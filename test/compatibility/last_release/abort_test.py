@@ -4,14 +4,16 @@ import json
 import os
 
 from compatibility.machines import CURRENT, restart, skerry, start_hub
-from e2e.delivery.gitops.applying import config_map, documents
+from e2e.delivery.gitops.applying import config_map, deployment, documents
 from e2e.delivery.gitops.git_server import GitServer
 from lib import IP, Lan, done, temp_dir
 
 
 def commit(text, soak, **fields):
+    till = deployment("till", replicas=0)
+    till["spec"]["template"]["spec"].update({"serviceAccountName": text} if fields else {})
     return git.commit({"fleet.yaml": json.dumps({"applications": [{"name": "shop", "path": "shop"}], "rollout": {"waves": [{"name": "all", "soak": soak}]}}),
-                       "shop/a.yaml": documents(config_map("till", text), config_map("fixed", text, **fields))})
+                       "shop/a.yaml": documents(till, config_map("till", text), config_map("fixed", text, **fields))})
 
 
 def runs(text):
@@ -34,4 +36,5 @@ for machine in hub, site:
 skerry(hub, "hub", "abort")
 runs("good")
 lan.until("the hub names the object that cannot go back", lambda: "cannot roll back ConfigMap default/fixed" in skerry(hub, "hub", "sites", "shop"))
+lan.until("the Deployment has its former account", lambda: "serviceAccount" not in str(site.must("GET", "/apis/apps/v1/namespaces/default/deployments/till")["spec"]))
 done()

@@ -84,12 +84,18 @@ bool is_partial_manifest(const Json& wanted) {
 
 // The server keeps the deprecated alias equal to serviceAccountName. Unless the alias is applied too, it stays when a
 // manifest drops the name, and brings that back.
-void add_service_account_alias(Json& object) {
+void set_service_account(Json& object, const std::string& name) {
   const ObjectId id = ObjectId::of(object);
   const bool is_cron_job = id.is("batch", "CronJob");
-  const std::string name = json::str(pod_template_of(object), {"spec", "serviceAccountName"});
-  if (name.empty() || (id.api_version != "apps/v1" && !is_cron_job)) return;
-  (is_cron_job ? object["spec"]["jobTemplate"] : object)["spec"]["template"]["spec"]["serviceAccount"] = name;
+  if ((id.api_version != "apps/v1" && !is_cron_job) || !json::find(pod_template_of(object), "spec").is_object()) return;
+  Json& pod = (is_cron_job ? object["spec"]["jobTemplate"] : object)["spec"]["template"]["spec"];
+  pod["serviceAccount"] = pod["serviceAccountName"] = name;
+}
+
+std::string service_account_of(const Json& workload) {
+  const Json& pod = json::find(pod_template_of(workload), "spec");
+  const std::string name = json::str(pod, "serviceAccountName");
+  return name.empty() ? json::str(pod, "serviceAccount") : name;
 }
 
 bool is_scaled_by_other(const api::ManagedEntries& owners) {
@@ -325,6 +331,10 @@ Result<Comparison> Account::compare_once(const Release::Item& item, bool secreti
   Json wanted = item.object();
   if (json::find(application_, "spec").contains("flux") && is_left_alone_by_flux(wanted, out.live)) return out;
   if (owns(out.live) && is_ignored_whole(wanted, rules)) return out;
+  // Earlier versions did not apply the alias.
+  if (const std::string name = service_account_of(out.live);
+      !name.empty() && service_account_of(wanted).empty() && service_account_of(previous_(item.id)) == name)
+    set_service_account(wanted, "");
   leave_to_others(wanted, out.live, rules);
   const api::ManagedEntries owners = api::read_managed((*stored)->managed_fields());
   if (rules_of(application_).keeps_injected_values) drop_filled_placeholders(wanted, owners);
@@ -458,7 +468,7 @@ Status Account::try_to_create(Json object, bool secretive) {
 }
 
 Result<Json> Account::apply(Json object, bool secretive, bool dry_run) {
-  add_service_account_alias(object);
+  if (const std::string name = service_account_of(object); !name.empty()) set_service_account(object, name);
   object["metadata"]["annotations"][kApplicationMark] = key_;
   api::Request request;
   request.verb = api::Verb::kPatch;
