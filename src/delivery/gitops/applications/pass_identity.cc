@@ -1,7 +1,6 @@
 // A release may change its name or namespace within one Application, or move to another Application. Install hooks and
 // Jobs follow the release.
 #include <algorithm>
-#include <array>
 
 #include "delivery/gitops/applications/blockers.h"
 #include "delivery/gitops/applications/pass.h"
@@ -77,12 +76,22 @@ std::string token_of_identity(const Release& release) {
   return "-" + (instances.empty() ? "" : *instances.rbegin());
 }
 
+bool has_storage_field(const Json& value) {
+  if (!value.is_structured()) return false;
+  for (const auto& member : value.items()) {
+    const std::string& key = member.key();
+    if (key.starts_with("storage") || key.starts_with("volumeClaim") || key == "persistence" || key == "volume" ||
+        has_storage_field(member.value()))
+      return true;
+  }
+  return false;
+}
+
 // Claims, directories, or a custom resource for which an operator is likely to create claims.
 bool defines_storage(const Release& release) {
   const auto asks_operator = [](const Release::Item& item) {
-    if (!is_ordinary_in_namespace(item) || holds_no_data(item.id)) return false;
-    return std::ranges::any_of(std::array{"\"storage", "\"persistence\":", "\"volume\":", "\"volumeClaim"},
-                               [&](const char* field) { return item.text.find(field) != std::string::npos; });
+    return is_ordinary_in_namespace(item) && !holds_no_data(item.id) &&
+           has_storage_field(json::find(item.object(), "spec"));
   };
   return !namespaces_with_claims(release).empty() || !directories_of(release).empty() ||
          std::ranges::any_of(release.items, asks_operator);

@@ -304,8 +304,12 @@ Health ApplicationPass::health_of_live(const Json& live) {
   if (found.state != Health::kHealthy || health::is_ignored(live)) return found;
   // Only Argo CD waits for these. With the other tools, a later step may install the operator or the StorageClass.
   Health doubt = health_by_operator(live);
-  if (doubt.state != Health::kHealthy && rules_.name == "ArgoCD") return doubt;
   const ObjectId id = ObjectId::of(live);
+  // Its controller may be set to write no status.
+  if (doubt.state == Health::kProgressing && id.kind == "SealedSecret" &&
+      !account_.get({"v1", "Secret", id.ns, id.name}).value_or(Json()).is_null())
+    return found;
+  if (doubt.state != Health::kHealthy && rules_.name == "ArgoCD") return doubt;
   if (id.is("", "PersistentVolumeClaim") && json::str(live, {"status", "phase"}) == "Pending") {
     const ObjectId storage{"storage.k8s.io/v1", "StorageClass", "", json::str(live, {"spec", "storageClassName"})};
     if (!storage.name.empty() && account_.neighbour(storage).value_or(Json()).is_null())
