@@ -167,6 +167,18 @@ Result<std::optional<Commit::Part>> Commit::own_part(const FetchRequest& request
   return part;
 }
 
+// Only a fetch shows whether HEAD is the fleet's branch. If so, following it separately would mix two commits.
+Result<Commit::Part> Commit::own_part_for_head(const Part& fetched) const {
+  FetchRequest named = fetched.request;
+  if (named.origin.kind != source::Origin::Kind::kGit || (!named.origin.ref.empty() && named.origin.ref != "HEAD"))
+    return fetched;
+  const std::string& revision = fetched.result->files->revision;
+  named.origin.ref = revision.substr(0, revision.rfind('@'));
+  Part part = TRY(own_part(named)).value_or(fetched);
+  part.request = fetched.request;
+  return part;
+}
+
 Result<Commit::Part> Commit::download(const FetchRequest& request) {
   if (services_.origins == nullptr) return Error(Reason::kInvalid, "nothing can be fetched here");
   if (std::optional<Part> own = TRY(own_part(request))) return std::move(*own);
@@ -187,7 +199,8 @@ Result<Commit::Part> Commit::download(const FetchRequest& request) {
       try_origin(request, has_earlier ? earlier->result->files->revision : "", is_optional);
   if (attempt.fetched) {
     TRY(services_.site_servers->note_reached(request.origin.url));
-    return attempt.fetched->snapshot ? part_with(request, *attempt.fetched->snapshot) : earlier;
+    const Result<Part> part = attempt.fetched->snapshot ? part_with(request, *attempt.fetched->snapshot) : earlier;
+    return part ? own_part_for_head(*part) : part;
   }
   // A full disk is no reason to leave it to the sites for the life of this commit.
   if (attempt.fetched.error().is(Reason::kInternalError) && request.tenant.empty()) return attempt.fetched.error();

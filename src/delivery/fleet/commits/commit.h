@@ -95,6 +95,7 @@ class Commit {
   std::vector<Part> incomplete_parts() const;
   std::optional<Part> more_complete(const Part& part) const;
   Result<std::optional<Part>> own_part(const gitops::FetchRequest& request) const;
+  Result<Part> own_part_for_head(const Part& fetched) const;
   Result<bool> stays_with_sites(const gitops::FetchRequest& request) const;
   Origins::Attempt try_origin(const gitops::FetchRequest& request, const std::string& known, bool is_optional)
       REQUIRES_LOCK(fetching_);

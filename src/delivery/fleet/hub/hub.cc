@@ -440,6 +440,9 @@ Result<std::unique_ptr<Layout>> RunningHub::preview(const source::Snapshot& comm
   std::vector<SiteProfile> profiles;
   for (const PlannedSite& site : sites) profiles.push_back(site.profile);
   TRY(reader->check(std::move(profiles), goes_on));
+  const Remarks before = current ? current->remarks() : Remarks(), after = reader->resolved()->remarks();
+  for (const std::string& remark : after.undelivered)
+    if (!before.undelivered.contains(remark)) return Error(Reason::kInvalid, "not delivered: " + remark);
   return reader->layout().twin();
 }
 

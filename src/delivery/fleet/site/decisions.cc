@@ -58,6 +58,12 @@ std::string_view application_verdict(const Json& application, const std::string&
   if (health == "Missing" && json::str(api::find_condition(application, "Ready"), "reason") == "Unhealthy")
     return kSiteDegraded;
   if (json::str(api::find_condition(application, "Ready"), "reason") == "PruneHeld") return kSiteDegraded;
+  // Unlike a paused Rollout, a suspended Job or a paused Deployment is not expected to continue.
+  const auto is_settled = [](const Json& entry) {
+    return !entry.contains("health") || json::str(entry, "kind") == "Job" || json::str(entry, "kind") == "Deployment";
+  };
+  if (phase == "Synced" && health == "Paused" && std::ranges::all_of(json::list_of(status, "objects"), is_settled))
+    return kSiteHealthy;
   // Suspended by the site's people.
   return health == "Healthy" && json::str(status, "appliedRevision") == revision ? kSiteHealthy : kSiteProgressing;
 }

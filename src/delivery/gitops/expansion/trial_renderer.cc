@@ -251,6 +251,10 @@ TrialRendering TrialRenderer::attempt(const Job& job, Inputs inputs, bool lacks_
     trial.is_certain = !loaded;
     if (!loaded) trial.status = loaded.error();
   }
+  if (!rendered && trial.is_certain && trial.is_chart) {
+    cluster.release_revision = 2;  // Only the sites know whether they install it.
+    trial.is_certain = !renderer_.render(files, inputs.recipe, cluster, inputs.secret_values);
+  }
   for (const tree::File& file : files.files())
     if (is_media_file(file) && observed->digests.contains(file.digest)) trial.contents.insert(file.digest);
   trial.reads_withheld = observed->digests.contains(withheld_digest());
