@@ -25,6 +25,8 @@ Functions duration_functions();
 Functions secret_functions();
 Functions certificate_functions();
 Functions chart_functions();
+// Records that a chart has not found the name, if the list is .Capabilities.APIVersions.
+void note_missing_api(const Call& c, const Value& list, const std::string& name);
 // Of all of them and Go's own. "mustX" is X: errors end the rendering anyway.
 const Function* helm_function(std::string_view name);
 

@@ -87,9 +87,7 @@ Result<Value> is_served(const Call& c) {
   c.heap.work(c.receiver.size() / 8);
   const std::string& name = c.text(0);
   const bool found = std::ranges::any_of(c.receiver.items(), [&](const Value& one) { return one.string() == name; });
-  std::set<std::string>& missing = rendering(c).result.missing_apis;
-  const bool may_be_custom = name.size() <= kLongestApiName && name.find('.') != std::string::npos;
-  if (!found && may_be_custom && missing.size() < kMostMissingApis) missing.insert(name);
+  if (!found) note_missing_api(c, c.receiver, name);
   return result_of(found);
 }
 
@@ -125,6 +123,13 @@ constinit const NamedType kFiles{.name = "engine.files", .of_strings = true, .me
                                  }};
 
 Functions chart_functions() { return kChartFunctions; }
+
+void note_missing_api(const Call& c, const Value& list, const std::string& name) {
+  if (list.type() != &kVersionSet) return;
+  std::set<std::string>& missing = rendering(c).result.missing_apis;
+  const bool may_be_custom = name.size() <= kLongestApiName && name.find('.') != std::string::npos;
+  if (may_be_custom && missing.size() < kMostMissingApis) missing.insert(name);
+}
 
 std::string kube_version_of(const Release& release) {
   if (release.kube_version.empty()) return std::string(api::kKubernetesVersion);

@@ -85,7 +85,9 @@ Value as_strings(const Call& c, bool sorted) {
 
 Result<Value> list_has(const Call& c) {
   if (!c[1].nothing() && !c[1].is_list()) return chart_error("Cannot find has on type " + std::string(kind_name(c[1])));
-  return result_of(c[1].is_list() && is_among(c.heap, c[0], c[1].items()));
+  const bool found = c[1].is_list() && is_among(c.heap, c[0], c[1].items());
+  if (!found && c[1].is_list() && c[0].is_string()) note_missing_api(c, c[1], c[0].string());
+  return result_of(found);
 }
 
 Result<Value> dictionary(const Call& c) {

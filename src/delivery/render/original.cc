@@ -134,7 +134,9 @@ Result<std::string> Reading::read(const std::string& path) {
   has_encrypted = true;
   if (cluster_.keep_encrypted) return left_encrypted(file->path, text);
   if (trim(cluster_.age_keys).empty())
-    return error_at(file->path, "it is encrypted by SOPS, and no key is given: set decryption.secretName");
+    return error_at(
+        file->path,
+        "it is encrypted by SOPS, and no key is given: set decryption.secretName, or decryption.secretRef in Flux");
   const auto keys = TRY(crypt::parse_age_keys(cluster_.age_keys));
   auto plain = crypt::sops_decrypt(text, crypt::sops_format(path), keys);
   if (!plain) return error_at(file->path, plain.error().message);

@@ -4,6 +4,7 @@
 #include "delivery/gitops/applications/capabilities.h"
 #include "delivery/gitops/applications/pass.h"
 #include "delivery/gitops/expansion/withheld_files.h"
+#include "delivery/gitops/restore/install_hooks.h"
 #include "lib/base/strings.h"
 #include "lib/tree/missing.h"
 
@@ -119,7 +120,8 @@ std::string ApplicationPass::new_apis_of(const Release& release) {
   return join(apis_added_since(release, shared_.context.catalog), ", ");
 }
 
-// Only reports a difference. An upgrade would run Jobs and hooks, and no revert of a commit could undo it.
+// Only Argo CD's self-heal applies a difference. An upgrade would run Jobs and hooks, and no revert of a commit could
+// undo it.
 Result<Release> ApplicationPass::check_new_apis(const Inputs& inputs, const tree::Tree& files, render::Cluster cluster,
                                                 Release last) {
   cluster.release_revision = static_cast<int>(json::integer(last.provenance, "revision", 1));
@@ -128,6 +130,11 @@ Result<Release> ApplicationPass::check_new_apis(const Inputs& inputs, const tree
   Result<Release> release = render_release(inputs, files, std::move(cluster), notes);
   const bool is_same =
       release && std::ranges::equal(release->items, last.items, {}, &Release::Item::text, &Release::Item::text);
+  if (!is_same && release && rules_.name == "ArgoCD" && json::str(spec_, "drift") == "Repair" && !hub_rolls_back() &&
+      std::ranges::none_of(release->items, runs_only_at_install)) {
+    record_.latest = TRY(shared_.releases.save(self_.uid, *release));
+    return release;
+  }
   if (!is_same)
     notes.insert(notes.begin(), "the chart was rendered before " + shortened(memory_.new_apis, kLongestNote / 3) +
                                     " existed; to render it again: skerry gitops sync " +

@@ -132,13 +132,18 @@ s.patch(APPS + "hr.default.till", {"metadata": {"annotations": {"skerry.io/insta
 s.becomes("without a record of the removal, a user decides", "Synced", name="hr.default.till")
 check(not runs, "before the hook runs")
 
+s.namespace("argocd")
+git.commit({"optional/Chart.yaml": "{apiVersion: v2, name: optional, version: 1.0.0}", "optional/templates/a.yaml": documents(config_map("always")),
+            "optional/templates/b.yaml": '{{ if has "bitnami.com/v1" .Capabilities.APIVersions }}\n' + documents(config_map("optional")) + "{{ end }}",
+            "argo/a.yaml": documents(resource("bitnami.com/v1", "SealedSecret", "key"), config_map("later", notes={"argocd.argoproj.io/sync-wave": "1"}))})
+ARGO = {"syncPolicy": {"automated": {"selfHeal": True}}, "destination": {"name": "in-cluster", "namespace": "default"}}
+create("Application", "optional", "argocd", source={"repoURL": git.url(), "path": "optional"}, **ARGO)
+s.becomes("and synced", "Synced", name="argo-optional")
 s.must("POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", resource("apiextensions.k8s.io/v1", "CustomResourceDefinition", "sealedsecrets.bitnami.com", spec={
     "group": "bitnami.com", "scope": "Namespaced", "names": {"kind": "SealedSecret", "plural": "sealedsecrets"},
     "versions": [{"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}}]}))
-git.commit({"argo/a.yaml": documents(resource("bitnami.com/v1", "SealedSecret", "key"), config_map("later", notes={"argocd.argoproj.io/sync-wave": "1"}))})
-s.namespace("argocd")
-create("Application", "shop", "argocd", syncPolicy={"automated": {"selfHeal": True}}, source={"repoURL": git.url(), "path": "argo"},
-       destination={"name": "in-cluster", "namespace": "default"}, ignoreDifferences=[
+s.until("self-heal adds what a chart renders for a new CRD", lambda: s.value("optional"))
+create("Application", "shop", "argocd", source={"repoURL": git.url(), "path": "argo"}, **ARGO, ignoreDifferences=[
            {"group": "*.example", "kind": "*", "jsonPointers": ["/data"]}, {"kind": "ConfigMap", "namespace": "other", "jsonPointers": ["/data"]}])
 s.becomes("Argo CD's next wave waits for a SealedSecret", "Progressing", name="argo-shop", says="SealedSecret default/key")
 for synced, health in ("False", "Degraded"), ("True", "Healthy"):
