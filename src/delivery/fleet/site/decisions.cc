@@ -40,6 +40,14 @@ Delay delay_of(const Order& order, const std::vector<std::string>& applications,
   return closed ? Delay{order.revision + " waits for the maintenance window", closed} : Delay{};
 }
 
+// Among the objects that are not healthy. Unlike a paused workload, such a Job has no update that is yet to be tried.
+static bool has_only_suspended_jobs(const Json& status) {
+  std::set<std::string> states;
+  for (const Json& entry : json::list_of(status, "objects"))
+    if (entry.contains("health")) states.insert(json::str(entry, "health") + " " + json::str(entry, "kind"));
+  return states.size() == 1 && states.contains("Paused Job");
+}
+
 std::string_view application_verdict(const Json& application, const std::string& revision) {
   const Json& status = json::find(application, "status");
   if (json::str(status, "revision") != revision ||
@@ -58,12 +66,7 @@ std::string_view application_verdict(const Json& application, const std::string&
   if (health == "Missing" && json::str(api::find_condition(application, "Ready"), "reason") == "Unhealthy")
     return kSiteDegraded;
   if (json::str(api::find_condition(application, "Ready"), "reason") == "PruneHeld") return kSiteDegraded;
-  // Unlike a paused Rollout, a suspended Job or a paused Deployment is not expected to continue.
-  const auto is_settled = [](const Json& entry) {
-    return !entry.contains("health") || json::str(entry, "kind") == "Job" || json::str(entry, "kind") == "Deployment";
-  };
-  if (phase == "Synced" && health == "Paused" && std::ranges::all_of(json::list_of(status, "objects"), is_settled))
-    return kSiteHealthy;
+  if (phase == "Synced" && health == "Paused" && has_only_suspended_jobs(status)) return kSiteHealthy;
   // Suspended by the site's people.
   return health == "Healthy" && json::str(status, "appliedRevision") == revision ? kSiteHealthy : kSiteProgressing;
 }

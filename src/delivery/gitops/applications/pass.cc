@@ -123,6 +123,8 @@ void ApplicationPass::settle_health() {
   if (findings_.health.state == Health::kHealthy) {
     findings_.health = uncounted_health_;
     findings_.health_counts = false;
+  } else if (findings_.health.state == Health::kPaused && uncounted_health_.state > Health::kPaused) {
+    findings_.health = uncounted_health_;
   }
   degrade_if_overdue();
   if (!findings_.unrestored.empty() || !record_.failed_rollback_hook.empty())

@@ -25,6 +25,13 @@ bool has_step_after(const std::vector<ReleaseStep>& steps, size_t index, Release
                      [&](const ReleaseStep& step) { return step.kind == kind; });
 }
 
+bool is_owned_by_object(const Json& object, const Json& owner) {
+  return std::ranges::any_of(json::list_of(json::find(object, "metadata"), "ownerReferences"),
+                             [&](const Json& reference) {
+                               return json::str(reference, "uid") == json::str(owner, {"metadata", "uid"});
+                             });
+}
+
 void keep_worse(Health& worst, const Health& other) {
   const auto rank = [](const Health& health) {
     return std::tuple(health.state, health.final, !health.has_no_timeout, !health.reason.empty());
@@ -307,7 +314,7 @@ Health ApplicationPass::health_of_live(const Json& live) {
   const ObjectId id = ObjectId::of(live);
   // Its controller may be set to write no status.
   if (doubt.state == Health::kProgressing && id.kind == "SealedSecret" &&
-      !account_.get({"v1", "Secret", id.ns, id.name}).value_or(Json()).is_null())
+      is_owned_by_object(account_.get({"v1", "Secret", id.ns, id.name}).value_or(Json()), live))
     return found;
   if (doubt.state != Health::kHealthy && rules_.name == "ArgoCD") return doubt;
   if (id.is("", "PersistentVolumeClaim") && json::str(live, {"status", "phase"}) == "Pending") {
