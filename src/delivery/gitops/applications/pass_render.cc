@@ -4,7 +4,6 @@
 #include "delivery/gitops/applications/capabilities.h"
 #include "delivery/gitops/applications/pass.h"
 #include "delivery/gitops/expansion/withheld_files.h"
-#include "delivery/gitops/restore/install_hooks.h"
 #include "lib/base/strings.h"
 #include "lib/tree/missing.h"
 
@@ -12,6 +11,15 @@ namespace skerry::gitops {
 namespace {
 
 constexpr size_t kMostNotes = 20, kLongestNote = 300;
+
+bool only_adds_objects(const Release& before, const Release& after) {
+  std::set<std::string_view> texts;
+  for (const Release::Item& item : after.items) {
+    if (!item.hooks.empty() || runs_to_completion(item.id)) return false;
+    texts.insert(item.text);
+  }
+  return std::ranges::all_of(before.items, [&](const Release::Item& item) { return texts.contains(item.text); });
+}
 
 }  // namespace
 
@@ -120,8 +128,8 @@ std::string ApplicationPass::new_apis_of(const Release& release) {
   return join(apis_added_since(release, shared_.context.catalog), ", ");
 }
 
-// Only Argo CD's self-heal applies a difference. An upgrade would run Jobs and hooks, and no revert of a commit could
-// undo it.
+// Argo CD's self-heal applies additions. Any other difference is only reported: an upgrade would run Jobs and hooks,
+// and no revert of a commit could undo it.
 Result<Release> ApplicationPass::check_new_apis(const Inputs& inputs, const tree::Tree& files, render::Cluster cluster,
                                                 Release last) {
   cluster.release_revision = static_cast<int>(json::integer(last.provenance, "revision", 1));
@@ -131,7 +139,7 @@ Result<Release> ApplicationPass::check_new_apis(const Inputs& inputs, const tree
   const bool is_same =
       release && std::ranges::equal(release->items, last.items, {}, &Release::Item::text, &Release::Item::text);
   if (!is_same && release && rules_.name == "ArgoCD" && json::str(spec_, "drift") == "Repair" && !hub_rolls_back() &&
-      std::ranges::none_of(release->items, runs_only_at_install)) {
+      only_adds_objects(last, *release)) {
     record_.latest = TRY(shared_.releases.save(self_.uid, *release));
     return release;
   }
