@@ -61,14 +61,6 @@ std::vector<const Release::Item*> jobs_of_move(const Release& release) {
   return jobs;
 }
 
-// The install hooks that an upgrade would not run, and that are not marked as safe to repeat.
-std::vector<ObjectId> risky_hooks_of_move(const Release& release) {
-  std::vector<ObjectId> hooks = first_runs(release);
-  for (const Release::Item* job : jobs_of_move(release))
-    std::erase_if(hooks, [&](const ObjectId& id) { return id.key() == job->id.key(); });
-  return hooks;
-}
-
 // Part of a user's answer, so that it does not decide a later move too. It is the same at every site.
 std::string token_of_identity(const Release& release) {
   if (!release.helm.name.empty()) return "-" + api::make_key(release.helm.ns, release.helm.name);
@@ -158,7 +150,7 @@ bool ApplicationPass::is_new_installation(const Release& release) {
   const bool may_hide_hooks = !release.helm.name.empty() && !former->helm.name.empty() &&
                               !release.provenance.contains(kRenderedAsNewInstallation);
   if (!defines_storage(release) && !has_chosen_for_move(release, kRunInstallHooks) &&
-      (may_hide_hooks || !risky_hooks_of_move(release).empty()))
+      (may_hide_hooks || !first_run_hooks(release).empty()))
     return false;
   return std::ranges::all_of(objects_used_by(release), [&](const ObjectId& id) {
     const Result<Json> live = account_.get(id);
@@ -179,7 +171,7 @@ bool ApplicationPass::awaits_decision_about_move(const Release& release, const s
     return true;
   }
   if (occasion != "install" || has_chosen_for_move(release, kRunInstallHooks)) return false;
-  const std::vector<ObjectId> runs = risky_hooks_of_move(release);
+  const std::vector<ObjectId> runs = first_run_hooks(release);
   if (runs.empty()) return false;
   hinder("InstallUndecided", question_about_move(release, runs[0]), false);
   return true;

@@ -92,6 +92,13 @@ std::vector<ObjectId> first_runs(const Release& release) {
   return found;
 }
 
+std::vector<ObjectId> first_run_hooks(const Release& release) {
+  std::vector<ObjectId> found;
+  for (const Release::Item& item : release.items)
+    if (!item.hooks.empty() && is_first_run(release, item)) found.push_back(item.id);
+  return found;
+}
+
 std::vector<ObjectId> possibly_repeated(const Release& release, const std::string& application,
                                         const FormerSite& former) {
   std::vector<ObjectId> found;

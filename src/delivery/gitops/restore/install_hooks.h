@@ -23,6 +23,7 @@ void note_hooks_same_at_upgrade(Release& release, const Release& upgrade);
 // The install hooks and Jobs that an installation runs, except those that are annotated with `run`, and those that
 // every upgrade runs unchanged.
 std::vector<ObjectId> first_runs(const Release& release);
+std::vector<ObjectId> first_run_hooks(const Release& release);  // without the plain Jobs
 // Those that may have run on the former site. It lists only the Applications that this one may have been.
 std::vector<ObjectId> possibly_repeated(const Release& release, const std::string& application,
                                         const FormerSite& former);
