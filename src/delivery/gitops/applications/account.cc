@@ -331,12 +331,12 @@ Result<Comparison> Account::compare_once(const Release::Item& item, bool secreti
   Json wanted = item.object();
   if (json::find(application_, "spec").contains("flux") && is_left_alone_by_flux(wanted, out.live)) return out;
   if (owns(out.live) && is_ignored_whole(wanted, rules)) return out;
+  const api::ManagedEntries owners = api::read_managed((*stored)->managed_fields());
   // Earlier versions did not apply the alias.
-  if (const std::string name = service_account_of(out.live);
-      !name.empty() && service_account_of(wanted).empty() && service_account_of(previous_(item.id)) == name)
+  if (service_account_of(wanted).empty() && !service_account_of(out.live).empty() &&
+      has_applied_service_account(owners))
     set_service_account(wanted, "");
   leave_to_others(wanted, out.live, rules);
-  const api::ManagedEntries owners = api::read_managed((*stored)->managed_fields());
   if (rules_of(application_).keeps_injected_values) drop_filled_placeholders(wanted, owners);
   if (has_extended_ttl(out.live)) wanted = with_extended_ttl(std::move(wanted));
   const Json &said = json::find(wanted, {"spec", "replicas"}), &running = json::find(out.live, {"spec", "replicas"});

@@ -133,6 +133,13 @@ bool has_replaced_manager(const api::ManagedEntries& entries) {
   return std::ranges::any_of(entries, is_replaced_manager);
 }
 
+bool has_applied_service_account(const api::ManagedEntries& entries) {
+  const auto has_it = [](const api::ManagedEntry& entry) {
+    return entry.fields.find("\"f:serviceAccountName\"") != std::string::npos;
+  };
+  return std::ranges::count_if(entries, has_it) == 1 && is_gitops_entry(*std::ranges::find_if(entries, has_it));
+}
+
 bool is_new_to_gitops(const api::ManagedEntries& entries) { return std::ranges::none_of(entries, is_gitops_entry); }
 
 std::optional<api::ManagedEntries> take_over(api::ManagedEntries entries, const Takeover& takeover) {
