@@ -123,7 +123,6 @@ class ApplicationPass {
   bool repairs_drift() const;
   bool hook_is_running() const;
   bool running_hook_exists();
-  Result<std::string> actions_without_hooks();
   Result<bool> is_disabled_hook(const Release::Item& hook);
   bool replaces_running_hook(const Release& next) const;
   bool waits_for_health(const std::vector<ReleaseStep>& steps) const;

@@ -108,21 +108,18 @@ bool ApplicationPass::running_hook_exists() {
 }
 
 // It reads the HelmRelease, because one that is being deleted is not translated again.
-Result<std::string> ApplicationPass::actions_without_hooks() {
-  std::string actions;
-  if (rules_.name != "HelmRelease") return actions;
-  const Json release = TRY(account_.neighbour(parents_.definition_of(application_)));
-  for (const char* action : {"install", "upgrade", "rollback", "uninstall"})
-    if (json::boolean(release, {"spec", action, "disableHooks"})) actions.append("/").append(action);
-  return actions;
-}
-
-// A change of the setting affects only a deletion at once, so that it cuts no migration short.
 Result<bool> ApplicationPass::is_disabled_hook(const Release::Item& hook) {
-  if (record_.occasion == "delete") return TRY(actions_without_hooks()).ends_with("/uninstall");
+  if (rules_.name != "HelmRelease") return false;
+  const Json release = TRY(account_.neighbour(parents_.definition_of(application_)));
+  if (record_.occasion == "delete") return json::boolean(release, {"spec", "uninstall", "disableHooks"});
   // After a restore, an upgrade runs the install hooks that were chosen.
   const bool installs = record_.occasion == "upgrade" && runs_only_at_install(hook);
-  return record_.disabled_hooks.find("/" + (installs ? "install" : record_.occasion_of_hooks())) != std::string::npos;
+  if (!json::boolean(release, {"spec", installs ? "install" : record_.occasion_of_hooks(), "disableHooks"}))
+    return false;
+  // The setting may have come with a later commit. The result of a hook that has started still counts.
+  const Json live = TRY(account_.get(ObjectId::of(hook_object(hook, record_.run))));
+  return record_.failed != record_.current &&
+         !annotation_in(live, kHookRun).starts_with(self_.uid + "/" + std::to_string(record_.run) + "/");
 }
 
 // Before another release begins. The hook would otherwise run whenever its image, Secret or node arrives.

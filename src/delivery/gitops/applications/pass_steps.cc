@@ -9,6 +9,7 @@
 #include "delivery/gitops/restore/saved_release.h"
 #include "kube/health/cause.h"
 #include "kube/health/reasons.h"
+#include "lib/base/duration.h"
 
 namespace skerry::gitops {
 namespace {
@@ -154,8 +155,9 @@ Health ApplicationPass::limit_by_timeout(Health health) {
   timed_out_ = false;
   if (health.state == Health::kPaused || health.has_no_timeout) memory_.step_since = kWhenItGoesOn;
   if (health.state <= Health::kPaused || health.has_no_timeout || health.final) return health;
-  const std::string timeout = json::str(spec_, "timeout");
-  const auto left = memory_.step_since + timeout_of(spec_) - now_;
+  const bool has_own = record_.occasion == "install" && spec_.contains("installTimeout");
+  const std::string timeout = json::str(spec_, has_own ? "installTimeout" : "timeout");
+  const auto left = memory_.step_since + parse_duration(timeout).value_or(timeout_of(spec_)) - now_;
   timed_out_ = left.count() <= 0;
   if (timed_out_) return Health{Health::kDegraded, "after " + timeout + ": " + health.message, true, health.reason};
   again_in(left);

@@ -93,7 +93,7 @@ Json ignore_rules(const FieldPlace& rules) {
     const bool selects_more = rule["target"]["labelSelector"] || rule["target"]["annotationSelector"] ||
                               is_pattern(rule["target"]["group"].text() + rule["target"]["namespace"].text());
     if (std::vector<std::string> paths = json::strings(entry["paths"]);
-        selects_more && !entry.contains("kind") && std::erase(paths, "") > 0)
+        selects_more && !entry.contains("kind") && !entry.contains("name") && std::erase(paths, "") > 0)
       entry["paths"] = paths;  // It would exempt all objects.
     for (const char* field : {"group", "namespace"}) {
       if (is_pattern(rule["target"][field].text())) rule["target"][field].ignore("it is not a plain name");
@@ -134,12 +134,9 @@ void add_release_actions(Json& out, const FieldPlace& spec) {
   spec["rollback"].only("cleanupOnFail disableHooks");
   spec["uninstall"].only("keepHistory deletionPropagation disableHooks");
   if (spec["test"]["enable"].boolean()) spec["test"].ignore("Skerry does not run a chart's tests");
-  const FieldPlace &for_install = install["timeout"] ? install : spec,
-                   &for_upgrade = upgrade["timeout"] ? upgrade : spec;
-  const bool installs_longer = timeout_of(for_install.value()) > timeout_of(for_upgrade.value());
-  for (const FieldPlace& action :
-       {installs_longer ? for_upgrade : for_install, installs_longer ? for_install : for_upgrade})
-    copy_text(out, "timeout", action["timeout"]);
+  for (const FieldPlace& action : {install, upgrade}) copy_text(out, "timeout", action["timeout"]);
+  if (const FieldPlace& own = install["timeout"] ? install : spec; timeout_of(own.value()) > timeout_of(out))
+    copy_text(out, "installTimeout", own["timeout"]);
   if (install["createNamespace"].boolean()) out["createNamespace"] = true;
   if (install["disableWait"].boolean() || upgrade["disableWait"].boolean()) out["waitFor"] = Json::array();
   if (install["skipCRDs"].boolean() || install["crds"].text() == "Skip") out["flux"]["skipCRDs"] = true;
