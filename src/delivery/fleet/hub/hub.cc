@@ -439,8 +439,16 @@ Result<std::unique_ptr<Layout>> RunningHub::preview(const source::Snapshot& comm
       TRY(CommitReader::make(std::make_shared<ResolvedCommit>(draft), tools_, CommitReader::Network::kAllowed));
   std::vector<SiteProfile> profiles;
   for (const PlannedSite& site : sites) profiles.push_back(site.profile);
-  TRY(reader->check(std::move(profiles), goes_on));
-  const Remarks before = current ? current->remarks() : Remarks(), after = reader->resolved()->remarks();
+  TRY(reader->check(profiles, goes_on));
+  const Remarks after = reader->resolved()->remarks();
+  if (current && !after.undelivered.empty())  // After a restart, its remarks may not have been gathered yet.
+    if (const auto known = CommitReader::make(current, tools_, CommitReader::Network::kNone))
+      for (const SiteProfile& site : profiles)
+        if (const auto assignments = (*known)->layout().assignments(site); assignments && goes_on()) {
+          current->note_left_out(*assignments);
+          (*known)->references(site, *assignments);
+        }
+  const Remarks before = current ? current->remarks() : Remarks();
   for (const std::string& remark : after.undelivered)
     if (!before.undelivered.contains(remark)) return Error(Reason::kInvalid, "not delivered: " + remark);
   return reader->layout().twin();

@@ -239,6 +239,14 @@ TrialRendering TrialRenderer::attempt(const Job& job, Inputs inputs, bool lacks_
     cluster.lookup = lookup_with_site_values(*rendered, job.files, looked_up);
     if (cluster.lookup) rendered = renderer_.render(files, inputs.recipe, cluster, inputs.secret_values);
   }
+  // Only the sites know whether they install it. This is the last resort, after the attempt with their CRDs.
+  if (!rendered && rendered.error().is(Reason::kInvalid) && trial.is_certain && trial.is_chart && has_all_remotes &&
+      api_versions.size() == job.api_versions.size()) {
+    cluster.release_revision = 2;
+    if (auto upgrade = renderer_.render(files, inputs.recipe, cluster, inputs.secret_values))
+      rendered = std::move(upgrade);
+    trial.is_certain = trial.is_certain || !rendered;
+  }
   has_all_remotes = remove_stubs(trial, observed_remotes) && has_all_remotes;
   // kustomize tries some URLs as a file before it clones them.
   if (rendered) std::erase_if(trial.remotes, [](const auto& remote) { return !remote.second; });
@@ -251,10 +259,7 @@ TrialRendering TrialRenderer::attempt(const Job& job, Inputs inputs, bool lacks_
     trial.is_certain = !loaded;
     if (!loaded) trial.status = loaded.error();
   }
-  if (!rendered && trial.is_certain && trial.is_chart) {
-    cluster.release_revision = 2;  // Only the sites know whether they install it.
-    trial.is_certain = !renderer_.render(files, inputs.recipe, cluster, inputs.secret_values);
-  }
+
   for (const tree::File& file : files.files())
     if (is_media_file(file) && observed->digests.contains(file.digest)) trial.contents.insert(file.digest);
   trial.reads_withheld = observed->digests.contains(withheld_digest());
