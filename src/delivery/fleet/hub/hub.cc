@@ -444,10 +444,8 @@ Result<std::unique_ptr<Layout>> RunningHub::preview(const source::Snapshot& comm
   if (current && !after.undelivered.empty())  // After a restart, its remarks may not have been gathered yet.
     if (const auto known = CommitReader::make(current, tools_, CommitReader::Network::kNone))
       for (const SiteProfile& site : profiles)
-        if (const auto assignments = (*known)->layout().assignments(site); assignments && goes_on()) {
-          current->note_left_out(*assignments);
+        if (const auto assignments = (*known)->layout().assignments(site); assignments && goes_on())
           (*known)->references(site, *assignments);
-        }
   const Remarks before = current ? current->remarks() : Remarks();
   for (const std::string& remark : after.undelivered)
     if (!before.undelivered.contains(remark)) return Error(Reason::kInvalid, "not delivered: " + remark);

@@ -1,5 +1,7 @@
 #include "delivery/fleet/site/decisions.h"
 
+#include <set>
+
 #include "delivery/fleet/protocol/report.h"
 #include "delivery/fleet/waves/windows.h"
 #include "delivery/gitops/applications/names.h"
@@ -8,6 +10,17 @@
 #include "kube/health/reasons.h"
 
 namespace skerry::fleet {
+namespace {
+
+// Among the objects that are not healthy. Unlike a paused workload, such a Job has no update that is yet to be tried.
+bool has_only_suspended_jobs(const Json& status) {
+  std::set<std::string> states;
+  for (const Json& entry : json::list_of(status, "objects"))
+    if (entry.contains("health")) states.insert(json::str(entry, "health") + " " + json::str(entry, "kind"));
+  return states.size() == 1 && states.contains("Paused Job");
+}
+
+}  // namespace
 
 Delay own_hold(const Json& data, WallTime now) {
   const std::string reason = json::str(data, "reason");
@@ -38,14 +51,6 @@ Delay delay_of(const Order& order, const std::vector<std::string>& applications,
             std::to_string(site.applications.size()) + " applications. To apply it anyway: skerry hub confirm SITE"};
   const auto closed = closed_window(order, site.time);
   return closed ? Delay{order.revision + " waits for the maintenance window", closed} : Delay{};
-}
-
-// Among the objects that are not healthy. Unlike a paused workload, such a Job has no update that is yet to be tried.
-static bool has_only_suspended_jobs(const Json& status) {
-  std::set<std::string> states;
-  for (const Json& entry : json::list_of(status, "objects"))
-    if (entry.contains("health")) states.insert(json::str(entry, "health") + " " + json::str(entry, "kind"));
-  return states.size() == 1 && states.contains("Paused Job");
 }
 
 std::string_view application_verdict(const Json& application, const std::string& revision) {
