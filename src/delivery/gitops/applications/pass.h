@@ -123,7 +123,8 @@ class ApplicationPass {
   bool repairs_drift() const;
   bool hook_is_running() const;
   bool running_hook_exists();
-  Result<bool> is_disabled_hook(const Release::Item& hook);
+  Result<std::string> actions_without_hooks();
+  Result<bool> is_disabled_hook(const std::vector<ReleaseStep>& steps);
   bool replaces_running_hook(const Release& next) const;
   bool waits_for_health(const std::vector<ReleaseStep>& steps) const;
   Result<Health> take_step(const std::vector<ReleaseStep>& steps);

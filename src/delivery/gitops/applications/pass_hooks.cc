@@ -108,18 +108,31 @@ bool ApplicationPass::running_hook_exists() {
 }
 
 // It reads the HelmRelease, because one that is being deleted is not translated again.
-Result<bool> ApplicationPass::is_disabled_hook(const Release::Item& hook) {
-  if (rules_.name != "HelmRelease") return false;
+Result<std::string> ApplicationPass::actions_without_hooks() {
+  std::string actions;
+  if (rules_.name != "HelmRelease") return actions;
   const Json release = TRY(account_.neighbour(parents_.definition_of(application_)));
-  if (record_.occasion == "delete") return json::boolean(release, {"spec", "uninstall", "disableHooks"});
+  for (const char* action : {"install", "upgrade", "rollback", "uninstall"})
+    if (json::boolean(release, {"spec", action, "disableHooks"})) actions.append("/").append(action);
+  return actions;
+}
+
+// For the current step. A later commit enables no hook of this run, and disables only a phase that has not begun.
+Result<bool> ApplicationPass::is_disabled_hook(const std::vector<ReleaseStep>& steps) {
+  const std::string now = TRY(actions_without_hooks());
+  if (record_.occasion == "delete") return now.ends_with("/uninstall");
+  const Release::Item& hook = *steps[record_.step].items[0];
   // After a restore, an upgrade runs the install hooks that were chosen.
   const bool installs = record_.occasion == "upgrade" && runs_only_at_install(hook);
-  if (!json::boolean(release, {"spec", installs ? "install" : record_.occasion_of_hooks(), "disableHooks"}))
+  const std::string action = "/" + (installs ? "install" : record_.occasion_of_hooks());
+  if (record_.disabled_hooks.find(action) != std::string::npos) return true;
+  if (now.find(action) == std::string::npos || record_.failed == record_.current ||
+      steps[record_.step - 1].kind == ReleaseStep::kHook)
     return false;
-  // The setting may have come with a later commit. The result of a hook that has started still counts.
   const Json live = TRY(account_.get(ObjectId::of(hook_object(hook, record_.run))));
-  return record_.failed != record_.current &&
-         !annotation_in(live, kHookRun).starts_with(self_.uid + "/" + std::to_string(record_.run) + "/");
+  if (annotation_in(live, kHookRun).starts_with(self_.uid + "/" + std::to_string(record_.run) + "/")) return false;
+  record_.disabled_hooks += action;
+  return true;
 }
 
 // Before another release begins. The hook would otherwise run whenever its image, Secret or node arrives.

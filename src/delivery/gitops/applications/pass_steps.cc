@@ -128,7 +128,7 @@ Result<Health> ApplicationPass::take_step(const std::vector<ReleaseStep>& steps)
     if (step.kind == ReleaseStep::kHook) {
       if (!is_new && findings_.obstacle == "HookRunning" && !running_hook_exists())
         health = {Health::kProgressing, "its hook was deleted"};
-      else if (!TRY(is_disabled_hook(*step.items[0]))) health = run_hook_of_step(*step.items[0], record_.step);
+      else if (!TRY(is_disabled_hook(steps))) health = run_hook_of_step(*step.items[0], record_.step);
     } else if (Status cleared = clear_hooks(step, true); !cleared) {
       health = trouble(cleared.error());
     } else if (rules_.waits == ToolRules::Wait::kAfterHooks && record_.step + 1 == steps.size()) {

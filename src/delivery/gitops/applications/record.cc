@@ -20,6 +20,7 @@ constexpr std::pair<const char*, std::string Record::*> kRecordTexts[] = {
     {"occasion", &Record::occasion},
     {"cause", &Record::cause},
     {"tool", &Record::tool},
+    {"disabledHooks", &Record::disabled_hooks},
     {"followedRollbacks", &Record::followed_rollbacks},
     {"harmlessDoubt", &Record::harmless_doubt},
     {"retryAt", &Record::retry_at},

@@ -62,6 +62,7 @@ struct Record {
   // Of the run that applies `current`.
   std::string occasion{};
   std::string tool{};                  // ToolRules::name; empty if an earlier version began the run
+  std::string disabled_hooks{};        // the actions for which its HelmRelease has disableHooks
   std::string failed_rollback_hook{};  // a message; the rollback has continued without the hook
   // It rolls back to a release that has never succeeded here. That release's migrations may not have run, so its
   // hooks, waves and dependencies count as in an upgrade.

@@ -1,5 +1,7 @@
 #include "delivery/gitops/flux/specs.h"
 
+#include <algorithm>
+
 #include "delivery/gitops/applications/health_expressions.h"
 #include "delivery/render/flux_options.h"
 #include "lib/base/strings.h"
@@ -78,8 +80,9 @@ Result<Json> common_application_spec(const Json& object, const FieldPlace& spec)
   return out;
 }
 
-// Flux's rules select by regular expressions; only plain names are taken.
-Json ignore_rules(const FieldPlace& rules) {
+// Flux's rules select by regular expressions; only plain names are taken. Without its selector, a rule covers more
+// objects.
+Result<Json> ignore_rules(const FieldPlace& rules, bool is_only_for_drift) {
   const auto is_pattern = [](const std::string& name) { return name.find_first_of("*+?|([^$") != std::string::npos; };
   Json out = Json::array();
   for (const FieldPlace& rule : rules.items()) {
@@ -92,9 +95,8 @@ Json ignore_rules(const FieldPlace& rules) {
     }
     const bool selects_more = rule["target"]["labelSelector"] || rule["target"]["annotationSelector"] ||
                               is_pattern(rule["target"]["group"].text() + rule["target"]["namespace"].text());
-    if (std::vector<std::string> paths = json::strings(entry["paths"]);
-        selects_more && !entry.contains("kind") && !entry.contains("name") && std::erase(paths, "") > 0)
-      entry["paths"] = paths;  // It would exempt all objects.
+    if (selects_more && !is_only_for_drift && std::ranges::count(json::strings(entry["paths"]), "") > 0)
+      return Error(Reason::kInvalid, "spec.ignore: a rule for whole objects must select them by plain names");
     for (const char* field : {"group", "namespace"}) {
       if (is_pattern(rule["target"][field].text())) rule["target"][field].ignore("it is not a plain name");
       else copy_text(entry, field, rule["target"][field]);
@@ -134,9 +136,11 @@ void add_release_actions(Json& out, const FieldPlace& spec) {
   spec["rollback"].only("cleanupOnFail disableHooks");
   spec["uninstall"].only("keepHistory deletionPropagation disableHooks");
   if (spec["test"]["enable"].boolean()) spec["test"].ignore("Skerry does not run a chart's tests");
-  for (const FieldPlace& action : {install, upgrade}) copy_text(out, "timeout", action["timeout"]);
-  if (const FieldPlace& own = install["timeout"] ? install : spec; timeout_of(own.value()) > timeout_of(out))
-    copy_text(out, "installTimeout", own["timeout"]);
+  const auto for_install = timeout_of((install["timeout"] ? install : spec).value());
+  if (for_install > timeout_of(out)) copy_text(out, "timeout", install["timeout"]);
+  copy_text(out, "timeout", upgrade["timeout"]);
+  if (for_install != timeout_of(out) && (install["timeout"] || for_install > timeout_of(out)))
+    out["installTimeout"] = std::to_string(std::clamp<int64_t>(for_install / seconds(1), 0, 99999)) + "s";
   if (install["createNamespace"].boolean()) out["createNamespace"] = true;
   if (install["disableWait"].boolean() || upgrade["disableWait"].boolean()) out["waitFor"] = Json::array();
   if (install["skipCRDs"].boolean() || install["crds"].text() == "Skip") out["flux"]["skipCRDs"] = true;
@@ -194,7 +198,7 @@ Result<Json> kustomization_spec(const Json& object, api::IgnoredFields& ignored)
   copy_text(out, "path", spec["path"]);
   out["prune"] = spec["prune"].boolean();
   out["rollback"] = false;
-  if (spec["ignore"]) out["ignore"] = ignore_rules(spec["ignore"]);
+  if (spec["ignore"]) out["ignore"] = TRY(ignore_rules(spec["ignore"], /*is_only_for_drift=*/false));
   if (!spec["wait"].boolean()) {
     out["waitFor"] = copy_list(spec["healthChecks"], "apiVersion kind namespace name");
     for (Json& check : out["waitFor"])
@@ -225,7 +229,7 @@ Result<Json> helm_release_spec(const Json& object, api::IgnoredFields& ignored) 
   const FieldPlace drift = spec["driftDetection"];
   drift.only("mode ignore");
   out["drift"] = drift["mode"].one_of("enabled warn disabled", "disabled") == "enabled" ? "Repair" : "Report";
-  if (drift["ignore"]) out["ignore"] = ignore_rules(drift["ignore"]);
+  if (drift["ignore"]) out["ignore"] = TRY(ignore_rules(drift["ignore"], /*is_only_for_drift=*/true));
   for (const FieldPlace& renderer : spec["postRenderers"].items()) {
     renderer.only("kustomize");
     renderer["kustomize"].only("patches patchesStrategicMerge patchesJson6902 images");

@@ -110,7 +110,7 @@ s.patch(RELEASE, {"spec": {"uninstall": {"disableHooks": True}}})
 delete_release()
 
 create_release(install={"disableHooks": True, "timeout": "30m"}, upgrade={"timeout": "10m"}, uninstall={"disableHooks": True})
-check(s.get(APPS + "hr.default.till")["spec"]["installTimeout"] == "30m", "with its own timeout")
+check(s.get(APPS + "hr.default.till")["spec"]["installTimeout"] == "1800s", "with its own timeout")
 edit("plain", value="edited")
 reconcile("b")
 check(s.value("plain") == "edited" and not runs, f"no install hook has run, and `flux reconcile` keeps an edit: {runs}")
