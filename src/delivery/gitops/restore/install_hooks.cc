@@ -8,7 +8,8 @@
 namespace skerry::gitops {
 namespace {
 
-constexpr char kSameAtUpgrade[] = "sameAtUpgrade";  // in a release's provenance
+constexpr char kSameAtUpgrade[] = "sameAtUpgrade";          // in a release's provenance
+constexpr char kHasInstallOnlyJob[] = "hasInstallOnlyJob";  // likewise
 
 // Item::hooks cannot tell, because Argo CD gives an install hook the moments of an upgrade too.
 bool has_helm_event(const Release::Item& item, const char* suffix) {
@@ -76,13 +77,21 @@ bool runs_only_at_install(const Release::Item& item) {
 }
 
 bool needs_comparison_with_upgrade(const Release& release) {
-  return comes_from_chart(release) && std::ranges::any_of(release.items, runs_at_install_and_upgrade);
+  return comes_from_chart(release) &&
+         (std::ranges::any_of(release.items, runs_at_install_and_upgrade) ||
+          (std::ranges::any_of(release.items, is_ordinary_job) && !namespaces_with_claims(release).empty()));
 }
 
 void note_hooks_same_at_upgrade(Release& release, const Release& upgrade) {
   for (const Release::Item& item : release.items)
     if (runs_at_install_and_upgrade(item) && texts_of_hook(release, item) == texts_of_hook(upgrade, item))
       release.provenance[kSameAtUpgrade][item.id.key()] = true;
+  if (std::ranges::count_if(release.items, is_ordinary_job) > std::ranges::count_if(upgrade.items, is_ordinary_job))
+    release.provenance[kHasInstallOnlyJob] = true;
+}
+
+bool initializes_at_install(const Release& release) {
+  return release.provenance.contains(kHasInstallOnlyJob) || !first_run_hooks(release).empty();
 }
 
 std::vector<ObjectId> first_runs(const Release& release) {

@@ -24,6 +24,8 @@ void note_hooks_same_at_upgrade(Release& release, const Release& upgrade);
 // every upgrade runs unchanged.
 std::vector<ObjectId> first_runs(const Release& release);
 std::vector<ObjectId> first_run_hooks(const Release& release);  // without the plain Jobs
+// Whether it has such a hook, or has claims and a plain Job that an upgrade does not render.
+bool initializes_at_install(const Release& release);
 // Those that may have run on the former site. It lists only the Applications that this one may have been.
 std::vector<ObjectId> possibly_repeated(const Release& release, const std::string& application,
                                         const FormerSite& former);

@@ -226,7 +226,7 @@ Status prepare_return(client::Client& client, Account& account, const ReleaseSto
 
 Status prepare_reinstallation(client::Client& client, Account& account, const ReleaseStore& releases,
                               const std::string& uid, const Release& release, RestoredRelease& own) {
-  if (own.is_for(uid) || first_run_hooks(release).empty() || std::ranges::none_of(release.items, loses_claims_in_helm))
+  if (own.is_for(uid) || !initializes_at_install(release) || std::ranges::none_of(release.items, loses_claims_in_helm))
     return {};
   for (const Release::Item& item : release.items) {
     if (!loses_claims_in_helm(item)) continue;

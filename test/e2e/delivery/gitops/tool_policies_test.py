@@ -131,6 +131,11 @@ create_release("RestoreUndecided")
 s.patch(APPS + "hr.default.till", {"metadata": {"annotations": {"skerry.io/install-hooks": "skip"}}})
 s.becomes("without a record of the removal, a user decides", "Synced", name="hr.default.till")
 check(not runs, "before the hook runs")
+s.push({"chart/templates/b.yaml": "{{ if .Release.IsInstall }}\n" + documents(job("seed")) + "{{ end }}"})
+upgrade("a plain Job replaces the hook", config_map("plain"), resource("v1", "PersistentVolumeClaim", "data", spec=CLAIM))
+delete_release()
+create_release()
+check(not runs, f"and does not run on the claim either: {runs}")
 
 s.namespace("argocd")
 git.commit({"optional/Chart.yaml": "{apiVersion: v2, name: optional, version: 1.0.0}", "optional/templates/a.yaml": documents(config_map("always")),
