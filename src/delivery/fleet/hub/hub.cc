@@ -441,12 +441,16 @@ Result<std::unique_ptr<Layout>> RunningHub::preview(const source::Snapshot& comm
   for (const PlannedSite& site : sites) profiles.push_back(site.profile);
   TRY(reader->check(profiles, goes_on));
   const Remarks after = reader->resolved()->remarks();
-  if (current && !after.undelivered.empty())  // After a restart, its remarks may not have been gathered yet.
-    if (const auto known = CommitReader::make(current, tools_, CommitReader::Network::kNone))
+  if (after.undelivered.empty()) return reader->layout().twin();
+  // The Fleet's own remarks are incomplete after a restart.
+  const auto again = current ? std::make_shared<ResolvedCommit>(current->commit) : nullptr;
+  if (again)
+    if (const auto known = CommitReader::make(again, tools_, CommitReader::Network::kNone))
       for (const SiteProfile& site : profiles)
         if (const auto assignments = (*known)->layout().assignments(site); assignments && goes_on())
           (*known)->references(site, *assignments);
-  const Remarks before = current ? current->remarks() : Remarks();
+  Remarks before = again ? again->remarks() : Remarks();
+  if (current) before.undelivered.merge(current->remarks().undelivered);
   for (const std::string& remark : after.undelivered)
     if (!before.undelivered.contains(remark)) return Error(Reason::kInvalid, "not delivered: " + remark);
   return reader->layout().twin();

@@ -26,7 +26,10 @@ bool has_step_after(const std::vector<ReleaseStep>& steps, size_t index, Release
                      [&](const ReleaseStep& step) { return step.kind == kind; });
 }
 
-bool is_owned_by_object(const Json& object, const Json& owner) {
+bool is_unsealed_from(const Json& object, const Json& owner) {
+  for (const char* without_owner :
+       {"sealedsecrets.bitnami.com/skip-set-owner-references", "sealedsecrets.bitnami.com/patch"})
+    if (annotation_in(object, without_owner) == "true") return true;
   return std::ranges::any_of(json::list_of(json::find(object, "metadata"), "ownerReferences"),
                              [&](const Json& reference) {
                                return json::str(reference, "uid") == json::str(owner, {"metadata", "uid"});
@@ -316,7 +319,7 @@ Health ApplicationPass::health_of_live(const Json& live) {
   const ObjectId id = ObjectId::of(live);
   // Its controller may be set to write no status.
   if (doubt.state == Health::kProgressing && id.kind == "SealedSecret" &&
-      is_owned_by_object(account_.get({"v1", "Secret", id.ns, id.name}).value_or(Json()), live))
+      is_unsealed_from(account_.get({"v1", "Secret", id.ns, id.name}).value_or(Json()), live))
     return found;
   if (doubt.state != Health::kHealthy && rules_.name == "ArgoCD") return doubt;
   if (id.is("", "PersistentVolumeClaim") && json::str(live, {"status", "phase"}) == "Pending") {

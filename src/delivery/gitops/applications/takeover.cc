@@ -134,10 +134,14 @@ bool has_replaced_manager(const api::ManagedEntries& entries) {
 }
 
 bool has_applied_service_account(const api::ManagedEntries& entries) {
-  const auto has_it = [](const api::ManagedEntry& entry) {
-    return entry.fields.find("\"f:serviceAccountName\"") != std::string::npos;
-  };
-  return std::ranges::count_if(entries, has_it) == 1 && is_gitops_entry(*std::ranges::find_if(entries, has_it));
+  bool is_applied = false;
+  for (const api::ManagedEntry& entry : entries) {
+    const auto has = [&](const char* field) { return entry.fields.find(field) != std::string::npos; };
+    if (is_replaced_manager(entry) || (!has("\"f:serviceAccountName\"") && !has("\"f:serviceAccount\""))) continue;
+    if (!is_gitops_entry(entry)) return false;
+    is_applied = true;
+  }
+  return is_applied;
 }
 
 bool is_new_to_gitops(const api::ManagedEntries& entries) { return std::ranges::none_of(entries, is_gitops_entry); }

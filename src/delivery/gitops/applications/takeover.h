@@ -19,7 +19,7 @@ bool has_replaced_manager(const api::ManagedEntries& entries);
 // Whether no Application has applied the object yet.
 bool is_new_to_gitops(const api::ManagedEntries& entries);
 
-// Whether an Application, and no other manager, has set the serviceAccountName of a workload.
+// Whether an Application, and no controller, has set the serviceAccountName of a workload.
 bool has_applied_service_account(const api::ManagedEntries& entries);
 
 struct Takeover {
