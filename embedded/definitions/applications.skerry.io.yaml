@@ -109,6 +109,8 @@ spec:
                     kind: {type: string}
                     name: {type: string}
                     group: {type: string, description: An API group. It may have wildcards.}
+                    labelSelector: {type: string, description: For the labels in the manifest.}
+                    annotationSelector: {type: string, description: For the annotations in the manifest.}
                     namespace: {type: string}
                     paths: {type: array, maxItems: 64, items: {type: string, pattern: '^(/|$)'}, description: "JSON pointers (`/spec/replicas`). The empty one is the whole object."}
               timeout: {type: string, default: 5m, pattern: '^([0-9]{1,5}(ms|s|m|h)){1,3}$', description: How long a wave or a hook may take to become healthy.}

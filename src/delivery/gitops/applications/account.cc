@@ -11,6 +11,7 @@
 #include "delivery/render/flux_options.h"
 #include "delivery/render/objects.h"
 #include "kube/api/application.h"
+#include "kube/api/selector.h"
 #include "lib/base/strings.h"
 #include "lib/tree/tree.h"
 
@@ -245,7 +246,7 @@ void Account::use_release(const Release& release, const std::string& occasion, J
   }
 }
 
-// spec.ignore and the object's own exemption, without the paths that the release has to write.
+// spec.ignore and the object's own exemption, without the paths that the release has to write or a selector excludes.
 Json Account::ignore_rules_for(const Release::Item& item) const {
   Json rules = json::find(application_, {"spec", "ignore"});
   if (item.text.find("/driftDetection") != std::string::npos && rules_of(application_).ignores_only_drift &&
@@ -255,6 +256,11 @@ Json Account::ignore_rules_for(const Release::Item& item) const {
   for (Json& rule : rules) {
     std::vector<std::string> paths = json::strings(json::find(rule, "paths"));
     for (const std::string& path : rewritten) std::erase(paths, path);
+    for (const auto& [field, place] :
+         {std::pair("labelSelector", "labels"), std::pair("annotationSelector", "annotations")})
+      if (const auto selector = api::LabelSelector::parse(json::str(rule, field));
+          selector && !selector->empty() && !selector->matches_json(json::find(item.object(), {"metadata", place})))
+        paths.clear();
     rule["paths"] = paths;
   }
   return rules;

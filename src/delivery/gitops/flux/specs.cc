@@ -4,6 +4,7 @@
 
 #include "delivery/gitops/applications/health_expressions.h"
 #include "delivery/render/flux_options.h"
+#include "kube/api/selector.h"
 #include "lib/base/strings.h"
 #include "lib/tree/tree.h"
 
@@ -80,23 +81,25 @@ Result<Json> common_application_spec(const Json& object, const FieldPlace& spec)
   return out;
 }
 
-// Flux's rules select by regular expressions; only plain names are taken. Without its selector, a rule covers more
-// objects.
-Result<Json> ignore_rules(const FieldPlace& rules, bool is_only_for_drift) {
+// Flux's rules select by regular expressions; only plain names are taken.
+Result<Json> ignore_rules(const FieldPlace& rules) {
   const auto is_pattern = [](const std::string& name) { return name.find_first_of("*+?|([^$") != std::string::npos; };
   Json out = Json::array();
   for (const FieldPlace& rule : rules.items()) {
     rule.only("paths target");
-    rule["target"].only("group version kind name namespace");
+    rule["target"].only("group version kind name namespace labelSelector annotationSelector");
     Json& entry = out.emplace_back(Json{{"paths", json::strings(rule["paths"].value())}});
     for (const char* field : {"kind", "name"}) {
       copy_text(entry, field, rule["target"][field]);
       if (is_pattern(json::str(entry, field))) rule["target"][field].ignore("Skerry takes it as a plain name");
     }
-    const bool selects_more = rule["target"]["labelSelector"] || rule["target"]["annotationSelector"] ||
-                              is_pattern(rule["target"]["group"].text() + rule["target"]["namespace"].text());
-    if (selects_more && !is_only_for_drift && std::ranges::count(json::strings(entry["paths"]), "") > 0)
-      return Error(Reason::kInvalid, "spec.ignore: a rule for whole objects must select them by plain names");
+    for (const char* field : {"labelSelector", "annotationSelector"}) {
+      if (api::LabelSelector::parse(rule["target"][field].text())) copy_text(entry, field, rule["target"][field]);
+      else rule["target"][field].ignore("it is not a valid selector");
+    }
+    if (is_pattern(rule["target"]["group"].text() + rule["target"]["namespace"].text()) && entry.size() == 1 &&
+        std::ranges::count(json::strings(entry["paths"]), "") > 0)
+      return Error(Reason::kInvalid, "an ignore rule for whole objects must select them by plain names");
     for (const char* field : {"group", "namespace"}) {
       if (is_pattern(rule["target"][field].text())) rule["target"][field].ignore("it is not a plain name");
       else copy_text(entry, field, rule["target"][field]);
@@ -198,7 +201,7 @@ Result<Json> kustomization_spec(const Json& object, api::IgnoredFields& ignored)
   copy_text(out, "path", spec["path"]);
   out["prune"] = spec["prune"].boolean();
   out["rollback"] = false;
-  if (spec["ignore"]) out["ignore"] = TRY(ignore_rules(spec["ignore"], /*is_only_for_drift=*/false));
+  if (spec["ignore"]) out["ignore"] = TRY(ignore_rules(spec["ignore"]));
   if (!spec["wait"].boolean()) {
     out["waitFor"] = copy_list(spec["healthChecks"], "apiVersion kind namespace name");
     for (Json& check : out["waitFor"])
@@ -229,7 +232,7 @@ Result<Json> helm_release_spec(const Json& object, api::IgnoredFields& ignored) 
   const FieldPlace drift = spec["driftDetection"];
   drift.only("mode ignore");
   out["drift"] = drift["mode"].one_of("enabled warn disabled", "disabled") == "enabled" ? "Repair" : "Report";
-  if (drift["ignore"]) out["ignore"] = TRY(ignore_rules(drift["ignore"], /*is_only_for_drift=*/true));
+  if (drift["ignore"]) out["ignore"] = TRY(ignore_rules(drift["ignore"]));
   for (const FieldPlace& renderer : spec["postRenderers"].items()) {
     renderer.only("kustomize");
     renderer["kustomize"].only("patches patchesStrategicMerge patchesJson6902 images");

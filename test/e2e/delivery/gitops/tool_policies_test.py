@@ -55,7 +55,7 @@ def forced(host):
 
 
 def ignoring(value):
-    return [config_map("part") | {"data": {"value": value, "own": "unset"}}, config_map("whole", value), config_map("plain", value),
+    return [config_map("part") | {"data": {"value": value, "own": "unset"}}, config_map("whole", value, {"own": "yes"}), config_map("plain", value),
             config_map("exempt", value, {"helm.toolkit.fluxcd.io/driftDetection": "disabled"})]
 
 
@@ -78,11 +78,12 @@ check(s.becomes("a claim lacks its class", "Synced", commit, "ks.default.plain",
 
 IGNORED = ("part", "whole", "exempt")
 create_release(upgrade={"remediation": {"remediateLastFailure": True}}, driftDetection={"mode": "enabled", "ignore": [
-    {"paths": ["/data/value", "/data/own"], "target": {"name": "part"}}, {"paths": [""], "target": {"name": "whole"}},
-    {"paths": ["/data"], "target": {"group": "apps"}}, {"paths": ["/data"], "target": {"namespace": "other"}}]})
+    {"paths": ["/data/value", "/data/own"], "target": {"name": "part"}}, {"paths": [""], "target": {"annotationSelector": "own=yes"}},
+    {"paths": ["/data"], "target": {"group": "apps"}}, {"paths": ["/data"], "target": {"namespace": "other"}},
+    {"paths": [""], "target": {"labelSelector": "tier=cache"}}]})
 for name in *IGNORED, "plain":
     edit(name, value="edited", own="set")
-s.until("rules for another group or namespace hide no drift", lambda: s.value("plain") == "1")
+s.until("rules for another group, namespace or label hide no drift", lambda: s.value("plain") == "1")
 reconcile("a")
 check({s.value(name) for name in IGNORED} == {"edited"}, "ignored paths and objects keep their edits")
 upgrade("an upgrade changes them", *ignoring("2"))
