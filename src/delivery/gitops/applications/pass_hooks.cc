@@ -117,7 +117,7 @@ Result<std::string> ApplicationPass::actions_without_hooks() {
   return actions;
 }
 
-// For the current step. A later commit enables no hook of this run, and disables only a phase that has not begun.
+// For the current step. A later commit enables no hook of this run, and disables them only before the first.
 Result<bool> ApplicationPass::is_disabled_hook(const std::vector<ReleaseStep>& steps) {
   const std::string now = TRY(actions_without_hooks());
   if (record_.occasion == "delete") return now.ends_with("/uninstall");
@@ -126,9 +126,8 @@ Result<bool> ApplicationPass::is_disabled_hook(const std::vector<ReleaseStep>& s
   const bool installs = record_.occasion == "upgrade" && runs_only_at_install(hook);
   const std::string action = "/" + (installs ? "install" : record_.occasion_of_hooks());
   if (record_.disabled_hooks.find(action) != std::string::npos) return true;
-  if (now.find(action) == std::string::npos || record_.failed == record_.current ||
-      steps[record_.step - 1].kind == ReleaseStep::kHook)
-    return false;
+  const bool has_run_hooks = &*std::ranges::find(steps, ReleaseStep::kHook, &ReleaseStep::kind) != &steps[record_.step];
+  if (now.find(action) == std::string::npos || record_.failed == record_.current || has_run_hooks) return false;
   const Json live = TRY(account_.get(ObjectId::of(hook_object(hook, record_.run))));
   if (annotation_in(live, kHookRun).starts_with(self_.uid + "/" + std::to_string(record_.run) + "/")) return false;
   record_.disabled_hooks += action;

@@ -75,7 +75,7 @@ Result<Release> ApplicationPass::render_release(const Inputs& inputs, const tree
     if (!needs_comparison_with_upgrade(first)) return first;
     const size_t own_warnings = warnings.size();
     cluster.release_revision = std::max(cluster.release_revision, 2);
-    if (const Result<Release> upgrade = render_for(std::move(cluster))) note_hooks_same_at_upgrade(first, *upgrade);
+    note_hooks_same_at_upgrade(first, render_for(std::move(cluster)).value_or(Release()));
     warnings.resize(own_warnings);
     return first;
   }

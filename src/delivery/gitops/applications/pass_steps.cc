@@ -27,6 +27,8 @@ bool has_step_after(const std::vector<ReleaseStep>& steps, size_t index, Release
 }
 
 bool is_unsealed_from(const Json& object, const Json& owner) {
+  for (const auto& sealed : json::object_or_empty(json::find(owner, {"spec", "encryptedData"})).items())
+    if (!json::find(object, "data").contains(sealed.key())) return false;
   for (const char* without_owner :
        {"sealedsecrets.bitnami.com/skip-set-owner-references", "sealedsecrets.bitnami.com/patch"})
     if (annotation_in(object, without_owner) == "true") return true;

@@ -86,8 +86,12 @@ void note_hooks_same_at_upgrade(Release& release, const Release& upgrade) {
   for (const Release::Item& item : release.items)
     if (runs_at_install_and_upgrade(item) && texts_of_hook(release, item) == texts_of_hook(upgrade, item))
       release.provenance[kSameAtUpgrade][item.id.key()] = true;
-  if (std::ranges::count_if(release.items, is_ordinary_job) > std::ranges::count_if(upgrade.items, is_ordinary_job))
-    release.provenance[kHasInstallOnlyJob] = true;
+  std::set<std::string> repeated;
+  for (const Release::Item& item : upgrade.items)
+    if (is_ordinary_job(item)) repeated.insert(job_template_digest(item));
+  for (const Release::Item& item : release.items)
+    if (is_ordinary_job(item) && !is_allowed_to_repeat(item) && !repeated.contains(job_template_digest(item)))
+      release.provenance[kHasInstallOnlyJob] = true;
 }
 
 bool initializes_at_install(const Release& release) {
