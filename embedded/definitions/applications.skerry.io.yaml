@@ -112,7 +112,7 @@ spec:
                     labelSelector: {type: string, description: For the labels in the manifest.}
                     annotationSelector: {type: string, description: For the annotations in the manifest.}
                     namespace: {type: string}
-                    paths: {type: array, maxItems: 64, items: {type: string, pattern: '^(/|$)'}, description: "JSON pointers (`/spec/replicas`). The empty one is the whole object."}
+                    paths: {type: array, maxItems: 64, items: {type: string, pattern: '^/'}, description: "JSON pointers (`/spec/replicas`)."}
               timeout: {type: string, default: 5m, pattern: '^([0-9]{1,5}(ms|s|m|h)){1,3}$', description: How long a wave or a hook may take to become healthy.}
               installTimeout: {type: string, pattern: '^([0-9]{1,5}(ms|s|m|h)){1,3}$', description: Replaces timeout during an installation.}
               rollback: {type: boolean, default: true, description: Returns to the last healthy state when a new one does not become healthy.}

@@ -88,7 +88,8 @@ std::vector<std::string> ignored_paths(const ObjectId& id, const Json& rules) {
 
 bool is_ignored_whole(const Json& wanted, const Json& rules) {
   return std::ranges::any_of(json::array_or_empty(rules), [&](const Json& rule) {
-    return std::ranges::count(json::strings(json::find(rule, "paths")), "") > 0 &&
+    const auto is_whole = [](const std::string& path) { return path.empty() || path == "/*"; };
+    return std::ranges::any_of(json::strings(json::find(rule, "paths")), is_whole) &&
            rule_selects(rule, ObjectId::of(wanted));
   });
 }

@@ -65,7 +65,7 @@ Json ApplicationPass::paths_to_rewrite(const Release& next) const {
       if (old->second->text != item.text) paths = changed_paths(old->second->object(), item.object(), rules);
     } else if (!item.id.is("", "ConfigMap") && !item.id.is("", "Secret")) {  // These may have restored values.
       if (const Json object = item.object(); is_ignored_whole(object, rules) || disables_drift_detection(object))
-        paths = {""};
+        paths = {"", "/*"};
     }
     for (std::string& path : json::strings(json::find(record_.rewritten, key))) paths.push_back(std::move(path));
     if (!paths.empty()) all[key] = std::set<std::string>(paths.begin(), paths.end());

@@ -88,7 +88,9 @@ Result<Json> ignore_rules(const FieldPlace& rules) {
   for (const FieldPlace& rule : rules.items()) {
     rule.only("paths target");
     rule["target"].only("group version kind name namespace labelSelector annotationSelector");
-    Json& entry = out.emplace_back(Json{{"paths", json::strings(rule["paths"].value())}});
+    std::vector<std::string> paths = json::strings(rule["paths"].value());
+    std::ranges::replace(paths, std::string(), std::string("/*"));
+    Json& entry = out.emplace_back(Json{{"paths", paths}});
     for (const char* field : {"kind", "name"}) {
       copy_text(entry, field, rule["target"][field]);
       if (is_pattern(json::str(entry, field))) rule["target"][field].ignore("Skerry takes it as a plain name");
@@ -98,7 +100,7 @@ Result<Json> ignore_rules(const FieldPlace& rules) {
       else rule["target"][field].ignore("it is not a valid selector");
     }
     if (is_pattern(rule["target"]["group"].text() + rule["target"]["namespace"].text()) && entry.size() == 1 &&
-        std::ranges::count(json::strings(entry["paths"]), "") > 0)
+        std::ranges::count(json::strings(rule["paths"].value()), "") > 0)
       return Error(Reason::kInvalid, "an ignore rule for whole objects must select them by plain names");
     for (const char* field : {"group", "namespace"}) {
       if (is_pattern(rule["target"][field].text())) rule["target"][field].ignore("it is not a plain name");
@@ -143,7 +145,7 @@ void add_release_actions(Json& out, const FieldPlace& spec) {
   if (for_install > timeout_of(out)) copy_text(out, "timeout", install["timeout"]);
   copy_text(out, "timeout", upgrade["timeout"]);
   if (for_install != timeout_of(out) && (install["timeout"] || for_install > timeout_of(out)))
-    out["installTimeout"] = std::to_string(std::clamp<int64_t>(for_install / seconds(1), 0, 99999)) + "s";
+    out["installTimeout"] = std::to_string(std::clamp<int64_t>(for_install / std::chrono::seconds(1), 0, 99999)) + "s";
   if (install["createNamespace"].boolean()) out["createNamespace"] = true;
   if (install["disableWait"].boolean() || upgrade["disableWait"].boolean()) out["waitFor"] = Json::array();
   if (install["skipCRDs"].boolean() || install["crds"].text() == "Skip") out["flux"]["skipCRDs"] = true;
