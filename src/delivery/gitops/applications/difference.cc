@@ -5,6 +5,7 @@
 
 #include "delivery/gitops/applications/names.h"
 #include "delivery/render/flux_options.h"
+#include "kube/api/catalog.h"
 #include "lib/base/strings.h"
 
 namespace skerry::gitops {
