@@ -165,13 +165,8 @@ Status ApplicationPass::consider(const Release& latest) {
   const bool is_retry = !asked_ && retry_is_due();
   const bool is_resumed = rules_.name == "HelmRelease" && !record_.failed.empty() && !findings_.suspended &&
                           json::str(saved_status_, "phase") == "Suspended";
-  // Flux retries a failed release when its spec changes, and disableHooks does not change the rendering.
-  const std::string action = "/" + record_.occasion;
-  const bool has_other_hooks = is_current && !record_.tool.empty() && record_.failed == record_.current &&
-                               (TRY(actions_without_hooks()).find(action) == std::string::npos) !=
-                                   (record_.disabled_hooks.find(action) == std::string::npos);
   const bool once_more =
-      is_retry || repeats_rollback || is_resumed || has_other_hooks ||
+      is_retry || repeats_rollback || is_resumed ||
       (asked_ && (!record_.failed.empty() || annotation_in(application_, kSyncRequested).starts_with(kSyncOperation)));
   if (is_current && !once_more) {
     if (!current_) current_ = latest;  // its file was lost
