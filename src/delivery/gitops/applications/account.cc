@@ -357,7 +357,7 @@ Result<Comparison> Account::compare_once(const Release::Item& item, bool secreti
   const char* strategy = strategy_in_the_way(wanted, out.live);
   Json trial = wanted;
   if (strategy) trial["spec"].erase(strategy);
-  Trial tried = try_to_apply(out.live, owners, trial, secretive);
+  Trial tried = try_to_apply(out.live, owners, trial, rules, secretive);
   Result<Json>& would_be = tried.would_be;
   if (!would_be) {
     // The annotation that allows it may have come with the change that is rolled back.
@@ -392,11 +392,11 @@ Result<Comparison> Account::compare_once(const Release::Item& item, bool secreti
 }
 
 Account::Trial Account::try_to_apply(const Json& live, const api::ManagedEntries& owners, const Json& wanted,
-                                     bool secretive) {
+                                     const Json& rules, bool secretive) {
   if (!has_replaced_manager(owners)) return {apply(wanted, secretive, true)};
   const ObjectId id = ObjectId::of(wanted);
   const Json previous = previous_(id);
-  Takeover takeover{live, wanted, previous, ignored_paths(id, json::find(application_, {"spec", "ignore"})),
+  Takeover takeover{live, wanted, previous, ignored_paths(id, rules),
                     is_new_to_gitops(owners) && !is_partial_manifest(wanted)};
   if (json::find(live, {"spec", "replicas"}).is_number() && is_autoscaled(id))
     takeover.spared.emplace_back("/spec/replicas");

@@ -78,7 +78,8 @@ class Account {
   };
   api::ResourcePtr row_of(const ObjectId& id) const;
   Result<api::ObjectPtr> read(const ObjectId& id);
-  Trial try_to_apply(const Json& live, const api::ManagedEntries& owners, const Json& wanted, bool secretive);
+  Trial try_to_apply(const Json& live, const api::ManagedEntries& owners, const Json& wanted, const Json& rules,
+                     bool secretive);
   Result<Json> try_with_owners(const Json& live, const api::ManagedEntries& owners, Json wanted, bool secretive);
   Result<Json> set_owners(const Json& live, api::ManagedEntries owners, bool secretive);
   // `object` is the body, unless the request has one.

@@ -104,7 +104,7 @@ std::vector<std::string> changed_paths(const Json& before, const Json& after, co
   if (is_ignored_whole(after, rules) || disables_drift_detection(after)) paths.emplace_back();
   std::erase_if(paths, [&](const std::string& path) {
     Json as_before = after;
-    take_live_value(as_before, before, path);
+    take_live_value(as_before, before, path == "/*" ? "" : path);
     return as_before == after;
   });
   return paths;

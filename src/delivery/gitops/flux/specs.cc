@@ -95,13 +95,16 @@ Result<Json> ignore_rules(const FieldPlace& rules) {
       copy_text(entry, field, rule["target"][field]);
       if (is_pattern(json::str(entry, field))) rule["target"][field].ignore("Skerry takes it as a plain name");
     }
+    bool is_wider = is_pattern(rule["target"]["group"].text() + rule["target"]["namespace"].text());
     for (const char* field : {"labelSelector", "annotationSelector"}) {
-      if (api::LabelSelector::parse(rule["target"][field].text())) copy_text(entry, field, rule["target"][field]);
+      const bool is_valid = api::LabelSelector::parse(rule["target"][field].text()).has_value();
+      if (is_valid) copy_text(entry, field, rule["target"][field]);
       else rule["target"][field].ignore("it is not a valid selector");
+      is_wider |= !is_valid;
     }
-    if (is_pattern(rule["target"]["group"].text() + rule["target"]["namespace"].text()) && entry.size() == 1 &&
-        std::ranges::count(json::strings(rule["paths"].value()), "") > 0)
-      return Error(Reason::kInvalid, "an ignore rule for whole objects must select them by plain names");
+    if (is_wider && std::ranges::count(json::strings(rule["paths"].value()), "") > 0)
+      return Error(Reason::kInvalid,
+                   "an ignore rule for whole objects must select them by plain names or valid selectors");
     for (const char* field : {"group", "namespace"}) {
       if (is_pattern(rule["target"][field].text())) rule["target"][field].ignore("it is not a plain name");
       else copy_text(entry, field, rule["target"][field]);
