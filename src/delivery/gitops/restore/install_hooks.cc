@@ -48,6 +48,14 @@ std::multiset<std::string_view> texts_of_hook(const Release& release, const Rele
   return texts;
 }
 
+// Its pod template, and the ConfigMaps and Secrets that may have its script.
+std::string work_of_job(const Release& release, const Release::Item& job) {
+  std::string work = job_template_digest(job);
+  for (const std::string_view text : texts_of_hook(release, job))
+    if (text != job.text) work += text;
+  return work;
+}
+
 bool is_first_run(const Release& release, const Release::Item& item) {
   if (!runs_to_completion(item.id) || is_allowed_to_repeat(item) || is_repeated_by_upgrades(release, item))
     return false;
@@ -88,9 +96,9 @@ void note_hooks_same_at_upgrade(Release& release, const Release& upgrade) {
       release.provenance[kSameAtUpgrade][item.id.key()] = true;
   std::set<std::string> repeated;
   for (const Release::Item& item : upgrade.items)
-    if (is_ordinary_job(item)) repeated.insert(job_template_digest(item));
+    if (is_ordinary_job(item)) repeated.insert(work_of_job(upgrade, item));
   for (const Release::Item& item : release.items)
-    if (is_ordinary_job(item) && !is_allowed_to_repeat(item) && !repeated.contains(job_template_digest(item)))
+    if (is_ordinary_job(item) && !is_allowed_to_repeat(item) && !repeated.contains(work_of_job(release, item)))
       release.provenance[kHasInstallOnlyJob] = true;
 }
 
