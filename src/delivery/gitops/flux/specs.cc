@@ -97,14 +97,18 @@ Result<Json> ignore_rules(const FieldPlace& rules) {
     }
     bool is_wider = is_pattern(rule["target"]["group"].text() + rule["target"]["namespace"].text());
     for (const char* field : {"labelSelector", "annotationSelector"}) {
-      const bool is_valid = api::LabelSelector::parse(rule["target"][field].text()).has_value();
-      if (is_valid) copy_text(entry, field, rule["target"][field]);
-      else rule["target"][field].ignore("it is not a valid selector");
-      is_wider |= !is_valid;
+      const std::string selector = rule["target"][field].text();
+      // Helm adds these keys when it applies an object, so a manifest may lack them.
+      const bool is_usable = api::LabelSelector::parse(selector) &&
+                             selector.find("meta.helm.sh/") == std::string::npos &&
+                             selector.find("app.kubernetes.io/managed-by") == std::string::npos;
+      if (is_usable) copy_text(entry, field, rule["target"][field]);
+      else rule["target"][field].ignore("it is invalid, or has a key that Helm adds");
+      is_wider |= !is_usable;
     }
     if (is_wider && std::ranges::count(json::strings(rule["paths"].value()), "") > 0)
       return Error(Reason::kInvalid,
-                   "an ignore rule for whole objects must select them by plain names or valid selectors");
+                   "an ignore rule for whole objects must select them by plain names or by their own labels");
     for (const char* field : {"group", "namespace"}) {
       if (is_pattern(rule["target"][field].text())) rule["target"][field].ignore("it is not a plain name");
       else copy_text(entry, field, rule["target"][field]);
