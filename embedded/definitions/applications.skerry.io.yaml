@@ -111,6 +111,11 @@ spec:
                     group: {type: string, description: An API group. It may have wildcards.}
                     labelSelector: {type: string, description: For the labels in the manifest.}
                     annotationSelector: {type: string, description: For the annotations in the manifest.}
+                    patterns:
+                      type: object
+                      description: Regular expressions that have to match the whole value.
+                      properties: {kind: {type: string}, name: {type: string}, group: {type: string}, namespace: {type: string}}
+                    managers: {type: array, items: {type: string}, description: The fields of these field managers are ignored too.}
                     namespace: {type: string}
                     paths: {type: array, maxItems: 64, items: {type: string, pattern: '^/'}, description: "JSON pointers (`/spec/replicas`)."}
               timeout: {type: string, default: 5m, pattern: '^([0-9]{1,5}(ms|s|m|h)){1,3}$', description: How long a wave or a hook may take to become healthy.}

@@ -259,8 +259,10 @@ Json Account::ignore_rules_for(const Release::Item& item) const {
     for (const auto& [field, place] :
          {std::pair("labelSelector", "labels"), std::pair("annotationSelector", "annotations")})
       if (const auto selector = api::LabelSelector::parse(json::str(rule, field));
-          selector && !selector->empty() && !selector->matches_json(json::find(item.object(), {"metadata", place})))
+          selector && !selector->empty() && !selector->matches_json(json::find(item.object(), {"metadata", place}))) {
         paths.clear();
+        rule.erase("managers");
+      }
     rule["paths"] = paths;
   }
   return rules;
@@ -343,6 +345,7 @@ Result<Comparison> Account::compare_once(const Release::Item& item, bool secreti
       has_applied_service_account(owners))
     set_service_account(wanted, "");
   leave_to_others(wanted, out.live, rules);
+  leave_to_managers(wanted, owners, out.live, ignored_managers(item.id, rules));
   if (rules_of(application_).keeps_injected_values) drop_filled_placeholders(wanted, owners);
   if (has_extended_ttl(out.live)) wanted = with_extended_ttl(std::move(wanted));
   const Json &said = json::find(wanted, {"spec", "replicas"}), &running = json::find(out.live, {"spec", "replicas"});

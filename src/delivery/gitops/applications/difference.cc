@@ -6,6 +6,7 @@
 #include "delivery/gitops/applications/names.h"
 #include "delivery/render/flux_options.h"
 #include "kube/api/catalog.h"
+#include "lib/base/regex.h"
 #include "lib/base/strings.h"
 
 namespace skerry::gitops {
@@ -59,9 +60,16 @@ void take_live_value(Json& wanted, const Json& live, std::string_view pointer) {
 
 bool rule_selects(const Json& rule, const ObjectId& id) {
   const std::string group(api::split_api_version(id.api_version).first);
+  const auto matches = [&](const char* field, const std::string& value) {
+    const std::string pattern = json::str(rule, {"patterns", field});
+    if (pattern.empty()) return true;
+    const Result<Regex> regex = Regex::compile("^(?:" + pattern + ")$");
+    return regex && regex->search(value);
+  };
   return json::str(rule, "kind", id.kind) == id.kind && json::str(rule, "name", id.name) == id.name &&
          (id.ns.empty() || json::str(rule, "namespace", id.ns) == id.ns) &&
-         fnmatch(json::str(rule, "group", "*").c_str(), group.c_str(), 0) == 0;
+         fnmatch(json::str(rule, "group", "*").c_str(), group.c_str(), 0) == 0 && matches("kind", id.kind) &&
+         matches("name", id.name) && matches("group", group) && (id.ns.empty() || matches("namespace", id.ns));
 }
 
 }  // namespace
@@ -85,6 +93,14 @@ std::vector<std::string> ignored_paths(const ObjectId& id, const Json& rules) {
       for (std::string& path : json::strings(json::find(rule, "paths"))) paths.push_back(std::move(path));
   std::erase(paths, "");
   return paths;
+}
+
+std::vector<std::string> ignored_managers(const ObjectId& id, const Json& rules) {
+  std::vector<std::string> managers;
+  for (const Json& rule : json::array_or_empty(rules))
+    if (rule.contains("managers") && rule_selects(rule, id))
+      for (std::string& name : json::strings(rule["managers"])) managers.push_back(std::move(name));
+  return managers;
 }
 
 bool is_ignored_whole(const Json& wanted, const Json& rules) {

@@ -16,6 +16,8 @@ void leave_to_others(Json& wanted, const Json& live, const Json& rules);
 
 // The JSON pointers that `rules`, which is spec.ignore, has for an object.
 std::vector<std::string> ignored_paths(const ObjectId& id, const Json& rules);
+// Likewise, the field managers whose fields are ignored.
+std::vector<std::string> ignored_managers(const ObjectId& id, const Json& rules);
 // Whether a rule has "/*" for it, or the empty pointer, which ignored_paths() leaves out.
 bool is_ignored_whole(const Json& wanted, const Json& rules);
 bool disables_drift_detection(const Json& object);  // in a HelmRelease

@@ -81,6 +81,7 @@ Result<client::Outcome> ApplicationPass::run() {
 
 Status ApplicationPass::keep() {
   TRY(set_finalizer(true));
+  record_.retries_on_resume |= findings_.suspended && rules_.name == "HelmRelease" && !record_.failed.empty();
   if (Status known = account_.sign_in(); !known) {
     hinder("AccountNotFound", known.error().message, false);
     return report(summarize(record_, findings_));
@@ -163,8 +164,7 @@ Status ApplicationPass::consider(const Release& latest) {
   const bool is_current = record_.latest == record_.current;
   const bool repeats_rollback = asked_ && is_current && !record_.failed_rollback_hook.empty();
   const bool is_retry = !asked_ && retry_is_due();
-  const bool is_resumed = rules_.name == "HelmRelease" && !record_.failed.empty() && !findings_.suspended &&
-                          json::str(saved_status_, "phase") == "Suspended";
+  const bool is_resumed = record_.retries_on_resume && !findings_.suspended;
   const bool once_more =
       is_retry || repeats_rollback || is_resumed ||
       (asked_ && (!record_.failed.empty() || annotation_in(application_, kSyncRequested).starts_with(kSyncOperation)));

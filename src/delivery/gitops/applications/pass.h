@@ -98,6 +98,7 @@ class ApplicationPass {
   Result<Release> render_files(const Inputs& inputs, const tree::Tree& files, Result<Release> last);
   std::string new_apis_of(const Release& release);
   Result<Release> check_new_apis(const Inputs& inputs, const tree::Tree& files, render::Cluster cluster, Release last);
+  Status extend_release(Release& release, const std::vector<Release::Item>& added);
   void show_notes(const std::vector<std::string>& notes);
   Status consider(const Release& latest);
   bool may_begin(const Release& latest, const Rehearsal& rehearsal);
@@ -155,6 +156,7 @@ class ApplicationPass {
   Json hook_object(const Release::Item& item, int64_t run) const;
   Result<Health> run_hook(Json object, const std::string& step, bool secretive, bool failed);
   bool must_delete_earlier_hook(const Json& object, const Json& live);
+  Status update_install_hook(const Release::Item& item);
   Health run_hook_of_step(const Release::Item& item, size_t step);
   void start_hooks_beside(const std::vector<ReleaseStep>& steps);
   Status clear_hook(const Json& object, bool succeeded);

@@ -4,6 +4,7 @@
 #include "delivery/gitops/applications/pass.h"
 #include "delivery/gitops/applications/prune.h"
 #include "delivery/gitops/restore/install_hooks.h"
+#include "delivery/render/flux_options.h"
 #include "delivery/render/objects.h"
 
 namespace skerry::gitops {
@@ -56,7 +57,29 @@ bool ApplicationPass::must_delete_earlier_hook(const Json& object, const Json& l
   return !updated && updated.error().is(Reason::kInvalid);
 }
 
+// Writes it only if its manifest has changed, because an install hook may hold values that were edited later.
+Status ApplicationPass::update_install_hook(const Release::Item& item) {
+  Json object = item.object();
+  const Json live = TRY(account_.get(item.id));
+  const std::string prefix = self_.uid + "/manifest/", written = annotation_in(live, kHookRun);
+  const std::string wanted = prefix + shared_.releases.digest(item.text);
+  const Release* healthy = healthy_release();
+  const bool is_unchanged =
+      written.starts_with(prefix)
+          ? written == wanted
+          : healthy == nullptr || std::ranges::count(healthy->items, item.text, &Release::Item::text) > 0;
+  if (is_unchanged || (!live.is_null() && (render::is_only_created(object) || is_reconcile_disabled(live)))) return {};
+  TRY(account_.check_claim(live));
+  object["metadata"]["annotations"][kHookRun] = wanted;
+  TRY(account_.apply(std::move(object), current_->secretive));
+  return {};
+}
+
 Health ApplicationPass::run_hook_of_step(const Release::Item& item, size_t step) {
+  if (is_updated_install_hook(item, record_.occasion_of_hooks(), rules_named(record_.tool))) {
+    const Status updated = update_install_hook(item);
+    return observe(item.id, updated ? Health() : trouble(updated.error()));
+  }
   Json object = hook_object(item, record_.run);
   const ObjectId id = ObjectId::of(object);
   const Result<Health> ran = run_hook(std::move(object), std::to_string(record_.run) + "/" + std::to_string(step),

@@ -12,13 +12,20 @@ namespace {
 
 constexpr size_t kMostNotes = 20, kLongestNote = 300;
 
-bool only_adds_objects(const Release& before, const Release& after) {
+// The ordinary objects that only `after` has, without Jobs and pods. None if they may replace objects of `before`.
+std::vector<Release::Item> added_objects(const Release& before, const Release& after) {
+  std::vector<Release::Item> added;
+  const std::set<std::string> known = object_keys(before);
+  if (!std::ranges::includes(object_keys(after), known)) return added;
+  for (const Release::Item& item : after.items)
+    if (item.hooks.empty() && !runs_to_completion(item.id) && !known.contains(item.id.key())) added.push_back(item);
+  return added;
+}
+
+std::set<std::string_view> manifests_of(const Release& release) {
   std::set<std::string_view> texts;
-  for (const Release::Item& item : after.items) {
-    if (!item.hooks.empty() || runs_to_completion(item.id)) return false;
-    texts.insert(item.text);
-  }
-  return std::ranges::all_of(before.items, [&](const Release::Item& item) { return texts.contains(item.text); });
+  for (const Release::Item& item : release.items) texts.insert(item.text);
+  return texts;
 }
 
 }  // namespace
@@ -123,7 +130,7 @@ Result<Release> ApplicationPass::render_files(const Inputs& inputs, const tree::
 // The APIs that have appeared since a chart looked for them. They count only once its release is installed.
 std::string ApplicationPass::new_apis_of(const Release& release) {
   const bool is_installed = record_.latest == record_.healthy && record_.latest == record_.current;
-  if (release.missing_apis.empty() || !is_installed) return "";
+  if (release.missing_apis.empty() || !is_installed || !current_ || record_.step < current_steps().size()) return "";
   shared_.interests.note(api::make_key(self_.ns, self_.name), api::kCustomResourceDefinitions, Interests::kAny);
   return join(apis_added_since(release, shared_.context.catalog), ", ");
 }
@@ -136,13 +143,9 @@ Result<Release> ApplicationPass::check_new_apis(const Inputs& inputs, const tree
   cluster.now = WallTime(seconds(json::integer(last.provenance, "time")));
   std::vector<std::string> notes;
   Result<Release> release = render_release(inputs, files, std::move(cluster), notes);
-  const bool is_same =
-      release && std::ranges::equal(release->items, last.items, {}, &Release::Item::text, &Release::Item::text);
-  if (!is_same && release && rules_.name == "ArgoCD" && json::str(spec_, "drift") == "Repair" && !hub_rolls_back() &&
-      only_adds_objects(last, *release)) {
-    record_.latest = TRY(shared_.releases.save(self_.uid, *release));
-    return release;
-  }
+  if (release && rules_.name == "ArgoCD" && json::str(spec_, "drift") == "Repair" && !hub_rolls_back())
+    TRY(extend_release(last, added_objects(last, *release)));
+  const bool is_same = release && manifests_of(*release) == manifests_of(last);
   if (!is_same)
     notes.insert(notes.begin(), "the chart was rendered before " + shortened(memory_.new_apis, kLongestNote / 3) +
                                     " existed; to render it again: skerry gitops sync " +
@@ -152,6 +155,22 @@ Result<Release> ApplicationPass::check_new_apis(const Inputs& inputs, const tree
   last.missing_apis = std::move(release->missing_apis);
   TRY(shared_.releases.save(self_.uid, last));
   return last;
+}
+
+// Adds objects to the installed release without beginning a run, so no hook runs. Drift repair creates them.
+Status ApplicationPass::extend_release(Release& release, const std::vector<Release::Item>& added) {
+  if (added.empty()) return {};
+  release.items.insert(release.items.end(), added.begin(), added.end());
+  std::ranges::stable_sort(release.items, {}, &Release::Item::wave);
+  const std::string id = TRY(shared_.releases.save(self_.uid, release));
+  for (const Release::Item& item : added)
+    if (record_.find(item.id) == nullptr)
+      record_.objects.push_back({.id = item.id, .adopted = !account_.get(item.id).value_or(Json()).is_null()});
+  std::erase(record_.applied, record_.current);
+  record_.latest = record_.current = record_.healthy = id;
+  current_ = release;
+  record_.step = current_steps().size();
+  return save();
 }
 
 void ApplicationPass::show_notes(const std::vector<std::string>& notes) {

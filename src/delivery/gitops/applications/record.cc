@@ -61,6 +61,7 @@ Record Record::from_status(const Json& status) {
   record.run = json::integer(progress, "run") & 0x3fffffff;
   record.step = static_cast<size_t>(json::integer(progress, "step"));
   record.catches_up = json::boolean(progress, "catchesUp");
+  record.retries_on_resume = json::boolean(progress, "retriesOnResume");
   record.failed_run = json::integer(progress, "failedRun");
   record.retries = json::integer(progress, "retries") & 0x3fffffff;
   record.applied = json::strings(json::find(progress, "applied"));
@@ -94,6 +95,7 @@ void Record::to_status(Json& status) const {
   progress["step"] = step;
   progress["before"] = before;
   if (catches_up) progress["catchesUp"] = true;
+  if (retries_on_resume) progress["retriesOnResume"] = true;
   if (has_unrestored_hook) progress["hasUnrestoredHook"] = true;
   if (!installing.empty()) progress["installing"] = installing;
   if (!rewritten.empty()) progress["rewritten"] = rewritten;
@@ -145,6 +147,7 @@ void Record::forget_failure() {
   failed.clear();
   if (retries == 0) failure.clear();  // It is reported until a retry succeeds.
   retry_at.clear();
+  retries_on_resume = false;
   failed_run = 0;
 }
 

@@ -49,6 +49,7 @@ struct Record {
   size_t failure_step = 0;             // so many of them have
   int64_t retries = 0;                 // of a release that has not succeeded yet
   std::string retry_at{};              // when `failed` is begun again; empty: only on request
+  bool retries_on_resume = false;      // It is a HelmRelease that was suspended after `failed` did.
   std::vector<std::string> applied{};  // ids and `inputs` of the last releases that came through all their steps
   std::string followed_rollbacks{};    // the last Parents::rollbacks_of_settings() that it has acted on
   std::string rolled_back_to{};        // by the last rollback that undid a healthy release

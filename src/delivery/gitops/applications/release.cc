@@ -90,6 +90,7 @@ Status tidy_manifest(Json& object) {
 bool is_hook_of_phase(const Release::Item& item, const std::string& side, const std::string& occasion,
                       const ToolRules& rules) {
   if (occasion == "rollback" && !rules.runs_rollback_hooks) return false;
+  if (is_updated_install_hook(item, occasion, rules)) return has_moment(item, side + "install");
   if (occasion != "restore") return has_moment(item, side + occasion);
   const bool was_created = has_moment(item, side + "install") || has_moment(item, side + "upgrade") ||
                            (side == "pre-" && has_moment(item, "sync"));
@@ -256,6 +257,17 @@ bool is_ordinary_job(const Release::Item& item) { return item.hooks.empty() && i
 
 bool runs_to_completion(const ObjectId& hook) {
   return hook.is("batch", "Job") || hook.is("", "Pod") || hook.is("argoproj.io", "Workflow");
+}
+
+bool is_updated_install_hook(const Release::Item& item, const std::string& occasion, const ToolRules& rules) {
+  if (!rules.updates_install_hooks || (occasion != "upgrade" && occasion != "rollback")) return false;
+  const auto is_at = [&](const std::string& event) {
+    return has_moment(item, "pre-" + event) || has_moment(item, "post-" + event);
+  };
+  if (!is_at("install") || is_at("upgrade") || is_at(occasion) || runs_to_completion(item.id)) return false;
+  const Json hook = item.object();
+  return !hook_is_removed(hook, true, rules) && !hook_is_removed(hook, false, rules) &&
+         json::str(hook, {"metadata", "generateName"}).empty();
 }
 
 bool hook_is_replaced(const Json& hook, const ToolRules& rules) {

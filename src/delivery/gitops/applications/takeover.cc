@@ -107,6 +107,17 @@ void drop_placeholders_in(Json& wanted, const api::FieldSet& theirs, bool any_ke
   }
 }
 
+void copy_owned_values(Json& wanted, const Json& live, const api::FieldSet& owned) {
+  for (const auto& [step, below] : owned.below) {
+    const Located ours = locate_step(&wanted, step), theirs = locate_step(&live, step);
+    if (ours.value == nullptr || theirs.value == nullptr) continue;
+    Json& value = wanted[Json::json_pointer(ours.pointer)];
+    // A manager that has created an empty map owns none of its keys.
+    if (below.below.empty() && !value.is_object()) value = *theirs.value;
+    else copy_owned_values(value, *theirs.value, below);
+  }
+}
+
 void erase_owned_fields(Json& map, const api::FieldSet& owned) {
   for (const auto& [step, below] : owned.below) {
     const auto member = map.find(step.substr(2));
@@ -175,6 +186,13 @@ void drop_filled_placeholders(Json& wanted, const api::ManagedEntries& entries) 
   for (const api::ManagedEntry& entry : entries)
     if (entry.manager.name != kFieldManager && entry.manager.subresource.empty() && !is_replaced_manager(entry))
       drop_placeholders_in(wanted, fields_of_entry(entry), false);
+}
+
+void leave_to_managers(Json& wanted, const api::ManagedEntries& entries, const Json& live,
+                       const std::vector<std::string>& managers) {
+  for (const api::ManagedEntry& entry : entries)
+    if (entry.manager.name != kFieldManager && std::ranges::count(managers, entry.manager.name) > 0)
+      copy_owned_values(wanted, live, fields_of_entry(entry));
 }
 
 Json without_applied_fields(Json live, const api::ManagedEntries& entries) {

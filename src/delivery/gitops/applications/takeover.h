@@ -38,6 +38,10 @@ std::optional<api::ManagedEntries> take_over(api::ManagedEntries entries, const 
 // Removes from `wanted` each empty caBundle or Secret value that a controller has filled in.
 void drop_filled_placeholders(Json& wanted, const api::ManagedEntries& entries);
 
+// Gives `wanted` the live value of each of its fields that one of `managers` owns.
+void leave_to_managers(Json& wanted, const api::ManagedEntries& entries, const Json& live,
+                       const std::vector<std::string>& managers);
+
 // The fields of `live` that no Application has applied, with each list as one field. Null if none has applied it.
 Json without_applied_fields(Json live, const api::ManagedEntries& entries);
 

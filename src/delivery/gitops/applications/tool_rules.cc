@@ -43,6 +43,7 @@ constexpr ToolRules kRulesOfTools[] = {
      .ignores_only_drift = true,
      .reruns_jobs = ToolRules::Rerun::kAsDrift},
     {.name = "Kustomization",
+     .updates_install_hooks = true,
      .reports_health_beyond_wait_for = true,
      .prunes_before_waiting = true,
      .orphans_without_prune = true,

@@ -11,11 +11,12 @@ namespace skerry::gitops {
 struct ToolRules {
   std::string_view name = "Skerry";  // stored in the status
 
-  // Hooks. The first four fields determine the steps, so a run keeps the values with which it began.
+  // Hooks. The first five fields determine the steps, so a run keeps the values with which it began.
   bool reads_argo_annotations = true;
   bool runs_rollback_hooks = true;
   bool orders_hooks_by_name = false;              // within one weight; otherwise by kind first
   bool deletes_hooks_at_end = false;              // of the whole run; otherwise at the end of their phase
+  bool updates_install_hooks = false;             // see is_updated_install_hook()
   bool reruns_completed_hooks = true;             // even if their delete policy lacks before-hook-creation
   bool deletes_earlier_hooks_on_failure = false;  // those with hook-succeeded
   enum class FailedDeleteHook { kContinues, kOrphans, kBlocks };

@@ -42,13 +42,13 @@ void add_ignore_rules(const Json& differences, const char* field, Json& spec, Tr
         out.ignored.push_back(std::string(field) + ": the expression " + expression +
                               " is not supported; use a plain path");
     }
-    if (entry.contains("managedFieldsManagers"))
-      out.ignored.push_back(std::string(field) + ": managedFieldsManagers is not supported");
+    if (const auto managers = json::strings(json::find(entry, "managedFieldsManagers")); !managers.empty())
+      rule["managers"] = managers;
     for (const char* key : {"kind", "name", "namespace"})
       if (const std::string value = json::str(entry, key); !value.empty() && value != "*") rule[key] = value;
     // With a kind, a missing or wrong group is tolerated.
     if (!rule.contains("kind") && json::find(entry, "group").is_string()) rule["group"] = entry["group"];
-    if (!rule["paths"].empty()) spec["ignore"].push_back(std::move(rule));
+    if (!rule["paths"].empty() || rule.contains("managers")) spec["ignore"].push_back(std::move(rule));
   }
 }
 

@@ -5,6 +5,7 @@
 #include "delivery/gitops/applications/health_expressions.h"
 #include "delivery/render/flux_options.h"
 #include "kube/api/selector.h"
+#include "lib/base/regex.h"
 #include "lib/base/strings.h"
 #include "lib/tree/tree.h"
 
@@ -81,9 +82,11 @@ Result<Json> common_application_spec(const Json& object, const FieldPlace& spec)
   return out;
 }
 
-// Flux's rules select by regular expressions; only plain names are taken.
+// Flux's rules select by regular expressions. A dot alone is taken as part of a name.
 Result<Json> ignore_rules(const FieldPlace& rules) {
-  const auto is_pattern = [](const std::string& name) { return name.find_first_of("*+?|([^$") != std::string::npos; };
+  const auto is_pattern = [](const std::string& name) {
+    return name.find_first_of("*+?|([{^$\\") != std::string::npos;
+  };
   Json out = Json::array();
   for (const FieldPlace& rule : rules.items()) {
     rule.only("paths target");
@@ -91,11 +94,18 @@ Result<Json> ignore_rules(const FieldPlace& rules) {
     std::vector<std::string> paths = json::strings(rule["paths"].value());
     std::ranges::replace(paths, std::string(), std::string("/*"));
     Json& entry = out.emplace_back(Json{{"paths", paths}});
-    for (const char* field : {"kind", "name"}) {
-      copy_text(entry, field, rule["target"][field]);
-      if (is_pattern(json::str(entry, field))) rule["target"][field].ignore("Skerry takes it as a plain name");
+    bool is_wider = false;
+    for (const char* field : {"kind", "name", "group", "namespace"}) {
+      const std::string text = rule["target"][field].text();
+      if (!is_pattern(text)) copy_text(entry, field, rule["target"][field]);
+      else if (Regex::compile(text)) entry["patterns"][field] = text;
+      else {
+        rule["target"][field].ignore("it is not a regular expression");
+        if (std::string_view(field) == "kind" || std::string_view(field) == "name") entry[field] = text;
+        else is_wider = true;
+      }
     }
-    bool is_wider = is_pattern(rule["target"]["group"].text() + rule["target"]["namespace"].text());
+
     for (const char* field : {"labelSelector", "annotationSelector"}) {
       const std::string selector = rule["target"][field].text();
       // Helm adds these keys when it applies an object, so a manifest may lack them.
@@ -108,11 +118,8 @@ Result<Json> ignore_rules(const FieldPlace& rules) {
     }
     if (is_wider && std::ranges::count(json::strings(rule["paths"].value()), "") > 0)
       return Error(Reason::kInvalid,
-                   "an ignore rule for whole objects must select them by plain names or by their own labels");
-    for (const char* field : {"group", "namespace"}) {
-      if (is_pattern(rule["target"][field].text())) rule["target"][field].ignore("it is not a plain name");
-      else copy_text(entry, field, rule["target"][field]);
-    }
+                   "an ignore rule for whole objects must select them by their names or by their own labels");
+
     if (entry.contains("kind")) entry.erase("group");  // A wrong one is tolerated.
   }
   return out;

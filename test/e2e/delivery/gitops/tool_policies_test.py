@@ -54,6 +54,10 @@ def forced(host):
     return labeled(with_pod(job("forced", notes={POLICY + "prune": "disabled"}), hostname=host), "force", "Enabled")
 
 
+def vendored(value):
+    return [config_map("vendored", value, {HOOK: "pre-install"}), config_map("seeded", "1", {HOOK: "pre-install"})]
+
+
 def ignoring(value):
     return [config_map("part") | {"data": {"value": value, "own": "unset"}}, config_map("whole", value, {"own": "yes"}), config_map("plain", value),
             config_map("exempt", value, {"helm.toolkit.fluxcd.io/driftDetection": "disabled"})]
@@ -61,15 +65,17 @@ def ignoring(value):
 
 GUARDS = {"prune": {POLICY + "prune": "Disabled"}, "ssa": {POLICY + "ssa": "Ignore"}, "keep": {"helm.sh/resource-policy": "Keep"}}
 git.commit({"chart/Chart.yaml": "{apiVersion: v2, name: till, version: 1.0.0}", "chart/templates/a.yaml": documents(*ignoring("1")),
-            "plain/a.yaml": documents(*(config_map(name, notes=notes) for name, notes in GUARDS.items()), config_map("unguarded"), forced("a"),
+            "plain/a.yaml": documents(*(config_map(name, notes=notes) for name, notes in GUARDS.items()), config_map("unguarded"), forced("a"), *vendored("1"),
                                       labeled(config_map("once"), "ssa", "IfNotPresent"), with_pod(deployment("till", replicas=0), serviceAccountName="own"))})
 s = Follower("--gitops-kinds", "flux,argo-cd")
 runs = finish_pods(s)
 create("GitRepository", "work", url=git.url(), ref={"branch": "main"})
 create("Kustomization", "plain", sourceRef=SOURCE, path="plain", prune=True, wait=True, targetNamespace="default")
 s.becomes("and applied", "Synced", name="ks.default.plain")
-commit = s.push({"plain/a.yaml": documents(forced("b"), labeled(config_map("once", "2"), "ssa", "IfNotPresent"), deployment("till", replicas=0))})
+edit("seeded", value="edited")
+commit = s.push({"plain/a.yaml": documents(forced("b"), *vendored("2"), labeled(config_map("once", "2"), "ssa", "IfNotPresent"), deployment("till", replicas=0))})
 s.becomes("a commit removes objects", "Synced", commit, "ks.default.plain")
+check((s.value("vendored"), s.value("seeded")) == ("2", "edited"), "an install hook is updated only if its manifest changes")
 check(all(map(s.value, GUARDS)) and not s.value("unguarded"), "guards count in any letter case")
 check(s.value("once") == "1" and runs == ["forced"] * 2, f"and so do policies in labels: {runs}")
 check("serviceAccountName" not in s.get(DEPLOYMENTS + "till")["spec"]["template"]["spec"], "a removed serviceAccountName is gone")
@@ -78,7 +84,8 @@ check(s.becomes("a claim lacks its class", "Synced", commit, "ks.default.plain",
 
 IGNORED = ("part", "whole", "exempt")
 create_release(upgrade={"remediation": {"remediateLastFailure": True}}, driftDetection={"mode": "enabled", "ignore": [
-    {"paths": ["/data/value", "/data/own"], "target": {"name": "part"}}, {"paths": [""], "target": {"annotationSelector": "own=yes"}},
+    {"paths": ["/data/value", "/data/own"], "target": {"kind": "(Secret|ConfigMap)", "name": "pa.*"}},
+    {"paths": ["/data"], "target": {"name": "(lain|pla)"}}, {"paths": [""], "target": {"annotationSelector": "own=yes"}},
     {"paths": ["/data"], "target": {"group": "apps"}}, {"paths": ["/data"], "target": {"namespace": "other"}},
     {"paths": [""], "target": {"labelSelector": "tier=cache"}}]})
 for name in *IGNORED, "plain":
@@ -139,17 +146,22 @@ create_release()
 check(not runs, f"and does not run on the claim either: {runs}")
 
 s.namespace("argocd")
-git.commit({"optional/Chart.yaml": "{apiVersion: v2, name: optional, version: 1.0.0}", "optional/templates/a.yaml": documents(config_map("always")),
+git.commit({"optional/Chart.yaml": "{apiVersion: v2, name: optional, version: 1.0.0}",
+            "optional/templates/a.yaml": documents(config_map("always", "{{ randAlpha 9 }}"), HOOKS[1]),
             "optional/templates/b.yaml": '{{ if has "bitnami.com/v1" .Capabilities.APIVersions }}\n' + documents(config_map("optional")) + "{{ end }}",
             "argo/a.yaml": documents(resource("bitnami.com/v1", "SealedSecret", "key"), config_map("later", notes={"argocd.argoproj.io/sync-wave": "1"}))})
 ARGO = {"syncPolicy": {"automated": {"selfHeal": True}}, "destination": {"name": "in-cluster", "namespace": "default"}}
 create("Application", "optional", "argocd", source={"repoURL": git.url(), "path": "optional"}, **ARGO)
 s.becomes("and synced", "Synced", name="argo-optional")
+before = (s.value("always"), len(runs))
 s.must("POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", resource("apiextensions.k8s.io/v1", "CustomResourceDefinition", "sealedsecrets.bitnami.com", spec={
     "group": "bitnami.com", "scope": "Namespaced", "names": {"kind": "SealedSecret", "plural": "sealedsecrets"},
     "versions": [{"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}}]}))
 s.until("self-heal adds what a chart renders for a new CRD", lambda: s.value("optional"))
+s.becomes("and ends", "Synced", name="argo-optional")
+check((s.value("always"), len(runs)) == before, "without a hook or a new random value")
 create("Application", "shop", "argocd", source={"repoURL": git.url(), "path": "argo"}, **ARGO, ignoreDifferences=[
+           {"kind": "ConfigMap", "managedFieldsManagers": ["operator"]},
            {"group": "*.example", "kind": "*", "jsonPointers": ["/data"]}, {"kind": "ConfigMap", "namespace": "other", "jsonPointers": ["/data"]}])
 s.becomes("Argo CD's next wave waits for a SealedSecret", "Progressing", name="argo-shop", says="SealedSecret default/key")
 for synced, health in ("False", "Degraded"), ("True", "Healthy"):
@@ -158,4 +170,8 @@ for synced, health in ("False", "Degraded"), ("True", "Healthy"):
     s.until(f"Synced={synced} is {health}", lambda health=health: s.get(APPS + "argo-shop")["status"]["health"] == health)
 edit("later", value="edited")
 s.until("its rules for another group or namespace hide no drift", lambda: s.value("later") == "1")
+s.patch(CORE + "configmaps/later?fieldManager=operator", {"data": {"value": "managed"}})
+s.patch(CORE + "configmaps/later", {"metadata": {"annotations": {"argocd.argoproj.io/sync-wave": "9"}}})
+s.until("other drift is repaired", lambda: s.get(CORE + "configmaps/later")["metadata"]["annotations"]["argocd.argoproj.io/sync-wave"] == "1")
+check(s.value("later") == "managed", "but not a field of managedFieldsManagers")
 done()
