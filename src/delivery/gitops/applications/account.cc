@@ -188,6 +188,16 @@ Result<api::ObjectPtr> Account::read(const ObjectId& id) {
 
 Result<Json> Account::get(const ObjectId& id) { return value_if_there(read(id)); }
 
+Status Account::keep_edited_values(Json& wanted) {
+  const api::ObjectPtr live = TRY(read(ObjectId::of(wanted)));
+  const api::ManagedEntries owners = api::read_managed(live->managed_fields());
+  std::vector<std::string> managers;
+  for (const api::ManagedEntry& entry : owners) managers.push_back(entry.manager.name);
+  leave_to_managers(wanted, owners, live->json(), managers);
+  wanted["metadata"]["resourceVersion"] = json::str(live->json(), {"metadata", "resourceVersion"});
+  return {};
+}
+
 Result<Json> Account::lookup(const ObjectId& id, size_t most_weight) {
   const api::ResourcePtr row = context_.catalog.find_kind(id.api_version, id.kind);
   if (!row) return Json::object();
@@ -399,7 +409,8 @@ Account::Trial Account::try_to_apply(const Json& live, const api::ManagedEntries
   if (!has_replaced_manager(owners)) return {apply(wanted, secretive, true)};
   const ObjectId id = ObjectId::of(wanted);
   const Json previous = previous_(id);
-  Takeover takeover{live, wanted, previous, ignored_paths(id, rules),
+  Takeover takeover{live, wanted, previous,
+                    ignored_paths(id, is_new_to_gitops(owners) ? json::find(application_, {"spec", "ignore"}) : rules),
                     is_new_to_gitops(owners) && !is_partial_manifest(wanted)};
   if (json::find(live, {"spec", "replicas"}).is_number() && is_autoscaled(id))
     takeover.spared.emplace_back("/spec/replicas");

@@ -48,7 +48,9 @@ class Account {
   // Names the release whose items are compared from here on. `rewritten` is that of its Record.
   void use_release(const Release& release, const std::string& occasion, Json rewritten);
 
-  Result<Json> get(const ObjectId& id);                         // null if there is none, or no such kind
+  Result<Json> get(const ObjectId& id);  // null if there is none, or no such kind
+  // Gives `wanted` the live value of each field that somebody other than an Application has written.
+  Status keep_edited_values(Json& wanted);
   Result<Json> lookup(const ObjectId& id, size_t most_weight);  // as a chart asks; wakes nobody
   // Without a namespace if its kind has none. An object that was rendered before its CRD existed has got one.
   ObjectId canonical(ObjectId id) const;

@@ -57,7 +57,7 @@ bool ApplicationPass::must_delete_earlier_hook(const Json& object, const Json& l
   return !updated && updated.error().is(Reason::kInvalid);
 }
 
-// Writes it only if its manifest has changed, because an install hook may hold values that were edited later.
+// Writes it if its manifest has changed. Values that were edited in the cluster stay, such as a rotated password.
 Status ApplicationPass::update_install_hook(const Release::Item& item) {
   Json object = item.object();
   const Json live = TRY(account_.get(item.id));
@@ -70,8 +70,12 @@ Status ApplicationPass::update_install_hook(const Release::Item& item) {
           : healthy == nullptr || std::ranges::count(healthy->items, item.text, &Release::Item::text) > 0;
   if (is_unchanged || (!live.is_null() && (render::is_only_created(object) || is_reconcile_disabled(live)))) return {};
   TRY(account_.check_claim(live));
+  if (!live.is_null()) TRY(account_.keep_edited_values(object));
   object["metadata"]["annotations"][kHookRun] = wanted;
-  TRY(account_.apply(std::move(object), current_->secretive));
+  const Result<Json> applied = account_.apply(std::move(object), current_->secretive);
+  if (applied) return {};
+  if (live.is_null() || !applied.error().is(Reason::kInvalid)) return applied.error();
+  tell(true, "HookNotUpdated", item.id.text() + ": " + applied.error().message);  // A field is immutable.
   return {};
 }
 

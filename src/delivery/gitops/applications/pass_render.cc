@@ -12,20 +12,20 @@ namespace {
 
 constexpr size_t kMostNotes = 20, kLongestNote = 300;
 
-// The ordinary objects that only `after` has, without Jobs and pods. None if they may replace objects of `before`.
-std::vector<Release::Item> added_objects(const Release& before, const Release& after) {
-  std::vector<Release::Item> added;
-  const std::set<std::string> known = object_keys(before);
-  if (!std::ranges::includes(object_keys(after), known)) return added;
-  for (const Release::Item& item : after.items)
-    if (item.hooks.empty() && !runs_to_completion(item.id) && !known.contains(item.id.key())) added.push_back(item);
-  return added;
-}
-
 std::set<std::string_view> manifests_of(const Release& release) {
   std::set<std::string_view> texts;
   for (const Release::Item& item : release.items) texts.insert(item.text);
   return texts;
+}
+
+// The ordinary objects that only `after` has, without Jobs and pods. None if it changes anything of `before`.
+std::vector<Release::Item> added_objects(const Release& before, const Release& after) {
+  std::vector<Release::Item> added;
+  const std::set<std::string> known = object_keys(before);
+  if (!std::ranges::includes(manifests_of(after), manifests_of(before))) return added;
+  for (const Release::Item& item : after.items)
+    if (item.hooks.empty() && !runs_to_completion(item.id) && !known.contains(item.id.key())) added.push_back(item);
+  return added;
 }
 
 }  // namespace

@@ -149,10 +149,12 @@ Rehearsal rehearse(Account& account, const Json& application, const Release& rel
   Rehearsal out;
   Rehearser rehearser(account, application, release);
   account.use_release(release, occasion, std::move(rewritten));
+  const ToolRules rules = rules_of(application);
   bool is_prepared = false;
-  for (const ReleaseStep& step : steps_of(release, occasion, rules_of(application))) {
+  for (const ReleaseStep& step : steps_of(release, occasion, rules)) {
     if (step.kind == ReleaseStep::kClearHooks) continue;
-    for (const Release::Item* item : step.items) rehearser.rehearse(*item, is_prepared, out);
+    for (const Release::Item* item : step.items)
+      if (!is_updated_install_hook(*item, occasion, rules)) rehearser.rehearse(*item, is_prepared, out);
     is_prepared = is_prepared || !step.items.empty();
   }
   return out;

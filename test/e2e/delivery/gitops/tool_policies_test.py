@@ -55,7 +55,8 @@ def forced(host):
 
 
 def vendored(value):
-    return [config_map("vendored", value, {HOOK: "pre-install"}), config_map("seeded", "1", {HOOK: "pre-install"})]
+    return [config_map("vendored", value, {HOOK: "pre-install"}), config_map("seeded", "1", {HOOK: "pre-install", "version": value}),
+            config_map("fixed", value, {HOOK: "pre-install"}) | {"immutable": True}]
 
 
 def ignoring(value):
@@ -75,7 +76,7 @@ s.becomes("and applied", "Synced", name="ks.default.plain")
 edit("seeded", value="edited")
 commit = s.push({"plain/a.yaml": documents(forced("b"), *vendored("2"), labeled(config_map("once", "2"), "ssa", "IfNotPresent"), deployment("till", replicas=0))})
 s.becomes("a commit removes objects", "Synced", commit, "ks.default.plain")
-check((s.value("vendored"), s.value("seeded")) == ("2", "edited"), "an install hook is updated only if its manifest changes")
+check((s.value("vendored"), s.value("seeded")) == ("2", "edited"), "an install hook is updated but keeps edits")
 check(all(map(s.value, GUARDS)) and not s.value("unguarded"), "guards count in any letter case")
 check(s.value("once") == "1" and runs == ["forced"] * 2, f"and so do policies in labels: {runs}")
 check("serviceAccountName" not in s.get(DEPLOYMENTS + "till")["spec"]["template"]["spec"], "a removed serviceAccountName is gone")
