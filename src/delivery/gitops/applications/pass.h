@@ -98,7 +98,7 @@ class ApplicationPass {
   Result<Release> render_files(const Inputs& inputs, const tree::Tree& files, Result<Release> last);
   std::string new_apis_of(const Release& release);
   Result<Release> check_new_apis(const Inputs& inputs, const tree::Tree& files, render::Cluster cluster, Release last);
-  Status extend_release(Release& release, const std::vector<Release::Item>& added);
+  Status amend_release(Release& release, const std::vector<Release::Item>& items);
   void show_notes(const std::vector<std::string>& notes);
   Status consider(const Release& latest);
   bool may_begin(const Release& latest, const Rehearsal& rehearsal);

@@ -18,14 +18,20 @@ std::set<std::string_view> manifests_of(const Release& release) {
   return texts;
 }
 
-// The ordinary objects that only `after` has, without Jobs and pods. None if it changes anything of `before`.
-std::vector<Release::Item> added_objects(const Release& before, const Release& after) {
-  std::vector<Release::Item> added;
-  const std::set<std::string> known = object_keys(before);
-  if (!std::ranges::includes(manifests_of(after), manifests_of(before))) return added;
-  for (const Release::Item& item : after.items)
-    if (item.hooks.empty() && !runs_to_completion(item.id) && !known.contains(item.id.key())) added.push_back(item);
-  return added;
+bool needs_a_run(const Release::Item& item) { return !item.hooks.empty() || runs_to_completion(item.id); }
+
+// Whether drift repair can lead from one to the other: no object goes, and no hook, Job or secret value changes.
+bool differs_only_by_drift(const Release& before, const Release& after) {
+  const auto stays = [&](const Release::Item& old) {
+    const auto next = std::ranges::find(after.items, old.id.key(), [](const auto& item) { return item.id.key(); });
+    if (next == after.items.end() || needs_a_run(old) || needs_a_run(*next)) return false;
+    return !old.id.is("", "Secret") || json::find(old.object(), "data") == json::find(next->object(), "data");
+  };
+  const std::set<std::string_view> had = manifests_of(before), has = manifests_of(after);
+  return had != has &&
+         std::ranges::all_of(before.items, [&](const auto& old) { return has.contains(old.text) || stays(old); }) &&
+         std::ranges::all_of(after.items,
+                             [&](const auto& item) { return had.contains(item.text) || !needs_a_run(item); });
 }
 
 }  // namespace
@@ -135,7 +141,7 @@ std::string ApplicationPass::new_apis_of(const Release& release) {
   return join(apis_added_since(release, shared_.context.catalog), ", ");
 }
 
-// Argo CD's self-heal applies additions. Any other difference is only reported: an upgrade would run Jobs and hooks,
+// Argo CD's self-heal applies what it can. Any other difference is only reported: an upgrade would run Jobs and hooks,
 // and no revert of a commit could undo it.
 Result<Release> ApplicationPass::check_new_apis(const Inputs& inputs, const tree::Tree& files, render::Cluster cluster,
                                                 Release last) {
@@ -143,8 +149,9 @@ Result<Release> ApplicationPass::check_new_apis(const Inputs& inputs, const tree
   cluster.now = WallTime(seconds(json::integer(last.provenance, "time")));
   std::vector<std::string> notes;
   Result<Release> release = render_release(inputs, files, std::move(cluster), notes);
-  if (release && rules_.name == "ArgoCD" && json::str(spec_, "drift") == "Repair" && !hub_rolls_back())
-    TRY(extend_release(last, added_objects(last, *release)));
+  if (release && rules_.name == "ArgoCD" && json::str(spec_, "drift") == "Repair" && !hub_rolls_back() &&
+      differs_only_by_drift(last, *release))
+    TRY(amend_release(last, release->items));
   const bool is_same = release && manifests_of(*release) == manifests_of(last);
   if (!is_same)
     notes.insert(notes.begin(), "the chart was rendered before " + shortened(memory_.new_apis, kLongestNote / 3) +
@@ -157,14 +164,12 @@ Result<Release> ApplicationPass::check_new_apis(const Inputs& inputs, const tree
   return last;
 }
 
-// Adds objects to the installed release without beginning a run, so no hook runs. Drift repair creates them.
-Status ApplicationPass::extend_release(Release& release, const std::vector<Release::Item>& added) {
-  if (added.empty()) return {};
-  release.items.insert(release.items.end(), added.begin(), added.end());
-  std::ranges::stable_sort(release.items, {}, &Release::Item::wave);
+// Changes the installed release without beginning a run, so no hook runs. Drift repair writes the objects.
+Status ApplicationPass::amend_release(Release& release, const std::vector<Release::Item>& items) {
+  release.items = items;
   const std::string id = TRY(shared_.releases.save(self_.uid, release));
-  for (const Release::Item& item : added)
-    if (record_.find(item.id) == nullptr)
+  for (const Release::Item& item : items)
+    if (item.hooks.empty() && record_.find(item.id) == nullptr)
       record_.objects.push_back({.id = item.id, .adopted = !account_.get(item.id).value_or(Json()).is_null()});
   std::erase(record_.applied, record_.current);
   record_.latest = record_.current = record_.healthy = id;
