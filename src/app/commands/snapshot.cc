@@ -73,10 +73,11 @@ Status prune_snapshots(const Snapshots& snapshots, backup::Bucket* bucket, const
                  "nothing to prune: automatic snapshots are disabled, or no server has run here. Use `skerry snapshot "
                  "delete` instead");
   TRY(snapshots.folder().prune(cluster, keep.here));
-  if (bucket)
-    for (const auto& f :
-         backup::superfluous(TRY(backup::list_snapshots(*bucket, cluster)), cluster, keep.in_bucket, now))
-      TRY(bucket->remove(backup::name_in_bucket(f)));
+  if (bucket) {
+    const backup::SnapshotFiles there = TRY(backup::list_snapshots(*bucket, cluster));
+    TRY(backup::prune_bucket(*bucket, snapshots.folder(), there,
+                             backup::superfluous(there, cluster, keep.in_bucket, now)));
+  }
   return list_snapshots(snapshots, bucket);
 }
 

@@ -5,7 +5,6 @@
 
 #include "lib/base/strings.h"
 #include "lib/base/thread.h"
-#include "store/snapshots/sealing.h"
 
 namespace skerry::backup {
 namespace {
@@ -33,7 +32,7 @@ bool is_whole_s3_answer(const std::string& method, const S3Query& query, const h
 }  // namespace
 
 Bucket::Bucket(BucketSettings settings, const Clock& clock)
-    : settings_(std::move(settings)), clock_(clock), client_(settings_.client) {}
+    : Repository(settings.passphrases), settings_(std::move(settings)), clock_(clock), client_(settings_.client) {}
 
 // Servers quote requests in their complaints.
 Error Bucket::refusal(const http::ClientResponse& answer) const {
@@ -76,11 +75,11 @@ Result<http::ClientResponse> Bucket::ask(const std::string& method, const std::s
   }
 }
 
-Result<std::vector<Bucket::Entry>> Bucket::list(const std::string& beginning) {
+Result<std::vector<Bucket::Entry>> Bucket::list(const std::string& prefix) {
   std::vector<Entry> entries;
   S3Query query;
   query["list-type"] = "2";
-  query["prefix"] = settings_.folder + beginning;
+  query["prefix"] = settings_.folder + prefix;
   for (int page = 0; page < kMostListPages && entries.size() < 1000 * kMostListPages; ++page) {
     const std::string xml = TRY(ask("GET", "", query)).body;
     for (const std::string_view item : xml_elements(xml, "Contents"))
@@ -113,7 +112,8 @@ Status Bucket::upload_parts(const std::string& key, const std::string& id, std::
   return {};
 }
 
-Status Bucket::upload(const std::string& key, archive::Source bytes) {
+Status Bucket::write(const std::string& name, archive::Source bytes) {
+  const std::string key = settings_.folder + name;
   archive::Portions portions(std::move(bytes));
   std::string first = TRY(portions.take(kBucketPart));
   if (first.size() < kBucketPart) {
@@ -126,55 +126,16 @@ Status Bucket::upload(const std::string& key, archive::Source bytes) {
   return done;
 }
 
-// In ranges: a link that breaks costs one of them, and a slow reader keeps no request open.
-archive::Source Bucket::download(const std::string& key) {
-  return [this, key, at = uint64_t{0}, piece = std::string()]() mutable -> Result<std::string_view> {
-    if (at > 0 && piece.size() < kBucketPart) return std::string_view();
-    piece = std::string();
-    auto answer = TRY(ask("GET", key, {}, "", std::to_string(at) + "-" + std::to_string(at + kBucketPart - 1)));
-    if (answer.status != 416) piece = std::move(answer.body);
-    at += kBucketPart;
-    return std::string_view(piece);
-  };
-}
-
-Status Bucket::check_passphrase() const {
-  if (!settings_.passphrases.empty()) return {};
-  return Error(Reason::kBadRequest, "uploads to a bucket are always encrypted: set --s3-passphrase");
-}
-
-Status Bucket::put(const std::string& name, archive::Source content) {
-  TRY(check_passphrase());
-  TRY(upload(settings_.folder + name,
-             TRY(sealed(archive::compressed(std::move(content)), settings_.passphrases[0], name))));
-  const auto again = get(name);
-  const auto read = again ? archive::drain(*again) : again.error();
-  if (read) return {};
-  (void)remove(name);
-  const bool is_wrong = read.error().is(Reason::kBadRequest);
-  return internal_error(
-      name + " cannot be read back from the bucket: " + (is_wrong ? "it has been changed" : read.error().message));
-}
-
-Result<archive::Source> Bucket::get(const std::string& name) {
-  return archive::decompressed(TRY(unsealed(download(settings_.folder + name), settings_.passphrases, name)));
-}
-
-Status Bucket::put_as_is(const std::string& name, const std::string& bytes) {
-  (void)TRY(ask("PUT", settings_.folder + name, {}, bytes));
-  if (TRY(get_range(name, 0, bytes.size())) == bytes) return {};
-  return internal_error(name + " cannot be read back from the bucket: it has been changed");
-}
-
 Result<std::string> Bucket::get_range(const std::string& name, uint64_t offset, uint64_t bytes) {
   std::string all;
   while (all.size() < bytes) {
     const uint64_t from = offset + all.size(), wanted = std::min<uint64_t>(bytes - all.size(), kBucketPart);
     const std::string range = std::to_string(from) + "-" + std::to_string(from + wanted - 1);
-    const http::ClientResponse answer = TRY(ask("GET", settings_.folder + name, {}, "", range));
+    http::ClientResponse answer = TRY(ask("GET", settings_.folder + name, {}, "", range));
     // A server may ignore the range, and send the whole object.
     const uint64_t skipped = answer.status == 206 ? 0 : from;
     if (answer.status == 416 || skipped >= answer.body.size()) break;
+    if (all.empty() && skipped == 0 && answer.body.size() == bytes) return std::move(answer.body);
     all.append(answer.body, static_cast<size_t>(skipped), static_cast<size_t>(wanted));
     if (answer.body.size() - skipped < wanted) break;
   }

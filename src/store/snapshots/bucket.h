@@ -1,6 +1,4 @@
-// Bucket: a folder of S3-compatible storage. What put() stores is compressed and sealed (sealing.h), and read back.
-//
-// Calls block, and ask again a few times where link or server fail. One thread at a time, but for stop().
+// Bucket: a Repository in a folder of S3-compatible storage. It retries a few times if the link or the server fails.
 #pragma once
 
 #include <string>
@@ -8,6 +6,7 @@
 
 #include "lib/archive/stream.h"
 #include "lib/http/client.h"
+#include "store/snapshots/repository.h"
 #include "store/snapshots/s3.h"
 
 namespace skerry::backup {
@@ -21,39 +20,24 @@ struct BucketSettings {
   std::vector<std::string> passphrases{};  // all are read with, the first is written with
 };
 
-class Bucket {
+class Bucket final : public Repository {
  public:
-  struct Entry {
-    std::string name;  // below the folder
-    uint64_t bytes = 0;
-  };
-
   Bucket(BucketSettings settings, const Clock& clock);
 
-  Result<std::vector<Entry>> list(const std::string& beginning);
-  // What does not come back as it was sent is an error, and is removed if that can be done.
-  Status put(const std::string& name, archive::Source content);
-  // The bucket outlives the source.
-  Result<archive::Source> get(const std::string& name);
-  // For what the caller has encrypted, or what is no secret. It is read back too.
-  Status put_as_is(const std::string& name, const std::string& bytes);
-  // Fewer bytes only where the object ends.
-  Result<std::string> get_range(const std::string& name, uint64_t offset, uint64_t bytes);
-  // Whether the server announces that a lifecycle rule is going to delete this object.
-  Result<bool> expires(const std::string& name);
-  Status remove(const std::string& name);
-  Status check_passphrase() const;
-  // What runs fails soon, and all that comes later.
-  void stop() { client_.stop(); }
+  std::string kind() const override { return "bucket"; }
+  Result<std::vector<Entry>> list(const std::string& prefix) override;
+  Result<std::string> get_range(const std::string& name, uint64_t offset, uint64_t bytes) override;
+  Result<bool> expires(const std::string& name) override;
+  Status remove(const std::string& name) override;
+  void stop() override { client_.stop(); }
 
  private:
   // `key`: empty for the bucket itself. Answers other than 2xx are errors.
   Result<http::ClientResponse> ask(const std::string& method, const std::string& key, const S3Query& query = {},
                                    std::string body = "", const std::string& range = "");
   Error refusal(const http::ClientResponse& answer) const;
-  Status upload(const std::string& key, archive::Source bytes);
+  Status write(const std::string& name, archive::Source bytes) override;
   Status upload_parts(const std::string& key, const std::string& id, std::string part, archive::Portions& rest);
-  archive::Source download(const std::string& key);
 
   const BucketSettings settings_;
   const Clock& clock_;

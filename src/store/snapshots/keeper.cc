@@ -92,6 +92,7 @@ Status SnapshotKeeper::catch_up() {
   SnapshotFiles here = parts_.folder.list();
   std::erase_if(here, [&](auto& f) { return f.revision > parts_.store.revision(); });
   Status sent;
+  std::string newest_sent;
   for (const SnapshotFile& file : unsent(here, there, cluster, keep, clock_.now())) {
     if (!os::exists(parts_.folder.path_of(file.name))) continue;  // it has been pruned meanwhile
     sent = send_snapshot(bucket, parts_.folder, file);
@@ -101,11 +102,14 @@ Status SnapshotKeeper::catch_up() {
     }
     if (doubtful_ == name_in_bucket(file)) doubtful_.clear();
     there.push_back(file);
+    if (newest_sent.empty()) newest_sent = file.name;
   }
   in_bucket_.newest_s = unix_seconds(newest_of(there, cluster));
-  // Only for what has come back does anything go.
-  for (const SnapshotFile& file : superfluous(there, cluster, keep, clock_.now()))
-    TRY(bucket.remove(name_in_bucket(file)));
+  Status pruned =
+      prune_bucket(bucket, parts_.folder, there, superfluous(there, cluster, keep, clock_.now()), newest_sent);
+  if (!pruned && !pruned.error().is(Reason::kInvalid)) return pruned;
+  // A retry would only download it again. The next snapshot takes its place.
+  if (!pruned) failed(in_bucket_, "SnapshotUploadFailed", pruned.error().message);
   return sent;
 }
 

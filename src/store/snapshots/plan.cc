@@ -91,6 +91,11 @@ SnapshotFiles unsent(const SnapshotFiles& here, SnapshotFiles there, const std::
   return lacking;
 }
 
+std::optional<SnapshotFile> newest_automatic(const SnapshotFiles& files, const std::string& cluster) {
+  const SnapshotFiles found = automatic_ones(files, cluster);
+  return found.empty() ? std::nullopt : std::optional(found.front());
+}
+
 const SnapshotFile* newest_of(const SnapshotFiles& files, const std::string& cluster) {
   const SnapshotFile* newest = nullptr;
   for (auto& f : files)

@@ -45,6 +45,8 @@ SnapshotFiles superfluous(SnapshotFiles files, const std::string& cluster, Reten
 SnapshotFiles unsent(const SnapshotFiles& here, SnapshotFiles there, const std::string& cluster, Retention keep,
                      WallTime now);
 
+// The newest automatic one, which has to be intact before any is pruned.
+std::optional<SnapshotFile> newest_automatic(const SnapshotFiles& files, const std::string& cluster);
 // Null if the cluster has none.
 const SnapshotFile* newest_of(const SnapshotFiles& files, const std::string& cluster);
 // Is it time for the next daily one? Nothing is due while nothing has changed.

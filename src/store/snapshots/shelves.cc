@@ -39,6 +39,11 @@ std::string lock_holder(const os::Fd& file) {
   return "another process";
 }
 
+Error not_pruned(const SnapshotFile& newest, const Error& why) {
+  return Error(Reason::kInvalid,
+               "no snapshot is pruned, because the newest, " + newest.name + ", cannot be restored: " + why.message);
+}
+
 }  // namespace
 
 Result<os::Fd> lock_folder(const std::string& dir, milliseconds patience) {
@@ -95,8 +100,12 @@ Result<SnapshotFile> SnapshotFolder::add(const std::string& kind,
 }
 
 Status SnapshotFolder::prune(const std::string& cluster, Retention keep) const {
-  for (const SnapshotFile& file : superfluous(list(), cluster, keep, clock_.now()))
-    TRY(os::remove_file(path_of(file.name)));
+  const SnapshotFiles files = list(), expired = superfluous(files, cluster, keep, clock_.now());
+  const auto newest = newest_automatic(files, cluster);
+  if (expired.empty() || !newest) return {};
+  if (const auto checked = store::check_snapshot(path_of(newest->name)); !checked)
+    return not_pruned(*newest, checked.error());
+  for (const SnapshotFile& file : expired) TRY(os::remove_file(path_of(file.name)));
   return {};
 }
 
@@ -115,6 +124,21 @@ Status send_snapshot(Bucket& bucket, const SnapshotFolder& folder, const Snapsho
   // It may have lain there for long.
   (void)TRY(store::check_snapshot(folder.path_of(file.name)));
   return bucket.put(name_in_bucket(file), TRY(archive::open_source(folder.path_of(file.name))));
+}
+
+Status prune_bucket(Bucket& bucket, const SnapshotFolder& folder, const SnapshotFiles& there,
+                    const SnapshotFiles& expired, const std::string& just_sent) {
+  const auto newest = expired.empty() ? std::nullopt : newest_automatic(there, expired.front().cluster);
+  if (!newest) return {};
+  if (Status read = newest->name == just_sent ? Status() : bucket.verify(name_in_bucket(*newest)); !read) {
+    if (!read.error().is(Reason::kInvalid) && !read.error().is(Reason::kBadRequest)) return read;
+    // One that may only have another passphrase is not overwritten.
+    if (read.error().is(Reason::kBadRequest) || !store::check_snapshot(folder.path_of(newest->name)))
+      return not_pruned(*newest, read.error());
+    TRY(send_snapshot(bucket, folder, *newest));
+  }
+  for (const SnapshotFile& file : expired) TRY(bucket.remove(name_in_bucket(file)));
+  return {};
 }
 
 }  // namespace skerry::backup

@@ -26,6 +26,7 @@ class SnapshotFolder {
   // with `kind`. One writes at a time, and is not waited for without end: a suspended `skerry snapshot save` must not
   // keep the server from starting or stopping.
   Result<SnapshotFile> add(const std::string& kind, const std::function<Status(const std::string&)>& write) const;
+  // Deletes nothing unless the newest automatic snapshot is intact.
   Status prune(const std::string& cluster, Retention keep) const;
 
  private:
@@ -38,5 +39,9 @@ class SnapshotFolder {
 // Of one cluster, or with "" of all.
 Result<SnapshotFiles> list_snapshots(Bucket& bucket, const std::string& cluster);
 Status send_snapshot(Bucket& bucket, const SnapshotFolder& folder, const SnapshotFile& file);
+// Deletes those of `there` that have expired. It first reads the newest one, unless that is `just_sent`, and uploads it
+// again from `folder` if it is damaged. If that is impossible, it deletes nothing and returns Invalid.
+Status prune_bucket(Bucket& bucket, const SnapshotFolder& folder, const SnapshotFiles& there,
+                    const SnapshotFiles& expired, const std::string& just_sent = "");
 
 }  // namespace skerry::backup

@@ -1,0 +1,60 @@
+// Repository: a place that keeps named objects for backups, such as a bucket or a directory.
+//
+// An implementation only moves bytes. Compression, encryption (sealing.h) and reading back are done here, so it never
+// sees plain text or a passphrase. It needs no locks and no renaming, but an object must appear whole or not at all.
+//
+// NotFound means that an object does not exist, and Invalid that it is damaged. An unreachable repository returns
+// neither. Calls block. One thread at a time may call, except for stop().
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "lib/archive/stream.h"
+
+namespace skerry::backup {
+
+class Repository {
+ public:
+  struct Entry {
+    std::string name;
+    uint64_t bytes = 0;
+  };
+
+  // All passphrases are tried for reading. The first is used for writing.
+  explicit Repository(std::vector<std::string> passphrases) : passphrases_(std::move(passphrases)) {}
+  virtual ~Repository() = default;
+  Repository(const Repository&) = delete;
+
+  // Compresses and encrypts. An object that does not read back is an error, and is removed if possible.
+  Status put(const std::string& name, archive::Source content);
+  // The repository outlives the source. BadRequest means another passphrase, or damage in the first bytes.
+  Result<archive::Source> get(const std::string& name);
+  // For what the caller has encrypted, or what is no secret. It is read back too.
+  Status put_as_is(const std::string& name, const std::string& bytes);
+  // Reads and authenticates an object that put() has stored.
+  Status verify(const std::string& name);
+  Status check_passphrase() const;
+
+  // "bucket" or "directory", for messages.
+  virtual std::string kind() const = 0;
+  // All objects whose names have the prefix, at any depth.
+  virtual Result<std::vector<Entry>> list(const std::string& prefix) = 0;
+  // Returns fewer bytes only where the object ends.
+  virtual Result<std::string> get_range(const std::string& name, uint64_t offset, uint64_t bytes) = 0;
+  // Succeeds if there is no such object.
+  virtual Status remove(const std::string& name) = 0;
+  // Whether the repository announces that a lifecycle rule is going to delete this object.
+  virtual Result<bool> expires(const std::string& /*name*/) { return false; }
+  // Makes the running call fail soon, and all later ones.
+  virtual void stop() = 0;
+
+ private:
+  // Creates or replaces an object durably.
+  virtual Status write(const std::string& name, archive::Source bytes) = 0;
+  Error not_read_back(const std::string& name, const std::string& why) const;
+
+  const std::vector<std::string> passphrases_;
+};
+
+}  // namespace skerry::backup
