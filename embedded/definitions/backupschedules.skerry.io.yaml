@@ -44,6 +44,8 @@ spec:
               staleAfter: {type: string, maxLength: 32, description: "The schedule is stale when a backup is overdue by this duration. The default is 1h."}
               freeze: {type: boolean, description: "Whether pods are frozen while their volumes are copied. The default is true."}
               freezeLimit: {type: string, maxLength: 32, description: "The longest time for which pods are frozen, at most 10m. The default is 30s."}
+              runHooks: {type: boolean, description: "Whether the backup hooks in the annotations of pods are run. Turning it on needs the right to exec in pods. If it is unset, they are skipped with a warning."}
+              verifyInterval: {type: string, maxLength: 32, description: "The time between verifications, which download the backups. Retention waits for them. The default depends on their size and on the uplink."}
           status:
             type: object
             properties:
@@ -58,6 +60,11 @@ spec:
               folder: {type: string, description: "Where the backups are, below s3-folder."}
               backupCount: {type: integer}
               backups: {type: array, items: {type: string}, description: "The names of the ten newest backups, newest first."}
+              lastVerifiedBackup: {type: string, description: The newest backup that has passed verification. Only older ones are pruned.}
+              lastVerifiedTime: {type: string, format: date-time}
+              verificationError: {type: string, description: Why the last verification could not be completed.}
+              damagedBackups: {type: array, items: {type: string}, description: The backups that have failed verification.}
+              claimsLeftOut: {type: array, items: {type: string}, description: The claims whose data the last backup does not contain.}
               restoredFrom: {type: string, description: The backup that the schedule restored last.}
               handledRestore: {type: string, description: The value of the annotation skerry.io/restore that has been carried out.}
               conditions:

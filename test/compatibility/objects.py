@@ -34,6 +34,8 @@ UPDATED = {
 # Fields that the last release does not have. After a rollback it prunes them, even from objects that it has not written.
 UNKNOWN_TO_LAST_RELEASE = {
     "skerry.io/v1/applications/": ["metadata.managedFields.skerry-gitops Update status.f:status.f:progress"],
+    "skerry.io/v1/backupschedules/": ["status.lastVerifiedBackup", "status.lastVerifiedTime", "status.verificationError",
+                                      "status.damagedBackups", "status.claimsLeftOut"],
     "skerry.io/v1/fleets/": ["status.notes", "status.undelivered"],
     "skerry.io/v1/sites/": ["status.causes.application", "status.causes.since", "status.claimsListed", "status.heldUntil"],
     "skerry.io/v1/sources/": ["status.fetchedBy"],

@@ -1,4 +1,4 @@
-// `skerry backup create|restore|list|delete`: a namespace with its volumes, as a file or in the bucket.
+// `skerry backup create|restore|list|verify|delete`: a namespace with its volumes, as a file or in a repository.
 #include <atomic>
 #include <csignal>
 #include <cstdio>
@@ -16,6 +16,7 @@
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
 #include "ops/backup/incremental/store.h"
+#include "ops/backup/incremental/verifier.h"
 #include "ops/backup/namespaces/backups.h"
 #include "ops/backup/namespaces/files.h"
 #include "ops/backup/namespaces/objects.h"
@@ -37,6 +38,10 @@ std::string scratch_directory_for(const std::string& file) {
   return chosen != nullptr && *chosen != '\0' ? chosen : os::is_directory("/var/tmp") ? "/var/tmp" : "/tmp";
 }
 
+void print_backup_warning(const std::string& warning) { std::fprintf(stderr, "Warning: %s\n", warning.c_str()); }
+
+bool is_backup_file(const std::string& name) { return name.find('/') != name.npos || os::exists(name); }
+
 class BackupCommand {
  public:
   explicit BackupCommand(const Options& options) : options_(options) {}
@@ -48,11 +53,11 @@ class BackupCommand {
     if (is("restore", 1)) return restore(words[1]);
     if (is("list", 0)) return list();
     if (is("list", 1)) return show(words[1]);
+    if (is("verify", 1) && is_backup_file(words[1])) return verify_file(words[1]);
+    if (is("verify", 0) || is("verify", 1)) return verify_stored(words.size() == 2 ? words[1] : "");
     if (!is("delete", 1)) return wrong_arguments("backup", options_.rest());
     TRY(open());
-    if (!TRY(store_of(words[1]).can_remove(words[1])))
-      return Error(Reason::kNotFound,
-                   "there is no backup " + words[1] + " in the bucket. Run `skerry backup list` for the names");
+    if (!TRY(store_of(words[1]).can_remove(words[1]))) return no_such_backup(words[1]);
     return store_of(words[1]).remove({words[1]});
   }
 
@@ -66,19 +71,24 @@ class BackupCommand {
   }
 
   backup::BackupStore store_of(const std::string& name) const {
-    return {*bucket_, clock_, folder_of(name), backup::namespace_of_backup(name)};
+    return {*repository_, clock_, folder_of(name), backup::namespace_of_backup(name)};
+  }
+
+  Error no_such_backup(const std::string& name) const {
+    return Error(Reason::kNotFound, "there is no backup " + name + " in the " + repository_->kind() +
+                                        ". Run `skerry backup list` for the names");
   }
 
   Status open() {
-    if (!(bucket_ = TRY(open_bucket(options_, clock_))))
+    if (!(repository_ = TRY(open_repository(options_, clock_))))
       return Error(Reason::kBadRequest,
                    "no backup file or bucket: give the path of a file (which must exist to be read), or configure a "
-                   "bucket with --s3");
+                   "bucket with --s3 or a directory with --backup-dir");
     return {};
   }
 
   Result<archive::Source> read(const std::string& name) {
-    if (name.find('/') == name.npos && !os::exists(name)) {
+    if (!is_backup_file(name)) {
       TRY(open());
       return store_of(name).get(name);
     }
@@ -101,8 +111,7 @@ class BackupCommand {
 
   backup::BackupOptions settings(const std::string& ns) const {
     return {ns, options_.flag("freeze") ? options_.duration("freeze-limit") : milliseconds(0),
-            options_.duration("timeout"),
-            [](const std::string& warning) { std::fprintf(stderr, "Warning: %s\n", warning.c_str()); }};
+            options_.duration("timeout"), print_backup_warning};
   }
 
   Status create(const std::string& ns, const std::string& file) {
@@ -110,23 +119,94 @@ class BackupCommand {
     if (options_.duration("freeze-limit") > std::chrono::minutes(10))
       return Error(Reason::kBadRequest, "--freeze-limit must be at most 10m");
     if (os::exists(file)) return Error(Reason::kAlreadyExists, file + " already exists. Choose another file name");
+    std::string damage = TRY(create_once(ns, file));
+    if (damage.empty()) return {};
+    print_backup_warning("earlier backups are damaged, so their data is uploaded again: " + damage);
+    damage = TRY(create_once(ns, file));
+    return damage.empty() ? Status() : internal_error("the backup failed verification: " + damage);
+  }
+
+  // Returns the damage that it has found in the new backup, which it then deletes.
+  Result<std::string> create_once(const std::string& ns, const std::string& file) {
     const std::string name = ns + "-" + backup::compact_time(clock_.now()) + "-" + SystemRandom().name_suffix(4);
     // Before anybody is frozen for nothing.
     if (file.empty()) {
       TRY(open());
-      TRY(bucket_->check_passphrase());
-      (void)TRY(bucket_->list(backup_in_bucket(name)));
+      TRY(repository_->check_passphrase());
+      (void)TRY(repository_->list(backup_in_bucket(name)));
     }
     const auto keep = [&](archive::Source tar) {
       if (!file.empty()) return backup::save_verified(tar, file);
       return options_.flag("incremental") ? store_of(name).put(name, std::move(tar))
-                                          : bucket_->put(backup_in_bucket(name), std::move(tar));
+                                          : repository_->put(backup_in_bucket(name), std::move(tar));
     };
     backup::BackupOptions chosen = settings(ns);
     chosen.scratch_directory = scratch_directory_for(file);
-    const std::string told = TRY(backup::create_backup(*TRY(connect()), chosen, keep));
-    std::printf("saved %s (%s)\n", (file.empty() ? name : file).c_str(), told.c_str());
+    chosen.hooks = options_.flag("hooks") ? backup::HookPolicy::kRun : backup::HookPolicy::kSkip;
+    chosen.shows_hook_output = true;
+    const auto cluster = TRY(connect());
+    backup::CreatedBackup created = TRY(backup::create_backup(*cluster, chosen, keep));
+    if (file.empty() && options_.flag("incremental")) {
+      const bool verifies = options_.given("verify") ? options_.flag("verify") : !is_repository_metered(options_);
+      if (!verifies) created.summary += "; data of earlier backups is not verified";
+      else if (auto damage = verify_new(name); !damage || !damage->empty()) return damage;
+    }
+    std::printf("saved %s (%s)\n", (file.empty() ? name : file).c_str(), created.summary.c_str());
+    return std::string();
+  }
+
+  Result<std::string> verify_new(const std::string& name) const {
+    backup::Verifier verifier(store_of(name), print_backup_warning);
+    verifier.skip_upload_of(name);
+    auto damage = verifier.find_damage(name);
+    if (!damage) return internal_error(name + " is saved, but cannot be verified: " + damage.error().message);
+    if (!damage->empty()) (void)store_of(name).remove({name});
+    return damage;
+  }
+
+  Status verify_file(const std::string& path) {
+    archive::TarReader tar(TRY(read(path)));
+    const Json contents = TRY(backup::read_contents(tar));
+    TRY(backup::verify_volumes(tar, contents));
+    std::printf("%s: intact%s\n", path.c_str(), backup::left_out_of(contents).c_str());
     return {};
+  }
+
+  Result<std::vector<std::string>> stored_names() const {
+    std::vector<std::string> names;
+    for (const std::string& folder : {std::string(kBackupsFolder), own_backup_folder(options_)}) {
+      const std::vector<backup::Repository::Entry> entries = TRY(repository_->list(folder));
+      for (const auto& [key, bytes] : entries)
+        if (key.ends_with(backup::kSealedTar))
+          names.push_back(key.substr(folder.size(), key.size() - folder.size() - backup::kSealedTar.size()));
+    }
+    return names;
+  }
+
+  // Verifies all backups if `only` is empty.
+  Status verify_stored(const std::string& only) {
+    TRY(open());
+    std::vector<std::string> names{only};
+    if (only.empty()) names = TRY(stored_names());
+    std::map<std::string, backup::Verifier> verifiers;  // By folder and namespace.
+    size_t checked = 0, failed = 0;
+    for (const std::string& name : names) {
+      const std::string group = folder_of(name) + backup::namespace_of_backup(name);
+      const auto damage =
+          verifiers.try_emplace(group, store_of(name), print_backup_warning).first->second.find_damage(name);
+      if (!damage && damage.error().is(Reason::kNotFound)) continue;
+      const std::string verdict = !damage           ? "cannot be read: " + damage.error().message
+                                  : damage->empty() ? "intact"
+                                                    : "cannot be restored: " + *damage;
+      std::printf("%s: %s\n", name.c_str(), backup::printable(verdict).c_str());
+      std::fflush(stdout);
+      ++checked;
+      failed += !damage || !damage->empty();
+    }
+    if (checked == 0) return no_such_backup(only.empty() ? "to verify" : only);
+    if (failed == 0) return {};
+    return internal_error(std::to_string(failed) + " of " + std::to_string(checked) +
+                          " backups failed verification. The next backup uploads damaged data again");
   }
 
   Status restore(const std::string& name) {
@@ -143,7 +223,7 @@ class BackupCommand {
     TRY(open());
     std::printf("%-60s %10s\n", "NAME", "SIZE");
     for (const std::string& folder : {std::string(kBackupsFolder), own_backup_folder(options_)}) {
-      const std::vector<backup::Bucket::Entry> entries = TRY(bucket_->list(folder));
+      const std::vector<backup::Repository::Entry> entries = TRY(repository_->list(folder));
       std::map<std::string, uint64_t> in_packs;
       for (const auto& [name, bytes] : entries)
         in_packs[backup::backup_of_pack(name.substr(name.rfind('/') + 1))] += bytes;
@@ -172,7 +252,7 @@ class BackupCommand {
 
   const Options& options_;
   SystemClock clock_;
-  std::unique_ptr<backup::Bucket> bucket_;
+  std::unique_ptr<backup::Repository> repository_;
 };
 
 }  // namespace
@@ -186,6 +266,9 @@ std::vector<Option> backup_options() {
                  "When restoring, skip volumes that contain files or are used by a pod"});
   out.push_back({"incremental", 0, kBool, "true", "Backups",
                  "Upload only what the previous backup lacks; with --incremental=false a backup is one object"});
+  out.push_back({"verify", 0, kBool, "true", "Backups",
+                 "Read the data that a new backup shares with earlier ones; off by default on a metered uplink"});
+  out.push_back({"hooks", 0, kBool, "true", "Backups", "Run the backup hooks that pods declare in their annotations"});
   out.push_back({"freeze", 0, kBool, "true", "Backups",
                  "Freeze pods while their volumes are copied; with --freeze=false the copy may be inconsistent"});
   out.push_back(

@@ -196,6 +196,8 @@ const std::vector<Option> kServer = {
      "MIB"},
     {"snapshot-retention", 0, kInt, "5", "Datastore and snapshots",
      "Number of scheduled snapshots to keep, in addition to recent pre-upgrade ones; 0 disables both"},
+    {"backup-dir", 0, kString, "", "Datastore and snapshots",
+     "Existing directory that stores namespace backups instead of the S3 bucket, encrypted with s3-passphrase", "DIR"},
     {"snapshot-dir", 0, kString, "", "Datastore and snapshots",
      "Directory for snapshots (default: <data-dir>/server/snapshots)", "DIR"},
     {"snapshot-schedule-cron", 0, kString, "", "Datastore and snapshots",

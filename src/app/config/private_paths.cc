@@ -6,11 +6,16 @@ namespace skerry::app {
 
 std::vector<std::string> private_paths(const Options& options) {
   std::vector<std::string> paths = options.files();
-  for (const char* name :
-       {"write-kubeconfig", "token-file", "agent-token-file", "token-auth-file", "replace-code-file",
-        "private-registry", "datastore-keyfile", "encryption-provider-config", "issuers-file", "gitops-token-file",
-        "gitops-ssh-key-file", "gitops-age-key-file", "audit-log-path", "audit-webhook-config-file", "snapshot-dir",
-        "kubelet-dir", "default-local-storage-path", "pod-manifest-path", "images-dir"})
+  for (const char* name : {"write-kubeconfig",    "token-file",
+                           "agent-token-file",    "token-auth-file",
+                           "replace-code-file",   "private-registry",
+                           "datastore-keyfile",   "encryption-provider-config",
+                           "issuers-file",        "gitops-token-file",
+                           "gitops-ssh-key-file", "gitops-age-key-file",
+                           "audit-log-path",      "audit-webhook-config-file",
+                           "snapshot-dir",        "backup-dir",
+                           "kubelet-dir",         "default-local-storage-path",
+                           "pod-manifest-path",   "images-dir"})
     if (options.has(name) && !options.text(name).empty()) paths.push_back(options.text(name));
   for (std::string& file : options.list("service-account-key-file")) paths.push_back(std::move(file));
   if (!options.text("config").empty()) paths.push_back(options.text("config") + ".d");

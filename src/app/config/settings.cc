@@ -244,7 +244,7 @@ Status check_gitops_settings(const Options& options) {
 
 Status check_settings(const Options& options) {
   // A service begins in "/", somebody who tries it elsewhere: the cluster would not be found again.
-  for (const char* folder : {"data-dir", "run-dir", "log-dir", "kubelet-dir", "snapshot-dir"})
+  for (const char* folder : {"data-dir", "run-dir", "log-dir", "kubelet-dir", "snapshot-dir", "backup-dir"})
     if (const std::string path = options.text(folder); !path.empty() && path[0] != '/')
       return bad_setting(folder, in_quotes(path) + " is not an absolute path");
   if (const std::string dir = options.text("data-dir"); holds_k3s_data(dir))

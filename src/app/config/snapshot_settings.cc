@@ -10,6 +10,7 @@
 #include "lib/http/outbound.h"
 #include "lib/os/files.h"
 #include "lib/os/user_file.h"
+#include "store/snapshots/directory.h"
 #include "store/snapshots/sealing.h"
 
 namespace skerry::app {
@@ -89,6 +90,19 @@ Result<std::unique_ptr<backup::Bucket>> open_bucket(const Options& options, cons
   bucket.patience = std::chrono::ceil<seconds>(options.duration("s3-timeout"));
   bucket.passphrases = bucket_passphrases(options);
   return std::make_unique<backup::Bucket>(std::move(bucket), clock);
+}
+
+Result<std::unique_ptr<backup::Repository>> open_repository(const Options& options, const Clock& clock) {
+  std::unique_ptr<backup::Repository> repository;
+  if (const std::string directory = options.text("backup-dir"); directory.empty())
+    repository = TRY(open_bucket(options, clock));
+  else repository = std::make_unique<backup::DirectoryRepository>(directory, bucket_passphrases(options));
+  return repository;
+}
+
+bool is_repository_metered(const Options& options) {
+  const auto is_set = [&](const char* name) { return options.has(name) && !options.text(name).empty(); };
+  return !is_set("backup-dir") && (is_set("uplink-budget") || is_set("uplink-hours"));
 }
 
 Result<archive::Source> open_backup_file(const std::string& path, const Options& options) {

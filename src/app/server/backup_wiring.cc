@@ -38,13 +38,14 @@ Result<std::string> site_name_for_backups(const Options& options, client::Client
   return is_dns_label(name) ? name : "";
 }
 
-Result<std::unique_ptr<backup::Bucket>> open_bucket_for_schedules(const Options& options, const Clock& clock) {
-  if (!options.flag("s3"))
-    return Error(Reason::kBadRequest, "the server has no bucket: set s3 and the other s3-* settings, and restart it");
+Result<std::unique_ptr<backup::Repository>> open_repository_for_schedules(const Options& options, const Clock& clock) {
+  if (!options.flag("s3") && options.text("backup-dir").empty())
+    return Error(Reason::kBadRequest,
+                 "the server has no bucket: set s3 and the other s3-* settings, or backup-dir, and restart it");
   // The default passphrase is the server's token, which would be lost with the machine.
   if (options.text("s3-passphrase").empty())
     return Error(Reason::kBadRequest, "the server has no s3-passphrase: set it, and restart the server");
-  return open_bucket(options, clock);
+  return open_repository(options, clock);
 }
 
 // The audit log shows the impersonated name.
@@ -58,7 +59,7 @@ Result<kubeconfig::RestConfig> own_api_for_backups(const Options& options, const
 
 backup::ScheduleSettings schedule_settings_of(const Options& options, const Layout& layout) {
   const auto own = std::make_shared<const Options>(options);
-  return {.open_bucket = [own](const Clock& clock) { return open_bucket_for_schedules(*own, clock); },
+  return {.open_repository = [own](const Clock& clock) { return open_repository_for_schedules(*own, clock); },
           .own_api = [own, layout] { return own_api_for_backups(*own, layout); },
           .site_name = [own](client::Client& client) { return site_name_for_backups(*own, client); },
           .save_releases = gitops::save_releases,
@@ -70,7 +71,8 @@ backup::ScheduleSettings schedule_settings_of(const Options& options, const Layo
                             .check_no_installation = gitops::check_no_installation,
                             .review = gitops::review_restore,
                             .decline = gitops::decline_restore},
-          .start_missed_restores = gitops::start_missed_restores};
+          .start_missed_restores = gitops::start_missed_restores,
+          .is_metered = is_repository_metered(options)};
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 #include "control/admission/plugin.h"
 
+#include "control/admission/backup_hook_rights.h"
 #include "control/admission/image_pins.h"
 #include "control/admission/network_policies.h"
 #include "control/admission/plugins.h"
@@ -69,6 +70,7 @@ Chain make_default_chain(const Reader& reader, Random& random, const auth::Autho
   chain.add(make_claim_status_rights(authorizer));
   chain.add(make_external_ips(reader, authorizer, cluster_ranges));
   chain.add(make_application_rights(reader, authorizer));
+  chain.add(make_backup_hook_rights(authorizer));
   chain.add(make_signers(authorizer));
   chain.add(make_certificate_subjects());
   return chain;

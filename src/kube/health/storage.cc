@@ -90,17 +90,6 @@ std::optional<Cause> claim_cause(const Json& claim) {
   return std::nullopt;
 }
 
-std::optional<Cause> backup_cause(const Json& schedule) {
-  const Json& status = json::find(schedule, "status");
-  const std::string state = json::str(status, "state"), detail = json::str(status, "message");
-  if (state == "RestoreRequired" || state == "Invalid")
-    return cause_about(schedule, "BackupSchedule", Severity::kWarning, "BackupFailed", "makes no backups", detail);
-  if (!json::boolean(status, "stale")) return std::nullopt;
-  const std::string last = json::str(status, "lastSuccessTime");
-  return cause_about(schedule, "BackupSchedule", Severity::kWarning, "BackupStale",
-                     "is stale, and " + (last.empty() ? "has never succeeded" : "last succeeded at " + last), detail);
-}
-
 bool has_unrecorded_claims(const Json& config_map) {
   const Json& data = json::object_or_empty(json::find(config_map, "data"));
   return !is_ignored(config_map) && (lacks_list_of_claims(data) || lacks_expected_backup(data));

@@ -41,14 +41,7 @@ class ChunkReader {
     const ChunkIndex::Pack& pack = index_.packs[chunk.pack];
     if (next_ == fetched_until_) TRY(fetch());
     ++next_;
-    const Error damaged(Reason::kInvalid, pack.name + " has been changed or truncated since it was written");
-    if (chunk.offset - fetched_offset_ + chunk.bytes > fetched_.size()) return damaged;
-    auto packed = crypt::unseal(crypt::Method::kAesGcm, pack.key, label_of_chunk(chunk.id),
-                                std::string_view(fetched_).substr(chunk.offset - fetched_offset_, chunk.bytes));
-    if (!packed) return damaged;
-    std::string_view rest = *packed;
-    plain_ = TRY(archive::decompress([&] { return std::exchange(rest, {}); }, kLargestBackupChunk));
-    if (plain_.empty() || id_of_chunk(plain_) != chunk.id) return damaged;
+    plain_ = TRY(open_chunk(pack, chunk, fetched_, fetched_offset_));
     return std::string_view(plain_);
   }
 
@@ -77,6 +70,19 @@ class ChunkReader {
 };
 
 }  // namespace
+
+Result<std::string> open_chunk(const ChunkIndex::Pack& pack, const ChunkIndex::Chunk& chunk, std::string_view range,
+                               uint32_t offset) {
+  const Error damaged(Reason::kInvalid, pack.name + " has been changed or truncated since it was written");
+  if (chunk.offset - offset + chunk.bytes > range.size()) return damaged;
+  auto packed = crypt::unseal(crypt::Method::kAesGcm, pack.key, label_of_chunk(chunk.id),
+                              range.substr(chunk.offset - offset, chunk.bytes));
+  if (!packed) return damaged;
+  std::string_view rest = *packed;
+  auto plain = archive::decompress([&] { return std::exchange(rest, {}); }, kLargestBackupChunk);
+  if (!plain || plain->empty() || id_of_chunk(*plain) != chunk.id) return damaged;
+  return plain;
+}
 
 ChunkIndex worth_reusing(ChunkIndex index, const std::map<std::string, uint64_t>& present) {
   std::ranges::sort(index.chunks, {},

@@ -38,6 +38,10 @@ class PackWriter {
   uint32_t open_position_ = 0;           // and its position in index_.
 };
 
+// The plain text of a chunk. `range` is the part of its pack that starts at `offset`. Damage is Invalid.
+Result<std::string> open_chunk(const ChunkIndex::Pack& pack, const ChunkIndex::Chunk& chunk, std::string_view range,
+                               uint32_t offset);
+
 using ReadPack = std::function<Result<std::string>(const std::string& pack, uint64_t offset, uint64_t bytes)>;
 // The tar. A chunk that is not the one in the index is an error.
 archive::Source read_chunks(ChunkIndex index, ReadPack read);

@@ -14,7 +14,7 @@
 namespace skerry::backup {
 namespace {
 
-constexpr std::string_view kRefsSuffix = ".refs", kPackSuffix = ".pack";
+constexpr std::string_view kRefsSuffix = ".refs", kPackSuffix = ".pack", kMarkSuffix = ".damaged";
 // Below this, the requests for an incremental backup would cost about as much as they save.
 constexpr size_t kSmallestChunkedBackup = 256 << 10;
 constexpr size_t kChunkedAtOnce = 256 << 10;
@@ -23,6 +23,23 @@ constexpr int64_t kAbandonedAfterS = 7 * 24 * 3600;
 
 std::string backup_of_references(const std::string& file) {
   return file.ends_with(kRefsSuffix) ? file.substr(0, file.size() - kRefsSuffix.size()) : "";
+}
+
+std::string subject_of_mark(const std::string& file) {
+  return file.ends_with(kMarkSuffix) ? file.substr(0, file.size() - kMarkSuffix.size()) : "";
+}
+
+std::map<std::string, uint64_t> without_damaged(const std::map<std::string, uint64_t>& files) {
+  std::map<std::string, uint64_t> intact = files;
+  for (const auto& [file, bytes] : files) intact.erase(subject_of_mark(file));
+  return intact;
+}
+
+std::set<std::string> packs_of_others(const std::string& backup, const ChunkIndex& index) {
+  std::set<std::string> packs;
+  for (const ChunkIndex::Pack& pack : index.packs)
+    if (backup_of_pack(pack.name) != backup) packs.insert(pack.name);
+  return packs;
 }
 
 // What is left in `portions`, after `first`.
@@ -34,8 +51,8 @@ archive::Source rejoined(std::string first, const std::shared_ptr<archive::Porti
   return archive::one_after_another({archive::text_source(std::move(first)), rest});
 }
 
-Result<ChunkIndex> download_index(Bucket& bucket, const std::string& key) {
-  archive::Portions text(TRY(bucket.get(key)));
+Result<ChunkIndex> download_index(Repository& repository, const std::string& key) {
+  archive::Portions text(TRY(repository.get(key)));
   if (TRY(text.take(kIndexMark.size())) != kIndexMark) return Error(Reason::kInvalid, key + " is not an index");
   return ChunkIndex::decode(text);
 }
@@ -81,9 +98,9 @@ std::string backup_of_pack(std::string_view file) {
 std::string BackupStore::index_key(const std::string& name) const { return folder_ + name + std::string(kSealedTar); }
 
 Result<BackupStore::Sizes> BackupStore::list_chunks_folder() {
-  const std::vector<Bucket::Entry> entries = TRY(bucket_.list(chunks_));
+  const std::vector<Repository::Entry> entries = TRY(repository_.list(chunks_));
   Sizes sizes;
-  for (const Bucket::Entry& entry : entries) sizes[entry.name.substr(chunks_.size())] = entry.bytes;
+  for (const Repository::Entry& entry : entries) sizes[entry.name.substr(chunks_.size())] = entry.bytes;
   return sizes;
 }
 
@@ -91,28 +108,51 @@ std::string BackupStore::references_key(const std::string& name) const {
   return chunks_ + name + std::string(kRefsSuffix);
 }
 
+std::string BackupStore::mark_key(const std::string& backup_or_pack) const {
+  return chunks_ + backup_or_pack + std::string(kMarkSuffix);
+}
+
+Result<BackupStore::Survey> BackupStore::survey() {
+  const Sizes files = TRY(list_chunks_folder());
+  Survey found;
+  for (const auto& [file, bytes] : files) {
+    found.bytes += bytes;
+    if (file.ends_with(kMarkSuffix)) found.damaged.insert(subject_of_mark(file));
+  }
+  return found;
+}
+
 // It does not list, because an object that a listing omits must not count as deleted.
 Result<bool> BackupStore::has_object(const std::string& key) {
-  const auto first = bucket_.get_range(key, 0, 1);
+  const auto first = repository_.get_range(key, 0, 1);
   if (!first && !first.error().is(Reason::kNotFound)) return first.error();
   return static_cast<bool>(first);
 }
 
 Result<bool> BackupStore::can_remove(const std::string& name) {
-  return !TRY(bucket_.list(index_key(name))).empty() || TRY(has_object(references_key(name)));
+  return !TRY(repository_.list(index_key(name))).empty() || TRY(has_object(references_key(name)));
 }
 
 Result<PackReferences> BackupStore::read_references(const std::string& file, uint64_t bytes) {
   // It may have been replaced since it was listed, by a shorter one.
-  const std::string text = TRY(bucket_.get_range(chunks_ + file, 0, std::min(bytes, kLargestReferences)));
+  const std::string text = TRY(repository_.get_range(chunks_ + file, 0, std::min(bytes, kLargestReferences)));
   auto references = PackReferences::decode(text);
   if (references) return references;
-  return Error(Reason::kInvalid, chunks_ + file + " is damaged: delete that backup");
+  return Error(Reason::kInvalid, chunks_ + file + " is damaged: run `skerry backup verify`, or delete that backup");
+}
+
+Status BackupStore::repair_references(const std::string& name, const ChunkIndex& index) {
+  PackReferences right{.packs = packs_of_others(name, index)};
+  const auto stored = read_references(name + std::string(kRefsSuffix), kLargestReferences);
+  if (stored && std::ranges::includes(stored->packs, right.packs)) return {};
+  if (!stored && !stored.error().is(Reason::kNotFound) && !stored.error().is(Reason::kInvalid)) return stored.error();
+  if (stored) right.sequence = stored->sequence;
+  return repository_.put_as_is(references_key(name), right.encoded());
 }
 
 // Stores the refs of the new backup, and returns the chunks that it may reuse.
 Result<ChunkIndex> BackupStore::begin(const std::string& name, PackReferences& own) {
-  const Sizes present = TRY(list_chunks_folder());
+  const Sizes present = without_damaged(TRY(list_chunks_folder()));
   std::map<int64_t, std::string, std::greater<>> earlier;
   for (const auto& [file, bytes] : present) {
     if (backup_of_references(file).empty()) continue;
@@ -126,7 +166,7 @@ Result<ChunkIndex> BackupStore::begin(const std::string& name, PackReferences& o
   std::string base_name;
   for (const auto& [sequence, candidate] : earlier) {
     // One that is unfinished, damaged or of another passphrase is passed over.
-    auto index = download_index(bucket_, index_key(candidate));
+    auto index = download_index(repository_, index_key(candidate));
     if (!index && index.error().is(Reason::kServiceUnavailable)) return index.error();
     if (!index) continue;
     base = worth_reusing(std::move(*index), present);
@@ -134,7 +174,7 @@ Result<ChunkIndex> BackupStore::begin(const std::string& name, PackReferences& o
     break;
   }
   for (const ChunkIndex::Chunk& chunk : base.chunks) own.packs.insert(base.packs[chunk.pack].name);
-  TRY(bucket_.put_as_is(references_key(name), own.encoded()));
+  TRY(repository_.put_as_is(references_key(name), own.encoded()));
   if (!base_name.empty() && !TRY(has_object(index_key(base_name)))) return ChunkIndex{};
   return base;
 }
@@ -142,46 +182,46 @@ Result<ChunkIndex> BackupStore::begin(const std::string& name, PackReferences& o
 Status BackupStore::put_chunks(const std::string& name, const archive::Source& tar) {
   PackReferences own;
   ChunkIndex base = TRY(begin(name, own));
-  if (TRY(bucket_.expires(references_key(name)))) {
-    TRY(bucket_.remove(references_key(name)));
-    return bucket_.put(index_key(name), tar);
+  if (TRY(repository_.expires(references_key(name)))) {
+    TRY(repository_.remove(references_key(name)));
+    return repository_.put(index_key(name), tar);
   }
   PackWriter writer(name, std::move(base), [this](const std::string& pack, const std::string& bytes) {
-    return bucket_.put_as_is(chunks_ + pack, bytes);
+    return repository_.put_as_is(chunks_ + pack, bytes);
   });
   for (std::string_view piece = TRY(tar()); !piece.empty(); piece = TRY(tar())) TRY(writer.add(piece));
   const ChunkIndex index = TRY(writer.finish());
-  own.packs.clear();
-  for (const ChunkIndex::Pack& pack : index.packs)
-    if (backup_of_pack(pack.name) != name) own.packs.insert(pack.name);
+  own.packs = packs_of_others(name, index);
   own.begun_s = std::max(own.begun_s, clock_.now().time_since_epoch() / seconds(1));
-  TRY(bucket_.put_as_is(references_key(name), own.encoded()));
+  TRY(repository_.put_as_is(references_key(name), own.encoded()));
   // A lifecycle rule of the bucket, or a pruner with a wrong clock, may have deleted some.
-  const Sizes present = TRY(list_chunks_folder());
+  const Sizes present = without_damaged(TRY(list_chunks_folder()));
   for (const ChunkIndex::Pack& pack : index.packs)
-    if (!present.contains(pack.name)) return internal_error(chunks_ + pack.name + " was deleted during the backup");
-  return bucket_.put(index_key(name), index.encoded());
+    if (!present.contains(pack.name))
+      return internal_error(chunks_ + pack.name + " was deleted or damaged during the backup");
+  return repository_.put(index_key(name), index.encoded());
 }
 
 Status BackupStore::put(const std::string& name, archive::Source tar) {
-  TRY(bucket_.check_passphrase());
+  TRY(repository_.check_passphrase());
   const auto portions = std::make_shared<archive::Portions>(std::move(tar));
   std::string first = TRY(portions->take(kSmallestChunkedBackup));
   if (first.size() < kSmallestChunkedBackup)
-    return bucket_.put(index_key(name), archive::text_source(std::move(first)));
+    return repository_.put(index_key(name), archive::text_source(std::move(first)));
   Status stored = put_chunks(name, rejoined(std::move(first), portions));
   if (!stored) (void)remove({name});
   return stored;
 }
 
 Result<archive::Source> BackupStore::get(const std::string& name) {
-  const auto read = [&bucket = bucket_, folder = chunks_](const std::string& pack, uint64_t offset,
-                                                          uint64_t bytes) -> Result<std::string> {
-    auto range = bucket.get_range(folder + pack, offset, bytes);
+  const auto read = [&repository = repository_, folder = chunks_](const std::string& pack, uint64_t offset,
+                                                                  uint64_t bytes) -> Result<std::string> {
+    auto range = repository.get_range(folder + pack, offset, bytes);
     if (range || !range.error().is(Reason::kNotFound)) return range;
-    return Error(Reason::kInvalid, "the bucket no longer has " + folder + pack + ", which the backup needs");
+    return Error(Reason::kInvalid,
+                 "the " + repository.kind() + " no longer has " + folder + pack + ", which the backup needs");
   };
-  archive::Source stored = TRY(bucket_.get(index_key(name)));
+  archive::Source stored = TRY(repository_.get(index_key(name)));
   return tar_of_stored(std::move(stored), read);
 }
 
@@ -193,11 +233,12 @@ Status BackupStore::add_backups_without_references(const Sizes& files, std::set<
     if (const std::string backup = backup_of_pack(file); !backup.empty() && !alive.contains(backup))
       doubtful[index_key(backup)] = backup;
   if (doubtful.empty()) return {};
-  const std::vector<Bucket::Entry> entries = TRY(bucket_.list(folder_ + namespace_of_backup(doubtful.begin()->second)));
-  for (const Bucket::Entry& entry : entries) {
+  const std::vector<Repository::Entry> entries =
+      TRY(repository_.list(folder_ + namespace_of_backup(doubtful.begin()->second)));
+  for (const Repository::Entry& entry : entries) {
     const auto found = doubtful.find(entry.name);
     if (found == doubtful.end()) continue;
-    const auto index = download_index(bucket_, entry.name);
+    const auto index = download_index(repository_, entry.name);
     if (!index && index.error().is(Reason::kNotFound)) continue;
     if (!index)
       return Error(index.error().reason, "no data is pruned, because " + references_key(found->second) +
@@ -209,7 +250,7 @@ Status BackupStore::add_backups_without_references(const Sizes& files, std::set<
 }
 
 Status BackupStore::remove(const std::vector<std::string>& names) {
-  for (const std::string& name : names) TRY(bucket_.remove(index_key(name)));
+  for (const std::string& name : names) TRY(repository_.remove(index_key(name)));
   const Sizes before = TRY(list_chunks_folder());
   if (before.empty()) return {};
   Sizes after = TRY(list_chunks_folder());
@@ -233,12 +274,16 @@ Status BackupStore::remove(const std::vector<std::string>& names) {
     dead.push_back(backup);
   }
   TRY(add_backups_without_references(before, alive, needed));
-  for (const auto& [file, bytes] : before)
-    if (const std::string backup = backup_of_pack(file);
-        !backup.empty() && !alive.contains(backup) && !needed.contains(file))
-      TRY(bucket_.remove(chunks_ + file));
+  // A mark sorts after its pack, and is deleted with it.
+  for (const auto& [file, bytes] : before) {
+    const std::string subject = file.ends_with(kMarkSuffix) ? subject_of_mark(file) : file;
+    const std::string backup = backup_of_pack(subject);
+    const bool is_unused =
+        backup.empty() ? std::ranges::count(names, subject) > 0 : !alive.contains(backup) && !needed.contains(subject);
+    if (is_unused) TRY(repository_.remove(chunks_ + file));
+  }
   // They go last, so that an interrupted removal can be repeated.
-  for (const std::string& backup : dead) TRY(bucket_.remove(references_key(backup)));
+  for (const std::string& backup : dead) TRY(repository_.remove(references_key(backup)));
   return {};
 }
 

@@ -1,8 +1,9 @@
-// BackupStore: the backups of one namespace in one folder of a bucket, which share the data that they have in common.
+// BackupStore: the backups of one namespace in one folder of a repository, which share their common data.
 //
 //   <folder><backup>.tar.sealed              the index (index.h); or the tar, if it is small or of an earlier release
 //   <folder>chunks/<ns>/<backup>.<n>.pack    the chunks that the backup before it did not have (packs.h)
 //   <folder>chunks/<ns>/<backup>.refs        which packs of other backups it needs
+//   <folder>chunks/<ns>/<name>.damaged       a mark on a backup or pack that has failed verification (verifier.h)
 //
 // A backup exists once its index does, which is written last and deleted first. No index refers to another, so any
 // backup can be deleted. A pack is deleted when its own backup has no refs and no other refs name it.
@@ -18,7 +19,7 @@
 #include <map>
 
 #include "ops/backup/incremental/index.h"
-#include "store/snapshots/bucket.h"
+#include "store/snapshots/repository.h"
 
 namespace skerry::backup {
 
@@ -26,9 +27,9 @@ inline constexpr std::string_view kChunksFolder = "chunks/";
 
 class BackupStore {
  public:
-  // The bucket outlives this, and the sources that it returns.
-  BackupStore(Bucket& bucket, const Clock& clock, std::string folder, const std::string& ns)
-      : bucket_(bucket),
+  // The repository outlives this, and the sources that it returns.
+  BackupStore(Repository& repository, const Clock& clock, std::string folder, const std::string& ns)
+      : repository_(repository),
         clock_(clock),
         folder_(std::move(folder)),
         chunks_(folder_ + std::string(kChunksFolder) + ns + "/") {}
@@ -41,8 +42,17 @@ class BackupStore {
   // Deletes the backups, and then the packs that no backup needs.
   Status remove(const std::vector<std::string>& names);
 
+  struct Survey {
+    uint64_t bytes = 0;             // Of all packs.
+    std::set<std::string> damaged;  // The backups and packs that are marked.
+  };
+  Result<Survey> survey();
+
  private:
+  friend class Verifier;
   using Sizes = std::map<std::string, uint64_t>;
+  std::string mark_key(const std::string& backup_or_pack) const;
+  Status repair_references(const std::string& name, const ChunkIndex& index);
   std::string index_key(const std::string& name) const;
   std::string references_key(const std::string& name) const;
   Result<Sizes> list_chunks_folder();
@@ -53,7 +63,7 @@ class BackupStore {
   Status add_backups_without_references(const Sizes& files, std::set<std::string>& alive,
                                         std::set<std::string>& needed);
 
-  Bucket& bucket_;
+  Repository& repository_;
   const Clock& clock_;
   const std::string folder_, chunks_;
 };

@@ -7,6 +7,7 @@
 
 #include "lib/archive/tar_reader.h"
 #include "ops/backup/namespaces/holder.h"
+#include "ops/backup/namespaces/hook_policy.h"
 
 namespace skerry::backup {
 
@@ -32,15 +33,24 @@ struct BackupOptions {
   std::function<Status(const Json& contents)> restore_releases{};
   // Restoring: gets backup.json to record what the namespace lacks of it. The last call counts. May be null.
   std::function<Status(const Json& contents)> review{};
+  HookPolicy hooks = HookPolicy::kSkip;
+  bool shows_hook_output = false;  // Not in a schedule's status, which users without the right to exec can read.
 };
 
-// `keep` is given the tar when the pods are thawed again. What there was, in words.
-Result<std::string> create_backup(Cluster& cluster, const BackupOptions& options,
-                                  const std::function<Status(archive::Source)>& keep);
+struct CreatedBackup {
+  std::string summary{};
+  std::vector<std::string> claims_left_out{};  // Without those of ephemeral volumes.
+};
+
+// `keep` is given the tar when the pods are thawed again.
+Result<CreatedBackup> create_backup(Cluster& cluster, const BackupOptions& options,
+                                    const std::function<Status(archive::Source)>& keep);
 
 // The backup.json that a backup begins with.
 Result<Json> read_contents(archive::TarReader& backup);
-// What the backup lacks because it could not be read, as a clause that begins with "; ". Empty if it lacks nothing.
+// Reads the rest of a backup, and checks that it has exactly the volumes that `contents` declares.
+Status verify_volumes(archive::TarReader& backup, const Json& contents);
+// The kinds and the data that the backup lacks, as clauses that begin with "; ". Empty if it lacks nothing.
 std::string left_out_of(const Json& contents);
 // Nothing that is there is changed. Nothing but namespace and claims is made before all has been read, and found whole.
 // A run that was interrupted is completed by the next.

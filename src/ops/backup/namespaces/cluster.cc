@@ -111,15 +111,24 @@ Result<std::vector<Cluster::Kind>> Cluster::kinds_of(const std::string& version)
 
 Result<std::shared_ptr<http::ChannelSession>> Cluster::exec(const std::string& pod_path, const std::string& word,
                                                             const std::string& argument) {
+  return exec_in(pod_path, "holder", {word, argument}, {.in = true, .out = true, .err = true});
+}
+
+Result<std::shared_ptr<http::ChannelSession>> Cluster::exec_in(const std::string& pod_path,
+                                                               const std::string& container,
+                                                               const std::vector<std::string>& command,
+                                                               http::ChannelOptions channels) {
   if (!std::exchange(loop_runs_, true)) TRY(loop_->start());
   const kubeconfig::Access access = TRY(credentials_.access());
   http::ChannelRequest request;
   request.client = kubeconfig::client_options(config_);
   request.client.tls = access.tls;
   request.headers = access.headers;
-  request.url = config_.server + pod_path +
-                "/exec?container=holder&stdin=true&stdout=true&stderr=true&command=" + word + "&command=" + argument;
-  request.channels = {.in = true, .out = true, .err = true};
+  request.url = config_.server + pod_path + "/exec?container=" + url_encode(container) +
+                (channels.in ? "&stdin=true" : "") + (channels.out ? "&stdout=true" : "") +
+                (channels.err ? "&stderr=true" : "");
+  for (const std::string& argument : command) request.url += "&command=" + url_encode(argument);
+  request.channels = channels;
   // A WebSocket would be given up while it waits for other nodes or for the bucket.
   request.transport = http::ChannelRequest::Transport::kSpdy;
   const http::ChannelAnswer answer = TRY(http::open_channels(loop_, request));

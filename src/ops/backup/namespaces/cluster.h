@@ -34,6 +34,9 @@ class Cluster {
   // In a holder.
   Result<std::shared_ptr<http::ChannelSession>> exec(const std::string& pod_path, const std::string& word,
                                                      const std::string& argument);
+  Result<std::shared_ptr<http::ChannelSession>> exec_in(const std::string& pod_path, const std::string& container,
+                                                        const std::vector<std::string>& command,
+                                                        http::ChannelOptions channels);
   Status goes_on() const;
   const Clock& clock() const { return clock_; }
 

@@ -10,7 +10,9 @@
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
 #include "ops/backup/namespaces/backups.h"
+#include "ops/backup/namespaces/coverage.h"
 #include "ops/backup/namespaces/files.h"
+#include "ops/backup/namespaces/hooks.h"
 #include "ops/backup/namespaces/objects.h"
 
 namespace skerry::backup {
@@ -98,16 +100,15 @@ Result<NodesOfClaims> nodes_of_synchronous(Cluster& cluster, const std::string& 
   return nodes;
 }
 
-ClaimsByNode claims_to_copy(const Json& objects, const NodesOfClaims& in_use, bool skips_lost, const Tell& tell) {
+ClaimsByNode claims_to_copy(const Json& objects, const NodesOfClaims& in_use, bool skips_lost) {
   ClaimsByNode claims;
   for (const Json* claim : worth_restoring(objects)) {
     if (kind_of(*claim) != "PersistentVolumeClaim" || json::str(*claim, {"status", "phase"}) != "Bound") continue;
-    if (skips_lost && lacks_data(*claim)) continue;
+    if (is_block_claim(*claim) || (skips_lost && lacks_data(*claim))) continue;
     const std::string name = name_of(*claim);
     std::string node = node_of_claim(*claim);
     if (is_synchronous_claim(*claim)) node = in_use.contains(name) ? in_use.at(name) : kAnyNode + name;
     if (!node.empty()) claims[node].push_back(name);
-    else if (tell) tell("the data of claim " + name + " is left out: it is not of a built-in class");
   }
   return claims;
 }
@@ -146,10 +147,20 @@ void add_member(std::vector<archive::Source>& parts, const std::string& name, in
   parts.push_back(archive::text_source(archive::tar_padding(size)));
 }
 
+CreatedBackup report_coverage(const std::string& summary, const std::vector<LeftOutClaim>& claims, const Tell& tell) {
+  CreatedBackup created{.summary = summary + describe_left_out(claims)};
+  for (const LeftOutClaim& claim : claims) {
+    if (claim.is_ephemeral) continue;
+    tell("the data of claim " + claim.name + " is left out: " + claim.reason);
+    created.claims_left_out.push_back(claim.name);
+  }
+  return created;
+}
+
 }  // namespace
 
-Result<std::string> create_backup(Cluster& cluster, const BackupOptions& options,
-                                  const std::function<Status(archive::Source)>& keep) {
+Result<CreatedBackup> create_backup(Cluster& cluster, const BackupOptions& options,
+                                    const std::function<Status(archive::Source)>& keep) {
   Json contents;
   contents["format"] = kBackupFormat;
   contents["namespace"] = TRY(cluster.ask("GET", core_path(options.ns, "")));
@@ -159,10 +170,12 @@ Result<std::string> create_backup(Cluster& cluster, const BackupOptions& options
   const std::vector<Cluster::Kind> kinds = TRY(kinds_to_save(cluster, options.tell, left_out));
   const Json listed = TRY(cluster.list(core_path(options.ns, "/persistentvolumeclaims")));
   const NodesOfClaims in_use = TRY(nodes_of_synchronous(cluster, options.ns, listed));
-  const ClaimsByNode claims = claims_to_copy(listed, in_use, options.skips_lost_volumes, {});
+  const ClaimsByNode claims = claims_to_copy(listed, in_use, options.skips_lost_volumes);
+  BackupHooks hooks(cluster, options);  // It outlives the holders, because no hook can run in a frozen pod.
   std::list<Holder> holders;
   TRY(make_holders_by_node(cluster, options, claims, holders));
 
+  TRY(hooks.run_pre());
   for (Holder& holder : holders) TRY(holder.begin_copy(options.freeze_limit));
   for (Holder& holder : holders) TRY(holder.await_prepared());
   // No pod goes on before all snapshots are taken and all objects read: so it is the state of one moment.
@@ -174,7 +187,8 @@ Result<std::string> create_backup(Cluster& cluster, const BackupOptions& options
   for (Holder& holder : holders) holder.thaw();
   milliseconds frozen(0);
   for (Holder& holder : holders) frozen = std::max(frozen, TRY(holder.frozen_for()));
-  if (claims_to_copy(objects.claims, in_use, options.skips_lost_volumes, options.tell) != claims)
+  TRY(hooks.run_post());
+  if (claims_to_copy(objects.claims, in_use, options.skips_lost_volumes) != claims)
     return Error(Reason::kConflict, "PersistentVolumeClaims were created or deleted during the backup: try again");
 
   std::vector<archive::Source> volumes;
@@ -205,9 +219,11 @@ Result<std::string> create_backup(Cluster& cluster, const BackupOptions& options
   parts.push_back(archive::one_after_another(std::move(volumes)));
   parts.push_back(archive::text_source(archive::tar_end()));
   TRY(keep(archive::one_after_another(std::move(parts))));
-  return std::to_string(objects.worth_restoring) + " objects, " + std::to_string(contents["volumes"].size()) +
-         " volumes of " + std::to_string((bytes + 999'999) / 1'000'000) + " MB; pods were frozen for " +
-         std::to_string(frozen.count()) + " ms" + left_out_of(contents);
+  const std::string summary = std::to_string(objects.worth_restoring) + " objects, " +
+                              std::to_string(contents["volumes"].size()) + " volumes of " +
+                              std::to_string((bytes + 999'999) / 1'000'000) + " MB; pods were frozen for " +
+                              std::to_string(frozen.count()) + " ms" + left_out_of(contents);
+  return report_coverage(summary, claims_left_out(objects.claims, contents["volumes"]), options.tell);
 }
 
 }  // namespace skerry::backup

@@ -6,6 +6,7 @@
 #include "lib/base/thread.h"
 #include "lib/crypto/sha256.h"
 #include "ops/backup/namespaces/backups.h"
+#include "ops/backup/namespaces/coverage.h"
 #include "ops/backup/namespaces/objects.h"
 #include "ops/backup/namespaces/volume_restore.h"
 #include "store/snapshots/s3.h"
@@ -38,6 +39,7 @@ class Restorer {
         contents_(std::move(contents)),
         objects_(json::list_of(contents_, "objects")),
         chosen_(worth_restoring(objects_)),
+        left_out_(claims_left_out(objects_, json::list_of(contents_, "volumes"))),
         from_(name_of(json::find(contents_, "namespace"))),
         ns_(options.ns.empty() ? from_ : options.ns),
         id_(crypt::sha256_hex(json::dump(contents_)).substr(0, 16)) {
@@ -196,9 +198,9 @@ class Restorer {
       }
     } else {
       ++made_;
-      if (kind == "PersistentVolumeClaim" && node_of_claim(object).empty() &&
-          json::str(object, {"status", "phase"}) == "Bound")
-        options_.tell("claim " + name_of(*made) + " is created without data: it was not a local-path volume");
+      for (const LeftOutClaim& claim : left_out_)
+        if (kind == "PersistentVolumeClaim" && claim.name == name_of(object))
+          options_.tell("claim " + name_of(*made) + " is created without data: " + claim.reason);
     }
     if (!made) return made.error();
     if (is_pending(*made)) ownerless_.emplace_back(&object, own);
@@ -220,6 +222,7 @@ class Restorer {
   const Json contents_;
   const Json& objects_;
   const std::vector<const Json*> chosen_;
+  const std::vector<LeftOutClaim> left_out_;
   const std::string from_, ns_, id_;
   bool is_new_ = false;  // this restore, or an interrupted run of it, has created the namespace
   std::set<std::string> chosen_uids_;
@@ -245,9 +248,21 @@ Result<Json> read_contents(archive::TarReader& backup) {
   return contents;
 }
 
+Status verify_volumes(archive::TarReader& backup, const Json& contents) {
+  archive::TarEntry item;
+  for (const Json& volume : json::list_of(contents, "volumes")) {
+    const std::string claim = json::str(volume, "claim");
+    if (!TRY(backup.next(item)) || item.name != "volumes/" + claim + ".tar")
+      return Error(Reason::kInvalid, "the data of claim " + printable(claim) + " is missing");
+  }
+  if (TRY(backup.next(item))) return Error(Reason::kInvalid, "the backup contains more data than it declares");
+  return {};
+}
+
 std::string left_out_of(const Json& contents) {
   const std::vector<std::string> names = json::strings(json::find(contents, "leftOut"));
-  return names.empty() ? "" : "; not in the backup, because they could not be read: " + printable(join(names, ", "));
+  return (names.empty() ? "" : "; not in the backup, because they could not be read: " + printable(join(names, ", "))) +
+         describe_left_out(claims_left_out(json::list_of(contents, "objects"), json::list_of(contents, "volumes")));
 }
 
 Result<std::string> restore_backup(Cluster& cluster, const BackupOptions& options, archive::Source tar) {

@@ -10,6 +10,7 @@
 #include "kube/client/events.h"
 #include "lib/base/guarded.h"
 #include "ops/backup/schedules/run.h"
+#include "store/snapshots/s3.h"
 
 namespace skerry::backup {
 namespace {
@@ -122,8 +123,8 @@ class ScheduleController final : public client::AddOn, client::Reconciler {
   }
   void stop() override {
     stopping_ = true;
-    open_buckets_.with([](const std::set<Bucket*>& buckets) {
-      for (Bucket* bucket : buckets) bucket->stop();
+    open_repositories_.with([](const std::set<Repository*>& repositories) {
+      for (Repository* repository : repositories) repository->stop();
     });
     queue_.stop();
     staleness_.stop();
@@ -137,15 +138,15 @@ class ScheduleController final : public client::AddOn, client::Reconciler {
     MonoTime due{};
   };
   // A bucket that stop() interrupts.
-  struct OpenBucket {
-    OpenBucket(ScheduleController& controller, Bucket& opened) : owner(controller), bucket(opened) {
-      owner.open_buckets_.lock()->insert(&bucket);
-      if (owner.stopping_) bucket.stop();
+  struct OpenRepository {
+    OpenRepository(ScheduleController& controller, Repository& opened) : owner(controller), repository(opened) {
+      owner.open_repositories_.lock()->insert(&repository);
+      if (owner.stopping_) repository.stop();
     }
-    ~OpenBucket() { owner.open_buckets_.lock()->erase(&bucket); }
-    OpenBucket(const OpenBucket&) = delete;
+    ~OpenRepository() { owner.open_repositories_.lock()->erase(&repository); }
+    OpenRepository(const OpenRepository&) = delete;
     ScheduleController& owner;
-    Bucket& bucket;
+    Repository& repository;
   };
 
   Result<client::Outcome> reconcile(const client::Key& ns) override;
@@ -156,7 +157,7 @@ class ScheduleController final : public client::AddOn, client::Reconciler {
   client::AddOnContext& context_;
   const ScheduleSettings settings_;
   std::atomic<bool> stopping_{false};
-  Guarded<std::set<Bucket*>> open_buckets_;
+  Guarded<std::set<Repository*>> open_repositories_;
   Guarded<std::map<std::string, Retry>> retries_;  // by the key of a schedule whose last attempt failed
   client::EventRecorder events_;
   StalenessWatch staleness_;
@@ -201,6 +202,7 @@ Result<milliseconds> ScheduleController::attend(const api::ObjectPtr& stored) {
     TRY(status.publish(schedule_state::kInvalid, schedule.error().message));
     return milliseconds(kLongestScheduleWait);
   }
+  if (settings_.is_metered && !schedule->verify_interval) schedule->verify_interval = kMeteredVerifyInterval;
   Retry retry = retries_.with([&](auto& all) { return all.contains(stored->key()) ? all.at(stored->key()) : Retry(); });
   if (retry.intent != intent_of(stored)) retry = {.intent = intent_of(stored)};
   else if (const MonoTime now = context_.clock.mono(); now < retry.due) return schedule_wait(retry.due - now);
@@ -220,7 +222,8 @@ Result<milliseconds> ScheduleController::attend(const api::ObjectPtr& stored) {
   schedule->last_run = parse_rfc3339(status.text("lastScheduleTime")).value_or(schedule->last_run);
   due = schedule->due(stored->meta().uid, context_.clock.now());
   status.set("nextScheduleTime", due ? format_rfc3339(*due) : "");
-  TRY(status.publish(schedule->is_suspended ? schedule_state::kSuspended : schedule_state::kScheduled, ""));
+  TRY(status.publish(schedule->is_suspended ? schedule_state::kSuspended : schedule_state::kScheduled,
+                     status.shortcomings()));
   return due ? schedule_wait(*due - context_.clock.now()) : milliseconds(kLongestScheduleWait);
 }
 
@@ -236,9 +239,9 @@ Status ScheduleController::attempt(const api::ObjectPtr& stored, const Schedule&
     TRY(status.publish(state, error.message));
     return error;
   };
-  const auto bucket = settings_.open_bucket(context_.clock);
-  if (!bucket) return fail(schedule_state::kInvalid, bucket.error());
-  const OpenBucket open(*this, **bucket);
+  const auto repository = settings_.open_repository(context_.clock);
+  if (!repository) return fail(schedule_state::kInvalid, repository.error());
+  const OpenRepository open(*this, **repository);
   const auto own_api = settings_.own_api();
   const Result<std::string> where = own_api ? folder() : own_api.error();
   if (!where) return fail(schedule_state::kRetrying, where.error());
@@ -252,7 +255,7 @@ Status ScheduleController::attempt(const api::ObjectPtr& stored, const Schedule&
   const std::string& ns = stored->meta().ns;
   Cluster cluster(*own_api, context_.clock, stopping_);
   NamespaceBackups backups(
-      context_, settings_.restore_steps, cluster, **bucket, *where,
+      context_, settings_.restore_steps, cluster, **repository, *where,
       {.ns = ns,
        .freeze_limit = schedule.freeze_limit,
        .patience = kScheduledHolderPatience,
@@ -260,7 +263,8 @@ Status ScheduleController::attempt(const api::ObjectPtr& stored, const Schedule&
        .scratch_directory = context_.server_dir,
        .selects = settings_.is_release_state,
        .save_releases = [&] { return settings_.save_releases(context_, ns); },
-       .restore_releases = [&](const Json& contents) { return settings_.restore_releases(context_, ns, contents); }});
+       .restore_releases = [&](const Json& contents) { return settings_.restore_releases(context_, ns, contents); },
+       .hooks = schedule.hooks});
   const std::string request = restore_request_of(stored->json());
   return ScheduleRun(backups, status, stored->meta().name, record)
       .run(schedule, request == status.text("handledRestore") ? "" : request, is_due);

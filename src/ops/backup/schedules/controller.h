@@ -8,14 +8,14 @@
 #include "kube/client/add_on.h"
 #include "kube/kubeconfig/rest_config.h"
 #include "ops/backup/schedules/restore_steps.h"
-#include "store/snapshots/bucket.h"
+#include "store/snapshots/repository.h"
 
 namespace skerry::backup {
 
 // What comes from the server's settings. No BackupSchedule can change it.
 struct ScheduleSettings {
   // An error says which setting is missing.
-  std::function<Result<std::unique_ptr<Bucket>>(const Clock&)> open_bucket{};
+  std::function<Result<std::unique_ptr<Repository>>(const Clock&)> open_repository{};
   // The server's own API. The in-process client has no exec, by which volumes are copied.
   std::function<Result<kubeconfig::RestConfig>()> own_api{};
   // The name of the site; empty if the cluster is not one.
@@ -27,6 +27,7 @@ struct ScheduleSettings {
   RestoreSteps restore_steps{};
   // Called when a new site has listed its bucket.
   std::function<Status(client::Client&)> start_missed_restores{};
+  bool is_metered = false;  // The repository is behind a metered uplink.
 };
 
 std::unique_ptr<client::AddOn> make_schedule_controller(client::AddOnContext& context, ScheduleSettings settings);

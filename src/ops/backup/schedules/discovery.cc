@@ -13,10 +13,10 @@ constexpr seconds kDiscoveryRetry{120};
 
 class BackupDiscovery final : public client::AddOn, client::Reconciler {
  public:
-  BackupDiscovery(client::AddOnContext& context, std::unique_ptr<Bucket> bucket, std::string folder,
+  BackupDiscovery(client::AddOnContext& context, std::unique_ptr<Repository> repository, std::string folder,
                   const api::Gvr& applications, std::function<Status(client::Client&)> start_missed_restores)
       : client_(context.client),
-        bucket_(std::move(bucket)),
+        repository_(std::move(repository)),
         folder_(std::move(folder)),
         start_missed_restores_(std::move(start_missed_restores)),
         queue_("backup-discovery", *this, context.executor) {
@@ -30,14 +30,14 @@ class BackupDiscovery final : public client::AddOn, client::Reconciler {
     queue_.start();
   }
   void stop() override {
-    bucket_->stop();
+    repository_->stop();
     queue_.stop();
   }
 
  private:
   Result<client::Outcome> reconcile(const client::Key& /*key*/) override {
     if (is_done_) return client::Outcome{};
-    const Result<StoredBackups> backups = list_stored_backups(*bucket_, folder_, "");
+    const Result<StoredBackups> backups = list_stored_backups(*repository_, folder_, "");
     if (!backups) {
       LOG_WARN("backup", "cannot look for backups of this site: " << backups.error().message);
       return client::Outcome{kDiscoveryRetry};
@@ -59,7 +59,7 @@ class BackupDiscovery final : public client::AddOn, client::Reconciler {
   }
 
   client::Client& client_;
-  const std::unique_ptr<Bucket> bucket_;
+  const std::unique_ptr<Repository> repository_;
   const std::string folder_;
   const std::function<Status(client::Client&)> start_missed_restores_;
   bool is_done_ = false;  // the reconciler's
@@ -89,10 +89,10 @@ Result<std::unique_ptr<client::AddOn>> make_backup_discovery(client::AddOnContex
                                                              const api::Gvr& applications) {
   std::unique_ptr<client::AddOn> discovery;
   const std::string site = TRY(settings.site_name(context.client));
-  auto bucket = settings.open_bucket(context.clock);
-  if (site.empty() || !bucket) return discovery;
+  auto repository = settings.open_repository(context.clock);
+  if (site.empty() || !repository) return discovery;
   if (TRY(begin_discovery(context.client, is_new_site)))
-    discovery = std::make_unique<BackupDiscovery>(context, std::move(*bucket), folder_of_backups(site, ""),
+    discovery = std::make_unique<BackupDiscovery>(context, std::move(*repository), folder_of_backups(site, ""),
                                                   applications, settings.start_missed_restores);
   return discovery;
 }

@@ -7,6 +7,7 @@
 #include "kube/api/volume_data.h"
 #include "lib/base/strings.h"
 #include "lib/base/thread.h"
+#include "ops/backup/incremental/verifier.h"
 #include "ops/backup/namespaces/objects.h"
 
 namespace skerry::backup {
@@ -42,14 +43,18 @@ std::string digest_of_volumes(const Json& claims) {
 
 }  // namespace
 
-Result<StoredBackups> list_stored_backups(Bucket& bucket, const std::string& folder, const std::string& prefix) {
-  const std::vector<Bucket::Entry> entries = TRY(bucket.list(folder + prefix));
+Result<StoredBackups> list_stored_backups(Repository& repository, const std::string& folder,
+                                          const std::string& prefix) {
+  const std::vector<Repository::Entry> entries = TRY(repository.list(folder + prefix));
   StoredBackups stored;
-  for (const Bucket::Entry& entry : entries) {
+  for (const Repository::Entry& entry : entries) {
     std::string_view name = std::string_view(entry.name).substr(folder.size());
     if (!name.ends_with(kSealedTar)) continue;
     name.remove_suffix(kSealedTar.size());
-    if (auto backup = StoredBackup::parse(name)) stored.push_back(std::move(*backup));
+    if (auto backup = StoredBackup::parse(name)) {
+      backup->bytes = entry.bytes;
+      stored.push_back(std::move(*backup));
+    }
   }
   sort_oldest_first(stored);
   return stored;
@@ -67,11 +72,15 @@ bool is_site_data(const Json& object) {
   return is_secret_of_chart || !has_annotation(object, "skerry.io/application");
 }
 
-Status NamespaceBackups::load() {
+Status NamespaceBackups::load(const std::vector<std::string>& damaged) {
   const Json ns = TRY(cluster_.ask("GET", core_path(options_.ns, "")));
   origin_ = short_digest(json::str(ns, {"metadata", "uid"}));
   superseded_ = json::str(ns, {"metadata", "annotations", kSupersededBackup});
-  stored_ = TRY(list_stored_backups(bucket_, folder_, options_.ns + "_"));
+  stored_ = TRY(list_stored_backups(repository_, folder_, options_.ns + "_"));
+  BackupStore::Survey survey = TRY(store().survey());
+  pack_bytes_ = survey.bytes;
+  survey.damaged.insert(damaged.begin(), damaged.end());
+  for (StoredBackup& backup : stored_) backup.is_damaged = survey.damaged.contains(backup.name());
   return {};
 }
 
@@ -90,7 +99,7 @@ Status NamespaceBackups::delete_abandoned_holders() {
   });
 }
 
-Result<std::string> NamespaceBackups::back_up(const std::string& schedule, bool is_replaced) {
+Result<CreatedBackup> NamespaceBackups::back_up(const std::string& schedule, bool is_replaced) {
   TRY(delete_abandoned_holders());
   const Json claims = TRY(list("persistentvolumeclaims"));
   const StoredBackup backup{.ns = options_.ns,
@@ -103,23 +112,52 @@ Result<std::string> NamespaceBackups::back_up(const std::string& schedule, bool 
   BackupOptions options = options_;
   options.holder_annotations[kHolderSchedule] = schedule;
   options.skips_lost_volumes = is_replaced;
-  const std::string summary = TRY(create_backup(cluster_, options, [&](archive::Source tar) -> Status {
+  // A broken application, whose hooks fail, must not prevent its own restore.
+  if (is_replaced) options.hooks = HookPolicy::kSkip;
+  CreatedBackup created = TRY(create_backup(cluster_, options, [&](archive::Source tar) -> Status {
     // The name must describe the volumes that were copied.
     if (digest_of_volumes(TRY(list("persistentvolumeclaims"))) != backup.volumes)
       return Error(Reason::kConflict, "PersistentVolumeClaims were created or deleted during the backup");
     return store().put(backup.name(), std::move(tar));
   }));
   stored_.push_back(backup);
-  return backup.name() + " (" + summary + ")";
+  created.summary = backup.name() + " (" + created.summary + ")";
+  return created;
 }
 
-Status NamespaceBackups::prune(const std::string& schedule, Retention keep) {
-  const StoredBackups expired = expired_backups(stored_, schedule, keep, cluster_.clock().now());
+Status NamespaceBackups::verify(const std::string& schedule) {
+  Verifier verifier(store(), options_.tell);
+  verifier.skip_upload_of(stored_.back().name());
+  for (auto backup = stored_.rbegin(); backup != stored_.rend(); ++backup) {
+    const bool is_new = backup == stored_.rbegin();
+    if (!is_new && backup->schedule != schedule) continue;
+    const auto found = verifier.find_damage(backup->name());
+    // An older backup that cannot be read, for example in an archive tier, must not block retention.
+    if (!found && is_new) return found.error();
+    TRY(cluster_.goes_on());
+    const std::string damage = found ? *found : found.error().message;
+    if (!damage.empty() && !backup->is_damaged) options_.tell(backup->name() + " failed verification: " + damage);
+    backup->is_damaged = !damage.empty();
+  }
+  return {};
+}
+
+Status NamespaceBackups::save_present_data(const std::string& schedule) {
+  (void)TRY(back_up(schedule, true));
+  TRY(verify());
+  return stored_.back().is_damaged ? internal_error("the backup of the present data failed verification") : Status();
+}
+
+Status NamespaceBackups::prune(const StoredBackups& expired) {
   std::vector<std::string> names;
   for (const StoredBackup& backup : expired) names.push_back(backup.name());
   if (names.empty()) return {};
   if (Status removed = store().remove(names); !removed) {
-    (void)load();  // Some may be gone.
+    // Some may be gone.
+    const StoredBackups left = list_stored_backups(repository_, folder_, options_.ns + "_").value_or(stored_);
+    std::erase_if(stored_, [&](const StoredBackup& backup) {
+      return std::ranges::count(left, backup.number, &StoredBackup::number) == 0;
+    });
     return removed;
   }
   std::erase_if(stored_, [&](const StoredBackup& backup) { return std::ranges::count(names, backup.name()) > 0; });
@@ -187,7 +225,7 @@ Result<std::string> NamespaceBackups::replace(const StoredBackup& backup, const 
     present.push_back(name_of(claim));
     has_data = has_data || ((!node_of_claim(claim).empty() || is_synchronous_claim(claim)) && !lacks_data(claim));
   }
-  if (has_data) (void)TRY(back_up(schedule, true));
+  if (has_data) TRY(save_present_data(schedule));
   // From here on, nodes give these volumes to no new pod.
   for (const std::string& claim : present)
     (void)TRY(cluster_.ask("PATCH", core_path(options_.ns, "/persistentvolumeclaims/" + claim),

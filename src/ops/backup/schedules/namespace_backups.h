@@ -8,7 +8,7 @@
 #include "ops/backup/schedules/restore_steps.h"
 #include "ops/backup/schedules/schedule.h"
 #include "ops/backup/schedules/stored.h"
-#include "store/snapshots/bucket.h"
+#include "store/snapshots/repository.h"
 
 namespace skerry::backup {
 
@@ -16,25 +16,31 @@ class NamespaceBackups {
  public:
   // `options` name the namespace, and select what a blank installation restores besides is_site_data().
   // `folder` is from folder_of_backups().
-  NamespaceBackups(client::AddOnContext& context, const RestoreSteps& steps, Cluster& cluster, Bucket& bucket,
+  NamespaceBackups(client::AddOnContext& context, const RestoreSteps& steps, Cluster& cluster, Repository& repository,
                    std::string folder, BackupOptions options)
       : context_(context),
         steps_(steps),
         cluster_(cluster),
-        bucket_(bucket),
+        repository_(repository),
         folder_(std::move(folder)),
         options_(std::move(options)) {}
 
   // Reads the namespace and lists its backups. It comes before all other calls.
-  Status load();
+  // `damaged` are those that are known to be, besides the ones that are marked in the repository.
+  Status load(const std::vector<std::string>& damaged);
   const StoredBackups& stored() const { return stored_; }
   Lineage lineage() const { return lineage_of(stored_, origin_, superseded_); }
   // The first claim whose data is lost or half restored; empty if there is none.
   Result<std::string> unavailable_claim();
 
-  // Returns a summary.
-  Result<std::string> back_up(const std::string& schedule, bool is_replaced = false);
-  Status prune(const std::string& schedule, Retention keep);
+  Result<CreatedBackup> back_up(const std::string& schedule, bool is_replaced = false);
+  // Verifies the backup that back_up() has just made, and sets its is_damaged. With a `schedule`, it continues with
+  // that schedule's other backups. Damage is reported as a warning, and is no error.
+  Status verify(const std::string& schedule = "");
+  uint64_t pack_bytes() const { return pack_bytes_; }  // At the time of load().
+  Status prune(const StoredBackups& expired);
+  bool is_interrupted() const { return !cluster_.goes_on(); }
+  WallTime now() const { return cluster_.clock().now(); }
 
   // Fills volumes that are missing or empty, and fails if one has files or is in use. Returns a summary.
   Result<std::string> restore(const StoredBackup& backup);
@@ -45,26 +51,28 @@ class NamespaceBackups {
   Status decline_restore();  // Likewise, at the request of a user.
 
  private:
-  BackupStore store() const { return {bucket_, cluster_.clock(), folder_, options_.ns}; }
+  BackupStore store() const { return {repository_, cluster_.clock(), folder_, options_.ns}; }
   Result<Json> list(const char* resource) { return cluster_.list(core_path(options_.ns, std::string("/") + resource)); }
   Result<std::vector<std::string>> verified_claims(const StoredBackup& backup);
   Result<std::string> restore_with(const StoredBackup& backup, bool replaces);
   Status exclude_installations(const StoredBackup& backup);
   Status delete_users_of(const std::vector<std::string>& claims);
+  Status save_present_data(const std::string& schedule);
   Status delete_abandoned_holders();
 
   client::AddOnContext& context_;
   const RestoreSteps& steps_;
   Cluster& cluster_;
-  Bucket& bucket_;
+  Repository& repository_;
   const std::string folder_;
   const BackupOptions options_;
   std::string origin_, superseded_;
   StoredBackups stored_;
+  uint64_t pack_bytes_ = 0;
 };
 
 // The backups in a folder whose names have that prefix, the oldest first.
-Result<StoredBackups> list_stored_backups(Bucket& bucket, const std::string& folder, const std::string& prefix);
+Result<StoredBackups> list_stored_backups(Repository& repository, const std::string& folder, const std::string& prefix);
 
 // Whether a schedule restores an object. Except for a chart's Secrets, what an Application manages comes from git.
 bool is_site_data(const Json& object);

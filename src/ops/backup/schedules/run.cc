@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "lib/base/strings.h"
+#include "store/snapshots/s3.h"
 
 namespace skerry::backup {
 namespace {
@@ -27,6 +28,21 @@ void ScheduleStatus::set(const char* key, const std::string& text) {
   else fields_[key] = text;
 }
 
+void ScheduleStatus::set_list(const char* key, const std::vector<std::string>& items) {
+  if (items.empty()) fields_.erase(key);
+  else fields_[key] = items;
+}
+
+std::string ScheduleStatus::shortcomings() const {
+  std::vector<std::string> parts;
+  if (const std::string error = text("verificationError"); !error.empty())
+    parts.push_back("cannot verify the newest backup: " + error);
+  if (const size_t count = list("damagedBackups").size(); count > 0)
+    parts.push_back(std::to_string(count) + " of the backups failed verification");
+  for (const std::string& claim : list("claimsLeftOut")) parts.push_back("the data of claim " + claim + " is left out");
+  return join(parts, "; ");
+}
+
 void ScheduleStatus::set_backups(const StoredBackups& stored, const std::string& schedule) {
   Json names = Json::array();
   int64_t count = 0;
@@ -35,7 +51,18 @@ void ScheduleStatus::set_backups(const StoredBackups& stored, const std::string&
       names.push_back(backup->name());
   fields_["backups"] = std::move(names);
   fields_["backupCount"] = count;
-  const StoredBackup* newest = newest_backup(stored, schedule);
+  StoredBackups intact;
+  std::vector<std::string> damaged;
+  for (const StoredBackup& backup : stored) {
+    if (!backup.is_damaged) intact.push_back(backup);
+    else if (backup.schedule == schedule) damaged.push_back(backup.name());
+  }
+  set_list("damagedBackups", damaged);
+  if (std::ranges::count(intact, text("lastVerifiedBackup"), &StoredBackup::name) == 0) {
+    set("lastVerifiedBackup", "");
+    set("lastVerifiedTime", "");
+  }
+  const StoredBackup* newest = newest_backup(intact, schedule);
   set("lastSuccessTime", newest != nullptr ? format_rfc3339(newest->taken) : "");
 }
 
@@ -73,7 +100,7 @@ Status ScheduleStatus::publish(const char* state, const std::string& message) {
 }
 
 Status ScheduleRun::run(const Schedule& schedule, const std::string& request, bool is_due) {
-  if (const Status loaded = backups_.load(); !loaded)
+  if (const Status loaded = backups_.load(status_.list("damagedBackups")); !loaded)
     return fail(schedule_state::kRetrying, "cannot list the backups: " + loaded.error().message);
   status_.set_backups(backups_.stored(), name_);
   if (!request.empty()) TRY(handle_request(request));
@@ -133,13 +160,50 @@ Status ScheduleRun::back_up(const Schedule& schedule) {
   if (status_.text("state") != schedule_state::kRetrying) TRY(status_.publish(schedule_state::kBackingUp, ""));
   const auto saved = backups_.back_up(name_);
   if (!saved) return fail(schedule_state::kRetrying, "the backup failed: " + saved.error().message);
-  record_("Normal", "BackupSaved", "Saved " + *saved);
+  const std::string previous_run = status_.text("lastScheduleTime");
   status_.set("lastScheduleTime", format_rfc3339(backups_.stored().back().taken));
+  status_.set_list("claimsLeftOut", saved->claims_left_out);
+  if (!status_.text("verificationError").empty() ||
+      plan(schedule).is_due(schedule.verify_interval, backups_.pack_bytes()))
+    verify();
+  if (backups_.stored().back().is_damaged) {
+    status_.set("lastScheduleTime", previous_run);
+    status_.set_backups(backups_.stored(), name_);
+    return fail(schedule_state::kRetrying,
+                "the backup failed verification, and the damaged data will be uploaded again");
+  }
+  record_("Normal", "BackupSaved", "Saved " + saved->summary);
   // The next backup prunes again.
-  if (const Status pruned = backups_.prune(name_, schedule.keep); !pruned)
-    record_("Warning", "PruneFailed", "Cannot delete an expired backup: " + pruned.error().message);
+  if (status_.text("verificationError").empty())
+    if (const Status pruned = backups_.prune(plan(schedule).prunable()); !pruned)
+      record_("Warning", "PruneFailed", "Cannot delete an expired backup: " + pruned.error().message);
   status_.set_backups(backups_.stored(), name_);
   return {};
+}
+
+VerificationPlan ScheduleRun::plan(const Schedule& schedule) const {
+  StoredBackups own = backups_.stored();
+  std::erase_if(own, [&](const StoredBackup& backup) { return backup.schedule != name_; });
+  return {.backups = std::move(own),
+          .keep = schedule.keep,
+          .now = backups_.now(),
+          .verified = {status_.text("lastVerifiedBackup"),
+                       parse_rfc3339(status_.text("lastVerifiedTime")).value_or(WallTime())}};
+}
+
+void ScheduleRun::verify() {
+  // This also stores lastScheduleTime, so that a long download does not make the schedule stale. Retries keep it back,
+  // so that backups that keep failing verification do.
+  if (status_.text("state") != schedule_state::kRetrying)
+    (void)status_.publish(schedule_state::kBackingUp, "verifying the backups");
+  const Status read = backups_.verify(name_);
+  // A shutdown is no failure. The verification is still due after the next backup.
+  status_.set("verificationError", read || backups_.is_interrupted()
+                                       ? ""
+                                       : printable(read.error().message.substr(0, kLongestScheduleMessage)));
+  if (!read || backups_.stored().back().is_damaged) return;
+  status_.set("lastVerifiedBackup", backups_.stored().back().name());
+  status_.set("lastVerifiedTime", format_rfc3339(backups_.now()));
 }
 
 Status ScheduleRun::fail(const char* state, const std::string& message) {

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "ops/backup/schedules/namespace_backups.h"
+#include "ops/backup/schedules/verification.h"
 
 namespace skerry::backup {
 
@@ -27,6 +28,10 @@ class ScheduleStatus {
   std::string text(const char* key) const { return json::str(fields_, key); }
   // An empty text removes the field.
   void set(const char* key, const std::string& text);
+  std::vector<std::string> list(const char* key) const { return json::strings(json::find(fields_, key)); }
+  void set_list(const char* key, const std::vector<std::string>& items);
+  // What is wrong with the backups, as the message of a schedule that is idle.
+  std::string shortcomings() const;
   void set_checked() { fields_["checked"] = true; }
   void set_backups(const StoredBackups& stored, const std::string& schedule);
   // Writes all changes, if there are any.
@@ -54,6 +59,8 @@ class ScheduleRun {
   Status restore_if_blank();
   Status restore(const StoredBackup& backup, bool replaces);
   Status back_up(const Schedule& schedule);
+  VerificationPlan plan(const Schedule& schedule) const;
+  void verify();
   Status fail(const char* state, const std::string& message);
 
   NamespaceBackups& backups_;

@@ -41,6 +41,10 @@ Result<Schedule> Schedule::parse(const Json& object) {
   schedule.freeze_limit = TRY(schedule_duration("freezeLimit", json::str(spec, "freezeLimit", "30s"), seconds(1),
                                                 seconds(api::volume_copy::kLongestFreezeMs / 1000)));
   if (spec.contains("freeze") && !json::boolean(spec, "freeze")) schedule.freeze_limit = milliseconds(0);
+  if (spec.contains("runHooks"))
+    schedule.hooks = json::boolean(spec, "runHooks") ? HookPolicy::kRun : HookPolicy::kSkip;
+  if (const std::string interval = json::str(spec, "verifyInterval"); !interval.empty())
+    schedule.verify_interval = TRY(schedule_duration("verifyInterval", interval, seconds(0), kLongestSchedulePeriod));
   const Json& retention = json::find(spec, "retention");
   schedule.keep.count = static_cast<size_t>(std::max<int64_t>(json::integer(retention, "count", 7), 1));
   schedule.keep.age = TRY(

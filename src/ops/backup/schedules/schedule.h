@@ -7,6 +7,7 @@
 #include "kube/api/cron_schedule.h"
 #include "kube/api/gvr.h"
 #include "lib/json/json.h"
+#include "ops/backup/namespaces/hook_policy.h"
 #include "store/snapshots/plan.h"
 
 namespace skerry::backup {
@@ -25,6 +26,8 @@ struct Schedule {
   Retention keep{};
   bool is_suspended = false;
   WallTime last_run{};  // The start of its last successful backup, or else its creation.
+  std::optional<seconds> verify_interval{};
+  HookPolicy hooks = HookPolicy::kWarn;
 
   // The error names the field.
   static Result<Schedule> parse(const Json& object);

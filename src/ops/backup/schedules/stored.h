@@ -25,6 +25,9 @@ struct StoredBackup {
   std::string origin{};      // A digest of the namespace's UID, which is another one on a reinstalled machine.
   std::string volumes{};     // A digest of the UIDs of the claims.
   bool is_replaced = false;  // It was taken before a restore replaced the data.
+  // These two are not part of the name.
+  bool is_damaged = false;  // It has failed verification.
+  uint64_t bytes = 0;       // Of its index, or of all of it if it is not incremental.
 
   // "shop_nightly_000042_20261228T020000Z_1a2b3c4d-5e6f7a8b", and "_replaced" where that applies.
   std::string name() const;

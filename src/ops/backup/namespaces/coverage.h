@@ -1,0 +1,22 @@
+// Which claims have data that a backup does not contain. Pure.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "lib/json/json.h"
+
+namespace skerry::backup {
+
+struct LeftOutClaim {
+  std::string name, reason;
+  bool is_ephemeral = false;  // Its data is meant to be lost with its pod.
+};
+
+// `objects` and `volumes` are as in backup.json, so this also works for the backups of earlier releases.
+std::vector<LeftOutClaim> claims_left_out(const Json& objects, const Json& volumes);
+// A clause that begins with "; " for each claim.
+std::string describe_left_out(const std::vector<LeftOutClaim>& claims);
+bool is_block_claim(const Json& claim);
+
+}  // namespace skerry::backup
