@@ -36,6 +36,13 @@ std::vector<Option> target_options() {
   return out;
 }
 
+std::vector<Option> uninstall_options() {
+  std::vector<Option> out = target_options();
+  out.push_back(
+      {"force", 0, OptionType::kBool, "false", "General", "Uninstall even if the cluster cannot spare this machine"});
+  return out;
+}
+
 std::vector<Option> ready_options() {
   using enum OptionType;
   std::vector<Option> out = {
@@ -465,7 +472,7 @@ std::vector<Command> host_commands() {
        kHeading,
        run_uninstall,
        "Stop all pods, and remove Skerry and its data from this host",
-       target_options,
+       uninstall_options,
        {.forms = {{"", "[FLAGS]"}},
         .notes = "This permanently deletes the cluster state, services, pod logs, generated configuration and the "
                  "executable. It keeps persistent volumes, and the manifests and configuration files that you wrote or "

@@ -11,6 +11,7 @@
 #include <set>
 
 #include "app/commands/command_line.h"
+#include "app/commands/departure.h"
 #include "app/commands/installed_files.h"
 #include "app/commands/take_down.h"
 #include "app/config/options.h"
@@ -317,11 +318,27 @@ int uninstall(const Targets& found, const Witnesses& witnesses) {
   return finish("uninstall", complaints);
 }
 
+// An instance whose settings cannot be read is not checked.
+Status check_departures(const Targets& found, const Args& args, bool force) {
+  for (const Target& target : found.targets) {
+    Options options(all_options());
+    options.forgive_files();
+    const Status loaded = target.services.empty()
+                              ? options.load(args, process_environment())
+                              : options.load(target.services[0].args, target.services[0].environment);
+    if (loaded) TRY(check_own_departure(options, departure::Action::kUninstall, force));
+  }
+  return {};
+}
+
 }  // namespace
 
-int run_uninstall(const Args& args) {
+int run_uninstall(const Args& all_args) {
+  Args args = all_args;
   // --help counts even in the place of a flag's value, because this command is destructive.
   if (const auto code = handle_usage("uninstall", wants_help(args) ? Args{"--help"} : args)) return *code;
+  const bool force = std::erase(args, "--force") + std::erase(args, "--force=true") > 0;
+  std::erase(args, "--force=false");
   const Witnesses witnesses = select_witnesses(args);
   const bool only_witness = !args.empty() && !witnesses.selected.empty();
   auto found = only_witness ? Result<Targets>(Targets{{}, find_services()}) : find_targets(args);
@@ -331,6 +348,13 @@ int run_uninstall(const Args& args) {
   }
   if (geteuid() != 0) {
     std::cerr << "skerry uninstall: this needs root. Run it with sudo\n";
+    return 1;
+  }
+  if (const Status may_go = check_departures(*found, args, force); !may_go) {
+    // The whole command is shown, because skerry-uninstall.sh passes no arguments on.
+    args.emplace_back("--force");
+    std::cerr << "skerry uninstall: " << may_go.error().message << " To uninstall anyway, run `skerry uninstall "
+              << join(args, " ") << "`\n";
     return 1;
   }
   return uninstall(*found, witnesses);

@@ -8,6 +8,7 @@
 
 #include "app/commands/command_line.h"
 #include "app/commands/command_table.h"
+#include "app/commands/departure.h"
 #include "app/commands/usage.h"
 #include "app/config/k3s_settings.h"
 #include "app/config/layout_settings.h"
@@ -30,11 +31,13 @@ void print_line(const std::string& line) {
   std::fflush(stdout);
 }
 
+bool is_rollback(const std::string& argument) { return argument == "rollback" || argument == "back"; }
+
 // False: there is nothing to do.
 Result<bool> bring_wanted(const Options& options, const upgrade::Machine& machine, std::string word) {
   const std::string next = upgrade::next_of(machine.executable, machine.instance),
                     own = upgrade::bare_version(machine.build);
-  const bool rolls_back = word == "rollback" || word == "back";
+  const bool rolls_back = is_rollback(word);
   if (const std::string file = rolls_back ? upgrade::previous_of(machine.executable) : options.text("executable");
       !file.empty()) {
     if (rolls_back && !os::exists(file))
@@ -100,6 +103,10 @@ Status upgrade_machine(const Options& options) {
   if (!std::filesystem::equivalent("/proc/" + std::to_string(pid) + "/exe", machine.executable, unknown))
     return Error(Reason::kConflict, "the running executable is not " + machine.executable +
                                         ". Run this command with the running one, or restart the service");
+  // A rollback may be what repairs the cluster.
+  const bool force = options.flag("force") || is_rollback(word);
+  if (const Status may_go = check_own_departure(options, departure::Action::kUpgrade, force); !may_go)
+    return Error(Reason::kConflict, may_go.error().message + " To upgrade anyway, add --force");
   if (!TRY(bring_wanted(options, machine, word)))
     return print_line("this is Skerry " + upgrade::bare_version(machine.build) + " already"), Status();
   if (const auto staged = upgrade::stage(machine, ""); !staged) {

@@ -450,6 +450,7 @@ std::vector<Option> upgrade_options() {
       {"service", 0, kString, "", "General", "Installed service to upgrade, if this host has several", "NAME"});
   out.push_back({"executable", 0, kString, "", "Upgrades",
                  "Upgrade to this executable instead of downloading a release", "FILE"});
+  out.push_back({"force", 0, kBool, "false", "Upgrades", "Upgrade even if the cluster cannot spare this machine now"});
   return out;
 }
 

@@ -229,6 +229,8 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   for (const IpRange& range : p->cluster_.service_cidrs) control.cluster_ranges.push_back(range.str());
   p->auditor_ = TRY(open_audit_log(options, clock));
   control.auditor = p->auditor_.get();
+  if (Membership* membership = p->membership_.get())
+    control.members = [membership] { return membership->carry_out(Json()).value_or(Json()); };
   p->control_plane_ =
       TRY(apiserver::ControlPlane::create(control, *p->registry_, p->catalog_, *p->pki_, *p->executor_, clock, random));
   p->control_plane_->start();

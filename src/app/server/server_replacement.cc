@@ -1,7 +1,6 @@
 #include "app/server/server_replacement.h"
 
 #include <algorithm>
-#include <functional>
 #include <utility>
 
 #include "app/config/module_settings.h"
@@ -43,15 +42,6 @@ bool kubelet_responds(const api::Object& node, const auth::Pki& pki) {
   return http::Client(options).send(request).has_value();
 }
 
-estate::NameTransfer::Member member_state(Membership* membership, const std::string& name) {
-  using enum estate::NameTransfer::Member;
-  const Json list = membership != nullptr ? membership->carry_out(Json()).value_or(Json()) : Json();
-  for (const Json& member : json::list_of(list, "members"))
-    if (json::str(member, "name") == name && json::str(member, "role") != "witness")
-      return json::str(member, "state") == "silent" ? kSilent : kResponds;
-  return kNone;
-}
-
 Result<Json> answer_replacement(const Json& request, const ReplacementParts& parts, const std::string& server_token) {
   const std::string op = json::str(request, "op");
   if (op == estate::kReplacedOp) {  // From memory, so that a server that starts does not wait for a quorum.
@@ -71,8 +61,8 @@ Result<Json> answer_replacement(const Json& request, const ReplacementParts& par
     TRY(parts.membership->carry_out({{"action", "remove"}, {"member", name}}));
     return {};
   };
-  return estate::NameTransfer({*client, parts.clock, server_token, std::bind_front(member_state, parts.membership),
-                               remove_member,
+  const Json members = parts.membership != nullptr ? parts.membership->carry_out(Json()).value_or(Json()) : Json();
+  return estate::NameTransfer({*client, parts.clock, server_token, members, remove_member,
                                [&](const api::Object& node) { return kubelet_responds(node, parts.pki); }, give_name})
       .replace(request);
 }

@@ -3,6 +3,7 @@
 #include <mutex>
 #include <utility>
 
+#include "control/admission/drain_protection.h"
 #include "control/admission/plugins.h"
 #include "control/admission/rollout_rights.h"
 #include "control/admission/tenant_mark.h"
@@ -185,6 +186,7 @@ struct ControlPlane::State {
     admission.add(admission::make_mutating_webhooks(reader, parts));
     admission.add(admission::make_tenant_mark(authorizer));
     admission.add(admission::make_translated_rights(authorizer));
+    admission.add(admission::make_drain_protection(reader, options.members));
     admission.add(admission::make_validating_policies(policies));
     admission.add(admission::make_validating_webhooks(reader, parts));
   }

@@ -32,6 +32,7 @@ struct ControlPlaneOptions {
   admission::TolerationSeconds tolerations;
   std::vector<std::string> cluster_ranges;  // of pods and Services: no address from outside is in them
   const audit::Auditor* auditor = nullptr;  // outlives the control plane; null: there is no audit log
+  std::function<Json()> members{};          // Returns the list of `skerry member list`. Empty without Raft.
 };
 
 class ControlPlane {

@@ -4,6 +4,7 @@
 
 #include <set>
 
+#include "kube/api/load_balancer.h"
 #include "kube/api/object.h"
 #include "kube/api/pod.h"
 #include "lib/base/ip_families.h"
@@ -11,10 +12,6 @@
 
 namespace skerry::balancer {
 
-inline constexpr char kCondition[] = "skerry.io/LoadBalancer";
-// Its reasons while it is True. The message then is the list of addresses, by which another writer's are told from
-// ours.
-inline constexpr char kOnNodes[] = "NodeAddresses", kFromPool[] = "AddressPool";
 // The annotation by which a Service asks for addresses, one of each family.
 inline constexpr char kWantedAddresses[] = "skerry.io/load-balancer-ips";
 

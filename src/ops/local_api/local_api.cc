@@ -43,7 +43,7 @@ constexpr milliseconds kWatchLooks{200};
 
 bool is_copied(const api::Gvr& gvr) {
   return gvr == api::kPods || gvr == api::kNodes || gvr == api::kServices || gvr == api::kEndpointSlices ||
-         gvr == api::kConfigMaps || gvr == api::kEvents;
+         gvr == api::kConfigMaps || gvr == api::kEvents || gvr == api::kPersistentVolumes;
 }
 
 bool is_in_book(const api::Gvr& gvr) {
@@ -210,10 +210,11 @@ Status LocalApi::serve(const http::Request& request, http::ResponseWriter& write
   const bool scales =
       route.subresource == "scale" && (route.gvr == api::kDeployments || route.gvr == api::kStatefulSets);
   if (!row || !(is_copied(route.gvr) || (has_book && is_in_book(route.gvr))) || (!route.subresource.empty() && !scales))
-    return Error(Reason::kNotFound, "the local API of node " + node_ + " has no " + route.gvr.group_resource() +
-                                        (route.subresource.empty() ? "" : "/" + route.subresource) +
-                                        ": only pods, services, endpointslices, nodes, events, and the configmaps " +
-                                        (has_book ? "and workloads " : "") + "of its pods");
+    return Error(Reason::kNotFound,
+                 "the local API of node " + node_ + " has no " + route.gvr.group_resource() +
+                     (route.subresource.empty() ? "" : "/" + route.subresource) +
+                     ": only pods, services, endpointslices, nodes, events, persistentvolumes, and the configmaps " +
+                     (has_book ? "and workloads " : "") + "of its pods");
   const auto form = TRY(apiserver::negotiate(request.headers.get("Accept"), !scales));
   api::TableOptions table;
   table.include = TRY(api::parse_include_object(request.query().get("includeObject")));

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstdint>
 #include <vector>
 
 #include "kube/api/estate.h"
@@ -11,6 +12,7 @@
 #include "kube/auth/tokens.h"
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
+#include "ops/replace/replaceable.h"
 #include "ops/replace/secret_record.h"
 
 namespace skerry::estate {
@@ -29,6 +31,15 @@ Result<api::ObjectPtr> get_if_exists(client::Client& client, const api::Gvr& gvr
 
 std::string password_hash_in(const api::ObjectPtr& claim) {
   return claim ? base64_decode(json::str(claim->json(), {"data", "hash"})).value_or("") : "";
+}
+
+enum class MemberState : uint8_t { kNone, kSilent, kResponds };
+
+MemberState member_state(const Json& members, const std::string& name) {
+  for (const Json& member : json::list_of(members, "members"))
+    if (json::str(member, "name") == name && json::str(member, "role") != "witness")
+      return json::str(member, "state") == "silent" ? MemberState::kSilent : MemberState::kResponds;
+  return MemberState::kNone;
 }
 
 Error still_responds(const std::string& name) {
@@ -117,23 +128,24 @@ Result<Json> NameTransfer::replace(const Json& request) const {
   TRY(authorize(request, record.value, old_hash));
 
   const api::ObjectPtr node = TRY(get_if_exists(client, api::kNodes, "", name));
-  const Member member = parts_.member(name);
-  if (!node && member == Member::kNone && record.value.empty())
+  const MemberState member = member_state(parts_.members, name);
+  if (!node && member == MemberState::kNone && record.value.empty())
     return Error(Reason::kNotFound, "the cluster has no node or server named " + name);
-  if (!json::boolean(request, "server") && (member != Member::kNone || (node && is_server_node(*node))))
+  if (!json::boolean(request, "server") && (member != MemberState::kNone || (node && is_server_node(*node))))
     return Error(Reason::kBadRequest, name + " is a server: replace it with `skerry server --replace`");
-  if (member == Member::kResponds) return still_responds(name);
+  if (member == MemberState::kResponds) return still_responds(name);
   if (node && !is_repeated) {
     if (parts_.kubelet_responds(*node)) return still_responds(name);
-    const std::string heartbeat = member == Member::kNone ? TRY(pending_heartbeat(*node)) : "";
+    const std::string heartbeat = member == MemberState::kNone ? TRY(pending_heartbeat(*node)) : "";
     if (!heartbeat.empty()) return Json{{"pending", heartbeat}};
+    TRY(check_replaceable(client, *node, departure::voters_in(parts_.members)));
   }
 
   if (!is_repeated) add_replaced_host(record.value, old_hash);
   record.value["usedBy"] = transfer_id(old_hash, password);
   if (node) record.set_owner(*node);
   TRY(record.write(client));
-  if (member != Member::kNone) TRY(parts_.remove_member(name));
+  if (member != MemberState::kNone) TRY(parts_.remove_member(name));
   if (!is_repeated) {
     TRY(parts_.give_name(name, password));
     LOG_INFO("estate", "node " << name << " was replaced by the host at " << json::str(request, "from"));

@@ -12,7 +12,6 @@
 //   {op: replaced, name, password}   {replaced: bool}
 #pragma once
 
-#include <cstdint>
 #include <functional>
 #include <string>
 
@@ -38,19 +37,18 @@ bool was_replaced(const api::ObjectPtr& replacement, const api::ObjectPtr& claim
 
 class NameTransfer {
  public:
-  enum class Member : uint8_t { kNone, kSilent, kResponds };
   struct Parts {
     client::Client& client;
     const Clock& clock;
     std::string server_token;  // its secret part; empty on a single server
-    std::function<Member(const std::string& name)> member;
+    Json members;              // the list of `skerry member list`; null without Raft
     std::function<Status(const std::string& name)> remove_member;
     std::function<bool(const api::Object& node)> kubelet_responds;
     Registrar::GiveName give_name;
   };
   explicit NameTransfer(Parts parts) : parts_(std::move(parts)) {}
 
-  // Unauthorized if the token does not allow it, and Conflict if the old machine still responds.
+  // Unauthorized if the token does not allow it, and Conflict if the old machine still responds or has a last copy.
   Result<Json> replace(const Json& request) const;
 
  private:

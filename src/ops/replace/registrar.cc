@@ -7,6 +7,7 @@
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
 #include "ops/replace/holding.h"
+#include "ops/replace/replaceable.h"
 
 namespace skerry::estate {
 namespace {
@@ -121,6 +122,8 @@ Result<std::string> Registrar::approve(const std::string& node, std::string word
     word = json::str(asking[0], "word");
   }
   SecretRecord record = TRY(record_of(node));
+  const api::ObjectPtr object = TRY(client_.get(api::kNodes, "", node));
+  TRY(check_replaceable(client_, *object, {}));
   record.value["approved"] = to_lower(word);
   record.value["approvedAt"] = format_rfc3339(clock_.now());
   TRY(record.write(client_));

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "kube/departure/check.h"
 #include "lib/base/version_skew.h"
 #include "ops/upgrade/record.h"
 #include "ops/upgrade/release.h"
@@ -42,7 +43,7 @@ PlannedNode planned_node(const Json& node) {
   return planned;
 }
 
-Steps plan_steps(const Goal& goal, std::vector<PlannedNode> nodes) {
+Steps plan_steps(const Goal& goal, std::vector<PlannedNode> nodes, std::vector<departure::Volume> volumes) {
   std::ranges::sort(nodes, {},
                     [](const PlannedNode& node) { return std::pair<bool, std::string_view>(!node.server, node.name); });
   const std::string version = bare_version(goal.version);
@@ -50,12 +51,13 @@ Steps plan_steps(const Goal& goal, std::vector<PlannedNode> nodes) {
   const auto give = [&](const PlannedNode& node, const Order& order) {
     if (node.order != order) steps.orders[node.name] = order;
   };
-  const PlannedNode *changing = nullptr, *absent_server = nullptr;
+  departure::Cluster cluster{.volumes = std::move(volumes)};
+  const PlannedNode* changing = nullptr;
   std::vector<const PlannedNode*> left;
   for (const PlannedNode& node : nodes) {
     const bool counts = node.selected && !version.empty();
     steps.total += counts;
-    if (node.server && !node.ready) absent_server = &node;
+    cluster.nodes.push_back({node.name, node.ready, node.server});
     if (counts && is_changing(node)) changing = &node;
     else if (counts && node.version != version) left.push_back(&node);
     else steps.upgraded += counts, give(node, {});
@@ -79,15 +81,19 @@ Steps plan_steps(const Goal& goal, std::vector<PlannedNode> nodes) {
 
   if (changing != nullptr) return end("Progressing", how_it_is(*changing));
   if (left.empty()) return end("Complete", "");
-  if (absent_server != nullptr) return end("Waiting", how_it_is(*absent_server));
   if (!goal.not_now.empty()) return end("Waiting", goal.not_now);
-  for (const PlannedNode* node : left)
-    if (node->ready && fetched(node) && node->server == left.front()->server) {
-      give(*node, {goal.version, goal.id, true});
-      return end("Progressing", node->name + " begins");
-    }
-  const auto there = std::ranges::find_if(left, &PlannedNode::ready);
-  return there == left.end() ? end("Waiting", how_it_is(*left.front())) : end("Progressing", how_it_is(**there));
+  const auto can_begin = [&](const PlannedNode* node) {
+    return node->ready && fetched(node) && node->server == left.front()->server;
+  };
+  auto next = std::ranges::find_if(left, can_begin);
+  if (next == left.end()) next = std::ranges::find_if(left, &PlannedNode::ready);
+  if (next == left.end()) return end("Waiting", how_it_is(*left.front()));
+  const departure::Verdict verdict = departure::check(cluster, (*next)->name, departure::Action::kUpgrade);
+  steps.is_refused = !verdict.allows();
+  if (steps.is_refused) return end("Waiting", verdict.why_not());
+  if (!can_begin(*next)) return end("Progressing", how_it_is(**next));
+  give(**next, {goal.version, goal.id, true});
+  return end("Progressing", (*next)->name + " begins");
 }
 
 }  // namespace skerry::upgrade

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "kube/departure/cluster.h"
 #include "ops/upgrade/orders.h"
 
 namespace skerry::upgrade {
@@ -33,9 +34,10 @@ struct Steps {
   std::string state{};                    // "Progressing", "Waiting", "Stopped", "Complete"
   std::string message{};
   size_t upgraded = 0, total = 0;
+  bool is_refused = false;  // The next node may not go now (kube/departure/check.h).
 };
 
 inline constexpr size_t kFetchAtOnce = 3;
-Steps plan_steps(const Goal& goal, std::vector<PlannedNode> nodes);
+Steps plan_steps(const Goal& goal, std::vector<PlannedNode> nodes, std::vector<departure::Volume> volumes = {});
 
 }  // namespace skerry::upgrade

@@ -11,6 +11,7 @@ namespace skerry::upgrade {
 namespace {
 
 constexpr const char* kThePlan = "default";
+constexpr seconds kRecheckDeparture{10};  // Volumes are not watched.
 
 class Planner final : public client::AddOn, client::Reconciler {
  public:
@@ -52,7 +53,7 @@ class Planner final : public client::AddOn, client::Reconciler {
     if (object)
       goal.id =
           object->meta().uid.substr(0, 8) + "-" + goal.version + "-" + std::to_string(json::integer(spec, "attempt"));
-    const client::Outcome outcome{see_whether_now(spec, goal)};
+    client::Outcome outcome{see_whether_now(spec, goal)};
     const auto selector =
         spec.contains("nodeSelector") ? api::LabelSelector::from_json(spec["nodeSelector"]) : api::LabelSelector();
 
@@ -62,7 +63,10 @@ class Planner final : public client::AddOn, client::Reconciler {
       nodes.push_back(planned_node(node->json()));
       nodes.back().selected = selector && selector->matches(node->meta().labels);
     }
-    Steps steps = plan_steps(goal, std::move(nodes));
+    api::List volumes;
+    if (object) volumes = TRY(client_.list(api::kPersistentVolumes));
+    Steps steps = plan_steps(goal, std::move(nodes), departure::volumes_in(volumes.items));
+    if (steps.is_refused) outcome.requeue_after = kRecheckDeparture;
     if (!selector) steps.state = "Stopped", steps.message = "nodeSelector: " + selector.error().message;
     for (const auto& [node, order] : steps.orders)
       TRY(client_.patch(api::kNodes, "", node, api::PatchType::kMerge, patch_for(order)));

@@ -94,6 +94,13 @@ TEST_CASE("whose turn it is") {
   }
   CHECK(plan_steps({"v0.8.0", "again"}, {node("a", go, "Returned")}).orders.at("a") == Order{"v0.8.0", "again", false});
   CHECK(plan_steps({}, {a}).orders.at("a") == Order{});
+
+  departure::Volume volume{"pv", "shop/data", {}};
+  volume.record.formatted = true;
+  volume.record.copies = {{.node = "a", .in_sync = true}, {.node = "b"}};
+  const Steps held = plan_steps({"v0.8.0", "id"}, {a, b, done}, {volume});
+  CHECK((held.state == "Waiting" && held.is_refused && held.orders.empty()));
+  CHECK(plan_steps({"v0.8.0", "id"}, {a, away(b), done}, {volume}).orders.at("a") == go);
 }
 
 TEST_CASE("annotations are read as they were written") {

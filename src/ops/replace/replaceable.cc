@@ -1,0 +1,40 @@
+#include "ops/replace/replaceable.h"
+
+#include <string>
+#include <utility>
+
+#include "kube/api/pod.h"
+#include "kube/departure/check.h"
+#include "lib/crypto/sha256.h"
+
+namespace skerry::estate {
+namespace {
+
+constexpr const char* kAbandonCopies = "skerry.io/abandon-copies";
+constexpr size_t kConfirmationDigits = 8;
+
+// A confirmation is void once other volumes are at risk or the node has reported its status again.
+std::string confirmation_of(const departure::Verdict& verdict, const Json& node) {
+  const std::string heartbeat = json::str(api::find_condition(node, "Ready"), "lastHeartbeatTime");
+  return crypt::sha256_hex(verdict.why_not() + heartbeat).substr(0, kConfirmationDigits);
+}
+
+}  // namespace
+
+Status check_replaceable(client::Client& client, const api::Object& node, std::vector<departure::Voter> voters) {
+  const api::List nodes = TRY(client.list(api::kNodes));
+  const api::List volumes = TRY(client.list(api::kPersistentVolumes));
+  const departure::Cluster cluster{departure::nodes_in(nodes.items), std::move(voters),
+                                   departure::volumes_in(volumes.items)};
+  const std::string& name = node.meta().name;
+  const departure::Verdict verdict = departure::check(cluster, name, departure::Action::kReplace);
+  const Json value = node.json();
+  const std::string confirmation = confirmation_of(verdict, value);
+  if (verdict.allows() || json::str(value, {"metadata", "annotations", kAbandonCopies}) == confirmation) return {};
+  return Error(Reason::kConflict,
+               verdict.why_not() +
+                   " If the machine is lost for good, give up that data with `kubectl annotate --overwrite node " +
+                   name + " " + kAbandonCopies + "=" + confirmation + "` and try again");
+}
+
+}  // namespace skerry::estate
