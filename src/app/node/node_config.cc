@@ -83,7 +83,8 @@ agent::NetworkSettings node_network_settings(const Options& options, const Layou
           .cni_conf_dir = options.text("cni-conf-dir"),
           .cni_bin_dirs = options.list("cni-bin-dir"),
           .proxy_mode = options.text("service-proxy"),
-          .policy_engine = options.text("policy-engine")};
+          .policy_engine = options.text("policy-engine"),
+          .fitness = config.fitness};
 }
 
 }  // namespace skerry::app

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -27,6 +28,8 @@ struct NodeConfig {
   // Receives the URLs of an HA cluster's servers: from the mirror before its first request, and after each change. The
   // list is empty if there is only one server. It must not block. Required.
   std::function<void(const std::vector<std::string>&)> servers = nullptr;
+  // The node reports to it. A server reads it for an address that its API shares with the ingress.
+  std::shared_ptr<balancer::NodeFitness> fitness = std::make_shared<balancer::NodeFitness>();
 
   // The rest is set only on an agent, whose server is in another process.
   bool far_from_server = false;

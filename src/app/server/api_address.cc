@@ -30,7 +30,10 @@ Status warn_if_unreachable(const IpAddress& address, const std::string& instance
 
 ApiAddress::ApiAddress(const Options& options, const Layout& layout, const Clock& clock)
     : addresses_(floating_addresses(options).value_or(FloatingAddresses())),
-      options_{node_name(options), layout.instance, balancer::Owner::kServer},
+      options_{.node = node_name(options),
+               .instance = layout.instance,
+               .owner = balancer::Owner::kServer,
+               .fitness = [this](const IpAddress&) { return fitness(); }},
       clock_(clock) {}
 
 Status ApiAddress::check_differs_from(const std::string& node_ip) const {
@@ -60,14 +63,19 @@ Status ApiAddress::announce_without_api() {
 
 Status ApiAddress::join_election() {
   if (released_) return {};
+  api_works_ = api_listens_;
   if (!announcer_) {
     auto started = balancer::Announcer::start(options_, {{addresses_.api, can_hold()}});
     if (!started) return Error(started.error().reason, "api-address: " + started.error().message);
     announcer_ = std::move(*started);
   }
-  announcer_->set_standby(!api_listens_);
   announcer_->set({{addresses_.api, can_hold()}});
   return {};
+}
+
+balancer::Fitness ApiAddress::fitness() const {
+  using enum balancer::Fitness;
+  return api_works_ && (!addresses_.are_shared() || node_fitness_->for_ingress() == kFit) ? kFit : kImpaired;
 }
 
 bool ApiAddress::can_hold() const { return !belongs_to_server_ && (api_listens_ || addresses_.are_shared()); }
@@ -89,8 +97,7 @@ void ApiAddress::note_majority(bool reached) {
   const MutexLock lock(mutex_);
   if (reached) without_quorum_since_.reset();
   else if (!without_quorum_since_) without_quorum_since_ = clock_.mono();
-  if (announcer_ && api_listens_)
-    announcer_->set_standby(!reached && clock_.mono() - *without_quorum_since_ >= kQuorumGrace);
+  api_works_ = api_listens_ && (reached || clock_.mono() - *without_quorum_since_ < kQuorumGrace);
 }
 
 void ApiAddress::release() {

@@ -2,6 +2,7 @@
 // It does nothing unless `api-address` is set. Thread-safe.
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <optional>
 #include <string>
@@ -36,14 +37,19 @@ class ApiAddress {
   void release() EXCLUDES_LOCK(mutex_);
   // Releases the address unless the ingress shares it: the ingress keeps serving its connections during a restart.
   void before_stop() EXCLUDES_LOCK(mutex_);
+  // The server's node has to report to it.
+  std::shared_ptr<balancer::NodeFitness> node_fitness() const { return node_fitness_; }
 
  private:
+  balancer::Fitness fitness() const;
   Status join_election() REQUIRES_LOCK(mutex_);
   bool can_hold() const REQUIRES_LOCK(mutex_);
 
   const FloatingAddresses addresses_;
   const balancer::Announcer::Options options_;
   const Clock& clock_;
+  const std::shared_ptr<balancer::NodeFitness> node_fitness_ = std::make_shared<balancer::NodeFitness>();
+  std::atomic<bool> api_works_{false};
 
   Mutex mutex_;
   bool released_ GUARDED_BY(mutex_) = false;

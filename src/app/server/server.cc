@@ -211,6 +211,7 @@ Status ServerProcess::start_node() {
   config.name = name_;
   config.ip = ip_;
   config.identity = identity_;
+  config.fitness = api_address_.node_fitness();
   config.uplink_state = [this, several = store_kind(cluster_options(options_), layout_) != StoreKind::kSqlite] {
     return uplink_.reachable() ? Uplink{true, std::chrono::nanoseconds(0)} : Uplink{false, std::nullopt, several};
   };

@@ -173,6 +173,7 @@ class NodeEntrance final : public Entrance, client::Reconciler {
     } else {
       LOG_WARN("ingress", "cannot update the proxy: " << served.error().message);
       retry_at_ = now + kTryProxyAgain;
+      p_.report_fitness(balancer::Fitness::kImpaired);  // An earlier proxy may still be serving.
       return client::Outcome{kTryProxyAgain};
     }
     for (const auto& [port, why] : refused) {
@@ -182,6 +183,7 @@ class NodeEntrance final : public Entrance, client::Reconciler {
           remarks.insert({needs.ingress, "PortTaken", "node " + p_.node + " cannot open " + why});
     }
     note_challenges(refused);
+    p_.report_fitness(fitness_without(refused));
     if (p_.serves_on) p_.serves_on(serves ? ingress_ports(refused) : std::set<uint16_t>());
     remarks_.set(std::move(remarks));
     return outcome;
@@ -210,6 +212,12 @@ class NodeEntrance final : public Entrance, client::Reconciler {
     for (const Door& door : table_.doors)
       if (is_ingress_port(settings_, door.port) && !refused.contains(door.port)) ports.insert(door.port.number);
     return ports;
+  }
+
+  balancer::Fitness fitness_without(const Supervisor::Refused& refused) const {
+    const std::set<uint16_t> open = ingress_ports(refused);
+    if (open == ingress_ports({})) return balancer::Fitness::kFit;
+    return open.empty() ? balancer::Fitness::kUnfit : balancer::Fitness::kImpaired;
   }
 
   // They are answered behind every door of their kind.

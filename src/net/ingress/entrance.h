@@ -14,6 +14,7 @@
 #include "lib/http/tls.h"
 #include "net/ingress/proxy_process.h"
 #include "net/ingress/rules.h"
+#include "net/loadbalancer/fitness.h"
 
 namespace skerry::ingress {
 
@@ -37,6 +38,8 @@ class Entrance {
     ProxyOptions process;
     // Gets the TCP ports on which Ingresses are served, for the host's firewall. Gateways are reached through Services.
     std::function<void(const std::set<uint16_t>&)> serves_on = nullptr;
+    // Gets whether all, some or none of those ports work, for the election of the floating address.
+    std::function<void(balancer::Fitness)> report_fitness = [](balancer::Fitness) {};
   };
   static std::unique_ptr<Entrance> make(Parts parts);
   virtual ~Entrance() = default;

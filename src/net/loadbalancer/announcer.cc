@@ -32,6 +32,7 @@ class LinkAnnouncer final : public Announcer {
       : node_(options.owner == Owner::kServer ? std::string(kServerPrefix) + options.node : options.node),
         nodes_(std::move(options.nodes)),
         on_silence_(std::move(options.on_silence)),
+        fitness_(std::move(options.fitness)),
         socket_(std::move(socket)),
         wake_(std::move(wake)),
         wanted_(std::move(addresses)),
@@ -50,15 +51,12 @@ class LinkAnnouncer final : public Announcer {
     (void)eventfd_write(wake_.get(), 1);
   }
 
-  void set_standby(bool standby) override { standby_ = standby; }
-
  private:
   void run() {
     (void)setpriority(PRIO_PROCESS, 0, -15);  // of this thread: a busy node is not a dead one
     MonoTime next_look{}, next_beat{}, next_renewal{};
     while (!ends_) {
       const MonoTime now = SystemClock().mono();
-      election_.set_standby(standby_);
       eventfd_t woken = 0;
       if (eventfd_read(wake_.get(), &woken) == 0 || now >= next_look) {
         look(now);
@@ -105,7 +103,7 @@ class LinkAnnouncer final : public Announcer {
     placed_ = found->ours;
     links_.clear();
     std::map<IpAddress, int> possible;
-    std::set<IpAddress> there;
+    std::set<IpAddress> there, standby;
     for (const auto& [address, can_serve] : wanted) {
       const int link = found->link_to(address);
       if (link == 0) continue;
@@ -115,9 +113,12 @@ class LinkAnnouncer final : public Announcer {
           LOG_WARN("balancer", address.str() << " belongs to a router and is not announced: choose another address");
         continue;
       }
-      if (can_serve && !links_[link].empty()) possible[address] = link;
+      const Fitness fitness = fitness_ ? fitness_(address) : Fitness::kFit;
+      if (fitness == Fitness::kImpaired) standby.insert(address);
+      if (can_serve && fitness != Fitness::kUnfit && !links_[link].empty()) possible[address] = link;
       if (placed_.contains(address)) there.insert(address);
     }
+    election_.set_standby(std::move(standby));
     for (const auto& [address, name] : nodes_)
       if (links_.contains(found->link_to(address))) election_.expect(name, now);
     for (const auto& [address, link] : election_.stand_for(possible, there, now))
@@ -165,16 +166,18 @@ class LinkAnnouncer final : public Announcer {
   void beat(milliseconds hold) {
     for (const auto& [link, mac] : links_) {
       if (mac.empty()) continue;
-      Heartbeat own{node_, hold, {}, election_.is_standby()};
+      Heartbeat own{node_, hold}, as_standby{.node = node_, .hold = hold, .standby = true};
       for (auto& [address, seat] : election_.seats()) {
         if (seat.link != link || seat.state != State::kHolds) continue;
-        own.addresses.push_back(address);
+        (election_.is_standby(address) ? as_standby : own).addresses.push_back(address);
         if (seat.news == 0) continue;
         --seat.news;
         send(link, address.is_v4() ? ETH_P_ARP : ETH_P_IPV6, address.is_v4() ? kEverybody : kAllOfIpv6,
              write_arrival(address, mac));
       }
       for (const std::string& frame : write_heartbeat(own)) send(link, kHeartbeatEtherType, kEverybody, frame);
+      if (as_standby.addresses.empty()) continue;
+      for (const std::string& frame : write_heartbeat(as_standby)) send(link, kHeartbeatEtherType, kEverybody, frame);
     }
   }
 
@@ -195,9 +198,10 @@ class LinkAnnouncer final : public Announcer {
   const std::string node_;
   const Nodes nodes_;
   const std::function<void(Silence)> on_silence_;
+  const std::function<Fitness(const IpAddress&)> fitness_;
   const os::Fd socket_, wake_;
   Guarded<Addresses> wanted_;
-  std::atomic<bool> ends_{false}, standby_{false};
+  std::atomic<bool> ends_{false};
   // The thread's own.
   Lan lan_;
   Election election_;

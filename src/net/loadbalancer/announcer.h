@@ -10,6 +10,7 @@
 
 #include "lib/base/ip_address.h"
 #include "net/loadbalancer/election.h"
+#include "net/loadbalancer/fitness.h"
 #include "net/loadbalancer/lan.h"
 
 namespace skerry::balancer {
@@ -24,14 +25,14 @@ class Announcer {
     Owner owner = Owner::kNode;
     Nodes nodes{};
     std::function<void(Silence)> on_silence{};  // Called on the announcer's thread. May be empty.
+    // Polled each second on the announcer's thread, so it must not block. If it is empty, the machine is always fit.
+    std::function<Fitness(const IpAddress&)> fitness{};
   };
 
   static Result<std::unique_ptr<Announcer>> start(Options options, Addresses addresses);
   // Its addresses stay, and the others are asked to wait ten seconds for the next run.
   virtual ~Announcer() = default;
   virtual void set(Addresses addresses) = 0;
-  // See Heartbeat::standby.
-  virtual void set_standby(bool standby) = 0;
 };
 
 }  // namespace skerry::balancer

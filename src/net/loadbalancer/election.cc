@@ -17,7 +17,7 @@ std::string rank_of(const std::string& node, const IpAddress& address) { return 
 
 milliseconds Election::skew(const IpAddress& address) const {
   const milliseconds by_rank = kLongestSkew * (255 - static_cast<uint8_t>(rank_of(node_, address)[0])) / 255;
-  return standby_ ? kLongestSkew + by_rank : by_rank;
+  return is_standby(address) ? kLongestSkew + by_rank : by_rank;
 }
 
 std::map<IpAddress, int> Election::stand_for(const std::map<IpAddress, int>& addresses,
@@ -49,8 +49,9 @@ void Election::hear(int link, const Heartbeat& beat, MonoTime now) {
     if (found == seats_.end() || found->second.link != link) continue;
     Seat& seat = found->second;
     const bool given_up = beat.hold.count() == 0;
-    const bool preempts = beat.standby && !standby_;
-    const bool wins = preempts || (beat.standby == standby_ && rank_of(beat.node, address) < rank_of(node_, address));
+    const bool preempts = beat.standby && !is_standby(address);
+    const bool wins =
+        preempts || (beat.standby == is_standby(address) && rank_of(beat.node, address) < rank_of(node_, address));
     if (seat.state == Seat::State::kHolds && (given_up || wins))
       seat.news = kTimesOfNews;  // the neighbours may have believed the other
     else if (given_up || !preempts) seat = {link, Seat::State::kWaits, now + beat.hold + skew(address)};

@@ -44,8 +44,9 @@ class Election {
   // The addresses that this node can serve, with their links. Returns those that it held and cannot any more.
   std::map<IpAddress, int> stand_for(const std::map<IpAddress, int>& addresses, const std::set<IpAddress>& on_links,
                                      MonoTime now);
-  void set_standby(bool standby) { standby_ = standby; }
-  bool is_standby() const { return standby_; }
+  // The addresses for which this node is a standby.
+  void set_standby(std::set<IpAddress> addresses) { standby_ = std::move(addresses); }
+  bool is_standby(const IpAddress& address) const { return standby_.contains(address); }
   void hear(int link, const Heartbeat& beat, MonoTime now);
   // A node that ought to be heard: after a power cut it may never have been.
   void expect(const std::string& node, MonoTime now);
@@ -67,7 +68,7 @@ class Election {
   const std::string node_;
   std::map<IpAddress, Seat> seats_;
   std::map<std::string, Peer> others_;  // A server counts only servers, and a node only nodes.
-  bool standby_ = false;
+  std::set<IpAddress> standby_;
 };
 
 }  // namespace skerry::balancer

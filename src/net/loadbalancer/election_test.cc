@@ -21,7 +21,7 @@ struct SimulatedLink {
   }
   bool holds(size_t i) { return nodes[i].seats()[kShared].state == Election::Seat::State::kHolds; }
   void say(size_t i, milliseconds hold) {
-    Heartbeat beat{names.substr(i, 1), hold, {}, nodes[i].is_standby()};
+    Heartbeat beat{names.substr(i, 1), hold, {}, nodes[i].is_standby(kShared)};
     if (holds(i)) beat.addresses = {kShared};
     for (size_t other = 0; other < nodes.size(); ++other)
       if (cut.find(names[other]) == std::string::npos) nodes[other].hear(1, beat, now);
@@ -81,12 +81,14 @@ TEST_CASE("election: the others wait for a holder that restarts, and one that is
 TEST_CASE("election: a standby loses its address to a node that is none, and holds it if all others are standbys") {
   SimulatedLink link;
   const std::string first = link.after(seconds(2));
-  link.nodes[link.names.find(first)].set_standby(true);
+  link.nodes[link.names.find(first)].set_standby({kShared.plus(1)});
+  CHECK(link.after(seconds(5)) == first);
+  link.nodes[link.names.find(first)].set_standby({kShared});
   for (int beat = 0; beat < 8; ++beat) CHECK(link.after(kBeat).size() == 1);
   const std::string second = link.after(kBeat);
   CHECK(second != first);
 
-  for (Election& node : link.nodes) node.set_standby(true);
+  for (Election& node : link.nodes) node.set_standby({kShared});
   CHECK(link.after(seconds(10)) == second);
   link.cut = second;
   CHECK(link.after(seconds(2)).size() == 1);

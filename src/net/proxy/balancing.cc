@@ -40,10 +40,11 @@ balancer::Announcer::Nodes nodes_of_site(const client::ObjectSource& nodes, cons
 }  // namespace
 
 Balancing::Balancing(std::string node, std::string instance, client::EventSink& events,
-                     std::function<void()> silence_changed)
+                     const balancer::NodeFitness& fitness, std::function<void()> silence_changed)
     : node_(std::move(node)),
       instance_(std::move(instance)),
       events_(events),
+      fitness_(fitness),
       silence_changed_(std::move(silence_changed)) {}
 
 Balancing::~Balancing() {
@@ -120,12 +121,17 @@ Status Balancing::announce(bool willing, const client::ObjectSource& nodes, cons
     *silence_.lock() = std::move(silence);
     silence_changed_();
   };
+  *ingress_address_.lock() = ingress_.address;
+  const auto fitness = [this](const IpAddress& address) {
+    return address == *ingress_address_.lock() ? fitness_.for_ingress() : fitness_.pod_network.load();
+  };
   if (announcer_) {
     announcer_->set(all);
     if (all.empty()) announcer_.reset(), note_silence({});
   } else if (!all.empty()) {
     announcer_ = TRY(balancer::Announcer::start(
-        {node_, instance_, balancer::Owner::kNode, nodes_of_site(nodes, node_), note_silence}, std::move(all)));
+        {node_, instance_, balancer::Owner::kNode, nodes_of_site(nodes, node_), note_silence, fitness},
+        std::move(all)));
   } else if (!swept_) {
     TRY(balancer::remove_addresses(instance_, balancer::Owner::kNode));
   }

@@ -25,7 +25,8 @@ namespace skerry::proxy {
 class Balancing {
  public:
   // `silence_changed` is called on any thread.
-  Balancing(std::string node, std::string instance, client::EventSink& events, std::function<void()> silence_changed);
+  Balancing(std::string node, std::string instance, client::EventSink& events, const balancer::NodeFitness& fitness,
+            std::function<void()> silence_changed);
   ~Balancing();
 
   // `service` is null when it is gone. Takes out of `frontends` what is the machine's. `too_large` is told.
@@ -42,6 +43,7 @@ class Balancing {
 
   const std::string node_, instance_;
   client::EventSink& events_;
+  const balancer::NodeFitness& fitness_;
   const std::function<void()> silence_changed_;
   std::map<client::Key, std::string> troubles_;  // that were told
   std::unique_ptr<http::EventLoop> loop_;
@@ -49,7 +51,8 @@ class Balancing {
   std::map<client::Key, balancer::Announcer::Addresses> pool_addresses_;
   api::ObjectPtr ingress_charter_;  // It lists all hosts, so it is parsed only when it has changed.
   api::IngressSettings ingress_;
-  bool swept_ = false;  // of an earlier run's addresses
+  Guarded<IpAddress> ingress_address_;  // For the announcer's thread.
+  bool swept_ = false;                  // of an earlier run's addresses
   Guarded<balancer::Silence> silence_;
   std::unique_ptr<balancer::Announcer> announcer_;
 };

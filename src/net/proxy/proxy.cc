@@ -131,10 +131,11 @@ void Proxy::enable_relay(std::vector<IpAddress> addresses, client::Client& uplin
       RelayOptions{options_.node, std::move(addresses), options_.cluster_cidrs, options_.may_reach}, uplink, executor);
 }
 
-void Proxy::enable_balancing(client::ObjectSource& nodes, client::EventSink& events) {
+void Proxy::enable_balancing(client::ObjectSource& nodes, client::EventSink& events,
+                             const balancer::NodeFitness& fitness) {
   nodes_ = &nodes;
-  balancing_ =
-      std::make_unique<Balancing>(options_.node, options_.instance, events, [this] { controller_.enqueue(kOwnNode); });
+  balancing_ = std::make_unique<Balancing>(options_.node, options_.instance, events, fitness,
+                                           [this] { controller_.enqueue(kOwnNode); });
 }
 
 void Proxy::leave() {

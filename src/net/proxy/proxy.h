@@ -20,6 +20,7 @@
 #include "kube/client/object_source.h"
 #include "lib/base/executor.h"
 #include "lib/base/fair_shares.h"
+#include "net/loadbalancer/fitness.h"
 #include "net/podnet/kernel_watch.h"
 #include "net/proxy/claims.h"
 #include "net/proxy/dataplane.h"
@@ -55,7 +56,7 @@ class Proxy final : public client::Reconciler {
   // Lets Services hold their connections (relay.h), at the node's address among its pods. Before start().
   void enable_relay(std::vector<IpAddress> addresses, client::Client& uplink, Executor& executor);
   // Lets it know where the node is, and so follow hints for zones and serve load balancers. Before start().
-  void enable_balancing(client::ObjectSource& nodes, client::EventSink& events);
+  void enable_balancing(client::ObjectSource& nodes, client::EventSink& events, const balancer::NodeFitness& fitness);
   // The machine goes down: other nodes are to take its addresses of pools now. Any thread.
   void leave();
   Json connections() const;  // Relay::connections(); not during stop()

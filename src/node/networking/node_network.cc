@@ -62,16 +62,18 @@ ingress::ProxyOptions ingress_process_options(const app::Layout& layout, NodeCor
           .procs_files = procs_files};
 }
 
-std::unique_ptr<ingress::Entrance> create_ingress(const app::Layout& layout, NodeCore& core,
+std::unique_ptr<ingress::Entrance> create_ingress(const NetworkSettings& settings, NodeCore& core,
                                                   std::function<void(const std::set<uint16_t>&)> serves_on) {
+  const auto report_fitness = [node = settings.fitness](balancer::Fitness fitness) { node->ingress_proxy = fitness; };
   return ingress::Entrance::make({.node = core.options().node_name,
                                   .mirror = core.mirror(),
                                   .own_certificate = [&core] { return default_ingress_certificate(core.clock()); },
                                   .events = core.events(),
                                   .executor = core.feature_work(),
                                   .guest = gateway::make_guest(core.mirror()),
-                                  .process = ingress_process_options(layout, core),
-                                  .serves_on = std::move(serves_on)});
+                                  .process = ingress_process_options(settings.layout, core),
+                                  .serves_on = std::move(serves_on),
+                                  .report_fitness = report_fitness});
 }
 
 }  // namespace
@@ -81,7 +83,7 @@ NodeNetwork::NodeNetwork(NetworkSettings settings, NodeCore& core, client::Clien
       core_(core),
       policies_(create_enforcer(settings_, core, uplink)),
       services_(settings_, core, uplink, *policies_),
-      ingress_(create_ingress(settings_.layout, core, std::bind_front(&NodeNetwork::set_ingress_ports, this))) {
+      ingress_(create_ingress(settings_, core, std::bind_front(&NodeNetwork::set_ingress_ports, this))) {
   core.mirror().on_fresh([this](const api::Gvr&) { policies_->look(); });
 }
 

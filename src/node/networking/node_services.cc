@@ -131,7 +131,7 @@ void NodeServices::start_proxy(const Addresses& bridge) {
   proxy_->set_namespace(network::netns_cookie(""), /*present=*/true);
   network_->on_namespace(std::bind_front(&proxy::Proxy::set_namespace, proxy_.get()));
   if (!bridge.empty()) proxy_->enable_relay(bridge, uplink_, core_.feature_work());
-  proxy_->enable_balancing(core_.mirror().source(api::kNodes), core_.events());
+  proxy_->enable_balancing(core_.mirror().source(api::kNodes), core_.events(), *settings_.fitness);
   proxy_->start();
 }
 
@@ -148,9 +148,12 @@ void NodeServices::monitor_data_path(const Addresses& bridge) {
   if (inspector == nullptr) return;  // CNI plugins assign their own addresses, so their network is not tested.
   app::DataPath path{settings_.layout.instance, api_service_name(),     bridge, dns_port_,
                      settings_.cluster_dns,     settings_.cluster_cidrs};
-  data_path_ = std::make_unique<app::DataPathMonitor>(*inspector, std::move(path),
-                                                      app::data_path_file(settings_.layout), core_.feature_work(),
-                                                      std::bind_front(&Node::set_data_path_fault, &core_.status()));
+  const auto report = [this](const std::string& fault) {
+    settings_.fitness->pod_network = fault.empty() ? balancer::Fitness::kFit : balancer::Fitness::kImpaired;
+    core_.status().set_data_path_fault(fault);
+  };
+  data_path_ = std::make_unique<app::DataPathMonitor>(
+      *inspector, std::move(path), app::data_path_file(settings_.layout), core_.feature_work(), report);
 }
 
 // The bridge has the first address of each of the node's pod CIDRs. That of the primary family comes first.

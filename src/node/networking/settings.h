@@ -1,11 +1,13 @@
 // NetworkSettings: the settings of a node's pod network, network policies, DNS server and service proxy.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "kube/layout/layout.h"
 #include "lib/base/ip_address.h"
+#include "net/loadbalancer/fitness.h"
 
 namespace skerry::agent {
 
@@ -20,7 +22,8 @@ struct NetworkSettings {
   bool adds_firewall_rules = true;
   std::string cni_conf_dir;  // If set, CNI plugins provide the pod network whatever the cluster uses.
   std::vector<std::string> cni_bin_dirs;
-  std::string proxy_mode, policy_engine;  // Each is "auto", "ebpf" or "nftables".
+  std::string proxy_mode, policy_engine;           // Each is "auto", "ebpf" or "nftables".
+  std::shared_ptr<balancer::NodeFitness> fitness;  // The node reports to it. Required.
 };
 
 }  // namespace skerry::agent
