@@ -16,7 +16,8 @@ Error frozen_too_long() {
 
 }  // namespace
 
-Deposit::Deposit(Caller& caller, const Holding& holding, const std::vector<Neighbour>& keepers)
+Deposit::Deposit(Caller& caller, const Holding& holding, const std::vector<Neighbour>& keepers,
+                 const DamagedChunks& damaged)
     : caller_(caller), holding_(holding) {
   for (const Neighbour& keeper : keepers) {
     keepers_.push_back({keeper, {}});
@@ -25,6 +26,9 @@ Deposit::Deposit(Caller& caller, const Holding& holding, const std::vector<Neigh
     else
       for (std::string& id : ids_in(listed->payload)) keepers_.back().has.insert(std::move(id));
   }
+  for (With& keeper : keepers_)
+    if (const auto ids = damaged.find(keeper.who.name); ids != damaged.end())
+      for (const std::string& id : ids->second) keeper.has.erase(id);
 }
 
 Result<Statement> Deposit::call(const Neighbour& keeper, const char* op, Json says, std::string_view payload) {

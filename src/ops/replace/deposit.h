@@ -14,13 +14,14 @@
 #include "ops/replace/calls.h"
 #include "ops/replace/chunks.h"
 #include "ops/replace/holding.h"
+#include "ops/replace/verifier.h"
 
 namespace skerry::estate {
 
 class Deposit {
  public:
-  // Asks them what they have.
-  Deposit(Caller& caller, const Holding& holding, const std::vector<Neighbour>& keepers);
+  // Asks them what they have. Damaged chunks count as missing.
+  Deposit(Caller& caller, const Holding& holding, const std::vector<Neighbour>& keepers, const DamagedChunks& damaged);
 
   bool has_keepers() const { return !keepers_.empty(); }
   bool all_have(const Json& part) const;

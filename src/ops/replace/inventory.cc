@@ -23,6 +23,7 @@ constexpr std::string_view kLayerKey = "layer/", kVolumeKey = "volume";
 constexpr const char* kLayersGroup = "/layers";  // other groups are namespaces
 // Files have their times from a clock that ticks: a write in the tick in which they were looked at changes none.
 constexpr milliseconds kFileTick{25};
+constexpr const char* kUnreadableStamp = "unreadable";
 constexpr int kRestsLonger = 10;  // than pods were frozen, or a copy took to fail
 constexpr int64_t kSpareForTar = 16 << 20;
 
@@ -32,6 +33,15 @@ std::string file_row(const std::string& data_dir, const std::string& path) {
 }
 
 }  // namespace
+
+std::vector<std::string> claims_changed_since(const Json& earlier_parts, const Json& parts) {
+  std::vector<std::string> claims;
+  for (const auto& part : json::object_or_empty(parts).items())
+    if (part.key().starts_with(kVolumeKey) &&
+        json::str(part.value(), "chunks") != json::str(earlier_parts, {part.key(), "chunks"}))
+      claims.push_back(json::str(part.value(), "namespace") + "/" + json::str(part.value(), "claim"));
+  return claims;
+}
 
 Status Inventory::write_state(const backup::Sink& out, bool passing_too) {
   Status written = out(files_ + images_);
@@ -112,7 +122,7 @@ void Inventory::look_at_volumes() {
     auto& [of_disk, of_files] = resting_[path];
     if (of_disk.empty() || of_disk != resting_stamp(path)) {
       auto root = open_volume(path, parts_.data_dir + "/agent/estate/mount");
-      of_files = root ? stamp_of_files(root->get()) : root.error().is(Reason::kNotFound) ? "" : "unreadable";
+      of_files = root ? stamp_of_files(root->get()) : root.error().is(Reason::kNotFound) ? "" : kUnreadableStamp;
       const bool rested = root && !resting_stamp(path).empty();
       if (root) root->reset();  // which writes to a disk file
       of_disk = rested ? resting_stamp(path) : "";
@@ -212,7 +222,12 @@ Result<Json> Inventory::copy_into(Deposit& deposit, const Json& before, const Ho
   Json parts = Json::object();
   std::set<std::string> groups;
   for (const auto& part : now_.items()) {
-    if (const Json& old = json::find(before, part.key()); deposit.some_have(old)) parts[part.key()] = old;
+    // A volume that is lost here stays in the manifest even if no reachable peer has all of it. Otherwise the peers
+    // would delete what is left of its only copy.
+    const std::string stamp = json::str(part.value(), "stamp");
+    const Json& old = json::find(before, part.key());
+    const bool is_lost = (stamp.empty() || stamp == kUnreadableStamp) && old.contains("chunks");
+    if (is_lost || deposit.some_have(old)) parts[part.key()] = old;
     if (part.key() != "state") groups.insert(json::str(part.value(), "group"));
   }
   std::erase_if(rests_, [&](const auto& rest) { return !groups.contains(rest.first); });

@@ -16,12 +16,16 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "node/sync/mirror_store.h"
 #include "node/sync/node_state.h"
 #include "ops/replace/deposit.h"
 
 namespace skerry::estate {
+
+// The claims, as "namespace/name", whose data in the parts of a manifest is not in those of an earlier one.
+std::vector<std::string> claims_changed_since(const Json& earlier_parts, const Json& parts);
 
 class Inventory {
  public:

@@ -32,11 +32,14 @@ uint64_t Shelf::bytes() {
 Status Shelf::put(const std::string& id, std::string_view sealed, uint64_t room, uint64_t reserve_percent) {
   if (!is_chunk_id(id) || sealed.size() > kLargestSealed) return Error(Reason::kBadRequest, "invalid backup chunk");
   const std::string file = dir_ + "/chunks/" + id;
-  if (os::exists(file)) return {};  // a generation may count on it
+  // A chunk is sent again if its owner has found it damaged. A generation may count on it, so forget() must keep it.
+  const bool is_repair = os::exists(file);
+  const std::string old = is_repair ? os::read_file(file, kLargestSealed).value_or("") : "";
+  if (is_repair && old == sealed) return {};
   TRY(os::make_dirs(dir_ + "/chunks", 0700));
   const DiskInfo disk = TRY(disk_info(dir_));
-  const uint64_t more = sealed.size() + kBytesOfFile;
-  if (bytes() + more > room)
+  const uint64_t more = sealed.size() - std::min(sealed.size(), old.size()) + (is_repair ? 0 : kBytesOfFile);
+  if (bytes() + more > room && more > 0)
     return Error(Reason::kRequestEntityTooLarge, "the backup exceeds this peer's limit of " +
                                                      std::to_string(room >> 20) +
                                                      "Mi (--max-size of `skerry replace enable`)");
@@ -44,7 +47,7 @@ Status Shelf::put(const std::string& id, std::string_view sealed, uint64_t room,
     return Error(Reason::kRequestEntityTooLarge, "its disk is nearly full");
   TRY(os::write_file_atomic(file, sealed, 0600));
   *bytes_ += more;
-  uncommitted_.insert(id);
+  if (!is_repair) uncommitted_.insert(id);
   return {};
 }
 

@@ -31,6 +31,12 @@ bool hears_of_heir(const std::vector<Statement>& answers, const Holding& holding
   return false;
 }
 
+// Returns 0 for a generation of another deed.
+int64_t own_serial(const std::string& generation, const Holding& holding) {
+  const std::string prefix = holding.holder.deed.salt + "/";
+  return generation.starts_with(prefix) ? parse_int(generation.substr(prefix.size())).value_or(0) : 0;
+}
+
 bool is_recent(MonoTime then, MonoTime now, std::chrono::nanoseconds time) {
   return then != MonoTime{} && now - then < time;
 }
@@ -132,6 +138,7 @@ void Steward::run() {
       const bool waits_for_keepers = woken && json::find(ledger_, "keepers").size() < kKeepers &&
                                      !is_recent(looked, parts_.clock.mono(), seconds(1));
       if (waits_for_keepers || !is_recent(looked, parts_.clock.mono(), holding.every())) {
+        verify(*now, holding);
         tell(deposit(*now, holding));
         looked = parts_.clock.mono();
       }
@@ -185,6 +192,48 @@ bool Steward::has_unrestored_backup() {
   if (!own_annotation(api::estate::kCopiedVolumes).empty()) return true;
   (void)os::remove_file(marker);
   return false;
+}
+
+// A peer has a generation that the ledger does not know if the ledger was lost, or if this host's disk was rolled back.
+// In the first case the peer's manifest replaces the ledger. In the second, the peer may have the only current data.
+Status Steward::protect_newer_backups(Keeper& keeper, const Holding& holding) {
+  const bool has_ledger = own_serial(json::str(ledger_, "generation"), holding) > 0;
+  int64_t known = own_serial(json::str(ledger_, "generation"), holding);
+  if (has_ledger) known = std::max(known, json::integer(ledger_, "offered"));
+  for (const auto& member : holding.members().items()) {
+    if (member.key() == parts_.node_name) continue;
+    const Keeper::Seen seen = keeper.seen(member.key());
+    const int64_t serial = own_serial(seen.kept, holding);
+    if (!seen.answers || serial <= known) continue;
+    const Result<Json> manifest = read_manifest(*caller_, holding.holder, {member.key(), seen.url});
+    if (!manifest) {
+      keeper.lose(member.key());
+      continue;
+    }
+    const Json& parts = json::find(*manifest, "parts");
+    const std::vector<std::string> claims = claims_changed_since(json::find(ledger_, "parts"), parts);
+    if (has_ledger && !claims.empty())
+      return Error(Reason::kConflict, "this host's disk is older than its backup of claim " + join(claims, ", ") +
+                                          ". Reinstall it with --replace to get that data, or discard it by running "
+                                          "`skerry replace enable` again without --code-file");
+    ledger_["serial"] = std::max(json::integer(ledger_, "serial"), serial);
+    if (has_ledger || parts.is_null()) continue;
+    known = serial;
+    ledger_["generation"] = seen.kept;
+    ledger_["parts"] = parts;
+  }
+  return {};
+}
+
+void Steward::verify(Keeper& keeper, const Holding& holding) {
+  for (const std::string& name : json::strings(json::find(ledger_, "keepers"))) {
+    const Keeper::Seen seen = keeper.seen(name);
+    if (!seen.answers || seen.kept != json::str(ledger_, "generation") || own_serial(seen.kept, holding) == 0) continue;
+    const Result<bool> damaged =
+        verifier_.step(*caller_, holding, {name, seen.url}, json::find(ledger_, "parts"), parts_.clock.mono());
+    if (!damaged) keeper.lose(name);  // The next greeting shows which generation it has.
+    else if (*damaged) needs_repair_ = true;
+  }
 }
 
 Status Steward::save_ledger() { return os::write_file_atomic(dir_ + "/ledger.json", json::dump(ledger_), 0600); }
@@ -245,6 +294,7 @@ Status Steward::deposit(Keeper& keeper, const Holding& holding) {
     return Error(Reason::kConflict,
                  "its peers have volumes that this host has not restored. Reinstall it with --replace, or discard them "
                  "with `skerry replace disable`");
+  TRY(protect_newer_backups(keeper, holding));
   // Those that have it already; then those whose names follow this one's, so that each keeps about as many.
   std::vector<std::string> names = json::strings(json::find(ledger_, "keepers"));
   for (const bool behind : {true, false})
@@ -264,13 +314,13 @@ Status Steward::deposit(Keeper& keeper, const Holding& holding) {
   }
   const Json before = own ? json::find(ledger_, "parts") : Json();
   const bool differs = inventory_.differs_from(before, holding);
-  if (!differs && !have_it.empty() && have_it.size() >= keepers.size()) {
+  if (!differs && !needs_repair_ && !have_it.empty() && have_it.size() >= keepers.size()) {
     std::ranges::sort(have_it);
     ledger_["keepers"] = have_it;
     return {};
   }
 
-  Deposit deposit(*caller_, holding, keepers);
+  Deposit deposit(*caller_, holding, keepers, verifier_.damaged());
   Json manifest, head;
   const auto kept_by = [&]() -> Result<std::vector<std::string>> {
     TRY(deposit.send());  // fails without a keeper
@@ -279,6 +329,9 @@ Status Steward::deposit(Keeper& keeper, const Holding& holding) {
     head = next_whereabouts();
     head["time"] = format_rfc3339(parts_.clock.now());
     if (parts_.on_server) head["server"] = true;
+    // Otherwise a power cut after the commit would look like a disk that was rolled back.
+    ledger_["offered"] = head["serial"];
+    TRY(save_ledger());
     return deposit.commit(manifest, head);
   }();
   for (const Neighbour& lost : deposit.lost()) {
@@ -290,13 +343,19 @@ Status Steward::deposit(Keeper& keeper, const Holding& holding) {
   ledger_["time"] = head["time"];
   ledger_["parts"] = std::move(manifest["parts"]);
   for (const std::string& name : *kept_by) keeper.has_given(name, json::str(ledger_, "generation"));
+  needs_repair_ = false;
+  for (const Neighbour& peer : keepers)
+    if (std::ranges::count(*kept_by, peer.name) > 0 && !verifier_.recheck(*caller_, holding, peer, ledger_["parts"]))
+      needs_repair_ = true;
   return save_ledger();
 }
 
 // All nodes mirror the annotation, so it has no time that changes with each generation.
 void Steward::tell(const Status& deposited) {
   if (std::lock_guard held(mutex_); stopped_) return;
-  const std::string trouble = deposited ? inventory_.trouble() : deposited.error().message;
+  std::string trouble =
+      deposited ? verifier_.trouble(json::strings(json::find(ledger_, "keepers"))) : deposited.error().message;
+  if (trouble.empty()) trouble = inventory_.trouble();
   const std::string before = json::str(ledger_, "state");
   std::string state = "kept by " + join(json::strings(json::find(ledger_, "keepers")), ", ");
   if (!trouble.empty()) {

@@ -2,7 +2,7 @@
 // estate with two of them, keeps theirs, and notices when this box has been replaced.
 //
 // Until the Node has the annotation api::estate::kEnabled it is a handler of the mirror and nothing else. Then it has
-// one thread, which looks each `every` whether anything has changed, and writes and sends nothing if not. Neighbours
+// one thread, which looks each `every` whether anything has changed, and if not only verifies the backup. Neighbours
 // are greeted at a start, at a change of address and once an hour; while they do not answer or the server is away, each
 // ten seconds.
 #pragma once
@@ -16,6 +16,7 @@
 #include "node/agent/agent.h"
 #include "ops/replace/inventory.h"
 #include "ops/replace/keeper.h"
+#include "ops/replace/verifier.h"
 
 namespace skerry::estate {
 
@@ -50,6 +51,8 @@ class Steward {
   Status greet(Keeper& keeper, const Holding& holding, const Neighbour& member);
   Status deposit(Keeper& keeper, const Holding& holding);
   bool has_unrestored_backup();
+  Status protect_newer_backups(Keeper& keeper, const Holding& holding);
+  void verify(Keeper& keeper, const Holding& holding);
   Json next_whereabouts();
   Status save_ledger();
   void tell(const Status& deposited);
@@ -61,7 +64,9 @@ class Steward {
   // The thread's.
   std::unique_ptr<Caller> caller_;
   Inventory inventory_;
-  Json ledger_;  // serial, address; generation, time, keepers, parts; state
+  Verifier verifier_;
+  bool needs_repair_ = false;
+  Json ledger_;  // serial, address; offered (the last serial sent to a peer); generation, time, keepers, parts; state
   MonoTime greeted_all_{}, greeted_some_{}, told_{};
   Json told_patch_;
   std::map<std::string, MonoTime> failed_;  // keepers that had to be left out of a deposit
