@@ -34,7 +34,7 @@ IdentityParts read_identity(const std::string& tls_dir, std::string in_store) {
   parts.has_certificates = os::exists(tls_dir + "/server-ca.crt");
   for (const char* name : kEssentialKeys)
     if (parts.missing_key.empty() && !os::exists(tls_dir + "/" + name)) parts.missing_key = name;
-  if (auto text = os::read_file(identity_file(tls_dir), 256)) parts.certificates = trim(*text);
+  if (auto text = os::read_checked(identity_file(tls_dir), 256)) parts.certificates = trim(*text);
   return parts;
 }
 

@@ -2,13 +2,18 @@
 
 #include <sys/stat.h>
 
+#include <algorithm>
+#include <optional>
+
 #include "lib/base/checksum.h"
 #include "lib/base/log.h"
+#include "lib/base/strings.h"
 
 namespace skerry::os {
 namespace {
 
 constexpr off_t kLargestSmallFile = 64 << 10;
+constexpr int kPreviousVersions = 3;
 
 std::string twins_beside(const std::string& path) { return path.substr(0, path.rfind('/') + 1) + ".twins"; }
 std::string twin_of(const std::string& path) { return twins_beside(path) + "/" + path.substr(path.rfind('/') + 1); }
@@ -28,38 +33,110 @@ void write_twin(const std::string& path, const struct stat& st, std::string_view
     (void)remove_file(twin_of(path));  // it may hold a secret that was to be replaced
 }
 
-Result<std::string> read_and_mend(const std::string& path, size_t bound, bool needs_twin) {
+// The copy in `twin`, if its checksum matches.
+std::optional<std::string> intact_copy(std::string_view twin) {
+  const size_t sum_at = twin.find('\n') + 1, copy_at = twin.find('\n', sum_at) + 1;
+  if (copy_at == 0 || twin.substr(sum_at) != twin_text("", twin.substr(copy_at))) return std::nullopt;
+  return std::string(twin.substr(copy_at));
+}
+
+// Whether the inode and the time are those in `twin`. The size is no evidence, because damage changes it too.
+bool is_unmodified(const std::string& heading, std::string_view twin) {
+  return twin.substr(0, twin.find('\n') + 1).ends_with(heading.substr(heading.find(' ', 2)));
+}
+
+// Whether what is left of a damaged twin shows that the unmodified file is damaged too.
+bool contradicts(std::string_view twin, const std::string& heading, std::string_view data) {
+  if (twin.substr(twin.find('\n') + 1).starts_with(std::to_string(crc_of(data)) + "\n")) return false;
+  return !twin.starts_with(heading) || (twin.size() > heading.size() + data.size() && !twin.ends_with(data));
+}
+
+bool is_text(std::string_view data) {
+  if (data.starts_with("\xff\xfe") || data.starts_with("\xfe\xff")) return true;  // UTF-16
+  return std::ranges::none_of(data, [](unsigned char byte) { return byte < '\t' || byte == 0xff; });
+}
+bool is_pem(std::string_view data) { return data.starts_with("-----BEGIN "); }
+bool is_json_object(std::string_view data) { return data.starts_with('{'); }
+
+// Whether no intended edit turns `copy` into `data`.
+bool looks_damaged(std::string_view data, std::string_view copy) {
+  if (trim(data) == trim(copy)) return false;
+  if (trim(data).empty() || (is_text(copy) && !is_text(data))) return true;
+  if (copy.starts_with(data)) {
+    // An edit may remove the last certificates of a bundle, or the last lines of a list.
+    if (is_pem(copy)) return !trim(copy.substr(data.size())).starts_with("-----BEGIN ");
+    return is_json_object(copy) || (!data.ends_with('\n') && copy[data.size()] != '\n');
+  }
+  if (!is_pem(copy)) return false;
+  if (data.find("-----END ") == std::string_view::npos) return true;
+  if (data.size() != copy.size()) return false;
+  constexpr size_t kLeastChangeOfNewKey = 16;
+  size_t changed = 0;
+  for (size_t i = 0; i < data.size(); ++i) changed += data[i] != copy[i];
+  return changed < kLeastChangeOfNewKey;
+}
+
+std::string previous_version(const std::string& path, int age) {
+  return twins_beside(path) + "/previous/" + path.substr(path.rfind('/') + 1) + "." + std::to_string(age);
+}
+
+Status keep_previous(const std::string& path, std::string_view content) {
+  if (content.empty() || read_file(previous_version(path, 1)).value_or("") == content) return {};
+  TRY(make_dirs(twins_beside(path) + "/previous", 0700));
+  TRY(write_file_atomic(previous_version(path, 0), content, 0600));
+  for (int age = kPreviousVersions; age > 0; --age)
+    if (exists(previous_version(path, age - 1)))
+      TRY(rename_file(previous_version(path, age - 1), previous_version(path, age)));
+  return {};
+}
+
+// The file may have been lost rather than deleted, so its content is kept.
+void retire_twin(const std::string& path) {
   const auto twin = read_file(twin_of(path));
-  if (!twin && !needs_twin) return read_file(path, bound);
+  if (twin && keep_previous(path, intact_copy(*twin).value_or(""))) (void)remove_file(twin_of(path));
+}
+
+enum class Occasion { kRead, kDirectoryCheck };
+
+Result<std::string> read_and_mend(const std::string& path, size_t bound, Occasion occasion) {
+  const auto twin = read_file(twin_of(path));
+  if (!twin && occasion == Occasion::kRead) return read_file(path, bound);
   struct stat st {
   }, after{};
   const bool there = ::stat(path.c_str(), &st) == 0;
   auto data = read_file(path, bound);
-  if (!data && data.error().is(Reason::kNotFound)) (void)remove_file(twin_of(path));
   const std::string heading = twin_heading(st);
   if (!there || ::stat(path.c_str(), &after) != 0 || twin_heading(after) != heading) return data;  // replaced just now
-  if (!data && data.error().is(Reason::kRequestEntityTooLarge)) return data;
   if (twin && data && *twin == twin_text(heading, *data)) return data;
 
-  const size_t size = static_cast<size_t>(st.st_size);
-  if (twin && twin->starts_with(heading) && twin->size() > heading.size() + size) {
-    std::string copy = twin->substr(twin->size() - size);
-    if (*twin == twin_text(heading, copy)) {
-      const Status put = write_checked(path, copy, st.st_mode & 07777);
-      LOG_WARN("disk", path << " was damaged; its twin " << (put ? "has replaced it" : "is read in its place"));
-      return copy;
+  const bool unmodified = twin && is_unmodified(heading, *twin);
+  const std::optional<std::string> copy = twin ? intact_copy(*twin) : std::nullopt;
+  if (copy && copy->size() <= bound && (!data || *data != *copy)) {
+    if (unmodified || (data && looks_damaged(*data, *copy))) {
+      // The writer of a file of unknown format may have emptied it on purpose. Both versions stay for its reader.
+      if (!unmodified && occasion == Occasion::kDirectoryCheck && !is_pem(*copy) && !is_json_object(*copy)) return data;
+      const bool replaced = (!data || copy->starts_with(*data) || keep_previous(path, *data)) &&
+                            write_checked(path, *copy, st.st_mode & 07777);
+      LOG_WARN("disk", path << " was damaged; its twin " << (replaced ? "has replaced it" : "is read in its place"));
+      return *copy;
     }
-    // The twin is damaged or cut off. Either its sum or its copy has to speak for the file.
-    if (data && *data != copy && !twin->starts_with(heading + std::to_string(crc_of(*data)) + "\n"))
-      return Error(Reason::kGone, path + " is damaged, and so is " + twin_of(path));
   }
-  if (data) write_twin(path, st, *data);
+  if (!data) return data;
+  if (!copy && unmodified && contradicts(*twin, heading, *data))
+    return Error(Reason::kGone, path + " is damaged, and so is " + twin_of(path));
+  if (data->empty() || (copy && *copy != *data && !keep_previous(path, *copy))) return data;
+  write_twin(path, st, *data);
   return data;
 }
 
 }  // namespace
 
 Status write_checked(const std::string& path, std::string_view data, mode_t mode) {
+  // After a power cut, the old twin would otherwise undo this write.
+  if (const auto copy = intact_copy(read_file(twin_of(path)).value_or("")); copy && looks_damaged(data, *copy)) {
+    TRY(remove_file(twin_of(path)));
+    TRY(sync_directory(twins_beside(path)));
+  }
   TRY(write_file_atomic(path, data, mode));
   // Not if another writer has been there since.
   if (struct stat st; ::stat(path.c_str(), &st) == 0 && read_file(path).value_or("") == data)
@@ -67,9 +144,20 @@ Status write_checked(const std::string& path, std::string_view data, mode_t mode
   return {};
 }
 
-Result<std::string> read_checked(const std::string& path, size_t bound) { return read_and_mend(path, bound, false); }
+Result<std::string> read_checked(const std::string& path, size_t bound) {
+  return read_and_mend(path, bound, Occasion::kRead);
+}
+
+void restore_if_missing(const std::string& path) {
+  if (exists(path)) return;
+  const auto copy = intact_copy(read_file(twin_of(path)).value_or(""));
+  if (!copy) return;
+  if (const Status put = write_checked(path, *copy); !put) LOG_ERROR("disk", put.error().message);
+  else LOG_WARN("disk", path << " was missing; its twin has replaced it");
+}
 
 Status remove_checked(const std::string& path) {
+  for (int age = 0; age <= kPreviousVersions; ++age) TRY(remove_file(previous_version(path, age)));
   TRY(remove_file(twin_of(path)));
   return remove_file(path);
 }
@@ -80,12 +168,14 @@ void check_files_in(const std::string& directory) {
     struct stat st;
     // Databases are written in place, and have sums of their own.
     if (name.find(".db") != std::string::npos || name.find(".tmp") != std::string::npos ||
-        ::lstat(path.c_str(), &st) != 0 || !S_ISREG(st.st_mode) || st.st_size == 0 || st.st_size > kLargestSmallFile)
+        ::lstat(path.c_str(), &st) != 0 || !S_ISREG(st.st_mode) || st.st_size > kLargestSmallFile)
       continue;
-    if (auto read = read_and_mend(path, kDefaultReadBound, true); !read) LOG_ERROR("disk", read.error().message);
+    if (auto read = read_and_mend(path, kDefaultReadBound, Occasion::kDirectoryCheck); !read)
+      LOG_ERROR("disk", read.error().message);
   }
   for (const std::string& name : list_directory(directory + "/.twins").value_or(std::vector<std::string>()))
-    if (!exists(directory + "/" + name)) (void)remove_file(directory + "/.twins/" + name);
+    if (name.find(".tmp") != std::string::npos) (void)remove_file(directory + "/.twins/" + name);
+    else if (!exists(directory + "/" + name)) retire_twin(directory + "/" + name);
 }
 
 }  // namespace skerry::os

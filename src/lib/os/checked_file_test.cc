@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "lib/base/checksum.h"
 
@@ -74,5 +75,56 @@ TEST_CASE("checked files: damage of the file or its twin is mended, what somebod
   os::check_files_in(folder);
   CHECK_FALSE(os::exists(path));
   CHECK_FALSE(os::exists(twin));
+  CHECK(os::read_file(folder + "/.twins/previous/key.1").value_or("") == "secreT");
+  CHECK(os::remove_tree(folder));
+}
+
+TEST_CASE("checked files: no kind of damage overwrites the twin") {
+  char name[] = "/tmp/skerry-checked-XXXXXX";
+  const std::string folder = mkdtemp(name), path = folder + "/key";
+  const std::string pem = "-----BEGIN KEY-----\nabcdef\n-----END KEY-----\n";
+  const auto resize = [&](off_t size) {
+    struct stat st {};
+    REQUIRE(::stat(path.c_str(), &st) == 0);
+    REQUIRE(::truncate(path.c_str(), size) == 0);
+    const timespec times[] = {st.st_atim, st.st_mtim};
+    REQUIRE(::utimensat(AT_FDCWD, path.c_str(), times, 0) == 0);
+  };
+  const auto after_edit = [&](const std::string& before, const std::string& edited) {
+    REQUIRE(os::write_checked(path, before));
+    REQUIRE(os::write_file_atomic(path, edited));
+    os::check_files_in(folder);
+    return os::read_checked(path).value_or("error");
+  };
+  for (const std::string& good : {pem, std::string("{\"a\":\n1}\n"), std::string("a-long-token\n")}) {
+    REQUIRE(os::write_checked(path, good));
+    for (const off_t size : {0, 1, 6, 4096}) {
+      resize(size);
+      os::check_files_in(folder);
+      CHECK(*os::read_file(path) == good);
+    }
+    for (const std::string& bad : {std::string(), good.substr(0, 6), std::string(good.size(), '\0')})
+      CHECK(after_edit(good, bad) == good);
+  }
+  CHECK(after_edit(pem, pem.substr(0, 27)) == pem);
+  CHECK(after_edit(pem, std::string(pem).replace(22, 1, "C")) == pem);
+
+  CHECK(after_edit(pem + pem, pem) == pem);
+  CHECK(after_edit("token\n", "token") == "token");
+  CHECK(after_edit("token\n", "other\n") == "other\n");
+  CHECK(*os::read_file(folder + "/.twins/previous/key.1") == "token\n");
+
+  REQUIRE(os::remove_file(path));
+  os::restore_if_missing(path);
+  CHECK(os::read_file(path).value_or("") == "other\n");
+
+  rot(folder + "/.twins/key", os::read_file(folder + "/.twins/key")->size() * 8 - 2);
+  resize(0);
+  CHECK(os::read_checked(path).error().is(Reason::kGone));
+
+  REQUIRE(os::write_checked(path, ""));
+  CHECK(os::read_checked(path).value_or("error").empty());
+  REQUIRE(os::remove_checked(path));
+  CHECK(os::list_directory(folder + "/.twins/previous")->empty());
   CHECK(os::remove_tree(folder));
 }

@@ -42,6 +42,14 @@ server.stop()
 rotated_ca = (state / "tls/server-ca.crt").read_text()
 third = save("third")
 
+keys = {path: path.read_text() for path in (state / "tls/service.key", state / "tls/server-ca.key")}
+(state / "tls/service.key").unlink()
+(state / "tls/server-ca.key").write_text("")
+server.start()
+server.stop()
+check(all(path.read_text() == text for path, text in keys.items()), "a missing key and an emptied key are restored from their twins")
+
+(state / "tls/.twins/service.key").unlink()
 (state / "tls/service.key").unlink()
 (state / "site/key").unlink()
 refused = sh(*server.argv, check=False, timeout=120)
