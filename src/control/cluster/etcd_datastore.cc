@@ -13,6 +13,7 @@
 #include "lib/base/thread.h"
 #include "lib/base/url.h"
 #include "lib/os/files.h"
+#include "lib/os/set_aside.h"
 #include "lib/os/signals.h"
 #include "lib/os/user_file.h"
 #include "store/etcd/etcd_store.h"
@@ -275,8 +276,10 @@ Status load_into_etcd(const ClusterOptions& options, const Layout& layout, const
   const auto keys = TRY(reach_etcd(settings));
   // One that is closed is half loaded, or was kept when it was closed.
   if (const etcd::Look look = TRY(keys->look());
-      !look.state.id.empty() && look.state.closed.empty() && look.servers.empty())
+      !look.state.id.empty() && look.state.closed.empty() && look.servers.empty()) {
+    TRY(os::free_old_name(state_file(layout)));
     TRY(keys->save(state_file(layout) + "-old", {}));
+  }
   seen = std::max(seen, store::RevisionMark::read(etcd_mark_path(layout)));
   TRY(keys->load(snapshot, seen, kClosedForRestore));
   return keep_etcd_settings(layout, settings);

@@ -10,6 +10,7 @@
 #include "lib/base/log.h"
 #include "lib/json/json.h"
 #include "lib/os/files.h"
+#include "lib/os/set_aside.h"
 #include "store/store/plain_copy.h"
 #include "store/store/restore_steps.h"
 
@@ -34,16 +35,10 @@ Status write_restore_journal(const Layout& layout, const RestoreJournal& journal
   return os::write_file_atomic(restore_journal_file(layout), json::dump(kept) + "\n", 0600);
 }
 
-Status rename_to_old(const std::string& path) {
-  if (!os::exists(path)) return {};
-  TRY(os::remove_tree(path + "-old"));
-  return os::rename_file(path, path + "-old");
-}
-
 Status install_staged(const std::string& staged, const std::string& path) {
   if (!os::exists(staged)) return {};  // an earlier run has installed it
   TRY(os::make_dirs(directory_part(path), 0700));
-  TRY(rename_to_old(path));
+  TRY(os::set_aside(path));
   if (Status renamed = os::rename_file(staged, path); !renamed) {
     if (os::is_directory(staged)) return renamed;
     // Its directory may be a link to another file system.
@@ -57,7 +52,7 @@ Status install_restored_keys(const Layout& layout, const RestoreJournal& journal
   const std::string server = layout.server_dir() + "/";
   if (journal.replaces_keys)
     for (const char* name : {kKeysFile, "token", "server-token", "node-token"})
-      if (!journal.digests.contains(name)) TRY(rename_to_old(server + name));
+      if (!journal.digests.contains(name)) TRY(os::set_aside(server + name));
   std::set<std::string> names;
   for (const auto& [name, digest] : journal.digests)
     names.insert(journal.replaces_keys && name.starts_with("tls/") ? "tls" : name);

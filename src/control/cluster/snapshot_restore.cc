@@ -49,6 +49,10 @@ Result<std::string> Snapshots::fetch(const Wish& wish, const std::string& to, ba
   known = folder_.list();
   if (wish.name.find('/') != std::string::npos) {
     if (!os::exists(wish.name)) return Error(Reason::kNotFound, "there is no snapshot " + wish.name);
+    if (os::exists(wish.name + "-wal")) {  // A store that was set aside has its last writes there.
+      TRY(store::save_snapshot(wish.name, to, {}));
+      return wish.name;
+    }
     TRY(archive::save_to_file(TRY(options_.snapshots.open_file(wish.name)), to));
     return wish.name;
   }

@@ -11,6 +11,7 @@
 
 #include "lib/base/checksum.h"
 #include "lib/base/disk_info.h"
+#include "lib/os/set_aside.h"
 #include "store/store/files.h"
 #include "store/store/restore_steps.h"
 #include "store/store/snapshot_edits.h"
@@ -97,9 +98,15 @@ bool is_same_inode(const std::string& a, const std::string& b) {
 Status keep_as_old(const std::string& path, const std::string& old) {
   const bool has_store = ::access(path.c_str(), F_OK) == 0;
   if (has_store && !is_same_inode(path, old)) {
+    TRY(os::free_old_name(path));
     for (const char* suffix : {"-wal", "-shm", "-journal", ""}) TRY(unlink_if_present(old + suffix));
-    // EPERM: the file system has no hard links.
-    if (::link(path.c_str(), old.c_str()) != 0 && errno != EPERM) return errno_error("link " + old, errno);
+    if (::link(path.c_str(), old.c_str()) != 0) {
+      if (errno != EPERM) return errno_error("link " + old, errno);
+      std::error_code failure;  // The file system has no hard links.
+      std::filesystem::copy_file(path, old, failure);
+      if (failure) return internal_error("cannot copy " + path + " to " + old + ": " + failure.message());
+      TRY(sync_file(old));
+    }
   }
   // If the log was moved already, the one that is here was created by a reader and is empty.
   if (::access((old + "-wal").c_str(), F_OK) != 0 &&
