@@ -11,6 +11,7 @@
 #include "app/config/options.h"
 #include "app/node/lifecycle.h"
 #include "app/node/memory.h"
+#include "kube/lan_discovery/lan.h"
 #include "kube/layout/layout.h"
 #include "lib/base/log.h"
 #include "lib/base/random.h"
@@ -56,6 +57,10 @@ Status execute_witness(const Options& options) {
   auto service =
       TRY(raft::witness::Service::listen(folder, token, address, static_cast<uint16_t>(options.number("port"))));
   service.enable_disk_probe();
+  std::optional<lan::Responder> responder;
+  if (const std::string bound = options.text("bind-address");
+      options.flag("lan-discovery") && !bound.starts_with("127.") && bound != "::1")
+    responder.emplace(lan::Offer{lan::Role::kWitness, {""}, service.port(), ""});
   // It may end at any moment: what it has answered is on disk.
   for (const int signal : {SIGTERM, SIGINT}) std::signal(signal, [](int) { ::_exit(0); });
   log::write(log::Level::kInfo, "witness", "listening on port " + std::to_string(service.port()));
@@ -78,7 +83,9 @@ std::vector<Option> witness_options() {
       {"bind-address", 0, OptionType::kString, "", "Witness", "IP address that the witness listens on (default: all)",
        "ADDRESS", "SKERRY_WITNESS_ADDRESS"},
       {"port", 0, OptionType::kInt, "6445", "Witness", "Port that the witness listens on", "PORT",
-       "SKERRY_WITNESS_PORT"}};
+       "SKERRY_WITNESS_PORT"},
+      {"lan-discovery", 0, OptionType::kBool, "true", "Witness",
+       "Answer servers that search the LAN for their witness"}};
   for (const Option& option : proxy_options()) table.push_back(option);
   return table;
 }

@@ -360,6 +360,7 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   TRY(p->write_files(options, layout));
   if (options.flag("lan-discovery") && !server.bind_address.starts_with("127.") && server.bind_address != "::1")
     p->lan_ = std::make_unique<lan::Responder>(lan::Offer{lan::Role::kServer, p->pki_->ca_hashes(), p->port_, ""});
+  if (p->lan_ && p->membership_) p->membership_->start_lan_discovery();
 
   TRY(p->work_->start());
   if (!options.flag("disable-agent")) p->label_own_node(node_name(options));

@@ -6,6 +6,7 @@
 #include "lib/json/json.h"
 #include "lib/os/checked_file.h"
 #include "lib/os/files.h"
+#include "lib/os/set_aside.h"
 #include "store/raft_transport/credentials.h"
 
 namespace skerry::app {
@@ -22,7 +23,7 @@ std::string raft_dir(const Layout& layout) { return member_dir(layout) + "/raft"
 Result<MemberNote> read_member_note(const Layout& layout) {
   MemberNote note;
   if (!is_member(layout)) return note;
-  const Json kept = json::parse_json(TRY(os::read_file(member_note_file(layout), 1 << 16))).value_or(Json());
+  const Json kept = json::parse_json(TRY(os::read_checked(member_note_file(layout), 1 << 16))).value_or(Json());
   const auto* stage = std::find(kStageNames + 1, std::end(kStageNames), json::str(kept, "stage"));
   note.id = peers::parse_id(json::str(kept, "id"));
   if (stage == std::end(kStageNames) || note.id == 0)
@@ -67,8 +68,13 @@ Result<MemberNote> plan_member_start(MemberNote note, const MemberStart& start, 
       break;
     case kRemoved:
       if (!resets)
-        return Error(Reason::kConflict, "this server is no longer a member of its cluster (" + note.about +
-                                            "), and its data is out of date. To join again, " + anew);
+        return Error(
+            Reason::kConflict,
+            "this server is no longer a member of its cluster (" + note.about +
+                "). It keeps its data, which may include writes that the cluster lacks. " +
+                (note.about == kDiverged ? "To make that the data of the whole cluster, start it with --cluster-reset. "
+                                         : "") +
+                "To join again, " + anew);
       [[fallthrough]];
     case kMember:
       if (resets) note.stage = kResets;
@@ -87,8 +93,7 @@ Status check_not_removed(const Layout& layout) {
 
 Status put_log_aside(const Layout& layout) {
   if (!os::exists(raft_dir(layout))) return {};
-  TRY(os::remove_tree(raft_dir(layout) + "-old"));
-  TRY(os::rename_file(raft_dir(layout), raft_dir(layout) + "-old"));
+  TRY(os::set_aside(raft_dir(layout)));
   return os::sync_directory(member_dir(layout));
 }
 

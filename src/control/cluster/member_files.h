@@ -12,6 +12,10 @@ namespace skerry::app {
 
 std::string raft_dir(const Layout& layout);
 
+// MemberNote::about of a member that has refused to follow its leader (store/raft/divergence.h).
+inline constexpr char kDiverged[] =
+    "it has committed writes that the leader lacks, probably because a server was started from an old copy of its disk";
+
 struct MemberNote {
   enum class Stage { kNone, kFounds, kJoins, kMember, kResets, kRemoved };
   Stage stage = Stage::kNone;

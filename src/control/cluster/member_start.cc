@@ -22,19 +22,27 @@ constexpr milliseconds kToHearAnybody{3000}, kToElect{8000};
 
 std::string peer_authority_path(const Layout& layout) { return layout.server_dir() + "/tls/peer-ca"; }
 
+Error unusable_log(const std::string& cause) {
+  return {Reason::kConflict, "cluster-reset: " + cause +
+                                 ". If the other servers work, join them again instead: a reset stops them. To "
+                                 "continue without the writes that are only in the Raft log, add --accept-data-loss"};
+}
+
 class MemberOpening {
  public:
   MemberOpening(const DatastoreParts& parts, const store::SqliteOptions& file, MemberNote note, raft::Member self)
       : parts_(parts), note_(std::move(note)), self_(std::move(self)) {
     self_.id = note_.id;
     options_.store = file;
+    options_.replaced_store = file.path + "-replaced";
     options_.raft.dir = raft_dir(parts.layout);
     options_.raft.address = self_.address;
   }
 
   Result<OpenMember> open() {
     if (note_.stage == MemberStage::kResets) {
-      if (auto as_before = open_with(TRY(listen())); as_before && finds_majority(*as_before)) {
+      if (auto as_before = open_with(TRY(listen()));
+          as_before && note_.about != kDiverged && finds_majority(*as_before)) {
         LOG_WARN("server",
                  "cluster-reset is ignored because the cluster has a majority. To remove a member, run `skerry member "
                  "remove`");
@@ -155,11 +163,12 @@ class MemberOpening {
 
   // Revisions jump, as after a restore: the others may have given out some that this one has never heard of.
   Status reset() {
+    if (const auto intact = store::check_snapshot(options_.store.path); !intact)
+      return Error(Reason::kConflict, "cluster-reset: this server's store is unusable (" + intact.error().message +
+                                          "). Reset another server, or run `skerry snapshot restore latest`");
     if (os::exists(options_.raft.dir))
       if (Status applied = apply_whole_log(); !applied && !options_.store.accept_loss)
-        return Error(Reason::kConflict,
-                     "cluster-reset: " + applied.error().message +
-                         ". To continue without the writes that are only in the Raft log, add --accept-data-loss");
+        return unusable_log(applied.error().message);
     TRY(put_log_aside(parts_.layout));
     const std::string copy = member_dir(parts_.layout) + "/reset.db";
     TRY(os::remove_file(copy));
@@ -167,7 +176,9 @@ class MemberOpening {
     TRY(store::restore_snapshot(copy, options_.store.path));
     TRY(os::remove_file(copy));
     LOG_WARN("server",
-             "cluster-reset: all other members are removed. They must join again with empty server directories");
+             "cluster-reset: all other members are removed. To join one again, move its server directory away, which "
+             "keeps any writes that only it has. This server's previous data stays in "
+                 << options_.store.path << "-old and " << options_.raft.dir << "-old");
     return reach(MemberStage::kFounds);
   }
 
@@ -205,6 +216,9 @@ Status prepare_member(const DatastoreParts& parts) {
   const MemberNote before = TRY(read_member_note(layout));
   const MemberStart start{parts.options.server, parts.options.cluster_reset, os::exists(state_file(layout))};
   MemberNote note = TRY(plan_member_start(before, start, layout.server_dir()));
+  if (before.stage == MemberStage::kMember && note.stage == MemberStage::kResets && !os::exists(raft_dir(layout)) &&
+      !parts.options.accept_data_loss)
+    return unusable_log(raft_dir(layout) + " is missing");
   if (note.id == 0) note.id = raft::new_id();
   if (note.stage == MemberStage::kMember) {
     if (start.reset)

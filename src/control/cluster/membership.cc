@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "control/cluster/member_files.h"
+#include "control/cluster/member_search.h"
 #include "control/cluster/witness_member.h"
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
@@ -80,6 +81,10 @@ Membership::~Membership() {
   wake_.notify_all();
   if (node().leadership().leads) (void)member_.store->flush();
   node().hand_over(kToHandOver);
+}
+
+void Membership::start_lan_discovery() {
+  search_ = std::make_unique<MemberSearch>(node(), *member_.transport, options_.peer_port, clock_);
 }
 
 void Membership::describe(const std::string& node_ip) {
@@ -244,7 +249,9 @@ void Membership::watch() {
 // nodes and clients.
 std::string Membership::why_it_is_none() const {
   const peers::TlsTransport::Report report = member_.transport->report();
-  if (report.removed_by != 0 || node().status().removed) return "it was removed";
+  const raft::NodeStatus status = node().status();
+  if (status.diverged) return kDiverged;
+  if (report.removed_by != 0 || status.removed) return "it was removed";
   if (report.reset == 0) return "";
   const raft::Members members = node().members();
   const raft::Member* other = raft::find_member(members, report.reset);

@@ -21,6 +21,8 @@ Result<const raft::Member*> replaced_by(const raft::Member& joiner, const raft::
 // Pure: what an administrator should know of a cluster with these members; a sentence each.
 std::vector<std::string> membership_warnings(const raft::Members& members);
 
+class MemberSearch;
+
 class Membership {
  public:
   Membership(const DatastoreParts& parts, OpenMember member);
@@ -28,6 +30,8 @@ class Membership {
 
   replica::ReplicatedStore& store() { return *member_.store; }
   raft::Node& node() const { return member_.store->node(); }
+
+  void start_lan_discovery();  // at most once
 
   // All are thread-safe.
   // The others learn what own_member() says by now. Once the server's files are all there, and when they or its
@@ -53,6 +57,7 @@ class Membership {
   const Layout layout_;
   const Clock& clock_;
   const OpenMember member_;
+  std::unique_ptr<MemberSearch> search_;
 
   Mutex mutex_;  // guards the four below
   ConditionVariable wake_;

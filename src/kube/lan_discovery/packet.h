@@ -16,7 +16,9 @@ namespace skerry::lan {
 
 inline constexpr size_t kQuestionBytes = 384, kNonceBytes = 8, kMaxClusterBytes = 64;
 
-enum class Role : char { kServer = 's', kNode = 'n' };
+// In place of a cluster's id, a Raft member answers with its own id, and a witness, which serves any cluster, with
+// none.
+enum class Role : char { kServer = 's', kNode = 'n', kMember = 'm', kWitness = 'w' };
 
 struct Packet {
   bool answer = false;

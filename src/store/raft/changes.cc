@@ -9,14 +9,16 @@ size_t count_of_kind(const Members& members, Kind kind) {
   return static_cast<size_t>(std::ranges::count(members, kind, &Member::kind));
 }
 
-Status check_members(const Members& members, const Member& subject, const std::vector<MemberId>& reachable) {
+// Members that exchange addresses announce them one at a time, so only a new member needs an unused address.
+Status check_members(const Members& members, ChangeOp op, const Member& subject,
+                     const std::vector<MemberId>& reachable) {
   if (members.size() > kMaxMembers) return Error(Reason::kInvalid, "there are too many members");
   if (count_of_kind(members, Kind::kVoter) == 0) return Error(Reason::kInvalid, "the last voter cannot be removed");
   if (count_of_kind(members, Kind::kWitness) > 1) return Error(Reason::kAlreadyExists, "there is a witness already");
   size_t voters = 0, answering = 0;
   for (const Member& member : members) {
     if (member.id != subject.id && find_member(members, subject.id) &&
-        (member.name == subject.name || member.address == subject.address))
+        (member.name == subject.name || (op == ChangeOp::kAdd && member.address == subject.address)))
       return Error(Reason::kAlreadyExists, "the member " + member.name + " has that name or address: remove it first");
     if (member.kind == Kind::kLearner) continue;
     ++voters;
@@ -51,10 +53,9 @@ Result<Members> plan_change(const Members& members, ChangeOp op, const Member& s
       next.erase(found);
       break;
     case ChangeOp::kUpdate:
-      if (found->kind == Kind::kWitness)
-        return Error(Reason::kInvalid, "a witness cannot be changed: remove it and add it again");
-      found->name = subject.name;
       found->address = subject.address;
+      if (found->kind == Kind::kWitness) break;  // Its details hold the subterm, which must not go back.
+      found->name = subject.name;
       found->details = subject.details;
       break;
     default:
@@ -62,7 +63,7 @@ Result<Members> plan_change(const Members& members, ChangeOp op, const Member& s
                    "the leader runs an earlier version that does not support this change: upgrade it first");
   }
   const Member* changed = find_member(next, subject.id);
-  if (next != members) TRY(check_members(next, changed ? *changed : subject, reachable));
+  if (next != members) TRY(check_members(next, op, changed ? *changed : subject, reachable));
   return next;
 }
 

@@ -54,5 +54,19 @@ TEST_CASE("raft changes: what a leader agrees to") {
   }
 }
 
+TEST_CASE("raft changes: a member may move to the recorded address of another, but not join there") {
+  const Members members = members_like("VVW");
+  for (Member moved : {members[0], members[2]}) {
+    moved.address = members[1].address;
+    moved.details = "other";
+    const Member after = plan_change(members, ChangeOp::kUpdate, moved, {1, 2}).value()[moved.id - 1];
+    CHECK(after.address == moved.address);
+    CHECK(after.details == (moved.kind == Kind::kWitness ? "" : "other"));
+  }
+  Member joiner = members_like("VVWL").back();
+  joiner.address = members[1].address;
+  CHECK(plan_change(members, ChangeOp::kAdd, joiner, {1, 2}).error().is(Reason::kAlreadyExists));
+}
+
 }  // namespace
 }  // namespace skerry::raft

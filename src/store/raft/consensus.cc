@@ -92,6 +92,7 @@ void Consensus::absorb(uint64_t now, const std::vector<LogEntry>& entries, uint6
   }
   assert(view_.last == log_.last());
   committed_ = std::max(committed_, view_.commit);
+  log_.note_committed(committed_);
   const bool elected = is_leader() && before.role != LIBRAFT_LEADER;
   if (view_.role != before.role || view_.term != before.term || view_.leader != before.leader) role_changed(now);
 
@@ -172,6 +173,7 @@ void Consensus::tell_transport() {
 
 void Consensus::post(MemberId to, Message message) {
   using Type = Message::Type;
+  if (diverged_) return;
   if (is_witness(to)) return post_to_witness(message);
   message.cluster = log_.head().cluster;
   message.to = to;
@@ -208,6 +210,8 @@ void Consensus::send_from_library(uint64_t now, const libraft_message& sent) {
   message.disrupts = sent.disrupts;
   message.granted = sent.granted;
   if (sent.type == LIBRAFT_APPEND && !fill_append(now, sent.peer, sent.entries, message)) return;
+  if (sent.type == LIBRAFT_APPEND && !libraft_streams(raft_, sent.peer))
+    message.offset = fingerprint_at(log_, sent.index);
   if (sent.type == LIBRAFT_APPEND_RESULT) answered_at_ = now;
   send_when_durable(sent.peer, std::move(message));
 }
@@ -281,6 +285,8 @@ void Consensus::tell_removed(MemberId member) {
 bool Consensus::admit(MemberId from, const Message& message) {
   if (message.cluster != log_.head().cluster || message.to != id() || from == id() || from == 0) return false;
   if (is_witness(from)) return false;  // only the stand-in speaks for it
+  diverged_ |= message.type == Message::Type::kAppend && proves_divergence(message, log_, applied_at_start_);
+  if (diverged_) return false;
   if (message.address.empty()) return true;
   const auto known = std::ranges::find(addresses_, from, &Address::id);
   const Member* member = find_member(members_, from);
@@ -323,6 +329,7 @@ void Consensus::receive(uint64_t now, MemberId from, Message message) {
       if (const auto found = followers_.find(from); found != followers_.end() && message.term == term()) {
         found->second.heard = now;
         found->second.unfit = message.unfit;
+        check_for_lost_entries(now, from, message);
       }
       step_with(now, from, message);
       return go_on_yielding(now);
@@ -344,6 +351,20 @@ void Consensus::receive(uint64_t now, MemberId from, Message message) {
     default:
       return;
   }
+}
+
+// The library never sends again what a follower has acknowledged, so one that has started from an old copy of its disk
+// would never catch up. A single refusal proves nothing, because it may be late.
+void Consensus::check_for_lost_entries(uint64_t now, MemberId from, const Message& result) {
+  std::optional<uint64_t>& since = followers_.at(from).denies_since;
+  if (result.rejected == 0 || result.index >= match(from)) return since.reset();
+  if (!since) since = now;
+  if (now - *since < 2 * settings_.election_ms) return;
+  since.reset();
+  const Member* member = find_member(members_, from);
+  LOG_WARN("raft", (member ? member->name : "a member")
+                       << " has lost entries that it acknowledged; sending them again");
+  libraft_forget_progress(raft_, now);
 }
 
 void Consensus::receive_append(uint64_t now, MemberId from, Message message) {
@@ -442,7 +463,7 @@ void Consensus::tick(uint64_t now) {
 void Consensus::follow(uint64_t now) {
   libraft_forget_leader(raft_);
   const bool others_first = unfit_ && now - view_.deadline < 4 * settings_.election_ms;
-  if (!leaves_ && !removed_ && !others_first && !log_.owes_promise()) {
+  if (!leaves_ && !removed_ && !diverged_ && !others_first && !log_.owes_promise()) {
     libraft_tick(raft_, now);
     return absorb(now);
   }

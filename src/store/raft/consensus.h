@@ -14,6 +14,7 @@
 
 #include "lib/base/result.h"
 #include "store/raft/changes.h"
+#include "store/raft/divergence.h"
 #include "store/raft/library.h"
 #include "store/raft/log.h"
 #include "store/raft/message.h"
@@ -34,6 +35,7 @@ class Consensus {
   // What a leader knows of another member, in this term.
   struct Follower {
     std::optional<uint64_t> heard;
+    std::optional<uint64_t> denies_since;  // that it has entries which it has acknowledged
     bool unfit = false;
     bool needs_snapshot = false;  // until somebody has seen to it
     uint64_t sent_at = 0, told_commit = 0, next_large_probe = 0;
@@ -59,6 +61,8 @@ class Consensus {
   uint64_t term_start() const { return term_start_; }  // a leader's first entry
   bool knows_commit() const { return is_leader() && committed_ >= term_start_; }
   bool removed() const { return removed_; }
+  bool diverged() const { return diverged_; }
+  void set_applied_at_start(EntryId applied) { applied_at_start_ = applied; }
   uint64_t match(MemberId member) const;
   std::optional<uint64_t> heard_from(MemberId member) const;
   std::map<MemberId, Follower>& followers() { return followers_; }
@@ -119,6 +123,7 @@ class Consensus {
   bool fill_append(uint64_t now, MemberId to, uint64_t count, Message& message);
   void send_when_durable(MemberId to, Message message);
   void receive_append(uint64_t now, MemberId from, Message message);
+  void check_for_lost_entries(uint64_t now, MemberId from, const Message& result);
   void receive_vote(uint64_t now, MemberId from, const Message& message);
   void tell_commit();
   void tell_removed(MemberId member);
@@ -145,6 +150,8 @@ class Consensus {
   uint64_t strangers_until_ = kNever;               // 0: the next tick says
   std::vector<std::pair<MemberId, Message>> held_;  // until the log has stored what they promise
   bool unfit_ = false, leaves_ = false, full_ = false, removed_ = false;
+  EntryId applied_at_start_;
+  bool diverged_ = false;      // From then on it neither sends nor receives.
   bool contradicted_ = false;  // said once
 
   // As a leader.

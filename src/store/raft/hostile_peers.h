@@ -76,7 +76,11 @@ inline uint64_t torment(const std::function<uint64_t(uint64_t)>& below, size_t s
         else said.entries.push_back({said.term, LogEntry::Type::kMembers, make_bytes(encode_members(some_members()))});
       }
       const MemberId from = below(6);
-      if (const auto heard = decode_message(encode_message(said)); heard && consensus.admit(from, *heard)) {
+      if (const auto heard = decode_message(encode_message(said));
+          heard &&
+          // A member that has diverged would ignore all later messages.
+          !(heard->type == Message::Type::kAppend && steps > 20 && proves_divergence(*heard, entries, {})) &&
+          consensus.admit(from, *heard)) {
         consensus.receive(now, from, *heard);
         reads.receive(from, *heard);
       }

@@ -13,6 +13,7 @@ _Static_assert((int)LIBRAFT_LEADER == RAFT_LEADER && (int)LIBRAFT_STAND_NOW == R
 // Of its progress.h. It limits what is under way by the number of entries, and ours have any size.
 int progressState(struct raft* r, unsigned i);
 void progressSetNextIndex(struct raft* r, unsigned i, raft_index next_index);
+struct raft_progress* progressBuildArray(struct raft* r);
 enum { kPipeline = 1 };
 
 struct libraft {
@@ -304,6 +305,16 @@ bool libraft_streams(struct libraft* raft, uint64_t id) {
 
 void libraft_rewind(struct libraft* raft, uint64_t id, uint64_t next) {
   progressSetNextIndex(&raft->r, position(&raft->r, id), next);
+}
+
+// It has no call that lowers a follower's match index.
+void libraft_forget_progress(struct libraft* raft, uint64_t now) {
+  struct raft* r = &raft->r;
+  assert(r->state == RAFT_LEADER);
+  raft_free(r->leader_state.progress);
+  r->leader_state.progress = progressBuildArray(r);
+  must(!r->leader_state.progress);
+  raft->leads_since = now;
 }
 
 void libraft_forget_leader(struct libraft* raft) {

@@ -75,6 +75,8 @@ uint64_t libraft_match(const struct libraft* raft, uint64_t id);  // 0 unless it
 bool libraft_streams(struct libraft* raft, uint64_t id);
 // Less was sent than it has asked for: it goes on from `next`.
 void libraft_rewind(struct libraft* raft, uint64_t id, uint64_t next);
+// The leader probes all followers again, as after its election.
+void libraft_forget_progress(struct libraft* raft, uint64_t now);
 void libraft_set_servers(struct libraft* raft, const struct libraft_server* servers, unsigned count);  // of a follower
 void libraft_forget_leader(struct libraft* raft);
 void libraft_stand_at(struct libraft* raft, uint64_t time);  // a candidate, again

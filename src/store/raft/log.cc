@@ -113,6 +113,10 @@ void Log::forget_data(uint64_t applied) {
   }
 }
 
+uint64_t Log::known_committed() const { return std::max(base(), std::min(committed_, last())); }
+
+void Log::note_committed(uint64_t index) { committed_ = std::max(committed_, index); }
+
 LogBatch Log::begin_write() {
   LogBatch batch;
   if (std::exchange(head_changed_, false)) batch.head = head_;
@@ -121,6 +125,7 @@ LogBatch Log::begin_write() {
   writing_ = stored_ < last() ? fitting(batch.first, last(), kBatchBytes) : stored_;
   for (uint64_t index = batch.first; index <= writing_; ++index)
     batch.entries.push_back({at(index).term, at(index).type, at(index).data});
+  batch.committed = std::min(committed_, writing_);
   promises_writing_ = promises_;
   return batch;
 }
@@ -135,6 +140,7 @@ void Log::written(const LogBatch& batch, const std::vector<LogPlace>& places) {
 void Log::write_failed(const LogBatch& batch) { head_changed_ |= batch.head.has_value(); }
 
 bool Log::replay(const LogBatch& batch, const std::vector<LogPlace>& places) {
+  note_committed(batch.committed);
   if (batch.discards) drop_from(1), before_ = 0;
   if (batch.head) {
     head_ = *batch.head;

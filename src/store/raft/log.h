@@ -38,6 +38,7 @@ struct LogBatch {
   bool continued = false;  // this empty one ends its file, and the next file has been begun
   uint64_t first = 0;      // `entries` begin here, and replace all from here on
   std::vector<LogEntry> entries;
+  uint64_t committed = 0;  // see Log::known_committed(); earlier versions do not write it
 };
 
 class Log {
@@ -68,6 +69,10 @@ class Log {
   bool owes_promise() const { return promises_stored_ != promises_; }
   // The disk still has entries that were replaced.
   bool diverges() const { return stored_ < replaced_at_ || discards_; }
+
+  // The last entry that is known to be committed. It is stored with the next write, and causes none.
+  uint64_t known_committed() const;
+  void note_committed(uint64_t index);
 
   void set_vote(uint64_t term, MemberId vote);
   void set_cluster(uint64_t cluster);
@@ -100,6 +105,7 @@ class Log {
   std::vector<std::pair<uint64_t, Members>> changes_;  // entries of the type kMembers
 
   uint64_t stored_ = 0, writing_ = 0, replaced_at_ = 0;
+  uint64_t committed_ = 0;
   uint64_t forgotten_ = 0;  // no data are held up to here
   uint64_t promises_ = 0, promises_writing_ = 0, promises_stored_ = 0;
   bool head_changed_ = false, discards_ = false;

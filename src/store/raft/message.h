@@ -25,7 +25,8 @@ struct LogEntry {
 
 struct Message {
   enum class Type : uint8_t {
-    kAppend = 1,         // `entries` follow on (`index`, `log_term`); `commit`
+    kAppend = 1,         // `entries` follow on (`index`, `log_term`); `commit`; `offset` is 0 or the
+                         // fingerprint (divergence.h) of the entry at `index`
     kAppendResult = 2,   // has up to `index` on disk; or lacks `rejected`, and has nothing behind `index`
     kVote = 3,           // the candidate's log ends with (`index`, `log_term`)
     kVoteResult = 4,     // `granted`

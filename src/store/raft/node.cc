@@ -47,6 +47,10 @@ class RunningNode final : public Node {
   Status update_member(Member member, milliseconds timeout) override {
     return change(ChangeOp::kUpdate, member, timeout);
   }
+  void redirect_witness(MemberId id, const std::string& address) override {
+    const Lock lock(mutex_);
+    consensus_.stand_in().redirect(id, address);
+  }
   void hand_over(milliseconds timeout) override;
   void step_aside() override;
   Status cut_log() override;
@@ -153,6 +157,7 @@ RunningNode::RunningNode(Options options, std::unique_ptr<LogFiles> files, Log e
       reads_(consensus_, in_ms(options_.patience), later_),
       transfers_(consensus_, machine, options_.dir, [this](const auto& work) { unlocked(work); }),
       applied_(options_.applied) {
+  consensus_.set_applied_at_start({options_.applied, options_.applied_term});
   transfers_.remove_leftovers();
   leadership_.term = consensus_.term();
 }
@@ -364,6 +369,8 @@ void RunningNode::write() {
 
 // What others have committed need not wait for this disk, as long as that holds nothing else in its place.
 uint64_t RunningNode::appliable() const {
+  // After a crash, the stored term must not be older than the one in which the applied entries were committed.
+  if (log_.owes_promise()) return applied_;
   return std::min(consensus_.committed(), log_.diverges() ? log_.stored() : log_.last());
 }
 
@@ -547,6 +554,7 @@ NodeStatus RunningNode::status() const {
     if (heard) status.members.back().last_contact = milliseconds(time - *heard);
   }
   status.witness = consensus_.stand_in().report(MonoTime(milliseconds(time)), consensus_.leader());
+  status.diverged = consensus_.diverged();
   status.removed = removed_;
   status.trouble = !log_trouble_.empty() ? log_trouble_ : machine_trouble_;
   status.syncs = syncs_;

@@ -94,9 +94,10 @@ struct NodeStatus {
   Leadership leadership;
   uint64_t first_index = 0, last_index = 0, committed = 0, applied = 0;
   std::vector<MemberStatus> members;
-  bool removed = false;  // this member has learned that it is none any more
-  std::string trouble;   // why the log or the state machine cannot be written; empty if they can
-  uint64_t syncs = 0;    // of the log, since the start
+  bool removed = false;   // this member has learned that it is none any more
+  bool diverged = false;  // a leader lacks entries that this member knows to be committed; it no longer takes part
+  std::string trouble;    // why the log or the state machine cannot be written; empty if they can
+  uint64_t syncs = 0;     // of the log, since the start
   uint64_t log_bytes = 0;
   witness::Report witness;
 };
@@ -114,6 +115,7 @@ class Node {
     uint64_t trailing_bytes = 16 << 20;  // kept on disk for a member that lags; beyond it, it gets a snapshot
     // Where this member is reached now, if it knows: the others answer there, also before update_member() has said so.
     std::string address;
+    uint64_t applied_term = 0;  // of the entry at `applied`; 0 if unknown
   };
 
   // Reads the log; nothing is called or sent before start(). InternalError if the log is damaged, or does not fit
@@ -149,6 +151,9 @@ class Node {
   virtual Status promote(MemberId id, milliseconds timeout) = 0;          // waits for it to catch up
   virtual Status remove_member(MemberId id, milliseconds timeout) = 0;    // the leader hands over first
   virtual Status update_member(Member member, milliseconds timeout) = 0;  // its name, address and details
+
+  // This member asks the witness at `address` from now on. It needs no majority, and is not stored.
+  virtual void redirect_witness(MemberId id, const std::string& address) = 0;
 
   // Before a clean stop: gives the lead to the voter that is furthest, and does not stand again. Blocks until another
   // leads, at most `timeout`; not at all if this member does not lead, or nobody else can.

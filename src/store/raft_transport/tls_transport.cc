@@ -39,18 +39,27 @@ struct Lane {
   Connection connection;
   MonoTime due{};  // closed: when it may be dialled again; on its way: when that is given up
   bool used = false;
+  size_t attempts = 0;    // since the peer was last reached; selects the address to dial
+  std::string dialled;    // the peer's address
+  std::string announced;  // this member's address, as sent in the hello
 };
 
 struct Route {
   MemberId id = 0;
   // Under the lock.
   std::string named;  // by set_peers(); empty: a stranger
+  std::string suggested;
   MonoTime heard = MonoTime::min();
   // The thread's.
-  std::string told;  // by himself: he may have moved, which no log can say before he is reached
+  std::string told;  // where it was last reached or says it is; the log learns of a move only later
   unsigned failures = 0;
   std::string complaint;  // the last that was logged
   Lane lanes[raft::kChannels];
+
+  void prefer(const std::string& address) {
+    told = address;
+    for (Lane& lane : lanes) lane.attempts = 0;
+  }
 };
 
 struct Caller {
@@ -117,6 +126,11 @@ class Peers final : public TlsTransport {
   void set_address(std::string address) override {
     std::lock_guard lock(mutex_);
     address_ = std::move(address);
+  }
+
+  void suggest(MemberId id, std::string address) override {
+    std::lock_guard lock(mutex_);
+    if (Route* route = find(id)) route->suggested = std::move(address);
   }
 
   void refuse(MemberId id) override {
@@ -275,6 +289,7 @@ void Peers::tend(Route& route, size_t channel, bool greets) {
   bool wanted = false;
   {
     std::lock_guard lock(mutex_);
+    if (connection.stage() == Stage::kOpen && lane.announced != address_) connection.close();
     // Also between followers, so that an election begins without a handshake.
     if (route.named.empty()) greets = greets && connection.stage() == Stage::kOpen;
     else greets = greets && (channel == 0 || lane.used);
@@ -303,12 +318,14 @@ void Peers::tend(Route& route, size_t channel, bool greets) {
 }
 
 Status Peers::dial(Route& route, Lane& lane) {
-  std::string address = route.told;
+  std::vector<std::string> addresses;
   {
     std::lock_guard lock(mutex_);
-    if (!route.named.empty() && (address.empty() || route.failures % 2 == 1)) address = route.named;
+    for (const std::string& address : {route.told, route.named, route.suggested})
+      if (!address.empty() && std::ranges::count(addresses, address) == 0) addresses.push_back(address);
   }
-  const auto endpoint = parse_endpoint(address);
+  lane.dialled = addresses.empty() ? "" : addresses[lane.attempts++ % addresses.size()];
+  const auto endpoint = parse_endpoint(lane.dialled);
   if (!endpoint) return Error(Reason::kServiceUnavailable, "it has not announced an address");
   // Now and then for longer, as there are lines whose way there and back takes more.
   lane.due = now_ + (route.failures % 8 >= 6 ? silence_ : kToConnect);
@@ -337,6 +354,9 @@ Status Peers::hear_back(Route& route, size_t channel) {
     report_.reset = route.id;
     return Error(Reason::kForbidden, "it was reset and continues without this member");
   }
+  route.prefer(lane.dialled);
+  lane.announced = address_;
+  lane.due = now_;
   connection.push_frame(make_bytes(encode_hello({static_cast<Channel>(channel), address_})));
   wake();
   if (!std::exchange(route.complaint, "").empty()) LOG_INFO("peers", "member " << id_text(route.id) << " is reached");
@@ -442,7 +462,10 @@ bool Peers::take_frame(Caller& caller, std::string_view frame) {
   if (!find(id) && routes_.size() >= kMaxPeers) return false;
   Route& route = find_or_add(id);
   route.heard = now_;
-  if (std::exchange(route.told, hello->address) != hello->address) route.failures = 0;
+  if (route.told != hello->address) {
+    route.prefer(hello->address);
+    route.failures = 0;
+  }
   return true;
 }
 

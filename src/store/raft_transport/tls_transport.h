@@ -30,6 +30,8 @@ class TlsTransport : public raft::Transport {
 
   // All are thread-safe, and none blocks.
   virtual void set_address(std::string address) = 0;
+  // Another address to try for that peer. It need not be trustworthy: the handshake proves who is there.
+  virtual void suggest(raft::MemberId id, std::string address) = 0;
   // He is no member any more, for certain: he is told so, now and whenever he comes again.
   virtual void refuse(raft::MemberId id) = 0;
 

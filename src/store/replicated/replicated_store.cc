@@ -4,6 +4,7 @@
 #include <atomic>
 #include <optional>
 
+#include "lib/base/disk_info.h"
 #include "lib/base/log.h"
 #include "store/replicated/leader.h"
 #include "store/store/snapshots.h"
@@ -28,6 +29,7 @@ class MemberStore final : public ReplicatedStore, private raft::StateMachine {
   Status start() {
     raft::Node::Options options = options_.raft;
     options.applied = copy_->applied().index;
+    options.applied_term = copy_->applied().term;
     owned_node_ = TRY(raft::Node::open(std::move(options), transport_, *this));
     node_ = owned_node_.get();
     self_ = node_->identity().id;
@@ -102,7 +104,10 @@ class MemberStore final : public ReplicatedStore, private raft::StateMachine {
 
  private:
   Status apply(std::span<const raft::Entry> entries) override { return after_change(applier_.apply(entries)); }
-  Status install_snapshot(const std::string& path, uint64_t) override { return after_change(applier_.install(path)); }
+  Status install_snapshot(const std::string& path, uint64_t) override {
+    keep_replaced_store();
+    return after_change(applier_.install(path));
+  }
   Result<uint64_t> make_durable() override { return copy_->make_durable(); }
   Result<uint64_t> save_snapshot(const std::string& path) override {
     (void)TRY(store::save_snapshot(options_.store.path, path, {}));
@@ -124,6 +129,17 @@ class MemberStore final : public ReplicatedStore, private raft::StateMachine {
       note_role();
     }
     wake();
+  }
+
+  // A snapshot does not show whether the leader's history includes this member's, so the store may have unique writes.
+  void keep_replaced_store() {
+    if (options_.replaced_store.empty() || copy_->applied().index == 0) return;
+    const auto disk = disk_info(options_.store.path);
+    // The copy must leave space for installing the snapshot.
+    const bool fits = disk && static_cast<int64_t>(disk->available) > 4 * copy_->stats().bytes_on_disk;
+    const bool kept = fits && store::save_snapshot(options_.store.path, options_.replaced_store, {});
+    LOG_WARN("store", "the leader's snapshot replaces this server's data, which "
+                          << (kept ? "stays in " + options_.replaced_store : "could not be set aside"));
   }
 
   Status after_change(Status done) {

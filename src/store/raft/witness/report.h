@@ -15,6 +15,7 @@ struct Report {
     std::optional<std::string> trouble;  // "": the witness answers that server. None: that one has not said lately
   };
   std::vector<Reach> reach;  // of each voter
+  std::string address;       // at which this server asks it
   MemberId alone = 0;        // the leader, while it goes on without the others: none of them could follow it
   std::string stale;         // why this server may not lead; empty if nothing says so
 

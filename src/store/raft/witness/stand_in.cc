@@ -18,9 +18,11 @@ constexpr char kReachMessage = 1;  // then the witness' id, a byte of flags, the
 
 // A witness process probes its own disk. On a share, each server does that with a file of its own, after the record has
 // shown that the share is mounted.
-Errands::Go asking_with_disk_probe(const Member& witness, MemberId self) {
+Errands::Go asking_with_disk_probe(Member witness, std::shared_ptr<Guarded<std::string>> address, MemberId self) {
   os::DiskProbe disk(witness.address + "/disk-probe-" + std::to_string(self));
-  return [witness, disk = std::move(disk)](const Request& request) mutable -> Result<Answer> {
+  return [witness = std::move(witness), address = std::move(address),
+          disk = std::move(disk)](const Request& request) mutable -> Result<Answer> {
+    witness.address = *address->lock();
     const Answer answer = TRY(ask(witness, request));
     if (request.ask == Ask::kLook && witness.address.starts_with('/')) TRY(disk.run(SystemClock().mono(), false));
     return answer;
@@ -41,8 +43,10 @@ const Member* StandIn::witness() const { return find_witness(members_); }
 
 void StandIn::follow(const Members& members) {
   const MemberId before = witness() ? witness()->id : 0;
+  const std::string address_before = witness() ? witness()->address : "";
   members_ = members;
   const Member* member = witness();
+  if (member && member->address != address_before) redirect(before, member->address);
   if (before == (member ? member->id : 0)) return;
   if (errands_) {
     errands_->retire();
@@ -51,9 +55,15 @@ void StandIn::follow(const Members& members) {
   lead_.reset();
   stale_.clear();
   told_.clear();
-  if (member)
-    errands_ = std::make_unique<Errands>(asking_with_disk_probe(*member, options_.self), request(Ask::kLook, 0, 0),
-                                         options_.look_every, wake_);
+  if (!member) return;
+  address_ = std::make_shared<Guarded<std::string>>();
+  redirect(member->id, member->address);
+  errands_ = std::make_unique<Errands>(asking_with_disk_probe(*member, address_, options_.self),
+                                       request(Ask::kLook, 0, 0), options_.look_every, wake_);
+}
+
+void StandIn::redirect(MemberId id, const std::string& address) {
+  if (witness() && witness()->id == id) *address_->lock() = address;
 }
 
 Request StandIn::request(Ask ask, uint64_t term, uint64_t last_term) const {
@@ -133,9 +143,9 @@ void StandIn::tell_others(MonoTime now) {
   const bool changed = own->second.trouble != *trouble;
   if (!is_first && !changed && own->second.alone == alone && now - own->second.at < options_.look_every) return;
   if (changed)
-    log::write(trouble->empty() ? log::Level::kInfo : log::Level::kWarn, "raft",
-               "the witness at " + witness()->address +
-                   (trouble->empty() ? " answers again" : " is unreachable: " + *trouble));
+    log::write(
+        trouble->empty() ? log::Level::kInfo : log::Level::kWarn, "raft",
+        "the witness at " + *address_->lock() + (trouble->empty() ? " answers again" : " is unreachable: " + *trouble));
   own->second = {*trouble, alone, now};
   const Bytes message = make_bytes(kReachMessage + number_bytes(witness()->id) + static_cast<char>(alone) + *trouble);
   for (const Member& member : members_)
@@ -161,6 +171,7 @@ Report StandIn::report(MonoTime now, MemberId leader) const {
     out.reach.back().trouble = told->second.trouble;
     if (told->second.alone && member.id == leader) out.alone = leader;
   }
+  out.address = *address_->lock();
   out.stale = stale_;
   return out;
 }

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "lib/base/clock.h"
+#include "lib/base/guarded.h"
 #include "store/raft/member.h"
 #include "store/raft/transport.h"
 #include "store/raft/witness/errands.h"
@@ -38,6 +39,9 @@ class StandIn {
   // The latest members in the log, committed or not: after each change, before anything else.
   void follow(const Members& members);
   const Member* witness() const;  // null: there is none
+
+  // Asks the same witness at `address`, until the log gives it another.
+  void redirect(MemberId id, const std::string& address);
 
   // The library's question, once `term` is on this server's disk (unless `pre`).
   void ask_for_vote(bool pre, uint64_t term, uint64_t last_term);
@@ -99,7 +103,8 @@ class StandIn {
   Members members_;
   std::optional<Lead> lead_;
   std::string stale_;
-  std::map<MemberId, Told> told_;  // by each server, this one too
+  std::map<MemberId, Told> told_;                  // by each server, this one too
+  std::shared_ptr<Guarded<std::string>> address_;  // shared with errands_
   std::unique_ptr<Errands> errands_;
   std::vector<std::unique_ptr<Errands>> retired_;  // of earlier witnesses; to end one may take a while
 };

@@ -1,0 +1,111 @@
+#!/usr/bin/env python3
+"""Servers start from old or damaged disks. No committed write is destroyed, and the remedies in their messages work."""
+import os
+import shutil
+from pathlib import Path
+
+from lib import Lan, check, done, sh
+from lib.replacing import MAPS
+
+lan = Lan()
+servers = lan.servers(3)
+
+
+def take_image(server):
+    """Of a stopped server. Returns a function that puts the image back."""
+    image = server.dir + "/image"
+    shutil.rmtree(image, ignore_errors=True)
+    sh("cp", "-a", server.data, image)
+
+    def put_back():
+        shutil.rmtree(server.data)
+        os.rename(image, server.data)
+    return put_back
+
+
+def has(server, name, what):
+    lan.until(what, lambda: server.ask("GET", f"{MAPS}/{name}")[0] == 200)
+
+
+def exits(server, message):
+    lan.until(f"{server} exits: {message}", lambda: not server.alive() and message in server.tail(900))
+
+
+def refuses(server, message, *flags):
+    exits(server.run("server", *flags, wait=False), message)
+
+
+def rejoin(server, other):
+    os.rename(server.data + "/server", f"{server.dir}/server-{len(os.listdir(server.dir))}")
+    server.run("server", *other.joining())
+
+
+def restore(server, snapshot):
+    result = server.skerry("snapshot", "restore", snapshot)
+    check(result.returncode == 0, f"{os.path.basename(snapshot)} is restored {result.stderr}")
+    server.run("server")
+
+
+a = lan.leader()
+b, c = (server for server in servers if server is not a)
+b.kill()
+revert = take_image(b)
+b.start()
+check(b.write("forgotten"), "a follower acknowledges a write")
+b.kill()
+revert()
+os.remove(b.data + "/server/member/member.json")
+b.run("server", wait=False)
+has(b, "forgotten", "it catches up after it starts from an older image, which also lacks member.json")
+
+for remedy in ("rejoin", "reset"):
+    for server in servers:
+        server.kill()
+    revert = take_image(b)
+    a.run("server", wait=False)
+    b.start()
+    check(a.write("unique-" + remedy), "two servers commit a write")
+    a.kill()
+    b.kill()
+    revert()
+    b.start(wait=False)
+    c.start()
+    # With the longer log, the two are not outvoted when the first returns.
+    check(all(c.write(f"other-{remedy}-{i}") for i in range(10)), "one of them forgets it, and continues with the third")
+    refuses(a, "it has committed writes that the leader lacks")
+    if remedy == "rejoin":
+        rejoin(a, c)
+        lan.wait_voters(a, 3)
+        has(a, "other-rejoin-9", "it joins the others again")
+
+a.run("server", "--cluster-reset")
+has(a, "unique-reset", "after --cluster-reset it still has the write")
+for server in (b, c):
+    exits(server, "It keeps its data")
+check(a.skerry("snapshot", "save", "early").returncode == 0 and a.write("late"), "a write follows a snapshot")
+
+a.kill()
+restore(a, "early")
+a.kill()
+restore(a, "early")
+check(a.ask("GET", MAPS + "/late")[0] == 404, "two restores discard it")
+a.kill()
+restore(a, a.data + "/server/state.db-old.2")
+has(a, "late", "the store that the first restore set aside still has it")
+
+a.stop()
+for segment in Path(a.data, "server/member/raft").glob("*.log"):
+    segment.write_bytes(b"")
+refuses(a, "see --cluster-reset")
+refuses(a, "add --accept-data-loss", "--cluster-reset")
+a.run("server", "--cluster-reset", "--accept-data-loss")
+has(a, "late", "a server with an emptied log continues with its store")
+
+a.stop()
+Path(a.data, "server/state.db").write_bytes(b"")
+refuses(a, "skerry snapshot list")
+refuses(a, "run `skerry snapshot restore latest`", "--cluster-reset")
+restore(a, "latest")
+rejoin(b, a)
+has(b, "unique-reset", "a server with an emptied store is restored, and another joins it")
+done()
