@@ -40,6 +40,7 @@
 #include "control/controllers/storage/synchronous_provisioner.h"
 #include "control/controllers/storage/synchronous_records.h"
 #include "control/controllers/storage/volume_data.h"
+#include "control/controllers/storage/volume_swap.h"
 #include "control/controllers/taint_eviction.h"
 #include "control/controllers/token_controller.h"
 
@@ -136,6 +137,7 @@ Result<std::unique_ptr<Manager>> Manager::create(ManagerOptions options, client:
   add("bootstrap-tokens", std::make_unique<BootstrapTokens>(c, options.root_ca_pem));
   if (options.pki != nullptr) add("certificatesigningrequest", std::make_unique<SigningController>(c, *options.pki));
   if (options.local_path) add("local-path", std::make_unique<LocalPathProvisioner>(c));
+  add("volume-swap", std::make_unique<VolumeSwap>(c));
   add("local-path-data", std::make_unique<VolumeDataController>(c));
   add("local-path-reclaim", std::make_unique<LocalPathReclaimer>(c));
   if (options.local_path) add("synchronous", std::make_unique<SynchronousProvisioner>(c));

@@ -20,7 +20,7 @@ std::string tool_folders() {
 // If Skerry exited, such a tool would die of SIGPIPE halfway, or still be writing when the next start mounts the
 // volume.
 bool rewrites_file_system(const std::string& name) {
-  return name.starts_with("mkfs") || name == "e2fsck" || name == "resize2fs";
+  return name.starts_with("mkfs") || name == "e2fsck" || name == "xfs_repair" || name == "resize2fs";
 }
 
 }  // namespace

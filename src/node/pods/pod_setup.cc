@@ -140,9 +140,9 @@ void VolumeSetup::mount(PodSync& sync) {
   if (!result && !result.error().is(Reason::kServiceUnavailable))
     result = sync.deps.volumes.set_up(without_unused_volumes(sync.pod), sync.facts, sync.deps.lookup());
   if (result) {
+    if (!sync.seen.sandbox || !mounted_) backoff_.reset();
     mounted_ = std::move(*result);
     unresolved_since_.reset();
-    if (!sync.seen.sandbox) backoff_.reset();
     return;
   }
   if (waits_for_references(sync, result.error())) return;

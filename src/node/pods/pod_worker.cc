@@ -107,6 +107,7 @@ Plan PodWorker::converge(PodSync& sync) {
     sync.requeue.reset();
     sync.defer_status = false;
     observe(sync);
+    if (sync.deps.volumes.take_fenced(sync.uid()) || fencing_.stop_request()) restart_backoff_.fenced(sync.seen);
     check_active_deadline(sync);
     sync.ending = sync.leaving() || failure_ || sync.was_terminal();
     if (!sync.ending && !sync.stop_request) replace_outdated(sync);

@@ -37,10 +37,18 @@ void RestartBackoff::record_events(const PodSync& sync, const Plan& plan) {
 void RestartBackoff::started(const PodSync& sync, const std::string& name) {
   announced_.erase(name);
   const auto* last = sync.seen.newest(name);
-  if (!last) return;
+  if (!last || fenced_.contains(last->id)) return;
   const MonoTime now = sync.deps.clock.mono();
   const auto exited = exited_at_.find(last->id);
   backoffs_.next(name, now, exited == exited_at_.end() ? now : exited->second);
+}
+
+void RestartBackoff::fenced(const Observed& seen) {
+  fenced_.clear();
+  for (const runtime::ContainerInfo& container : seen.containers) {
+    fenced_.insert(container.id);
+    reset(container.config.name);
+  }
 }
 
 }  // namespace skerry::agent

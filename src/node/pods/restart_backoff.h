@@ -28,11 +28,14 @@ class RestartBackoff {
   void started(const PodSync& sync, const std::string& name);
   void failed_to_start(const std::string& name, MonoTime now) { backoffs_.next(name, now); }
   void reset(const std::string& name) { backoffs_.reset(name); }
+  // The node has fenced the pod. The exits of these containers, past or imminent, are not crashes.
+  void fenced(const Observed& seen);
 
  private:
   Backoffs backoffs_{seconds(10), seconds(300)};  // By container name.
   std::set<std::string> announced_;               // The names whose current delay has had its event.
   std::map<std::string, MonoTime> exited_at_;     // By container ID.
+  std::set<std::string> fenced_;                  // Container IDs.
 };
 
 }  // namespace skerry::agent

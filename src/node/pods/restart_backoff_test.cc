@@ -32,4 +32,16 @@ TEST_CASE_FIXTURE(TestPod, "restart back-off: each delay has one event") {
   CHECK(event_count("BackOff") == 2);
 }
 
+TEST_CASE_FIXTURE(TestPod, "restart back-off: fencing adds no delay, and later crashes do") {
+  RestartBackoff backoff;
+  container().state = runtime::ContainerState::kExited;
+  for (const auto& [is_fenced, delay_s] : {std::pair(false, 0), {true, 0}, {true, 0}, {false, 0}, {false, 10}}) {
+    container().id += "x";
+    backoff.observe(seen, clock.mono());
+    if (is_fenced) backoff.fenced(seen);
+    CHECK(backoff.delays(next_sync()).at("app") == seconds(delay_s));
+    backoff.started(next_sync(), "app");
+  }
+}
+
 }  // namespace skerry::agent

@@ -4,6 +4,7 @@
 
 #include "kube/api/estate.h"
 #include "kube/api/pod.h"
+#include "kube/api/volume_recovery.h"
 #include "node/common/files.h"
 #include "node/volumes/uses.h"
 
@@ -81,6 +82,8 @@ DataGuard::DataGuard(std::string node_name, Mirror& mirror, NodeState& state, cl
 Status DataGuard::check_restore(const VolumeUse& use, const std::string& path) {
   if (is_for_restore(use)) return {};
   const Json claim = newest(api::kPersistentVolumeClaims, use.claim);
+  if (is_being_restored(claim) && volume_data::has_file_system_fault(claim))
+    return Error(Reason::kGone, "a restore is replacing the volume of claim " + json::str(claim, {"metadata", "name"}));
   const RestoreStage stage = restore_stage(path);
   if (is_being_restored(claim) ||
       (stage == RestoreStage::kFilling && !is_accepted(use, volume_data::kRestoreIncomplete))) {

@@ -6,8 +6,13 @@
 #include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <sys/sysmacros.h>
+#include <sys/xattr.h>
 
 #include <algorithm>
+#include <cerrno>
+#include <filesystem>
 
 #include "lib/os/loop_device.h"
 #include "lib/os/tools.h"
@@ -57,13 +62,33 @@ Result<int64_t> lengthen_disk(const std::string& file, int64_t bytes) {
   return bytes;
 }
 
+// The defaults of mkfs follow the host's distribution, but a volume may move to any node. Linux 5.10 has all of these.
+constexpr const char* kExt4Features =
+    "none,has_journal,ext_attr,dir_index,filetype,meta_bg,extent,64bit,flex_bg,sparse_super,large_file,huge_file,"
+    "dir_nlink,extra_isize,metadata_csum";
+
+// mkfs.xfs cannot start from an empty set of features, and rejects those that it does not know.
+Status format_xfs(const std::string& file) {
+  constexpr std::pair<const char*, const char*> kNewerFeatures[] = {{"-m", "inobtcount="}, {"-m", "rmapbt="},
+                                                                    {"-m", "metadir="},    {"-i", "nrext64="},
+                                                                    {"-i", "exchange="},   {"-n", "parent="}};
+  const os::CommandResult usage = TRY(os::ask_tool({"mkfs.xfs"}));
+  std::vector<std::string> command{"mkfs.xfs", "-q",       "-s", "size=" + std::to_string(os::kLoopBlockBytes),
+                                   "-i",       "maxpct=25"};
+  for (const auto& [section, feature] : kNewerFeatures)
+    if (usage.output.find(feature) != std::string::npos)
+      command.insert(command.end(), {section, std::string(feature) + "0"});
+  command.push_back(file);
+  return os::run_tool(command);
+}
+
 }  // namespace
 
 Status format_disk_file(const std::string& file, int64_t bytes) {
   const std::string block = std::to_string(os::kLoopBlockBytes);
   if (!mounted_ext4_grows() && bytes >= kLeastXfs && os::has_tool("mkfs.xfs") &&
       read_file("/proc/filesystems").value_or(std::string()).find("\txfs\n") != std::string::npos)
-    return os::run_tool({"mkfs.xfs", "-q", "-s", "size=" + block, "-i", "maxpct=25", file});
+    return format_xfs(file);
   const int64_t group = bytes < kExt4Group ? kSmallExt4Group : kExt4Group;
   const int64_t blocks_per_group = group / os::kLoopBlockBytes;
   // The inode table takes a sixteenth of this many blocks, which leaves fewer data blocks than there are inodes. With
@@ -71,7 +96,7 @@ Status format_disk_file(const std::string& file, int64_t bytes) {
   const int64_t inodes = std::min((bytes + group - 1) / group * (blocks_per_group / 32 * 31), kMostExt4Inodes);
   // Nothing is zeroed: holes read as zeros.
   return os::run_tool({"mkfs.ext4", "-qF", "-m0", "-b", block, "-I256", "-g", std::to_string(blocks_per_group), "-N",
-                       std::to_string(inodes), "-O", "meta_bg,^resize_inode", "-E",
+                       std::to_string(inodes), "-O", kExt4Features, "-E",
                        "lazy_itable_init=1,lazy_journal_init=1,nodiscard", file});
 }
 
@@ -126,6 +151,36 @@ Status mount_disk_file(const std::string& file, int64_t bytes, const VolumeUse& 
   TRY(os::mount_at(device.path, use.directory, head.xfs ? "xfs" : "ext4", options.flags, options.data));
   ::rmdir((use.directory + "/lost+found").c_str());  // if it is empty: databases refuse to begin beside it
   return {};
+}
+
+Status repair_disk_file(const std::string& file, Repair repair) {
+  constexpr int kErrorsLeft = 4;
+  constexpr std::chrono::hours kRepairTimeout{1};
+  if (TRY(os::find_loop_device(file))) return Error(Reason::kConflict, "its file system is still in use");
+  // xfs_repair has no safe mode. Mounting replays the log.
+  if (TRY(read_disk_head(file)).xfs)
+    return repair == Repair::kSafe ? Status() : os::run_tool({"xfs_repair", "-fL", file}, kRepairTimeout);
+  const auto checked = TRY(os::ask_tool({"e2fsck", repair == Repair::kSafe ? "-fp" : "-fy", file}, kRepairTimeout));
+  return checked.exit_code >= 0 && checked.exit_code < kErrorsLeft ? Status() : os::tool_error("e2fsck", checked);
+}
+
+std::string file_system_fault(const VolumeUse& use) {
+  const char* root = use.directory.c_str();
+  struct stat directory {};
+  struct statvfs mounted {};
+  if (::stat(root, &directory) != 0 || ::statvfs(root, &mounted) != 0 ||
+      (::getxattr(root, "trusted.skerry.probe", nullptr, 0) < 0 && errno == EIO))
+    return errno == EIO ? "its file system has shut down" : "";
+  std::error_code ignored;
+  const auto device = std::filesystem::read_symlink(
+      "/sys/dev/block/" + std::to_string(major(directory.st_dev)) + ":" + std::to_string(minor(directory.st_dev)),
+      ignored);
+  // Recent kernels refuse writes after an error without marking the mount as read-only.
+  if (const auto errors = read_file("/sys/fs/ext4/" + device.filename().string() + "/errors_count");
+      errors && !errors->starts_with('0'))
+    return "its file system has errors";
+  const bool is_writable = (parse_mount_options(use.mount_options).flags & MS_RDONLY) == 0;
+  return is_writable && (mounted.f_flag & ST_RDONLY) != 0 ? "its file system has become read-only" : "";
 }
 
 Status grow_disk_file(const std::string& file, int64_t bytes, const VolumeUse& use) {

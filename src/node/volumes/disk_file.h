@@ -28,6 +28,11 @@ Status make_disk_file(const std::string& file, int64_t bytes, const VolumeUse& u
 bool is_disk_file_unfinished(const std::string& file);
 // `bytes`: the size it is going to have.
 Status mount_disk_file(const std::string& file, int64_t bytes, const VolumeUse& use);
+// While it is not mounted. kForced may delete damaged files, or move them to lost+found.
+enum class Repair { kSafe, kForced };
+Status repair_disk_file(const std::string& file, Repair repair);
+// Why the file system on the use's directory has stopped working, or an empty string. It writes nothing.
+std::string file_system_fault(const VolumeUse& use);
 // While it is mounted. It never shrinks.
 Status grow_disk_file(const std::string& file, int64_t bytes, const VolumeUse& use);
 Status remove_disk_file(const std::string& file);

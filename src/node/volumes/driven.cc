@@ -112,6 +112,32 @@ void DrivenVolumes::try_again(const std::string& pod_uid) {
   }
 }
 
+void DrivenVolumes::fence(const VolumeUse& use) {
+  std::vector<std::shared_ptr<const VolumeUse>> withdrawn;
+  std::unique_lock l(mutex_);
+  for (auto& [id, entry] : entries_) {
+    if (entry.use->directory != use.directory) continue;
+    entry.fenced = true;
+    if (!entry.path) continue;
+    entry.path = Error(Reason::kGone, "the volume was fenced on this node");
+    withdrawn.push_back(entry.use);
+    enqueue(entry);
+  }
+  l.unlock();
+  for (const auto& other : withdrawn) {
+    parts_.wake(other->pod_uid);
+    parts_.kubelet_paths.withdraw(*other);
+  }
+}
+
+bool DrivenVolumes::take_fenced(const std::string& pod_uid) {
+  const std::lock_guard l(mutex_);
+  bool fenced = false;
+  for (auto it = entries_.lower_bound({pod_uid, ""}); it != entries_.end() && it->first.first == pod_uid; ++it)
+    fenced |= std::exchange(it->second.fenced, false);
+  return fenced;
+}
+
 std::vector<VolumeUse> DrivenVolumes::uses(const std::string& kind) const {
   std::vector<VolumeUse> found;
   std::lock_guard l(mutex_);

@@ -50,6 +50,10 @@ class DrivenVolumes final : private client::Reconciler {
   void retain(const std::vector<std::string>& pod_uids);
   // What is not done does not wait for its back-off: of one pod, or of all.
   void try_again(const std::string& pod_uid = "");
+  // A driver calls it from set_up() when it kills the volume's pods. They start no container until it is set up again.
+  void fence(const VolumeUse& use);
+  // Whether fence() has affected the pod since the last call.
+  bool take_fenced(const std::string& pod_uid);
   // All of that kind that are not torn down.
   std::vector<VolumeUse> uses(const std::string& kind) const;
 
@@ -61,6 +65,7 @@ class DrivenVolumes final : private client::Reconciler {
     std::string volume;  // volume_id()
     Aim aim = Aim::kUnknown;
     bool noted = false;
+    bool fenced = false;
     bool given = false;      // to the pod, in this life or an earlier one
     bool unstaging = false;  // all that is left to do, and the pod does not wait for it
     Result<std::string> path = Error(Reason::kServiceUnavailable, "it is still being set up");

@@ -120,6 +120,7 @@ Result<ReadyVolume> LocalVolumes::set_up_provisioned(const std::string& path, co
       return Error(Reason::kServiceUnavailable, "it is being copied by a backup or a snapshot");
     TRY(mount_provisioned(path, use));
   }
+  mounts_.report_mounted(use);
   const Result<bool> has_files = guard_.check_files(use, path, use.directory, mounted);
   if (!has_files) {
     if (!mounted) TRY(unmount_volume(path, use));
@@ -164,7 +165,9 @@ Status LocalVolumes::mount_provisioned(const std::string& path, const VolumeUse&
 
 Result<ReadyVolume> LocalVolumes::mount_from_disk_file(const std::string& path, const VolumeUse& use) {
   const int64_t bytes = TRY(disk_file_size_of(path, use));
-  TRY(mount_disk_file(disk_file_of(path), bytes, use));
+  if (const Status mounted = mounts_.mount(disk_file_of(path), bytes, use); !mounted)
+    return mounts_.report_failure(use, mounted.error());
+  if (!is_provisioned(use)) mounts_.report_mounted(use);
   remove_volume_link(path);
   std::error_code ignored;
   std::filesystem::create_symlink(use.directory, path, ignored);  // only people need it
@@ -196,6 +199,7 @@ Status LocalVolumes::expand(const VolumeUse& use, int64_t bytes) {
 }
 
 Status LocalVolumes::tear_down(const VolumeUse& use, bool last) {
+  if (last) mounts_.forget(use);
   const std::string path = local_path_of(use);
   if (!is_provisioned(use) || is_block_device(path)) return last ? unmount_volume(path, use) : Status();
   const bool intact = is_mount_point(use.directory) && is_mounted_from(path, use).value_or(true);

@@ -18,19 +18,21 @@
 #include "node/volumes/copies.h"
 #include "node/volumes/data_guard.h"
 #include "node/volumes/driver.h"
+#include "node/volumes/mount_guard.h"
 
 namespace skerry::agent {
 
 class LocalVolumes final : public VolumeDriver {
  public:
   LocalVolumes(std::string node_name, Mirror& mirror, NodeState& state, client::EventRecorder& events,
-               const VolumeCopies& copies, DataGuard& guard)
+               const VolumeCopies& copies, DataGuard& guard, MountGuard& mounts)
       : node_name_(std::move(node_name)),
         mirror_(mirror),
         state_(state),
         events_(events),
         copies_(copies),
-        guard_(guard) {}
+        guard_(guard),
+        mounts_(mounts) {}
 
   Result<ReadyVolume> set_up(const VolumeUse& use) override;
   Status expand(const VolumeUse& use, int64_t bytes) override;
@@ -64,6 +66,7 @@ class LocalVolumes final : public VolumeDriver {
   client::EventRecorder& events_;
   const VolumeCopies& copies_;
   DataGuard& guard_;
+  MountGuard& mounts_;
   Guarded<std::map<std::string, InUse>> in_use_;  // by path
 };
 

@@ -7,7 +7,7 @@
 namespace skerry::agent {
 namespace {
 
-constexpr size_t kStorageThreads = 21 + SynchronousCopies::kThreads;  // as many as all queues take together
+constexpr size_t kStorageThreads = 22 + SynchronousCopies::kThreads;  // as many as all queues take together
 
 }  // namespace
 
@@ -20,10 +20,13 @@ Storage::Storage(const Parts& p)
       copies_(p.options.data_dir + "/copies", snapshot_directory_of(p.options), synchronous_directory_of(p.options),
               volumes_),
       guard_(p.options.node_name, p.mirror, p.state, p.events, p.uplink, p.uplink_work),
-      local_(p.options.node_name, p.mirror, p.state, p.events, copies_, guard_),
+      mounts_(p.options.node_name, p.mirror, p.events, p.uplink, p.uplink_work),
+      report_(p.options, p.uplink, p.mirror, p.uplink_work),
+      local_(p.options.node_name, p.mirror, p.state, p.events, copies_, guard_, mounts_),
       iscsi_(volumes_, p.mirror, p.state),
       synchronous_copies_({p.options, p.uplink, p.mirror, volumes_, work_}),
-      synchronous_(p.options, synchronous_copies_, p.uplink_work.clock()),
+      monitor_(p.options, p.mirror, p.events, volumes_, work_),
+      synchronous_({p.options, synchronous_copies_, volumes_, mounts_, report_, monitor_, p.uplink_work.clock()}),
       reclaim_({p.options.node_name, p.uplink, p.mirror, p.events, volumes_, local_, work_}),
       snapshots_({p.options.node_name, p.uplink, p.mirror, copies_, work_, p.pods, p.runtime}) {
   volumes_.add_driver("local", local_);
@@ -44,10 +47,13 @@ void Storage::shut_down() {
 void Storage::stop() {
   snapshots_.stop();
   reclaim_.stop();
+  monitor_.stop();
   synchronous_copies_.stop();
   volumes_.stop();
   local_.stop();
   guard_.stop();
+  mounts_.stop();
+  report_.stop();
   sizes_.stop();
   work_.stop();
 }

@@ -45,10 +45,13 @@ class Storage {
   DrivenVolumes volumes_;
   VolumeCopies copies_;
   DataGuard guard_;
+  MountGuard mounts_;
+  StorageReport report_;
   LocalVolumes local_;
   NfsVolumes nfs_;
   IscsiVolumes iscsi_;
   SynchronousCopies synchronous_copies_;
+  SynchronousMonitor monitor_;
   SynchronousVolumes synchronous_;
   Reclaim reclaim_;
   VolumeSnapshots snapshots_;

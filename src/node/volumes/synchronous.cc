@@ -9,6 +9,8 @@
 #include <cerrno>
 #include <utility>
 
+#include "kube/api/pod.h"
+#include "kube/api/volume_data.h"
 #include "lib/base/strings.h"
 #include "lib/os/loop_device.h"
 #include "lib/os/tools.h"
@@ -96,46 +98,83 @@ void sync_synchronous_volumes(const std::string& agent_dir) {
 Result<ProcessState> SynchronousVolumes::attach(const VolumeUse& use) {
   replication::Command command;
   command.record = TRY(api::replication::record_of(use.volume));
-  if (const auto* own = command.record->find(options_.node_name); own == nullptr || own->removing)
-    return Error(Reason::kInvalid, "node " + options_.node_name + " has no copy of the volume");
+  if (const auto* own = command.record->find(parts_.options.node_name); own == nullptr || own->removing)
+    return Error(Reason::kInvalid, "node " + parts_.options.node_name + " has no copy of the volume");
   command.attach = {static_cast<uint64_t>(device_size_of(use)), device_file_of(use),
-                    copies_.pods_of(synchronous_name(use))};
-  return copies_.processes().send(synchronous_name(use), std::move(command));
+                    parts_.copies.pods_of(synchronous_name(use))};
+  return parts_.copies.processes().send(synchronous_name(use), std::move(command));
 }
 
 Result<ReadyVolume> SynchronousVolumes::set_up(const VolumeUse& use) {
   if (use.block) return Error(Reason::kInvalid, "synchronous volumes do not support volumeMode Block");
+  TRY(detach_if_faulty(use));
   const bool is_live = TRY(is_mounted_from_device(use));
   const bool is_dead = !is_live && is_mount_point(use.directory);
   if (is_dead) {
-    copies_.kill_pods_of(synchronous_name(use));
+    fence(use);
     shut_down_file_system(use.directory);
   }
   const Result<ProcessState> state = attach(use);
+  // The process could not mount its file.
+  if (state && state->attachment == Attachment::kDetached) return report_failure(use, not_attached(*state));
   if (!state || state->attachment != Attachment::kServing) {
     const Error error = state ? not_attached(*state) : state.error();
-    return is_dead ? Error(Reason::kGone, "the volume was fenced on this node: " + error.message) : error;
+    if (is_dead) return Error(Reason::kGone, "the volume was fenced on this node: " + error.message);
+    const bool lacks_data = api::condition_is_true(use.claim, api::volume_data::kUnavailable) && !is_for_backup(use);
+    return lacks_data && !is_live ? Error(Reason::kGone, error.message) : error;
   }
+  parts_.monitor.label_copy(use.volume);
   if (!state->record.formatted) {
     if (!state->proposal || !state->proposal->formatted) TRY(make_file_system(use, *state));
     return Error(Reason::kServiceUnavailable, "the server has not yet recorded that the volume has a file system");
   }
   if (!is_live) {
-    TRY(unmount(use.directory));
-    const Status mounted = mount_disk_file(device_file_of(use), static_cast<int64_t>(state->size), use);
-    // A container may have started since, on the old file system or on none.
-    if (is_dead) copies_.kill_pods_of(synchronous_name(use));
-    if (!mounted) return is_dead ? Error(Reason::kGone, mounted.error().message) : mounted.error();
+    const Status mounted = mount(use, *state);
+    if (is_dead) fence(use);  // A container may have been starting, on the old file system or on none.
+    if (!mounted) return Error(Reason::kGone, mounted.error().message);
   }
+  parts_.mounts.report_mounted(use);
+  parts_.report.has_mounted(synchronous_name(use));
   TRY(check_restore_finished(use));
   return ReadyVolume{use.directory, true, kRecheckInterval};
+}
+
+void SynchronousVolumes::fence(const VolumeUse& use) const {
+  parts_.volumes.fence(use);
+  parts_.copies.kill_pods_of(synchronous_name(use));
+}
+
+// A file system may live on in other mount namespaces. Only detaching ensures that it writes nothing during its repair.
+Status SynchronousVolumes::detach_if_faulty(const VolumeUse& use) const {
+  const std::string fault = is_mount_point(use.directory) ? file_system_fault(use) : "";
+  // The errors of a file system whose device was fenced say nothing about the volume.
+  if (fault.empty() || !refresh_device_file(use) || !TRY(os::find_loop_device(device_file_of(use)))) return {};
+  parts_.mounts.report_fault(use, fault);
+  fence(use);
+  (void)sync_file_system(use.directory);
+  shut_down_file_system(use.directory);
+  TRY(parts_.copies.processes().send(synchronous_name(use), {.detach = true}, CopyProcesses::IfAbsent::kNotFound));
+  return {};
+}
+
+Status SynchronousVolumes::mount(const VolumeUse& use, const ProcessState& state) const {
+  TRY(unmount(use.directory));
+  Status mounted = parts_.mounts.mount(device_file_of(use), static_cast<int64_t>(state.size), use);
+  if (mounted || !refresh_device_file(use)) return mounted;
+  return report_failure(use, mounted.error());
+}
+
+Error SynchronousVolumes::report_failure(const VolumeUse& use, const Error& cause) const {
+  Error error = parts_.mounts.report_failure(use, cause);
+  if (error.is(Reason::kGone)) parts_.report.cannot_mount(synchronous_name(use), mount_failure_text(cause));
+  return error;
 }
 
 // No pod has had the volume, so an attempt that was interrupted is simply repeated.
 Status SynchronousVolumes::make_file_system(const VolumeUse& use, const ProcessState& state) {
   const std::string name = synchronous_name(use), device = device_file_of(use);
-  const MonoTime since = waiting_since_.lock()->try_emplace(name, clock_.mono()).first->second;
-  if (state.record.count_in_sync() < state.record.copies.size() && clock_.mono() - since < kWaitForFirstCopies)
+  const MonoTime since = waiting_since_.lock()->try_emplace(name, parts_.clock.mono()).first->second;
+  if (state.record.count_in_sync() < state.record.copies.size() && parts_.clock.mono() - since < kWaitForFirstCopies)
     return Error(Reason::kServiceUnavailable, "waiting for the other copies of the new volume");
   TRY(unmount(use.directory));
   TRY(erase_device(device, state.size));
@@ -144,7 +183,7 @@ Status SynchronousVolumes::make_file_system(const VolumeUse& use, const ProcessS
   if (::chmod(use.directory.c_str(), 0777) != 0) return errno_error("chmod " + use.directory, errno);
   TRY(fill_from_snapshot(use, use.directory));
   TRY(sync_file_system(use.directory));
-  TRY(copies_.processes().send(name, {.formatted = true}, CopyProcesses::IfAbsent::kNotFound));
+  TRY(parts_.copies.processes().send(name, {.formatted = true}, CopyProcesses::IfAbsent::kNotFound));
   waiting_since_.lock()->erase(name);
   return {};
 }
@@ -164,7 +203,8 @@ Status SynchronousVolumes::tear_down(const VolumeUse& use, bool last) {
   if (is_mounted_from_device(use).value_or(true)) (void)sync_file_system(use.directory);
   TRY(unmount(use.directory));
   waiting_since_.lock()->erase(name);
-  const auto detached = copies_.processes().send(name, {.detach = true}, CopyProcesses::IfAbsent::kNotFound);
+  parts_.mounts.forget(use);
+  const auto detached = parts_.copies.processes().send(name, {.detach = true}, CopyProcesses::IfAbsent::kNotFound);
   if (!detached && !detached.error().is(Reason::kNotFound)) return detached.error();
   TRY(unmount(device_file_of(use)));  // A process that was killed has left it mounted.
   return os::remove_file(device_file_of(use));

@@ -9,7 +9,10 @@
 #include <string>
 
 #include "node/volumes/driver.h"
+#include "node/volumes/mount_guard.h"
+#include "node/volumes/storage_report.h"
 #include "node/volumes/synchronous_copies.h"
+#include "node/volumes/synchronous_monitor.h"
 
 namespace skerry::agent {
 
@@ -21,8 +24,16 @@ void sync_synchronous_volumes(const std::string& agent_dir);
 
 class SynchronousVolumes final : public VolumeDriver {
  public:
-  SynchronousVolumes(const AgentOptions& options, SynchronousCopies& copies, const Clock& clock)
-      : options_(options), copies_(copies), clock_(clock) {}
+  struct Parts {
+    const AgentOptions& options;
+    SynchronousCopies& copies;
+    DrivenVolumes& volumes;
+    MountGuard& mounts;
+    StorageReport& report;
+    const SynchronousMonitor& monitor;
+    const Clock& clock;
+  };
+  explicit SynchronousVolumes(Parts parts) : parts_(parts) {}
 
   Result<ReadyVolume> set_up(const VolumeUse& use) override;
   Status expand(const VolumeUse& use, int64_t bytes) override;
@@ -31,10 +42,12 @@ class SynchronousVolumes final : public VolumeDriver {
  private:
   Result<replication::ProcessState> attach(const VolumeUse& use);
   Status make_file_system(const VolumeUse& use, const replication::ProcessState& state);
+  void fence(const VolumeUse& use) const;
+  Status detach_if_faulty(const VolumeUse& use) const;
+  Status mount(const VolumeUse& use, const replication::ProcessState& state) const;
+  Error report_failure(const VolumeUse& use, const Error& cause) const;
 
-  const AgentOptions& options_;
-  SynchronousCopies& copies_;
-  const Clock& clock_;
+  const Parts parts_;
   Guarded<std::map<std::string, MonoTime>> waiting_since_;  // Of new volumes whose copies are not all in sync.
 };
 

@@ -237,6 +237,8 @@ Result<std::string> Volumes::set_up_persistent(Context& context, const Json& vol
   return driven_->want(std::move(use));
 }
 
+bool Volumes::take_fenced(const std::string& pod_uid) { return driven_ != nullptr && driven_->take_fenced(pod_uid); }
+
 Status Volumes::add_projected(Context& context, const Json& projected, Payload& out) {
   const mode_t mode = default_mode_of(projected);
   for (auto& source : json::array_or_empty(json::find(projected, "sources"))) {

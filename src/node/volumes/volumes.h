@@ -49,6 +49,8 @@ class Volumes {
   Result<MountedVolumes> set_up(const Json& pod, const PodFacts& facts, const Lookup& lookup);
   // Begins to tear down what drivers have set up for a pod that has stopped. False: it is woken when that is done.
   bool release(const std::string& pod_uid);
+  // Whether a driver has killed the pod's containers since the last call.
+  bool take_fenced(const std::string& pod_uid);
   // Deletes the emptyDirs of a pod that has stopped and will start again.
   Status clear_empty_dirs(const std::string& uid);
   // Unmounts and removes the pod's directory with all that is in it.

@@ -1,6 +1,7 @@
 #include "control/controllers/storage/copy_placement.h"
 
 #include <algorithm>
+#include <bit>
 #include <tuple>
 
 #include "control/controllers/pod_gc.h"
@@ -43,6 +44,11 @@ size_t volumes_missing_on(const std::string& node, const CopyPlacement& placemen
   }));
 }
 
+// Zero if the volume fits. It rises as the free space halves, so that similar disks rank equally.
+int space_shortage(const CopyHost& host, int64_t bytes) {
+  return host.free_bytes && *host.free_bytes < bytes ? std::countl_zero(static_cast<uint64_t>(*host.free_bytes)) : 0;
+}
+
 }  // namespace
 
 CopyHost CopyHost::of(const api::Object& node) {
@@ -52,7 +58,9 @@ CopyHost CopyHost::of(const api::Object& node) {
                 .ready = api::condition_is_true(value, "Ready"),
                 .schedulable = !json::boolean(value, {"spec", "unschedulable"}),
                 .out_of_service = is_out_of_service(node),
-                .taints = json::find(value, {"spec", "taints"})};
+                .taints = json::find(value, {"spec", "taints"}),
+                .free_bytes = api::node_storage::free_bytes(value),
+                .mount_failures = api::node_storage::mount_failures(value)};
   host.identity["metadata"] = {{"name", host.name}, {"labels", json::find(value, {"metadata", "labels"})}};
   for (const Json& entry : json::list_of(json::find(value, "status"), "addresses")) {
     const auto ip = IpAddress::parse(json::str(entry, "address"));
@@ -79,10 +87,25 @@ bool admits_pod(const CopyHost& host, const Json& pod) {
          api::pod_matches_node(pod, host.identity);
 }
 
+api::replication::Record with_mount_failures(api::replication::Record record, const std::string& volume,
+                                             const CopyHosts& hosts) {
+  for (const auto& [name, host] : hosts)
+    api::node_storage::show_mount_failure(record, volume, name, host.mount_failures);
+  return record;
+}
+
+std::string lack_of_space(const api::replication::Record& record, const CopyHosts& hosts, int64_t bytes) {
+  for (const auto& [name, host] : hosts)
+    if (const auto* copy = record.find(name);
+        copy != nullptr && !copy->removing && host.ready && host.free_bytes && *host.free_bytes < bytes)
+      return "node " + name + " has " + std::to_string(*host.free_bytes >> 20) + "Mi free";
+  return "";
+}
+
 std::vector<const CopyHost*> spare_hosts(const api::replication::Record& record, const CopyHosts& hosts,
                                          const CopyPlacement& placement) {
   const CopyHost* anchor = anchor_host(record, hosts);
-  std::vector<std::tuple<bool, bool, bool, size_t, bool, size_t, std::string>> ranks;
+  std::vector<std::tuple<bool, bool, bool, size_t, int, bool, size_t, std::string>> ranks;
   for (const auto& [name, host] : hosts) {
     if (!host.capable || host.out_of_service || record.find(name) != nullptr ||
         !is_in_topologies(host, placement.topologies))
@@ -91,7 +114,7 @@ std::vector<const CopyHost*> spare_hosts(const api::replication::Record& record,
     const bool other_architecture =
         anchor != nullptr && label_of_host(host, "kubernetes.io/arch") != label_of_host(*anchor, "kubernetes.io/arch");
     ranks.emplace_back(!host.ready, !host.schedulable, !admits_pod(host, placement.pod),
-                       volumes_missing_on(name, placement), other_architecture,
+                       volumes_missing_on(name, placement), space_shortage(host, placement.bytes), other_architecture,
                        placement.load ? placement.load(name) : 0, name);
   }
   std::ranges::sort(ranks);

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "kube/api/node_storage.h"
 #include "kube/api/object.h"
 #include "kube/api/replication.h"
 #include "lib/base/ip_address.h"
@@ -23,6 +24,8 @@ struct CopyHost {
   std::set<IpAddress> internal{}, external{};
   Json identity{};  // {metadata: {name, labels}}
   Json taints{};
+  std::optional<int64_t> free_bytes{};
+  api::node_storage::MountFailures mount_failures{};
 };
 // By name. A node that is missing is not in the cluster.
 using CopyHosts = std::map<std::string, CopyHost>;
@@ -34,12 +37,20 @@ bool is_same_site(const CopyHost& a, const CopyHost& b);
 // Whether the pod's node selector, node affinity and tolerations admit the node.
 bool admits_pod(const CopyHost& host, const Json& pod);
 
+// The record as pods see it (kube/api/node_storage.h). It must not be stored.
+api::replication::Record with_mount_failures(api::replication::Record record, const std::string& volume,
+                                             const CopyHosts& hosts);
+
+// Names a ready node with a copy that has less than `bytes` free, as in "node a has 5Mi free". Empty if there is none.
+std::string lack_of_space(const api::replication::Record& record, const CopyHosts& hosts, int64_t bytes);
+
 struct CopyPlacement {
   Json topologies{};                                 // The allowedTopologies of the class.
   Json pod{};                                        // A pod that uses the volume, or null.
   std::function<size_t(const std::string&)> load{};  // How many copies a node has.
   // The records of the pod's other synchronous volumes. It can move only to a node that has a copy of each.
   std::vector<api::replication::Record> other_volumes{};
+  int64_t bytes = 0;  // The size of the volume.
 };
 
 // The eligible nodes that the record does not name, the best first. They are at the site of the record's copies. If

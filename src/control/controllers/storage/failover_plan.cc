@@ -11,11 +11,16 @@ namespace {
 
 namespace replication = api::replication;
 
-bool is_reachable_from(const PodVolume& used, const CopyHost& host) {
+Result<replication::Record> record_for_pods(const PodVolume& used, const CopyHosts& hosts) {
+  replication::Record record = TRY(replication::record_of(used.volume));
+  return with_mount_failures(std::move(record), json::str(used.volume, {"metadata", "name"}), hosts);
+}
+
+bool is_reachable_from(const PodVolume& used, const CopyHost& host, const CopyHosts& hosts) {
   if (used.ephemeral) return true;
   if (!replication::is_synchronous(used.volume))
     return api::matches_node_selector(json::find(used.volume, {"spec", "nodeAffinity", "required"}), host.identity);
-  const auto record = replication::record_of(used.volume);
+  const auto record = record_for_pods(used, hosts);
   return record && replication::nodes_with_data(*record).contains(host.name);
 }
 
@@ -44,7 +49,7 @@ std::string failover_obstacle(const Json& pod, const std::vector<PodVolume>& vol
   const bool fits_elsewhere = !pinned && std::ranges::any_of(hosts, [&](const auto& entry) {
     const CopyHost& host = entry.second;
     return host.name != json::str(pod, {"spec", "nodeName"}) && host.ready && admits_pod(host, pod) &&
-           std::ranges::all_of(volumes, [&](const PodVolume& used) { return is_reachable_from(used, host); });
+           std::ranges::all_of(volumes, [&](const PodVolume& used) { return is_reachable_from(used, host, hosts); });
   });
   return fits_elsewhere ? "" : "no other node with its data can run it";
 }
@@ -54,7 +59,8 @@ std::string failover_obstacle(const Json& pod, const std::vector<PodVolume>& vol
 std::string failover_cause(const replication::Record& record, const std::string& node, const CopyHosts& hosts) {
   const std::set<std::string> nodes = replication::nodes_with_data(record);
   if (nodes.size() == nodes.count(node)) return "";
-  if (!nodes.contains(node)) return "node " + node + " has no in-sync copy";
+  if (!nodes.contains(node))
+    return "node " + node + (record.is_in_sync(node) ? " cannot use its copy" : " has no in-sync copy");
   // The copies notice nothing if a node fails before it mounts the volume.
   const auto host = hosts.find(node);
   const bool mounted = record.attached && record.primary == node;
@@ -67,7 +73,7 @@ FailoverPlan plan_failover(const Json& pod, const std::vector<PodVolume>& volume
   if (api::is_pod_terminal(pod) && !api::is_pod_deleting(pod)) return {};
   if (json::integer(pod, {"metadata", "deletionGracePeriodSeconds"}, -1) == 0) return {};
   for (const PodVolume& used : volumes) {
-    const auto record = replication::record_of(used.volume);
+    const auto record = record_for_pods(used, hosts);
     if (!record || !replication::is_synchronous(used.volume)) continue;
     const std::string cause = failover_cause(*record, json::str(pod, {"spec", "nodeName"}), hosts);
     if (cause.empty()) continue;

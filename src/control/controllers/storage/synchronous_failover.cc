@@ -19,7 +19,7 @@ Result<Outcome> SynchronousFailover::reconcile(const Key& name) {
   const CopyHosts hosts = copy_hosts(nodes_, *record, false);
   for (const api::ObjectPtr& pod : pods_.by_index(api::storage::kByClaim, api::storage::Volume(object).claim)) {
     const std::string node = api::node_of_pod(*pod);
-    if (node.empty() || failover_cause(*record, node, hosts).empty()) continue;
+    if (node.empty() || failover_cause(with_mount_failures(*record, name, hosts), node, hosts).empty()) continue;
     const FailoverPlan plan = TRY(plan_for(*pod));
     if (plan.action == FailoverPlan::Action::kDelete) {
       const Status deleted = delete_pod(*pod, plan.message);

@@ -79,6 +79,7 @@ CopyPlacement SynchronousPart::placement(const Key& claim, const std::string& st
   CopyPlacement placement{.load = [this](const std::string& node) { return volumes_.by_index(kByCopy, node).size(); }};
   if (const api::ObjectPtr found = classes_.get(storage_class))
     placement.topologies = api::storage::Class(*found).topologies;
+  if (const api::ObjectPtr found = claims_.get(claim)) placement.bytes = api::storage::Claim(found).terms.size.value();
   const auto pods = live_pods(claim);
   if (pods.empty()) return placement;
   placement.pod = pods[0]->json();

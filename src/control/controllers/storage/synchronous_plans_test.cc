@@ -163,6 +163,30 @@ TEST_CASE("synchronous volumes: spare nodes are eligible, and ordered by whether
   CHECK(order() == "e");
 }
 
+TEST_CASE("synchronous volumes: nodes with space for the volume come first, and then those with the most") {
+  CopyHosts hosts = sample_hosts("a e");
+  for (const auto& [name, free] : {std::pair("b", "0"), {"c", "2097152"}, {"d", "9000000"}})
+    hosts[name] = sample_host(name, std::string("metadata: {annotations: {skerry.io/storage-free: '") + free + "'}}");
+  std::string order;
+  for (const CopyHost* host : spare_hosts(sample_record("a="), hosts, {.bytes = 8 << 20})) order += host->name;
+  CHECK(order == "decb");
+  CHECK(lack_of_space(sample_record("a= b- c= d="), hosts, 8 << 20) == "node c has 2Mi free");
+  CHECK(lack_of_space(sample_record("a= b- c= d="), hosts, 1 << 20).empty());
+}
+
+TEST_CASE("synchronous volumes: a pod leaves a node that cannot mount, unless no node can") {
+  CopyHosts hosts = sample_hosts("a b c");
+  const auto moves = [&] {
+    return !failover_cause(with_mount_failures(sample_record("a=PM b= c"), "v", hosts), "a", hosts).empty();
+  };
+  hosts["a"].mount_failures["other"] = "error";
+  CHECK(!moves());
+  hosts["a"].mount_failures["v"] = "error";
+  CHECK(moves());
+  hosts["b"].mount_failures["v"] = "error";
+  CHECK(!moves());
+}
+
 TEST_CASE("synchronous volumes: a claim gets its copies, or an error that names the cause") {
   const struct {
     std::string spec, parameters, source, expected;

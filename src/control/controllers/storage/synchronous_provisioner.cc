@@ -12,6 +12,7 @@ namespace skerry::controllers {
 namespace {
 
 constexpr const char* kSynchronousClassKey = "class";  // The key of a claim always has a namespace.
+constexpr const char* kResizeError = "ControllerResizeError";
 
 }  // namespace
 
@@ -20,6 +21,11 @@ SynchronousProvisioner::SynchronousProvisioner(Context& context) : SynchronousPa
   volumes_.add_handler([this](auto& before, auto& after) {
     if (before || !may_have_record(after)) return;
     if (const api::storage::Volume volume(after); !volume.claim.empty()) queue_.enqueue(volume.claim);
+  });
+  nodes_.add_handler([this](auto& before, auto& after) {
+    for (const api::ObjectPtr& volume : volumes_.by_index(kByCopy, (after ? after : before)->key()))
+      if (const auto claim = claims_.get(api::storage::Volume(volume).claim); claim && claim->contains(kResizeError))
+        queue_.enqueue(claim->key());
   });
   queue_.enqueue(kSynchronousClassKey);
 }
@@ -70,10 +76,17 @@ Status SynchronousProvisioner::provision(const api::storage::Claim& claim) {
   const auto made = volume ? client().create(api::kPersistentVolumes, "", std::move(*volume)) : volume.error();
   if (made)
     tell(*claim.object, "Normal", "ProvisioningSucceeded", "Successfully provisioned volume " + (*made)->meta().name);
+  if (const std::string why = made ? lacks_space((*made)->json(), claim.terms.size.value()) : ""; !why.empty())
+    tell(*claim.object, "Warning", "VolumeExceedsDisk", "A copy will fail before the volume is full, because " + why);
   if (made || made.error().is(Reason::kAlreadyExists)) return {};
   tell(*claim.object, "Warning", "ProvisioningFailed",
        "failed to provision volume with StorageClass " + in_quotes(class_name) + ": " + made.error().message);
   return made.error();
+}
+
+std::string SynchronousProvisioner::lacks_space(const Json& volume, int64_t bytes) const {
+  const auto record = api::replication::record_of(volume);
+  return record ? lack_of_space(*record, copy_hosts(nodes_, *record, false), bytes) : "";
 }
 
 Status SynchronousProvisioner::expand(const api::storage::Claim& claim) {
@@ -93,6 +106,14 @@ Status SynchronousProvisioner::expand(const api::storage::Claim& claim) {
     tell(*claim.object, "Warning", "VolumeResizeFailed", "A synchronous volume can have at most 4Ti");
     return {};
   }
+  if (const std::string why = lacks_space(volume, claim.terms.size.value() - bound.terms.size.value()); !why.empty()) {
+    const std::string message = "The volume does not grow while " + why + ". Free some space, or request less";
+    if (!set_condition(status["conditions"], kResizeError, "True", "VolumeExceedsDisk", message, now_text())) return {};
+    TRY(client().update_status(api::kPersistentVolumeClaims, claim.meta().ns, std::move(value)));
+    tell(*claim.object, "Warning", "VolumeResizeFailed", message);
+    return {};
+  }
+  remove_condition(status["conditions"], kResizeError);
   volume["spec"]["capacity"]["storage"] = status["allocatedResources"]["storage"] = claim.terms.size.to_string();
   status["allocatedResourceStatuses"]["storage"] = "NodeResizePending";
   set_condition(status["conditions"], "FileSystemResizePending", "True", "",

@@ -17,6 +17,7 @@ class SynchronousProvisioner final : public SynchronousPart {
   Status create_class();
   Status provision(const api::storage::Claim& claim);
   Status expand(const api::storage::Claim& claim);
+  std::string lacks_space(const Json& volume, int64_t bytes) const;
 };
 
 }  // namespace skerry::controllers

@@ -95,7 +95,10 @@ Status SynchronousRecords::report(const api::Object& claim, const api::replicati
                                   const CopyHosts& hosts, size_t wanted) {
   const Json before = claim.json();
   Json value = before;
-  const std::vector<CopyEvent> events = report_copies(value, record, hosts, wanted, now_text());
+  // If no node can mount the volume, they report that themselves, and no data is lost.
+  const auto for_pods = with_mount_failures(record, json::str(value, {"spec", "volumeName"}), hosts);
+  const std::vector<CopyEvent> events =
+      report_copies(value, is_data_lost(for_pods, hosts) ? record : for_pods, hosts, wanted, now_text());
   if (value == before) return {};
   TRY(client().update_status(api::kPersistentVolumeClaims, claim.meta().ns, std::move(value)));
   for (const CopyEvent& event : events) tell(claim, event.type, event.reason, event.message);

@@ -7,6 +7,7 @@
 #include "kube/api/local_path.h"
 #include "kube/api/pod.h"
 #include "kube/api/volume_data.h"
+#include "kube/api/volume_recovery.h"
 
 namespace skerry::controllers {
 namespace {
@@ -14,7 +15,7 @@ namespace {
 namespace volume_data = api::volume_data;
 
 constexpr const char* kLocalPathOnNode = "local-path-on-node";
-constexpr const char* kNodeMissing = "NodeMissing";  // A reason of kUnavailable.
+using volume_data::kNodeMissing;
 
 std::vector<std::string> node_of_local_path(const api::Object& object) {
   std::string node = api::local_path::node_of(object.json());
@@ -51,8 +52,8 @@ void show_missing_node(const Json& claim, const std::string& node, Json& conditi
   if (!node.empty())
     set_condition(conditions, volume_data::kUnavailable, "True", kNodeMissing,
                   "its data is on node " + node +
-                      ", which is not in the cluster. Join that node again, or stop the claim's pods, delete the claim "
-                      "and run `skerry backup restore`. Deleting the claim without a restore accepts the loss",
+                      ", which is not in the cluster. Join that node again, or "
+                      "run `skerry backup restore`. Deleting the claim without a restore accepts the loss",
                   now);
   else if (json::str(api::find_condition(claim, volume_data::kUnavailable), "reason") == kNodeMissing)
     remove_condition(conditions, volume_data::kUnavailable);

@@ -4,6 +4,7 @@
 #include "control/scheduler/volumes/late_binding.h"
 #include "control/scheduler/volumes/storage_extension.h"
 #include "control/scheduler/volumes/volumes.h"
+#include "kube/api/node_storage.h"
 #include "kube/api/replication_status.h"
 #include "kube/api/volume_snapshot.h"
 #include "lib/base/strings.h"
@@ -18,6 +19,7 @@ class VolumeBinding final : public StorageExtension {
     pods_.add_index(api::storage::kByClaim, api::storage::claim_keys_of_pod);
     nodes_.add_handler([this](auto& before, auto& after) {
       if (before && is_capable(after) && !is_capable(before)) parts_.waker.wake(*this);
+      if (before && before->contains(api::node_storage::kCannotMount)) parts_.waker.wake(*this);
     });
   }
   std::string_view name() const override { return "VolumeBinding"; }
@@ -36,6 +38,7 @@ class VolumeBinding final : public StorageExtension {
     for (const auto& volume : demand.bound) add_copies(volume, view, snapshot, demand);
     for (const OpenClaim& open : demand.open)
       for (const auto& volume : open.volumes) add_copies(volume, view, snapshot, demand);
+    find_space(demand);
     // The small ones first, or they would be left with volumes that are far too large.
     std::stable_sort(demand.open.begin(), demand.open.end(),
                      [](auto& a, auto& b) { return a.claim.terms.size < b.claim.terms.size; });
@@ -55,8 +58,25 @@ class VolumeBinding final : public StorageExtension {
     for (const auto& user : pods_.by_index(api::storage::kByClaim, volume.claim))
       for (const std::string key = user->key(); const NodeInfo* node : snapshot.nodes)
         if (key != pod.key && node->pods.contains(key)) users.insert(node->node->name);
-    const auto record = api::replication::record_of(volume.object->json());
+    auto record = api::replication::record_of(volume.object->json());
+    for (size_t i = 0; record && i < record->copies.size(); ++i)
+      if (const api::ObjectPtr node = nodes_.get(record->copies[i].node))
+        api::node_storage::show_mount_failure(*record, volume.meta().name, node->meta().name,
+                                              api::node_storage::mount_failures(node->json()));
     demand.copies[volume.meta().name] = record ? copy_nodes(*record, users) : CopyNodes();
+  }
+
+  void find_space(VolumeDemand& demand) const {
+    double bytes = 0;  // The sum of the requests may exceed any integer.
+    for (const OpenClaim& open : demand.open)
+      if (open.volumes.empty() && api::volume_snapshot::is_built_in(open.storage_class.provisioner))
+        bytes += static_cast<double>(open.claim.terms.size.value());
+    if (bytes == 0) return;
+    const std::vector<api::ObjectPtr> nodes = nodes_.all();
+    for (const api::ObjectPtr& node : nodes)
+      if (const auto free = api::node_storage::free_bytes(node->json()); !free || static_cast<double>(*free) >= bytes)
+        demand.with_space.insert(node->meta().name);
+    if (demand.with_space.size() == nodes.size()) demand.with_space.clear();
   }
 
   Result<Claim> usable_claim(const api::Meta& pod, const api::storage::PodClaim& used) const {

@@ -29,6 +29,9 @@ struct VolumeDemand {
   std::vector<api::storage::Volume> bound{};
   std::vector<OpenClaim> open{};              // in the order in which they choose
   std::map<std::string, CopyNodes> copies{};  // For each synchronous volume among all of these, by its name.
+  // The nodes with free space for all new volumes of the built-in classes. They are preferred, as a size is only a
+  // limit.
+  std::set<std::string> with_space{};
 };
 
 struct VolumeFit {

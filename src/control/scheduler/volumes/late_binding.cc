@@ -14,6 +14,7 @@ Error volumes_not_bound(const std::string& why) { return Error(Reason::kConflict
 }  // namespace
 
 bool LateBinding::prefers(const NodeInfo& node) const {
+  if (!demand_.with_space.empty()) return demand_.with_space.contains(node.node->name);
   return std::ranges::any_of(demand_.copies, [&](auto& volume) { return volume.second.primary == node.node->name; });
 }
 

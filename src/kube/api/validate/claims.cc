@@ -1,5 +1,6 @@
 // PersistentVolumeClaims, also as templates.
 #include "kube/api/validate/pod_rules.h"
+#include "kube/api/volume_data.h"
 #include "lib/base/strings.h"
 
 namespace skerry::api {
@@ -30,7 +31,9 @@ void check_data_sources(const Spot& spec) {
 // The spec without what may still change in the claim `was`.
 Json fixed_part_of_claim(const Spot& claim, const Spot& was, bool gets_class) {
   Json spec = json::object_or_empty(claim["spec"].json());
-  if (was["spec.volumeName"].empty()) spec.erase("volumeName");
+  // Unlike in Kubernetes, a restore can give a claim another volume (control/controllers/storage/volume_swap.h).
+  const bool is_swapped = was["status.phase"].is("Lost") && volume_data::is_being_restored(was.json());
+  if (was["spec.volumeName"].empty() || is_swapped) spec.erase("volumeName");
   if (gets_class) spec.erase("storageClassName");
   if (was["status.phase"].is("Bound"))
     spec["resources"]["requests"]["storage"] = spec["volumeAttributesClassName"] = nullptr;

@@ -6,6 +6,7 @@
 #include "kube/api/pod.h"
 #include "kube/api/volume_copy.h"
 #include "kube/api/volume_data.h"
+#include "kube/api/volume_recovery.h"
 #include "lib/base/strings.h"
 #include "lib/base/thread.h"
 #include "ops/backup/namespaces/objects.h"
@@ -23,7 +24,7 @@ std::string claim_path(const std::string& ns, const std::string& claim) {
 
 // A pod that waits for a claim's data does not stand in the way of restoring it.
 std::string user_of_claim(const Json& pods, const std::string& name, const Json& claim) {
-  const bool unavailable = lacks_data(claim);
+  const bool unavailable = lacks_data(claim) || volume_data::needs_fresh_volume(claim);
   for (const Json& pod : pods)
     if (uses_claim(pod, name) && !is_holder(pod) && (!unavailable || has_running_container(pod))) return name_of(pod);
   return "";
@@ -62,9 +63,12 @@ Status VolumeRestore::restore(archive::TarReader& backup, const CreateClaim& cre
     if (!TRY(backup.next(item)) || item.name != "volumes/" + target.name + ".tar")
       return Error(Reason::kInvalid, "the data of claim " + target.name + " is missing");
     for (Holder& holder : holders)
-      if (std::ranges::count(holder.claims(), target.name) > 0) TRY(fill(target, holder, backup));
+      if (std::ranges::count(holder.claims(), target.filled_claim()) > 0) TRY(fill(target, holder, backup));
   }
   if (TRY(backup.next(item))) return Error(Reason::kInvalid, "the backup contains more data than it declares");
+  if (std::ranges::any_of(targets_, [](const Target& target) { return target.staging != nullptr; })) holders.clear();
+  for (Target& target : targets_)
+    if (const auto staging = std::move(target.staging)) TRY(staging->swap());  // From here on, undo() must leave it.
   for (Target& target : targets_) {
     if (!target.annotated && !target.created && !target.unfinished) continue;
     Json annotations = {{volume_data::kRestoring, nullptr}};
@@ -118,7 +122,19 @@ Status VolumeRestore::prepare(Target& target, const Json& pods, const CreateClai
     TRY(annotate(target.name, {{volume_data::kRestoring, id_}}));
     target.annotated = true;
   }
-  return {};
+  return claim.is_null() ? Status() : stage(target, claim, pods);
+}
+
+Status VolumeRestore::stage(Target& target, const Json& claim, const Json& pods) {
+  const bool is_needed = volume_data::needs_fresh_volume(claim);
+  if (!is_needed && !target.unfinished) return {};
+  auto staging = std::make_unique<StagingClaim>(cluster_, options_, claim, id_);
+  TRY(staging->remove());
+  (void)TRY(read_claim(staging->name(), pods));
+  if (!is_needed) return {};
+  target.node.clear();
+  target.staging = std::move(staging);
+  return target.staging->create();
 }
 
 // Claims that were on one node may be used together, so they get one holder.
@@ -127,7 +143,7 @@ Status VolumeRestore::make_holders(std::list<Holder>& holders) {
   for (const Target& target : targets_)
     if (target.node.empty()) with_unbound.insert(target.saved_on);
   struct Group {
-    std::vector<std::string> claims, unfinished;
+    std::vector<std::string> claims, filled, unfinished;
   };
   std::map<std::pair<bool, std::string>, Group> groups;  // By whether the scheduler is needed, and a node.
   for (const Target& target : targets_) {
@@ -135,6 +151,7 @@ Status VolumeRestore::make_holders(std::list<Holder>& holders) {
     const bool scheduled = with_unbound.contains(target.saved_on);
     Group& group = groups[{scheduled, scheduled ? target.saved_on : target.node}];
     group.claims.push_back(target.name);
+    group.filled.push_back(target.filled_claim());
     if (target.unfinished) group.unfinished.push_back(target.name);
   }
   for (const auto& [where, group] : groups) {
@@ -142,7 +159,7 @@ Status VolumeRestore::make_holders(std::list<Holder>& holders) {
                                        : placement_on(where.second);
     Json annotations = {{volume_data::kRestoring, join(group.unfinished, ",")}};
     if (options_.replaces_files) annotations[api::volume_copy::kReplacesFiles] = "true";
-    TRY(holders.emplace_back(cluster_, ns_, group.claims, options_.tell).make(placement, annotations));
+    TRY(holders.emplace_back(cluster_, ns_, group.filled, options_.tell).make(placement, annotations));
   }
   const MonoTime end = cluster_.clock().mono() + options_.patience;
   for (Holder& holder : holders) TRY(holder.await(end));
@@ -151,7 +168,7 @@ Status VolumeRestore::make_holders(std::list<Holder>& holders) {
 
 Status VolumeRestore::fill(Target& target, Holder& holder, archive::TarReader& backup) {
   int64_t offset = 0;
-  Status filled = holder.restore(target.name, [&] { return backup.data(offset); });
+  Status filled = holder.restore(target.filled_claim(), [&] { return backup.data(offset); });
   target.written = filled || filled.error().message.find(volume_data::kNotEmpty) == std::string::npos;
   target.kept = !target.written && (target.restored_before || options_.keep_intact);
   if (!target.written) filled = Error(Reason::kConflict, filled.error().message + kKeepIntactHint);
@@ -169,7 +186,9 @@ void VolumeRestore::undo() {
   for (const Target& target : targets_) {
     bool blocked = target.created || target.annotated || target.unfinished;
     if (target.created) blocked = !cluster_.ask("DELETE", claim_path(ns_, target.name));
-    if (target.annotated && !target.written) blocked = !annotate(target.name, {{volume_data::kRestoring, nullptr}});
+    if (target.staging) (void)target.staging->remove();
+    if (target.annotated && (!target.written || target.staging))
+      blocked = !annotate(target.name, {{volume_data::kRestoring, nullptr}});
     if (blocked)
       options_.tell("claim " + target.name +
                     " is not restored, and pods cannot mount it until it is: run the restore again");

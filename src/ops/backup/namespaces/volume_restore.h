@@ -3,12 +3,17 @@
 // A claim has the annotation kRestoring (kube/api/volume_data.h) from before its first byte is written until the whole
 // backup has been read and found intact. Its node gives it to no pod meanwhile. Then kRestoredFrom takes its place, by
 // which a later run knows that there is nothing left to do for it.
+//
+// A claim whose volume cannot be used gets a fresh one (staging_claim.h), also only after the whole backup has been
+// read.
 #pragma once
 
 #include <list>
 #include <map>
+#include <memory>
 
 #include "ops/backup/namespaces/backups.h"
+#include "ops/backup/namespaces/staging_claim.h"
 
 namespace skerry::backup {
 
@@ -33,11 +38,14 @@ class VolumeRestore {
     bool unfinished = false;         // An earlier restore into it did not finish.
     bool restored_before = false;    // A restore of this backup into it has finished.
     bool created = false, annotated = false, written = false, kept = false;  // By this run.
+    std::unique_ptr<StagingClaim> staging{};                                 // Null if the claim keeps its volume.
+    const std::string& filled_claim() const { return staging ? staging->name() : name; }
     bool skipped() const { return kept && !restored_before; }
   };
   Status restore(archive::TarReader& backup, const CreateClaim& create);
   Result<Json> read_claim(const std::string& name, const Json& pods);
   Status prepare(Target& target, const Json& pods, const CreateClaim& create);
+  Status stage(Target& target, const Json& claim, const Json& pods);
   Status make_holders(std::list<Holder>& holders);
   Status fill(Target& target, Holder& holder, archive::TarReader& backup);
   Status annotate(const std::string& claim, const Json& annotations);

@@ -18,7 +18,6 @@ from lib import Lan, check, done, failover, ledger, own_mounts, poll, power, syn
 
 FAULTS = int(sys.argv[1]) if len(sys.argv) > 1 else 4
 SEED = int(sys.argv[2]) if len(sys.argv) > 2 else 1
-PODS = "/api/v1/namespaces/default/pods/"
 
 synchronous.require_kernel()
 own_mounts()
@@ -120,21 +119,8 @@ def suspension():
     power.signal_all(machine, signal.SIGCONT)
 
 
-def skip_back_off(db):
-    """Kubernetes' restart delay grows to five minutes for a pod that is killed this often."""
-    server = choice.choice(machines)
-    code, pod = server.ask("GET", PODS + db.pod, timeout=1)
-    for status in pod["status"].get("containerStatuses", []) if code == 200 else []:
-        if status["state"].get("waiting", {}).get("reason") == "CrashLoopBackOff":
-            server.ask("DELETE", PODS + db.pod, {"preconditions": {"uid": pod["metadata"]["uid"]}}, timeout=1)
-
-
 def has_recovered(since):
-    waiting = [db for db in databases if db.last_commit_began < since]
-    for db in waiting if time.monotonic() - since > 1 else []:
-        skip_back_off(db)
-        time.sleep(0.2)
-    return not waiting
+    return all(db.last_commit_began >= since for db in databases)
 
 
 def verify(db):

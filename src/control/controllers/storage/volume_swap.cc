@@ -1,0 +1,120 @@
+#include "control/controllers/storage/volume_swap.h"
+
+#include <algorithm>
+
+#include "control/controllers/object_util.h"
+#include "kube/api/pod.h"
+#include "kube/api/volume_data.h"
+#include "kube/api/volume_recovery.h"
+
+namespace skerry::controllers {
+namespace {
+
+namespace volume_data = api::volume_data;
+
+constexpr const char* kStagingByTarget = "staging-for";
+
+std::vector<std::string> target_of_staging(const api::Object& claim) {
+  const std::string name =
+      claim.contains(volume_data::kStagingFor) ? annotation(claim.json(), volume_data::kStagingFor) : "";
+  if (name.empty() || name == claim.meta().name) return {};
+  return {api::make_key(claim.meta().ns, name)};
+}
+
+bool is_staging_filled(const api::storage::Claim& staging) {
+  return staging.phase == "Bound" && !annotation(staging.object->json(), volume_data::kRestoredFrom).empty();
+}
+
+Status delete_exactly(client::Client& client, const api::Gvr& gvr, const api::Meta& meta) {
+  api::Options same;
+  same.precondition_uid = meta.uid;
+  return ignore_not_found(client.remove(gvr, meta.ns, meta.name, same));
+}
+
+}  // namespace
+
+VolumeSwap::VolumeSwap(Context& context)
+    : Part(context, "volume-swap"), events_(context.client, context.executor, "volume-swap") {
+  client::Cache& claims = cache(api::kPersistentVolumeClaims);
+  claims.add_index(kStagingByTarget, target_of_staging);
+  claims.add_handler([this, &claims](auto&, auto& after) {
+    if (!after) return;
+    if (after->contains(volume_data::kStagingFor)) queue_.enqueue(after->key());
+    for (const api::ObjectPtr& staging : claims.by_index(kStagingByTarget, after->key()))
+      queue_.enqueue(staging->key());
+  });
+}
+
+Result<Outcome> VolumeSwap::reconcile(const Key& key) {
+  TRY(ignore_not_found(advance(key)));
+  return Outcome{};
+}
+
+Status VolumeSwap::advance(const Key& key) {
+  const auto [ns, name] = api::split_key(key);
+  const Claim staging(TRY(client().get(api::kPersistentVolumeClaims, ns, name)));
+  if (target_of_staging(*staging.object).empty() || staging.meta().deleting) return {};
+  const std::string target = annotation(staging.object->json(), volume_data::kStagingFor);
+  const Claim claim(TRY(client().get(api::kPersistentVolumeClaims, ns, target)));
+  // The claim's quota must cover the volume.
+  if (claim.meta().deleting || !volume_data::is_being_restored(claim.object->json()) || claim.volume.empty() ||
+      claim.terms.storage_class != staging.terms.storage_class || claim.terms.block != staging.terms.block ||
+      claim.terms.size < staging.terms.size)
+    return {};
+  if (claim.volume != staging.volume) TRY(ignore_not_found(release_old_volume(claim, staging)));
+  else if (claim.phase == "Bound") return delete_exactly(client(), api::kPersistentVolumeClaims, staging.meta());
+  return claim.phase == "Lost" && is_staging_filled(staging) ? bind_fresh_volume(claim, staging) : Status();
+}
+
+// Retained volumes count against no quota, so a user must not be able to set aside one that works.
+Status VolumeSwap::release_old_volume(const Claim& claim, const Claim& staging) {
+  const api::storage::Volume old(TRY(client().get(api::kPersistentVolumes, "", claim.volume)));
+  Json value = old.object->json();
+  const bool is_marked = annotation(value, volume_data::kReplacedBy) == staging.meta().uid;
+  if (!old.is_for(claim) || (!is_marked && !volume_data::needs_fresh_volume(claim.object->json()))) return {};
+  const bool releases = is_staging_filled(staging);
+  value["metadata"]["annotations"][volume_data::kReplacedBy] = staging.meta().uid;
+  if (releases) {
+    value["spec"]["persistentVolumeReclaimPolicy"] = "Retain";
+    value["spec"]["claimRef"]["uid"] = staging.meta().uid;  // No claim has this name together with this UID.
+  }
+  if (releases || !is_marked) TRY(client().update(api::kPersistentVolumes, "", std::move(value)));
+  if (releases)
+    events_.record(client::reference_to(api::kPersistentVolumeClaims, "PersistentVolumeClaim", *claim.object),
+                   "Warning", "VolumeReplaced",
+                   "The restored volume " + staging.volume + " replaces " + claim.volume + ", which is retained");
+  return {};
+}
+
+Status VolumeSwap::bind_fresh_volume(const Claim& claim, const Claim& staging) {
+  const api::storage::Volume fresh(TRY(client().get(api::kPersistentVolumes, "", staging.volume)));
+  if (fresh.claim_uid != staging.meta().uid) return {};
+  Json value = claim.object->json();
+  value["spec"]["volumeName"] = staging.volume;
+  if (!staging.selected_node.empty())
+    value["metadata"]["annotations"][api::storage::kSelectedNode] = staging.selected_node;
+  value = TRY(client().update(api::kPersistentVolumeClaims, claim.meta().ns, std::move(value)))->json();
+  TRY(delete_pods(claim));
+  value["status"] = {{"phase", "Lost"}};  // The rest described the old volume.
+  TRY(client().update_status(api::kPersistentVolumeClaims, claim.meta().ns, std::move(value)));
+  Json volume = fresh.object->json();
+  volume["spec"]["claimRef"]["name"] = claim.meta().name;
+  volume["spec"]["claimRef"]["uid"] = claim.meta().uid;
+  TRY(client().update(api::kPersistentVolumes, "", std::move(volume)));
+  return {};
+}
+
+// Pods without an owner are left to the restore, which has the user's right to create them again.
+Status VolumeSwap::delete_pods(const Claim& claim) {
+  const api::List pods = TRY(client().list(api::kPods, claim.meta().ns));
+  for (const api::ObjectPtr& pod : pods.items) {
+    if (api::node_of_pod(*pod).empty() || std::ranges::count(api::storage::claim_keys_of_pod(*pod), claim.key) == 0)
+      continue;
+    const Json value = pod->json();
+    if (!api::is_pod_terminal(value) && json::find(value, "metadata").contains("ownerReferences"))
+      TRY(delete_exactly(client(), api::kPods, pod->meta()));
+  }
+  return {};
+}
+
+}  // namespace skerry::controllers

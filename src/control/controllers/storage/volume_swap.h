@@ -1,0 +1,33 @@
+// VolumeSwap: gives a claim the fresh volume that a restore has filled for it (kube/api/volume_recovery.h).
+//
+// The claim is never deleted, so no StatefulSet or Application can create it again with an empty volume. Each step
+// follows from the objects alone, and a new leader continues it:
+//
+//   1. While the claim's volume is unusable, it is marked as replaceable by the staging claim.
+//   2. When that is filled, the old volume is released with the policy Retain, and the claim becomes Lost.
+//   3. The claim names the fresh volume. Its pods are deleted, because they may be on the wrong node.
+//   4. The fresh volume names the claim. Once they are bound, the staging claim is deleted.
+#pragma once
+
+#include "control/controllers/part.h"
+#include "kube/api/storage.h"
+
+namespace skerry::controllers {
+
+// Keys are staging claims.
+class VolumeSwap final : public Part {
+ public:
+  explicit VolumeSwap(Context& context);
+  Result<Outcome> reconcile(const Key& key) override;
+
+ private:
+  using Claim = api::storage::Claim;
+  Status advance(const Key& key);
+  Status release_old_volume(const Claim& claim, const Claim& staging);
+  Status bind_fresh_volume(const Claim& claim, const Claim& staging);
+  Status delete_pods(const Claim& claim);
+
+  client::EventRecorder events_;
+};
+
+}  // namespace skerry::controllers

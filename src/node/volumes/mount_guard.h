@@ -1,0 +1,60 @@
+// MountGuard: mounts the disk files of local-path and synchronous volumes, repairs their file systems, and reports on
+// the claim when that fails. It never waits for the server.
+//
+// Threads: any, but one call at a time for a volume.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "kube/client/events.h"
+#include "node/sync/mirror.h"
+#include "node/volumes/claim_conditions.h"
+#include "node/volumes/driver.h"
+
+namespace skerry::agent {
+
+// One line of printable ASCII. The output of e2fsck may contain any file name.
+std::string mount_failure_text(const Error& cause);
+
+class MountGuard {
+ public:
+  MountGuard(std::string node_name, Mirror& mirror, client::EventRecorder& events, client::Client& uplink,
+             Executor& uplink_work);
+  void stop() { conditions_.stop(); }
+
+  // mount_disk_file(), after a safe repair if there was a fault, or after a forced one if the claim asks for it.
+  Status mount(const std::string& file, int64_t bytes, const VolumeUse& use);
+  // The mounted file system has failed, and is going to be mounted again.
+  void report_fault(const VolumeUse& use, const std::string& fault);
+  // Returns the error for the pod. From the second failure in a row, it is Gone, and the claim names the remedies.
+  Error report_failure(const VolumeUse& use, const Error& cause);
+  // Withdraws the reports of this node and of others.
+  void report_mounted(const VolumeUse& use);
+  // No pod on this node has the volume any more.
+  void forget(const VolumeUse& use) { volumes_.lock()->erase(use.directory); }
+
+ private:
+  struct Outage {
+    int failures = 0;
+    bool has_fault = false, was_forced = false;
+    Json condition{};  // Null until a failure has been reported.
+  };
+  struct History {
+    Outage outage;
+    std::vector<MonoTime> faults;
+  };
+  History& history_of(const VolumeUse& use) { return (*volumes_.lock())[use.directory]; }
+  Json current_claim(const VolumeUse& use) const;
+  void report(const VolumeUse& use, const Json& condition);
+
+  const std::string node_name_;
+  Mirror& mirror_;
+  client::EventRecorder& events_;
+  const Clock& clock_;
+  ClaimConditions conditions_;
+  Guarded<std::map<std::string, History>> volumes_;  // Only the calls for a volume touch its entry.
+};
+
+}  // namespace skerry::agent

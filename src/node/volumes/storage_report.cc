@@ -1,0 +1,90 @@
+#include "node/volumes/storage_report.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <filesystem>
+#include <optional>
+
+#include "kube/api/node_storage.h"
+#include "kube/client/server_away.h"
+#include "node/volumes/directories.h"
+
+namespace skerry::agent {
+namespace {
+
+namespace node_storage = api::node_storage;
+
+constexpr seconds kFreeSpaceInterval{60}, kStorageReportRetry{10};
+constexpr std::chrono::minutes kMountFailureLifetime{10};
+
+// The directory is created with its first volume.
+std::optional<int64_t> free_space_at(std::filesystem::path directory) {
+  std::error_code failed;
+  while (directory.has_relative_path() && !std::filesystem::exists(directory, failed))
+    directory = directory.parent_path();
+  const auto space = std::filesystem::space(directory, failed);
+  return failed ? std::nullopt : std::optional(static_cast<int64_t>(space.available));
+}
+
+// Each report costs a write on the servers, and traffic on the uplink.
+bool is_worth_reporting(int64_t free, int64_t reported) {
+  constexpr int64_t kLeastChange = 32 << 20;
+  return std::abs(free - reported) > std::max(kLeastChange, reported / 8);
+}
+
+}  // namespace
+
+StorageReport::StorageReport(const AgentOptions& options, client::Client& uplink, Mirror& mirror, Executor& uplink_work)
+    : options_(options),
+      uplink_(uplink),
+      mirror_(mirror),
+      clock_(uplink_work.clock()),
+      queue_("storage-report", *this, uplink_work) {
+  mirror_.source(api::kNodes).add_handler([this](const api::ObjectPtr&, const api::ObjectPtr& node) {
+    if (node && node->meta().name == options_.node_name) queue_.enqueue(options_.node_name);
+  });
+  mirror_.on_fresh([this](const api::Gvr& gvr) {
+    if (gvr == api::kNodes) queue_.start();
+  });
+}
+
+void StorageReport::cannot_mount(const std::string& volume, const std::string& cause) {
+  failures_.lock()->try_emplace(volume, Failure{cause}).first->second.last = clock_.mono();
+  queue_.enqueue(options_.node_name);
+}
+
+void StorageReport::has_mounted(const std::string& volume) {
+  if (failures_.lock()->erase(volume) > 0) queue_.enqueue(options_.node_name);
+}
+
+Json StorageReport::changed_annotations(const Json& node) {
+  Json changes = Json::object();
+  const auto free = free_space_at(storage_directory_of(options_)), reported = node_storage::free_bytes(node);
+  if (free && (!reported || is_worth_reporting(*free, *reported))) changes[node_storage::kFree] = std::to_string(*free);
+
+  const std::string prefix(node_storage::kCannotMount);
+  const node_storage::MountFailures shown = node_storage::mount_failures(node);
+  auto failures = failures_.lock();
+  std::erase_if(*failures,
+                [&](const auto& entry) { return clock_.mono() - entry.second.last > kMountFailureLifetime; });
+  for (const auto& [volume, cause] : shown)
+    if (!failures->contains(volume)) changes[prefix + volume] = nullptr;
+  for (const auto& [volume, failure] : *failures)
+    if (!shown.contains(volume)) changes[prefix + volume] = failure.cause;
+  return changes;
+}
+
+Result<client::Outcome> StorageReport::reconcile(const client::Key& node_name) {
+  const api::ObjectPtr node = mirror_.source(api::kNodes).get(node_name);
+  if (!node) return client::Outcome{};
+  if (const Json changes = changed_annotations(node->json()); !changes.empty()) {
+    Json patch;
+    patch["metadata"]["annotations"] = changes;
+    const auto sent = uplink_.patch(api::kNodes, "", node_name, api::PatchType::kMerge, std::move(patch));
+    if (!sent && client::try_later(sent.error())) return client::Outcome{.requeue_after = kStorageReportRetry};
+    if (!sent) return sent.error();
+  }
+  return client::Outcome{.requeue_after = kFreeSpaceInterval};
+}
+
+}  // namespace skerry::agent
