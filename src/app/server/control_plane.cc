@@ -31,6 +31,7 @@
 #include "control/cluster/membership.h"
 #include "control/cluster/other_servers.h"
 #include "control/cluster/restore_journal.h"
+#include "control/cluster/restored_volumes.h"
 #include "control/cluster/server_tokens.h"
 #include "control/cluster/versions.h"
 #include "embedded/version.h"
@@ -449,7 +450,7 @@ Status ControlPlaneProcess::open_store(const Layout& layout, const std::string& 
   if (!opened) return with_advice(opened.error());
   membership_ = std::move(opened->membership);
   store_ = std::move(opened->store);
-  return {};
+  return mark_restored_volumes(layout, *store_, clock);
 }
 
 Status ControlPlaneProcess::keep_snapshots() {

@@ -2,7 +2,7 @@
 
 #include <map>
 
-#include "kube/api/replication.h"
+#include "kube/api/replication_reports.h"
 #include "lib/base/strings.h"
 
 namespace skerry::admission {
@@ -19,8 +19,15 @@ std::string record_text(const Json& volume) {
 
 Json without_record(Json volume) {
   for (const char* key : {"resourceVersion", "managedFields"}) volume["metadata"][key] = nullptr;
-  volume["metadata"]["annotations"][replication::kRecord] = nullptr;
+  for (const char* key : {replication::kRecord, replication::kReports})
+    volume["metadata"]["annotations"][key] = nullptr;
   return volume;
+}
+
+replication::Reports reports_without(const Json& volume, const std::string& node) {
+  replication::Reports reports = replication::reports_of(volume);
+  reports.erase(node);
+  return reports;
 }
 
 // Returns what the node may not do.
@@ -52,6 +59,8 @@ std::string record_refusal(const Json& before, const Json& after, const std::str
   const std::string forbidden = "node " + in_quotes(node) + " is not allowed to ";
   if (!node.empty() && (!replication::is_synchronous(before) || without_record(before) != without_record(after)))
     return forbidden + "change anything but the annotation " + replication::kRecord + " of a synchronous volume";
+  if (!node.empty() && reports_without(before, node) != reports_without(after, node))
+    return forbidden + "change the report of another node";
   if (!replication::is_synchronous(after) || (!before.is_null() && record_text(before) == record_text(after)))
     return "";
   if (json::str(after, {"metadata", "name"}).size() > kLongestSynchronousName)
@@ -62,6 +71,8 @@ std::string record_refusal(const Json& before, const Json& after, const std::str
   if (old && record->version <= old->version)
     return "a changed replication record needs a version above " + std::to_string(old->version);
   if (node.empty()) return "";
+  if (!replication::restore_of(before).empty())
+    return forbidden + "change the record before the copies have confirmed it, because the datastore was restored";
   const std::string change = change_of_membership(old ? *old : replication::Record(), *record, node);
   return change.empty() ? "" : forbidden + change;
 }

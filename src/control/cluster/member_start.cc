@@ -1,6 +1,7 @@
 #include "control/cluster/member_start.h"
 
 #include "control/cluster/member_files.h"
+#include "control/cluster/restored_volumes.h"
 #include "control/cluster/secrets_encryption.h"
 #include "control/cluster/shared_files.h"
 #include "embedded/version.h"
@@ -151,6 +152,7 @@ class MemberOpening {
 
   // All that the log holds goes into the store: the lost majority may have acknowledged it.
   Status apply_whole_log() {
+    TRY(note_lost_writes(parts_.layout));
     TRY(raft::reset_to_lone_member(options_.raft.dir, self_));
     const OpenMember alone = TRY(open_with(TRY(peers::listen_for_peers("127.0.0.1", 0))));
     Status done = alone.store->barrier();

@@ -6,6 +6,7 @@
 #include "control/cluster/datastore.h"
 #include "control/cluster/etcd_datastore.h"
 #include "control/cluster/member_files.h"
+#include "control/cluster/restored_volumes.h"
 #include "kube/auth/certificates.h"
 #include "lib/base/log.h"
 #include "lib/json/json.h"
@@ -142,6 +143,7 @@ Status finish_restore(const ClusterOptions& options, const Layout& layout, const
     (void)write_restore_journal(layout, failed);  // otherwise the next attempt verifies again
     return unfinished_restore(journal, failed.failure);
   }
+  TRY(note_lost_writes(layout));
   // A restored hub must not trust the stored state of its sites.
   if (os::exists(layout.server_dir() + "/tls/hub-ca.crt"))
     TRY(os::write_file_atomic(layout.server_dir() + "/restored-hub", journal.snapshot, 0600));

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "kube/api/pod.h"
+#include "kube/api/replication_reports.h"
 #include "kube/api/replication_status.h"
 #include "kube/api/site_backups.h"
 #include "kube/api/volume_data.h"
@@ -77,12 +78,18 @@ std::optional<Cause> claim_cause(const Json& claim) {
   if (api::condition_is_true(claim, data::kUnavailable))
     return about(field(data::kUnavailable, "reason") == data::kBeingRestored ? Severity::kInfo : Severity::kCritical,
                  reason::kVolumeUnavailable, data::kUnavailable, field(data::kUnavailable, "message"));
+  if (api::condition_is_true(claim, replication::kDataDamaged))
+    return about(Severity::kCritical, "VolumeDamaged", replication::kDataDamaged,
+                 field(replication::kDataDamaged, "message"));
   if (api::condition_is_true(claim, data::kNotReplicated))
     return about(Severity::kWarning, "VolumeNotReplicated", data::kNotReplicated,
                  field(data::kNotReplicated, "message"));
   const std::string copies = field(replication::kReplicated, "message");
   if (api::condition_is_true(claim, replication::kLastCopy))
     return about(Severity::kWarning, "VolumeLastCopy", replication::kLastCopy, "it runs on its last copy. " + copies);
+  if (api::condition_is_true(claim, replication::kCopySetAside))
+    return about(Severity::kWarning, "VolumeCopySetAside", replication::kCopySetAside,
+                 field(replication::kCopySetAside, "message") + ". " + copies);
   if (api::condition_is_true(claim, replication::kDegraded))
     return about(
         field(replication::kDegraded, "reason") == replication::kSyncing ? Severity::kInfo : Severity::kWarning,

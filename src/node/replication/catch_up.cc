@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 
 #include "node/replication/secondary.h"
 
@@ -14,8 +15,14 @@ constexpr size_t kMostQueuedForCompare = 128 << 10;
 
 }  // namespace
 
-CatchUp::CatchUp(LocalCopy& copy, Links& links, LinkId link, const Message& welcome)
-    : copy_(copy), links_(links), link_(link), may_differ_(copy.stamps().size()), end_(copy.state().size) {
+CatchUp::CatchUp(LocalCopy& copy, Verifier& verifier, Links& links, LinkId link, const Message& welcome)
+    : copy_(copy),
+      verifier_(verifier),
+      links_(links),
+      link_(link),
+      has_checksums_(welcome.sequence >= kProtocolRevision),
+      may_differ_(copy.stamps().size()),
+      end_(copy.state().size) {
   for (size_t extent = 0; extent < may_differ_.size(); ++extent) {
     const bool changed_there = extent / 8 < welcome.payload.size() && (welcome.payload[extent / 8] >> (extent % 8) & 1);
     may_differ_[extent] = changed_there || copy.stamps()[extent] >= welcome.era;
@@ -23,6 +30,15 @@ CatchUp::CatchUp(LocalCopy& copy, Links& links, LinkId link, const Message& welc
 }
 
 void CatchUp::advance() {
+  static_assert(kCompareBytes == 2 * kChunkBytes);
+  while (!deferred_.empty()) {
+    const auto& [offset, hashes] = *deferred_.begin();
+    if (verifier_.is_pending(offset) || verifier_.is_pending(offset + kChunkBytes)) break;
+    const Result<Blocks> own = copy_.read(offset, hashes.size() / kHashBytes * kBlockBytes);
+    if (!own) return;
+    send_differences(*own, hashes);
+    deferred_.erase(deferred_.begin());
+  }
   while (next_offset_ < end_) {
     const size_t extent = next_offset_ / kExtentBytes;
     if (!may_differ_[extent]) {
@@ -41,39 +57,50 @@ void CatchUp::advance() {
 
 // Writes that were forwarded since the request do no harm: a block that is equal before them stays equal, and one that
 // differs is sent as it is now.
-Status CatchUp::on_hashes(const Message& hashes) {
-  if (open_requests_ == 0 || hashes.length == 0 || hashes.length > kCompareBytes ||
-      !copy_.contains(hashes.offset, hashes.length) || hashes.length % kBlockBytes != 0 ||
-      hashes.payload.size() != hashes.length / kBlockBytes * kHashBytes)
+Status CatchUp::on_hashes(const Message& hashes, Currency currency) {
+  if (std::cmp_less_equal(open_requests_, deferred_.size()) || hashes.offset % kCompareBytes != 0 ||
+      hashes.length == 0 || hashes.length > kCompareBytes || !copy_.contains(hashes.offset, hashes.length) ||
+      hashes.length % kBlockBytes != 0 || hashes.payload.size() != hashes.length / kBlockBytes * kHashBytes)
     return Error(Reason::kBadRequest, "unexpected hashes");
-  --open_requests_;
-  std::string buffer(hashes.length, '\0');
-  TRY(copy_.read(hashes.offset, buffer));
-  const std::string_view data = buffer;
+  const Blocks own = TRY(copy_.read(hashes.offset, hashes.length));
+  bool waits = false;
+  for (size_t i = 0; i < own.count(); ++i) {
+    if (currency == Currency::kStale && is_readable(own.states[i])) continue;
+    if (hash_block(own, i) == hashes.payload.substr(i * kHashBytes, kHashBytes)) continue;
+    verifier_.request(own.offset + i * kBlockBytes);
+    waits = true;
+  }
+  if (waits) deferred_[hashes.offset] = hashes.payload;
+  else if (currency == Currency::kStale) send_differences(own, hashes.payload);
+  else --open_requests_;
+  return {};
+}
 
-  enum class Block { kEqual, kZero, kData };
-  const auto classify = [&](size_t at) {
-    const std::string own = hash_block(data.substr(at, kBlockBytes));
-    if (own == hashes.payload.substr(at / kBlockBytes * kHashBytes, kHashBytes)) return Block::kEqual;
-    return own.find_first_not_of('\0') == std::string::npos ? Block::kZero : Block::kData;
+void CatchUp::send_differences(const Blocks& own, std::string_view hashes) {
+  --open_requests_;
+  enum class Block { kEqual, kZero, kData, kLost };
+  const auto classify = [&](size_t index) {
+    if (hash_block(own, index) == hashes.substr(index * kHashBytes, kHashBytes)) return Block::kEqual;
+    // A copy without checksums would take a damaged block for good, and may have the only good one.
+    if (is_damaged(own.states[index])) return has_checksums_ ? Block::kLost : Block::kEqual;
+    return is_all_zeros(own.block(index)) ? Block::kZero : Block::kData;
   };
-  const Era era = copy_.stamps()[hashes.offset / kExtentBytes];
+  const std::string_view data = own.data;
+  const Era era = copy_.stamps()[own.offset / kExtentBytes];
   Block run = Block::kEqual;
   size_t run_start = 0;
   for (size_t at = 0; at <= data.size(); at += kBlockBytes) {
-    const Block block = at < data.size() ? classify(at) : Block::kEqual;
-    if (block == run) continue;
-    Message change{
-        .type = MessageType::kZero, .era = era, .offset = hashes.offset + run_start, .length = at - run_start};
-    if (run == Block::kData) {
-      change.type = MessageType::kWrite;
+    const Block block = at < data.size() ? classify(at / kBlockBytes) : Block::kEqual;
+    if (block == run && run != Block::kLost) continue;
+    Message change{.type = MessageType::kZero, .era = era, .offset = own.offset + run_start, .length = at - run_start};
+    if (run == Block::kData || run == Block::kLost) {
+      change.type = run == Block::kData ? MessageType::kWrite : MessageType::kWriteLost;
       change.payload = data.substr(run_start, at - run_start);
     }
     if (run != Block::kEqual) links_.send(link_, change);
     run = block;
     run_start = at;
   }
-  return {};
 }
 
 }  // namespace skerry::replication

@@ -28,6 +28,7 @@ std::string encode(const Command& command) {
                 {"detach", command.detach},
                 {"formatted", command.formatted},
                 {"exit", command.exit}};
+  if (!command.scrub.empty()) value["scrub"] = command.scrub;
   if (command.record) value["record"] = to_json(*command.record);
   if (const auto& attach = command.attach)
     value["attach"] = {{"size", attach->size}, {"device", attach->device}, {"pods", attach->pods}};
@@ -46,6 +47,7 @@ Result<Command> decode_command(const std::string& packet) {
   command.detach = json::boolean(value, "detach");
   command.formatted = json::boolean(value, "formatted");
   command.exit = json::boolean(value, "exit");
+  command.scrub = json::str(value, "scrub");
   return command;
 }
 
@@ -54,6 +56,7 @@ std::string encode(const ProcessState& state) {
       {"serial", state.serial},           {"executable", state.executable},
       {"record", to_json(state.record)},  {"attachment", kAttachmentNames[static_cast<size_t>(state.attachment)]},
       {"explanation", state.explanation}, {"size", state.size}};
+  value["report"] = to_json(state.report);
   if (state.proposal) value["proposal"] = to_json(*state.proposal);
   return json::dump(value);
 }
@@ -70,6 +73,7 @@ Result<ProcessState> decode_state(const std::string& packet) {
   state.attachment = static_cast<Attachment>(name - kAttachmentNames);
   state.explanation = json::str(value, "explanation");
   state.size = static_cast<uint64_t>(json::integer(value, "size"));
+  state.report = api::replication::report_from_json(json::find(value, "report"));
   return state;
 }
 

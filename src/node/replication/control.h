@@ -32,6 +32,7 @@ struct Command {
   std::string node_ip{};  // Empty: unchanged.
   std::optional<AttachRequest> attach{};
   bool detach = false, formatted = false, exit = false;
+  std::string scrub{};  // The annotation that requests one. Empty: unchanged.
 };
 
 struct ProcessState {
@@ -42,6 +43,7 @@ struct ProcessState {
   Attachment attachment = Attachment::kDetached;
   std::string explanation{};
   uint64_t size = 0;
+  api::replication::Report report{};
   bool operator==(const ProcessState&) const = default;
 };
 

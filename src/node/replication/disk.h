@@ -10,6 +10,7 @@
 
 #include "kube/api/replication.h"
 #include "lib/base/result.h"
+#include "node/replication/history.h"
 
 namespace skerry::replication {
 
@@ -22,6 +23,18 @@ constexpr uint64_t term_of_era(Era era) { return era >> 32; }
 inline constexpr uint64_t kExtentBytes = 8 << 20;
 constexpr size_t extents_in(uint64_t bytes) { return static_cast<size_t>((bytes + kExtentBytes - 1) / kExtentBytes); }
 
+// The unit of checksums and of comparisons.
+inline constexpr size_t kBlockBytes = 4096;
+
+struct ScrubState {
+  uint64_t offset = 0;       // Where it continues.
+  int64_t completed_at = 0;  // Unix time.
+  uint64_t repaired_blocks = 0, damaged_blocks = 0;
+  std::string request{};  // The last value of the annotation that starts one.
+
+  bool operator==(const ScrubState&) const = default;
+};
+
 struct CopyState {
   api::replication::Record record{};  // The newest that this copy has seen.
   // Nodes that this copy may have proposed to add to `record` as in sync. Flushes wait for them as if it had.
@@ -32,6 +45,13 @@ struct CopyState {
   // The data is what all copies had at the start of this era, except in extents whose stamp is not lower.
   Era checkpoint = 0;
   uint64_t size = 0;
+
+  // Earlier versions drop the following when they save the state, so the defaults claim nothing.
+  History history{};
+  Era checksum_era = 0;         // The checksums of extents with a lower stamp are durable.
+  int64_t in_sync_version = 0;  // Of the last record in which this copy was in sync.
+  bool is_partial = false;      // It has begun to catch up, and has not finished.
+  ScrubState scrub{};
 
   bool operator==(const CopyState&) const = default;
 };
@@ -49,6 +69,12 @@ class Disk {
   virtual Status write(uint64_t offset, std::string_view bytes) = 0;
   virtual Status zero(uint64_t offset, uint64_t length) = 0;
   virtual Status sync() = 0;
+  // One for each block, and zero where none was written. A power cut may lose any until sync_checksums() has returned.
+  virtual Status read_checksums(uint64_t first_block, std::span<uint32_t> out) = 0;
+  virtual Status write_checksums(uint64_t first_block, std::span<const uint32_t> checksums) = 0;
+  virtual Status sync_checksums() = 0;
+  // A hint that the next read of the range should come from the medium.
+  virtual void evict(uint64_t /*offset*/, uint64_t /*length*/) {}
   // These three are durable when they return.
   virtual Status grow(uint64_t size) = 0;
   virtual Status save_stamps(size_t first, std::span<const Era> stamps) = 0;

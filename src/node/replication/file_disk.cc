@@ -8,9 +8,12 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <utility>
 
 #include "lib/base/random.h"
+#include "lib/base/strings.h"
 #include "lib/crypto/sha256.h"
+#include "lib/os/durable.h"
 #include "lib/os/files.h"
 #include "node/replication/identity.h"
 #include "node/replication/local_copy.h"
@@ -21,6 +24,31 @@ namespace {
 constexpr int kCopyFormat = 1;
 // With less, a copy that has failed for lack of space would only fail again.
 constexpr uint64_t kFreeBytesToRecover = 16 << 20;
+
+// All copies of a volume grow together, so without a reserve one volume could fill the disks of all servers at once.
+constexpr uint64_t kLargestReserve = 1 << 30, kReserveDivisor = 16, kSpaceCheckBytes = 1 << 20;
+
+uint64_t space_above_reserve(int fd) {
+  struct statvfs disk {};
+  if (::fstatvfs(fd, &disk) != 0 || disk.f_blocks == 0) return UINT64_MAX;
+  const uint64_t free = uint64_t{disk.f_bfree} * disk.f_frsize;
+  return free - std::min({free, kLargestReserve, uint64_t{disk.f_blocks} * disk.f_frsize / kReserveDivisor});
+}
+
+Error reserve_error() { return internal_error("No space left on the disk, apart from the node's reserve"); }
+
+bool has_data_in(int fd, uint64_t offset, uint64_t length) {
+  const off_t data = ::lseek(fd, static_cast<off_t>(offset), SEEK_DATA);
+  return data < 0 ? errno != ENXIO : static_cast<uint64_t>(data) < offset + length;
+}
+
+// Whether the path names the open file, and that has at least this size. An I/O error proves nothing.
+bool is_file_in_place(const std::string& path, int fd, uint64_t size) {
+  struct stat named {};
+  struct stat own {};
+  if (::stat(path.c_str(), &named) != 0 || ::fstat(fd, &own) != 0) return errno != ENOENT && errno != ENOTDIR;
+  return named.st_dev == own.st_dev && named.st_ino == own.st_ino && std::cmp_greater_equal(own.st_size, size);
+}
 
 // Returns 0 or errno.
 int write_fully(int fd, std::string_view bytes, uint64_t offset) {
@@ -44,7 +72,16 @@ Json state_to_json(const CopyState& state) {
                 {"servedTerm", state.served_term},
                 {"lineage", state.lineage},
                 {"checkpoint", state.checkpoint},
-                {"size", state.size}};
+                {"size", state.size},
+                {"history", base64_encode(state.history.encode())},
+                {"checksumEra", state.checksum_era},
+                {"inSyncVersion", state.in_sync_version},
+                {"partial", state.is_partial},
+                {"scrubOffset", state.scrub.offset},
+                {"scrubbedAt", state.scrub.completed_at},
+                {"repairedBlocks", state.scrub.repaired_blocks},
+                {"damagedBlocks", state.scrub.damaged_blocks},
+                {"scrubRequest", state.scrub.request}};
   return {{"format", kCopyFormat}, {"sha256", crypt::sha256_hex(json::dump(value))}, {"state", value}};
 }
 
@@ -62,20 +99,32 @@ Result<CopyState> state_from_json(const Json& file) {
   state.lineage = number("lineage");
   state.checkpoint = number("checkpoint");
   state.size = number("size");
+  state.history = TRY(History::decode(base64_decode(json::str(value, "history")).value_or("")));
+  state.checksum_era = number("checksumEra");
+  state.in_sync_version = json::integer(value, "inSyncVersion");
+  state.is_partial = json::boolean(value, "partial");
+  state.scrub = {number("scrubOffset"), json::integer(value, "scrubbedAt"), number("repairedBlocks"),
+                 number("damagedBlocks"), json::str(value, "scrubRequest")};
   if (state.size > api::replication::kLargestVolume || state.size % kBlockBytes != 0) return damaged_copy("wrong size");
   return state;
+}
+
+Status FileDisk::open_file(os::Fd& fd, const char* name) const {
+  os::Fd file(::open((directory_ + name).c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOATIME, 0600));
+  // An earlier run may have left writes in the page cache.
+  if (!file || ::fdatasync(file.get()) != 0) return errno_error("open " + directory_ + name, errno);
+  // If its last sync failed, the cache has pages that the disk lacks, and comparing them would hide the loss.
+  (void)::posix_fadvise(file.get(), 0, 0, POSIX_FADV_DONTNEED);
+  fd = std::move(file);
+  return {};
 }
 
 Result<FileDisk::Opened> FileDisk::open(const std::string& directory) {
   Opened opened{std::unique_ptr<FileDisk>(new FileDisk(directory)), {}, ""};
   FileDisk& disk = *opened.disk;
-  for (const auto& [fd, name] : {std::pair(&disk.data_, "/data.img"), std::pair(&disk.stamps_, "/stamps")}) {
-    fd->reset(::open((directory + name).c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOATIME, 0600));
-    // An earlier run may have left writes in the page cache.
-    if (!*fd || ::fdatasync(fd->get()) != 0) return errno_error("open " + directory + name, errno);
-    // If its last sync failed, the cache has pages that the disk lacks, and comparing them would hide the loss.
-    (void)::posix_fadvise(fd->get(), 0, 0, POSIX_FADV_DONTNEED);
-  }
+  TRY(disk.open_file(disk.data_, "/data.img"));
+  TRY(disk.open_file(disk.stamps_, "/stamps"));
+  TRY(disk.open_file(disk.checksums_, "/checksums"));
   // The file system on top does its own read-ahead.
   (void)::posix_fadvise(disk.data_.get(), 0, 0, POSIX_FADV_RANDOM);
 
@@ -94,7 +143,7 @@ Result<FileDisk::Opened> FileDisk::open(const std::string& directory) {
     TRY(os::write_file_atomic(key_file, *key, 0600));
   }
   opened.stored = std::move(*stored);
-  opened.key = std::move(*key);
+  opened.key = disk.key_ = std::move(*key);
   return opened;
 }
 
@@ -116,6 +165,9 @@ Result<StoredCopy> FileDisk::load() const {
   for (size_t i = 0; i < stored.stamps.size(); ++i) {
     std::memcpy(&stored.stamps[i], stamps.data() + i * sizeof(Era), sizeof(Era));
     stored.stamps[i] = le64toh(stored.stamps[i]);
+    // A damaged stamp would hide an extent from new copies, or begin an era that the others refuse.
+    if (term_of_era(stored.stamps[i]) > stored.state.term) stored.stamps[i] = std::max<Era>(stored.state.checkpoint, 1);
+    if (stored.stamps[i] == 0 && has_data_in(data_.get(), i * kExtentBytes, kExtentBytes)) stored.stamps[i] = 1;
   }
   return stored;
 }
@@ -126,6 +178,8 @@ Result<StoredCopy> FileDisk::start_over() {
   stored.state.size =
       std::min<uint64_t>((size + kBlockBytes - 1) / kBlockBytes * kBlockBytes, api::replication::kLargestVolume);
   stored.stamps.assign(extents_in(stored.state.size), 1);  // Any of it may differ from the other copies.
+  if (::ftruncate(checksums_.get(), 0) != 0) return errno_error("truncate " + directory_ + "/checksums", errno);
+  TRY(sync_checksums());
   TRY(grow(stored.state.size));
   TRY(save_stamps(0, stored.stamps));
   TRY(save_state(stored.state));
@@ -147,7 +201,20 @@ Status FileDisk::read(uint64_t offset, std::span<char> out) {
   return {};
 }
 
+// Within the reserve, only blocks that exist already may be written.
+Status FileDisk::check_space(uint64_t offset, uint64_t length) {
+  if (bytes_until_space_check_ < length)
+    bytes_until_space_check_ = std::min(space_above_reserve(data_.get()), kSpaceCheckBytes);
+  if (bytes_until_space_check_ >= length) {
+    bytes_until_space_check_ -= length;
+    return {};
+  }
+  return has_data_in(data_.get(), offset, 1) && has_data_in(data_.get(), offset + length - 1, 1) ? Status()
+                                                                                                 : reserve_error();
+}
+
 Status FileDisk::write(uint64_t offset, std::string_view bytes) {
+  TRY(check_space(offset, bytes.size()));
   const int error = write_fully(data_.get(), bytes, offset);
   return error == 0 ? Status() : data_error("write", error);
 }
@@ -164,6 +231,31 @@ Status FileDisk::zero(uint64_t offset, uint64_t length) {
 }
 
 Status FileDisk::sync() { return ::fdatasync(data_.get()) == 0 ? Status() : data_error("sync", errno); }
+
+Status FileDisk::read_checksums(uint64_t first_block, std::span<uint32_t> out) {
+  std::ranges::fill(out, 0);  // The file ends after the last one that was written.
+  if (::pread(checksums_.get(), out.data(), out.size_bytes(), static_cast<off_t>(first_block * sizeof(uint32_t))) < 0)
+    return errno_error("read " + directory_ + "/checksums", errno);
+  for (uint32_t& checksum : out) checksum = le32toh(checksum);
+  return {};
+}
+
+Status FileDisk::write_checksums(uint64_t first_block, std::span<const uint32_t> checksums) {
+  std::vector<uint32_t> stored(checksums.size());
+  std::ranges::transform(checksums, stored.begin(), [](uint32_t checksum) { return htole32(checksum); });
+  const int error =
+      write_fully(checksums_.get(), {reinterpret_cast<const char*>(stored.data()), checksums.size_bytes()},
+                  first_block * sizeof(uint32_t));
+  return error == 0 ? Status() : errno_error("write " + directory_ + "/checksums", error);
+}
+
+Status FileDisk::sync_checksums() {
+  return ::fdatasync(checksums_.get()) == 0 ? Status() : errno_error("sync " + directory_ + "/checksums", errno);
+}
+
+void FileDisk::evict(uint64_t offset, uint64_t length) {
+  (void)::posix_fadvise(data_.get(), static_cast<off_t>(offset), static_cast<off_t>(length), POSIX_FADV_DONTNEED);
+}
 
 Status FileDisk::grow(uint64_t size) {
   const uint64_t present = TRY(data_size());
@@ -182,19 +274,80 @@ Status FileDisk::save_stamps(size_t first, std::span<const Era> stamps) {
 
 // This fails once the directory has been deleted, which the writes to the open data.img would not show.
 Status FileDisk::save_state(const CopyState& state) {
-  struct stat file {};
-  if (::fstat(data_.get(), &file) == 0 && file.st_nlink == 0) return data_error("write", ENOENT);
+  if (is_image_deleted()) return data_error("write", ENOENT);
   return os::write_file_atomic(directory_ + "/state.json", json::dump(state_to_json(state)), 0600);
 }
 
 Status FileDisk::recover() {
-  struct statvfs disk {};
-  if (::fstatvfs(data_.get(), &disk) != 0) return data_error("stat", errno);
-  if (uint64_t{disk.f_bfree} * disk.f_frsize < kFreeBytesToRecover) return data_error("write", ENOSPC);
+  if (space_above_reserve(data_.get()) < kFreeBytesToRecover) return reserve_error();
   TRY(sync());
+  TRY(sync_checksums());
   // After a failed writeback, Linux keeps the pages as if they were on the disk.
-  (void)::posix_fadvise(data_.get(), 0, 0, POSIX_FADV_DONTNEED);
+  for (const int fd : {data_.get(), checksums_.get()}) (void)::posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
   return {};
+}
+
+bool FileDisk::has_its_image(uint64_t size) const {
+  return is_file_in_place(directory_ + "/data.img", data_.get(), size);
+}
+
+bool FileDisk::is_image_deleted() const {
+  struct stat file {};
+  return ::fstat(data_.get(), &file) == 0 && file.st_nlink == 0;
+}
+
+Status FileDisk::restore_metadata(const std::function<StoredCopy()>& stored) {
+  if (!is_file_in_place(directory_ + "/checksums", checksums_.get(), 0)) {
+    TRY(os::remove_file(directory_ + "/checksums"));
+    TRY(open_file(checksums_, "/checksums"));
+  }
+  struct stat state {};
+  const uint64_t size = TRY(data_size());
+  if (is_file_in_place(directory_ + "/stamps", stamps_.get(), std::min<uint64_t>(size, 1)) &&
+      ::stat((directory_ + "/state.json").c_str(), &state) == 0 && state.st_size > 0 &&
+      os::read_file(directory_ + "/key").value_or("") == key_)
+    return {};
+  const StoredCopy copy = stored();
+  TRY(open_file(stamps_, "/stamps"));
+  TRY(save_stamps(0, copy.stamps));
+  TRY(save_state(copy.state));
+  return os::write_file_atomic(directory_ + "/key", key_, 0600);
+}
+
+Status FileDisk::restore_image(const StoredCopy& stored) {
+  const std::string image = directory_ + "/data.img", draft = image + ".new";
+  struct stat own {};
+  if (::fstat(data_.get(), &own) != 0 || os::exists(image)) return data_error("restore", EEXIST);
+  if (space_above_reserve(data_.get()) / 512 < static_cast<uint64_t>(own.st_blocks)) return reserve_error();
+  TRY(os::make_dirs(directory_, 0700));
+  TRY(os::sync_folder_of(directory_));
+  os::Fd file(::open(draft.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
+  const auto fill = [&]() -> Status {
+    std::string chunk;
+    for (uint64_t offset = 0; offset < stored.state.size; offset += kChunkBytes) {
+      if (stored.stamps[offset / kExtentBytes] == 0) continue;
+      chunk.resize(std::min(kChunkBytes, stored.state.size - offset));
+      TRY(read(offset, chunk));
+      if (const int error = is_all_zeros(chunk) ? 0 : write_fully(file.get(), chunk, offset))
+        return data_error("restore", error);
+    }
+    // Unlike rename(), link() does not replace an image that somebody has put there.
+    const bool is_done = ::ftruncate(file.get(), static_cast<off_t>(stored.state.size)) == 0 &&
+                         ::fsync(file.get()) == 0 && ::link(draft.c_str(), image.c_str()) == 0;
+    return is_done ? Status() : data_error("restore", errno);
+  };
+  Status filled = file ? fill() : data_error("restore", errno);
+  TRY(os::remove_file(draft));
+  TRY(std::move(filled));
+  data_ = std::move(file);
+  TRY(save_state(stored.state));
+  return restore_metadata([&] { return stored; });
+}
+
+Status FileDisk::remove_key() const {
+  if (os::read_file(directory_ + "/key").value_or("") != key_) return {};
+  TRY(os::remove_file(directory_ + "/key"));
+  return os::sync_directory(directory_);
 }
 
 }  // namespace skerry::replication

@@ -2,13 +2,15 @@
 //
 //   data.img     the volume, as a sparse file; with no Skerry running, it can be mounted as it is
 //   stamps       eight little-endian bytes for each extent
+//   checksums    four little-endian bytes for each block. If it is missing, a scrub computes it again
 //   state.json   the CopyState
 //   key          the private key. It is written last, so it vouches for the other files
 //
-// If a file is missing or damaged, the copy gets a new key. The record then does not count it as in sync, and it is
-// compared in full with a copy that is. data.img is never discarded.
+// If another file is missing or damaged, the copy gets a new key. The record then does not count it as in sync, and it
+// is compared in full with a copy that is. data.img is never discarded.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -29,25 +31,44 @@ class FileDisk final : public Disk {
   };
   // The directory must exist.
   static Result<Opened> open(const std::string& directory);
+  const std::string& directory() const { return directory_; }
 
   Status read(uint64_t offset, std::span<char> out) override;
   Status write(uint64_t offset, std::string_view bytes) override;
   Status zero(uint64_t offset, uint64_t length) override;
   Status sync() override;
+  Status read_checksums(uint64_t first_block, std::span<uint32_t> out) override;
+  Status write_checksums(uint64_t first_block, std::span<const uint32_t> checksums) override;
+  Status sync_checksums() override;
+  void evict(uint64_t offset, uint64_t length) override;
   Status grow(uint64_t size) override;
   Status save_stamps(size_t first, std::span<const Era> stamps) override;
   Status save_state(const CopyState& state) override;
   Status recover() override;
+
+  // Open files stay usable when somebody deletes or replaces them, so only these checks show that.
+  bool has_its_image(uint64_t size) const;
+  bool is_image_deleted() const;
+  // Writes the other files again if they are missing or empty.
+  Status restore_metadata(const std::function<StoredCopy()>& stored);
+  // Writes a deleted image back from the open file. The copy must then be opened again.
+  Status restore_image(const StoredCopy& stored);
+  // So that whatever has taken the image's place does not count as this copy.
+  Status remove_key() const;
 
  private:
   explicit FileDisk(std::string directory) : directory_(std::move(directory)) {}
   Result<StoredCopy> load() const;
   Result<StoredCopy> start_over();
   Result<uint64_t> data_size() const;
+  Status open_file(os::Fd& fd, const char* name) const;
+  Status check_space(uint64_t offset, uint64_t length);
   Error data_error(const char* operation, int error) const;
 
   const std::string directory_;
-  os::Fd data_, stamps_;
+  std::string key_;
+  os::Fd data_, stamps_, checksums_;
+  uint64_t bytes_until_space_check_ = 0;
 };
 
 }  // namespace skerry::replication

@@ -140,7 +140,10 @@ void FuseFile::read(uint64_t request, std::string_view body) {
   if (range.offset >= replica_.size()) return answer(request, 0);
   const auto length = static_cast<size_t>(std::min<uint64_t>(range.size, replica_.size() - range.offset));
   if (data_.size() < length) data_.resize(length);
-  if (replica_.copy()->read(range.offset, std::span(data_).first(length))) answer(request, 0, {data_.data(), length});
+  const Primary::Read outcome = replica_.primary()->read(range.offset, std::span(data_).first(length));
+  if (outcome == Primary::Read::kDone) answer(request, 0, {data_.data(), length});
+  else if (outcome == Primary::Read::kDamaged) answer(request, EIO);
+  else reads_.emplace_back(request, body);
 }
 
 void FuseFile::write(uint64_t request, std::string_view body) {
@@ -158,7 +161,9 @@ void FuseFile::zero(uint64_t request, std::string_view body) {
   if (replica_.primary()->zero(range.offset, range.length)) answer(request, 0);
 }
 
-void FuseFile::answer_flushes() {
+void FuseFile::answer_waiting() {
+  for (const auto& [request, body] : std::exchange(reads_, {}))
+    if (replica_.primary() != nullptr) read(request, body);
   Primary* primary = replica_.primary();
   while (primary != nullptr && !flushes_.empty() && flushes_.front().first <= primary->flushed()) {
     answer(flushes_.front().second, 0);

@@ -31,7 +31,8 @@ class FuseFile {
   int fd_to_poll() const;
   // Handles one request. Returns false if the file has been unmounted.
   bool serve();
-  void answer_flushes();
+  // Answers the flushes that have completed, and the reads that waited for a repair.
+  void answer_waiting();
 
  private:
   FuseFile(std::string path, os::Fd device, Replica& replica);
@@ -47,7 +48,8 @@ class FuseFile {
   os::Fd device_;
   Replica& replica_;
   std::vector<char> request_, data_;
-  std::deque<std::pair<uint64_t, uint64_t>> flushes_;  // The number of the flush, and the request that waits for it.
+  std::deque<std::pair<uint64_t, uint64_t>> flushes_;    // The number of the flush, and the request that waits for it.
+  std::vector<std::pair<uint64_t, std::string>> reads_;  // Requests with their bodies.
 };
 
 }  // namespace skerry::replication

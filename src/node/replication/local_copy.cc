@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cassert>
-#include <cstring>
 #include <utility>
 
 #include "lib/crypto/sha256.h"
@@ -12,17 +11,27 @@ namespace {
 
 // Keeps each sync short enough for an SD card to finish it within kStallTimeout.
 constexpr uint64_t kMostUnsyncedBytes = 8 << 20;
+// Checksums are synced with the data this many times in a row, and then once a second, so a busy volume does not pay
+// for two syncs in each flush.
+constexpr int kMostRecentChecksumSyncs = 16;
 
 }  // namespace
 
-std::string hash_block(std::string_view block) {
-  const bool is_zero = block.empty() || (block[0] == 0 && std::memcmp(&block[0], &block[0] + 1, block.size() - 1) == 0);
-  return is_zero ? std::string(kHashBytes, '\0') : crypt::sha256(block).substr(0, kHashBytes);
+std::string hash_block(const Blocks& blocks, size_t index) {
+  std::string hash(kHashBytes, is_damaged(blocks.states[index]) ? '\xff' : '\0');
+  if (hash[0] == 0 && !is_all_zeros(blocks.block(index)))
+    hash = crypt::sha256(blocks.block(index)).substr(0, kHashBytes);
+  return hash;
 }
 
 LocalCopy::LocalCopy(Disk& disk, StoredCopy stored)
     : disk_(disk), state_(std::move(stored.state)), stamps_(std::move(stored.stamps)) {
   assert(stamps_.size() == extents_in(state_.size));
+  checksums_.doubt(stamps_, state_.checksum_era, state_.size);
+}
+
+bool LocalCopy::is_blank() const {
+  return std::ranges::all_of(stamps_, [](Era stamp) { return stamp == 0; });
 }
 
 Status LocalCopy::check_usable() const { return failure_.empty() ? Status() : internal_error(failure_); }
@@ -33,13 +42,24 @@ Status LocalCopy::note(Status outcome) {
 }
 
 Status LocalCopy::update(CopyState state) {
+  state.scrub.repaired_blocks += std::exchange(unsaved_repairs_, 0);
   if (state == state_) return check_usable();
   // A checkpoint is only true together with the stamps that catching up has raised.
   Status saved = save_stamps();
+  if (saved && state.checkpoint > state_.checkpoint) saved = raise_checksum_era(state);
   if (saved) saved = note(disk_.save_state(state));
   if (!saved) state.checkpoint = std::min(state.checkpoint, state_.checkpoint);
   state_ = std::move(state);
   return saved;
+}
+
+Status LocalCopy::raise_checksum_era(CopyState& state) {
+  TRY(sync());
+  TRY(note(disk_.sync_checksums()));
+  state.checksum_era = state.checkpoint;
+  for (size_t extent = 0; extent < stamps_.size(); ++extent)
+    if (checksums_.is_in_doubt(extent)) state.checksum_era = std::min(state.checksum_era, stamps_[extent]);
+  return {};
 }
 
 Status LocalCopy::grow(uint64_t size) {
@@ -58,15 +78,46 @@ Status LocalCopy::recover() {
   TRY(note(disk_.recover()));
   TRY(note(disk_.save_stamps(0, stamps_)));
   TRY(note(disk_.save_state(state_)));
+  checksums_.doubt(stamps_, state_.checksum_era, state_.size);
+  wants_scrub_ = true;
   failure_.clear();
   return {};
 }
 
-Status LocalCopy::read(uint64_t offset, std::span<char> out) {
-  assert(contains(offset, out.size()));
+Result<Blocks> LocalCopy::read(uint64_t offset, uint64_t length) {
+  assert(contains(offset, length));
   TRY(check_usable());
-  return note(disk_.read(offset, out));
+  Result<Blocks> blocks = checksums_.read(offset, length);
+  if (!blocks) failure_ = blocks.error().message;
+  return blocks;
 }
+
+Blocks LocalCopy::inspect_chunk(uint64_t offset) {
+  const auto length = static_cast<size_t>(std::min(kChunkBytes, state_.size - offset));
+  disk_.evict(offset, length);
+  if (Result<Blocks> blocks = checksums_.read(offset, length)) return std::move(*blocks);
+  const size_t count = length / kBlockBytes;
+  return {offset, std::string(length, '\0'), std::vector<uint32_t>(count), std::vector(count, BlockState::kUnreadable)};
+}
+
+Status LocalCopy::confirm(const Blocks& chunk, uint32_t blocks) {
+  TRY(check_usable());
+  const bool had_doubts = checksums_.has_doubts();
+  TRY(note(checksums_.confirm(chunk, blocks)));
+  if (!had_doubts || checksums_.has_doubts()) return {};
+  CopyState state = state_;
+  TRY(raise_checksum_era(state));
+  return update(std::move(state));
+}
+
+Status LocalCopy::note_damage() {
+  if (state_.scrub.damaged_blocks > 0) return {};
+  CopyState state = state_;
+  state.scrub.damaged_blocks = 1;
+  return update(std::move(state));
+}
+
+bool LocalCopy::take_scrub_wish() { return std::exchange(wants_scrub_, false) || checksums_.has_doubts(); }
 
 void LocalCopy::stamp(uint64_t offset, uint64_t length, Era era) {
   assert(contains(offset, length));
@@ -87,24 +138,57 @@ Status LocalCopy::save_stamps() {
   return {};
 }
 
-Status LocalCopy::write(uint64_t offset, std::string_view bytes, Era era) {
-  stamp(offset, bytes.size(), era);
+Status LocalCopy::begin_change(uint64_t offset, uint64_t length, Era era) {
+  stamp(offset, length, era);
   TRY(save_stamps());
-  TRY(note(disk_.write(offset, bytes)));
+  has_unsynced_checksums_ = true;
+  // Catching up writes with the stamps of earlier eras.
+  for (size_t extent = offset / kExtentBytes; extent < extents_in(offset + length); ++extent) {
+    if (stamps_[extent] >= state_.checksum_era) continue;
+    CopyState state = state_;
+    state.checksum_era = stamps_[extent];
+    TRY(update(std::move(state)));
+  }
+  return {};
+}
+
+Status LocalCopy::write_lost(uint64_t offset, std::string_view block, Era era) {
+  TRY(begin_change(offset, block.size(), era));
+  TRY(note_damage());
+  return note(checksums_.write_lost(offset, block));
+}
+
+Status LocalCopy::write(uint64_t offset, std::string_view bytes, Era era) {
+  TRY(begin_change(offset, bytes.size(), era));
+  TRY(note(checksums_.write(offset, bytes)));
   unsynced_bytes_ += bytes.size();
   return unsynced_bytes_ < kMostUnsyncedBytes ? Status() : sync();
 }
 
 Status LocalCopy::zero(uint64_t offset, uint64_t length, Era era) {
-  stamp(offset, length, era);
-  TRY(save_stamps());
-  return note(disk_.zero(offset, length));
+  TRY(begin_change(offset, length, era));
+  return note(checksums_.zero(offset, length));
 }
 
 Status LocalCopy::sync() {
   TRY(check_usable());
   unsynced_bytes_ = 0;
-  return note(disk_.sync());
+  TRY(note(disk_.sync()));
+  return sync_checksums_if_allowed();
+}
+
+Status LocalCopy::sync_checksums_if_allowed() {
+  if (!has_unsynced_checksums_ || recent_checksum_syncs_ == kMostRecentChecksumSyncs) return {};
+  has_unsynced_checksums_ = false;
+  ++recent_checksum_syncs_;
+  return note(disk_.sync_checksums());
+}
+
+void LocalCopy::tick(MonoTime now) {
+  if (now - ticked_at_ < seconds(1) || recent_checksum_syncs_ == 0) return;
+  ticked_at_ = now;
+  --recent_checksum_syncs_;
+  if (unsynced_bytes_ == 0 && failure_.empty()) (void)sync_checksums_if_allowed();
 }
 
 }  // namespace skerry::replication

@@ -10,14 +10,15 @@
 #include <string_view>
 #include <vector>
 
-#include "node/replication/disk.h"
+#include "lib/base/clock.h"
+#include "node/replication/block_checksums.h"
 
 namespace skerry::replication {
 
-// Copies are compared in blocks of this size, by the first bytes of their SHA-256.
-inline constexpr size_t kBlockBytes = 4096, kHashBytes = 16;
-// All zeros for a block of zeros.
-std::string hash_block(std::string_view block);
+// Blocks are compared by the first bytes of their SHA-256.
+inline constexpr size_t kHashBytes = 16;
+// All zeros for a block of zeros, and all ones for a damaged block.
+std::string hash_block(const Blocks& blocks, size_t index);
 
 class LocalCopy {
  public:
@@ -25,6 +26,7 @@ class LocalCopy {
 
   const CopyState& state() const { return state_; }
   const std::vector<Era>& stamps() const { return stamps_; }
+  bool is_blank() const;
   // The disk's error, or empty.
   const std::string& failure() const { return failure_; }
   bool contains(uint64_t offset, uint64_t length) const {
@@ -38,24 +40,44 @@ class LocalCopy {
   Status recover();
 
   // The ranges must lie within the volume.
-  Status read(uint64_t offset, std::span<char> out);
+  Result<Blocks> read(uint64_t offset, uint64_t length);
   // Raises the stamps of a range. They become durable before the next write or update.
   void stamp(uint64_t offset, uint64_t length, Era era);
   Status save_stamps();
   Status write(uint64_t offset, std::string_view bytes, Era era);
   Status zero(uint64_t offset, uint64_t length, Era era);
   Status sync();
+  // Call it several times a second.
+  void tick(MonoTime now);
+
+  // Reads from the medium. An error only makes the blocks kUnreadable, as writing them again may cure it.
+  Blocks inspect_chunk(uint64_t offset);
+  // See BlockChecksums.
+  Status confirm(const Blocks& chunk, uint32_t blocks);
+  Status write_lost(uint64_t offset, std::string_view block, Era era);
+  // Records that the volume has a block without a good copy, in case this copy becomes the primary.
+  Status note_damage();
+  void count_repairs(uint64_t blocks) { unsaved_repairs_ += blocks; }  // The next update saves it.
+  // True once after a start or a disk error, and for as long as checksums are in doubt.
+  bool take_scrub_wish();
 
  private:
   Status check_usable() const;
   Status note(Status outcome);
+  Status begin_change(uint64_t offset, uint64_t length, Era era);
+  Status sync_checksums_if_allowed();
+  Status raise_checksum_era(CopyState& state);
 
   Disk& disk_;
+  BlockChecksums checksums_{disk_};
   CopyState state_;
   std::vector<Era> stamps_;
   size_t unsaved_from_ = SIZE_MAX, unsaved_to_ = 0;  // The range of stamps that is not durable.
-  uint64_t unsynced_bytes_ = 0;
+  uint64_t unsynced_bytes_ = 0, unsaved_repairs_ = 0;
   std::string failure_;
+  bool has_unsynced_checksums_ = false, wants_scrub_ = true;
+  int recent_checksum_syncs_ = 0;
+  MonoTime ticked_at_{};
 };
 
 }  // namespace skerry::replication

@@ -18,7 +18,8 @@ using Record = api::replication::Record;
 // The numbers are part of the wire format. Each comment names the fields that the message uses.
 enum class MessageType : uint8_t {
   // From the primary, on the data connection.
-  kHello = 1,       // term, lineage, era: its last checkpoint, length: its size.
+  kHello =
+      1,  // term, lineage, era: its last checkpoint, length: its size, sequence: its revision, payload: its History.
   kWrite = 2,       // era, offset, payload.
   kZero = 3,        // era, offset, length.
   kFlush = 4,       // sequence.
@@ -33,6 +34,12 @@ enum class MessageType : uint8_t {
   // On the heartbeat connection. kPong repeats the fields of kPing.
   kPing = 12,  // term, attached, sequence: when it was sent.
   kPong = 13,
+  // On the data connection, between copies of kProtocolRevision. kWelcome has the revision in `sequence`, and an
+  // `offset` of 1 if the copy needs a scrub.
+  kHistory = 14,    // payload. The copy has all that the primary has sent so far.
+  kWriteLost = 15,  // era, offset, payload: one block that is known to be damaged.
+  kVerify = 16,     // offset: of a chunk, sequence, payload: the primary's hashes.
+  kVerified = 17,   // sequence, payload: a BlockState for each block, and then the data unless all hashes are equal.
 };
 
 struct Message {
@@ -42,6 +49,8 @@ struct Message {
   std::string_view payload{};
 };
 
+// Copies without checksums and histories send zero.
+inline constexpr uint64_t kProtocolRevision = 1;
 inline constexpr size_t kLargestPayload = 256 << 10;
 
 void append_message(std::string& out, const Message& message);

@@ -19,6 +19,11 @@ struct Surroundings final : Disk, Links, Clock {
   Status write(uint64_t offset, std::string_view bytes) override { return access(offset, bytes.size()); }
   Status zero(uint64_t offset, uint64_t length) override { return access(offset, length); }
   Status sync() override { return {}; }
+  Status read_checksums(uint64_t first, std::span<uint32_t> out) override { return write_checksums(first, out); }
+  Status write_checksums(uint64_t first, std::span<const uint32_t> checksums) override {
+    return access(first * kBlockBytes, checksums.size() * kBlockBytes);
+  }
+  Status sync_checksums() override { return {}; }
   Status grow(uint64_t to) override {
     assert(to >= size && to <= api::replication::kLargestVolume);
     if (to > 64 * kExtentBytes) return internal_error("the disk is full");
@@ -71,7 +76,7 @@ void receive_stream(bool is_primary, std::string_view stream) {
   for (auto next = take_message(stream); next && *next; next = take_message(stream)) {
     const Message& message = **next;
     check_encoding(message);
-    const bool is_heartbeat = message.type >= MessageType::kPing;
+    const bool is_heartbeat = message.type == MessageType::kPing || message.type == MessageType::kPong;
     if (is_heartbeat || message.type == MessageType::kRejected)
       heartbeats.on_message(Surroundings::kLink, "id-b", message);
     if (!is_heartbeat) replica.on_message(Surroundings::kLink, "id-b", message);

@@ -9,6 +9,7 @@ namespace skerry::replication {
 namespace {
 
 constexpr size_t kMostQueuedBytes = 1 << 20;
+constexpr int kMostVerificationsAtOnce = 8;
 constexpr milliseconds kReconnectDelay{250};
 // A shorter catch-up is not worth a change of the record.
 constexpr milliseconds kReportSyncingAfter{1000};
@@ -63,6 +64,7 @@ Status Primary::prepare_change(uint64_t offset, uint64_t length) {
   copy_.stamp(offset, length, era_);
   TRY(copy_.save_stamps());
   needs_flush_ = true;
+  verifier_.note_write(offset, length);
   if (!checkpoint_due_) checkpoint_due_ = clock_.mono() + kCheckpointInterval;
   return {};
 }
@@ -107,6 +109,38 @@ uint64_t Primary::start_flush() {
 }
 
 uint64_t Primary::flushed() {
+  continue_generation();
+  if (generation_ == Generation::kEstablished) flushed_ = durable();
+  return flushed_;
+}
+
+// Every copy that could succeed this one lists the generation before any copy calls it acknowledged. Otherwise an
+// ordinary failover could look like a divergence.
+void Primary::continue_generation() {
+  while (generation_ != Generation::kEstablished) {
+    if (generation_ != Generation::kNeeded && durable() < generation_flush_) return;
+    generation_ = static_cast<Generation>(static_cast<int>(generation_) + 1);
+    if (generation_ == Generation::kEstablished) return;
+    CopyState state = copy_.state();
+    if (generation_ == Generation::kAcknowledging) state.history.acknowledged = state.history.generations.back();
+    else
+      state.history.begin_generation(node_ + " " + std::to_string(era_) + " " +
+                                     std::to_string(clock_.mono().time_since_epoch().count()));
+    if (!copy_.update(std::move(state))) {
+      generation_ = Generation::kNeeded;
+      return;
+    }
+    for (const auto& [node, peer] : peers_) send_history(peer);
+    generation_flush_ = start_flush();
+  }
+}
+
+void Primary::send_history(const Peer& peer) {
+  if (peer.phase == Phase::kCurrent && peer.has_checksums)
+    links_.send(peer.link, {.type = MessageType::kHistory, .payload = copy_.state().history.encode()});
+}
+
+uint64_t Primary::durable() {
   uint64_t everywhere = flushed_here_;
   // A current copy is waited for even if it is not required, or it would never have all flushed writes and join.
   for (const auto& [node, peer] : peers_)
@@ -118,20 +152,24 @@ uint64_t Primary::flushed() {
     if (peer == peers_.end() || peer->second.phase != Phase::kCurrent || peer->second.copy.id != copy.id)
       everywhere = 0;
   }
-  flushed_ = std::max(flushed_, everywhere);
-  return flushed_;
+  durable_ = std::max(durable_, everywhere);
+  return durable_;
 }
 
 void Primary::follow_record() {
   const std::vector<Copy> others = other_copies(copy_.state().record, node_);
-  std::erase_if(peers_, [&](const auto& entry) {
-    const auto now = std::ranges::find(others, entry.first, &Copy::node);
-    const bool stays = now != others.end() && now->id == entry.second.copy.id;
-    if (!stays) links_.close(entry.second.link);
-    return !stays;
-  });
+  for (auto it = peers_.begin(); it != peers_.end();) {
+    const auto now = std::ranges::find(others, it->first, &Copy::node);
+    const bool stays = now != others.end() && now->id == it->second.copy.id;
+    if (!stays) disconnect(it->second);
+    it = stays ? std::next(it) : peers_.erase(it);
+  }
   const MonoTime now = clock_.mono();
-  for (const Copy& copy : others) peers_.try_emplace(copy.node, Peer{copy, now, now}).first->second.copy = copy;
+  for (const Copy& copy : others) {
+    Peer& peer = peers_.try_emplace(copy.node, Peer{copy, now, now}).first->second;
+    peer.copy = copy;
+    peer.was_in_sync |= copy.in_sync;
+  }
 }
 
 bool Primary::is_silent(const Peer& peer) const {
@@ -139,7 +177,11 @@ bool Primary::is_silent(const Peer& peer) const {
 }
 
 void Primary::disconnect(Peer& peer) {
-  if (peer.phase == Phase::kCurrent) peer.behind_since = clock_.mono();
+  if (peer.phase == Phase::kCurrent) {
+    peer.behind_since = clock_.mono();
+    generation_ = Generation::kNeeded;
+  }
+  if (peer.phase >= Phase::kCatchingUp) verifier_.restart();
   links_.close(std::exchange(peer.link, 0));
   peer.phase = Phase::kDisconnected;
   peer.catch_up.reset();
@@ -150,6 +192,7 @@ void Primary::tick(bool attached) {
   follow_record();
   for (auto& [node, peer] : peers_) tend(peer, attached);
   continue_checkpoint();
+  scrub_.tick();
   advance();
   links_.push();
 }
@@ -165,13 +208,15 @@ void Primary::tend(Peer& peer, bool attached) {
                             .term = term_,
                             .lineage = state.lineage,
                             .era = state.checkpoint,
-                            .length = state.size});
+                            .length = state.size,
+                            .sequence = kProtocolRevision,
+                            .payload = state.history.encode()});
     peer.phase = Phase::kGreeting;
     peer.progress_at = now;
     return;
   }
   const bool is_awaited = peer.phase != Phase::kCurrent || peer.last_flushed < last_flush_ ||
-                          links_.queued_bytes(peer.link) >= kMostQueuedBytes;
+                          verifier_.awaits(peer.link) || links_.queued_bytes(peer.link) >= kMostQueuedBytes;
   if (!is_reachable || (is_awaited && now - peer.progress_at > kStallTimeout)) return disconnect(peer);
 
   // A copy that joins knows nothing of the previous primary's lease, and could take over before that has ended.
@@ -199,7 +244,53 @@ PeerChanges Primary::peer_changes() const {
   return changes;
 }
 
+void Primary::begin_serving() {
+  if (!std::exchange(has_served_, true)) verifier_.restart();
+}
+
+Primary::Read Primary::read(uint64_t offset, std::span<char> out) {
+  const Result<Blocks> blocks = copy_.read(offset, out.size());
+  if (!blocks) return Read::kWaiting;
+  bool waits = false;
+  for (size_t i = 0; i < blocks->count(); ++i) {
+    const uint64_t at = blocks->offset + i * kBlockBytes;
+    if (is_readable(blocks->states[i])) continue;
+    waits = true;
+    if (verifier_.is_pending(at)) continue;
+    if (verifier_.is_beyond_repair(at)) return Read::kDamaged;
+    verifier_.request(at);
+  }
+  if (waits) return Read::kWaiting;
+  blocks->data.copy(out.data(), out.size(), offset - blocks->offset);
+  return Read::kDone;
+}
+
+Currency Primary::currency_of(const Peer& peer) const {
+  if (peer.phase == Phase::kCurrent) return Currency::kEqual;
+  return peer.was_in_sync && peer.has_checkpoint && !has_served_ ? Currency::kFlushed : Currency::kStale;
+}
+
+void Primary::continue_verifying() {
+  // Without other copies, a verification ends at once. Pods must not wait for many of those.
+  for (int rounds = 0; rounds < kMostVerificationsAtOnce && copy_.failure().empty(); ++rounds) {
+    if (verifier_.can_finish())
+      for (const auto& [offset, block] : verifier_.finish().value_or(Verifier::Repairs())) (void)write(offset, block);
+    if (std::ranges::none_of(peers_, [](const auto& entry) { return entry.second.phase == Phase::kCatchingUp; }))
+      scrub_.advance();
+    if (!verifier_.can_start()) return;
+    std::vector<Verifier::Peer> asked;
+    for (const auto& [node, peer] : peers_) {
+      if (peer.phase < Phase::kCatchingUp && peer.copy.in_sync) return;  // It either connects or is dropped.
+      if (peer.phase >= Phase::kCatchingUp && peer.has_checksums) asked.push_back({peer.link, currency_of(peer)});
+    }
+    for (auto& [node, peer] : peers_)
+      if (peer.phase == Phase::kCurrent && peer.last_flushed == last_flush_) peer.progress_at = clock_.mono();
+    verifier_.start(std::move(asked));
+  }
+}
+
 void Primary::advance() {
+  continue_verifying();
   for (auto& [node, peer] : peers_) {
     if (peer.phase != Phase::kCatchingUp) continue;
     peer.catch_up->advance();
@@ -207,6 +298,7 @@ void Primary::advance() {
     if (!peer.catch_up->is_done()) continue;
     peer.catch_up.reset();
     peer.phase = Phase::kCurrent;
+    send_history(peer);
     peer.last_flushed = 0;
     peer.first_flush = start_flush();
     checkpoint_soon();
@@ -220,7 +312,7 @@ void Primary::continue_checkpoint() {
     ++era_;
     checkpoint_ = Checkpoint{era_, start_flush()};
   }
-  if (!checkpoint_ || flushed() < checkpoint_->flush) return;
+  if (!checkpoint_ || durable() < checkpoint_->flush) return;
   const Checkpoint reached = *std::exchange(checkpoint_, std::nullopt);
   CopyState state = copy_.state();
   state.checkpoint = reached.era;
@@ -247,13 +339,17 @@ Status Primary::handle(Peer& peer, const Message& message) {
     return {};
   }
   if (message.type == MessageType::kHashes && peer.phase == Phase::kCatchingUp)
-    return peer.catch_up->on_hashes(message);
+    return peer.catch_up->on_hashes(message, currency_of(peer));
+  if (message.type == MessageType::kVerified) return verifier_.on_answer(peer.link, message);
   if (message.type == MessageType::kWelcome && peer.phase == Phase::kGreeting &&
       message.length <= api::replication::kLargestVolume && message.length % kBlockBytes == 0) {
     // An earlier primary may have grown only that copy, and this one may have grown since its greeting.
     TRY(grow(message.length));
     links_.send(peer.link, {.type = MessageType::kResize, .length = copy_.state().size});
-    peer.catch_up.emplace(copy_, links_, peer.link, message);
+    peer.has_checksums = message.sequence >= kProtocolRevision;
+    peer.has_checkpoint = message.era >= copy_.state().checkpoint;
+    if (message.offset != 0 || copy_.state().scrub.damaged_blocks > 0) scrub_.schedule(kScrubDelay);
+    peer.catch_up.emplace(copy_, verifier_, links_, peer.link, message);
     peer.phase = Phase::kCatchingUp;
     return {};
   }

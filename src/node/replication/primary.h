@@ -16,6 +16,7 @@
 #include "node/replication/catch_up.h"
 #include "node/replication/heartbeats.h"
 #include "node/replication/record_changes.h"
+#include "node/replication/scrub.h"
 
 namespace skerry::replication {
 
@@ -34,6 +35,13 @@ class Primary {
   // The term with which another copy has rejected this primary.
   std::optional<uint64_t> rejected_with() const { return rejected_with_; }
   PeerChanges peer_changes() const;
+
+  // Pods may use the volume from now on, so another copy's data counts only once that has caught up.
+  void begin_serving();
+  // kWaiting: try again later, as the range is being repaired or this copy has failed.
+  enum class Read { kDone, kWaiting, kDamaged };
+  Read read(uint64_t offset, std::span<char> out);
+  void scrub_now() { scrub_.schedule({}); }
 
   // False while a connection has a backlog.
   bool accepts_writes() const;
@@ -61,8 +69,11 @@ class Primary {
     Phase phase = Phase::kDisconnected;
     LinkId link = 0;
     std::optional<CatchUp> catch_up{};
-    uint64_t first_flush = 0, last_flushed = 0;  // Of the flushes since it became current.
+    uint64_t first_flush = 0, last_flushed = 0;          // Of the flushes since it became current.
+    bool was_in_sync = false;                            // At some time since this primary began.
+    bool has_checkpoint = false, has_checksums = false;  // According to its kWelcome.
   };
+  enum class Generation { kNeeded, kAnnounced, kAcknowledging, kEstablished };
   struct Checkpoint {
     Era era;
     uint64_t flush;
@@ -77,6 +88,11 @@ class Primary {
   Status prepare_change(uint64_t offset, uint64_t length);
   uint64_t start_flush();
   void continue_checkpoint();
+  uint64_t durable();
+  void continue_generation();
+  void send_history(const Peer& peer);
+  Currency currency_of(const Peer& peer) const;
+  void continue_verifying();
 
   const std::string node_;
   LocalCopy& copy_;
@@ -87,10 +103,15 @@ class Primary {
   Era era_;
   std::map<std::string, Peer> peers_;  // By node.
   bool needs_flush_ = true;
-  uint64_t last_flush_ = 0, flushed_here_ = 0, flushed_ = 0;
+  uint64_t last_flush_ = 0, flushed_here_ = 0, durable_ = 0, flushed_ = 0;
   std::optional<MonoTime> checkpoint_due_;
   std::optional<Checkpoint> checkpoint_;  // It waits for its flush.
   std::optional<uint64_t> rejected_with_;
+  Generation generation_ = Generation::kNeeded;
+  uint64_t generation_flush_ = 0;  // The flush that completes its present step.
+  bool has_served_ = false;
+  Verifier verifier_{copy_, links_};
+  Scrub scrub_{copy_, verifier_, clock_};
 };
 
 }  // namespace skerry::replication

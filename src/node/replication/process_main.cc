@@ -20,6 +20,7 @@
 #include "node/replication/file_disk.h"
 #include "node/replication/fuse_file.h"
 #include "node/replication/pod_killer.h"
+#include "node/replication/set_aside.h"
 #include "node/replication/tls_links.h"
 
 namespace skerry::replication {
@@ -27,6 +28,7 @@ namespace {
 
 // The shorter interval applies while a pod waits for the volume.
 constexpr milliseconds kTickInterval{250}, kUrgentTickInterval{20};
+constexpr seconds kFileCheckInterval{2};
 
 // A lease must also run out while the host is suspended.
 class BootClock final : public Clock {
@@ -89,7 +91,8 @@ class CopyProcess {
  public:
   CopyProcess(const std::string& node, FileDisk::Opened copy, Identity identity, Listeners listeners,
               os::Fd control_listener, os::Cgroups cgroups)
-      : identity_(std::move(identity)),
+      : node_name_(node),
+        identity_(std::move(identity)),
         cgroups_(std::move(cgroups)),
         port_(listeners.port),
         disk_(std::move(copy.disk)),
@@ -106,11 +109,14 @@ class CopyProcess {
   [[noreturn]] void run_heartbeats();
   void kill_attached_pods() { kill_pods(cgroups_, std::vector(*pods_.lock())); }
   void follow_attachment();
+  void check_files();
+  void leave_missing_image();
   void receive_commands();
   void execute(const Command& command);
   void report();
 
   const BootClock clock_;
+  const std::string node_name_;
   const Identity identity_;
   const os::Cgroups cgroups_;
   const uint16_t port_;
@@ -127,6 +133,8 @@ class CopyProcess {
   os::Fd node_;
   const std::string executable_ = executable_identity();
   uint64_t serial_ = 0;
+  MonoTime check_files_at_{};
+  bool lacks_image_ = false;
   std::optional<ProcessState> reported_;
 };
 
@@ -146,8 +154,8 @@ void CopyProcess::run() {
       kill_attached_pods();
       replica_.detach();
     }
-    if (file_) file_->answer_flushes();
     replica_.advance();
+    if (file_) file_->answer_waiting();
     follow_attachment();
 
     if (ready[kListener].revents != 0) {
@@ -161,7 +169,8 @@ void CopyProcess::run() {
       continue;
     replica_.tick();
     follow_attachment();
-    if (file_) file_->answer_flushes();
+    if (file_) file_->answer_waiting();
+    check_files();
     report();
     tick_due = clock_.mono() + (replica_.attachment() == Attachment::kWaiting ? kUrgentTickInterval : kTickInterval);
   }
@@ -198,6 +207,28 @@ void CopyProcess::follow_attachment() {
   replica_.detach();
 }
 
+// After an exit, the node starts another process, which begins a blank copy if there is none.
+void CopyProcess::check_files() {
+  if (replica_.has_diverged() && !lacks_image_ && set_copy_aside(disk_->directory(), clock_.now())) _exit(0);
+  if (clock_.mono() < check_files_at_) return;
+  check_files_at_ = clock_.mono() + kFileCheckInterval;
+  if (lacks_image_) return leave_missing_image();
+  lacks_image_ = !disk_->has_its_image(replica_.size());
+  if (lacks_image_) replica_.retire("its data is missing from the node's disk");
+  else (void)disk_->restore_metadata([this] { return replica_.stored(); });  // A failed disk shows in the next write.
+}
+
+// A deleted image exists only while this process runs, and the other copies may have been deleted as well.
+void CopyProcess::leave_missing_image() {
+  const Record& record = replica_.record();
+  if (!record.is_in_sync(node_name_) || replica_.has_diverged()) {
+    (void)disk_->remove_key();
+    _exit(0);
+  }
+  if (node_ && record.count_in_sync() > 1) return;  // The record is about to drop this copy or the others.
+  if (!disk_->is_image_deleted() || disk_->restore_image(replica_.stored()) || record.count_in_sync() > 1) _exit(0);
+}
+
 void CopyProcess::receive_commands() {
   for (;;) {
     const auto packet = receive_packet(node_.get());
@@ -213,6 +244,7 @@ void CopyProcess::execute(const Command& command) {
   if (const std::string& ip = command.node_ip; !ip.empty())
     replica_.set_address((ip.find(':') == std::string::npos ? ip : "[" + ip + "]") + ":" + std::to_string(port_));
   if (command.record) replica_.set_record(*command.record);
+  if (!command.scrub.empty()) replica_.request_scrub(command.scrub);
   if (command.formatted) replica_.mark_formatted();
   if (command.detach) replica_.detach();
   follow_attachment();  // A file that was fenced must be gone before the volume is attached again.
@@ -233,7 +265,8 @@ void CopyProcess::report() {
                      replica_.proposal(),
                      replica_.attachment(),
                      device_error_.empty() ? replica_.explanation() : device_error_,
-                     replica_.size()};
+                     replica_.size(),
+                     replica_.report()};
   // If the node does not read, the next tick tries again.
   if (state != reported_ && send_packet(node_.get(), encode(state))) reported_ = std::move(state);
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/replication/divergence.h"
 #include "node/replication/timing.h"
 
 namespace skerry::replication {
@@ -16,7 +17,7 @@ constexpr milliseconds kFirstDiskRetry{5000}, kLastDiskRetry{320'000};
 Replica::Replica(Parts parts, StoredCopy stored)
     : parts_(std::move(parts)),
       copy_(parts_.disk, std::move(stored)),
-      secondary_(copy_, parts_.links),
+      secondary_(parts_.node, copy_, parts_.links),
       term_began_(parts_.clock.mono()) {
   if (copy_.state().served_term != copy_.state().term) parts_.heartbeats.assume_lease_was_granted();
   update_role();
@@ -25,6 +26,11 @@ Replica::Replica(Parts parts, StoredCopy stored)
 void Replica::set_record(const Record& record) {
   CopyState state = copy_.state();
   if (record.version <= state.record.version) return;
+  if (has_diverged_ || (!copy_.is_blank() && would_lose_writes_by(record, state, parts_.node))) return diverge();
+  if (record.is_in_sync(parts_.node) && record.find(parts_.node)->id == parts_.id) {
+    state.in_sync_version = record.version;
+    state.is_partial = false;
+  }
   if (record.term != state.record.term) term_began_ = parts_.clock.mono();
   if (!record.is_in_sync(parts_.node) || record.lineage != state.record.lineage) is_rolled_back_ = false;
   state.record = record;
@@ -32,6 +38,12 @@ void Replica::set_record(const Record& record) {
   state.term = std::max(state.term, static_cast<uint64_t>(record.term));
   (void)copy_.update(std::move(state));
   tick();
+}
+
+void Replica::diverge() {
+  has_diverged_ = true;
+  retire("it may have writes that the volume lacks, and is not set aside yet");
+  update_role();
 }
 
 void Replica::learn_term(uint64_t term) {
@@ -44,13 +56,13 @@ void Replica::learn_term(uint64_t term) {
 
 std::string Replica::problem() const {
   if (is_rolled_back_) return "its data is older than it should be, as if its disk had been restored from an image";
-  return copy_.failure();
+  return retired_for_.empty() ? copy_.failure() : retired_for_;
 }
 
 bool Replica::may_be_primary() const {
   const Copy* own = record().find(parts_.node);
   return record().primary == parts_.node && own != nullptr && own->id == parts_.id &&
-         static_cast<uint64_t>(record().term) == copy_.state().term && !is_rolled_back_ && copy_.failure().empty();
+         static_cast<uint64_t>(record().term) == copy_.state().term && problem().empty();
 }
 
 bool Replica::is_serving() const { return attachment_ == Attachment::kServing && copy_.failure().empty(); }
@@ -73,7 +85,6 @@ void Replica::update_role() {
   if (primary_ && (!may_be_primary() || primary_->term() != copy_.state().term)) {
     fence(problem().empty() ? "this node's copy is no longer the primary" : "this node's copy failed: " + problem());
     primary_.reset();
-    attach_flush_.reset();
   }
   if (parts_.heartbeats.lease_has_expired())
     fence("this node reaches neither another copy that is in sync nor the server, so the volume may fail over");
@@ -90,7 +101,7 @@ void Replica::publish_view() {
   parts_.heartbeats.set_view({.term = copy_.state().term,
                               .primary = primary_ != nullptr,
                               .attached = attachment_ == Attachment::kWaiting || attachment_ == Attachment::kServing,
-                              .healthy = copy_.failure().empty(),
+                              .healthy = copy_.failure().empty() && retired_for_.empty(),
                               .others = other_copies(record(), parts_.node),
                               .required = primary_ ? primary_->required() : std::set<std::string>()});
 }
@@ -113,6 +124,12 @@ void Replica::retry_disk() {
 void Replica::tick() {
   update_role();
   retry_disk();
+  copy_.tick(parts_.clock.mono());
+  if (!scrub_request_.empty() && scrub_request_ != copy_.state().scrub.request) {
+    CopyState state = copy_.state();
+    state.scrub.request = scrub_request_;
+    if (copy_.update(std::move(state)) && primary_) primary_->scrub_now();
+  }
   if (!primary_) return;
   primary_->tick(attachment_ == Attachment::kWaiting || attachment_ == Attachment::kServing);
   update_role();
@@ -123,10 +140,10 @@ void Replica::continue_attaching() {
   if (attachment_ != Attachment::kWaiting && attachment_ != Attachment::kServing) return;
   if (!primary_->grow(wanted_size_) || attachment_ == Attachment::kServing) return;
   // A file system assumes that all it reads at mount time is durable, so that must be true of every required copy.
-  if (!attach_flush_) attach_flush_ = primary_->flush();
-  if (primary_->flushed() < *attach_flush_ || !parts_.heartbeats.begin_lease()) return;
+  const uint64_t flush = primary_->flush();
+  if (primary_->flushed() < flush || !parts_.heartbeats.begin_lease()) return;
   attachment_ = Attachment::kServing;
-  attach_flush_.reset();
+  primary_->begin_serving();
   CopyState state = copy_.state();
   state.served_term = state.term;
   (void)copy_.update(std::move(state));
@@ -146,7 +163,6 @@ void Replica::attach(uint64_t size) {
 void Replica::detach() {
   if (primary_ && attachment_ == Attachment::kServing) primary_->checkpoint_soon();
   attachment_ = Attachment::kDetached;
-  attach_flush_.reset();
   has_formatted_ = false;
   parts_.heartbeats.end_lease();
   tick();
@@ -192,17 +208,51 @@ bool Replica::knows(const std::string& id) const {
          std::ranges::any_of(record().copies, [&](const Copy& copy) { return copy.id == id && !copy.removing; });
 }
 
+// Whether the primary that has sent this may overwrite the copy. If not, it has been answered.
+bool Replica::admits(LinkId link, const Message& hello) {
+  const CopyState& state = copy_.state();
+  const History history = History::decode(hello.payload).value_or(History());
+  if (hello.term < state.term || copy_.is_blank() || !would_lose_writes_to(history, hello.lineage, state, parts_.node))
+    return true;
+  const bool knows_term = static_cast<uint64_t>(record().term) == hello.term;
+  if (knows_term && record().is_in_sync(parts_.node)) {  // So the primary is the one that lacks writes.
+    parts_.links.send(link, {.type = MessageType::kRejected, .term = hello.term});
+    parts_.links.push();
+    return false;
+  }
+  parts_.links.close(link);
+  if (knows_term) diverge();
+  return false;
+}
+
+api::replication::Report Replica::report() const {
+  const CopyState& state = copy_.state();
+  api::replication::Report report{.id = parts_.id};
+  if (record().primary == parts_.node) {
+    report.scrubbed_at = state.scrub.completed_at;
+    report.repaired_blocks = static_cast<int64_t>(state.scrub.repaired_blocks);
+    report.damaged_blocks = static_cast<int64_t>(state.scrub.damaged_blocks);
+  } else if (record().formatted && !record().is_in_sync(parts_.node)) {
+    report.in_sync_version = state.in_sync_version;
+    report.checkpoint = static_cast<int64_t>(state.checkpoint);
+    report.is_blank = copy_.is_blank();
+    report.is_partial = state.is_partial;
+  }
+  return report;
+}
+
 void Replica::on_message(LinkId link, const std::string& id, const Message& message) {
   if (primary_ && primary_->on_message(link, message)) {
     if (primary_->rejected_with()) update_role();
     return;
   }
-  if (!knows(id)) return parts_.links.close(link);
+  if (!knows(id) || !retired_for_.empty()) return parts_.links.close(link);
   if (message.type == MessageType::kHello) {
     // This copy stops being the primary before another one writes to it.
     learn_term(message.term);
     update_role();
     if (primary_ && message.term == primary_->term()) return parts_.links.close(link);
+    if (!admits(link, message)) return;
   }
   secondary_.on_message(link, message);
 }

@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 
+#include "kube/api/replication_reports.h"
 #include "lib/base/clock.h"
 #include "node/replication/heartbeats.h"
 #include "node/replication/local_copy.h"
@@ -58,6 +59,15 @@ class Replica final : public LinkHandler {
   LocalCopy* copy() { return is_serving() ? &copy_ : nullptr; }
   uint64_t size() const { return copy_.state().size; }
 
+  // It may have writes that the volume lacks. It does nothing more, and the owner sets it aside and starts a blank one.
+  bool has_diverged() const { return has_diverged_; }
+  // Takes the copy out of service for as long as this process runs.
+  void retire(std::string reason) { retired_for_ = std::move(reason); }
+  StoredCopy stored() const { return {copy_.state(), copy_.stamps()}; }
+  // A value that differs from the last one starts a scrub.
+  void request_scrub(std::string request) { scrub_request_ = std::move(request); }
+  api::replication::Report report() const;
+
   // Call it several times a second.
   void tick();
   // Call it when connections may have drained.
@@ -76,6 +86,8 @@ class Replica final : public LinkHandler {
   void retry_disk();
   void continue_attaching();
   void fence(std::string reason);
+  void diverge();
+  bool admits(LinkId link, const Message& hello);
 
   const Parts parts_;
   LocalCopy copy_;
@@ -84,10 +96,11 @@ class Replica final : public LinkHandler {
   std::string address_;
   MonoTime term_began_;          // When this process learned of the latest term.
   bool is_rolled_back_ = false;  // Another copy has checkpoints of this primary that it lacks itself.
+  bool has_diverged_ = false;
+  std::string retired_for_, scrub_request_;
 
   Attachment attachment_ = Attachment::kDetached;
   uint64_t wanted_size_ = 0;
-  std::optional<uint64_t> attach_flush_;
   bool has_formatted_ = false;
   std::string fence_reason_;
 

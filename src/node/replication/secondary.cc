@@ -4,6 +4,8 @@
 #include <string>
 #include <utility>
 
+#include "node/replication/verifier.h"
+
 namespace skerry::replication {
 namespace {
 
@@ -36,19 +38,26 @@ Status Secondary::greet(LinkId link, const Message& hello) {
     return {};
   }
   state.term = hello.term;
+  if (hello.sequence < kProtocolRevision) state.history = {};  // This primary does not continue it.
   if (std::exchange(state.lineage, hello.lineage) != hello.lineage) state.checkpoint = 0;
   TRY(copy_.update(state));
   TRY(copy_.grow(hello.length));
   if (link_ != link) links_.close(link_);
   link_ = link;
   term_ = hello.term;
+  is_current_ = false;
 
   const Era common = std::max<Era>(1, std::min(state.checkpoint, hello.era));
   const std::vector<Era>& stamps = copy_.stamps();
   std::string changed((stamps.size() + 7) / 8, '\0');
   for (size_t extent = 0; extent < stamps.size(); ++extent)
     if (stamps[extent] >= common) changed[extent / 8] |= static_cast<char>(1 << (extent % 8));
-  links_.send(link, {.type = MessageType::kWelcome, .era = common, .length = copy_.state().size, .payload = changed});
+  links_.send(link, {.type = MessageType::kWelcome,
+                     .era = common,
+                     .offset = copy_.take_scrub_wish() ? 1U : 0U,
+                     .length = copy_.state().size,
+                     .sequence = kProtocolRevision,
+                     .payload = changed});
   return {};
 }
 
@@ -56,11 +65,16 @@ Status Secondary::apply(const Message& message) {
   TRY(require_valid(term_of_era(message.era) <= term_));
   switch (message.type) {
     case MessageType::kWrite:
-      TRY(require_valid(copy_.contains(message.offset, message.payload.size())));
-      return copy_.write(message.offset, message.payload, message.era);
+    case MessageType::kWriteLost:
     case MessageType::kZero:
-      TRY(require_valid(copy_.contains(message.offset, message.length)));
-      return copy_.zero(message.offset, message.length, message.era);
+      return change(message);
+    case MessageType::kHistory:
+      return adopt_history(message);
+    case MessageType::kVerify: {
+      const std::string answer = TRY(answer_verification(copy_, message));
+      links_.send(link_, {.type = MessageType::kVerified, .sequence = message.sequence, .payload = answer});
+      return {};
+    }
     case MessageType::kFlush:
       // Catching up may have raised stamps without writing anything.
       TRY(copy_.save_stamps());
@@ -82,14 +96,35 @@ Status Secondary::apply(const Message& message) {
   }
 }
 
+Status Secondary::change(const Message& message) {
+  const uint64_t length = message.type == MessageType::kZero ? message.length : message.payload.size();
+  TRY(require_valid(copy_.contains(message.offset, length)));
+  if (!is_current_ && !copy_.state().is_partial && !copy_.state().record.is_in_sync(node_)) {
+    CopyState state = copy_.state();
+    state.is_partial = true;
+    TRY(copy_.update(std::move(state)));
+  }
+  if (message.type == MessageType::kWrite) return copy_.write(message.offset, message.payload, message.era);
+  if (message.type == MessageType::kZero) return copy_.zero(message.offset, length, message.era);
+  TRY(require_valid(message.offset % kBlockBytes == 0 && length == kBlockBytes));
+  return copy_.write_lost(message.offset, message.payload, message.era);
+}
+
+Status Secondary::adopt_history(const Message& message) {
+  CopyState state = copy_.state();
+  state.history = TRY(History::decode(message.payload));
+  state.is_partial = false;
+  if (!std::exchange(is_current_, true)) TRY(copy_.sync());
+  return copy_.update(std::move(state));
+}
+
 Status Secondary::compare(const Message& request) {
   TRY(require_valid(request.length <= kCompareBytes && copy_.contains(request.offset, request.length)));
   // This copy may later help another to catch up, so it must know of all that the primary knows to have changed.
   copy_.stamp(request.offset, request.length, request.era);
-  std::string data(request.length, '\0'), hashes;
-  TRY(copy_.read(request.offset, data));
-  for (size_t at = 0; at < data.size(); at += kBlockBytes)
-    hashes += hash_block(std::string_view(data).substr(at, kBlockBytes));
+  const Blocks blocks = TRY(copy_.read(request.offset, request.length));
+  std::string hashes;
+  for (size_t i = 0; i < blocks.count(); ++i) hashes += hash_block(blocks, i);
   links_.send(link_,
               {.type = MessageType::kHashes, .offset = request.offset, .length = request.length, .payload = hashes});
   return {};

@@ -2,6 +2,8 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
+#include <utility>
 
 #include "node/replication/local_copy.h"
 #include "node/replication/messages.h"
@@ -13,7 +15,7 @@ inline constexpr uint64_t kCompareBytes = kLargestPayload;
 
 class Secondary {
  public:
-  Secondary(LocalCopy& copy, Links& links) : copy_(copy), links_(links) {}
+  Secondary(std::string node, LocalCopy& copy, Links& links) : node_(std::move(node)), copy_(copy), links_(links) {}
 
   // Closes the connection after an error, or after a message that it should not have carried.
   void on_message(LinkId link, const Message& message);
@@ -24,11 +26,15 @@ class Secondary {
   Status greet(LinkId link, const Message& hello);
   Status apply(const Message& message);
   Status compare(const Message& request);
+  Status change(const Message& message);
+  Status adopt_history(const Message& message);
 
+  const std::string node_;
   LocalCopy& copy_;
   Links& links_;
   LinkId link_ = 0;
-  uint64_t term_ = 0;  // Of the primary at the other end of link_.
+  bool is_current_ = false;  // The primary has said that it has caught up.
+  uint64_t term_ = 0;        // Of the primary at the other end of link_.
 };
 
 }  // namespace skerry::replication

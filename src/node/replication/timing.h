@@ -19,5 +19,7 @@ inline constexpr milliseconds kStallTimeout{10'000};
 inline constexpr milliseconds kLostTermTimeout{60'000};
 // After a crash, the copies compare the extents that were written since the last checkpoint.
 inline constexpr milliseconds kCheckpointInterval{30'000};
+// A scrub that follows a restart leaves this time to the pods that are starting.
+inline constexpr milliseconds kScrubDelay{10'000};
 
 }  // namespace skerry::replication

@@ -2,6 +2,7 @@
 
 #include <sys/mount.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "kube/client/urgent_request.h"
@@ -9,12 +10,14 @@
 #include "node/common/files.h"
 #include "node/replication/pod_killer.h"
 #include "node/replication/record_changes.h"
+#include "node/replication/set_aside.h"
 
 namespace skerry::agent {
 namespace {
 
 constexpr const char* kWatchVolumesKey = "/";  // No volume has this name.
 constexpr int kUrgentAttempts = 6, kFailuresToReport = 4;
+constexpr milliseconds kSetAsideCheckInterval{10'000};
 
 std::string describe_record(const api::replication::Record& record) {
   std::string text = "term " + std::to_string(record.term) + ", primary " +
@@ -112,10 +115,11 @@ Result<client::Outcome> SynchronousCopies::reconcile(const client::Key& key) {
     return client::Outcome{};
   }
   const Status done = sync(key);
+  const bool has_set_aside = !replication::copies_set_aside(directory_of(key)).empty();
   auto retries = retries_.lock();
   if (done) {
     retries->erase(key);
-    return client::Outcome{};
+    return client::Outcome{.requeue_after = has_set_aside ? kSetAsideCheckInterval : milliseconds(0)};
   }
   // Writes to the volume may be waiting for this, so the back-off stays short.
   Backoff& retry = retries->try_emplace(key, Backoff{milliseconds(50), seconds(2)}).first->second;
@@ -135,7 +139,9 @@ Status SynchronousCopies::sync(const std::string& volume) {
 
   const api::ObjectPtr mirrored = parts_.mirror.lookup({api::kPersistentVolumes, "", volume}).value_or(nullptr);
   replication::Command command;
-  if (auto record = api::replication::record_of(mirrored ? mirrored->json() : Json())) command.record = *record;
+  const Json value = mirrored ? mirrored->json() : Json();
+  command.scrub = json::str(value, {"metadata", "annotations", api::replication::kScrub});
+  if (auto record = api::replication::record_of(value)) command.record = *record;
   const replication::Copy* own = command.record ? command.record->find(parts_.options.node_name) : nullptr;
   const bool is_removing = own != nullptr && own->removing;
   if ((own == nullptr || is_removing) && !exists(processes_.root() + "/" + volume))
@@ -144,23 +150,32 @@ Status SynchronousCopies::sync(const std::string& volume) {
   const auto state = processes_.send(volume, command);
   const bool is_hung = !state && state.error().is(Reason::kTimeout);
   if (is_hung && command.record && command.record->primary != parts_.options.node_name) fence_hung_process(volume);
-  if (!state && is_removing) return exchange_records(volume);
+  // Only the process can tell whether the copy has to be set aside, unless the whole volume is deleted.
+  if (!state && is_removing &&
+      (command.record->lineage <= 1 || std::ranges::all_of(command.record->copies, &replication::Copy::removing)))
+    return exchange_records(volume);
   if (!state) return command.record ? report_problem(volume, *command.record, state.error()) : state.error();
+  const bool is_outdated = state->executable != replication::executable_identity();
+  const bool has_news = own != nullptr && api::replication::reports_of(value)[own->node] != report_for(value, &*state);
   if (state->proposal || is_removing || (command.record && *command.record != state->record))
     return exchange_records(volume);
   // A server that returns may have been rolled back, which the mirror does not show. If it is still away, its return
   // leads here again.
   if (compared_.lock()->insert(volume).second) (void)exchange_records(volume);
   // A process from before an upgrade is replaced as soon as that interrupts no pod. Its exit enqueues the volume.
-  const bool is_outdated = state->executable != replication::executable_identity();
-  return is_outdated && state->attachment == replication::Attachment::kDetached ? processes_.end(volume) : Status();
+  if (is_outdated && state->attachment == replication::Attachment::kDetached) return processes_.end(volume);
+  return has_news ? exchange_records(volume) : Status();
 }
 
 Status SynchronousCopies::exchange_records(const std::string& name) {
-  const Json volume = TRY(ask_server(name, Json()));
+  Json volume = TRY(ask_server(name, Json()));
   const Record stored = TRY(api::replication::record_of(volume));
   const auto state = processes_.send(name, {.record = stored}, CopyProcesses::IfAbsent::kNotFound);
   std::optional<Record> next = state ? state->proposal : std::nullopt;
+  // Writes may be waiting for a proposal, so that goes first.
+  if (state && (!next || !api::replication::restore_of(volume).empty()))
+    volume = TRY(store_report(std::move(volume), &*state));
+  if (state && state->record.version < stored.version) return internal_error("its copy is not set aside yet");
   if (state && state->record != stored) {
     // If the server's answer was merely out of date, its resourceVersion makes the update fail.
     next = replication::restored_record(stored, state->record);
@@ -172,6 +187,29 @@ Status SynchronousCopies::exchange_records(const std::string& name) {
   TRY(store(volume, *next));
   (void)processes_.send(name, {.record = next}, CopyProcesses::IfAbsent::kNotFound);
   return {};
+}
+
+// `state` is null if the copy has no process.
+api::replication::Report SynchronousCopies::report_for(const Json& volume,
+                                                       const replication::ProcessState* state) const {
+  api::replication::Report report = state != nullptr ? state->report : api::replication::Report();
+  report.set_aside = replication::copies_set_aside(directory_of(json::str(volume, {"metadata", "name"})));
+  if (state != nullptr) report.restored = api::replication::restore_of(volume);
+  if (state != nullptr && !report.restored.empty()) report.record = state->record;
+  return report;
+}
+
+// Returns the volume as it is afterwards.
+Result<Json> SynchronousCopies::store_report(Json volume, const replication::ProcessState* state) {
+  api::replication::Reports reports = api::replication::reports_of(volume);
+  const api::replication::Report report = report_for(volume, state);
+  if (std::exchange(reports[parts_.options.node_name], report) == report) return volume;
+  Json patch;
+  patch["metadata"]["resourceVersion"] = json::str(volume, {"metadata", "resourceVersion"});
+  api::replication::set_reports(patch, reports);
+  Result<Json> stored = ask_server(json::str(volume, {"metadata", "name"}), std::move(patch));
+  if (!stored && stored.error().is(Reason::kForbidden)) return volume;  // The server is of an earlier version.
+  return stored;
 }
 
 // A process that cannot start or hangs cannot say so, so the node does. Returns the problem, to be tried again.
@@ -200,6 +238,12 @@ Status SynchronousCopies::remove_copy(const Json& volume, Record record) {
     TRY(remove_tree(directory));
     TRY(os::sync_directory(processes_.root()));
     LOG_INFO("volumes", "deleted this node's copy of " << name);
+  }
+  // The entry stays for as long as it has something to report.
+  if (!replication::copies_set_aside(directory).empty() &&
+      !std::ranges::all_of(record.copies, &replication::Copy::removing)) {
+    TRY(store_report(volume, nullptr));
+    return {};
   }
   std::erase_if(record.copies, [&](const auto& copy) { return copy.node == parts_.options.node_name; });
   ++record.version;

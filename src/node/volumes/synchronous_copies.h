@@ -54,8 +54,11 @@ class SynchronousCopies final : private client::Reconciler {
   void on_node(const api::Object& node);
   void on_process(const std::string& volume);
   void watch_volumes();
+  std::string directory_of(const std::string& volume) const { return processes_.root() + "/" + volume; }
   Status sync(const std::string& volume);
   Status exchange_records(const std::string& volume);
+  api::replication::Report report_for(const Json& volume, const replication::ProcessState* state) const;
+  Result<Json> store_report(Json volume, const replication::ProcessState* state);
   Status report_problem(const std::string& volume, const Record& known, const Error& problem);
   Status remove_copy(const Json& volume, Record record);
   Result<Json> ask_server(const std::string& name, Json patch);

@@ -12,7 +12,8 @@ constexpr const char* kOfOldMachines[] = {"nodes/", "csinodes.storage.k8s.io/",
                                           "certificatesigningrequests.certificates.k8s.io/"};
 constexpr size_t kKeysAtOnce = 100;
 
-// `change` makes of an object what it is to be; null: nothing.
+}  // namespace
+
 Status change_objects(store::Store& store, const std::string& prefix, const std::function<void(Json&)>& change) {
   for (std::string after;;) {
     const store::Page page = TRY(store.read("/registry/" + prefix, after, kKeysAtOnce));
@@ -33,8 +34,6 @@ Status change_objects(store::Store& store, const std::string& prefix, const std:
     if (!page.more) return {};
   }
 }
-
-}  // namespace
 
 Status give_new_identity(store::Store& store, const std::string& identity) {
   for (const char* prefix : kOfOldMachines) TRY(change_objects(store, prefix, [](Json& object) { object = nullptr; }));

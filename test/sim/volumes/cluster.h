@@ -39,7 +39,7 @@ class Cluster {
   Site site{world};
   std::vector<std::unique_ptr<Machine>> machines;
   const size_t wanted_copies;
-  // Its disk was restored from an image, which the record cannot know at once.
+  // Its disk was damaged or restored from an image, which the record cannot know at once.
   const Machine* restored_machine = nullptr;
 
  private:

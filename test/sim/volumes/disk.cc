@@ -18,9 +18,10 @@ Tag tag_at(std::string_view bytes, size_t offset) {
 }
 
 std::optional<replication::StoredCopy> SimulatedDisk::open() {
-  if (!sync()) return std::nullopt;
+  if (!sync() || !sync_checksums()) return std::nullopt;
   drop_cache();
   if (id_.empty()) {
+    checksums_.clear();
     id_ = host_.name + std::to_string(++identities_);
     stored_ = {{.size = file_size_}, std::vector<replication::Era>(replication::extents_in(file_size_), 1)};
   }
@@ -31,15 +32,17 @@ std::optional<replication::StoredCopy> SimulatedDisk::open() {
 }
 
 void SimulatedDisk::drop_cache() {
-  for (auto& [number, sector] : sectors_) sector.cached = sector.durable;
+  for (auto* file : {&sectors_, &checksums_})
+    for (auto& [number, sector] : *file) sector.cached = sector.durable;
 }
 
 void SimulatedDisk::lose_power() {
   const auto percent_kept = world_.pick<uint64_t>({0, 50, 50, 100});
-  for (auto& [number, sector] : sectors_) {
-    if (!sector.unsynced.empty() && world_.chance(percent_kept)) sector.durable = world_.pick(sector.unsynced);
-    sector.unsynced.clear();
-  }
+  for (auto* file : {&sectors_, &checksums_})
+    for (auto& [number, sector] : *file) {
+      if (!sector.unsynced.empty() && world_.chance(percent_kept)) sector.durable = world_.pick(sector.unsynced);
+      sector.unsynced.clear();
+    }
   drop_cache();
   operations_until_power_cut = 0;
 }
@@ -51,8 +54,19 @@ void SimulatedDisk::wipe() {
   sectors_.clear();
 }
 
+void SimulatedDisk::set_aside() {
+  images_set_aside.push_back(sectors_);
+  wipe();
+}
+
+void SimulatedDisk::flip_bit(uint64_t offset, bool in_checksum) {
+  Sector& sector = in_checksum ? checksums_[offset / replication::kBlockBytes] : sectors_[offset / kSectorBytes];
+  sector.cached = sector.durable ^= Tag{1} << (24 + host_.name[0] - 'a');
+}
+
 std::function<void()> SimulatedDisk::take_image() {
-  return [this, stored = stored_, sectors = sectors_] {
+  return [this, stored = stored_, sectors = sectors_, checksums = checksums_] {
+    checksums_ = checksums;
     stored_ = stored;
     sectors_ = sectors;
     lose_power();
@@ -106,11 +120,29 @@ Status SimulatedDisk::zero(uint64_t offset, uint64_t length) {
   return disk_status(outcome == Outcome::kDone);
 }
 
+Status SimulatedDisk::read_checksums(uint64_t first_block, std::span<uint32_t> out) {
+  std::ranges::fill(out, 0);
+  for (auto it = checksums_.lower_bound(first_block); it != checksums_.end() && it->first < first_block + out.size();
+       ++it)
+    out[it->first - first_block] = static_cast<uint32_t>(it->second.cached);
+  return {};
+}
+
+Status SimulatedDisk::write_checksums(uint64_t first_block, std::span<const uint32_t> checksums) {
+  const Outcome outcome = begin_change(health == Health::kFull);
+  for (size_t i = 0; i < checksums.size(); ++i) {
+    if ((checksums[i] == 0 && !checksums_.contains(first_block + i)) || !takes_effect(outcome)) continue;
+    Sector& entry = checksums_[first_block + i];
+    entry.unsynced.push_back(entry.cached = checksums[i]);
+  }
+  return disk_status(outcome == Outcome::kDone);
+}
+
 // As on Linux, what a failed sync has not written stays in the cache, and no later sync writes it.
-Status SimulatedDisk::sync() {
+Status SimulatedDisk::sync(std::map<uint64_t, Sector>& file) {
   const Outcome outcome = begin_change(health == Health::kSyncFails);
   if (outcome == Outcome::kNothing) return disk_status(false);
-  for (auto& [number, sector] : sectors_) {
+  for (auto& [number, sector] : file) {
     if (sector.unsynced.empty()) continue;
     if (takes_effect(outcome)) sector.durable = sector.cached;
     sector.unsynced.clear();
@@ -141,6 +173,7 @@ Status SimulatedDisk::save_state(const replication::CopyState& state) {
 Status SimulatedDisk::recover() {
   TRY(disk_status(health != Health::kFull));
   TRY(sync());
+  TRY(sync_checksums());
   drop_cache();
   return {};
 }

@@ -43,11 +43,17 @@ class SimulatedDisk final : public replication::Disk {
   std::function<void()> take_image();
   // The copy loses its identity and its state, but keeps its data.
   void damage_metadata() { id_.clear(); }
+  // In the sector at this offset, or in the checksum of its block.
+  void flip_bit(uint64_t offset, bool in_checksum);
+  void set_aside();
 
   Status read(uint64_t offset, std::span<char> out) override;
   Status write(uint64_t offset, std::string_view bytes) override;
   Status zero(uint64_t offset, uint64_t length) override;
-  Status sync() override;
+  Status sync() override { return sync(sectors_); }
+  Status read_checksums(uint64_t first_block, std::span<uint32_t> out) override;
+  Status write_checksums(uint64_t first_block, std::span<const uint32_t> checksums) override;
+  Status sync_checksums() override { return sync(checksums_); }
   Status grow(uint64_t size) override;
   Status save_stamps(size_t first, std::span<const replication::Era> stamps) override;
   Status save_state(const replication::CopyState& state) override;
@@ -59,12 +65,14 @@ class SimulatedDisk final : public replication::Disk {
   std::function<void()> on_power_cut;
   uint64_t changes = 0;  // Counts all operations except reads.
   std::set<uint64_t> extents_read;
+  std::vector<std::map<uint64_t, Sector>> images_set_aside;
 
  private:
   enum class Outcome { kDone, kPartly, kNothing };
   Outcome begin_change(bool fails_in_this_health);
   bool takes_effect(Outcome outcome);
   void drop_cache();
+  Status sync(std::map<uint64_t, Sector>& file);
 
   World& world_;
   Host& host_;
@@ -72,7 +80,7 @@ class SimulatedDisk final : public replication::Disk {
   int identities_ = 0;
   replication::StoredCopy stored_;
   uint64_t file_size_ = 0;
-  std::map<uint64_t, Sector> sectors_;
+  std::map<uint64_t, Sector> sectors_, checksums_;  // The checksums are by block.
 };
 
 }  // namespace skerry::volume_sim

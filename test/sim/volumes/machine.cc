@@ -113,6 +113,14 @@ void Machine::tick_main() {
   if (!host.main_thread_runs()) return;
   process_->replica.tick();
   after_main_event();
+  if (process_->replica.has_diverged() && host.powered) {
+    world_.log("the copy " + disk.id() + " is set aside");
+    const Copy* own = site_.server.record().find(host.name);
+    if (!site_.may_diverge && site_.server.record().lineage == 1 && !own->removing)
+      world_.fail("a copy is set aside although the volume has one history");
+    process_.reset();
+    disk.set_aside();
+  }
   sync();
 }
 
@@ -149,7 +157,7 @@ void Machine::after_main_event() {
     process.pod_was_killed = false;
     return;
   }
-  const auto image = process.pod || process.pod_was_killed ? std::nullopt : Pod::read_all(process.replica);
+  const auto image = process.pod || process.pod_was_killed ? std::nullopt : Pod::read_all(world_, process.replica);
   if (!image) return;
   world_.log(host.name + " serves");
   ++site_.attachments;
@@ -211,7 +219,7 @@ void Machine::exchange_records(const std::optional<Server::Stored>& stored) {
     after_main_event();
     next = process_->replica.proposal();
   }
-  if (!host.powered) return;
+  if (!host.powered || (process_ && process_->replica.has_diverged())) return;
   const Copy* own = stored->record.find(host.name);
   if (process_ && process_->replica.record() != stored->record) {
     next = replication::restored_record(stored->record, process_->replica.record());

@@ -25,6 +25,7 @@ struct Site {
   uint64_t volume_size = 0;
   Duration pod_pause{0};  // The longest between two actions of a pod. Zero: the pods are idle.
   uint64_t attachments = 0, flushes = 0;
+  bool may_diverge = false;       // The copies have two histories, although the lineage does not show it.
   std::function<void()> check{};  // Called whenever the set of pods or the Ledger has changed.
 };
 

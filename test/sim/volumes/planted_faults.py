@@ -15,7 +15,8 @@ from pathlib import Path
 from typing import NamedTuple
 
 SOURCES = Path("src/node/replication")
-PROTOCOL = ["catch_up", "heartbeats", "local_copy", "messages", "primary", "record_changes", "replica", "secondary"]
+PROTOCOL = ["block_checksums", "block_vote", "divergence", "history", "scrub", "verifier",
+            "catch_up", "heartbeats", "local_copy", "messages", "primary", "record_changes", "replica", "secondary"]
 MOST_SEEDS = 600
 
 
@@ -33,10 +34,10 @@ FAULTS = [
     Fault("a flush does not wait for a proposed copy", "primary",
           "(!copy.in_sync && !state.proposed.contains(copy.node))", "!copy.in_sync"),
     Fault("the primary does not sync its own disk", "primary", "if (copy_.sync()) flushed_here_", "flushed_here_"),
-    Fault("a secondary answers a flush without a sync", "secondary", "TRY(copy_.sync());", ""),
-    Fault("a failed sync is ignored", "local_copy", "return note(disk_.sync());", "(void)disk_.sync(); return {};"),
+    Fault("a secondary answers a flush without a sync", "secondary", "TRY(copy_.sync());\n      links_", "links_"),
+    Fault("a failed sync is ignored", "local_copy", "TRY(note(disk_.sync()));", "(void)disk_.sync();"),
     Fault("a stamp is not durable before the write", "local_copy",
-          "stamp(offset, bytes.size(), era);\n  TRY(save_stamps());", "stamp(offset, bytes.size(), era);"),
+          "stamp(offset, length, era);\n  TRY(save_stamps());", "stamp(offset, length, era);"),
     Fault("a discard is not forwarded", "primary",
           "forward({.type = MessageType::kZero, .era = era_, .offset = offset, .length = length});", ""),
     Fault("writes are not forwarded to a copy that is catching up", "primary",
@@ -55,8 +56,8 @@ FAULTS = [
     Fault("a copy joins during the previous primary's lease", "primary", "!heartbeats_.has_granted_lease() &&", ""),
     Fault("a restart forgets the lease that it granted", "replica", "parts_.heartbeats.assume_lease_was_granted();", ";"),
     Fault("the lease never ends", "heartbeats", "now - *peer->second.lease_from < kLease", "now >= MonoTime()"),
-    Fault("it serves before the first flush", "replica", "primary_->flushed() < *attach_flush_ || ", ""),
-    Fault("a checkpoint does not wait for its flush", "primary", " || flushed() < checkpoint_->flush", ""),
+    Fault("it serves before the first flush", "replica", "primary_->flushed() < flush || ", ""),
+    Fault("a checkpoint does not wait for its flush", "primary", " || durable() < checkpoint_->flush", ""),
     Fault("a checkpoint goes to a copy that is catching up", "primary",
           "peer.phase == Phase::kCurrent && peer.first_flush <= reached.flush", "peer.phase >= Phase::kCatchingUp"),
     Fault("catching up ignores what the other copy wrote", "catch_up", "changed_there || copy.stamps()", "copy.stamps()"),
@@ -65,8 +66,11 @@ FAULTS = [
     Fault("a new lineage keeps the old checkpoint", "secondary", "!= hello.lineage) state.checkpoint = 0;", "!= hello.lineage) {}"),
     Fault("a restored record trusts the snapshot", "record_changes", "copy = *later;", "copy.in_sync |= later->in_sync;"),
     Fault("a primary whose disk was rolled back is accepted", "secondary", " || is_rolled_back", ""),
+    Fault("a dropped copy begins no generation", "primary", "clock_.mono();\n    generation_ = Generation::kNeeded;", "clock_.mono();"),
+    Fault("checksums are trusted after a crash", "block_checksums", "is_doubted ? BlockState::kDoubtful : ", ""),
+    Fault("catching up trusts the primary's block", "catch_up", "verifier_.request(own.offset + i * kBlockBytes);", ""),
     Fault("catching up reads all extents", "catch_up", ">= welcome.era", ">= 1"),
-    Fault("catching up sends equal blocks", "catch_up", "return Block::kEqual;", "{}"),
+    Fault("catching up sends equal blocks", "catch_up", "kHashBytes)) return Block::kEqual;", "kHashBytes)) {}"),
     Fault("an idle volume keeps making checkpoints", "primary",
           "checkpoint_due_.reset();", "checkpoint_due_ = clock_.mono() + kCheckpointInterval;"),
     Fault("a secondary waits too long for its primary", "replica", ", kPrimaryTimeout)", ", 2 * kPrimaryTimeout)"),

@@ -21,11 +21,14 @@ uint64_t region_offset(uint64_t region) {
   return region / 2 * kExtentBytes + (region % 2 == 0 ? 64 << 10 : kExtentBytes - kRegionBytes / 2);
 }
 
-std::optional<Ledger::Image> Pod::read_all(replication::Replica& replica) {
+std::optional<Ledger::Image> Pod::read_all(const World& world, replication::Replica& replica) {
   Ledger::Image image;
   std::string bytes(kRegionBytes, '\0');
   for (uint64_t region = 0; region < regions_in(replica.size()); ++region) {
-    if (replica.copy() == nullptr || !replica.copy()->read(region_offset(region), bytes)) return std::nullopt;
+    if (replica.primary() == nullptr) return std::nullopt;
+    const auto outcome = replica.primary()->read(region_offset(region), bytes);
+    if (outcome == replication::Primary::Read::kDamaged) world.fail("a block that has a good copy cannot be read");
+    if (outcome == replication::Primary::Read::kWaiting) return std::nullopt;
     for (size_t at = 0; at < bytes.size(); at += kSectorBytes)
       image[(region_offset(region) + at) / kSectorBytes] = tag_at(bytes, at);
   }

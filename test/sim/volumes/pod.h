@@ -20,7 +20,7 @@ uint64_t region_offset(uint64_t region);
 class Pod {
  public:
   // Nothing if the disk fails.
-  static std::optional<Ledger::Image> read_all(replication::Replica& replica);
+  static std::optional<Ledger::Image> read_all(const World& world, replication::Replica& replica);
   Pod(World& world, Ledger& ledger, replication::Replica& replica, size_t attachment)
       : world_(world), ledger_(ledger), replica_(replica), attachment_(attachment) {}
 

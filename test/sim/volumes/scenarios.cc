@@ -16,6 +16,20 @@ void write_for_a_while(Cluster& cluster, Duration longest) {
 
 void await_checkpoint(Cluster& cluster) { cluster.world.run_for(replication::kCheckpointInterval + seconds(2)); }
 
+void await_scrub(Cluster& cluster) {
+  cluster.world.run_for(replication::kScrubDelay + seconds(15));
+  await_checkpoint(cluster);
+}
+
+// Returns the tag of the sector.
+Tag write_and_flush(Cluster& cluster, Machine& primary, uint64_t offset) {
+  primary.pod()->write(offset, kSectorBytes);
+  primary.pod()->flush();
+  cluster.expect(seconds(5), "a flush does not complete",
+                 [&] { return primary.runs_pod() && !primary.pod()->is_flushing(); });
+  return primary.disk.sectors().at(offset / kSectorBytes).durable;
+}
+
 void await_drop(Cluster& cluster, const Machine& absent) {
   cluster.expect(seconds(4), "a copy that is gone stays in sync", [&] { return !cluster.has_data(absent); });
 }
@@ -88,7 +102,7 @@ void stay_idle(Cluster& cluster, Machine& primary) {
     for (const auto& machine : cluster.machines) count += machine->disk.changes;
     return count;
   };
-  await_checkpoint(cluster);
+  await_scrub(cluster);
   const uint64_t before = activity();
   if (primary.pod() != nullptr) primary.pod()->flush();
   if (cluster.world.chance(50)) cluster.site.server.is_up = false;
@@ -100,7 +114,7 @@ void stay_idle(Cluster& cluster, Machine& primary) {
 void return_after_absence(Cluster& cluster, Machine& primary) {
   World& world = cluster.world;
   world.log("scenario: a copy returns");
-  await_checkpoint(cluster);
+  await_scrub(cluster);
   Machine& absent = *world.pick(cluster.secondaries());
   absent.cut_power();
   await_drop(cluster, absent);
@@ -203,12 +217,65 @@ void promote_by_force(Cluster& cluster, Machine& /*primary*/) {
   if (world.chance(70)) await_checkpoint(cluster);
 }
 
+void flip_bit(Cluster& cluster, Machine& primary) {
+  World& world = cluster.world;
+  world.log("scenario: a bit flips");
+  await_scrub(cluster);
+  const uint64_t offset = region_offset(world.below(3));
+  const Tag tag = write_and_flush(cluster, primary, offset);
+  if (world.chance(50)) await_checkpoint(cluster);
+  Machine& victim = *world.pick(cluster.holders());
+  cluster.restored_machine = &victim;
+  victim.disk.flip_bit(offset, world.chance(25));
+  const uint64_t then = world.below(3);
+  if (then == 0) primary.replica()->request_scrub(std::to_string(world.now().count()));
+  if (then == 1) cluster.move_pod_to(&victim == &primary ? *world.pick(cluster.secondaries()) : victim);
+  if (then == 2)
+    for (Machine* machine : cluster.holders()) {
+      machine->cut_power();
+      machine->power_on();
+    }
+  if (then == 1) victim.kill_process();
+  await_scrub(cluster);
+  for (const Machine* machine : cluster.holders())
+    if (machine->disk.sectors().at(offset / kSectorBytes).durable != tag)
+      world.fail("a flipped bit stays on " + machine->host.name);
+  cluster.restored_machine = nullptr;
+}
+
+// Nothing tells the server that it was restored, as when its disk is put back from an image.
+void restore_server_beside_stale_copy(Cluster& cluster, Machine& primary) {
+  World& world = cluster.world;
+  world.log("scenario: a stale copy continues from a restored record");
+  Record snapshot = cluster.record();
+  Machine& stale = *world.pick(cluster.secondaries());
+  stale.cut_power();
+  await_drop(cluster, stale);
+  const Tag tag = write_and_flush(cluster, primary, region_offset(0));
+  for (Machine* machine : cluster.holders()) machine->cut_power();
+  cluster.site.ledger.forget();
+  cluster.site.may_diverge = true;
+  snapshot.version = cluster.record().version + 1;  // The restored record has overtaken the lost one.
+  cluster.site.server.roll_back_to(snapshot);
+  stale.power_on();
+  cluster.move_pod_to(stale);
+  cluster.expect(seconds(20), "the stale copy does not serve", [&] { return stale.runs_pod(); });
+  cluster.settle();
+  for (const Machine* machine : cluster.holders()) {
+    const auto& images = machine->disk.images_set_aside;
+    if (machine != &stale && (images.empty() || images.back().at(region_offset(0) / kSectorBytes).durable != tag))
+      world.fail("an acknowledged write on " + machine->host.name + " was overwritten");
+  }
+  cluster.site.may_diverge = false;
+}
+
 }  // namespace
 
 void run_scenario(Cluster& cluster, Machine& primary) {
-  cluster.world.pick<void (*)(Cluster&, Machine&)>(
-      {fail_over, move_cleanly, stay_idle, return_after_absence, roll_back_server, promote_by_force,
-       restart_without_server, hand_over_twice, restore_primary_from_image, interrupt_catching_up})(cluster, primary);
+  cluster.world.pick<void (*)(Cluster&, Machine&)>({fail_over, move_cleanly, stay_idle, return_after_absence,
+                                                    roll_back_server, promote_by_force, restart_without_server,
+                                                    hand_over_twice, restore_primary_from_image, interrupt_catching_up,
+                                                    flip_bit, restore_server_beside_stale_copy})(cluster, primary);
 }
 
 }  // namespace skerry::volume_sim

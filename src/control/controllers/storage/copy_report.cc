@@ -4,6 +4,7 @@
 
 #include "control/controllers/object_util.h"
 #include "control/controllers/storage/record_plan.h"
+#include "control/controllers/storage/restored_record.h"
 #include "kube/api/pod.h"
 #include "kube/api/replication_status.h"
 #include "kube/api/volume_data.h"
@@ -18,12 +19,14 @@ namespace volume_data = api::volume_data;
 constexpr size_t kLongestCopyProblem = 200;
 
 // A node wrote this text. Anything but printable ASCII is replaced, so that it is safe in a terminal and can be cut.
-std::string shown_problem(const replication::Copy& copy) {
-  std::string text = copy.problem.substr(0, kLongestCopyProblem);
+std::string shown_node_text(const std::string& whole) {
+  std::string text = whole.substr(0, kLongestCopyProblem);
   for (char& c : text)
     if (c < ' ' || c > '~') c = '?';
   return text;
 }
+
+std::string shown_problem(const replication::Copy& copy) { return shown_node_text(copy.problem); }
 
 struct CopyTally {
   size_t copies = 0, in_sync = 0;
@@ -57,15 +60,63 @@ std::string loss_token(const Json& claim) {
   return since && json::str(condition, "reason") == volume_data::kLost ? std::to_string(*since) : "";
 }
 
-// The remedies come first, because a hub shows only the start of a message.
-std::string loss_message(const Json& claim, const replication::Record& record, const CopyHosts& hosts) {
+std::string accept_loss_command(const Json& claim, const std::string& token) {
   const api::Meta meta = api::parse_meta(claim);
-  const replication::Copy* survivor = surviving_copy(record, hosts);
+  return "`kubectl annotate --overwrite -n " + meta.ns + " pvc " + meta.name + " " + volume_data::kAcceptLoss + "=" +
+         token + "`";
+}
+
+// Returns whether the record is still unconfirmed, in which case it says nothing about the copies.
+bool report_unconfirmed(Json& claim, const Json& volume, const replication::Record& record, const std::string& now) {
+  const std::string nodes = join(awaited_copies(volume, record), ", ");
+  const bool is_reported =
+      json::str(api::find_condition(claim, volume_data::kUnavailable), "reason") == replication::kUnconfirmed;
+  Json& conditions = claim["status"]["conditions"];
+  if (nodes.empty()) {
+    if (is_reported) remove_condition(conditions, volume_data::kUnavailable);
+    return false;
+  }
+  const std::string message = "the datastore was restored, and the copies on " + nodes +
+                              " may have newer data. Start or rejoin those nodes, or continue without their data: " +
+                              accept_loss_command(claim, replication::restore_of(volume));
+  set_condition(conditions, volume_data::kUnavailable, "True", replication::kUnconfirmed, message, now);
+  set_condition(conditions, replication::kReplicated, "False", replication::kUnconfirmed,
+                "waiting for the copies on " + nodes, now);
+  return true;
+}
+
+void report_findings(Json& claim, const replication::Record& record, const replication::Reports& reports,
+                     const std::string& now, std::vector<CopyEvent>& events) {
+  const auto show = [&](const char* type, bool holds, const std::string& message) {
+    if (holds && !api::condition_is_true(claim, type)) events.push_back({"Warning", type, message});
+    if (holds) set_condition(claim["status"]["conditions"], type, "True", type, message, now);
+    else remove_condition(claim["status"]["conditions"], type);
+  };
+  std::vector<std::string> places;
+  for (const auto& [node, report] : reports)
+    if (record.find(node) != nullptr && !report.set_aside.empty())
+      places.push_back(shown_node_text(report.set_aside.back()) + " on node " + node);
+  show(replication::kCopySetAside, !places.empty(),
+       "a copy may have writes that the volume lacks. Save what you need from its data.img, and then delete " +
+           join(places, ", "));
+  if (record.primary.empty()) return;  // The next primary reports damage.
+  const int64_t damaged = reports.contains(record.primary) ? reports.at(record.primary).damaged_blocks : 0;
+  show(replication::kDataDamaged, damaged > 0,
+       "no copy is known to be right in at least " + std::to_string(damaged) +
+           " of its blocks. Restore a backup, or overwrite the files that cannot be read");
+}
+
+// The remedies come first, because a hub shows only the start of a message.
+std::string loss_message(const Json& claim, const replication::Record& record, const CopyHosts& hosts,
+                         const replication::Reports& reports) {
+  const replication::Copy* survivor = surviving_copy(record, hosts, reports);
   std::string message =
       "no copy with its current data is usable. Repair or rejoin the node, restore a backup into a new claim, or " +
       (survivor != nullptr ? "continue from the stale copy on node " + survivor->node : "start with an empty volume") +
-      ": `kubectl annotate --overwrite -n " + meta.ns + " pvc " + meta.name + " " + volume_data::kAcceptLoss + "=" +
-      loss_token(claim) + "`";
+      ": " + accept_loss_command(claim, loss_token(claim));
+  for (const replication::Copy& copy : record.copies)
+    if (!copy.in_sync && !copy.removing && !copy.id.empty() && is_copy_failing(copy, hosts) && &copy != survivor)
+      message += ". The stale copy on node " + copy.node + " is unavailable and may be newer";
   for (const replication::Copy& copy : record.copies)
     if (copy.in_sync)
       message +=
@@ -73,8 +124,8 @@ std::string loss_message(const Json& claim, const replication::Record& record, c
   return message;
 }
 
-void report_loss(Json& claim, const replication::Record& record, const CopyHosts& hosts, const std::string& now,
-                 std::vector<CopyEvent>& events) {
+void report_loss(Json& claim, const replication::Record& record, const CopyHosts& hosts,
+                 const replication::Reports& reports, const std::string& now, std::vector<CopyEvent>& events) {
   Json& conditions = claim["status"]["conditions"];
   const bool reported = !loss_token(claim).empty();
   if (!is_data_lost(record, hosts)) {
@@ -82,7 +133,7 @@ void report_loss(Json& claim, const replication::Record& record, const CopyHosts
     return;
   }
   if (!reported) set_condition(conditions, volume_data::kUnavailable, "True", volume_data::kLost, "", now);
-  const std::string message = loss_message(claim, record, hosts);
+  const std::string message = loss_message(claim, record, hosts, reports);
   set_condition(conditions, volume_data::kUnavailable, "True", volume_data::kLost, message, now);
   if (!reported) events.push_back({"Warning", volume_data::kUnavailable, message});
 }
@@ -99,7 +150,8 @@ const char* copy_state(const replication::Copy& copy, const CopyHosts& hosts) {
 }
 
 std::vector<CopyEvent> report_copies(Json& claim, const replication::Record& record, const CopyHosts& hosts,
-                                     size_t wanted_copies, const std::string& now) {
+                                     size_t wanted_copies, const std::string& now, const Json& volume) {
+  if (report_unconfirmed(claim, volume, record, now)) return {};
   const CopyTally tally = tally_copies(record, hosts, wanted_copies);
   const bool degraded = record.formatted && tally.in_sync < tally.copies;
   const bool last = record.formatted && tally.in_sync == 1;
@@ -125,7 +177,9 @@ std::vector<CopyEvent> report_copies(Json& claim, const replication::Record& rec
   // New copies need time for their first synchronization, which is no cause for a warning.
   const bool normal = tally.copies > 1 && tally.impaired == 0;
   if (reason != before && record.formatted) events.push_back({normal ? "Normal" : "Warning", reason, tally.message});
-  report_loss(claim, record, hosts, now, events);
+  const replication::Reports reports = replication::reports_of(volume);
+  report_loss(claim, record, hosts, reports, now, events);
+  report_findings(claim, record, reports, now, events);
   return events;
 }
 

@@ -16,7 +16,7 @@ struct CopyEvent {
 };
 // Updates status.conditions of the claim, and returns the events for what has changed.
 std::vector<CopyEvent> report_copies(Json& claim, const api::replication::Record& record, const CopyHosts& hosts,
-                                     size_t wanted_copies, const std::string& now);
+                                     size_t wanted_copies, const std::string& now, const Json& volume = {});
 
 inline constexpr const char* kCopyMetricHeader =
     "# HELP skerry_volume_copies Copies of a synchronous volume in each state.\n# TYPE skerry_volume_copies gauge\n";

@@ -1,6 +1,7 @@
 #include "control/controllers/storage/record_plan.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 namespace skerry::controllers {
@@ -63,7 +64,7 @@ class RecordPlanner {
   void recover() {
     const bool blank = !record_.formatted && record_.count_in_sync() > 0 && !has_other_in_sync("", false);
     if (!blank && !(facts_.loss_accepted && is_data_lost(record_, hosts_))) return;
-    const Copy* survivor = blank ? nullptr : surviving_copy(record_, hosts_);
+    const Copy* survivor = blank ? nullptr : surviving_copy(record_, hosts_, facts_.reports);
     record_.revoke_primary();
     ++record_.lineage;
     record_.formatted = survivor != nullptr;
@@ -148,12 +149,22 @@ bool is_data_lost(const Record& record, const CopyHosts& hosts) {
          });
 }
 
-const Copy* surviving_copy(const Record& record, const CopyHosts& hosts) {
+const Copy* surviving_copy(const Record& record, const CopyHosts& hosts, const api::replication::Reports& reports) {
+  const auto report_of = [&](const Copy& copy) {
+    const auto report = reports.find(copy.node);
+    return report != reports.end() && report->second.id == copy.id ? report->second : api::replication::Report();
+  };
   // A copy that was interrupted while catching up mixes old and new blocks.
-  const auto rank = [&](const Copy& copy) { return std::pair(copy.syncing, !hosts.at(copy.node).ready); };
+  const auto rank = [&](const Copy& copy) {
+    const api::replication::Report report = report_of(copy);
+    return std::tuple(!copy.syncing && !report.is_partial, hosts.at(copy.node).ready, report.checkpoint,
+                      report.in_sync_version);
+  };
   const Copy* best = nullptr;
   for (const Copy& copy : record.copies)
-    if (!copy.id.empty() && is_copy_intact(copy, hosts) && (best == nullptr || rank(copy) < rank(*best))) best = &copy;
+    if (!copy.id.empty() && is_copy_intact(copy, hosts) && !report_of(copy).is_blank &&
+        (best == nullptr || rank(*best) < rank(copy)))
+      best = &copy;
   return best;
 }
 

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "control/controllers/storage/copy_placement.h"
+#include "kube/api/replication_reports.h"
 
 namespace skerry::controllers {
 
@@ -19,6 +20,7 @@ struct RecordFacts {
   bool has_source = false;          // The first copy is filled from a snapshot on its node.
   bool to_delete = false;           // The claim is gone and the reclaim policy is Delete.
   bool loss_accepted = false;       // It counts only while is_data_lost() holds.
+  api::replication::Reports reports{};
 };
 
 struct RecordPlan {
@@ -37,6 +39,7 @@ bool is_copy_failing(const api::replication::Copy& copy, const CopyHosts& hosts)
 bool is_data_lost(const api::replication::Record& record, const CopyHosts& hosts);
 
 // The copy that is declared in sync if the loss is accepted. Null if the volume would start empty.
-const api::replication::Copy* surviving_copy(const api::replication::Record& record, const CopyHosts& hosts);
+const api::replication::Copy* surviving_copy(const api::replication::Record& record, const CopyHosts& hosts,
+                                             const api::replication::Reports& reports);
 
 }  // namespace skerry::controllers

@@ -5,9 +5,11 @@
 
 #include "control/controllers/object_util.h"
 #include "control/controllers/storage/copy_report.h"
+#include "control/controllers/storage/restored_record.h"
 #include "control/controllers/storage/synchronous_volume.h"
 #include "kube/api/local_path.h"
 #include "kube/api/pod.h"
+#include "kube/api/volume_data.h"
 #include "kube/api/volume_snapshot.h"
 
 namespace skerry::controllers {
@@ -53,10 +55,21 @@ Result<Outcome> SynchronousRecords::reconcile(const Key& name) {
   const milliseconds next = time_failures(name, *record, hosts, settings.replace_after, facts);
   if (!complete || !facts.overdue.empty() || hosts.size() < record->copies.size())
     hosts = copy_hosts(nodes_, *record, true);
-  const RecordPlan plan = plan_record(*record, hosts, facts);
+  const std::string restore = api::replication::restore_of(value);
+  if (!restore.empty()) {
+    const bool is_decided =
+        facts.to_delete || (claim && annotation(claim->json(), api::volume_data::kAcceptLoss) == restore);
+    if (Json confirmed = confirm_restored_record(value, *record, is_decided); confirmed != value) {
+      TRY(client().update(api::kPersistentVolumes, "", std::move(confirmed)));
+      return Outcome{};
+    }
+    failing_since_.erase(name);
+  }
+  facts.reports = api::replication::reports_of(value);
+  const RecordPlan plan = restore.empty() ? plan_record(*record, hosts, facts) : RecordPlan{*record};
   if (!plan.changes.empty()) TRY(ignore_not_found(write_record(volume, claim, plan)));
   else if (claim && api::storage::Claim(claim).phase == "Bound")
-    TRY(ignore_not_found(report(*claim, *record, hosts, settings.copies)));
+    TRY(ignore_not_found(report(*claim, value, *record, hosts, settings.copies)));
   return Outcome{next};
 }
 
@@ -91,14 +104,14 @@ Status SynchronousRecords::write_record(const api::storage::Volume& volume, cons
   return {};
 }
 
-Status SynchronousRecords::report(const api::Object& claim, const api::replication::Record& record,
+Status SynchronousRecords::report(const api::Object& claim, const Json& volume, const api::replication::Record& record,
                                   const CopyHosts& hosts, size_t wanted) {
   const Json before = claim.json();
   Json value = before;
   // If no node can mount the volume, they report that themselves, and no data is lost.
   const auto for_pods = with_mount_failures(record, json::str(value, {"spec", "volumeName"}), hosts);
   const std::vector<CopyEvent> events =
-      report_copies(value, is_data_lost(for_pods, hosts) ? record : for_pods, hosts, wanted, now_text());
+      report_copies(value, is_data_lost(for_pods, hosts) ? record : for_pods, hosts, wanted, now_text(), volume);
   if (value == before) return {};
   TRY(client().update_status(api::kPersistentVolumeClaims, claim.meta().ns, std::move(value)));
   for (const CopyEvent& event : events) tell(claim, event.type, event.reason, event.message);

@@ -23,8 +23,8 @@ class SynchronousRecords final : public SynchronousPart {
   milliseconds time_failures(const Key& name, const api::replication::Record& record, const CopyHosts& hosts,
                              milliseconds patience, RecordFacts& facts);
   Status write_record(const api::storage::Volume& volume, const api::ObjectPtr& claim, const RecordPlan& plan);
-  Status report(const api::Object& claim, const api::replication::Record& record, const CopyHosts& hosts,
-                size_t wanted);
+  Status report(const api::Object& claim, const Json& volume, const api::replication::Record& record,
+                const CopyHosts& hosts, size_t wanted);
   Status release(const api::storage::Volume& volume);
 
   // By volume and node. A new leader starts these timers again.

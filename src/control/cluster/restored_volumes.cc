@@ -1,0 +1,37 @@
+#include "control/cluster/restored_volumes.h"
+
+#include <string>
+
+#include "kube/api/replication_reports.h"
+#include "lib/base/thread.h"
+#include "lib/os/files.h"
+#include "store/snapshots/new_identity.h"
+
+namespace skerry::app {
+namespace {
+
+// The only member of a Raft cluster needs a moment to elect itself.
+constexpr seconds kTimeToMarkVolumes{15};
+
+std::string lost_writes_note(const Layout& layout) { return layout.server_dir() + "/restored-volumes"; }
+
+}  // namespace
+
+Status note_lost_writes(const Layout& layout) { return os::write_file_atomic(lost_writes_note(layout), "", 0600); }
+
+Status mark_restored_volumes(const Layout& layout, store::Store& store, const Clock& clock) {
+  if (!os::exists(lost_writes_note(layout))) return {};
+  const auto mark = [now = std::to_string(clock.now().time_since_epoch() / seconds(1))](Json& volume) {
+    if (api::replication::is_synchronous(volume)) volume["metadata"]["annotations"][api::replication::kRestored] = now;
+  };
+  for (const MonoTime end = clock.mono() + kTimeToMarkVolumes;; sleep_for(milliseconds(100))) {
+    Status marked = store.barrier();
+    if (marked) marked = backup::change_objects(store, "persistentvolumes/", mark);
+    if (marked) break;
+    if (clock.mono() > end) return marked;
+  }
+  TRY(os::remove_file(lost_writes_note(layout)));
+  return os::sync_directory(layout.server_dir());
+}
+
+}  // namespace skerry::app

@@ -1,0 +1,15 @@
+// Marks the records of synchronous volumes after the datastore may have lost writes (api::replication::kRestored).
+#pragma once
+
+#include "kube/layout/layout.h"
+#include "lib/base/clock.h"
+#include "store/store/store.h"
+
+namespace skerry::app {
+
+// Call before a restore or a cluster reset takes effect.
+Status note_lost_writes(const Layout& layout);
+// Call before the server serves. It does nothing unless there is such a note, which it then removes.
+Status mark_restored_volumes(const Layout& layout, store::Store& store, const Clock& clock);
+
+}  // namespace skerry::app

@@ -1,0 +1,18 @@
+// After the datastore was restored, a volume's record may call stale copies in sync. It stays as it is until the
+// copies have told the server the newest record that they have seen, or a person decides. Pure.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "kube/api/replication_reports.h"
+
+namespace skerry::controllers {
+
+// The nodes that may know a newer record and have not answered. None if the volume was not restored.
+std::vector<std::string> awaited_copies(const Json& volume, const api::replication::Record& record);
+
+// The PersistentVolume after the next step, which is unchanged while it waits. `is_decided`: it waits no longer.
+Json confirm_restored_record(Json volume, api::replication::Record record, bool is_decided);
+
+}  // namespace skerry::controllers

@@ -1,0 +1,120 @@
+#include "node/replication/block_checksums.h"
+
+#include <algorithm>
+#include <cstring>
+
+#include "lib/base/checksum.h"
+
+namespace skerry::replication {
+namespace {
+
+// A lost block has its checksum XOR this, so the mark cannot outlive the block's content.
+constexpr uint32_t kLostMark = 0x4c4f5354;
+
+uint64_t chunk_bit(uint64_t offset) { return uint64_t{1} << (offset % kExtentBytes / kChunkBytes); }
+
+// The length of the range's start that lies in a block which the range does not cover.
+uint64_t partial_length(uint64_t offset, uint64_t length) {
+  const uint64_t rest = kBlockBytes - offset % kBlockBytes;
+  return rest == kBlockBytes && length >= kBlockBytes ? 0 : std::min(rest, length);
+}
+
+}  // namespace
+
+bool is_all_zeros(std::string_view bytes) {
+  return bytes.empty() || (bytes[0] == 0 && std::memcmp(bytes.data(), bytes.data() + 1, bytes.size() - 1) == 0);
+}
+
+void BlockChecksums::doubt(const std::vector<Era>& stamps, Era since, uint64_t size) {
+  doubted_.resize(stamps.size());
+  for (size_t extent = 0; extent < stamps.size(); ++extent) {
+    if (stamps[extent] < std::max<Era>(since, 1)) continue;
+    if (doubted_[extent] == 0) ++doubted_extents_;
+    const uint64_t last = chunk_bit(std::min(size, (extent + 1) * kExtentBytes) - 1);
+    doubted_[extent] = last | (last - 1);
+  }
+}
+
+Result<Blocks> BlockChecksums::read(uint64_t offset, uint64_t length) {
+  const auto count = static_cast<size_t>((offset % kBlockBytes + length + kBlockBytes - 1) / kBlockBytes);
+  Blocks blocks{offset - offset % kBlockBytes, std::string(count * kBlockBytes, '\0'), std::vector<uint32_t>(count),
+                std::vector(count, BlockState::kUnknown)};
+  TRY(disk_.read(blocks.offset, blocks.data));
+  TRY(disk_.read_checksums(offset / kBlockBytes, blocks.checksums));
+  for (size_t i = 0; i < count; ++i) {
+    if (blocks.checksums[i] == 0) continue;
+    const uint32_t difference = blocks.checksums[i] ^ crc_of(blocks.block(i));
+    const uint64_t at = blocks.offset + i * kBlockBytes;
+    const bool is_doubted = is_in_doubt(at / kExtentBytes) && (doubted_[at / kExtentBytes] & chunk_bit(at)) != 0;
+    if (difference == 0) blocks.states[i] = BlockState::kGood;
+    else if (difference == kLostMark) blocks.states[i] = BlockState::kLost;
+    else blocks.states[i] = is_doubted ? BlockState::kDoubtful : BlockState::kBad;
+  }
+  return blocks;
+}
+
+Status BlockChecksums::write_part(uint64_t offset, std::string_view bytes) {
+  Blocks block = TRY(read(offset, bytes.size()));
+  const uint32_t difference = block.checksums[0] == 0 ? 0 : block.checksums[0] ^ crc_of(block.data);
+  block.checksums[0] = crc_of(block.data.replace(offset % kBlockBytes, bytes.size(), bytes)) ^ difference;
+  TRY(disk_.write(offset, bytes));
+  return disk_.write_checksums(offset / kBlockBytes, block.checksums);
+}
+
+Status BlockChecksums::write(uint64_t offset, std::string_view bytes) {
+  while (!bytes.empty()) {
+    size_t length = partial_length(offset, bytes.size());
+    if (length > 0) {
+      TRY(write_part(offset, bytes.substr(0, length)));
+    } else {
+      std::vector<uint32_t> checksums;
+      for (; length + kBlockBytes <= bytes.size(); length += kBlockBytes)
+        checksums.push_back(crc_of(bytes.substr(length, kBlockBytes)));
+      TRY(disk_.write(offset, bytes.substr(0, length)));
+      TRY(disk_.write_checksums(offset / kBlockBytes, checksums));
+    }
+    offset += length;
+    bytes.remove_prefix(length);
+  }
+  return {};
+}
+
+Status BlockChecksums::zero(uint64_t offset, uint64_t length) {
+  for (const uint64_t end = offset + length; offset < end; offset += length) {
+    length = partial_length(offset, end - offset);
+    if (length > 0) {
+      TRY(write_part(offset, std::string(length, '\0')));
+      continue;
+    }
+    length = std::min(end - offset, kExtentBytes) / kBlockBytes * kBlockBytes;
+    TRY(disk_.zero(offset, length));
+    TRY(disk_.write_checksums(offset / kBlockBytes, std::vector<uint32_t>(length / kBlockBytes)));
+  }
+  return {};
+}
+
+Status BlockChecksums::write_lost(uint64_t offset, std::string_view block) {
+  const uint32_t mark = crc_of(block) ^ kLostMark;
+  TRY(disk_.write_checksums(offset / kBlockBytes, {&mark, 1}));
+  return disk_.write(offset, block);
+}
+
+Status BlockChecksums::confirm(const Blocks& chunk, uint32_t blocks) {
+  bool is_settled = true;
+  for (size_t i = 0; i < chunk.count(); ++i) {
+    const BlockState state = chunk.states[i];
+    if ((blocks >> i & 1) == 0) {
+      is_settled = is_settled && state != BlockState::kDoubtful && state != BlockState::kUnreadable;
+    } else if (state != BlockState::kGood && (state != BlockState::kUnknown || !is_all_zeros(chunk.block(i)))) {
+      const uint32_t fresh = crc_of(chunk.block(i));
+      TRY(disk_.write_checksums(chunk.offset / kBlockBytes + i, {&fresh, 1}));
+    }
+  }
+  const size_t extent = chunk.offset / kExtentBytes;
+  if (!is_settled || !is_in_doubt(extent)) return {};
+  doubted_[extent] &= ~chunk_bit(chunk.offset);
+  if (doubted_[extent] == 0) --doubted_extents_;
+  return {};
+}
+
+}  // namespace skerry::replication

@@ -1,0 +1,58 @@
+#include "node/replication/block_vote.h"
+
+#include <algorithm>
+#include <compare>
+
+#include "lib/base/checksum.h"
+
+namespace skerry::replication {
+namespace {
+
+// What speaks for a content, with the strongest reason first.
+struct BlockEvidence {
+  bool is_usable = false;
+  bool has_majority = false;  // A disk that has lost a write may have the old checksum as well.
+  bool has_checksum = false;
+  bool has_agreement = false;
+  bool has_data = false;
+  auto operator<=>(const BlockEvidence&) const = default;  // NOLINT(modernize-use-nullptr)
+};
+
+BlockEvidence evidence_for(std::string_view bytes, std::span<const BlockVersion> versions, uint32_t checksum) {
+  int votes = 0;
+  bool is_good = false, is_lost = false;
+  for (const BlockVersion& version : versions) {
+    if (version.currency == Currency::kStale || version.bytes != bytes) continue;
+    votes += is_damaged(version.state) ? 0 : 1;
+    is_good |= version.state == BlockState::kGood;
+    is_lost |= version.state == BlockState::kLost;
+  }
+  // A doubtful block's checksum may be that of an older content, which a stale copy still has.
+  if (!is_good && (votes > 0 || versions[0].state == BlockState::kBad))
+    is_good = checksum != 0 && crc_of(bytes) == checksum;
+  if (!is_good && (votes == 0 || is_lost)) return {};
+  // Zeros are the one content that independent faults have in common.
+  const bool has_data = !is_all_zeros(bytes);
+  return {true, votes > 1 && has_data, is_good, votes > 1, has_data};
+}
+
+}  // namespace
+
+std::optional<std::string_view> choose_block(std::span<const BlockVersion> versions, uint32_t checksum) {
+  const BlockVersion* best = nullptr;
+  BlockEvidence strongest;
+  bool is_tied = false;
+  for (const BlockVersion& version : versions) {
+    if (best != nullptr && version.bytes == best->bytes) continue;
+    const BlockEvidence evidence = evidence_for(version.bytes, versions, checksum);
+    if (evidence == strongest) is_tied |= version.currency == Currency::kEqual;
+    if (evidence <= strongest) continue;  // NOLINT(modernize-use-nullptr)
+    best = &version;
+    strongest = evidence;
+    is_tied = false;
+  }
+  if (best == nullptr || (is_tied && best->currency == Currency::kEqual)) return std::nullopt;
+  return best->bytes;
+}
+
+}  // namespace skerry::replication

@@ -1,0 +1,30 @@
+// Which content a block should have when the copies disagree or a checksum is wrong. Pure.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string_view>
+
+#include "node/replication/block_checksums.h"
+
+namespace skerry::replication {
+
+// How another copy's data relates to the primary's, apart from damage.
+enum class Currency {
+  kStale,
+  kFlushed,  // It differs only by writes that no pod has seen acknowledged, so either content is correct.
+  kEqual,
+};
+
+struct BlockVersion {
+  std::string_view bytes;
+  BlockState state;
+  Currency currency = Currency::kEqual;
+};
+
+// The first version is the primary's, and `checksum` is what it has stored for it. Returns nothing if all versions are
+// damaged, or if copies that should be equal differ and nothing shows which is right.
+std::optional<std::string_view> choose_block(std::span<const BlockVersion> versions, uint32_t checksum);
+
+}  // namespace skerry::replication

@@ -1,0 +1,40 @@
+#include "node/replication/block_vote.h"
+
+#include <doctest/doctest.h>
+
+#include "lib/base/checksum.h"
+
+namespace skerry::replication {
+namespace {
+
+TEST_CASE("block vote: checksums and majorities decide, and nothing else overwrites a copy") {
+  using enum BlockState;
+  using enum Currency;
+  constexpr std::string_view kZeros("\0\0", 2);
+  const struct {
+    std::string name;
+    std::vector<BlockVersion> versions;
+    std::string_view checksum_of, chosen;
+  } cases[] = {
+      {"a bad primary", {{"x", kBad}, {"a", kGood}}, "a", "a"},
+      {"two copies with the same damage", {{"a", kGood}, {"x", kBad}, {"x", kBad}}, "a", "a"},
+      {"all copies with the same damage", {{"x", kBad}, {"x", kBad}}, "a", "none"},
+      {"a damaged checksum", {{"a", kBad}, {"a", kGood}}, "x", "a"},
+      {"a lost write", {{"old", kGood}, {"a", kDoubtful, kFlushed}, {"a", kUnknown, kFlushed}}, "old", "a"},
+      {"two zeroed copies", {{"a", kGood}, {kZeros, kUnknown}, {kZeros, kUnknown}}, "a", "a"},
+      {"a stale copy has the block", {{"x", kBad}, {"a", kGood, kStale}}, "a", "a"},
+      {"a stale copy has an older block", {{"x", kBad}, {"old", kGood, kStale}}, "a", "none"},
+      {"a crash has lost the checksum", {{"a", kDoubtful}, {"old", kGood, kStale}}, "old", "a"},
+      {"a crash does not clear known damage", {{"x", kDoubtful}, {"x", kLost}}, "a", "none"},
+      {"an unflushed write", {{"a", kGood}, {"b", kGood, kFlushed}}, "a", "a"},
+      {"two copies without checksums differ", {{"a", kUnknown}, {"b", kUnknown}}, "", "none"},
+      {"an unreadable block", {{kZeros, kUnreadable}, {"a", kUnknown}}, "", "a"},
+  };
+  for (const auto& one : cases) {
+    INFO(one.name);
+    CHECK(choose_block(one.versions, crc_of(one.checksum_of)).value_or("none") == one.chosen);
+  }
+}
+
+}  // namespace
+}  // namespace skerry::replication

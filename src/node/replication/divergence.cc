@@ -1,0 +1,37 @@
+#include "node/replication/divergence.h"
+
+#include <algorithm>
+
+namespace skerry::replication {
+namespace {
+
+// A volume begins with lineage 1, and a copy that has lost its state has lineage 0.
+bool follows_forced_promotion(uint64_t lineage, const CopyState& own) { return lineage > 1 && lineage != own.lineage; }
+
+// A copy that has lost its state has seen no record.
+bool may_have_file_system(const CopyState& own) { return own.record.formatted || own.record.version == 0; }
+
+}  // namespace
+
+bool would_lose_writes_to(const History& primary, uint64_t lineage, const CopyState& own, const std::string& node) {
+  const Ancestry ancestry = ancestry_of(own.history, primary);
+  if (!may_have_file_system(own) || ancestry == Ancestry::kContained) return false;
+  if (ancestry == Ancestry::kDiverged) return true;
+  const bool is_confirmed = static_cast<uint64_t>(own.record.lineage) == lineage && own.record.is_in_sync(node);
+  return follows_forced_promotion(lineage, own) && !is_confirmed;
+}
+
+bool would_lose_writes_by(const Record& next, const CopyState& own, const std::string& node) {
+  const Copy* entry = next.find(node);
+  const bool is_deleted = std::ranges::all_of(next.copies, &Copy::removing);
+  if (entry == nullptr || is_deleted || !may_have_file_system(own)) return false;
+  if (!next.formatted) return true;
+  if (!entry->removing) return false;
+  // No primary greets a copy that is being removed, so the records have to show that its data lives on.
+  const bool has_successor = std::ranges::any_of(
+      next.copies, [&](const Copy& copy) { return copy.in_sync && own.record.is_in_sync(copy.node); });
+  return follows_forced_promotion(static_cast<uint64_t>(next.lineage), own) ||
+         (own.record.is_in_sync(node) && !has_successor);
+}
+
+}  // namespace skerry::replication

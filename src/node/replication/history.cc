@@ -1,0 +1,60 @@
+#include "node/replication/history.h"
+
+#include <endian.h>
+
+#include <algorithm>
+#include <cstring>
+
+#include "lib/crypto/sha256.h"
+
+namespace skerry::replication {
+namespace {
+
+constexpr size_t kMostGenerations = 128;
+
+uint64_t generation_at(std::string_view bytes, size_t offset) {
+  uint64_t number = 0;
+  std::memcpy(&number, bytes.data() + offset, sizeof number);
+  return le64toh(number);
+}
+
+void append_generation(std::string& out, uint64_t number) {
+  number = htole64(number);
+  out.append(reinterpret_cast<const char*>(&number), sizeof number);
+}
+
+}  // namespace
+
+void History::begin_generation(std::string_view seed) {
+  generations.push_back(generation_at(crypt::sha256(encode().append(seed)), 0) | 1);
+  if (generations.size() > kMostGenerations) generations.erase(generations.begin());
+}
+
+std::string History::encode() const {
+  std::string out;
+  append_generation(out, acknowledged);
+  for (const uint64_t generation : generations) append_generation(out, generation);
+  return out;
+}
+
+Result<History> History::decode(std::string_view bytes) {
+  constexpr size_t kSize = sizeof(uint64_t);
+  if (bytes.size() % kSize != 0 || bytes.size() > (kMostGenerations + 1) * kSize)
+    return Error(Reason::kInvalid, "the copy's history has a wrong length");
+  History history;
+  if (!bytes.empty()) history.acknowledged = generation_at(bytes, 0);
+  for (size_t at = kSize; at < bytes.size(); at += kSize) history.generations.push_back(generation_at(bytes, at));
+  return history;
+}
+
+Ancestry ancestry_of(const History& own, const History& other) {
+  bool lacks_writes = false;
+  for (auto it = own.generations.rbegin(); it != own.generations.rend(); ++it) {
+    if (std::ranges::count(other.generations, *it) > 0)
+      return lacks_writes ? Ancestry::kDiverged : Ancestry::kContained;
+    lacks_writes |= *it == own.acknowledged;
+  }
+  return Ancestry::kUnknown;
+}
+
+}  // namespace skerry::replication

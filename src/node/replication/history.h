@@ -1,0 +1,31 @@
+// The generations that a copy's data has gone through, and whether another copy may overwrite it (README.md). Pure.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "lib/base/result.h"
+
+namespace skerry::replication {
+
+struct History {
+  std::vector<uint64_t> generations{};  // Unique numbers, oldest first. Only the last 128 are kept.
+  uint64_t acknowledged = 0;            // The last in which a pod's flush may have completed, or zero.
+
+  // `seed` must differ from that of every other generation of the volume.
+  void begin_generation(std::string_view seed);
+  std::string encode() const;
+  static Result<History> decode(std::string_view bytes);
+  bool operator==(const History&) const = default;
+};
+
+enum class Ancestry {
+  kContained,  // The other copy has all acknowledged writes of this one.
+  kDiverged,
+  kUnknown,  // The histories have nothing in common.
+};
+Ancestry ancestry_of(const History& own, const History& other);
+
+}  // namespace skerry::replication

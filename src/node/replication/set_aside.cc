@@ -1,0 +1,38 @@
+#include "node/replication/set_aside.h"
+
+#include <algorithm>
+
+#include "lib/os/files.h"
+
+namespace skerry::replication {
+namespace {
+
+std::string copies_root_of(const std::string& directory) { return directory.substr(0, directory.rfind('/')); }
+std::string set_aside_root_of(const std::string& directory) { return copies_root_of(directory) + "/set_aside/"; }
+std::string set_aside_prefix_of(const std::string& directory) {
+  return directory.substr(directory.rfind('/') + 1) + "_";
+}
+
+}  // namespace
+
+Status set_copy_aside(const std::string& directory, WallTime now) {
+  const std::string root = set_aside_root_of(directory);
+  TRY(os::make_dirs(root, 0700));
+  TRY(os::sync_directory(copies_root_of(directory)));
+  // This cannot replace an earlier copy, because its directory is not empty.
+  TRY(os::rename_file(directory,
+                      root + set_aside_prefix_of(directory) + std::to_string(now.time_since_epoch() / seconds(1))));
+  TRY(os::sync_directory(root));
+  return os::sync_directory(copies_root_of(directory));
+}
+
+std::vector<std::string> copies_set_aside(const std::string& directory) {
+  const std::string root = set_aside_root_of(directory);
+  std::vector<std::string> paths;
+  for (const std::string& name : os::list_directory(root).value_or(std::vector<std::string>()))
+    if (name.starts_with(set_aside_prefix_of(directory))) paths.push_back(root + name);
+  std::ranges::sort(paths);
+  return paths;
+}
+
+}  // namespace skerry::replication

@@ -1,0 +1,17 @@
+// Copies that were set aside, because they may have writes that the volume lacks. Only a person deletes them.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "lib/base/clock.h"
+#include "lib/base/result.h"
+
+namespace skerry::replication {
+
+// Renames a copy's directory to "set_aside/<volume>_<Unix time>" beside it. No volume's name has an underscore.
+Status set_copy_aside(const std::string& directory, WallTime now);
+// The paths of the copies that had this directory.
+std::vector<std::string> copies_set_aside(const std::string& directory);
+
+}  // namespace skerry::replication

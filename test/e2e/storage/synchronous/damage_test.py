@@ -1,0 +1,130 @@
+#!/usr/bin/env python3
+"""A synchronous volume with wrong bytes, deleted files and a restored datastore. The test runs the remedies that the claim prints."""
+import glob
+import mmap
+import os
+import re
+import shutil
+
+from lib import SKERRY, Lan, check, done, ledger, own_mounts, power, require, sh, synchronous
+
+synchronous.require_kernel()
+own_mounts()
+lan = Lan()
+api = lan.machine("server").run("server")
+machines = [lan.machine(name) for name in ("till-1", "till-2")]
+disks = {machine: power.Disk(machine, 512) for machine in machines}
+for machine in machines:
+    machine.run("agent", "--server", api.url, "--token", api.join_token(), "--images-dir", ledger.image_dir())
+lan.until("both nodes are ready", lambda: all(api.is_ready(machine) for machine in machines))
+db = ledger.Ledger("sqlite", machines)
+api.must("POST", ledger.STATEFUL_SETS, db.stateful_set())
+
+
+def until(text, holds):
+    return require(text, holds, explain=lambda: api.explain() + lan.explain() + api.kubectl("describe", "pv,pvc"))
+
+
+def whole():
+    until("both copies are in sync", lambda: len(synchronous.in_sync(api, db.claim)) == 2)
+    primary = until("one is the primary", lambda: synchronous.primary(api, db.claim, machines))
+    return primary, next(machine for machine in machines if machine != primary)
+
+
+def in_pod(script):
+    return api.kubectl("exec", db.pod, "--", "sh", "-c", script).strip()
+
+
+def write(name, text):
+    until(f"the pod writes {text}", lambda: in_pod(f"echo {text} | dd of=/data/{name} bs=4096 conv=sync,notrunc,fsync 2>/dev/null && echo done") == "done")
+
+
+def read(name):
+    return in_pod(f"dd if=/data/{name} bs=4096 iflag=direct 2>&1 | head -1")
+
+
+def image(machine):
+    return synchronous.copy_directory(machine, volume) + "/data.img"
+
+
+def place_of(text, path):
+    if not os.path.exists(path) or not os.path.getsize(path):
+        return None
+    with open(path, "rb") as file, mmap.mmap(file.fileno(), 0, prot=mmap.PROT_READ) as data:
+        return max(data.find(text.encode()), 0)
+
+
+def damage(machine, text):
+    with open(image(machine), "r+b") as file:
+        file.seek(until(f"{machine.name} has {text}", lambda: place_of(text, image(machine))))
+        file.write(b"#")
+
+
+def condition(kind):
+    code, claim = api.ask("GET", f"{synchronous.CLAIMS}/{db.claim}")
+    return code == 200 and next((one["message"] for one in claim["status"].get("conditions", []) if one["type"] == kind), "")
+
+
+def scrub(value):
+    api.kubectl("annotate", "--overwrite", "pv", volume, "skerry.io/scrub=" + value)
+
+
+write("account", "balance=1000")
+primary, secondary = whole()
+volume = synchronous.volume_of(api, db.claim)
+
+# ---- Wrong bytes.
+damage(primary, "balance=1000")
+check(read("account") == "balance=1000" and place_of("balance=1000", image(primary)), "a read repairs the primary")
+damage(secondary, "balance=1000")
+scrub("first")
+until("a scrub repairs the secondary", lambda: place_of("balance=1000", image(secondary)))
+for machine in machines:
+    damage(machine, "balance=1000")
+check("error" in read("account"), "a block without a good copy cannot be read")
+until("the claim says so", lambda: "overwrite the files" in condition("DataDamaged"))
+write("account", "balance=2000")
+until("until the file is overwritten", lambda: condition("DataDamaged") == "")
+
+# ---- Deleted files.
+for machine in machines:
+    shutil.rmtree(os.path.dirname(image(machine)))
+until("deleted copies are written again", lambda: all(place_of("balance=2000", image(machine)) for machine in machines))
+until("and the pod has its data", lambda: read("account") == "balance=2000")
+
+
+# ---- The datastore is restored while only a stale copy runs.
+def restore_beside_stale_copy(text):
+    current, stale = whole()
+    sh(*api.inside, SKERRY, "snapshot", "save", text, *api.own)
+    disks[stale].cut_power()
+    write("orders", text)
+    disks[current].cut_power()
+    api.stop()
+    sh(*api.inside, SKERRY, "snapshot", "restore", text, *api.own)
+    api.start()
+    boot(stale)
+    until("the claim waits for the other copy", lambda: f"copies on {current.name} may" in (condition("DataUnavailable") or ""))
+    return current
+
+
+def boot(machine):
+    power.plug_in(machine)
+    machine.start()
+
+
+boot(restore_beside_stale_copy("monday"))
+until("the newer copy wins when it returns", lambda: read("orders") == "monday")
+whole()
+check(not condition("CopySetAside") and not db.verify(), "no commit is lost, and no copy is set aside")
+
+newer = restore_beside_stale_copy("tuesday")
+api.kubectl(*re.search("`kubectl (.*)`", condition("DataUnavailable"))[1].split())
+until("a person lets the stale copy continue", lambda: read("orders") == "monday")
+boot(newer)
+directory = re.search(r"delete (\S+) on node " + newer.name, until("the newer copy is set aside", lambda: condition("CopySetAside")))[1]
+whole()
+check(glob.glob(os.path.dirname(directory) + "/*") == [directory] and place_of("tuesday", directory + "/data.img"), "it keeps the later write")
+shutil.rmtree(directory)
+until("the warning ends when it is deleted", lambda: condition("CopySetAside") == "")
+done()
