@@ -1,7 +1,7 @@
 #!/bin/bash
 # Programs that only the tests need, unpacked from Debian packages into DIR/bin without being installed (a kubectl
 # may be there already): kubectl-1.20 (SPDY), kubectl-1.32 and kubectl-1.36 (WebSocket), docker-registry, etcd, pebble; DIR/alertmanager, DIR/cni, DIR/redis, DIR/postgresql, DIR/sqlite and DIR/sshd.
-# Debian has no flux, helm or sops. They come from conda-forge if micromamba is installed.
+# Debian has no flux, helm, minio or sops. They come from conda-forge if micromamba is installed.
 #   fetch_tools.sh DIR [THIRD_PARTY_DIR]
 # With a third word, `qemu`: the user-mode emulators of the other architectures instead; `kubectl`: only DIR/bin/kubectl;
 # `nginx`: only DIR/bench, with nginx and wrk; `ruff`: only DIR/bin/ruff.
@@ -104,6 +104,7 @@ fetch bookworm etcd-server/bookworm usr/bin/etcd etcd || failed=1
 fetch bookworm pebble/bookworm usr/bin/pebble pebble usr/bin/pebble-challtestsrv pebble-challtestsrv || failed=1
 fetch_from_conda_forge flux=2.8 flux || failed=1
 fetch_from_conda_forge kubernetes-helm=4.2 helm || failed=1
+fetch_from_conda_forge minio-server=2025.01 minio || failed=1
 fetch_from_conda_forge go-sops=3.13 sops || failed=1
 fetch_tree cni containernetworking-plugins || failed=1
 fetch_tree redis redis-tools libjemalloc2 liblzf1 || failed=1

@@ -65,6 +65,9 @@ TEST_CASE("causes: nodes and servers") {
 TEST_CASE("causes: backups, upgrades and certificates") {
   CHECK(reason_of(backup_cause(object("status: {state: Retrying, message: no bucket}"))).empty());
   CHECK(reason_of(backup_cause(object("status: {state: Retrying, stale: true}"))) == "BackupStale");
+  CHECK(backup_cause(object("status: {backups: [b, a], damagedBackups: [b]}")).value().severity == Severity::kWarning);
+  CHECK(backup_cause(object("status: {backups: [b, a], damagedBackups: [a]}")).value().severity == Severity::kInfo);
+  CHECK(reason_of(backup_cause(object("status: {verificationError: timeout}"))) == "BackupNotVerified");
   CHECK(reason_of(backup_cause(object("status: {state: RestoreRequired}"))) == "BackupFailed");
 
   const auto of_plan = [](const std::string& state) {

@@ -9,6 +9,7 @@ namespace skerry::backup {
 namespace {
 
 constexpr size_t kListedBackups = 10, kLongestScheduleMessage = 1000;
+constexpr uint64_t kLongDownloadBytes = 16 << 20;
 
 std::string restore_remedy(const StoredBackup& backup) {
   return std::string("annotate it with ") + kRestoreRequest + "=" + backup.name() + " to replace the data";
@@ -194,7 +195,7 @@ VerificationPlan ScheduleRun::plan(const Schedule& schedule) const {
 void ScheduleRun::verify() {
   // This also stores lastScheduleTime, so that a long download does not make the schedule stale. Retries keep it back,
   // so that backups that keep failing verification do.
-  if (status_.text("state") != schedule_state::kRetrying)
+  if (backups_.pack_bytes() > kLongDownloadBytes && status_.text("state") != schedule_state::kRetrying)
     (void)status_.publish(schedule_state::kBackingUp, "verifying the backups");
   const Status read = backups_.verify(name_);
   // A shutdown is no failure. The verification is still due after the next backup.

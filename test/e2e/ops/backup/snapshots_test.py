@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Snapshots are taken on schedule and reach a bucket, whatever that does meanwhile; they bring a cluster back on another machine:
 as it was, as of a revision, or as a new one."""
-import os, sys, tarfile
+import contextlib, os, sqlite3, sys, tarfile
 sys.path.insert(1, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../control/servers"))
 from servers import *
 from s3_server import S3, ACCESS, SECRET
@@ -94,6 +94,24 @@ lan.until("it sends again", changing(lambda: s3.asked > asked))
 a.stop()
 check(a.process.returncode == 0, "a bucket that says nothing does not keep it from stopping")
 s3.awake.set()
+
+# ---- retention, when the newest is damaged
+newest = sorted(glob.glob(a.data + "/server/snapshots/scheduled-*.db"))[-1]
+uploaded = s3.names(cluster + "/scheduled-")
+shutil.copy(newest, a.dir + "/intact")
+with contextlib.closing(sqlite3.connect(newest)) as database, database:
+    database.execute("UPDATE log SET sum = sum + 1")
+before = on_disk()
+check("no snapshot is pruned" in snapshot(a, "prune", "--snapshot-retention", "1") and on_disk() == before, "a damaged snapshot displaces no older one")
+shutil.copy(a.dir + "/intact", newest)
+last = "north & south/%s/%s.from1.sealed" % (cluster, os.path.basename(newest)[:-3])
+last = next(iter(s3.names(os.path.basename(newest)[:-3] + ".")), last)
+s3.objects[last] = b"damaged"
+os.rename(newest, a.dir + "/intact")
+check("no snapshot is pruned" in snapshot(a, "prune", "--s3-retention", "1", *s3.flags) and set(uploaded) <= set(s3.objects), "nor does it in the bucket")
+os.rename(a.dir + "/intact", newest)
+check("FAILED" not in snapshot(a, "prune", "--s3-retention", "1", *s3.flags) and s3.names(cluster + "/scheduled-") == [last] and len(s3.objects[last]) > 1000,
+      "until it has been uploaded again")
 
 # ---- on a new machine
 row = next(line.split() for line in snapshot(b, "list", *s3.flags).splitlines() if line.startswith("mine-"))

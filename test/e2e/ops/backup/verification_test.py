@@ -1,0 +1,133 @@
+#!/usr/bin/env python3
+"""A schedule that stores backups in a directory: damage, retention, claims that are left out, and hooks."""
+import json
+import os
+from pathlib import Path
+
+from e2e.storage.volumes.disks import PODS, VOLUMES, Machine, comes, of_claim, until
+from lib import MERGE, SKERRY, check, done, sh, temp_dir
+
+SCHEDULES = "/apis/skerry.io/v1/namespaces/default/backupschedules"
+NIGHTLY = SCHEDULES + "/nightly"
+RBAC = "/apis/rbac.authorization.k8s.io/v1/namespaces/default/"
+repository = Path(temp_dir())
+FLAGS = ["--backup-dir", str(repository), "--s3-passphrase", "sesame"]
+s = Machine(*FLAGS)
+
+
+def backup(*words):
+    ended = sh(SKERRY, "backup", *words, "--config", "/dev/null", *s.own, "--kubeconfig", s.kubeconfig, *FLAGS, check=False, timeout=300)
+    print("       ", (ended.stdout + ended.stderr).strip()[:600])
+    return ("" if ended.returncode == 0 else "FAILED ") + ended.stdout + ended.stderr
+
+
+def status():
+    return s.must("GET", NIGHTLY).get("status", {})
+
+
+def health():
+    return sh(SKERRY, "status", "-o", "json", "--timeout", "30s", *s.own, check=False).stdout
+
+
+def next_backup(**spec):
+    """Makes one backup due, and returns the status after it."""
+    before = status().get("backups", [])[:1]
+    generation = s.must("GET", NIGHTLY)["metadata"]["generation"]
+    s.patch(NIGHTLY, {"spec": {"suspend": True, **spec}})
+    until("it is suspended", lambda: (now := status()).get("state") == "Suspended" and now["observedGeneration"] > generation)
+    s.patch(NIGHTLY + "/status", {"status": {"lastScheduleTime": "2020-01-01T00:00:00Z"}})
+    s.patch(NIGHTLY, {"spec": {"suspend": False}})
+    return until("a backup is made", lambda: (now := status())["state"] == "Scheduled" and now["backups"][:1] != before and now)
+
+
+def flip(path):
+    data = bytearray(path.read_bytes())
+    data[len(data) // 2] ^= 1
+    path.write_bytes(data)
+
+
+def flip_large_packs():
+    for pack in repository.rglob("*.pack"):
+        if pack.stat().st_size > 1 << 20:
+            flip(pack)
+
+
+def hook(phase, script, **fields):
+    fields["command"] = json.dumps(["sh", "-c", script])
+    s.patch(PODS + "db", {"metadata": {"annotations": {f"{phase}.hook.backup.velero.io/{key.replace('_', '-')}": value for key, value in fields.items()}}})
+
+
+def hooks_run():
+    return s.run("db", "touch /v/hooks; cat /v/hooks; rm /v/hooks").split()
+
+
+s.claim("db", "32Mi")
+s.pod("db", of_claim("db"))
+table = s.run("db", "head -c 2000000 /dev/urandom >/v/table; sha256sum /v/table")
+hook("pre", "echo pre >>/v/hooks")
+hook("post", "echo post >>/v/hooks")
+until("schedules are served", lambda: s.admin("GET", SCHEDULES)[0] == 200)
+s.must("POST", SCHEDULES, {"apiVersion": "skerry.io/v1", "kind": "BackupSchedule", "metadata": {"name": "nightly"},
+                           "spec": {"schedule": "@every 24h", "retention": {"count": 2}}})
+first = next_backup()["lastVerifiedBackup"]
+comes("a schedule reports hooks that nobody has turned on", lambda: s.told("nightly", "BackupWarning", "spec.runHooks"))
+check(not hooks_run(), "and does not run them")
+
+token = s.account_token()
+s.must("POST", RBAC + "roles", {"metadata": {"name": "planner"}, "rules": [{"apiGroups": ["skerry.io"], "resources": ["backupschedules"], "verbs": ["*"]}]})
+s.must("POST", RBAC + "rolebindings", {"metadata": {"name": "planner"}, "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "Role", "name": "planner"},
+                                       "subjects": [{"kind": "ServiceAccount", "name": "default", "namespace": "default"}]})
+until("the role applies", lambda: s.call("GET", NIGHTLY, token=token)[0] == 200)
+code, answer = s.call("PATCH", NIGHTLY, {"spec": {"runHooks": True}}, token=token, headers=MERGE)
+check(code == 403 and "pods/exec" in answer["message"], "a user who may not exec cannot turn them on")
+next_backup(runHooks=True)
+check(hooks_run() == ["pre", "post"], "an administrator can")
+
+flip_large_packs()
+after = next_backup()
+newest, spoiled = after["backups"]
+check(after["lastVerifiedBackup"] == newest and after["damagedBackups"] == [spoiled], "the schedule finds a flipped bit, and makes another backup at once")
+check("failed verification" in after["message"] and "BackupDamaged" in health(), "the damage is reported")
+said = backup("verify")
+check("FAILED" in said and f"{newest}: intact" in said and f"{spoiled}: cannot be restored" in said and first not in said, "the command agrees")
+check("FAILED" not in backup("restore", newest, "-n", "copy"), "the new backup is restored")
+comes("with its data", lambda: table in s.kubectl("-n", "copy", "exec", "db", "--", "sha256sum", "/v/table"))
+check(s.kubectl("-n", "copy", "exec", "db", "--", "cat", "/v/hooks").split()[-1] == "pre", "as it was between the hooks")
+
+after = next_backup(verifyInterval="24h", retention={"count": 1})
+check(after["backups"][1:] == [newest] and not list(repository.rglob("*.damaged")), "retention keeps the last verified backup, and removes the damaged data")
+flip(next(repository.rglob(after["backups"][0] + ".tar.sealed")))
+check("FAILED" in backup("verify", after["backups"][0]), "the command finds a damaged index")
+after = next_backup()
+check(after["backups"] == [after["lastVerifiedBackup"]] and "message" not in after, "which makes the schedule verify ahead of time")
+
+s.must("POST", VOLUMES[:-1], {"metadata": {"name": "disk"}, "spec": {"storageClassName": "manual", "capacity": {"storage": "1Mi"},
+                                                                     "accessModes": ["ReadWriteOnce"], "hostPath": {"path": temp_dir()}}})
+s.claim("archive", "1Mi", storageClassName="manual")
+until("it is bound", lambda: "Bound" in s.kubectl("get", "pvc", "archive"))
+after = next_backup()
+check(after["claimsLeftOut"] == ["archive"] and "claim archive is left out" in after["message"], "the schedule names a claim that it leaves out")
+said = health()
+check("BackupIncomplete" in said, "and so does skerry status")
+s.kubectl(*said.split("to accept that, run `kubectl")[1].split("`")[0].split())
+check("BackupIncomplete" not in health(), "until its remedy is run")
+file = s.dir + "/shop.tar.gz"
+for words in ("create", "default", file), ("list", file), ("verify", file), ("restore", file, "-n", "partial"):
+    said = backup(*words)
+    check("FAILED" not in said and "claim archive is left out" in said and "claim db" not in said, f"`backup {words[0]}` names it")
+flip(Path(file))
+check("FAILED" in backup("verify", file), "a damaged file fails verification")
+
+hooks_run()
+hook("pre", "echo no lock >&2; exit 3")
+said = backup("create", "default")
+check("FAILED" in said and "no lock" in said and hooks_run() == ["post"], "a failed pre hook fails the backup, and the post hook still runs")
+check("FAILED" not in backup("create", "default", "--hooks=false") and not hooks_run(), "--hooks=false skips both")
+hook("pre", "sleep 100", timeout="200ms", on_error="Continue")
+said = backup("create", "default")
+check("FAILED" not in said and "did not finish" in said, "a hook that may fail is only a warning")
+
+os.rename(repository, away := f"{repository}.away")
+check("FAILED" in backup("create", "default") and not repository.exists(), "a missing directory is not created")
+os.rename(away, repository)
+done()
