@@ -135,10 +135,10 @@ class BackupCommand {
       TRY(repository_->check_passphrase());
       (void)TRY(repository_->list(backup_in_bucket(name)));
     }
-    const auto keep = [&](archive::Source tar) {
-      if (!file.empty()) return backup::save_verified(tar, file);
-      return options_.flag("incremental") ? store_of(name).put(name, std::move(tar))
-                                          : repository_->put(backup_in_bucket(name), std::move(tar));
+    const auto keep = [&](const backup::BackupTar& tar) {
+      if (!file.empty()) return backup::save_verified(tar.whole(), file);
+      return options_.flag("incremental") ? store_of(name).put(name, tar)
+                                          : repository_->put(backup_in_bucket(name), tar.whole());
     };
     backup::BackupOptions chosen = settings(ns);
     chosen.scratch_directory = scratch_directory_for(file);

@@ -79,6 +79,19 @@ Result<ChunkIndex> ChunkIndex::decode(archive::Portions& rest) {
   return index;
 }
 
+std::string ChunkIndex::encoded_sizes() const {
+  std::string text;
+  for (const Chunk& chunk : chunks) append_index_number(text, chunk.plain_bytes);
+  return text;
+}
+
+Status ChunkIndex::decode_sizes(archive::Source sizes) {
+  const std::string text = TRY(archive::Portions(std::move(sizes)).take(4 * chunks.size() + 1));
+  if (text.size() != 4 * chunks.size()) return damaged_index();
+  for (size_t i = 0; i < chunks.size(); ++i) chunks[i].plain_bytes = index_number_at(text, 4 * i);
+  return {};
+}
+
 std::string PackReferences::encoded() const {
   std::string text = std::to_string(sequence) + " " + std::to_string(begun_s) + "\n";
   for (const std::string& pack : packs) text += pack + "\n";

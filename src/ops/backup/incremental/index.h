@@ -1,4 +1,4 @@
-// The two documents that describe an incremental backup in a bucket (store.h). Pure.
+// The documents that describe an incremental backup in a bucket (store.h). Pure.
 #pragma once
 
 #include <array>
@@ -31,7 +31,10 @@ struct ChunkIndex {
   struct Chunk {
     Id id{};
     uint32_t pack = 0, offset = 0, bytes = 0;
-    bool operator==(const Chunk&) const = default;
+    uint32_t plain_bytes = 0;  // 0 if it is unknown. It is not in the index, whose format earlier releases read.
+    bool operator==(const Chunk& other) const {
+      return id == other.id && pack == other.pack && offset == other.offset && bytes == other.bytes;
+    }
   };
   std::vector<Pack> packs;
   std::vector<Chunk> chunks;
@@ -41,6 +44,9 @@ struct ChunkIndex {
   archive::Source encoded() const;
   // `rest` is what follows the mark. It is read to its end. Every chunk of the result lies inside its pack.
   static Result<ChunkIndex> decode(archive::Portions& rest);
+  // The plain_bytes of all chunks, as numbers like those above. After an error, none is known.
+  std::string encoded_sizes() const;
+  Status decode_sizes(archive::Source sizes);
 };
 
 // The packs of other backups that a backup needs. It is stored as plain text, so that pruning needs no passphrase.

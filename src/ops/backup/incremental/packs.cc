@@ -11,23 +11,8 @@ namespace skerry::backup {
 namespace {
 
 // Chunks average 48 KiB, so the index takes less than a thousandth of the data.
-constexpr size_t kSmallestBackupChunk = 16 << 10, kLargestBackupChunk = 256 << 10, kFullPack = 4 << 20;
+constexpr size_t kSmallestBackupChunk = 16 << 10, kFullPack = 4 << 20;
 constexpr int kBackupChunkBits = 15;
-
-ContentChunker::Parameters backup_chunking() {
-  ContentChunker::Parameters parameters{
-      .min_bytes = kSmallestBackupChunk, .max_bytes = kLargestBackupChunk, .zero_bits = kBackupChunkBits};
-  for (size_t i = 0; i < parameters.gear.size(); ++i)
-    for (const char byte : crypt::sha256(std::to_string(i)))
-      parameters.gear[i] = parameters.gear[i] << 8 | static_cast<unsigned char>(byte);
-  return parameters;
-}
-
-ChunkIndex::Id id_of_chunk(std::string_view plain) {
-  ChunkIndex::Id id{};
-  std::copy_n(crypt::sha256(plain).begin(), id.size(), id.begin());
-  return id;
-}
 
 std::string_view label_of_chunk(const ChunkIndex::Id& id) { return {id.data(), id.size()}; }
 
@@ -71,6 +56,21 @@ class ChunkReader {
 
 }  // namespace
 
+ContentChunker::Parameters backup_chunking() {
+  ContentChunker::Parameters parameters{
+      .min_bytes = kSmallestBackupChunk, .max_bytes = kLargestBackupChunk, .zero_bits = kBackupChunkBits};
+  for (size_t i = 0; i < parameters.gear.size(); ++i)
+    for (const char byte : crypt::sha256(std::to_string(i)))
+      parameters.gear[i] = parameters.gear[i] << 8 | static_cast<unsigned char>(byte);
+  return parameters;
+}
+
+ChunkIndex::Id id_of_chunk(std::string_view plain) {
+  ChunkIndex::Id id{};
+  std::copy_n(crypt::sha256(plain).begin(), id.size(), id.begin());
+  return id;
+}
+
 Result<std::string> open_chunk(const ChunkIndex::Pack& pack, const ChunkIndex::Chunk& chunk, std::string_view range,
                                uint32_t offset) {
   const Error damaged(Reason::kInvalid, pack.name + " has been changed or truncated since it was written");
@@ -106,22 +106,35 @@ PackWriter::PackWriter(std::string backup, ChunkIndex base, Upload upload)
   std::ranges::sort(base_.chunks, {}, &ChunkIndex::Chunk::id);
 }
 
+const ChunkIndex::Chunk* PackWriter::find_in_base(const ChunkIndex::Id& id) const {
+  const auto found = std::ranges::lower_bound(base_.chunks, id, {}, &ChunkIndex::Chunk::id);
+  return found != base_.chunks.end() && found->id == id ? &*found : nullptr;
+}
+
+Status PackWriter::check_limits() const {
+  if (index_.chunks.size() < kMostChunks && index_.packs.size() < kMostPacks) return {};
+  return Error(Reason::kRequestEntityTooLarge, "it is too large for a bucket");
+}
+
+Status PackWriter::reuse(ChunkIndex::Chunk known) {
+  TRY(check_limits());
+  const auto [pack, is_new] = reused_.try_emplace(known.pack, static_cast<uint32_t>(index_.packs.size()));
+  if (is_new) index_.packs.push_back(base_.packs[known.pack]);
+  known.pack = pack->second;
+  index_.chunks.push_back(known);
+  return {};
+}
+
 Status PackWriter::add_chunk(std::string_view plain) {
-  if (index_.chunks.size() == kMostChunks || index_.packs.size() == kMostPacks)
-    return Error(Reason::kRequestEntityTooLarge, "it is too large for a bucket");
+  TRY(check_limits());
   const ChunkIndex::Id id = id_of_chunk(plain);
-  const auto position = static_cast<uint32_t>(index_.packs.size());
+  const auto position = static_cast<uint32_t>(index_.packs.size()), size = static_cast<uint32_t>(plain.size());
   if (!index_.chunks.empty() && index_.chunks.back().id == id) {
     index_.chunks.push_back(index_.chunks.back());
     return {};
   }
-  if (const auto known = std::ranges::lower_bound(base_.chunks, id, {}, &ChunkIndex::Chunk::id);
-      known != base_.chunks.end() && known->id == id) {
-    const auto [pack, is_new] = reused_.try_emplace(known->pack, position);
-    if (is_new) index_.packs.push_back(base_.packs[known->pack]);
-    index_.chunks.push_back({id, pack->second, known->offset, known->bytes});
-    return {};
-  }
+  if (const ChunkIndex::Chunk* known = find_in_base(id))
+    return reuse({id, known->pack, known->offset, known->bytes, size});
   SystemRandom random;
   if (open_.empty()) {
     open_position_ = position;
@@ -131,7 +144,8 @@ Status PackWriter::add_chunk(std::string_view plain) {
   archive::Deflater({.format = archive::Format::kZlib}).deflate(plain, archive::Flush::kFinish, packed);
   const std::string box =
       TRY(crypt::seal(crypt::Method::kAesGcm, index_.packs[open_position_].key, label_of_chunk(id), packed, random));
-  index_.chunks.push_back({id, open_position_, static_cast<uint32_t>(open_.size()), static_cast<uint32_t>(box.size())});
+  index_.chunks.push_back(
+      {id, open_position_, static_cast<uint32_t>(open_.size()), static_cast<uint32_t>(box.size()), size});
   open_ += box;
   return open_.size() < kFullPack ? Status() : upload_pack();
 }

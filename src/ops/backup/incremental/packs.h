@@ -10,6 +10,10 @@
 
 namespace skerry::backup {
 
+inline constexpr size_t kLargestBackupChunk = 256 << 10;
+ContentChunker::Parameters backup_chunking();
+ChunkIndex::Id id_of_chunk(std::string_view plain);
+
 // Leaves the chunks in those packs that are `present` with their size and of which the index uses at least half. So a
 // backup never keeps much more than twice its size alive.
 ChunkIndex worth_reusing(ChunkIndex index, const std::map<std::string, uint64_t>& present);
@@ -24,8 +28,14 @@ class PackWriter {
   Status add(std::string_view bytes) { return chunker_.add(bytes); }
   Result<ChunkIndex> finish();
 
- private:
+  // For data that has been cut into chunks elsewhere. end_chunk() comes between add() and the others.
+  Status end_chunk() { return chunker_.finish(); }
   Status add_chunk(std::string_view plain);
+  const ChunkIndex::Chunk* find_in_base(const ChunkIndex::Id& id) const;  // Null if it is not there.
+  Status reuse(ChunkIndex::Chunk known);
+
+ private:
+  Status check_limits() const;
   Status upload_pack();
 
   const std::string backup_;

@@ -3,6 +3,8 @@
 #include <doctest/doctest.h>
 
 #include "lib/base/random.h"
+#include "lib/base/strings.h"
+#include "ops/backup/incremental/transfer.h"
 
 using namespace skerry;
 using namespace skerry::backup;
@@ -54,6 +56,27 @@ TEST_CASE("packs: one that is missing, or mostly unused, is not reused") {
   for (const ChunkIndex::Pack& pack : bucket.store("three", part, shrunk).packs) CHECK(pack.name != "one.0.pack");
   bucket.packs.clear();
   CHECK((bucket.load(bucket.store("four", data, whole)).value_or("") == data));
+}
+
+TEST_CASE("packs: a node's chunk is reused only with its true size") {
+  const ChunkIndex base = PacksInMemory().store("one", "12345");
+  const auto requests = [&](const std::string& size, int64_t announced) {
+    std::string sent;
+    const ChunkChannel node{.write =
+                                [&](std::string_view bytes) {
+                                  sent += bytes;
+                                  return Status();
+                                },
+                            .read = [](size_t bytes) -> Result<std::string> { return std::string(bytes, 'x'); },
+                            .read_line = [&]() -> Result<std::string> {
+                              return base64_encode({base.chunks[0].id.data(), sizeof(ChunkIndex::Id)}) + ":" + size;
+                            }};
+    PackWriter writer("two", base, nullptr);
+    return receive_chunks(node, announced, writer) ? sent : "refused";
+  };
+  CHECK(requests("5", 5) == "c0");
+  CHECK(requests("4", 4) == "c1");
+  for (const char* size : {"5", "0", "-1", "", "4:4"}) CHECK(requests(size, 4) == "refused");
 }
 
 TEST_CASE("packs: one that was changed or cut is an error") {

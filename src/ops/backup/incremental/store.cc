@@ -14,9 +14,10 @@
 namespace skerry::backup {
 namespace {
 
-constexpr std::string_view kRefsSuffix = ".refs", kPackSuffix = ".pack", kMarkSuffix = ".damaged";
+constexpr std::string_view kRefsSuffix = ".refs", kPackSuffix = ".pack", kMarkSuffix = ".damaged",
+                           kSizesSuffix = ".sizes";
 // Below this, the requests for an incremental backup would cost about as much as they save.
-constexpr size_t kSmallestChunkedBackup = 256 << 10;
+constexpr int64_t kSmallestChunkedBackup = 256 << 10;
 constexpr size_t kChunkedAtOnce = 256 << 10;
 constexpr uint64_t kLargestReferences = 64 << 20;
 constexpr int64_t kAbandonedAfterS = 7 * 24 * 3600;
@@ -40,6 +41,15 @@ std::set<std::string> packs_of_others(const std::string& backup, const ChunkInde
   for (const ChunkIndex::Pack& pack : index.packs)
     if (backup_of_pack(pack.name) != backup) packs.insert(pack.name);
   return packs;
+}
+
+// Whether pruning deletes a pack, a list of sizes or a mark.
+bool is_unused_file(const std::string& file, const std::vector<std::string>& deleted,
+                    const std::set<std::string>& alive, const std::set<std::string>& needed) {
+  if (file.ends_with(kSizesSuffix)) return !alive.contains(file.substr(0, file.size() - kSizesSuffix.size()));
+  const std::string subject = file.ends_with(kMarkSuffix) ? subject_of_mark(file) : file;
+  if (!subject.ends_with(kPackSuffix)) return std::ranges::count(deleted, subject) > 0;
+  return !alive.contains(backup_of_pack(subject)) && !needed.contains(subject);
 }
 
 // What is left in `portions`, after `first`.
@@ -108,6 +118,8 @@ std::string BackupStore::references_key(const std::string& name) const {
   return chunks_ + name + std::string(kRefsSuffix);
 }
 
+std::string BackupStore::sizes_key(const std::string& name) const { return chunks_ + name + std::string(kSizesSuffix); }
+
 std::string BackupStore::mark_key(const std::string& backup_or_pack) const {
   return chunks_ + backup_or_pack + std::string(kMarkSuffix);
 }
@@ -169,6 +181,8 @@ Result<ChunkIndex> BackupStore::begin(const std::string& name, PackReferences& o
     auto index = download_index(repository_, index_key(candidate));
     if (!index && index.error().is(Reason::kServiceUnavailable)) return index.error();
     if (!index) continue;
+    // Without them, nodes send all their data, but it is still not uploaded again.
+    if (auto sizes = repository_.get(sizes_key(candidate))) (void)index->decode_sizes(std::move(*sizes));
     base = worth_reusing(std::move(*index), present);
     base_name = candidate;
     break;
@@ -179,18 +193,19 @@ Result<ChunkIndex> BackupStore::begin(const std::string& name, PackReferences& o
   return base;
 }
 
-Status BackupStore::put_chunks(const std::string& name, const archive::Source& tar) {
+Status BackupStore::put_chunks(const std::string& name, const BackupTar& tar) {
   PackReferences own;
   ChunkIndex base = TRY(begin(name, own));
   if (TRY(repository_.expires(references_key(name)))) {
     TRY(repository_.remove(references_key(name)));
-    return repository_.put(index_key(name), tar);
+    return repository_.put(index_key(name), tar.whole());
   }
   PackWriter writer(name, std::move(base), [this](const std::string& pack, const std::string& bytes) {
     return repository_.put_as_is(chunks_ + pack, bytes);
   });
-  for (std::string_view piece = TRY(tar()); !piece.empty(); piece = TRY(tar())) TRY(writer.add(piece));
+  TRY(tar.write_to(writer));
   const ChunkIndex index = TRY(writer.finish());
+  TRY(repository_.put(sizes_key(name), archive::text_source(index.encoded_sizes())));
   own.packs = packs_of_others(name, index);
   own.begun_s = std::max(own.begun_s, clock_.now().time_since_epoch() / seconds(1));
   TRY(repository_.put_as_is(references_key(name), own.encoded()));
@@ -202,13 +217,10 @@ Status BackupStore::put_chunks(const std::string& name, const archive::Source& t
   return repository_.put(index_key(name), index.encoded());
 }
 
-Status BackupStore::put(const std::string& name, archive::Source tar) {
+Status BackupStore::put(const std::string& name, const BackupTar& tar) {
   TRY(repository_.check_passphrase());
-  const auto portions = std::make_shared<archive::Portions>(std::move(tar));
-  std::string first = TRY(portions->take(kSmallestChunkedBackup));
-  if (first.size() < kSmallestChunkedBackup)
-    return repository_.put(index_key(name), archive::text_source(std::move(first)));
-  Status stored = put_chunks(name, rejoined(std::move(first), portions));
+  if (tar.bytes() < kSmallestChunkedBackup) return repository_.put(index_key(name), tar.whole());
+  Status stored = put_chunks(name, tar);
   if (!stored) (void)remove({name});
   return stored;
 }
@@ -274,14 +286,9 @@ Status BackupStore::remove(const std::vector<std::string>& names) {
     dead.push_back(backup);
   }
   TRY(add_backups_without_references(before, alive, needed));
-  // A mark sorts after its pack, and is deleted with it.
-  for (const auto& [file, bytes] : before) {
-    const std::string subject = file.ends_with(kMarkSuffix) ? subject_of_mark(file) : file;
-    const std::string backup = backup_of_pack(subject);
-    const bool is_unused =
-        backup.empty() ? std::ranges::count(names, subject) > 0 : !alive.contains(backup) && !needed.contains(subject);
-    if (is_unused) TRY(repository_.remove(chunks_ + file));
-  }
+  // A mark sorts after its pack, so it is deleted later.
+  for (const auto& [file, bytes] : before)
+    if (is_unused_file(file, names, alive, needed)) TRY(repository_.remove(chunks_ + file));
   // They go last, so that an interrupted removal can be repeated.
   for (const std::string& backup : dead) TRY(repository_.remove(references_key(backup)));
   return {};

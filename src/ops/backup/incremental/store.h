@@ -3,6 +3,7 @@
 //   <folder><backup>.tar.sealed              the index (index.h); or the tar, if it is small or of an earlier release
 //   <folder>chunks/<ns>/<backup>.<n>.pack    the chunks that the backup before it did not have (packs.h)
 //   <folder>chunks/<ns>/<backup>.refs        which packs of other backups it needs
+//   <folder>chunks/<ns>/<backup>.sizes       the plain sizes of its chunks, which only save traffic (transfer.h)
 //   <folder>chunks/<ns>/<name>.damaged       a mark on a backup or pack that has failed verification (verifier.h)
 //
 // A backup exists once its index does, which is written last and deleted first. No index refers to another, so any
@@ -18,7 +19,7 @@
 
 #include <map>
 
-#include "ops/backup/incremental/index.h"
+#include "ops/backup/incremental/backup_tar.h"
 #include "store/snapshots/repository.h"
 
 namespace skerry::backup {
@@ -35,7 +36,7 @@ class BackupStore {
         chunks_(folder_ + std::string(kChunksFolder) + ns + "/") {}
 
   // Uploads what the latest backup lacks, and reads that back. After a failure, there is no such backup.
-  Status put(const std::string& name, archive::Source tar);
+  Status put(const std::string& name, const BackupTar& tar);
   Result<archive::Source> get(const std::string& name);
   // Whether the backup exists, or its removal was interrupted.
   Result<bool> can_remove(const std::string& name);
@@ -51,6 +52,7 @@ class BackupStore {
  private:
   friend class Verifier;
   using Sizes = std::map<std::string, uint64_t>;
+  std::string sizes_key(const std::string& name) const;
   std::string mark_key(const std::string& backup_or_pack) const;
   Status repair_references(const std::string& name, const ChunkIndex& index);
   std::string index_key(const std::string& name) const;
@@ -59,7 +61,7 @@ class BackupStore {
   Result<bool> has_object(const std::string& key);
   Result<PackReferences> read_references(const std::string& file, uint64_t bytes);
   Result<ChunkIndex> begin(const std::string& name, PackReferences& own);
-  Status put_chunks(const std::string& name, const archive::Source& tar);
+  Status put_chunks(const std::string& name, const BackupTar& tar);
   Status add_backups_without_references(const Sizes& files, std::set<std::string>& alive,
                                         std::set<std::string>& needed);
 

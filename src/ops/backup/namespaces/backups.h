@@ -44,7 +44,7 @@ struct CreatedBackup {
 
 // `keep` is given the tar when the pods are thawed again.
 Result<CreatedBackup> create_backup(Cluster& cluster, const BackupOptions& options,
-                                    const std::function<Status(archive::Source)>& keep);
+                                    const std::function<Status(const BackupTar&)>& keep);
 
 // The backup.json that a backup begins with.
 Result<Json> read_contents(archive::TarReader& backup);

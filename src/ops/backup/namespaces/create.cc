@@ -139,12 +139,10 @@ Status make_holders_by_node(Cluster& cluster, const BackupOptions& options, cons
   return make_holders(cluster, options, placed, holders);
 }
 
-void add_member(std::vector<archive::Source>& parts, const std::string& name, int64_t size, archive::Source data,
-                WallTime now) {
-  parts.push_back(archive::text_source(
-      archive::tar_header({.name = name, .size = size, .time_s = now.time_since_epoch() / seconds(1)})));
-  parts.push_back(std::move(data));
-  parts.push_back(archive::text_source(archive::tar_padding(size)));
+void add_member(BackupTar& tar, const std::string& name, const BackupTar::Part& data, WallTime now) {
+  tar.add_text(archive::tar_header({.name = name, .size = data.bytes, .time_s = now.time_since_epoch() / seconds(1)}));
+  tar.add(data);
+  tar.add_text(archive::tar_padding(data.bytes));
 }
 
 CreatedBackup report_coverage(const std::string& summary, const std::vector<LeftOutClaim>& claims, const Tell& tell) {
@@ -160,7 +158,7 @@ CreatedBackup report_coverage(const std::string& summary, const std::vector<Left
 }  // namespace
 
 Result<CreatedBackup> create_backup(Cluster& cluster, const BackupOptions& options,
-                                    const std::function<Status(archive::Source)>& keep) {
+                                    const std::function<Status(const BackupTar&)>& keep) {
   Json contents;
   contents["format"] = kBackupFormat;
   contents["namespace"] = TRY(cluster.ask("GET", core_path(options.ns, "")));
@@ -191,14 +189,14 @@ Result<CreatedBackup> create_backup(Cluster& cluster, const BackupOptions& optio
   if (claims_to_copy(objects.claims, in_use, options.skips_lost_volumes) != claims)
     return Error(Reason::kConflict, "PersistentVolumeClaims were created or deleted during the backup: try again");
 
-  std::vector<archive::Source> volumes;
+  std::vector<std::pair<std::string, BackupTar::Part>> volumes;
   int64_t bytes = 0;
   for (Holder& holder : holders) {
     const std::vector<int64_t> sizes = TRY(holder.sizes());
     for (size_t i = 0; i < sizes.size(); ++i) {
       Json& volume = contents["volumes"].emplace_back();
       volume["claim"] = holder.claims()[i], volume["node"] = holder.node(), volume["bytes"] = sizes[i];
-      add_member(volumes, "volumes/" + holder.claims()[i] + ".tar", sizes[i], holder.next_tar(sizes[i]), now);
+      volumes.emplace_back("volumes/" + holder.claims()[i] + ".tar", holder.next_tar(sizes[i]));
       bytes += sizes[i];
     }
   }
@@ -211,14 +209,13 @@ Result<CreatedBackup> create_backup(Cluster& cluster, const BackupOptions& optio
   const std::string tail = "]}";
   const int64_t size = std::ssize(head) + objects.bytes + std::ssize(tail);
   if (size > kLargestContents) return objects_too_large();
-  std::vector<archive::Source> parts;
-  add_member(parts, "backup.json", size,
-             archive::one_after_another({archive::text_source(head), archive::descriptor_source(objects.file.get()),
-                                         archive::text_source(tail)}),
-             now);
-  parts.push_back(archive::one_after_another(std::move(volumes)));
-  parts.push_back(archive::text_source(archive::tar_end()));
-  TRY(keep(archive::one_after_another(std::move(parts))));
+  const archive::Source document = archive::one_after_another(
+      {archive::text_source(head), archive::descriptor_source(objects.file.get()), archive::text_source(tail)});
+  BackupTar tar;
+  add_member(tar, "backup.json", {size, document}, now);
+  for (const auto& [name, data] : volumes) add_member(tar, name, data, now);
+  tar.add_text(archive::tar_end());
+  TRY(keep(tar));
   const std::string summary = std::to_string(objects.worth_restoring) + " objects, " +
                               std::to_string(contents["volumes"].size()) + " volumes of " +
                               std::to_string((bytes + 999'999) / 1'000'000) + " MB; pods were frozen for " +

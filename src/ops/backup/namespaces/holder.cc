@@ -5,6 +5,7 @@
 #include "kube/api/volume_copy.h"
 #include "lib/base/strings.h"
 #include "lib/base/thread.h"
+#include "ops/backup/incremental/transfer.h"
 #include "ops/backup/namespaces/objects.h"
 #include "ops/backup/volumes/copier.h"
 #include "store/snapshots/s3.h"
@@ -121,6 +122,7 @@ Status Holder::begin_copy(milliseconds freeze_limit) {
 
 Status Holder::await_prepared() {
   const auto said = line();
+  offers_chunks_ = said && *said == kOffersChunks;
   has_snapshots_ = said || !is_from_older_node(said.error());
   return said || !has_snapshots_ ? Status() : said.error();
 }
@@ -157,7 +159,31 @@ Result<std::vector<int64_t>> Holder::sizes() {
 
 Result<milliseconds> Holder::frozen_for() { return milliseconds(parse_int(TRY(line())).value_or(0)); }
 
-archive::Source Holder::next_tar(int64_t bytes) {
+BackupTar::Part Holder::next_tar(int64_t bytes) {
+  BackupTar::Part part{bytes, read_portions(bytes)};
+  if (offers_chunks_)
+    part.write_chunks = [this, bytes](PackWriter& writer) { return read_changed_chunks(bytes, writer); };
+  return part;
+}
+
+Status Holder::read_changed_chunks(int64_t bytes, PackWriter& writer) {
+  // A failed write shows in the next read, which has the node's error message.
+  const auto write = [this](std::string_view text) {
+    session_->write(http::Channel::kStdin, text);
+    return Status();
+  };
+  const auto read = [this](size_t count) -> Result<std::string> {
+    while (heard_.size() < count) TRY(hear());
+    if (heard_.size() > count) return internal_error("the node sent more data than it announced");
+    return std::exchange(heard_, "");
+  };
+  TRY(receive_chunks({write, read, [this] { return line(); }}, bytes, writer));
+  unasked_ -= bytes;
+  if (unasked_ == 0) hang_up();
+  return {};
+}
+
+archive::Source Holder::read_portions(int64_t bytes) {
   return [this, bytes]() mutable -> Result<std::string_view> {
     if (bytes > 0 && heard_.empty()) {
       const int64_t portion = std::min<int64_t>(unasked_, kCopierPortion);

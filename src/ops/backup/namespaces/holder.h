@@ -3,6 +3,7 @@
 #pragma once
 
 #include "lib/archive/stream.h"
+#include "ops/backup/incremental/backup_tar.h"
 #include "ops/backup/namespaces/cluster.h"
 
 namespace skerry::backup {
@@ -30,7 +31,7 @@ class Holder {
   void thaw() { session_->write(http::Channel::kStdin, "\n"); }
   Result<milliseconds> frozen_for();
   Result<std::vector<int64_t>> sizes();  // of each claim's tar
-  archive::Source next_tar(int64_t bytes);
+  BackupTar::Part next_tar(int64_t bytes);
 
   Status restore(const std::string& claim, const archive::Source& tar);
 
@@ -40,6 +41,8 @@ class Holder {
   void hang_up();
   Status start(const char* task);
   Status read_sizes();
+  archive::Source read_portions(int64_t bytes);
+  Status read_changed_chunks(int64_t bytes, PackWriter& writer);
 
   Cluster& cluster_;
   const std::string ns_;
@@ -50,6 +53,7 @@ class Holder {
   std::string heard_, said_, piece_;               // on its output; on standard error; what was last handed on
   milliseconds freeze_limit_{0};
   bool has_snapshots_ = true;  // A node of an earlier release copies the volumes while their pods are frozen.
+  bool offers_chunks_ = false;
   std::vector<int64_t> sizes_;
   int64_t unasked_ = 0;
   bool succeeded_ = false;  // the node has reported that of the session

@@ -114,11 +114,11 @@ Result<CreatedBackup> NamespaceBackups::back_up(const std::string& schedule, boo
   options.skips_lost_volumes = is_replaced;
   // A broken application, whose hooks fail, must not prevent its own restore.
   if (is_replaced) options.hooks = HookPolicy::kSkip;
-  CreatedBackup created = TRY(create_backup(cluster_, options, [&](archive::Source tar) -> Status {
+  CreatedBackup created = TRY(create_backup(cluster_, options, [&](const BackupTar& tar) -> Status {
     // The name must describe the volumes that were copied.
     if (digest_of_volumes(TRY(list("persistentvolumeclaims"))) != backup.volumes)
       return Error(Reason::kConflict, "PersistentVolumeClaims were created or deleted during the backup");
-    return store().put(backup.name(), std::move(tar));
+    return store().put(backup.name(), tar);
   }));
   stored_.push_back(backup);
   created.summary = backup.name() + " (" + created.summary + ")";

@@ -25,6 +25,7 @@
 #include "lib/os/files.h"
 #include "lib/os/memory_limit.h"
 #include "lib/os/privileges.h"
+#include "ops/backup/incremental/transfer.h"
 #include "ops/backup/volumes/files.h"
 #include "ops/backup/volumes/snapshot.h"
 
@@ -215,11 +216,36 @@ Status take_snapshot(const Json& order, Frozen& frozen) {
   return os::write_all(STDOUT_FILENO, json::dump(result));
 }
 
+Status send_portions(const Json& volumes, const std::vector<os::Fd>& roots, const ChunkChannel& client) {
+  std::string portion;
+  const auto send = [&]() -> Status {
+    (void)TRY(client.read(1));
+    TRY(client.write(std::string_view(portion).substr(0, kCopierPortion)));
+    portion.erase(0, kCopierPortion);
+    return {};
+  };
+  const Sink out = [&](std::string_view bytes) {
+    return (portion += bytes).size() < kCopierPortion ? Status() : send();
+  };
+  for (size_t i = 0; i < roots.size(); ++i) (void)TRY(pack_volume(roots[i].get(), spare_bytes_of(volumes[i]), out));
+  return portion.empty() ? Status() : send();
+}
+
+Status send_changed_chunks(const Json& volumes, const std::vector<os::Fd>& roots, const ChunkChannel& client) {
+  ChunkSender sender(client);
+  const Sink out = [&](std::string_view bytes) { return sender.add(bytes); };
+  for (size_t i = 0; i < roots.size(); ++i) {
+    (void)TRY(pack_volume(roots[i].get(), spare_bytes_of(volumes[i]), out));
+    TRY(sender.finish());
+  }
+  return {};
+}
+
 // Packs each snapshot twice, first only to count, so that no tar has to be stored.
 Status send_snapshots(const Json& order) {
   const Json& volumes = json::list_of(order, "volumes");
   std::vector<os::Fd> roots;
-  std::string sizes, portion;
+  std::string sizes;
   for (const Json& volume : volumes) {
     roots.push_back(TRY(open_snapshot(json::str(volume, "snapshot"))));
     int64_t size = 0;
@@ -232,24 +258,24 @@ Status send_snapshots(const Json& order) {
     sizes += std::to_string(size) + " ";
   }
   TRY(os::write_all(STDOUT_FILENO, sizes + "\n"));
-  const auto send = [&]() -> Status {
-    TRY(await_client());
-    TRY(os::write_all(STDOUT_FILENO, std::string_view(portion).substr(0, kCopierPortion)));
-    portion.erase(0, kCopierPortion);
-    return {};
-  };
-  const Sink out = [&](std::string_view bytes) {
-    return (portion += bytes).size() < kCopierPortion ? Status() : send();
-  };
-  for (size_t i = 0; i < roots.size(); ++i) (void)TRY(pack_volume(roots[i].get(), spare_bytes_of(volumes[i]), out));
-  return portion.empty() ? Status() : send();
+  char first = 0;
+  if (::read(STDIN_FILENO, &first, 1) != 1) return internal_error("the copy was cancelled");
+  archive::Portions input(
+      archive::one_after_another({archive::text_source({first}), archive::descriptor_source(STDIN_FILENO)}));
+  const ChunkChannel client{.write = [](std::string_view bytes) { return os::write_all(STDOUT_FILENO, bytes); },
+                            .read = [&](size_t bytes) -> Result<std::string> {
+                              std::string taken = TRY(input.take(bytes));
+                              if (taken.size() < bytes) return internal_error("the copy was cancelled");
+                              return taken;
+                            }};
+  return first == kAskForOffer[0] ? send_changed_chunks(volumes, roots, client) : send_portions(volumes, roots, client);
 }
 
 Status save_snapshots(const Json& order, Frozen& frozen) {
   {
     std::list<SnapshotWriter> writers;
     TRY(prepare_snapshots(order, writers));
-    TRY(os::write_all(STDOUT_FILENO, "\n"));
+    TRY(os::write_all(STDOUT_FILENO, std::string(kOffersChunks) + "\n"));
     TRY(await_client());
     const MonoTime began = TRY(finish_snapshots(order, writers, frozen));
     TRY(os::write_all(STDOUT_FILENO, "\n"));

@@ -5,6 +5,8 @@
 // It copies what it can while the pods run; freezes them and completes the snapshots; thaws them, and says for how many
 // milliseconds they were frozen; says the sizes of the snapshots' tars. Those follow in portions, as below.
 //
+// If the first byte after the sizes is kAskForOffer, the tars are sent as in incremental/transfer.h instead.
+//
 // Taking a snapshot for the API is the first three steps, without waiting. It then says {takenNs, frozenMs}.
 //
 // Saving, for clients of earlier releases: it freezes the pods, packs the volumes into a file of the node that has no

@@ -22,6 +22,12 @@ def stored():
     return sum(map(len, s3.objects.values()))
 
 
+def traffic():
+    """The bytes between the node, the command and the bucket."""
+    with open("/proc/self/net/dev") as table:
+        return next(int(line.split()[1]) for line in table if line.split()[0] == "lo:")
+
+
 def file_in(ns):
     path = "/api/v1/namespaces/%s/persistentvolumeclaims/db" % ns
     place = s.must("GET", path)["metadata"]["annotations"]["skerry.io/data"].removeprefix("node-1:")
@@ -37,10 +43,10 @@ def change(offset):
     s.run("db", "dd if=/dev/urandom of=/v/table bs=8k count=1 seek=%d conv=notrunc" % (offset // 8192))
 
 
-def create(**options):
+def create(*flags, **options):
     """Its name, the digest of its data, and the bytes that it has added."""
     before = stored()
-    return backup("create", "default", **options).split()[1], digest("default"), stored() - before
+    return backup("create", "default", *flags, **options).split()[1], digest("default"), stored() - before
 
 
 s.claim("db", "64Mi")
@@ -48,7 +54,9 @@ s.pod("db", of_claim("db"))
 s.run("db", "dd if=/dev/urandom of=/v/table bs=1M count=12")
 first, _, full = create()
 change(1 << 20)
-second, second_digest, added = create()
+before = traffic()
+second, second_digest, added = create("--uplink-budget", "1GB/month")
+check((sent := traffic() - before) < full / 2 < before, "only changes leave the node, and on a metered uplink no old data is read: %d bytes" % sent)
 check(full > 12 << 20 and added < full / 15, "after a small change, a backup adds %d bytes to the %d of the first" % (added, full))
 change(9 << 20)
 third, third_digest, _ = create()
