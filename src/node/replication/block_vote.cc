@@ -31,6 +31,8 @@ BlockEvidence evidence_for(std::string_view bytes, std::span<const BlockVersion>
   if (!is_good && (votes > 0 || versions[0].state == BlockState::kBad))
     is_good = checksum != 0 && crc_of(bytes) == checksum;
   if (!is_good && (votes == 0 || is_lost)) return {};
+  // Nothing vouches for a single other block without a checksum, and the primary's checksum speaks against it.
+  if (!is_good && votes == 1 && versions[0].state == BlockState::kBad && bytes != versions[0].bytes) return {};
   // Zeros are the one content that independent faults have in common.
   const bool has_data = !is_all_zeros(bytes);
   return {true, votes > 1 && has_data, is_good, votes > 1, has_data};

@@ -20,6 +20,7 @@ TEST_CASE("block vote: checksums and majorities decide, and nothing else overwri
       {"two copies with the same damage", {{"a", kGood}, {"x", kBad}, {"x", kBad}}, "a", "a"},
       {"all copies with the same damage", {{"x", kBad}, {"x", kBad}}, "a", "none"},
       {"a damaged checksum", {{"a", kBad}, {"a", kGood}}, "x", "a"},
+      {"the other block has no checksum, and not that of the primary", {{"x", kBad}, {"old", kUnknown}}, "a", "none"},
       {"a lost write", {{"old", kGood}, {"a", kDoubtful, kFlushed}, {"a", kUnknown, kFlushed}}, "old", "a"},
       {"two zeroed copies", {{"a", kGood}, {kZeros, kUnknown}, {kZeros, kUnknown}}, "a", "a"},
       {"a stale copy has the block", {{"x", kBad}, {"a", kGood, kStale}}, "a", "a"},

@@ -26,6 +26,7 @@ CatchUp::CatchUp(LocalCopy& copy, Verifier& verifier, Links& links, LinkId link,
   for (size_t extent = 0; extent < may_differ_.size(); ++extent) {
     const bool changed_there = extent / 8 < welcome.payload.size() && (welcome.payload[extent / 8] >> (extent % 8) & 1);
     may_differ_[extent] = changed_there || copy.stamps()[extent] >= welcome.era;
+    if (changed_there) copy.stamp(extent * kExtentBytes, 1, 1);  // A scrub skips extents without a stamp.
   }
 }
 
@@ -63,6 +64,7 @@ Status CatchUp::on_hashes(const Message& hashes, Currency currency) {
       hashes.length % kBlockBytes != 0 || hashes.payload.size() != hashes.length / kBlockBytes * kHashBytes)
     return Error(Reason::kBadRequest, "unexpected hashes");
   const Blocks own = TRY(copy_.read(hashes.offset, hashes.length));
+  is_stale_ = currency == Currency::kStale;
   bool waits = false;
   for (size_t i = 0; i < own.count(); ++i) {
     if (currency == Currency::kStale && is_readable(own.states[i])) continue;
@@ -82,6 +84,7 @@ void CatchUp::send_differences(const Blocks& own, std::string_view hashes) {
   const auto classify = [&](size_t index) {
     if (hash_block(own, index) == hashes.substr(index * kHashBytes, kHashBytes)) return Block::kEqual;
     // A copy without checksums would take a damaged block for good, and may have the only good one.
+    has_skipped_block_ |= is_damaged(own.states[index]) && !has_checksums_;
     if (is_damaged(own.states[index])) return has_checksums_ ? Block::kLost : Block::kEqual;
     return is_all_zeros(own.block(index)) ? Block::kZero : Block::kData;
   };

@@ -22,7 +22,7 @@ class CatchUp {
   void advance();
   Status on_hashes(const Message& hashes, Currency currency);
   // All differences have been sent. The other copy has them once it has answered a flush.
-  bool is_done() const { return next_offset_ >= end_ && open_requests_ == 0; }
+  bool is_done() const { return next_offset_ >= end_ && open_requests_ == 0 && !(is_stale_ && has_skipped_block_); }
 
  private:
   void send_differences(const Blocks& own, std::string_view hashes);
@@ -35,6 +35,7 @@ class CatchUp {
   std::vector<bool> may_differ_;  // By extent.
   uint64_t next_offset_ = 0, end_;
   int open_requests_ = 0;
+  bool is_stale_ = false, has_skipped_block_ = false;
   std::map<uint64_t, std::string>
       deferred_;  // The hashes of open requests that wait for the Verifier, by their offset.
 };

@@ -28,14 +28,15 @@ constexpr uint64_t kFreeBytesToRecover = 16 << 20;
 // All copies of a volume grow together, so without a reserve one volume could fill the disks of all servers at once.
 constexpr uint64_t kLargestReserve = 1 << 30, kReserveDivisor = 16, kSpaceCheckBytes = 1 << 20;
 
-uint64_t space_above_reserve(int fd) {
+uint64_t usable_space(int fd, bool with_reserve) {
   struct statvfs disk {};
   if (::fstatvfs(fd, &disk) != 0 || disk.f_blocks == 0) return UINT64_MAX;
   const uint64_t free = uint64_t{disk.f_bfree} * disk.f_frsize;
+  if (with_reserve) return free;
   return free - std::min({free, kLargestReserve, uint64_t{disk.f_blocks} * disk.f_frsize / kReserveDivisor});
 }
 
-Error reserve_error() { return internal_error("No space left on the disk, apart from the node's reserve"); }
+Error no_space_error() { return internal_error("No space left for it on the node's disk"); }
 
 bool has_data_in(int fd, uint64_t offset, uint64_t length) {
   const off_t data = ::lseek(fd, static_cast<off_t>(offset), SEEK_DATA);
@@ -204,17 +205,17 @@ Status FileDisk::read(uint64_t offset, std::span<char> out) {
 // Within the reserve, only blocks that exist already may be written.
 Status FileDisk::check_space(uint64_t offset, uint64_t length) {
   if (bytes_until_space_check_ < length)
-    bytes_until_space_check_ = std::min(space_above_reserve(data_.get()), kSpaceCheckBytes);
+    bytes_until_space_check_ = std::min(usable_space(data_.get(), uses_reserve_), kSpaceCheckBytes);
   if (bytes_until_space_check_ >= length) {
     bytes_until_space_check_ -= length;
     return {};
   }
   return has_data_in(data_.get(), offset, 1) && has_data_in(data_.get(), offset + length - 1, 1) ? Status()
-                                                                                                 : reserve_error();
+                                                                                                 : no_space_error();
 }
 
 Status FileDisk::write(uint64_t offset, std::string_view bytes) {
-  TRY(check_space(offset, bytes.size()));
+  if (!uses_reserve_) TRY(check_space(offset, bytes.size()));
   const int error = write_fully(data_.get(), bytes, offset);
   return error == 0 ? Status() : data_error("write", error);
 }
@@ -279,7 +280,7 @@ Status FileDisk::save_state(const CopyState& state) {
 }
 
 Status FileDisk::recover() {
-  if (space_above_reserve(data_.get()) < kFreeBytesToRecover) return reserve_error();
+  if (usable_space(data_.get(), uses_reserve_) < kFreeBytesToRecover) return no_space_error();
   TRY(sync());
   TRY(sync_checksums());
   // After a failed writeback, Linux keeps the pages as if they were on the disk.
@@ -318,7 +319,7 @@ Status FileDisk::restore_image(const StoredCopy& stored) {
   const std::string image = directory_ + "/data.img", draft = image + ".new";
   struct stat own {};
   if (::fstat(data_.get(), &own) != 0 || os::exists(image)) return data_error("restore", EEXIST);
-  if (space_above_reserve(data_.get()) / 512 < static_cast<uint64_t>(own.st_blocks)) return reserve_error();
+  if (usable_space(data_.get(), uses_reserve_) / 512 < static_cast<uint64_t>(own.st_blocks)) return no_space_error();
   TRY(os::make_dirs(directory_, 0700));
   TRY(os::sync_folder_of(directory_));
   os::Fd file(::open(draft.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));

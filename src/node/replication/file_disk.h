@@ -32,6 +32,8 @@ class FileDisk final : public Disk {
   // The directory must exist.
   static Result<Opened> open(const std::string& directory);
   const std::string& directory() const { return directory_; }
+  // The last copy that is in sync may fill its disk, or nobody could mount the volume to delete files.
+  void set_uses_reserve(bool uses) { uses_reserve_ = uses; }
 
   Status read(uint64_t offset, std::span<char> out) override;
   Status write(uint64_t offset, std::string_view bytes) override;
@@ -69,6 +71,7 @@ class FileDisk final : public Disk {
   std::string key_;
   os::Fd data_, stamps_, checksums_;
   uint64_t bytes_until_space_check_ = 0;
+  bool uses_reserve_ = false;
 };
 
 }  // namespace skerry::replication

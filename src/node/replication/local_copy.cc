@@ -27,7 +27,14 @@ std::string hash_block(const Blocks& blocks, size_t index) {
 LocalCopy::LocalCopy(Disk& disk, StoredCopy stored)
     : disk_(disk), state_(std::move(stored.state)), stamps_(std::move(stored.stamps)) {
   assert(stamps_.size() == extents_in(state_.size));
+  distrust_disk();
+}
+
+void LocalCopy::distrust_disk() {
   checksums_.doubt(stamps_, state_.checksum_era, state_.size);
+  uninspected_bytes_ = 0;
+  for (size_t extent = 0; extent < stamps_.size(); ++extent)
+    if (stamps_[extent] != 0) uninspected_bytes_ += std::min(kExtentBytes, state_.size - extent * kExtentBytes);
 }
 
 bool LocalCopy::is_blank() const {
@@ -78,8 +85,7 @@ Status LocalCopy::recover() {
   TRY(note(disk_.recover()));
   TRY(note(disk_.save_stamps(0, stamps_)));
   TRY(note(disk_.save_state(state_)));
-  checksums_.doubt(stamps_, state_.checksum_era, state_.size);
-  wants_scrub_ = true;
+  distrust_disk();
   failure_.clear();
   return {};
 }
@@ -94,6 +100,7 @@ Result<Blocks> LocalCopy::read(uint64_t offset, uint64_t length) {
 
 Blocks LocalCopy::inspect_chunk(uint64_t offset) {
   const auto length = static_cast<size_t>(std::min(kChunkBytes, state_.size - offset));
+  uninspected_bytes_ -= std::min<uint64_t>(uninspected_bytes_, length);
   disk_.evict(offset, length);
   if (Result<Blocks> blocks = checksums_.read(offset, length)) return std::move(*blocks);
   const size_t count = length / kBlockBytes;
@@ -116,8 +123,6 @@ Status LocalCopy::note_damage() {
   state.scrub.damaged_blocks = 1;
   return update(std::move(state));
 }
-
-bool LocalCopy::take_scrub_wish() { return std::exchange(wants_scrub_, false) || checksums_.has_doubts(); }
 
 void LocalCopy::stamp(uint64_t offset, uint64_t length, Era era) {
   assert(contains(offset, length));

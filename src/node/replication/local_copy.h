@@ -58,12 +58,13 @@ class LocalCopy {
   // Records that the volume has a block without a good copy, in case this copy becomes the primary.
   Status note_damage();
   void count_repairs(uint64_t blocks) { unsaved_repairs_ += blocks; }  // The next update saves it.
-  // True once after a start or a disk error, and for as long as checksums are in doubt.
-  bool take_scrub_wish();
+  // After a start or a disk error, until as much has been inspected as the copy held, and no checksum is in doubt.
+  bool needs_scrub() const { return uninspected_bytes_ > 0 || checksums_.has_doubts(); }
 
  private:
   Status check_usable() const;
   Status note(Status outcome);
+  void distrust_disk();
   Status begin_change(uint64_t offset, uint64_t length, Era era);
   Status sync_checksums_if_allowed();
   Status raise_checksum_era(CopyState& state);
@@ -73,9 +74,9 @@ class LocalCopy {
   CopyState state_;
   std::vector<Era> stamps_;
   size_t unsaved_from_ = SIZE_MAX, unsaved_to_ = 0;  // The range of stamps that is not durable.
-  uint64_t unsynced_bytes_ = 0, unsaved_repairs_ = 0;
+  uint64_t unsynced_bytes_ = 0, unsaved_repairs_ = 0, uninspected_bytes_ = 0;
   std::string failure_;
-  bool has_unsynced_checksums_ = false, wants_scrub_ = true;
+  bool has_unsynced_checksums_ = false;
   int recent_checksum_syncs_ = 0;
   MonoTime ticked_at_{};
 };

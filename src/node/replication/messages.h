@@ -23,7 +23,7 @@ enum class MessageType : uint8_t {
   kWrite = 2,       // era, offset, payload.
   kZero = 3,        // era, offset, length.
   kFlush = 4,       // sequence.
-  kCheckpoint = 5,  // era.
+  kCheckpoint = 5,  // era, sequence: its revision, length: the number of blocks without a good copy.
   kCompare = 6,     // offset, length, era: the primary's stamp of that extent.
   kResize = 7,      // length.
   // The answers.

@@ -319,7 +319,10 @@ void Primary::continue_checkpoint() {
   if (!copy_.update(std::move(state))) return;
   for (const auto& [node, peer] : peers_)
     if (peer.phase == Phase::kCurrent && peer.first_flush <= reached.flush)
-      links_.send(peer.link, {.type = MessageType::kCheckpoint, .era = reached.era});
+      links_.send(peer.link, {.type = MessageType::kCheckpoint,
+                              .era = reached.era,
+                              .length = copy_.state().scrub.damaged_blocks,
+                              .sequence = kProtocolRevision});
 }
 
 bool Primary::on_message(LinkId link, const Message& message) {
@@ -349,6 +352,7 @@ Status Primary::handle(Peer& peer, const Message& message) {
     peer.has_checksums = message.sequence >= kProtocolRevision;
     peer.has_checkpoint = message.era >= copy_.state().checkpoint;
     if (message.offset != 0 || copy_.state().scrub.damaged_blocks > 0) scrub_.schedule(kScrubDelay);
+    verifier_.retry_beyond_repair();
     peer.catch_up.emplace(copy_, verifier_, links_, peer.link, message);
     peer.phase = Phase::kCatchingUp;
     return {};

@@ -167,6 +167,7 @@ void CopyProcess::run() {
     if (ready[kWakeup].revents != 0) wake_main_.clear();
     if ((ready[kNode].revents | ready[kListener].revents | ready[kWakeup].revents) == 0 && clock_.mono() < tick_due)
       continue;
+    disk_->set_uses_reserve(replica_.record().count_in_sync() == 1 && replica_.record().is_in_sync(node_name_));
     replica_.tick();
     follow_attachment();
     if (file_) file_->answer_waiting();

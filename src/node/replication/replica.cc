@@ -255,6 +255,7 @@ void Replica::on_message(LinkId link, const std::string& id, const Message& mess
     if (!admits(link, message)) return;
   }
   secondary_.on_message(link, message);
+  if (secondary_.has_last_good_block()) diverge();
 }
 
 void Replica::on_closed(LinkId link) {

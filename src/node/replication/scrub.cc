@@ -27,7 +27,7 @@ Scrub::Scrub(LocalCopy& copy, Verifier& verifier, const Clock& clock)
       offset_(chunk_start(copy.state().scrub.offset)),
       saved_at_(clock.mono()) {
   if (offset_ >= copy.state().size) offset_ = 0;
-  if (copy.take_scrub_wish() || copy.state().scrub.damaged_blocks > 0) schedule(kScrubDelay);
+  if (copy.needs_scrub() || copy.state().scrub.damaged_blocks > 0) schedule(kScrubDelay);
 }
 
 void Scrub::schedule(milliseconds delay) {

@@ -54,7 +54,7 @@ Status Secondary::greet(LinkId link, const Message& hello) {
     if (stamps[extent] >= common) changed[extent / 8] |= static_cast<char>(1 << (extent % 8));
   links_.send(link, {.type = MessageType::kWelcome,
                      .era = common,
-                     .offset = copy_.take_scrub_wish() ? 1U : 0U,
+                     .offset = copy_.needs_scrub() ? 1U : 0U,
                      .length = copy_.state().size,
                      .sequence = kProtocolRevision,
                      .payload = changed});
@@ -84,6 +84,7 @@ Status Secondary::apply(const Message& message) {
     case MessageType::kCheckpoint: {
       CopyState state = copy_.state();
       state.checkpoint = message.era;
+      if (message.sequence >= kProtocolRevision) state.scrub.damaged_blocks = message.length;
       return copy_.update(std::move(state));
     }
     case MessageType::kCompare:
@@ -107,6 +108,12 @@ Status Secondary::change(const Message& message) {
   if (message.type == MessageType::kWrite) return copy_.write(message.offset, message.payload, message.era);
   if (message.type == MessageType::kZero) return copy_.zero(message.offset, length, message.era);
   TRY(require_valid(message.offset % kBlockBytes == 0 && length == kBlockBytes));
+  const Blocks own = TRY(copy_.read(message.offset, length));
+  if (own.states[0] == BlockState::kGood) {
+    // One that is in sync is dropped first, as it cannot catch up.
+    has_last_good_block_ = !copy_.state().record.is_in_sync(node_);
+    return Error(Reason::kConflict, "a damaged block would replace a good one");
+  }
   return copy_.write_lost(message.offset, message.payload, message.era);
 }
 

@@ -21,6 +21,8 @@ class Secondary {
   void on_message(LinkId link, const Message& message);
   // Closes the connection if the copy has since failed or has seen a later term.
   void check_session();
+  // It cannot catch up without losing a block, perhaps outdated, of which the volume has no good version.
+  bool has_last_good_block() const { return has_last_good_block_; }
 
  private:
   Status greet(LinkId link, const Message& hello);
@@ -33,6 +35,7 @@ class Secondary {
   LocalCopy& copy_;
   Links& links_;
   LinkId link_ = 0;
+  bool has_last_good_block_ = false;
   bool is_current_ = false;  // The primary has said that it has caught up.
   uint64_t term_ = 0;        // Of the primary at the other end of link_.
 };

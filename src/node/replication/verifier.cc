@@ -94,6 +94,10 @@ Result<Verifier::Repairs> Verifier::finish() {
   Repairs repairs;
   uint32_t confirmed = 0, undecided = 0;
   uint64_t repaired = 0;
+  // A first checksum would otherwise let old damage win against a copy that is away.
+  const bool is_compared =
+      copy_.state().record.copies.size() == 1 ||
+      std::ranges::any_of(done.peers, [](const Peer& peer) { return peer.currency != Currency::kStale; });
   for (size_t i = 0; i < own.count(); ++i) {
     if ((done.written >> i & 1) != 0) continue;
     std::vector<BlockVersion> versions{{own.block(i), own.states[i]}};
@@ -109,7 +113,7 @@ Result<Verifier::Repairs> Verifier::finish() {
       // Differences that unflushed writes can explain are no sign of a failing disk.
       if (std::ranges::count(versions, Currency::kFlushed, &BlockVersion::currency) == 0 || is_damaged(own.states[i]))
         ++repaired;
-    } else {
+    } else if (own.states[i] != BlockState::kUnknown || is_compared) {
       confirmed |= 1U << i;
     }
   }
@@ -121,6 +125,12 @@ Result<Verifier::Repairs> Verifier::finish() {
   copy_.count_repairs(repaired);
   TRY(copy_.confirm(own, confirmed));
   return repairs;
+}
+
+void Verifier::retry_beyond_repair() {
+  constexpr size_t kMostRequested = 64;  // Reads wait behind them, so further chunks are left to the scrub.
+  for (const auto& [chunk, blocks] : beyond_repair_)
+    if (requested_.size() < kMostRequested) request(chunk);
 }
 
 void Verifier::restart() {

@@ -37,6 +37,7 @@ class Verifier {
   // Whether the last verification of this block found no content that is known to be right.
   bool is_beyond_repair(uint64_t offset) const;
   uint64_t count_beyond_repair() const;
+  void retry_beyond_repair();
 
   bool can_start() const { return !running_ && !requested_.empty(); }
   void start(std::vector<Peer> peers);

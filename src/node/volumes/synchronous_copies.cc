@@ -150,10 +150,7 @@ Status SynchronousCopies::sync(const std::string& volume) {
   const auto state = processes_.send(volume, command);
   const bool is_hung = !state && state.error().is(Reason::kTimeout);
   if (is_hung && command.record && command.record->primary != parts_.options.node_name) fence_hung_process(volume);
-  // Only the process can tell whether the copy has to be set aside, unless the whole volume is deleted.
-  if (!state && is_removing &&
-      (command.record->lineage <= 1 || std::ranges::all_of(command.record->copies, &replication::Copy::removing)))
-    return exchange_records(volume);
+  if (!state && is_removing) return exchange_records(volume);
   if (!state) return command.record ? report_problem(volume, *command.record, state.error()) : state.error();
   const bool is_outdated = state->executable != replication::executable_identity();
   const bool has_news = own != nullptr && api::replication::reports_of(value)[own->node] != report_for(value, &*state);
@@ -181,7 +178,7 @@ Status SynchronousCopies::exchange_records(const std::string& name) {
     next = replication::restored_record(stored, state->record);
     if (!next) return internal_error("the server has an older record than this node, with other nodes in it");
   } else if (const auto* own = stored.find(parts_.options.node_name); own != nullptr && own->removing) {
-    return remove_copy(volume, stored);
+    return remove_copy(volume, stored, state && !state->report.id.empty());
   }
   if (!next) return {};
   TRY(store(volume, *next));
@@ -230,18 +227,21 @@ Status SynchronousCopies::report_problem(const std::string& name, const Record& 
   return problem;
 }
 
-Status SynchronousCopies::remove_copy(const Json& volume, Record record) {
+// `is_checked`: a process that knows the copy's history has accepted the record.
+Status SynchronousCopies::remove_copy(const Json& volume, Record record, bool is_checked) {
+  const bool is_deleted = std::ranges::all_of(record.copies, &replication::Copy::removing);
   const std::string name = json::str(volume, {"metadata", "name"}), directory = processes_.root() + "/" + name;
   if (!uses_of(name).empty()) return Error(Reason::kServiceUnavailable, "a pod still has the volume");
-  if (exists(directory)) {
-    TRY(processes_.end(name));
+  TRY(processes_.end(name));
+  if (exists(directory) && !is_checked && !is_deleted && record.lineage > 1) {
+    TRY(replication::set_copy_aside(directory, parts_.work.clock().now()));
+  } else if (exists(directory)) {
     TRY(remove_tree(directory));
     TRY(os::sync_directory(processes_.root()));
     LOG_INFO("volumes", "deleted this node's copy of " << name);
   }
   // The entry stays for as long as it has something to report.
-  if (!replication::copies_set_aside(directory).empty() &&
-      !std::ranges::all_of(record.copies, &replication::Copy::removing)) {
+  if (!replication::copies_set_aside(directory).empty() && !is_deleted) {
     TRY(store_report(volume, nullptr));
     return {};
   }

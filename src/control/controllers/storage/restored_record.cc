@@ -1,5 +1,9 @@
 #include "control/controllers/storage/restored_record.h"
 
+#include <algorithm>
+
+#include "lib/base/strings.h"
+
 namespace skerry::controllers {
 namespace {
 
@@ -7,6 +11,8 @@ namespace replication = api::replication;
 
 // They put the record above all that a copy which returns later may have seen.
 constexpr int64_t kVersionsSkipped = 1'000'000, kTermsSkipped = 10'000;
+// A snapshot calls nodes ready that are off now.
+constexpr int64_t kSecondsUntilNodesAreKnown = 120;
 
 replication::Reports answers_to_restore(const Json& volume, const replication::Record& record) {
   replication::Reports reports = replication::reports_of(volume);
@@ -34,6 +40,16 @@ std::vector<std::string> awaited_copies(const Json& volume, const replication::R
   return is_certain ? std::vector<std::string>() : silent;
 }
 
+bool awaits_only_earlier_versions(const Json& volume, const replication::Record& record, const CopyHosts& hosts,
+                                  WallTime now) {
+  const replication::Reports reports = replication::reports_of(volume);
+  return now.time_since_epoch() / seconds(1) - kSecondsUntilNodesAreKnown >
+             parse_int(replication::restore_of(volume)).value_or(0) &&
+         std::ranges::all_of(awaited_copies(volume, record), [&](const std::string& node) {
+           return !reports.contains(node) && hosts.contains(node) && hosts.at(node).ready;
+         });
+}
+
 Json confirm_restored_record(Json volume, replication::Record record, bool is_decided) {
   const replication::Reports answers = answers_to_restore(volume, record);
   for (const auto& [node, answer] : answers) {
@@ -41,15 +57,19 @@ Json confirm_restored_record(Json volume, replication::Record record, bool is_de
     replication::set_record(volume, *answer.record);  // It may name further nodes to wait for.
     return volume;
   }
-  if (!awaited_copies(volume, record).empty()) {
-    if (!is_decided) return volume;
+  const std::vector<std::string> awaited = awaited_copies(volume, record);
+  if (!awaited.empty() && !is_decided) return volume;
+  volume["metadata"]["annotations"].erase(replication::kRestored);
+  // A node of an earlier version cannot set its copy aside, so it must still see that the record is older than its own.
+  const replication::Reports reports = replication::reports_of(volume);
+  if (!std::ranges::all_of(awaited, [&](const std::string& node) { return reports.contains(node); })) return volume;
+  if (!awaited.empty()) {
     record.revoke_primary();
     record.term += kTermsSkipped;
     ++record.lineage;
   }
   record.version += kVersionsSkipped;
   replication::set_record(volume, record);
-  volume["metadata"]["annotations"].erase(replication::kRestored);
   return volume;
 }
 

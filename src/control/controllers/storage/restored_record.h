@@ -5,12 +5,18 @@
 #include <string>
 #include <vector>
 
+#include "control/controllers/storage/copy_placement.h"
 #include "kube/api/replication_reports.h"
+#include "lib/base/clock.h"
 
 namespace skerry::controllers {
 
 // The nodes that may know a newer record and have not answered. None if the volume was not restored.
 std::vector<std::string> awaited_copies(const Json& volume, const api::replication::Record& record);
+
+// Whether it waits only for running nodes of an earlier version. Those never answer, but correct the record themselves.
+bool awaits_only_earlier_versions(const Json& volume, const api::replication::Record& record, const CopyHosts& hosts,
+                                  WallTime now);
 
 // The PersistentVolume after the next step, which is unchanged while it waits. `is_decided`: it waits no longer.
 Json confirm_restored_record(Json volume, api::replication::Record record, bool is_decided);

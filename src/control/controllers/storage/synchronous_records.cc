@@ -57,8 +57,8 @@ Result<Outcome> SynchronousRecords::reconcile(const Key& name) {
     hosts = copy_hosts(nodes_, *record, true);
   const std::string restore = api::replication::restore_of(value);
   if (!restore.empty()) {
-    const bool is_decided =
-        facts.to_delete || (claim && annotation(claim->json(), api::volume_data::kAcceptLoss) == restore);
+    const bool is_decided = facts.to_delete || awaits_only_earlier_versions(value, *record, hosts, clock().now()) ||
+                            (claim && annotation(claim->json(), api::volume_data::kAcceptLoss) == restore);
     if (Json confirmed = confirm_restored_record(value, *record, is_decided); confirmed != value) {
       TRY(client().update(api::kPersistentVolumes, "", std::move(confirmed)));
       return Outcome{};
@@ -70,7 +70,7 @@ Result<Outcome> SynchronousRecords::reconcile(const Key& name) {
   if (!plan.changes.empty()) TRY(ignore_not_found(write_record(volume, claim, plan)));
   else if (claim && api::storage::Claim(claim).phase == "Bound")
     TRY(ignore_not_found(report(*claim, value, *record, hosts, settings.copies)));
-  return Outcome{next};
+  return Outcome{restore.empty() ? next : seconds(10)};
 }
 
 milliseconds SynchronousRecords::time_failures(const Key& name, const api::replication::Record& record,
