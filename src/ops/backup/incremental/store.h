@@ -19,6 +19,7 @@
 
 #include <map>
 
+#include "lib/base/clock.h"
 #include "ops/backup/incremental/backup_tar.h"
 #include "store/snapshots/repository.h"
 
