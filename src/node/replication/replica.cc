@@ -232,7 +232,7 @@ api::replication::Report Replica::report() const {
     report.scrubbed_at = state.scrub.completed_at;
     report.repaired_blocks = static_cast<int64_t>(state.scrub.repaired_blocks);
     report.damaged_blocks = static_cast<int64_t>(state.scrub.damaged_blocks);
-  } else if (record().formatted && !record().is_in_sync(parts_.node)) {
+  } else if (record().formatted && (!record().is_in_sync(parts_.node) || record().find(parts_.node)->id != parts_.id)) {
     report.in_sync_version = state.in_sync_version;
     report.checkpoint = static_cast<int64_t>(state.checkpoint);
     report.is_blank = copy_.is_blank();

@@ -67,6 +67,11 @@ class RecordPlanner {
     const Copy* survivor = blank ? nullptr : surviving_copy(record_, hosts_, facts_.reports);
     record_.revoke_primary();
     ++record_.lineage;
+    if (survivor != nullptr && survivor->in_sync) {
+      Copy& own = *record_.find(survivor->node);
+      own.id = facts_.reports.at(own.node).id;
+      own.problem.clear();
+    }
     record_.formatted = survivor != nullptr;
     for (Copy& copy : record_.copies) copy.in_sync = &copy == survivor;
     if (blank) note("PrimaryRevoked", "The primary failed before it had formatted the volume");
@@ -165,6 +170,11 @@ const Copy* surviving_copy(const Record& record, const CopyHosts& hosts, const a
     if (!copy.id.empty() && is_copy_intact(copy, hosts) && !report_of(copy).is_blank &&
         (best == nullptr || rank(*best) < rank(copy)))
       best = &copy;
+  // The last copy may have lost only its key or its state.
+  for (const auto& [node, report] : reports)
+    if (best == nullptr && record.is_in_sync(node) && hosts.contains(node) && !report.id.empty() &&
+        report.id != record.find(node)->id && !report.is_blank)
+      best = record.find(node);
   return best;
 }
 

@@ -4,6 +4,7 @@
 #include "control/controllers/storage/copy_report.h"
 #include "control/controllers/storage/failover_plan.h"
 #include "control/controllers/storage/record_plan.h"
+#include "control/controllers/storage/restored_record.h"
 #include "control/controllers/storage/synchronous_volume.h"
 #include "kube/api/pod.h"
 #include "lib/base/strings.h"
@@ -67,6 +68,40 @@ Json sample_volume(const std::string& record) {
 }
 
 }  // namespace
+
+TEST_CASE("synchronous volumes: an accepted loss continues from the newest whole copy") {
+  const auto survivor = [](const std::string& record, api::replication::Reports reports) {
+    const RecordFacts facts{.loss_accepted = true, .reports = std::move(reports)};
+    const Record next = plan_record(sample_record(record), sample_hosts("a b c"), facts).record;
+    const auto copy = std::ranges::find(next.copies, true, &api::replication::Copy::in_sync);
+    return copy == next.copies.end() ? "none" : copy->node + " " + copy->id + copy->problem;
+  };
+  const api::replication::Report older{.id = "id", .in_sync_version = 5};
+  CHECK(survivor("a=! b c", {{"b", older}, {"c", {.id = "id", .in_sync_version = 6}}}) == "c id");
+  CHECK(survivor("a=! b c", {{"b", {.id = "id", .in_sync_version = 6, .is_partial = true}}, {"c", older}}) == "c id");
+  CHECK(survivor("a=! b", {{"a", {.id = "new", .is_blank = true}}, {"b", {.id = "id", .is_blank = true}}}) == "none");
+  CHECK(survivor("a=!", {{"a", {.id = "new"}}}) == "a new");
+}
+
+TEST_CASE("synchronous volumes: a restored record waits for each copy that may know a newer one") {
+  const Record record = sample_record("a= b= c");
+  Json volume = sample_volume("a= b= c");
+  volume["metadata"]["annotations"][api::replication::kRestored] = "1000";
+  const api::replication::Report answer{.id = "id", .restored = "1000", .record = record};
+  const auto awaited = [&](const api::replication::Reports& reports) {
+    api::replication::set_reports(volume, reports);
+    return join(awaited_copies(volume, record), " ");
+  };
+  CHECK(awaited({{"a", answer}, {"b", answer}}).empty());
+  CHECK(awaited({{"a", answer}, {"b", {.id = "wiped", .restored = "1000", .record = record}}}) == "c");
+  CHECK(awaited({{"a", answer}, {"b", {.id = "id", .restored = "999", .record = record}}}) == "b c");
+  CHECK(awaited({{"a", answer}}) == "b c");
+  CHECK(confirm_restored_record(volume, record, false) == volume);
+  CHECK(awaits_only_earlier_versions(volume, record, sample_hosts("a b c"), WallTime(seconds(2000))));
+  CHECK_FALSE(awaits_only_earlier_versions(volume, record, sample_hosts("a b? c"), WallTime(seconds(2000))));
+  CHECK_FALSE(awaits_only_earlier_versions(volume, record, sample_hosts("a b c"), WallTime(seconds(1001))));
+  CHECK(api::replication::record_of(confirm_restored_record(volume, record, true)).value() == record);
+}
 
 TEST_CASE("synchronous volumes: the server changes a record only where that loses no data") {
   const struct {
