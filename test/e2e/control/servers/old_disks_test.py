@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Servers start from old or damaged disks. No committed write is destroyed, and the remedies in their messages work."""
 import os
+import re
 import shutil
 from pathlib import Path
 
@@ -25,6 +26,10 @@ def take_image(server):
 
 def has(server, name, what):
     lan.until(what, lambda: server.ask("GET", f"{MAPS}/{name}")[0] == 200)
+
+
+def term(server):
+    return int(re.findall(r"^skerry_member_term (\d+)", server.must("GET", "/metrics"), re.M)[0])
 
 
 def exits(server, message):
@@ -65,12 +70,17 @@ for remedy in ("rejoin", "reset"):
     a.run("server", wait=False)
     b.start()
     check(a.write("unique-" + remedy), "two servers commit a write")
-    a.kill()
     b.kill()
+    lost_term = term(a)
+    a.kill()
     revert()
     b.start(wait=False)
     c.start()
-    # With the longer log, the two are not outvoted when the first returns.
+    # With a longer log in no earlier term, the two are not outvoted when the first returns.
+    while term(c) < lost_term:
+        leader = lan.leader([b, c])
+        leader.kill()
+        leader.start()
     check(all(c.write(f"other-{remedy}-{i}") for i in range(10)), "one of them forgets it, and continues with the third")
     refuses(a, "it has committed writes that the leader lacks")
     if remedy == "rejoin":
