@@ -371,6 +371,9 @@
 # Number of scheduled snapshots to keep, in addition to recent pre-upgrade ones; 0 disables both.
 #snapshot-retention: 5
 
+# Existing directory that stores namespace backups instead of the S3 bucket, encrypted with s3-passphrase.
+#backup-dir: ""
+
 # Directory for snapshots (default: <data-dir>/server/snapshots).
 #snapshot-dir: ""
 

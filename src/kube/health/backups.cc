@@ -42,8 +42,9 @@ std::optional<Cause> backup_cause(const Json& schedule) {
   if (!json::str(status, "verificationError").empty()) return warning("BackupNotVerified", "has an unverified backup");
   if (auto cause = left_out_cause(schedule)) return cause;
   if (damaged.empty()) return std::nullopt;
-  return cause_about(schedule, "BackupSchedule", Severity::kInfo, "BackupDamaged",
-                     "has older backups that failed verification", "status.damagedBackups lists them");
+  return cause_about(schedule, "BackupSchedule", Severity::kWarning, "BackupDamaged",
+                     "has older backups that failed verification",
+                     "status.damagedBackups lists them until they expire");
 }
 
 }  // namespace skerry::health

@@ -65,8 +65,10 @@ TEST_CASE("causes: nodes and servers") {
 TEST_CASE("causes: backups, upgrades and certificates") {
   CHECK(reason_of(backup_cause(object("status: {state: Retrying, message: no bucket}"))).empty());
   CHECK(reason_of(backup_cause(object("status: {state: Retrying, stale: true}"))) == "BackupStale");
-  CHECK(backup_cause(object("status: {backups: [b, a], damagedBackups: [b]}")).value().severity == Severity::kWarning);
-  CHECK(backup_cause(object("status: {backups: [b, a], damagedBackups: [a]}")).value().severity == Severity::kInfo);
+  CHECK(backup_cause(object("status: {backups: [b, a], damagedBackups: [b]}"))
+            .value()
+            .summary.ends_with("newest backup"));
+  CHECK(reason_of(backup_cause(object("status: {backups: [b, a], damagedBackups: [a]}"))) == "BackupDamaged");
   CHECK(reason_of(backup_cause(object("status: {verificationError: timeout}"))) == "BackupNotVerified");
   CHECK(reason_of(backup_cause(object("status: {state: RestoreRequired}"))) == "BackupFailed");
 

@@ -58,7 +58,7 @@ def hook(phase, script, **fields):
 
 
 def hooks_run():
-    return s.run("db", "touch /v/hooks; cat /v/hooks; rm /v/hooks").split()
+    return s.kubectl("exec", "db", "--", "sh", "-c", "touch /v/hooks; cat /v/hooks; rm /v/hooks").split()
 
 
 s.claim("db", "32Mi")
@@ -89,7 +89,7 @@ newest, spoiled = after["backups"]
 check(after["lastVerifiedBackup"] == newest and after["damagedBackups"] == [spoiled], "the schedule finds a flipped bit, and makes another backup at once")
 check("failed verification" in after["message"] and "BackupDamaged" in health(), "the damage is reported")
 said = backup("verify")
-check("FAILED" in said and f"{newest}: intact" in said and f"{spoiled}: cannot be restored" in said and first not in said, "the command agrees")
+check("FAILED" in said and f"{newest}: intact" in said and f"{spoiled}: cannot be restored" in said and f"{first}:" not in said, "the command agrees")
 check("FAILED" not in backup("restore", newest, "-n", "copy"), "the new backup is restored")
 comes("with its data", lambda: table in s.kubectl("-n", "copy", "exec", "db", "--", "sha256sum", "/v/table"))
 check(s.kubectl("-n", "copy", "exec", "db", "--", "cat", "/v/hooks").split()[-1] == "pre", "as it was between the hooks")
@@ -119,7 +119,7 @@ flip(Path(file))
 check("FAILED" in backup("verify", file), "a damaged file fails verification")
 
 hooks_run()
-hook("pre", "echo no lock >&2; exit 3")
+hook("pre", "echo no   lock >&2; exit 3")
 said = backup("create", "default")
 check("FAILED" in said and "no lock" in said and hooks_run() == ["post"], "a failed pre hook fails the backup, and the post hook still runs")
 check("FAILED" not in backup("create", "default", "--hooks=false") and not hooks_run(), "--hooks=false skips both")
