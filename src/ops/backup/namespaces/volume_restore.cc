@@ -187,7 +187,8 @@ void VolumeRestore::undo() {
     bool blocked = target.created || target.annotated || target.unfinished;
     if (target.created) blocked = !cluster_.ask("DELETE", claim_path(ns_, target.name));
     if (target.staging) (void)target.staging->remove();
-    if (target.annotated && (!target.written || target.staging))
+    // An unusable volume may return, and must not look half restored then, or the next run would overwrite it.
+    if (target.staging || (target.annotated && !target.written))
       blocked = !annotate(target.name, {{volume_data::kRestoring, nullptr}});
     if (blocked)
       options_.tell("claim " + target.name +
