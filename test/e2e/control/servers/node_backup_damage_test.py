@@ -1,0 +1,79 @@
+#!/usr/bin/env python3
+"""A node backup is repaired or reported when a peer damages it, and survives a rolled-back disk (docs/edge/node-replacement.md)."""
+import os
+import shutil
+from pathlib import Path
+
+from lib import Lan, check, done, own_mounts, sh
+from lib.replacing import CLAIM, ledger, run_in, wait_for_copy, wipe, write_replicated_volume
+
+own_mounts()
+lan = Lan()
+server = lan.machine("server").run("server", node=True)
+till = lan.agent(server, "--node-label", "role=db", name="till")
+lan.until("both nodes are ready", lambda: server.is_ready(server) and server.is_ready(till))
+shelf = Path(server.data, "agent/estate/kept/till")
+
+
+def enable():
+    return server.skerry("replace", "enable", "server", "till", "--every", "100ms").stdout.strip()
+
+
+def volume():
+    """Its path, and the peer's file with a chunk of /data/large, which later generations keep."""
+    key, part = next((key, part) for key, part in ledger(till)["parts"].items() if "claim" in part)
+    return key.removeprefix("volume"), shelf / "chunks" / part["chunks"][22:44]
+
+
+def flip_bit(path):
+    data = bytearray(path.read_bytes())
+    data[len(data) // 2] ^= 1
+    path.write_bytes(data)
+    return bytes(data)
+
+
+def reports(text):
+    return text in ledger(till).get("state", "")
+
+
+def roll_back_disk(row):
+    """Afterwards only the backup has this row."""
+    till.lose_power()
+    sh("cp", "-a", till.data, till.dir + "/image")
+    till.start()
+    lan.until("the pod writes a row", lambda: run_in(till, "db", f"echo {row} | tee /data/rows; sync"))
+    wait_for_copy(till)
+    wipe(till)
+    os.rename(till.dir + "/image", till.data)
+    till.start()
+    lan.until("a host with a rolled-back disk makes no backup", lambda: reports("older than its backup of claim default/data"))
+
+
+code = enable()
+write_replicated_volume(server, till)
+run_in(till, "db", "head -c 3000000 /dev/urandom >/data/large; sync")
+wait_for_copy(till)
+chunk = volume()[1]
+damaged = flip_bit(chunk)
+lan.until("a damaged chunk is sent again", lambda: chunk.read_bytes() != damaged and reports("kept by server"))
+
+roll_back_disk("newest")
+lan.until("the claim shows it", lambda: "CopyFailed" in str(server.must("GET", CLAIM)["status"]))
+wipe(till)
+till.run("agent", "--server", server.url, "--replace", "till", "--replace-code", code)
+lan.until("--replace brings the newest data back", lambda: run_in(till, "db", "cat /data/rows") == "newest")
+wait_for_copy(till)
+
+roll_back_disk("unwanted")
+enable()
+lan.until("with a new code, backups continue from the older data", lambda: reports("kept by server"))
+
+till.lose_power()
+path, chunk = volume()
+shutil.rmtree(os.path.dirname(path))
+Path(till.data, "agent/estate/ledger.json").write_text("{}")
+flip_bit(chunk)
+till.start()
+lan.until("damage that cannot be repaired is reported", lambda: reports("the backup on server is damaged"))
+check(chunk.exists() and volume()[1] == chunk, "a host that has lost its volume and its ledger does not delete the volume's copy")
+done()
