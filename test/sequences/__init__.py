@@ -1,0 +1,1 @@
+"""Sequences of faults and operator actions on real servers. See README.md."""
