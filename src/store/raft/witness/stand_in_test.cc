@@ -124,7 +124,10 @@ TEST_CASE("witness: a dead server and the witness are replaced, and the cluster 
 
   Node& node = shop[shop.leader()];
   CHECK(!node.add_member(*describe(101, "second", "/mnt", ""), seconds(10)));
-  CHECK(!node.update_member(shop.witness, seconds(10)));
+  Member altered = shop.witness;
+  altered.details = "other";
+  CHECK(node.update_member(altered, seconds(10)));
+  CHECK(find_member(node.members(), altered.id)->details != altered.details);
   shop.mount(false);
   shop.remove(100);
   shop.add_witness(101);
