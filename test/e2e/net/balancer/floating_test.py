@@ -97,13 +97,13 @@ restarted.stop()
 restarted.start()
 lan.until("the new holder's certificate is valid for it", lambda: agent.name in first.kubectl("--context", "api-address", "get", "nodes"))
 
-# Heartbeats are not IP packets, so they still arrive.
+# Heartbeats are not IP packets, so they still arrive. IPv6 is blocked too, or the servers would find each other there.
 isolated = holder(API, servers)
 others = ", ".join(server.host for server in servers if server is not isolated)
-sh(*isolated.inside, "nft", f"add table ip isolate; add chain ip isolate in {{ type filter hook input priority 0; }};"
-                            f"add rule ip isolate in ip saddr {{ {others} }} drop")
+sh(*isolated.inside, "nft", f"add table inet isolate; add chain inet isolate in {{ type filter hook input priority 0; }};"
+                            f"add rule inet isolate in ip saddr {{ {others} }} drop; add rule inet isolate in meta nfproto ipv6 meta l4proto tcp drop")
 lan.until("a server that loses its quorum loses the API address", lambda: holder(API, servers) not in (None, isolated))
-sh(*isolated.inside, "nft", "delete table ip isolate")
+sh(*isolated.inside, "nft", "delete table inet isolate")
 isolated.wait_ready()
 
 dead = holder(INGRESS, nodes)
