@@ -85,6 +85,10 @@ std::string earlier_volume_of(const std::string& path) {
   return "";
 }
 
+std::string disk_file_fault(const std::string& path, const VolumeUse& use) {
+  return has_disk_file(path) ? file_system_fault(use) : "";
+}
+
 Status unmount_volume(const std::string& path, const VolumeUse& use) {
   std::error_code ignored;
   if (has_disk_file(path) || std::filesystem::read_symlink(path, ignored) == use.directory) remove_volume_link(path);
@@ -114,13 +118,19 @@ Result<ReadyVolume> LocalVolumes::set_up_provisioned(const std::string& path, co
   if (mounted && !TRY(is_mounted_from(path, use))) return guard_.detached(use, path);
   bool has_it = false;
   if (auto in_use = in_use_.lock(); in_use->contains(path)) has_it = in_use->at(path).users.contains(user_of(use));
+  const std::string fault = mounted ? disk_file_fault(path, use) : "";
+  // It can be checked only when its pods have gone, so no further pod gets it. A backup may save what is readable.
+  if (!fault.empty() && !is_for_backup(use)) {
+    mounts_.report_fault(use, fault);
+    if (!has_it) return Error(Reason::kGone, fault + ": delete the pods that have the volume");
+  }
   if (!has_it || !mounted) {
     TRY(guard_.check_restore(use, path));
     if (copies_.holds(volume_id(use)))
       return Error(Reason::kServiceUnavailable, "it is being copied by a backup or a snapshot");
     TRY(mount_provisioned(path, use));
   }
-  mounts_.report_mounted(use);
+  if (fault.empty()) mounts_.report_mounted(use);
   const Result<bool> has_files = guard_.check_files(use, path, use.directory, mounted);
   if (!has_files) {
     if (!mounted) TRY(unmount_volume(path, use));
@@ -211,7 +221,7 @@ Status LocalVolumes::tear_down(const VolumeUse& use, bool last) {
     if (unused) in_use->erase(path);
   }
   // The pods that wait for a volume must not keep what was mounted in its place.
-  return last || (unused && !intact) ? unmount_volume(path, use) : Status();
+  return last || (unused && (!intact || !disk_file_fault(path, use).empty())) ? unmount_volume(path, use) : Status();
 }
 
 void LocalVolumes::stop() {

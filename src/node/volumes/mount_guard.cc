@@ -85,8 +85,12 @@ void MountGuard::report_fault(const VolumeUse& use, const std::string& fault) {
   History& history = history_of(use);
   if (std::exchange(history.outage.has_fault, true)) return;
   history.faults.push_back(clock_.mono());
-  report(use, fault_condition(volume_data::kFileSystemError, clock_.now(),
-                              fault + ". Node " + node_name_ + " stops its pods to check it"));
+  const api::Meta pod = api::parse_meta(use.pod);
+  const std::string remedy = use.kind == kSynchronousKind ? "Node " + node_name_ + " stops its pods to check it"
+                                                          : "Run `kubectl delete pod -n " + pod.ns + " " + pod.name +
+                                                                "`, and delete any other pod that has it. Node " +
+                                                                node_name_ + " checks it when the next pod starts";
+  report(use, fault_condition(volume_data::kFileSystemError, clock_.now(), fault + ". " + remedy));
 }
 
 // The remedies come before the cause, because a hub shows only the start of a message.
