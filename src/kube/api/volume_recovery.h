@@ -2,12 +2,13 @@
 // volume that then replaces it (control/controllers/storage/volume_swap.h).
 #pragma once
 
+#include "lib/base/result.h"
 #include "lib/json/json.h"
 
 namespace skerry::api::volume_data {
 
 // Further reasons of kUnavailable (volume_data.h). The node reports the first two.
-inline constexpr const char* kFileSystemError = "FileSystemError";  // It is being checked.
+inline constexpr const char* kFileSystemError = "FileSystemError";  // It awaits a check.
 inline constexpr const char* kMountFailed = "MountFailed";
 inline constexpr const char* kNodeMissing = "NodeMissing";
 
@@ -21,5 +22,13 @@ inline constexpr const char* kReplacedBy = "skerry.io/replaced-by";
 bool has_file_system_fault(const Json& claim);
 // Whether a restore cannot write to the claim's present volume.
 bool needs_fresh_volume(const Json& claim);
+// Fails while it is unknown whether the claim's data is intact. No restore may replace it then.
+Status check_state_is_known(const Json& claim);
+
+// The value of kRestoring for a restore of the backup `id`. It also names the claim's volume if that needs a fresh one,
+// because such a volume is in no backup of the replaced data, and must never be overwritten.
+std::string restore_mark(const Json& claim, const std::string& id);
+// Whether the volume that restore_mark() has named no longer needs a fresh one.
+bool has_recovered_during_restore(const Json& claim);
 
 }  // namespace skerry::api::volume_data

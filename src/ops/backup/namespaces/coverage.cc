@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kube/api/volume_recovery.h"
 #include "ops/backup/namespaces/objects.h"
 #include "store/snapshots/s3.h"
 
@@ -17,7 +18,7 @@ bool is_ephemeral_claim(const Json& claim) {
 const char* why_left_out(const Json& claim) {
   if (is_ephemeral_claim(claim)) return "it is an ephemeral volume";
   if (json::find(claim, "metadata").contains("deletionTimestamp")) return "it was being deleted";
-  if (json::str(claim, {"status", "phase"}) == "Lost" || lacks_data(claim)) return "its volume was unavailable";
+  if (api::volume_data::needs_fresh_volume(claim) || lacks_data(claim)) return "its volume was unavailable";
   if (is_block_claim(claim)) return "it is a raw block volume";
   return "its volume was not provisioned by a built-in class";
 }

@@ -6,6 +6,7 @@
 #include <map>
 
 #include "kube/api/pod.h"
+#include "kube/api/volume_recovery.h"
 #include "lib/archive/tar_writer.h"
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
@@ -104,7 +105,8 @@ ClaimsByNode claims_to_copy(const Json& objects, const NodesOfClaims& in_use, bo
   ClaimsByNode claims;
   for (const Json* claim : worth_restoring(objects)) {
     if (kind_of(*claim) != "PersistentVolumeClaim" || json::str(*claim, {"status", "phase"}) != "Bound") continue;
-    if (is_block_claim(*claim) || (skips_lost && lacks_data(*claim))) continue;
+    if (is_block_claim(*claim) || (skips_lost && (lacks_data(*claim) || api::volume_data::needs_fresh_volume(*claim))))
+      continue;
     const std::string name = name_of(*claim);
     std::string node = node_of_claim(*claim);
     if (is_synchronous_claim(*claim)) node = in_use.contains(name) ? in_use.at(name) : kAnyNode + name;

@@ -10,6 +10,7 @@
 #include "lib/base/strings.h"
 #include "lib/base/thread.h"
 #include "ops/backup/namespaces/objects.h"
+#include "store/snapshots/s3.h"
 
 namespace skerry::backup {
 namespace {
@@ -104,22 +105,32 @@ Result<Json> VolumeRestore::read_claim(const std::string& name, const Json& pods
 Status VolumeRestore::prepare(Target& target, const Json& pods, const CreateClaim& create) {
   if (!is_dns_subdomain(target.name)) return Error(Reason::kInvalid, "a volume has no claim");
   const Json claim = TRY(read_claim(target.name, pods));
+  if (volume_data::has_recovered_during_restore(claim)) {
+    TRY(annotate(target.name, {{volume_data::kRestoring, nullptr}}));
+    return Error(Reason::kServiceUnavailable,
+                 "the volume of claim " + target.name + " has recovered, and is unchanged");
+  }
+  if (const Status known = volume_data::check_state_is_known(claim); !known)
+    return Error(known.error().reason, printable(known.error().message));
   target.node = node_of_claim(claim);
   target.unfinished = volume_data::is_being_restored(claim);
   target.restored_before = json::str(claim, {"metadata", "annotations", volume_data::kRestoredFrom}) == id_;
   if (const std::string user = user_of_claim(pods, target.name, claim); !user.empty()) {
-    const bool intact = !api::condition_is_true(claim, volume_data::kUnavailable);
+    const bool intact =
+        !api::condition_is_true(claim, volume_data::kUnavailable) && !volume_data::needs_fresh_volume(claim);
     target.kept = intact && (target.restored_before || options_.keep_intact);
     if (target.kept) return {};
-    return Error(Reason::kConflict, "pod " + user + " uses claim " + target.name + " in namespace " + ns_ +
-                                        ": restore into another one, or delete what is there" +
-                                        (intact ? kKeepIntactHint : ""));
+    return Error(Reason::kConflict,
+                 "pod " + user + " uses claim " + target.name + " in namespace " + ns_ +
+                     (volume_data::needs_fresh_volume(claim) ? ": scale its workload to zero first"
+                                                             : ": restore into another one, or delete what is there") +
+                     (intact ? kKeepIntactHint : ""));
   }
   if (claim.is_null()) {
     TRY(create(target.name));
     target.created = true;
   } else if (!target.unfinished) {
-    TRY(annotate(target.name, {{volume_data::kRestoring, id_}}));
+    TRY(annotate(target.name, {{volume_data::kRestoring, volume_data::restore_mark(claim, id_)}}));
     target.annotated = true;
   }
   return claim.is_null() ? Status() : stage(target, claim, pods);

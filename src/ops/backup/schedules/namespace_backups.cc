@@ -5,6 +5,7 @@
 
 #include "kube/api/pod.h"
 #include "kube/api/volume_data.h"
+#include "kube/api/volume_recovery.h"
 #include "lib/base/strings.h"
 #include "lib/base/thread.h"
 #include "ops/backup/incremental/verifier.h"
@@ -39,6 +40,11 @@ std::string digest_of_volumes(const Json& claims) {
     identities += json::str(*claim, {"metadata", "uid"}) +
                   json::str(*claim, {"metadata", "annotations", api::volume_data::kAcceptLoss});
   return short_digest(identities);
+}
+
+bool can_be_saved(const Json& claim) {
+  return (!node_of_claim(claim).empty() || is_synchronous_claim(claim)) && !lacks_data(claim) &&
+         !api::volume_data::needs_fresh_volume(claim);
 }
 
 }  // namespace
@@ -86,8 +92,12 @@ Status NamespaceBackups::load(const std::vector<std::string>& damaged) {
 
 Result<std::string> NamespaceBackups::unavailable_claim() {
   const Json claims = TRY(list("persistentvolumeclaims"));
-  for (const Json* claim : worth_restoring(claims))
+  for (const Json* claim : worth_restoring(claims)) {
+    // Only a mount shows whether the fault has ended, so the holder tries one.
+    if (api::volume_data::has_file_system_fault(*claim) && !api::volume_data::is_being_restored(*claim)) continue;
+    TRY(api::volume_data::check_state_is_known(*claim));
     if (lacks_data(*claim)) return name_of(*claim);
+  }
   return std::string();
 }
 
@@ -121,30 +131,44 @@ Result<CreatedBackup> NamespaceBackups::back_up(const std::string& schedule, boo
     return store().put(backup.name(), tar);
   }));
   stored_.push_back(backup);
+  uploaded_ = backup.name();
   created.summary = backup.name() + " (" + created.summary + ")";
   return created;
 }
 
 Status NamespaceBackups::verify(const std::string& schedule) {
   Verifier verifier(store(), options_.tell);
-  verifier.skip_upload_of(stored_.back().name());
+  if (!uploaded_.empty()) verifier.skip_upload_of(uploaded_);
+  bool is_newest = true;
   for (auto backup = stored_.rbegin(); backup != stored_.rend(); ++backup) {
-    const bool is_new = backup == stored_.rbegin();
-    if (!is_new && backup->schedule != schedule) continue;
+    if (backup->name() != uploaded_ && backup->schedule != schedule) continue;
     const auto found = verifier.find_damage(backup->name());
     // An older backup that cannot be read, for example in an archive tier, must not block retention.
-    if (!found && is_new) return found.error();
+    if (!found && is_newest) return found.error();
+    is_newest = false;
     TRY(cluster_.goes_on());
-    const std::string damage = found ? *found : found.error().message;
+    if (!found) {
+      options_.tell("cannot verify " + backup->name() + ": " + found.error().message);
+      continue;
+    }
+    const std::string& damage = *found;
     if (!damage.empty() && !backup->is_damaged) options_.tell(backup->name() + " failed verification: " + damage);
     backup->is_damaged = !damage.empty();
   }
   return {};
 }
 
-Status NamespaceBackups::save_present_data(const std::string& schedule) {
-  (void)TRY(back_up(schedule, true));
+// Fails unless the backup has each of `claims` that had its data before, or has it now.
+Status NamespaceBackups::save_present_data(const std::string& schedule, const Json& claims) {
+  const CreatedBackup saved = TRY(back_up(schedule, true));
   TRY(verify());
+  for (const Json* claim : worth_restoring(claims)) {
+    const std::string name = name_of(*claim);
+    if (std::ranges::count(saved.claims_left_out, name) == 0) continue;
+    const Json current = TRY(cluster_.ask("GET", core_path(options_.ns, "/persistentvolumeclaims/" + name)));
+    if (can_be_saved(*claim) || can_be_saved(current))
+      return Error(Reason::kConflict, "claim " + name + " changed its state during the backup of the present data");
+  }
   return stored_.back().is_damaged ? internal_error("the backup of the present data failed verification") : Status();
 }
 
@@ -217,19 +241,28 @@ Result<std::vector<std::string>> NamespaceBackups::verified_claims(const StoredB
 Result<std::string> NamespaceBackups::replace(const StoredBackup& backup, const std::string& schedule) {
   const std::vector<std::string> in_backup = TRY(verified_claims(backup));
   TRY(exclude_installations(backup));
-  const Json claims = TRY(list("persistentvolumeclaims"));
+  const Json listed = TRY(list("persistentvolumeclaims"));
+  Json claims = Json::array();
   std::vector<std::string> present;
-  bool has_data = false;
-  for (const Json& claim : claims) {
+  for (const Json& claim : listed) {
     if (std::ranges::count(in_backup, name_of(claim)) == 0) continue;
+    TRY(api::volume_data::check_state_is_known(claim));
+    // Its data is back, but the condition would still keep it out of the backup.
+    if (!api::volume_data::is_being_restored(claim) &&
+        json::str(api::find_condition(claim, api::volume_data::kUnavailable), "reason") ==
+            api::volume_data::kBeingRestored)
+      return Error(Reason::kConflict, "the status of claim " + name_of(claim) + " is not yet up to date");
     present.push_back(name_of(claim));
-    has_data = has_data || ((!node_of_claim(claim).empty() || is_synchronous_claim(claim)) && !lacks_data(claim));
+    claims.push_back(claim);
   }
-  if (has_data) TRY(save_present_data(schedule));
-  // From here on, nodes give these volumes to no new pod.
-  for (const std::string& claim : present)
-    (void)TRY(cluster_.ask("PATCH", core_path(options_.ns, "/persistentvolumeclaims/" + claim),
-                           annotation_patch(api::volume_data::kRestoring, short_digest(backup.name()))));
+  if (std::ranges::any_of(claims, can_be_saved)) TRY(save_present_data(schedule, claims));
+  // From here on, nodes give these volumes to no new pod. The mark of an earlier attempt stays.
+  for (const Json& claim : claims) {
+    if (api::volume_data::is_being_restored(claim)) continue;
+    const std::string mark = api::volume_data::restore_mark(claim, short_digest(backup.name()));
+    (void)TRY(cluster_.ask("PATCH", core_path(options_.ns, "/persistentvolumeclaims/" + name_of(claim)),
+                           annotation_patch(api::volume_data::kRestoring, mark)));
+  }
   TRY(delete_users_of(present));
   return restore_with(backup, true);
 }

@@ -30,12 +30,12 @@ class NamespaceBackups {
   Status load(const std::vector<std::string>& damaged);
   const StoredBackups& stored() const { return stored_; }
   Lineage lineage() const { return lineage_of(stored_, origin_, superseded_); }
-  // The first claim whose data is lost or half restored; empty if there is none.
+  // The first claim whose data is lost or half restored; empty if there is none. Fails while copies are unconfirmed.
   Result<std::string> unavailable_claim();
 
   Result<CreatedBackup> back_up(const std::string& schedule, bool is_replaced = false);
-  // Verifies the backup that back_up() has just made, and sets its is_damaged. With a `schedule`, it continues with
-  // that schedule's other backups. Damage is reported as a warning, and is no error.
+  // Verifies the backups of `schedule`, or else the one that back_up() has just made, and sets their is_damaged.
+  // Damage is reported as a warning, and is no error.
   Status verify(const std::string& schedule = "");
   uint64_t pack_bytes() const { return pack_bytes_; }  // At the time of load().
   Status prune(const StoredBackups& expired);
@@ -57,7 +57,7 @@ class NamespaceBackups {
   Result<std::string> restore_with(const StoredBackup& backup, bool replaces);
   Status exclude_installations(const StoredBackup& backup);
   Status delete_users_of(const std::vector<std::string>& claims);
-  Status save_present_data(const std::string& schedule);
+  Status save_present_data(const std::string& schedule, const Json& claims);
   Status delete_abandoned_holders();
 
   client::AddOnContext& context_;
@@ -67,6 +67,7 @@ class NamespaceBackups {
   const std::string folder_;
   const BackupOptions options_;
   std::string origin_, superseded_;
+  std::string uploaded_;  // By back_up(), which has read it back.
   StoredBackups stored_;
   uint64_t pack_bytes_ = 0;
 };

@@ -15,6 +15,21 @@ std::string restore_remedy(const StoredBackup& backup) {
   return std::string("annotate it with ") + kRestoreRequest + "=" + backup.name() + " to replace the data";
 }
 
+// The newest backup that is not known to be damaged, or else the newest. There must be one.
+StoredBackup best_backup(const StoredBackups& stored) {
+  StoredBackups intact = stored;
+  std::erase_if(intact, [](const StoredBackup& backup) { return backup.is_damaged || backup.is_replaced; });
+  return intact.empty() ? *newest_backup(stored) : intact.back();
+}
+
+// S3 has no standard code for this, and file systems have two.
+bool is_lack_of_space(const Error& error) {
+  const std::string text = to_lower(error.message);
+  for (const char* words : {"quota", "no space", "storagefull", "insufficientstorage", "cap exceeded"})
+    if (text.find(words) != std::string::npos) return true;
+  return false;
+}
+
 }  // namespace
 
 ScheduleStatus::ScheduleStatus(const Json& object, const Clock& clock, std::function<Status(Json)> write)
@@ -131,9 +146,13 @@ Status ScheduleRun::restore_if_blank() {
   const Lineage lineage = backups_.lineage();
   if (lineage == Lineage::kCurrent) return {};
   const StoredBackup newest = *newest_backup(backups_.stored());
+  const std::string remedy = restore_remedy(best_backup(backups_.stored()));
+  if (lineage == Lineage::kBlank && newest.is_damaged)
+    return fail(schedule_state::kRestoreRequired,
+                remedy + ", or with =none to keep it. The newest backup, " + newest.name() + ", is damaged");
   if (lineage == Lineage::kBlank) return restore(newest, false);
   return fail(schedule_state::kRestoreRequired, "another machine has made a backup as this site. Stop that one, and " +
-                                                    restore_remedy(newest) + ", or with =none to keep it");
+                                                    remedy + ", or with =none to keep it");
 }
 
 Status ScheduleRun::restore(const StoredBackup& backup, bool replaces) {
@@ -155,11 +174,14 @@ Status ScheduleRun::restore(const StoredBackup& backup, bool replaces) {
 }
 
 Status ScheduleRun::back_up(const Schedule& schedule) {
-  const StoredBackup* newest = newest_backup(backups_.stored());
-  if (const std::string claim = backups_.unavailable_claim().value_or(""); !claim.empty() && newest != nullptr)
-    return fail(schedule_state::kRestoreRequired, restore_remedy(*newest) + ". Claim " + claim + " lacks its data");
+  const auto claim = backups_.unavailable_claim();
+  if (!claim) return fail(schedule_state::kRetrying, "the backup failed: " + claim.error().message);
+  if (!claim->empty() && newest_backup(backups_.stored()) != nullptr)
+    return fail(schedule_state::kRestoreRequired,
+                restore_remedy(best_backup(backups_.stored())) + ". Claim " + *claim + " lacks its data");
   if (status_.text("state") != schedule_state::kRetrying) TRY(status_.publish(schedule_state::kBackingUp, ""));
   const auto saved = backups_.back_up(name_);
+  if (!saved && is_lack_of_space(saved.error())) free_space(schedule);
   if (!saved) return fail(schedule_state::kRetrying, "the backup failed: " + saved.error().message);
   const std::string previous_run = status_.text("lastScheduleTime");
   status_.set("lastScheduleTime", format_rfc3339(backups_.stored().back().taken));
@@ -174,12 +196,23 @@ Status ScheduleRun::back_up(const Schedule& schedule) {
                 "the backup failed verification, and the damaged data will be uploaded again");
   }
   record_("Normal", "BackupSaved", "Saved " + saved->summary);
+  prune(schedule);
+  return {};
+}
+
+// Backups that only wait for a verification must not keep the repository full.
+void ScheduleRun::free_space(const Schedule& schedule) {
+  const VerificationPlan before = plan(schedule);
+  if (before.prunable().size() < before.expired().size() && !before.backups.back().is_damaged) verify();
+  prune(schedule);
+}
+
+void ScheduleRun::prune(const Schedule& schedule) {
   // The next backup prunes again.
   if (status_.text("verificationError").empty())
     if (const Status pruned = backups_.prune(plan(schedule).prunable()); !pruned)
       record_("Warning", "PruneFailed", "Cannot delete an expired backup: " + pruned.error().message);
   status_.set_backups(backups_.stored(), name_);
-  return {};
 }
 
 VerificationPlan ScheduleRun::plan(const Schedule& schedule) const {
@@ -202,8 +235,10 @@ void ScheduleRun::verify() {
   status_.set("verificationError", read || backups_.is_interrupted()
                                        ? ""
                                        : printable(read.error().message.substr(0, kLongestScheduleMessage)));
-  if (!read || backups_.stored().back().is_damaged) return;
-  status_.set("lastVerifiedBackup", backups_.stored().back().name());
+  const StoredBackups& stored = backups_.stored();
+  const auto newest = std::ranges::find(stored.rbegin(), stored.rend(), name_, &StoredBackup::schedule);
+  if (!read || newest->is_damaged) return;
+  status_.set("lastVerifiedBackup", newest->name());
   status_.set("lastVerifiedTime", format_rfc3339(backups_.now()));
 }
 

@@ -6,6 +6,8 @@ namespace skerry::backup {
 namespace {
 
 constexpr std::chrono::days kUsualVerifyInterval{7};
+// Less than a day, so that a nightly schedule never just misses it.
+constexpr std::chrono::hours kRetentionVerifyInterval{20};
 // Deriving the key of a backup takes about as long as downloading kCostOfOpening bytes.
 constexpr uint64_t kAlwaysVerifiedBytes = 64 << 20, kCostOfOpening = 1 << 20;
 
@@ -25,7 +27,8 @@ bool VerificationPlan::is_due(std::optional<seconds> interval, uint64_t pack_byt
   if (interval) return false;
   uint64_t cost = pack_bytes;
   for (const StoredBackup& backup : backups) cost += backup.bytes + kCostOfOpening;
-  return cost <= kAlwaysVerifiedBytes || prunable().size() < expired().size();
+  return cost <= kAlwaysVerifiedBytes ||
+         (now - verified.time >= kRetentionVerifyInterval && prunable().size() < expired().size());
 }
 
 StoredBackups VerificationPlan::expired() const {

@@ -21,7 +21,7 @@ struct VerificationPlan {
   WallTime now{};
   LastVerified verified{};
 
-  // Without an interval, it is due weekly, whenever retention waits for it, and always if there is little to download.
+  // Without an interval, it is due weekly, daily if retention waits for it, and always if there is little to download.
   bool is_due(std::optional<seconds> interval, uint64_t pack_bytes) const;
   // What retention does not cover. A damaged backup never displaces an intact one.
   StoredBackups expired() const;

@@ -42,6 +42,9 @@ TEST_CASE("verification: large backups are downloaded weekly, or when retention 
   CHECK(verification_plan("v.......", 30).is_due({}, kLargeRepository));
   CHECK(!verification_plan(".v.", 2).is_due({}, kLargeRepository));
   CHECK(verification_plan("v..", 2).is_due({}, kLargeRepository));
+  VerificationPlan hourly = verification_plan("v..", 2);
+  hourly.verified.time = hourly.now - std::chrono::hours(2);
+  CHECK(!hourly.is_due({}, kLargeRepository));
 }
 
 TEST_CASE("verification: only damage overrides an interval") {
