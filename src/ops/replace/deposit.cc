@@ -28,7 +28,8 @@ Deposit::Deposit(Caller& caller, const Holding& holding, const std::vector<Neigh
   }
   for (With& keeper : keepers_)
     if (const auto ids = damaged.find(keeper.who.name); ids != damaged.end())
-      for (const std::string& id : ids->second) keeper.has.erase(id);
+      for (const std::string& id : ids->second)
+        if (keeper.has.erase(id) > 0) keeper.damaged.insert(id);
 }
 
 Result<Statement> Deposit::call(const Neighbour& keeper, const char* op, Json says, std::string_view payload) {
@@ -48,16 +49,18 @@ void Deposit::drop(size_t keeper, const Error& why) {
   keepers_.erase(keepers_.begin() + static_cast<ptrdiff_t>(keeper));
 }
 
-size_t Deposit::count_having(const Json& part) const {
+size_t Deposit::count_having(const Json& part, bool damaged_too) const {
   size_t count = 0;
   const std::vector<std::string> ids = ids_in(json::str(part, "chunks"));
   for (const With& keeper : keepers_)
-    count += !ids.empty() && std::ranges::all_of(ids, [&](const std::string& id) { return keeper.has.contains(id); });
+    count += !ids.empty() && std::ranges::all_of(ids, [&](const std::string& id) {
+      return keeper.has.contains(id) || (damaged_too && keeper.damaged.contains(id));
+    });
   return count;
 }
 
-bool Deposit::all_have(const Json& part) const { return count_having(part) == keepers_.size(); }
-bool Deposit::some_have(const Json& part) const { return count_having(part) > 0; }
+bool Deposit::all_have(const Json& part) const { return count_having(part, false) == keepers_.size(); }
+bool Deposit::some_have(const Json& part) const { return count_having(part, true) > 0; }
 
 Status Deposit::take(std::string_view chunk, bool vital, std::string& ids) {
   if (SystemClock().mono() >= deadline_) return frozen_too_long();

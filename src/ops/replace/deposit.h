@@ -25,7 +25,7 @@ class Deposit {
 
   bool has_keepers() const { return !keepers_.empty(); }
   bool all_have(const Json& part) const;
-  bool some_have(const Json& part) const;
+  bool some_have(const Json& part) const;  // Here, damaged chunks count as present.
 
   using Writer = std::function<Status(const backup::Sink&)>;
   // The ids of what `write` gives. Some megabytes may wait in memory until send(): nobody waits for a keeper who has
@@ -43,7 +43,8 @@ class Deposit {
   struct With {
     Neighbour who;
     std::set<std::string> has;
-    std::string given{};  // since the last add() began
+    std::string given{};              // since the last add() began
+    std::set<std::string> damaged{};  // The keeper has listed them.
   };
   struct Waiting {
     std::string id, sealed;
@@ -53,7 +54,7 @@ class Deposit {
   Status take(std::string_view chunk, bool vital, std::string& ids);
   void take_back();
   void drop(size_t keeper, const Error& why);
-  size_t count_having(const Json& part) const;
+  size_t count_having(const Json& part, bool damaged_too) const;
 
   Caller& caller_;
   const Holding& holding_;

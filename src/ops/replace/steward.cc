@@ -37,6 +37,16 @@ int64_t own_serial(const std::string& generation, const Holding& holding) {
   return generation.starts_with(prefix) ? parse_int(generation.substr(prefix.size())).value_or(0) : 0;
 }
 
+// Peers refuse an incomplete generation. It could not be restored, and would replace one that perhaps can.
+Status check_volumes_are_complete(const Deposit& deposit, const Json& parts) {
+  for (const Json& part : parts)
+    if (part.contains("claim") && !deposit.some_have(part))
+      return Error(Reason::kConflict, "no reachable peer has a complete copy of claim " + json::str(part, "namespace") +
+                                          "/" + json::str(part, "claim") +
+                                          ", and this host cannot make one. Backups resume when its data is back");
+  return {};
+}
+
 bool is_recent(MonoTime then, MonoTime now, std::chrono::nanoseconds time) {
   return then != MonoTime{} && now - then < time;
 }
@@ -212,9 +222,13 @@ Status Steward::protect_newer_backups(Keeper& keeper, const Holding& holding) {
     }
     const Json& parts = json::find(*manifest, "parts");
     const std::vector<std::string> claims = claims_changed_since(json::find(ledger_, "parts"), parts);
-    if (has_ledger && !claims.empty())
+    // Versions that write no time do not record their offers either, so their last commit may be missing in the ledger.
+    const std::string time = json::str(*manifest, "time");
+    if (has_ledger && !claims.empty() && !time.empty())
       return Error(Reason::kConflict, "this host's disk is older than its backup of claim " + join(claims, ", ") +
-                                          ". Reinstall it with --replace to get that data, or discard it by running "
+                                          ", made at " + time +
+                                          ", or could not record that backup. Reinstall it with --replace to get that "
+                                          "data and lose all later writes, or keep the disk's data by running "
                                           "`skerry replace enable` again without --code-file");
     ledger_["serial"] = std::max(json::integer(ledger_, "serial"), serial);
     if (has_ledger || parts.is_null()) continue;
@@ -231,6 +245,7 @@ void Steward::verify(Keeper& keeper, const Holding& holding) {
     if (!seen.answers || seen.kept != json::str(ledger_, "generation") || own_serial(seen.kept, holding) == 0) continue;
     const Result<bool> damaged =
         verifier_.step(*caller_, holding, {name, seen.url}, json::find(ledger_, "parts"), parts_.clock.mono());
+    if (!damaged && damaged.error().is(Reason::kServerTimeout)) continue;  // A slow peer still gets backups.
     if (!damaged) keeper.lose(name);  // The next greeting shows which generation it has.
     else if (*damaged) needs_repair_ = true;
   }
@@ -327,12 +342,15 @@ Status Steward::deposit(Keeper& keeper, const Holding& holding) {
     manifest["parts"] = TRY(inventory_.copy_into(deposit, before, holding));
     manifest["trouble"] = inventory_.trouble();
     head = next_whereabouts();
-    head["time"] = format_rfc3339(parts_.clock.now());
+    manifest["time"] = head["time"] = format_rfc3339(parts_.clock.now());
     if (parts_.on_server) head["server"] = true;
     // Otherwise a power cut after the commit would look like a disk that was rolled back.
     ledger_["offered"] = head["serial"];
-    TRY(save_ledger());
-    return deposit.commit(manifest, head);
+    (void)save_ledger();  // A failing disk needs its backup most. The save after the commit reports the error.
+    const Status complete = check_volumes_are_complete(deposit, manifest["parts"]);
+    auto committed = deposit.commit(manifest, head);
+    if (!committed && !complete) return complete.error();
+    return committed;
   }();
   for (const Neighbour& lost : deposit.lost()) {
     keeper.lose(lost.name);

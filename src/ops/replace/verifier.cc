@@ -11,7 +11,7 @@ namespace {
 
 // By default, that is about 10 MB a minute from each peer, and a pause of an hour after each pass.
 constexpr int kChunksPerStep = 32, kStepsBetweenPasses = 60;
-constexpr seconds kReadBackTimeout{5};
+constexpr seconds kReadBackTimeout{5}, kReadChunkTimeout{20};
 
 Result<std::string> read_manifest_ids(Caller& caller, const Holder& self, const Neighbour& peer) {
   const Statement answer = TRY(caller.call(self, peer, "head", {}, "", kReadBackTimeout));
@@ -25,8 +25,10 @@ Result<std::optional<std::string>> read_back(Caller& caller, const Holder& self,
                                              const std::string& id) {
   Json says;
   says["id"] = id;
-  const auto answer = caller.call(self, peer, "get", std::move(says), "", kReadBackTimeout);
+  const auto answer = caller.call(self, peer, "get", std::move(says), "", kReadChunkTimeout);
   if (!answer) TRY(read_manifest_ids(caller, self, peer));  // This tells an unreachable peer from an unreadable chunk.
+  for (const Reason transient : {Reason::kTimeout, Reason::kServiceUnavailable, Reason::kTooManyRequests})
+    if (!answer && answer.error().is(transient)) return Error(Reason::kServerTimeout, answer.error().message);
   auto plain = answer ? open_chunk(self.secret, id, answer->payload) : answer.error();
   return plain ? std::optional(std::move(*plain)) : std::nullopt;
 }

@@ -24,6 +24,7 @@ class Verifier {
  public:
   // Reads the next few chunks of the peer's generation, which has these `parts`, unless a pass has ended recently.
   // Returns whether it has found new damage, and an error if the peer is unreachable or has no intact head.
+  // ServerTimeout means that the peer answers, but the transfer of a chunk has failed.
   Result<bool> step(Caller& caller, const Holding& holding, const Neighbour& peer, const Json& parts, MonoTime now);
   // Call it when the peer has stored a new generation. It forgets the damage that this has repaired.
   Status recheck(Caller& caller, const Holding& holding, const Neighbour& peer, const Json& parts);

@@ -15,8 +15,8 @@ lan.until("both nodes are ready", lambda: server.is_ready(server) and server.is_
 shelf = Path(server.data, "agent/estate/kept/till")
 
 
-def enable():
-    return server.skerry("replace", "enable", "server", "till", "--every", "100ms").stdout.strip()
+def enable(*flags):
+    return server.skerry("replace", "enable", "server", "till", "--every", "100ms", *flags).stdout.strip()
 
 
 def volume():
@@ -46,7 +46,7 @@ def roll_back_disk(row):
     wipe(till)
     os.rename(till.dir + "/image", till.data)
     till.start()
-    lan.until("a host with a rolled-back disk makes no backup", lambda: reports("older than its backup of claim default/data"))
+    lan.until("a host with a rolled-back disk makes no backup", lambda: reports("older than its backup of claim default/data, made at 2"))
 
 
 code = enable()
@@ -57,6 +57,17 @@ chunk = volume()[1]
 damaged = flip_bit(chunk)
 lan.until("a damaged chunk is sent again", lambda: chunk.read_bytes() != damaged and reports("kept by server"))
 
+blocked = Path(till.data, "agent/estate/ledger.json")
+till.kill()
+sh("mount", "--bind", str(blocked), str(blocked))  # A mount point cannot be replaced.
+till.start()
+for row in ("first", "second"):
+    head = (shelf / "head").read_bytes()
+    lan.until("the pod writes a row", lambda: run_in(till, "db", f"echo {row} | tee /data/rows; sync"))
+    lan.until("a host that cannot write its ledger makes backups", lambda: (shelf / "head").read_bytes() != head)
+sh("umount", str(blocked))
+wait_for_copy(till)
+
 roll_back_disk("newest")
 lan.until("the claim shows it", lambda: "CopyFailed" in str(server.must("GET", CLAIM)["status"]))
 wipe(till)
@@ -65,15 +76,25 @@ lan.until("--replace brings the newest data back", lambda: run_in(till, "db", "c
 wait_for_copy(till)
 
 roll_back_disk("unwanted")
-enable()
+Path(till.dir, "code").write_text(enable())
 lan.until("with a new code, backups continue from the older data", lambda: reports("kept by server"))
+
+chunk = volume()[1]
+enable("--code-file", till.dir + "/code", "--max-size", "5Mi")
+lan.until("the peer has the new limit", lambda: str(5 << 20) in Path(server.data, "agent/estate/holding.json").read_text())
+lan.until("the pod replaces its data", lambda: run_in(till, "db", "head -c 6000000 /dev/urandom >/data/new && mv /data/new /data/large && sync && echo ok"))
+lan.until("a volume that is too large is not copied", lambda: reports("exceeds this peer's limit"))
+flip_bit(chunk)
+lan.until("its old copy is found damaged", lambda: reports("the backup on server is damaged"))
+check(chunk.exists(), "and is not deleted")
 
 till.lose_power()
 path, chunk = volume()
 shutil.rmtree(os.path.dirname(path))
 Path(till.data, "agent/estate/ledger.json").write_text("{}")
-flip_bit(chunk)
 till.start()
 lan.until("damage that cannot be repaired is reported", lambda: reports("the backup on server is damaged"))
 check(chunk.exists() and volume()[1] == chunk, "a host that has lost its volume and its ledger does not delete the volume's copy")
+chunk.unlink()
+lan.until("an incomplete copy of a lost volume is reported", lambda: reports("complete copy of claim default/data"))
 done()
