@@ -88,8 +88,11 @@ class MemberStore final : public ReplicatedStore, private raft::StateMachine {
   }
   Status compact(int64_t revision) override { return copy_->compact(revision); }
   Status reseal() override {
-    TRY(copy_->reseal());
-    return options_.store.cipher ? node_->cut_log() : Status();  // its entries stay as they were written
+    std::unique_lock lock(replaced_mutex_);
+    Status resealed = copy_->reseal();
+    lock.unlock();
+    if (options_.store.cipher) TRY(node_->cut_log());  // its entries stay as they were written
+    return resealed;
   }
   Status snapshot(const std::string& path) override {
     (void)requests_.run(Kind::kFlushNow, {}, kFlushIfPossible);  // without a majority it is wanted most
@@ -134,6 +137,7 @@ class MemberStore final : public ReplicatedStore, private raft::StateMachine {
   // A snapshot does not show whether the leader's history includes this member's, so the store may have unique writes.
   void keep_replaced_store() {
     if (options_.replaced_store.empty() || copy_->applied().index == 0) return;
+    const std::lock_guard lock(replaced_mutex_);
     const auto disk = disk_info(options_.store.path);
     // The copy must leave space for installing the snapshot.
     const bool fits = disk && static_cast<int64_t>(disk->available) > 4 * copy_->stats().bytes_on_disk;
@@ -255,6 +259,8 @@ class MemberStore final : public ReplicatedStore, private raft::StateMachine {
   std::unique_ptr<raft::Node> owned_node_;
   raft::MemberId self_ = 0;
   MonoTime ask_at_;  // the thread's
+
+  Mutex replaced_mutex_;  // guards the file options_.replaced_store
 
   Mutex role_mutex_;  // guards these
   raft::Leadership leadership_;

@@ -2,6 +2,7 @@
 // and in steps between the writes of others. A crash leaves some in the old form, which the cipher still reads.
 
 #include "lib/base/disk_info.h"
+#include "store/store/reseal_set_aside.h"
 #include "store/store/sqlite_store_impl.h"
 
 namespace skerry::store {
@@ -23,10 +24,11 @@ Status SqliteStore::reseal() {
     LogPlace place{prefix, 0};
     for (bool more = true; more;) TRY(between_groups([&] { return reseal_step(prefix_end(prefix), place, more); }));
   }
-  return between_groups([this]() -> Status {
+  TRY(between_groups([this]() -> Status {
     TRY(tell_format(found_sealed_));
     return remove_traces();
-  });
+  }));
+  return reseal_set_aside_stores(options_.path, *options_.cipher);
 }
 
 // Whether there are values that only the cipher reads.

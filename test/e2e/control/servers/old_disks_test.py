@@ -8,6 +8,7 @@ from pathlib import Path
 from lib import Lan, check, done, sh
 from lib.replacing import MAPS
 
+SECRETS, PIN = "/api/v1/namespaces/default/secrets", "c2VjcmV0IHBpbiA0NzEx"
 lan = Lan()
 servers = lan.servers(3)
 
@@ -43,6 +44,10 @@ def refuses(server, message, *flags):
 def rejoin(server, other):
     os.rename(server.data + "/server", f"{server.dir}/server-{len(os.listdir(server.dir))}")
     server.run("server", *other.joining())
+
+
+def stores_with_plaintext(server):
+    return [path for path in Path(server.data).glob("server/state.db*") if PIN.encode() in path.read_bytes()]
 
 
 def restore(server, snapshot):
@@ -92,6 +97,7 @@ a.run("server", "--cluster-reset")
 has(a, "unique-reset", "after --cluster-reset it still has the write")
 for server in (b, c):
     exits(server, "It keeps its data")
+a.must("POST", SECRETS, {"metadata": {"name": "pin"}, "data": {"pin": PIN}})
 check(a.skerry("snapshot", "save", "early").returncode == 0 and a.write("late"), "a write follows a snapshot")
 
 a.kill()
@@ -99,9 +105,15 @@ restore(a, "early")
 a.kill()
 restore(a, "early")
 check(a.ask("GET", MAPS + "/late")[0] == 404, "two restores discard it")
+shutil.copy(next(Path(a.data).glob("server/snapshots/early*.db")), a.data + "/server/state.db-replaced")
+check(len(stores_with_plaintext(a)) >= 4, "the stores that were set aside have a Secret")
+a.skerry("secrets-encrypt", "enable")
+lan.until("encryption is enabled", lambda: "reencrypt_finished" in a.skerry("secrets-encrypt", "status").stdout)
+check(not stores_with_plaintext(a), "then none has it in plaintext")
 a.kill()
 restore(a, a.data + "/server/state.db-old.2")
 has(a, "late", "the store that the first restore set aside still has it")
+check(a.must("GET", SECRETS + "/pin")["data"]["pin"] == PIN, "and its Secret is readable")
 
 a.stop()
 for segment in Path(a.data, "server/member/raft").glob("*.log"):

@@ -1,0 +1,14 @@
+// Encryption of the stores that restores, rollbacks and a leader's snapshots have set aside.
+#pragma once
+
+#include <string>
+
+#include "store/store/cipher.h"
+
+namespace skerry::store {
+
+// Atomically rewrites each of `path`-replaced, -old and -old.N that has stale values. Values whose encryption key is
+// unknown stay as they are. A file that cannot be read is only logged, because damage is a usual reason for a restore.
+Status reseal_set_aside_stores(const std::string& path, const Cipher& cipher);
+
+}  // namespace skerry::store
