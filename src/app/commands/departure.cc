@@ -11,6 +11,7 @@
 #include "control/cluster/datastore.h"
 #include "control/cluster/member_files.h"
 #include "control/cluster/membership.h"
+#include "lib/os/files.h"
 
 namespace skerry::app {
 namespace {
@@ -37,7 +38,10 @@ departure::Cluster read_own_cluster(const Options& options) {
 }  // namespace
 
 Status check_own_departure(const Options& options, departure::Action action, bool force) {
-  const departure::Verdict verdict = departure::check(read_own_cluster(options), node_name(options), action);
+  const departure::Cluster cluster = read_own_cluster(options);
+  if (cluster.nodes.empty() && os::exists(layout_of(options).data_dir + "/agent/mirror.db"))
+    std::cerr << "Warning: This node does not answer, so it was not checked whether the cluster can spare it.\n";
+  const departure::Verdict verdict = departure::check(cluster, node_name(options), action);
   for (const std::string& warning : verdict.warnings) std::cerr << "Warning: " << warning << "\n";
   if (!verdict.allows() && !force && ::isatty(STDIN_FILENO) != 0 && ::isatty(STDOUT_FILENO) != 0)
     return Error(Reason::kConflict, verdict.why_not());

@@ -91,6 +91,24 @@ Status stage_rollback(const Layout& layout, const std::string& saved, const std:
   return os::write_file_atomic(rollback_marker(saved), "");
 }
 
+// Changes when the file is replaced or written. It is empty if there is no file.
+std::string file_identity(const std::string& path) {
+  struct stat st {};
+  if (::stat(path.c_str(), &st) != 0) return "";
+  return std::to_string(st.st_ino) + " " + std::to_string(st.st_mtim.tv_sec) + " " + std::to_string(st.st_mtim.tv_nsec);
+}
+
+// The store that the previous rollback has set aside is deleted. Those of manual restores stay.
+Status roll_back_store(const std::string& path) {
+  const std::string draft = path + kRollbackSuffix, old = path + "-old", note = path + "-last-rollback";
+  const auto noted = os::read_file(note);
+  if (os::exists(draft) && noted && !noted->empty() && *noted == file_identity(old)) store::remove_database(old);
+  const bool sets_aside = os::exists(draft) && os::exists(path);
+  TRY(store::install_restore(draft, path));
+  if (sets_aside) (void)os::write_file_atomic(note, file_identity(old), 0600);
+  return {};
+}
+
 }  // namespace
 
 Status save_upgrade_data(const Options& options, const Layout& layout, const std::string& to) {
@@ -125,7 +143,7 @@ Status finish_data_rollback(const Layout& layout, const std::string& saved) {
       return renamed;
   }
   if (os::exists(saved + "/state.db")) {
-    TRY(store::install_restore(state_file(layout) + kRollbackSuffix, state_file(layout)));
+    TRY(roll_back_store(state_file(layout)));
     TRY(store::check_snapshot(state_file(layout)));
   }
   return sync_data(layout);

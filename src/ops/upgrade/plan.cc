@@ -85,7 +85,10 @@ Steps plan_steps(const Goal& goal, std::vector<PlannedNode> nodes, std::vector<d
   const auto can_begin = [&](const PlannedNode* node) {
     return node->ready && fetched(node) && node->server == left.front()->server;
   };
-  auto next = std::ranges::find_if(left, can_begin);
+  auto next = std::ranges::find_if(left, [&](const PlannedNode* node) {
+    return can_begin(node) && departure::check(cluster, node->name, departure::Action::kUpgrade).allows();
+  });
+  if (next == left.end()) next = std::ranges::find_if(left, can_begin);
   if (next == left.end()) next = std::ranges::find_if(left, &PlannedNode::ready);
   if (next == left.end()) return end("Waiting", how_it_is(*left.front()));
   const departure::Verdict verdict = departure::check(cluster, (*next)->name, departure::Action::kUpgrade);

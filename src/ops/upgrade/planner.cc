@@ -10,6 +10,7 @@
 namespace skerry::upgrade {
 namespace {
 
+constexpr std::chrono::hours kWaitForCopies{1};
 constexpr const char* kThePlan = "default";
 constexpr seconds kRecheckDeparture{10};  // Volumes are not watched.
 
@@ -64,8 +65,14 @@ class Planner final : public client::AddOn, client::Reconciler {
       nodes.back().selected = selector && selector->matches(node->meta().labels);
     }
     api::List volumes;
-    if (object) volumes = TRY(client_.list(api::kPersistentVolumes));
+    // An upgrade leaves copies running, so one that never catches up must not block it forever.
+    const bool waits_for_copies = refusal_.empty() || clock_.mono() - refused_since_ < kWaitForCopies;
+    if (object && waits_for_copies) volumes = TRY(client_.list(api::kPersistentVolumes));
     Steps steps = plan_steps(goal, std::move(nodes), departure::volumes_in(volumes.items));
+    if (const std::string refusal = steps.is_refused ? steps.message : ""; refusal != refusal_) {
+      refusal_ = refusal;
+      refused_since_ = clock_.mono();
+    }
     if (steps.is_refused) outcome.requeue_after = kRecheckDeparture;
     if (!selector) steps.state = "Stopped", steps.message = "nodeSelector: " + selector.error().message;
     for (const auto& [node, order] : steps.orders)
@@ -88,6 +95,8 @@ class Planner final : public client::AddOn, client::Reconciler {
   const Clock& clock_;
   client::Cache& plans_;
   client::Cache& nodes_;
+  std::string refusal_;
+  MonoTime refused_since_{};
   client::Controller controller_;
 };
 

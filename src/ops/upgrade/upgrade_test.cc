@@ -98,7 +98,8 @@ TEST_CASE("whose turn it is") {
   departure::Volume volume{"pv", "shop/data", {}};
   volume.record.formatted = true;
   volume.record.copies = {{.node = "a", .in_sync = true}, {.node = "b"}};
-  const Steps held = plan_steps({"v0.8.0", "id"}, {a, b, done}, {volume});
+  CHECK(plan_steps({"v0.8.0", "id"}, {a, b, done}, {volume}).orders.at("b") == go);
+  const Steps held = plan_steps({"v0.8.0", "id"}, {a, node("b", {}, "", "0.8.0"), done}, {volume});
   CHECK((held.state == "Waiting" && held.is_refused && held.orders.empty()));
   CHECK(plan_steps({"v0.8.0", "id"}, {a, away(b), done}, {volume}).orders.at("a") == go);
 }

@@ -355,6 +355,13 @@ def roll_back_upgrade():
     failed = keep("failed")
     argv = [*server.argv, *EXIT_BEFORE_RESTORE]
     sweep("the rollback of an upgrade", argv, failed, exit_code=1, result=upgraded, faults=(KILL,))
+    failed()
+    shutil.copy(snapshot, state + "/state.db-old")
+    pending = shutil.copytree(data + "/upgrade", scratch + "/pending-rollback")
+    for _ in range(3):
+        shutil.copytree(pending, data + "/upgrade", dirs_exist_ok=True)
+        run(argv)
+    check([path.name for path in Path(state).glob("state.db-old.?")] == ["state.db-old.1"], "repeated rollbacks keep one store, and that of a restore")
     if not LONG:
         return
     # After an error the rollback may be given up, but only if it has changed nothing.

@@ -5,6 +5,7 @@ import os
 import pty
 import re
 import subprocess
+from pathlib import Path
 
 from lib import SKERRY, Lan, check, done, failover, own_mounts, sh, synchronous
 from lib.replacing import PODS, addresses, run_in, start_pod
@@ -99,6 +100,10 @@ lan.wait_voters(c, 2)
 refusal = at_terminal(c, "uninstall", *settings(c))
 check(printed("skerry member", refusal) == ["member", "remove", c.name], "one of two servers has to be removed before it is uninstalled")
 check(b.skerry(*printed("skerry member", refusal)).returncode == 0, "which works")
+images = list(Path(c.data).glob("storage/**/*.img"))
 at_terminal(c, *printed("skerry uninstall", refusal))
 check(not os.path.exists(c.data + "/server") and b.write("afterwards"), "it is uninstalled, and the other server still works")
+check(images and all(image.exists() for image in images), "its copy of the volume stays")
+b.kill()
+check("was not checked" in at_terminal(b, "uninstall", *settings(b)), "uninstalling a stopped node warns")
 done()
