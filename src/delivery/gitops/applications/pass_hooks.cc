@@ -75,6 +75,7 @@ Status ApplicationPass::update_install_hook(const Release::Item& item) {
   const Result<Json> applied = account_.apply(std::move(object), current_->secretive);
   if (applied) return {};
   if (live.is_null() || !applied.error().is(Reason::kInvalid)) return applied.error();
+  TRY(account_.try_to_create(item.object(), current_->secretive));
   tell(true, "HookNotUpdated", item.id.text() + ": " + applied.error().message);  // A field is immutable.
   return {};
 }
