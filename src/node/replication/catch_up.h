@@ -22,7 +22,9 @@ class CatchUp {
   void advance();
   Status on_hashes(const Message& hashes, Currency currency);
   // All differences have been sent. The other copy has them once it has answered a flush.
-  bool is_done() const { return next_offset_ >= end_ && open_requests_ == 0 && !(is_stale_ && has_skipped_block_); }
+  bool is_done() const { return next_offset_ >= end_ && open_requests_ == 0; }
+  // The other copy has no checksums, and would serve an outdated block in place of a damaged one.
+  bool is_incomplete() const { return is_stale_ && has_skipped_block_; }
 
  private:
   void send_differences(const Blocks& own, std::string_view hashes);

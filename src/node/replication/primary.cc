@@ -10,7 +10,7 @@ namespace {
 
 constexpr size_t kMostQueuedBytes = 1 << 20;
 constexpr int kMostVerificationsAtOnce = 8;
-constexpr milliseconds kReconnectDelay{250};
+constexpr milliseconds kReconnectDelay{250}, kIncompleteCatchUpDelay{120'000};
 // A shorter catch-up is not worth a change of the record.
 constexpr milliseconds kReportSyncingAfter{1000};
 
@@ -296,6 +296,11 @@ void Primary::advance() {
     peer.catch_up->advance();
     links_.push();
     if (!peer.catch_up->is_done()) continue;
+    if (peer.catch_up->is_incomplete()) {
+      disconnect(peer);
+      peer.connect_at += kIncompleteCatchUpDelay;
+      continue;
+    }
     peer.catch_up.reset();
     peer.phase = Phase::kCurrent;
     send_history(peer);

@@ -109,7 +109,9 @@ Status Secondary::change(const Message& message) {
   if (message.type == MessageType::kZero) return copy_.zero(message.offset, length, message.era);
   TRY(require_valid(message.offset % kBlockBytes == 0 && length == kBlockBytes));
   const Blocks own = TRY(copy_.read(message.offset, length));
-  if (own.states[0] == BlockState::kGood) {
+  const bool may_be_good =
+      own.states[0] == BlockState::kGood || (!is_damaged(own.states[0]) && !is_all_zeros(own.data));
+  if (may_be_good && own.data != message.payload) {
     // One that is in sync is dropped first, as it cannot catch up.
     has_last_good_block_ = !copy_.state().record.is_in_sync(node_);
     return Error(Reason::kConflict, "a damaged block would replace a good one");

@@ -172,8 +172,8 @@ const Copy* surviving_copy(const Record& record, const CopyHosts& hosts, const a
       best = &copy;
   // The last copy may have lost only its key or its state.
   for (const auto& [node, report] : reports)
-    if (best == nullptr && record.is_in_sync(node) && hosts.contains(node) && !report.id.empty() &&
-        report.id != record.find(node)->id && !report.is_blank)
+    if ((best == nullptr || !std::get<0>(rank(*best))) && record.is_in_sync(node) && hosts.contains(node) &&
+        !report.id.empty() && report.id != record.find(node)->id && !report.is_blank)
       best = record.find(node);
   return best;
 }

@@ -51,7 +51,7 @@ bool awaits_only_earlier_versions(const Json& volume, const replication::Record&
          });
 }
 
-Json confirm_restored_record(Json volume, replication::Record record, bool is_decided) {
+Json confirm_restored_record(Json volume, replication::Record record, RestoreWait wait) {
   const replication::Reports answers = answers_to_restore(volume, record);
   for (const auto& [node, answer] : answers) {
     if (answer.record->version <= record.version) continue;
@@ -59,17 +59,18 @@ Json confirm_restored_record(Json volume, replication::Record record, bool is_de
     return volume;
   }
   const std::vector<std::string> awaited = awaited_copies(volume, record);
-  if (!awaited.empty() && !is_decided) return volume;
+  if (!awaited.empty() && wait == RestoreWait::kContinues) return volume;
   volume["metadata"]["annotations"].erase(replication::kRestored);
   // A node of an earlier version cannot set its copy aside, so it must still see that the record is older than its own.
   const replication::Reports reports = replication::reports_of(volume);
-  if (!std::ranges::all_of(awaited, [&](const std::string& node) { return reports.contains(node); })) return volume;
+  const bool skips = std::ranges::all_of(awaited, [&](const std::string& node) { return reports.contains(node); });
   if (!awaited.empty()) {
+    if (wait == RestoreWait::kLeftToNodes) return volume;
     record.revoke_primary();
-    record.term += kTermsSkipped;
+    if (skips) record.term += kTermsSkipped;
     ++record.lineage;
   }
-  record.version += kVersionsSkipped;
+  record.version += skips ? kVersionsSkipped : 1;
   replication::set_record(volume, record);
   return volume;
 }

@@ -18,7 +18,8 @@ std::vector<std::string> awaited_copies(const Json& volume, const api::replicati
 bool awaits_only_earlier_versions(const Json& volume, const api::replication::Record& record, const CopyHosts& hosts,
                                   WallTime now);
 
-// The PersistentVolume after the next step, which is unchanged while it waits. `is_decided`: it waits no longer.
-Json confirm_restored_record(Json volume, api::replication::Record record, bool is_decided);
+enum class RestoreWait { kContinues, kLeftToNodes, kLossAccepted };
+// The PersistentVolume after the next step, which is unchanged while it waits.
+Json confirm_restored_record(Json volume, api::replication::Record record, RestoreWait wait);
 
 }  // namespace skerry::controllers

@@ -96,11 +96,13 @@ TEST_CASE("synchronous volumes: a restored record waits for each copy that may k
   CHECK(awaited({{"a", answer}, {"b", {.id = "wiped", .restored = "1000", .record = record}}}) == "c");
   CHECK(awaited({{"a", answer}, {"b", {.id = "id", .restored = "999", .record = record}}}) == "b c");
   CHECK(awaited({{"a", answer}}) == "b c");
-  CHECK(confirm_restored_record(volume, record, false) == volume);
+  CHECK(confirm_restored_record(volume, record, RestoreWait::kContinues) == volume);
   CHECK(awaits_only_earlier_versions(volume, record, sample_hosts("a b c"), WallTime(seconds(2000))));
   CHECK_FALSE(awaits_only_earlier_versions(volume, record, sample_hosts("a b? c"), WallTime(seconds(2000))));
   CHECK_FALSE(awaits_only_earlier_versions(volume, record, sample_hosts("a b c"), WallTime(seconds(1001))));
-  CHECK(api::replication::record_of(confirm_restored_record(volume, record, true)).value() == record);
+  CHECK(api::replication::record_of(confirm_restored_record(volume, record, RestoreWait::kLeftToNodes)).value() ==
+        record);
+  CHECK(api::replication::record_of(confirm_restored_record(volume, record, RestoreWait::kLossAccepted))->lineage == 1);
 }
 
 TEST_CASE("synchronous volumes: the server changes a record only where that loses no data") {

@@ -57,9 +57,11 @@ Result<Outcome> SynchronousRecords::reconcile(const Key& name) {
     hosts = copy_hosts(nodes_, *record, true);
   const std::string restore = api::replication::restore_of(value);
   if (!restore.empty()) {
-    const bool is_decided = facts.to_delete || awaits_only_earlier_versions(value, *record, hosts, clock().now()) ||
-                            (claim && annotation(claim->json(), api::volume_data::kAcceptLoss) == restore);
-    if (Json confirmed = confirm_restored_record(value, *record, is_decided); confirmed != value) {
+    RestoreWait wait = RestoreWait::kContinues;
+    if (awaits_only_earlier_versions(value, *record, hosts, clock().now())) wait = RestoreWait::kLeftToNodes;
+    else if (facts.to_delete || (claim && annotation(claim->json(), api::volume_data::kAcceptLoss) == restore))
+      wait = RestoreWait::kLossAccepted;
+    if (Json confirmed = confirm_restored_record(value, *record, wait); confirmed != value) {
       TRY(client().update(api::kPersistentVolumes, "", std::move(confirmed)));
       return Outcome{};
     }
