@@ -4,7 +4,7 @@ import json
 import os
 from pathlib import Path
 
-from e2e.storage.volumes.disks import PODS, VOLUMES, Machine, comes, of_claim, until
+from e2e.storage.volumes.disks import CLAIMS, PODS, VOLUMES, Machine, comes, of_claim, until
 from lib import MERGE, SKERRY, check, done, sh, temp_dir
 
 SCHEDULES = "/apis/skerry.io/v1/namespaces/default/backupschedules"
@@ -101,6 +101,23 @@ check("FAILED" in backup("verify", after["backups"][0]), "the command finds a da
 after = next_backup()
 check(after["backups"] == [after["lastVerifiedBackup"]] and "message" not in after, "which makes the schedule verify ahead of time")
 
+waiting = next_backup()["backups"]
+sh("mount", "-t", "tmpfs", "-o", "nr_inodes=1", "full", f"{repository}/.unfinished")
+s.patch(NIGHTLY + "/status", {"status": {"lastScheduleTime": "2020-01-01T00:00:00Z"}})
+s.patch(NIGHTLY, {"spec": {"verifyInterval": "48h"}})
+comes("a full repository is verified and pruned", lambda: len(waiting) == 2 and status()["backups"] == waiting[:1])
+sh("umount", "--lazy", f"{repository}/.unfinished")
+until("the retry succeeds", lambda: status()["state"] == "Scheduled")
+
+packs = list(repository.rglob("*.pack"))
+for pack in packs:
+    pack.symlink_to(pack.rename(f"{s.dir}/{pack.name}"))  # Skerry does not follow it.
+after = next_backup(verifyInterval=None, retention={"count": 9})
+comes("a backup that cannot be read is reported", lambda: s.told("nightly", "BackupWarning", "cannot verify"))
+check("damagedBackups" not in after, "but does not count as damaged")
+for pack in packs:
+    os.replace(pack.readlink(), pack)
+
 s.must("POST", VOLUMES[:-1], {"metadata": {"name": "disk"}, "spec": {"storageClassName": "manual", "capacity": {"storage": "1Mi"},
                                                                      "accessModes": ["ReadWriteOnce"], "hostPath": {"path": temp_dir()}}})
 s.claim("archive", "1Mi", storageClassName="manual")
@@ -130,4 +147,33 @@ check("FAILED" not in said and "did not finish" in said, "a hook that may fail i
 os.rename(repository, away := f"{repository}.away")
 check("FAILED" in backup("create", "default") and not repository.exists(), "a missing directory is not created")
 os.rename(away, repository)
+
+s.delete(PODS + "db")
+s.patch(CLAIMS + "db/status", {"status": {"conditions": [{"type": "DataUnavailable", "status": "True", "reason": "MountFailed"}]}})
+newest = next_backup()["backups"][0]
+comes("a past mount failure stops no backup", lambda: not s.must("GET", CLAIMS + "db")["status"].get("conditions"))
+
+# This is the mark of an interrupted restore that had found the volume unusable.
+s.kubectl("annotate", "pvc", "db", "skerry.io/restoring=1/" + s.must("GET", CLAIMS + "db")["spec"]["volumeName"])
+s.kubectl("annotate", "backupschedule", "nightly", "skerry.io/restore=" + newest)
+until("it is restored", lambda: status().get("handledRestore"))
+check("1 volume" in backup("restore", saved := status()["backups"][0], "-n", "saved") and saved.endswith("_replaced"), "a volume that has recovered is saved first")
+
+
+def install():
+    s.kubectl("create", "namespace", "blank")
+    s.must("POST", os.path.dirname(NIGHTLY), {"apiVersion": "skerry.io/v1", "kind": "BackupSchedule", "metadata": {"name": "nightly"}, "spec": {"schedule": "@every 24h"}})
+
+
+NIGHTLY = NIGHTLY.replace("default", "blank")
+install()
+next_backup()
+spoiled, intact = next_backup()["backups"][:2]
+flip(next(repository.rglob(spoiled + ".tar.sealed")))
+backup("verify", spoiled)
+s.kubectl("delete", "namespace", "blank")
+install()
+until("a decision is needed", lambda: status().get("state") == "RestoreRequired")
+s.kubectl("-n", "blank", "annotate", "backupschedule", "nightly", status()["message"].split()[3])
+comes("a new installation is offered the newest intact backup", lambda: status().get("restoredFrom") == intact)
 done()

@@ -6,12 +6,14 @@ import os
 import re
 import shutil
 
-from lib import SKERRY, Lan, check, done, ledger, own_mounts, power, require, sh, synchronous
+from lib import SKERRY, Lan, check, done, ledger, own_mounts, power, require, sh, synchronous, temp_dir
 
 synchronous.require_kernel()
 own_mounts()
 lan = Lan()
-api = lan.machine("server").run("server")
+BACKUPS = ["--backup-dir", temp_dir(), "--s3-passphrase", "sesame"]
+SCHEDULES = "/apis/skerry.io/v1/namespaces/default/backupschedules"
+api = lan.machine("server").run("server", *BACKUPS)
 machines = [lan.machine(name) for name in ("till-1", "till-2")]
 disks = {machine: power.Disk(machine, 512) for machine in machines}
 for machine in machines:
@@ -22,7 +24,7 @@ api.must("POST", ledger.STATEFUL_SETS, db.stateful_set())
 
 
 def until(text, holds):
-    return require(text, holds, explain=lambda: api.explain() + lan.explain() + api.kubectl("describe", "pv,pvc"))
+    return require(text, holds, explain=lambda: api.explain() + lan.explain() + api.kubectl("describe", "pv,pvc,backupschedules"))
 
 
 def whole():
@@ -65,6 +67,10 @@ def condition(kind):
     return code == 200 and next((one["message"] for one in claim["status"].get("conditions", []) if one["type"] == kind), "")
 
 
+def schedule():
+    return api.must("GET", SCHEDULES + "/nightly").get("status", {})
+
+
 def scrub(value):
     api.kubectl("annotate", "--overwrite", "pv", volume, "skerry.io/scrub=" + value)
 
@@ -85,6 +91,26 @@ check("error" in read("account"), "a block without a good copy cannot be read")
 until("the claim says so", lambda: "overwrite the files" in condition("DataDamaged"))
 write("account", "balance=2000")
 until("until the file is overwritten", lambda: condition("DataDamaged") == "")
+
+# ---- The other remedy. It would undo later commits, so the ledger begins again.
+check(not db.verify(), "no commit is lost so far")
+db.stop()
+api.must("POST", SCHEDULES, {"apiVersion": "skerry.io/v1", "kind": "BackupSchedule", "metadata": {"name": "nightly"}, "spec": {"schedule": "@every 24h"}})
+until("the schedule is idle", lambda: schedule().get("state") == "Scheduled")
+api.patch(SCHEDULES + "/nightly/status", {"status": {"lastScheduleTime": "2020-01-01T00:00:00Z"}})
+api.patch(SCHEDULES + "/nightly", {"spec": {"retention": {"count": 3}}})
+backup = until("it makes a backup", lambda: (now := schedule())["lastScheduleTime"] > "2021" and now.get("lastVerifiedBackup"))
+write("account", "balance=3000")
+for machine in machines:
+    damage(machine, "balance=3000")
+read("account")
+until("the claim advises a restore", lambda: "Restore a backup" in condition("DataDamaged"))
+api.kubectl("annotate", "backupschedule", "nightly", "skerry.io/restore=" + backup)
+until("which brings the file back", lambda: schedule().get("handledRestore") and read("account") == "balance=2000")
+check(not condition("DataDamaged") and place_of("#alance=3000", image(primary)), "in a fresh volume, while the damaged one is kept")
+db = ledger.Ledger("sqlite", machines)
+whole()
+volume = synchronous.volume_of(api, db.claim)
 
 # ---- Deleted files.
 for machine in machines:
@@ -119,6 +145,8 @@ whole()
 check(not condition("CopySetAside") and not db.verify(), "no commit is lost, and no copy is set aside")
 
 newer = restore_beside_stale_copy("tuesday")
+refusal = sh(*api.inside, SKERRY, "backup", "restore", backup, "--keep-intact", *api.own, "--kubeconfig", api.kubeconfig, *BACKUPS, check=False).stderr
+check("may be intact" in refusal, "no backup replaces unconfirmed copies: " + refusal)
 api.kubectl(*re.search("`kubectl (.*)`", condition("DataUnavailable"))[1].split())
 until("a person lets the stale copy continue", lambda: read("orders") == "monday")
 boot(newer)

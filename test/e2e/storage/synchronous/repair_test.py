@@ -54,8 +54,8 @@ def condition(kind, claim="data"):
     return next((c for c in api.must("GET", f"{synchronous.CLAIMS}/{claim}")["status"].get("conditions", []) if c["type"] == kind), {})
 
 
-def events(reason):
-    return [e["message"] for e in api.must("GET", "/api/v1/namespaces/default/events")["items"] if e["reason"] == reason]
+def events(reason, claim="data"):
+    return [e["message"] for e in api.must("GET", "/api/v1/namespaces/default/events")["items"] if (e["reason"], e["involvedObject"]["name"]) == (reason, claim)]
 
 
 def skerry(*words):
@@ -68,12 +68,12 @@ def run_remedies(message):
         api.kubectl(*shlex.split(command))
 
 
-def loop_device():
-    return run("grep ' /v ' /proc/mounts").split()[0]
+def loop_device(pod="db-0"):
+    return run("grep ' /v ' /proc/mounts", pod).split()[0]
 
 
-def raise_error():
-    write(f"/sys/fs/ext4/{os.path.basename(loop_device())}/trigger_fs_error", "test")
+def raise_error(pod="db-0"):
+    write(f"/sys/fs/ext4/{os.path.basename(loop_device(pod))}/trigger_fs_error", "test")
 
 
 def damage():
@@ -100,12 +100,22 @@ volume = synchronous.volume_of(api, "data")
 check("inline_data" not in sh("dumpe2fs", "-h", loop_device()).stdout, "the host's mke2fs.conf adds no feature")
 check("2 volumes" in skerry("backup", "create", "default", BACKUP, "--kubeconfig", api.kubeconfig), "a backup is taken")
 
+raise_error("bare")  # The node looks every ten seconds, so the result is checked further down.
+
 # ---- With a back-off, the last of these would take minutes.
 for _ in range(6):
     os.kill(synchronous.copy_process(far, volume), signal.SIGKILL)
     works("a fenced pod restarts")
 
 # ---- Faults of the file system, of one node, and of all copies.
+lan.until("a local-path claim reports an error", lambda: condition("DataUnavailable", "local").get("reason") == "FileSystemError")
+check("claim local: its file system" in skerry("status"), "and so does skerry status")
+api.must("POST", PODS, {"metadata": {"name": "successor"}, "spec": pod_spec("local")})
+lan.until("a new pod waits", lambda: "VolumeDataUnavailable" in api.kubectl("get", "pod", "successor"))
+run_remedies(condition("DataUnavailable", "local")["message"])
+works("until the printed command is run", "successor")
+lan.until("which ends the condition", lambda: not condition("DataUnavailable", "local"))
+
 raise_error()
 lan.until("a file system error is reported and repaired", lambda: events("FileSystemError") and events("FileSystemRecovered"))
 works("the volume takes writes again")
@@ -130,7 +140,7 @@ lan.until("the condition ends", lambda: not condition("DataUnavailable"))
 # ---- A restore replaces volumes of both classes.
 run("echo later >/v/order")
 damage()
-api.kubectl("delete", "pod", "bare", "--grace-period=1")
+api.kubectl("delete", "pod", "successor", "--grace-period=1")
 image, = glob.glob(far.data + "/storage/*_local.img")
 write(image, "x" * 8192)
 api.must("POST", PODS, {"metadata": {"name": "bare"}, "spec": pod_spec("local")})
