@@ -27,9 +27,13 @@ std::string twin_text(const std::string& heading, std::string_view data) {
   return heading + std::to_string(crc_of(data)) + "\n" + std::string(data);
 }
 
+bool is_pem(std::string_view data) { return data.starts_with("-----BEGIN "); }
+
 void write_twin(const std::string& path, const struct stat& st, std::string_view data) {
   ::mkdir(twins_beside(path).c_str(), 0700);
-  if (!write_file_atomic(twin_of(path), twin_text(twin_heading(st), data), 0600, Durability::kProcess))
+  // A key or certificate is worth a second sync, as a power cut is when a file is most likely to be damaged.
+  const Durability durability = is_pem(data) ? Durability::kPower : Durability::kProcess;
+  if (!write_file_atomic(twin_of(path), twin_text(twin_heading(st), data), 0600, durability))
     (void)remove_file(twin_of(path));  // it may hold a secret that was to be replaced
 }
 
@@ -55,7 +59,6 @@ bool is_text(std::string_view data) {
   if (data.starts_with("\xff\xfe") || data.starts_with("\xfe\xff")) return true;  // UTF-16
   return std::ranges::none_of(data, [](unsigned char byte) { return byte < '\t' || byte == 0xff; });
 }
-bool is_pem(std::string_view data) { return data.starts_with("-----BEGIN "); }
 bool is_json_object(std::string_view data) { return data.starts_with('{'); }
 
 // Whether no intended edit turns `copy` into `data`.
