@@ -28,7 +28,7 @@ BlockEvidence evidence_for(std::string_view bytes, std::span<const BlockVersion>
     is_lost |= version.state == BlockState::kLost;
   }
   // A doubtful block's checksum may be that of an older content, which a stale copy still has.
-  if (!is_good && (votes > 0 || versions[0].state == BlockState::kBad))
+  if (!is_good && (votes > 0 || versions[0].has_flushed_checksum || versions[0].state == BlockState::kBad))
     is_good = checksum != 0 && crc_of(bytes) == checksum;
   if (!is_good && (votes == 0 || is_lost)) return {};
   // Nothing vouches for a single other block without a checksum, and the primary's checksum speaks against it.

@@ -21,6 +21,7 @@ struct BlockVersion {
   std::string_view bytes;
   BlockState state;
   Currency currency = Currency::kEqual;
+  bool has_flushed_checksum = false;  // CopyState::flushes_checksums of the primary.
 };
 
 // The first version is the primary's, and `checksum` is what it has stored for it. Returns nothing if all versions are

@@ -26,6 +26,7 @@ TEST_CASE("block vote: checksums and majorities decide, and nothing else overwri
       {"a stale copy has the block", {{"x", kBad}, {"a", kGood, kStale}}, "a", "a"},
       {"a stale copy has an older block", {{"x", kBad}, {"old", kGood, kStale}}, "a", "none"},
       {"a crash has lost the checksum", {{"a", kDoubtful}, {"old", kGood, kStale}}, "old", "a"},
+      {"a crash has not lost it", {{"x", kDoubtful, kEqual, true}, {"a", kGood, kStale}}, "a", "a"},
       {"a crash does not clear known damage", {{"x", kDoubtful}, {"x", kLost}}, "a", "none"},
       {"an unflushed write", {{"a", kGood}, {"b", kGood, kFlushed}}, "a", "a"},
       {"two copies without checksums differ", {{"a", kUnknown}, {"b", kUnknown}}, "", "none"},

@@ -52,6 +52,8 @@ struct CopyState {
   int64_t in_sync_version = 0;  // Of the last record in which this copy was in sync.
   bool is_partial = false;      // It has begun to catch up, and has not finished.
   ScrubState scrub{};
+  // No checksum is older than its block's last flush, so any content that matches it is correct after a crash.
+  bool flushes_checksums = false;
 
   bool operator==(const CopyState&) const = default;
 };

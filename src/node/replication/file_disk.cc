@@ -77,6 +77,7 @@ Json state_to_json(const CopyState& state) {
                 {"history", base64_encode(state.history.encode())},
                 {"checksumEra", state.checksum_era},
                 {"inSyncVersion", state.in_sync_version},
+                {"flushesChecksums", state.flushes_checksums},
                 {"partial", state.is_partial},
                 {"scrubOffset", state.scrub.offset},
                 {"scrubbedAt", state.scrub.completed_at},
@@ -103,6 +104,7 @@ Result<CopyState> state_from_json(const Json& file) {
   state.history = TRY(History::decode(base64_decode(json::str(value, "history")).value_or("")));
   state.checksum_era = number("checksumEra");
   state.in_sync_version = json::integer(value, "inSyncVersion");
+  state.flushes_checksums = json::boolean(value, "flushesChecksums");
   state.is_partial = json::boolean(value, "partial");
   state.scrub = {number("scrubOffset"), json::integer(value, "scrubbedAt"), number("repairedBlocks"),
                  number("damagedBlocks"), json::str(value, "scrubRequest")};

@@ -61,8 +61,9 @@ Status LocalCopy::update(CopyState state) {
 }
 
 Status LocalCopy::raise_checksum_era(CopyState& state) {
-  TRY(sync());
   TRY(note(disk_.sync_checksums()));
+  TRY(note(disk_.sync()));
+  state.flushes_checksums |= !checksums_.has_doubts();
   state.checksum_era = state.checkpoint;
   for (size_t extent = 0; extent < stamps_.size(); ++extent)
     if (checksums_.is_in_doubt(extent)) state.checksum_era = std::min(state.checksum_era, stamps_[extent]);
@@ -111,6 +112,8 @@ Status LocalCopy::confirm(const Blocks& chunk, uint32_t blocks) {
   TRY(check_usable());
   const bool had_doubts = checksums_.has_doubts();
   TRY(note(checksums_.confirm(chunk, blocks)));
+  // A pod may read the block now, so another crash must not bring its earlier checksum back.
+  if (std::ranges::count(chunk.states, BlockState::kDoubtful) > 0) TRY(note(disk_.sync_checksums()));
   if (!had_doubts || checksums_.has_doubts()) return {};
   CopyState state = state_;
   TRY(raise_checksum_era(state));
@@ -183,9 +186,18 @@ Status LocalCopy::sync() {
 }
 
 Status LocalCopy::sync_checksums_if_allowed() {
-  if (!has_unsynced_checksums_ || recent_checksum_syncs_ == kMostRecentChecksumSyncs) return {};
+  if (!has_unsynced_checksums_) return {};
+  // No majority can correct the last copy that is in sync, but its checksums let a stale copy do so.
+  const bool is_degraded = state_.record.count_in_sync() == 1 && state_.record.copies.size() > 1;
+  if (recent_checksum_syncs_ < kMostRecentChecksumSyncs) {
+    ++recent_checksum_syncs_;
+  } else if (!is_degraded) {
+    if (!state_.flushes_checksums) return {};
+    CopyState state = state_;
+    state.flushes_checksums = false;
+    return update(std::move(state));
+  }
   has_unsynced_checksums_ = false;
-  ++recent_checksum_syncs_;
   return note(disk_.sync_checksums());
 }
 

@@ -58,6 +58,7 @@ class LocalCopy {
   // Records that the volume has a block without a good copy, in case this copy becomes the primary.
   Status note_damage();
   void count_repairs(uint64_t blocks) { unsaved_repairs_ += blocks; }  // The next update saves it.
+  bool has_doubts() const { return checksums_.has_doubts(); }
   // After a start or a disk error, until as much has been inspected as the copy held, and no checksum is in doubt.
   bool needs_scrub() const { return uninspected_bytes_ > 0 || checksums_.has_doubts(); }
 

@@ -180,6 +180,7 @@ void Primary::disconnect(Peer& peer) {
   if (peer.phase == Phase::kCurrent) {
     peer.behind_since = clock_.mono();
     generation_ = Generation::kNeeded;
+    if (!copy_.state().flushes_checksums) checkpoint_soon();
   }
   if (peer.phase >= Phase::kCatchingUp) verifier_.restart();
   links_.close(std::exchange(peer.link, 0));
@@ -193,6 +194,8 @@ void Primary::tick(bool attached) {
   for (auto& [node, peer] : peers_) tend(peer, attached);
   continue_checkpoint();
   scrub_.tick();
+  const bool is_damaged = copy_.state().scrub.damaged_blocks > 0;
+  if (std::exchange(was_damaged_, is_damaged) != is_damaged) checkpoint_soon();  // It tells the other copies.
   advance();
   links_.push();
 }
@@ -249,6 +252,8 @@ void Primary::begin_serving() {
 }
 
 Primary::Read Primary::read(uint64_t offset, std::span<char> out) {
+  // A file system takes what it reads to be durable.
+  if (durable_ < repair_flush_ && durable() < repair_flush_) return Read::kWaiting;
   const Result<Blocks> blocks = copy_.read(offset, out.size());
   if (!blocks) return Read::kWaiting;
   bool waits = false;
@@ -271,11 +276,18 @@ Currency Primary::currency_of(const Peer& peer) const {
 }
 
 void Primary::continue_verifying() {
+  const auto has_peer = [&](Phase phase) {
+    return std::ranges::any_of(peers_, [&](const auto& entry) { return entry.second.phase == phase; });
+  };
   // Without other copies, a verification ends at once. Pods must not wait for many of those.
   for (int rounds = 0; rounds < kMostVerificationsAtOnce && copy_.failure().empty(); ++rounds) {
-    if (verifier_.can_finish())
-      for (const auto& [offset, block] : verifier_.finish().value_or(Verifier::Repairs())) (void)write(offset, block);
-    if (std::ranges::none_of(peers_, [](const auto& entry) { return entry.second.phase == Phase::kCatchingUp; }))
+    if (verifier_.can_finish()) {
+      const Verifier::Repairs repairs = verifier_.finish().value_or(Verifier::Repairs());
+      for (const auto& [offset, block] : repairs) (void)write(offset, block);
+      if (has_served_ && !repairs.empty()) repair_flush_ = flush();
+    }
+    // Alone, a scrub would accept each doubtful block that a returning copy could repair.
+    if (!has_peer(Phase::kCatchingUp) && (has_peer(Phase::kCurrent) || peers_.empty() || !copy_.has_doubts()))
       scrub_.advance();
     if (!verifier_.can_start()) return;
     std::vector<Verifier::Peer> asked;

@@ -103,13 +103,13 @@ class Primary {
   Era era_;
   std::map<std::string, Peer> peers_;  // By node.
   bool needs_flush_ = true;
-  uint64_t last_flush_ = 0, flushed_here_ = 0, durable_ = 0, flushed_ = 0;
+  uint64_t last_flush_ = 0, repair_flush_ = 0, flushed_here_ = 0, durable_ = 0, flushed_ = 0;
   std::optional<MonoTime> checkpoint_due_;
   std::optional<Checkpoint> checkpoint_;  // It waits for its flush.
   std::optional<uint64_t> rejected_with_;
   Generation generation_ = Generation::kNeeded;
   uint64_t generation_flush_ = 0;  // The flush that completes its present step.
-  bool has_served_ = false;
+  bool has_served_ = false, was_damaged_ = false;
   Verifier verifier_{copy_, links_};
   Scrub scrub_{copy_, verifier_, clock_};
 };

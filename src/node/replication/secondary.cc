@@ -38,6 +38,8 @@ Status Secondary::greet(LinkId link, const Message& hello) {
     return {};
   }
   state.term = hello.term;
+  // This primary's pods may read a block whose checksum is outdated here.
+  if (copy_.has_doubts()) state.flushes_checksums = false;
   if (hello.sequence < kProtocolRevision) state.history = {};  // This primary does not continue it.
   if (std::exchange(state.lineage, hello.lineage) != hello.lineage) state.checkpoint = 0;
   TRY(copy_.update(state));
@@ -120,10 +122,10 @@ Status Secondary::change(const Message& message) {
 }
 
 Status Secondary::adopt_history(const Message& message) {
+  if (!std::exchange(is_current_, true)) TRY(copy_.sync());
   CopyState state = copy_.state();
   state.history = TRY(History::decode(message.payload));
   state.is_partial = false;
-  if (!std::exchange(is_current_, true)) TRY(copy_.sync());
   return copy_.update(std::move(state));
 }
 

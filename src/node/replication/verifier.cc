@@ -100,7 +100,8 @@ Result<Verifier::Repairs> Verifier::finish() {
       std::ranges::any_of(done.peers, [](const Peer& peer) { return peer.currency != Currency::kStale; });
   for (size_t i = 0; i < own.count(); ++i) {
     if ((done.written >> i & 1) != 0) continue;
-    std::vector<BlockVersion> versions{{own.block(i), own.states[i]}};
+    std::vector<BlockVersion> versions{
+        {own.block(i), own.states[i], Currency::kEqual, copy_.state().flushes_checksums}};
     for (const Peer& peer : done.peers) versions.push_back(version_in_answer(peer, own, i));
     const std::optional<std::string_view> chosen = choose_block(versions, own.checksums[i]);
     const auto is_wrong = [&](const BlockVersion& version) {

@@ -35,7 +35,7 @@ FAULTS = [
           "(!copy.in_sync && !state.proposed.contains(copy.node))", "!copy.in_sync"),
     Fault("the primary does not sync its own disk", "primary", "if (copy_.sync()) flushed_here_", "flushed_here_"),
     Fault("a secondary answers a flush without a sync", "secondary", "TRY(copy_.sync());\n      links_", "links_"),
-    Fault("a failed sync is ignored", "local_copy", "TRY(note(disk_.sync()));", "(void)disk_.sync();"),
+    Fault("a failed sync is ignored", "local_copy", "TRY(note(disk_.sync()));\n  return", "(void)disk_.sync(); return"),
     Fault("a stamp is not durable before the write", "local_copy",
           "stamp(offset, length, era);\n  TRY(save_stamps());", "stamp(offset, length, era);"),
     Fault("a discard is not forwarded", "primary",

@@ -243,6 +243,26 @@ void flip_bit(Cluster& cluster, Machine& primary) {
   cluster.restored_machine = nullptr;
 }
 
+void flip_bit_on_last_copy(Cluster& cluster, Machine& primary) {
+  cluster.world.log("scenario: a bit flips on the last copy, which then loses its power");
+  await_scrub(cluster);
+  write_and_flush(cluster, primary, region_offset(0));
+  for (Machine* other : cluster.secondaries()) {
+    other->cut_power();
+    await_drop(cluster, *other);
+  }
+  write_and_flush(cluster, primary, region_offset(1));
+  primary.cut_power();
+  cluster.restored_machine = &primary;
+  primary.disk.flip_bit(region_offset(0), false);
+  primary.wants_volume = false;
+  primary.power_on();
+  cluster.world.run_for(cluster.world.up_to(seconds(30)));
+  cluster.end_faults();
+  await_scrub(cluster);
+  cluster.restored_machine = nullptr;
+}
+
 // Nothing tells the server that it was restored, as when its disk is put back from an image.
 void restore_server_beside_stale_copy(Cluster& cluster, Machine& primary) {
   World& world = cluster.world;
@@ -272,10 +292,10 @@ void restore_server_beside_stale_copy(Cluster& cluster, Machine& primary) {
 }  // namespace
 
 void run_scenario(Cluster& cluster, Machine& primary) {
-  cluster.world.pick<void (*)(Cluster&, Machine&)>({fail_over, move_cleanly, stay_idle, return_after_absence,
-                                                    roll_back_server, promote_by_force, restart_without_server,
-                                                    hand_over_twice, restore_primary_from_image, interrupt_catching_up,
-                                                    flip_bit, restore_server_beside_stale_copy})(cluster, primary);
+  cluster.world.pick<void (*)(Cluster&, Machine&)>(
+      {fail_over, move_cleanly, stay_idle, return_after_absence, roll_back_server, promote_by_force,
+       restart_without_server, hand_over_twice, restore_primary_from_image, interrupt_catching_up, flip_bit,
+       flip_bit_on_last_copy, restore_server_beside_stale_copy})(cluster, primary);
 }
 
 }  // namespace skerry::volume_sim

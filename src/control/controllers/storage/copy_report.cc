@@ -114,9 +114,14 @@ std::string loss_message(const Json& claim, const replication::Record& record, c
       "no copy with its current data is usable. Repair or rejoin the node, restore a backup into a new claim, or " +
       (survivor != nullptr ? "continue from the stale copy on node " + survivor->node : "start with an empty volume") +
       ": " + accept_loss_command(claim, loss_token(claim));
+  const auto is_known = [&](const replication::Copy& copy) {
+    const auto report = reports.find(copy.node);
+    return !is_copy_failing(copy, hosts) && report != reports.end() &&
+           (report->second.in_sync_version > 0 || report->second.is_blank);
+  };
   for (const replication::Copy& copy : record.copies)
-    if (!copy.in_sync && !copy.removing && !copy.id.empty() && is_copy_failing(copy, hosts) && &copy != survivor)
-      message += ". The stale copy on node " + copy.node + " is unavailable and may be newer";
+    if (!copy.in_sync && !copy.removing && !copy.id.empty() && !is_known(copy) && &copy != survivor)
+      message += ". The stale copy on node " + copy.node + " may be newer";
   for (const replication::Copy& copy : record.copies)
     if (copy.in_sync)
       message +=
