@@ -265,7 +265,8 @@ struct VolumeNode {
   agent::DrivenVolumes driven{{disk.path("mounts"), state, events, executor, nullptr, nullptr}};
   agent::VolumeCopies copies{disk.path("copies"), disk.path("snapshots"), disk.path("synchronous"), driven};
   agent::DataGuard guard{"n", mirror, state, events, server, executor};
-  agent::LocalVolumes volumes{"n", mirror, state, events, copies, guard};
+  agent::MountGuard mounts{"n", mirror, events, server, executor};
+  agent::LocalVolumes volumes{"n", mirror, state, events, copies, guard, mounts};
 };
 
 // Write number n goes into volume n / kWritesPerVolume; the one before is erased once it is acknowledged.
