@@ -96,8 +96,10 @@ Result<std::vector<Repository::Entry>> DirectoryRepository::list(const std::stri
 }
 
 Result<std::string> DirectoryRepository::get_range(const std::string& name, uint64_t offset, uint64_t bytes) {
-  const os::Fd parent = TRY(open_parent(name));
-  const os::Fd file(::openat(parent.get(), file_name_of(name).c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+  const Result<os::Fd> parent = open_parent(name);
+  if (!parent) return parent.error();
+  const os::Fd file(
+      ::openat(parent->get(), file_name_of(name).c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
   if (!file || ::lseek(file.get(), static_cast<off_t>(offset), SEEK_SET) < 0) return failure("open", name);
   // A verification has to read the disk, and not the page cache.
   (void)::posix_fadvise(file.get(), 0, 0, POSIX_FADV_DONTNEED);
@@ -116,17 +118,19 @@ Status DirectoryRepository::fill(int file, const std::string& name, const archiv
 }
 
 Status DirectoryRepository::write(const std::string& name, archive::Source bytes) {
-  const os::Fd parent = TRY(open_parent(name, IfMissing::kCreate));
-  const os::Fd drafts = TRY(open_parent(kDraftDirectory, IfMissing::kCreate));
+  const Result<os::Fd> parent = open_parent(name, IfMissing::kCreate);
+  if (!parent) return parent.error();
+  const Result<os::Fd> drafts = open_parent(kDraftDirectory, IfMissing::kCreate);
+  if (!drafts) return drafts.error();
   const std::string draft = SystemRandom().uuid();
-  const os::Fd file(::openat(drafts.get(), draft.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+  const os::Fd file(::openat(drafts->get(), draft.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
   if (!file) return failure("create", name);
-  remove_abandoned_drafts(drafts, file);
+  remove_abandoned_drafts(*drafts, file);
   Status written = fill(file.get(), name, bytes);
-  if (written &&
-      (::renameat(drafts.get(), draft.c_str(), parent.get(), file_name_of(name).c_str()) != 0 || !sync_entries(parent)))
+  if (written && (::renameat(drafts->get(), draft.c_str(), parent->get(), file_name_of(name).c_str()) != 0 ||
+                  !sync_entries(*parent)))
     written = failure("write", name);
-  if (!written) ::unlinkat(drafts.get(), draft.c_str(), 0);
+  if (!written) ::unlinkat(drafts->get(), draft.c_str(), 0);
   return written;
 }
 
