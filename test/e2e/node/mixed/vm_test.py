@@ -99,7 +99,7 @@ check(poll(lambda: "guest: ready" in server.kubectl("logs", "till")), "kubectl l
 with kubectl_process("attach", "-i", "till") as attached:
     attached.stdin.write(b"\necho answer $((6 * 7))\n")
     check(prints(attached, "answer 42"), "kubectl attach reaches the shell on the serial console")
-    attached.stdin.write(b"echo asleep $((6 * 7)); sleep 999\n")
+    attached.stdin.write(b"(echo asleep $((6 * 7)); exec sleep 999)\n")  # One process, so the signal cannot come before it starts.
     prints(attached, "asleep 42")
     attached.stdin.write(b"\x01x\x03")
     check(prints(attached, r"(?s)\^C.*/ # "), "Ctrl-A X and Ctrl-C go to the guest, and do not end QEMU")
