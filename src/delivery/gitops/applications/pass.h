@@ -52,9 +52,10 @@ class ApplicationPass {
 
     std::string rendered_for;  // digest of the Source's state and the inputs; what came of them:
     std::string rendered, revision, render_error;
-    std::string new_apis;                      // new_apis_of() the latest release, as far as they have been considered
-    std::set<std::string> missing_submodules;  // of those files
-    bool lacks_site_values = false;            // the cause of render_error
+    std::string new_apis;                       // new_apis_of() the latest release, as far as they have been considered
+    std::vector<ObjectId> objects_of_new_apis;  // that Argo CD would render now, and the release lacks
+    std::set<std::string> missing_submodules;   // of those files
+    bool lacks_site_values = false;             // the cause of render_error
     // The namespaces and names of the Sources that files_of_clone() has read.
     std::set<std::pair<std::string, std::string>> clones;
     MonoTime render_again{};
@@ -65,6 +66,9 @@ class ApplicationPass {
     std::pair<int64_t, size_t> step{-1, 0};  // run and step of which the next two speak
     MonoTime step_since{};
     std::set<std::string> written;
+
+    // By the key of an install hook: the manifest_mark() with which a dry run has last succeeded.
+    std::map<std::string, std::string> valid_hooks;
 
     std::optional<MonoTime> waits_since;  // for other Applications to read their files, before a removal
 
@@ -97,6 +101,8 @@ class ApplicationPass {
   Result<Release> render(const Inputs& inputs, Result<Release> last);
   Result<Release> render_files(const Inputs& inputs, const tree::Tree& files, Result<Release> last);
   std::string new_apis_of(const Release& release);
+  void observe_objects_of_new_apis();
+  std::string new_apis_note() const;
   Result<Release> check_new_apis(const Inputs& inputs, const tree::Tree& files, render::Cluster cluster, Release last);
   Status amend_release(Release& release, const std::vector<Release::Item>& items);
   void show_notes(const std::vector<std::string>& notes);
@@ -147,6 +153,7 @@ class ApplicationPass {
   Health trouble(const Error& error);
   Health failed_read(const Error& error);
   Health note_health(const ObjectId& id, Health health);
+  void observe_uncounted(const ObjectId& id, Health health);
   Health observe(const ObjectId& id, Health health);
 
   Health with_pod_faults(const Json& live, Health health);
@@ -157,6 +164,8 @@ class ApplicationPass {
   Result<Health> run_hook(Json object, const std::string& step, bool secretive, bool failed);
   bool must_delete_earlier_hook(const Json& object, const Json& live);
   Status update_install_hook(const Release::Item& item);
+  void observe_install_hook(const Release::Item& item);
+  std::string manifest_mark(const Release::Item& item) const;
   Health run_hook_of_step(const Release::Item& item, size_t step);
   void start_hooks_beside(const std::vector<ReleaseStep>& steps);
   Status clear_hook(const Json& object, bool succeeded);

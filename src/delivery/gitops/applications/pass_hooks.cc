@@ -11,6 +11,7 @@ namespace skerry::gitops {
 namespace {
 
 constexpr char kHookRun[] = "skerry.io/run";  // on a hook: for which step of which run it was made
+constexpr char kManifestMark[] = "/manifest/";
 
 }  // namespace
 
@@ -57,12 +58,17 @@ bool ApplicationPass::must_delete_earlier_hook(const Json& object, const Json& l
   return !updated && updated.error().is(Reason::kInvalid);
 }
 
+// The value of kHookRun on an install hook that was updated to this manifest.
+std::string ApplicationPass::manifest_mark(const Release::Item& item) const {
+  return self_.uid + kManifestMark + shared_.releases.digest(item.text);
+}
+
 // Writes it if its manifest has changed. Values that were edited in the cluster stay, such as a rotated password.
 Status ApplicationPass::update_install_hook(const Release::Item& item) {
   Json object = item.object();
   const Json live = TRY(account_.get(item.id));
-  const std::string prefix = self_.uid + "/manifest/", written = annotation_in(live, kHookRun);
-  const std::string wanted = prefix + shared_.releases.digest(item.text);
+  const std::string prefix = self_.uid + kManifestMark, written = annotation_in(live, kHookRun);
+  const std::string wanted = manifest_mark(item);
   const Release* healthy = healthy_release();
   const bool is_unchanged =
       written.starts_with(prefix)
@@ -80,9 +86,27 @@ Status ApplicationPass::update_install_hook(const Release::Item& item) {
   return {};
 }
 
+// Reports an install hook that cannot be updated to its manifest. It does not fail the release.
+void ApplicationPass::observe_install_hook(const Release::Item& item) {
+  if (!is_updated_install_hook(item, record_.occasion_of_hooks(), rules_named(record_.tool))) return;
+  const std::string mark = manifest_mark(item);
+  std::string& valid = memory_.valid_hooks[item.id.key()];
+  if (valid == mark) return;
+  Json object = item.object();
+  const Json live = account_.get(item.id).value_or(Json());
+  if (live.is_null() || render::is_only_created(object) || is_reconcile_disabled(live)) return;
+  if (annotation_in(live, kHookRun) == mark || !account_.keep_edited_values(object)) return;
+  const Result<Json> tried = account_.apply(std::move(object), current_->secretive, /*dry_run=*/true);
+  if (tried) valid = mark;
+  if (tried || !tried.error().is(Reason::kInvalid)) return;
+  note_difference(drift_, item.id, "Changed");
+  observe_uncounted(item.id, {Health::kDegraded, "it cannot be updated; revert the change: " + tried.error().message});
+}
+
 Health ApplicationPass::run_hook_of_step(const Release::Item& item, size_t step) {
   if (is_updated_install_hook(item, record_.occasion_of_hooks(), rules_named(record_.tool))) {
     const Status updated = update_install_hook(item);
+    if (updated) observe_install_hook(item);
     return observe(item.id, updated ? Health() : trouble(updated.error()));
   }
   Json object = hook_object(item, record_.run);

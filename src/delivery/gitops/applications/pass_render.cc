@@ -20,6 +20,15 @@ std::set<std::string_view> manifests_of(const Release& release) {
 
 bool needs_a_run(const Release::Item& item) { return !item.hooks.empty() || runs_to_completion(item.id); }
 
+std::vector<ObjectId> added_objects(const Release& before, const Release& after) {
+  std::set<std::string> had;
+  for (const Release::Item& item : before.items) had.insert(item.id.key());
+  std::vector<ObjectId> added;
+  for (const Release::Item& item : after.items)
+    if (item.hooks.empty() && !had.contains(item.id.key())) added.push_back(item.id);
+  return added;
+}
+
 // Whether drift repair can lead from one to the other: no object goes, and no hook, Job or secret value changes.
 bool differs_only_by_drift(const Release& before, const Release& after) {
   const auto stays = [&](const Release::Item& old) {
@@ -83,6 +92,7 @@ std::optional<Release> ApplicationPass::newest_release() {
 
 Result<Release> ApplicationPass::render(const Inputs& inputs, Result<Release> last) {
   memory_.lacks_site_values = false;
+  memory_.objects_of_new_apis.clear();
   const source::Snapshot snapshot = TRY(files_of_application(shared_.sources, self_.ns, spec_));
   memory_.revision = snapshot.revision;
   memory_.missing_submodules = tree::missing_submodules(snapshot.tree);
@@ -153,15 +163,26 @@ Result<Release> ApplicationPass::check_new_apis(const Inputs& inputs, const tree
       differs_only_by_drift(last, *release))
     TRY(amend_release(last, release->items));
   const bool is_same = release && manifests_of(*release) == manifests_of(last);
-  if (!is_same)
-    notes.insert(notes.begin(), "the chart was rendered before " + shortened(memory_.new_apis, kLongestNote / 3) +
-                                    " existed; to render it again: skerry gitops sync " +
-                                    api::make_key(self_.ns, self_.name));
+  if (!is_same) notes.insert(notes.begin(), new_apis_note());
+  if (!is_same && release && rules_.name == "ArgoCD") memory_.objects_of_new_apis = added_objects(last, *release);
   show_notes(notes);
   if (!is_same) return last;
   last.missing_apis = std::move(release->missing_apis);
   TRY(shared_.releases.save(self_.uid, last));
   return last;
+}
+
+std::string ApplicationPass::new_apis_note() const {
+  return "the chart was rendered before " + shortened(memory_.new_apis, kLongestNote / 3) +
+         " existed; to render it again: skerry gitops sync " + api::make_key(self_.ns, self_.name);
+}
+
+void ApplicationPass::observe_objects_of_new_apis() {
+  for (const ObjectId& id : memory_.objects_of_new_apis) {
+    if (!account_.get(id).value_or(Json()).is_null()) continue;
+    note_difference(drift_, id, "Missing");
+    observe_uncounted(id, {Health::kMissing, "it does not exist, because " + new_apis_note()});
+  }
 }
 
 // Changes the installed release without beginning a run, so no hook runs. Drift repair writes the objects.

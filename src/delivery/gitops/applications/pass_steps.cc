@@ -63,6 +63,7 @@ Status ApplicationPass::walk() {
     if (i != record_.step || findings_.suspended) {
       if (steps[i].kind == ReleaseStep::kWave)
         for (const Release::Item* item : steps[i].items) hold(*item, i < record_.step);
+      if (steps[i].kind == ReleaseStep::kHook && i < record_.step) observe_install_hook(*steps[i].items[0]);
       continue;
     }
     Health health = TRY(take_step(steps));
@@ -252,8 +253,7 @@ void ApplicationPass::note_contested(const ObjectId& id, const Comparison& found
   const Json other = account_.neighbour(applications_gvr(), api::split_key(owner).second).value_or(Json());
   if (rules_.name == "HelmRelease" && json::str(spec_, "drift") != "Repair" && rules_of(other).name == "Kustomization")
     return;
-  keep_worse(uncounted_health_,
-             note_health(id, {.state = Health::kDegraded, .message = why, .reason = "SharedObject"}));
+  observe_uncounted(id, {.state = Health::kDegraded, .message = why, .reason = "SharedObject"});
 }
 
 bool ApplicationPass::repairs_drift() const {
@@ -340,8 +340,7 @@ Health ApplicationPass::health_of_live(const Json& live) {
 // has restored their volumes.
 Health ApplicationPass::counted_health(const ObjectId& id, const Health& health) {
   if (!spec_.contains("waitFor") || id.is_foundation() || id.is("skerry.io", "BackupSchedule")) return health;
-  if (rules_.reports_health_beyond_wait_for && health.state > Health::kPaused)
-    keep_worse(uncounted_health_, note_health(id, health));
+  if (rules_.reports_health_beyond_wait_for && health.state > Health::kPaused) observe_uncounted(id, health);
   return {};
 }
 
@@ -376,7 +375,12 @@ Health ApplicationPass::note_health(const ObjectId& id, Health health) {
   return health;
 }
 
-// Likewise, and it counts for the Ready condition.
+// It counts for the Application's health, but not for the Ready condition.
+void ApplicationPass::observe_uncounted(const ObjectId& id, Health health) {
+  keep_worse(uncounted_health_, note_health(id, std::move(health)));
+}
+
+// As note_health(), and it counts for the Ready condition.
 Health ApplicationPass::observe(const ObjectId& id, Health health) {
   if (health.state == Health::kHealthy) return health;
   health = note_health(id, std::move(health));

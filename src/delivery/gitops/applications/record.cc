@@ -270,8 +270,10 @@ Summary summarize(const Record& record, const Findings& f) {
   if (!f.deferred.empty()) return {"OutOfSync", "PruneDeferred", f.deferred, true, true};
   if (!f.contested.empty()) return {"OutOfSync", "SharedObject", f.contested, true, true};
   if (f.differences > 0)
-    return {"OutOfSync", "Drifted", "objects that differ from the Source: " + std::to_string(f.differences), true,
-            true};
+    return {
+        "OutOfSync", "Drifted",
+        "objects that differ from the Source: " + std::to_string(f.differences) + also(well ? "" : f.health.message),
+        true, true};
   return {"Synced", "Synced", well ? "applied and healthy" : "applied; " + f.health.message, true};
 }
 

@@ -54,9 +54,9 @@ def forced(host):
     return labeled(with_pod(job("forced", notes={POLICY + "prune": "disabled"}), hostname=host), "force", "Enabled")
 
 
-def vendored(value):
+def vendored(value, fixed):
     return [config_map("vendored", value, {HOOK: "pre-install"}), config_map("seeded", "1", {HOOK: "pre-install", "version": value}),
-            config_map("fixed", value, {HOOK: "pre-install"}) | {"immutable": True}]
+            config_map("fixed", fixed, {HOOK: "pre-install"}) | {"immutable": True}]
 
 
 def ignoring(value):
@@ -66,7 +66,7 @@ def ignoring(value):
 
 GUARDS = {"prune": {POLICY + "prune": "Disabled"}, "ssa": {POLICY + "ssa": "Ignore"}, "keep": {"helm.sh/resource-policy": "Keep"}}
 git.commit({"chart/Chart.yaml": "{apiVersion: v2, name: till, version: 1.0.0}", "chart/templates/a.yaml": documents(*ignoring("1")),
-            "plain/a.yaml": documents(*(config_map(name, notes=notes) for name, notes in GUARDS.items()), config_map("unguarded"), forced("a"), *vendored("1"),
+            "plain/a.yaml": documents(*(config_map(name, notes=notes) for name, notes in GUARDS.items()), config_map("unguarded"), forced("a"), *vendored("1", "1"),
                                       labeled(config_map("once"), "ssa", "IfNotPresent"), with_pod(deployment("till", replicas=0), serviceAccountName="own"))})
 s = Follower("--gitops-kinds", "flux,argo-cd")
 runs = finish_pods(s)
@@ -74,8 +74,11 @@ create("GitRepository", "work", url=git.url(), ref={"branch": "main"})
 create("Kustomization", "plain", sourceRef=SOURCE, path="plain", prune=True, wait=True, targetNamespace="default")
 s.becomes("and applied", "Synced", name="ks.default.plain")
 edit("seeded", value="edited")
-commit = s.push({"plain/a.yaml": documents(forced("b"), *vendored("2"), labeled(config_map("once", "2"), "ssa", "IfNotPresent"), deployment("till", replicas=0))})
-s.becomes("a commit removes objects", "Synced", commit, "ks.default.plain")
+KEPT = (forced("b"), labeled(config_map("once", "2"), "ssa", "IfNotPresent"), deployment("till", replicas=0))
+for fixed, reason, health in ("2", "Drifted", "Degraded"), ("1", "Synced", "Healthy"):
+    commit = s.push({"plain/a.yaml": documents(*KEPT, *vendored("2", fixed))})
+    status = s.becomes(f"a commit removes objects, and gives an immutable install hook the value {fixed}", reason, commit, "ks.default.plain")
+    check(status["health"] == health, f"which is {health}: {status['message']}")
 check((s.value("vendored"), s.value("seeded")) == ("2", "edited"), "an install hook is updated but keeps edits")
 check(all(map(s.value, GUARDS)) and not s.value("unguarded"), "guards count in any letter case")
 check(s.value("once") == "1" and runs == ["forced"] * 2, f"and so do policies in labels: {runs}")
@@ -154,6 +157,10 @@ git.commit({"optional/Chart.yaml": "{apiVersion: v2, name: optional, version: 1.
 ARGO = {"syncPolicy": {"automated": {"selfHeal": True}}, "destination": {"name": "in-cluster", "namespace": "default"}}
 create("Application", "optional", "argocd", source={"repoURL": git.url(), "path": "optional"}, **ARGO)
 s.becomes("and synced", "Synced", name="argo-optional")
+s.namespace("unhealed")
+create("Application", "unhealed", "argocd", source={"repoURL": git.url(), "path": "optional"}, syncPolicy={"automated": {}},
+       destination={"name": "in-cluster", "namespace": "unhealed"})
+s.becomes("as is one without self-heal", "Synced", name="argo-unhealed")
 before = (s.value("always"), len(runs))
 s.must("POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", resource("apiextensions.k8s.io/v1", "CustomResourceDefinition", "sealedsecrets.bitnami.com", spec={
     "group": "bitnami.com", "scope": "Namespaced", "names": {"kind": "SealedSecret", "plural": "sealedsecrets"},
@@ -161,6 +168,12 @@ s.must("POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", resour
 s.until("self-heal adds what a chart renders for a new CRD", lambda: s.value("optional"))
 s.becomes("and ends", "Synced", name="argo-optional")
 check((s.value("always"), len(runs)) == before, "without a hook or a new random value")
+s.until("without self-heal, the object is reported", lambda: s.get(APPS + "argo-unhealed")["status"]["health"] == "Missing")
+message = s.get(APPS + "argo-unhealed")["status"]["message"]
+check("ConfigMap unhealed/optional" in message, f"by name: {message}")
+s.gitops(*message.split("again: skerry gitops ")[1].split())
+s.until("and the printed command creates it", lambda: s.get("/api/v1/namespaces/unhealed/configmaps/optional"))
+s.until("which is healthy", lambda: s.get(APPS + "argo-unhealed")["status"]["health"] == "Healthy")
 create("Application", "shop", "argocd", source={"repoURL": git.url(), "path": "argo"}, **ARGO, ignoreDifferences=[
            {"kind": "ConfigMap", "managedFieldsManagers": ["operator"]},
            {"group": "*.example", "kind": "*", "jsonPointers": ["/data"]}, {"kind": "ConfigMap", "namespace": "other", "jsonPointers": ["/data"]}])
