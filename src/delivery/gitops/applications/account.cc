@@ -375,10 +375,7 @@ Result<Comparison> Account::compare_once(const Release::Item& item, bool secreti
   Trial tried = try_to_apply(out.live, owners, trial, rules, secretive);
   Result<Json>& would_be = tried.would_be;
   if (!would_be) {
-    // The annotation that allows it may have come with the change that is rolled back.
-    const bool replaces = may_be_replaced(application_, wanted, out.live) ||
-                          (rolls_back_ && may_be_replaced(application_, out.live, out.live));
-    if (!would_be.error().is(Reason::kInvalid) || !replaces) return would_be.error();
+    if (!would_be.error().is(Reason::kInvalid) || !may_replace(wanted, out.live)) return would_be.error();
     TRY(try_to_create(item.object(), secretive));
     out.verdict = Comparison::kToReplace;
     if (mend) TRY(remove(out.live));
@@ -478,6 +475,11 @@ Result<api::ObjectPtr> Account::send_for_object(api::Request request, Json objec
   if (!answer)
     return secretive || id.kind == "Secret" ? without_values(answer.error(), *row, std::move(object)) : answer.error();
   return answer->object;
+}
+
+bool Account::may_replace(const Json& wanted, const Json& live) const {
+  // The annotation that allows it may have come with the change that is rolled back.
+  return may_be_replaced(application_, wanted, live) || (rolls_back_ && may_be_replaced(application_, live, live));
 }
 
 Status Account::try_to_create(Json object, bool secretive) {

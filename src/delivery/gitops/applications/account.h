@@ -63,6 +63,8 @@ class Account {
   // By a dry run, where the object exists. With `mend` what differs is written, and `live` is what became of it.
   // `secretive`: no values in fields and errors. Without `creates`, a missing object stays missing.
   Result<Comparison> compare(const Release::Item& item, bool secretive, bool mend, bool creates = true);
+  // Whether the object may be deleted and created again to change an immutable field.
+  bool may_replace(const Json& wanted, const Json& live) const;
   // Whether it could be made if it were not there.
   Status try_to_create(Json object, bool secretive);
   Result<Json> apply(Json object, bool secretive, bool dry_run = false);

@@ -102,7 +102,7 @@ Status ApplicationPass::keep() {
   if (latest_) accept_missing_submodules(memory_.missing_submodules, record_, *latest_, status_);
   if (latest_ && latest_->doubt.empty()) record_.harmless_doubt.clear();
   else if (latest_ && record_.has_only_objects_of(*latest_)) record_.harmless_doubt = tree::digest_of(latest_->doubt);
-  if (latest_ && new_apis_of(*latest_) != memory_.new_apis) again_in(milliseconds(1));
+
   observe_objects_of_new_apis();
   observe_dependencies();
 

@@ -54,6 +54,8 @@ class ApplicationPass {
     std::string rendered, revision, render_error;
     std::string new_apis;                       // new_apis_of() the latest release, as far as they have been considered
     std::vector<ObjectId> objects_of_new_apis;  // that Argo CD would render now, and the release lacks
+    std::string new_apis_error;                 // why that is unknown
+    std::string new_apis_revision;              // at which such objects were found
     std::set<std::string> missing_submodules;   // of those files
     bool lacks_site_values = false;             // the cause of render_error
     // The namespaces and names of the Sources that files_of_clone() has read.
@@ -67,7 +69,7 @@ class ApplicationPass {
     MonoTime step_since{};
     std::set<std::string> written;
 
-    // By the key of an install hook: the manifest_mark() with which a dry run has last succeeded.
+    // By the key of an install hook: the manifest_mark() and resourceVersion of its last successful dry run.
     std::map<std::string, std::string> valid_hooks;
 
     std::optional<MonoTime> waits_since;  // for other Applications to read their files, before a removal
@@ -165,6 +167,7 @@ class ApplicationPass {
   bool must_delete_earlier_hook(const Json& object, const Json& live);
   Status update_install_hook(const Release::Item& item);
   void observe_install_hook(const Release::Item& item);
+  Result<Health> hold_install_hook(const Release::Item& item);
   std::string manifest_mark(const Release::Item& item) const;
   Health run_hook_of_step(const Release::Item& item, size_t step);
   void start_hooks_beside(const std::vector<ReleaseStep>& steps);

@@ -82,25 +82,46 @@ Status ApplicationPass::update_install_hook(const Release::Item& item) {
   if (applied) return {};
   if (live.is_null() || !applied.error().is(Reason::kInvalid)) return applied.error();
   TRY(account_.try_to_create(item.object(), current_->secretive));
-  tell(true, "HookNotUpdated", item.id.text() + ": " + applied.error().message);  // A field is immutable.
+  if (!account_.may_replace(item.object(), live))
+    tell(true, "HookNotUpdated", item.id.text() + ": " + applied.error().message);  // A field is immutable.
   return {};
 }
 
-// Reports an install hook that cannot be updated to its manifest. It does not fail the release.
+// Reports an install hook that is missing or cannot be updated to its manifest. It does not fail the release.
 void ApplicationPass::observe_install_hook(const Release::Item& item) {
   if (!is_updated_install_hook(item, record_.occasion_of_hooks(), rules_named(record_.tool))) return;
+  const Result<Health> health = hold_install_hook(item);
+  if (health && health->state == Health::kHealthy) return;
+  note_difference(drift_, item.id, health && health->state == Health::kMissing ? "Missing" : "Changed");
+  observe_uncounted(item.id, health ? *health : trouble(health.error()));
+}
+
+Result<Health> ApplicationPass::hold_install_hook(const Release::Item& item) {
   const std::string mark = manifest_mark(item);
-  std::string& valid = memory_.valid_hooks[item.id.key()];
-  if (valid == mark) return;
+  const bool repairs = repairs_drift() && !findings_.suspended;
+  const Json live = TRY(account_.get(item.id));
+  const std::string state = mark + json::str(live, {"metadata", "resourceVersion"});
+  if (annotation_in(live, kHookRun) == mark || memory_.valid_hooks[item.id.key()] == state) return Health();
   Json object = item.object();
-  const Json live = account_.get(item.id).value_or(Json());
-  if (live.is_null() || render::is_only_created(object) || is_reconcile_disabled(live)) return;
-  if (annotation_in(live, kHookRun) == mark || !account_.keep_edited_values(object)) return;
-  const Result<Json> tried = account_.apply(std::move(object), current_->secretive, /*dry_run=*/true);
-  if (tried) valid = mark;
-  if (tried || !tried.error().is(Reason::kInvalid)) return;
-  note_difference(drift_, item.id, "Changed");
-  observe_uncounted(item.id, {Health::kDegraded, "it cannot be updated; revert the change: " + tried.error().message});
+  if (live.is_null()) {
+    if (!repairs) return Health{Health::kMissing, "it does not exist"};
+    object["metadata"]["annotations"][kHookRun] = mark;
+    TRY(account_.apply(std::move(object), current_->secretive));
+    return Health();
+  }
+  if (render::is_only_created(object) || is_reconcile_disabled(live) || !account_.check_claim(live)) return Health();
+  TRY(account_.keep_edited_values(object));
+  const Result<Json> tried = account_.apply(object, current_->secretive, /*dry_run=*/true);
+  if (tried) {
+    memory_.valid_hooks[item.id.key()] = state;
+    return Health();
+  }
+  if (!tried.error().is(Reason::kInvalid)) return tried.error();
+  if (!repairs || !account_.may_replace(object, live))
+    return Health{Health::kDegraded, "it cannot be updated; revert the change: " + tried.error().message};
+  TRY(account_.try_to_create(item.object(), current_->secretive));
+  TRY(account_.remove(live));
+  return Health{Health::kProgressing, "it is being replaced"};
 }
 
 Health ApplicationPass::run_hook_of_step(const Release::Item& item, size_t step) {

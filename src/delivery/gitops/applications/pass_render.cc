@@ -69,8 +69,9 @@ std::optional<Release> ApplicationPass::newest_release() {
   const std::string apis = release ? new_apis_of(*release) : "";
   const bool has_same_apis = std::exchange(memory_.new_apis, apis) == apis;
   const bool known = state == memory_.rendered_for && request_.empty() && has_same_apis;
-  const bool holds =
-      memory_.render_error.empty() ? release && memory_.rendered == record_.latest : now_ < memory_.render_again;
+  const bool holds = memory_.render_error.empty() && memory_.new_apis_error.empty()
+                         ? release && memory_.rendered == record_.latest
+                         : now_ < memory_.render_again;
   if (!known) memory_.renders.reset();
   if (!known || !holds) {
     memory_.revision = revision;
@@ -80,7 +81,7 @@ std::optional<Release> ApplicationPass::newest_release() {
     if (memory_.revision != revision) again_in(seconds(1));
     memory_.rendered = record_.latest;
     memory_.render_error = release ? "" : release.error().message;
-    if (!release) memory_.render_again = now_ + memory_.renders.next();
+    if (!release || !memory_.new_apis_error.empty()) memory_.render_again = now_ + memory_.renders.next();
   }
   status_["revision"] = intent_.revision = memory_.revision;
   if (release && memory_.render_error.empty()) return std::move(*release);
@@ -93,6 +94,7 @@ std::optional<Release> ApplicationPass::newest_release() {
 Result<Release> ApplicationPass::render(const Inputs& inputs, Result<Release> last) {
   memory_.lacks_site_values = false;
   memory_.objects_of_new_apis.clear();
+  memory_.new_apis_error.clear();
   const source::Snapshot snapshot = TRY(files_of_application(shared_.sources, self_.ns, spec_));
   memory_.revision = snapshot.revision;
   memory_.missing_submodules = tree::missing_submodules(snapshot.tree);
@@ -110,9 +112,13 @@ Result<Release> ApplicationPass::render_files(const Inputs& inputs, const tree::
   const bool takes_new_apis =
       !memory_.new_apis.empty() && (request_.starts_with(kSyncRender) || request_.starts_with(kSyncOperation));
   const bool is_forced = rules_.name == "HelmRelease" && request_.starts_with(kSyncOperation);
+  // As in Argo CD, the next commit syncs an Application that lacks objects.
+  const std::string lacks_since = std::exchange(memory_.new_apis_revision, "");
+  const bool is_due = !lacks_since.empty() && lacks_since != memory_.revision && !hub_rolls_back();
   // Not at every sync: a chart that uses the time or its revision would be upgraded, hooks and all.
   const bool afresh =
-      asked_ && (record_.latest != record_.healthy || (last && last->looked_up) || takes_new_apis || is_forced);
+      is_due ||
+      (asked_ && (record_.latest != record_.healthy || (last && last->looked_up) || takes_new_apis || is_forced));
   const bool unchanged = last && !afresh && digest_for(*last) == record_.inputs;
   // An earlier version of Skerry has not kept what Helm's record needs.
   const bool lacks_description =
@@ -164,7 +170,11 @@ Result<Release> ApplicationPass::check_new_apis(const Inputs& inputs, const tree
     TRY(amend_release(last, release->items));
   const bool is_same = release && manifests_of(*release) == manifests_of(last);
   if (!is_same) notes.insert(notes.begin(), new_apis_note());
-  if (!is_same && release && rules_.name == "ArgoCD") memory_.objects_of_new_apis = added_objects(last, *release);
+  if (!is_same && rules_.name == "ArgoCD") {
+    if (release) memory_.objects_of_new_apis = added_objects(last, *release);
+    else memory_.new_apis_error = release.error().message;
+    if (!memory_.objects_of_new_apis.empty()) memory_.new_apis_revision = memory_.revision;
+  }
   show_notes(notes);
   if (!is_same) return last;
   last.missing_apis = std::move(release->missing_apis);
@@ -178,6 +188,16 @@ std::string ApplicationPass::new_apis_note() const {
 }
 
 void ApplicationPass::observe_objects_of_new_apis() {
+  if (!latest_) return;
+  if (new_apis_of(*latest_) != memory_.new_apis) {
+    again_in(milliseconds(1));
+    if (rules_.name == "ArgoCD")
+      observe_uncounted(ObjectId::of(application_), {Health::kProgressing, "its chart is being checked for new APIs"});
+  } else if (!memory_.new_apis_error.empty()) {
+    again_in(memory_.render_again - now_);
+    observe_uncounted(ObjectId::of(application_),
+                      {Health::kUnknown, "its chart fails to render with the new APIs: " + memory_.new_apis_error});
+  }
   for (const ObjectId& id : memory_.objects_of_new_apis) {
     if (!account_.get(id).value_or(Json()).is_null()) continue;
     note_difference(drift_, id, "Missing");

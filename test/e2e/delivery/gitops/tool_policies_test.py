@@ -79,6 +79,8 @@ for fixed, reason, health in ("2", "Drifted", "Degraded"), ("1", "Synced", "Heal
     commit = s.push({"plain/a.yaml": documents(*KEPT, *vendored("2", fixed))})
     status = s.becomes(f"a commit removes objects, and gives an immutable install hook the value {fixed}", reason, commit, "ks.default.plain")
     check(status["health"] == health, f"which is {health}: {status['message']}")
+s.push({"plain/a.yaml": documents(*KEPT, *(labeled(one, "force", "enabled") for one in vendored("2", "3")))})
+s.until("with force, it is replaced", lambda: s.value("fixed") == "3")
 check((s.value("vendored"), s.value("seeded")) == ("2", "edited"), "an install hook is updated but keeps edits")
 check(all(map(s.value, GUARDS)) and not s.value("unguarded"), "guards count in any letter case")
 check(s.value("once") == "1" and runs == ["forced"] * 2, f"and so do policies in labels: {runs}")
@@ -157,10 +159,11 @@ git.commit({"optional/Chart.yaml": "{apiVersion: v2, name: optional, version: 1.
 ARGO = {"syncPolicy": {"automated": {"selfHeal": True}}, "destination": {"name": "in-cluster", "namespace": "default"}}
 create("Application", "optional", "argocd", source={"repoURL": git.url(), "path": "optional"}, **ARGO)
 s.becomes("and synced", "Synced", name="argo-optional")
-s.namespace("unhealed")
-create("Application", "unhealed", "argocd", source={"repoURL": git.url(), "path": "optional"}, syncPolicy={"automated": {}},
-       destination={"name": "in-cluster", "namespace": "unhealed"})
-s.becomes("as is one without self-heal", "Synced", name="argo-unhealed")
+for name in "unhealed", "waiting":
+    s.namespace(name)
+    create("Application", name, "argocd", source={"repoURL": git.url(), "path": "optional"}, syncPolicy={"automated": {}},
+           destination={"name": "in-cluster", "namespace": name})
+    s.becomes("without self-heal", "Synced", name="argo-" + name)
 before = (s.value("always"), len(runs))
 s.must("POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", resource("apiextensions.k8s.io/v1", "CustomResourceDefinition", "sealedsecrets.bitnami.com", spec={
     "group": "bitnami.com", "scope": "Namespaced", "names": {"kind": "SealedSecret", "plural": "sealedsecrets"},
@@ -174,6 +177,9 @@ check("ConfigMap unhealed/optional" in message, f"by name: {message}")
 s.gitops(*message.split("again: skerry gitops ")[1].split())
 s.until("and the printed command creates it", lambda: s.get("/api/v1/namespaces/unhealed/configmaps/optional"))
 s.until("which is healthy", lambda: s.get(APPS + "argo-unhealed")["status"]["health"] == "Healthy")
+s.until("the other one still lacks it", lambda: s.get(APPS + "argo-waiting")["status"]["health"] == "Missing")
+s.push({"README.md": "unrelated"})
+s.until("until the next commit", lambda: s.get("/api/v1/namespaces/waiting/configmaps/optional"))
 create("Application", "shop", "argocd", source={"repoURL": git.url(), "path": "argo"}, **ARGO, ignoreDifferences=[
            {"kind": "ConfigMap", "managedFieldsManagers": ["operator"]},
            {"group": "*.example", "kind": "*", "jsonPointers": ["/data"]}, {"kind": "ConfigMap", "namespace": "other", "jsonPointers": ["/data"]}])
