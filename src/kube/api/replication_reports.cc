@@ -19,6 +19,7 @@ Json to_json(const Report& report) {
     if (report.*member != 0) value[key] = report.*member;
   if (!report.id.empty()) value["id"] = report.id;
   if (!report.set_aside.empty()) value["setAside"] = report.set_aside;
+  if (!report.replaced_blocks.empty()) value["replacedBlocks"] = report.replaced_blocks;
   if (report.is_blank) value["blank"] = true;
   if (report.is_partial) value["partial"] = true;
   if (!report.restored.empty()) value["restored"] = report.restored;
@@ -29,6 +30,7 @@ Json to_json(const Report& report) {
 Report report_from_json(const Json& value) {
   Report report{.id = json::str(value, "id"),
                 .set_aside = json::strings(json::find(value, "setAside")),
+                .replaced_blocks = json::str(value, "replacedBlocks"),
                 .is_blank = json::boolean(value, "blank"),
                 .is_partial = json::boolean(value, "partial"),
                 .restored = json::str(value, "restored")};

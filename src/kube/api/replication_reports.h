@@ -24,12 +24,14 @@ inline constexpr const char* kScrub = "skerry.io/scrub";
 // Conditions of a claim, which are either true or absent.
 inline constexpr const char* kCopySetAside = "CopySetAside";
 inline constexpr const char* kDataDamaged = "DataDamaged";
+inline constexpr const char* kBlocksReplaced = "BlocksReplaced";
 // The reason of the conditions Replicated and DataUnavailable while the volume has kRestored.
 inline constexpr const char* kUnconfirmed = "CopiesUnconfirmed";
 
 struct Report {
   std::string id{};                      // Empty if the copy's process is of an earlier version.
   std::vector<std::string> set_aside{};  // Directories.
+  std::string replaced_blocks{};         // A file.
   // Of a copy that is not in sync.
   int64_t in_sync_version = 0;  // Of the last record that it has seen in which it was.
   int64_t checkpoint = 0;

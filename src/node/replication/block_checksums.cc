@@ -8,8 +8,8 @@
 namespace skerry::replication {
 namespace {
 
-// A lost block has its checksum XOR this, so the mark cannot outlive the block's content.
-constexpr uint32_t kLostMark = 0x4c4f5354;
+// Such a block has its checksum XOR the mark, which therefore cannot outlive the block's content.
+constexpr uint32_t kLostMark = 0x4c4f5354, kUnprovenMark = 0x554e5052;
 
 uint64_t chunk_bit(uint64_t offset) { return uint64_t{1} << (offset % kExtentBytes / kChunkBytes); }
 
@@ -23,6 +23,11 @@ uint64_t partial_length(uint64_t offset, uint64_t length) {
 
 bool is_all_zeros(std::string_view bytes) {
   return bytes.empty() || (bytes[0] == 0 && std::memcmp(bytes.data(), bytes.data() + 1, bytes.size() - 1) == 0);
+}
+
+bool is_checksum_of(uint32_t stored, std::string_view bytes) {
+  const uint32_t difference = stored ^ crc_of(bytes);
+  return stored != 0 && (difference == 0 || difference == kUnprovenMark);
 }
 
 void BlockChecksums::doubt(const std::vector<Era>& stamps, Era since, uint64_t size) {
@@ -48,6 +53,7 @@ Result<Blocks> BlockChecksums::read(uint64_t offset, uint64_t length) {
     const bool is_doubted = is_in_doubt(at / kExtentBytes) && (doubted_[at / kExtentBytes] & chunk_bit(at)) != 0;
     if (difference == 0) blocks.states[i] = BlockState::kGood;
     else if (difference == kLostMark) blocks.states[i] = BlockState::kLost;
+    else if (difference == kUnprovenMark) blocks.states[i] = BlockState::kUnproven;
     else blocks.states[i] = is_doubted ? BlockState::kDoubtful : BlockState::kBad;
   }
   return blocks;
@@ -93,20 +99,20 @@ Status BlockChecksums::zero(uint64_t offset, uint64_t length) {
   return {};
 }
 
-Status BlockChecksums::write_lost(uint64_t offset, std::string_view block) {
-  const uint32_t mark = crc_of(block) ^ kLostMark;
+Status BlockChecksums::write_marked(uint64_t offset, std::string_view block, BlockState state) {
+  const uint32_t mark = crc_of(block) ^ (state == BlockState::kLost ? kLostMark : kUnprovenMark);
   TRY(disk_.write_checksums(offset / kBlockBytes, {&mark, 1}));
   return disk_.write(offset, block);
 }
 
-Status BlockChecksums::confirm(const Blocks& chunk, uint32_t blocks) {
+Status BlockChecksums::confirm(const Blocks& chunk, uint32_t blocks, uint32_t unproven) {
   bool is_settled = true;
   for (size_t i = 0; i < chunk.count(); ++i) {
     const BlockState state = chunk.states[i];
     if ((blocks >> i & 1) == 0) {
       is_settled = is_settled && state != BlockState::kDoubtful && state != BlockState::kUnreadable;
-    } else if (state != BlockState::kGood && (state != BlockState::kUnknown || !is_all_zeros(chunk.block(i)))) {
-      const uint32_t fresh = crc_of(chunk.block(i));
+    } else if (!matches_checksum(state) && (state != BlockState::kUnknown || !is_all_zeros(chunk.block(i)))) {
+      const uint32_t fresh = crc_of(chunk.block(i)) ^ ((unproven >> i & 1) != 0 ? kUnprovenMark : 0);
       TRY(disk_.write_checksums(chunk.offset / kBlockBytes + i, {&fresh, 1}));
     }
   }

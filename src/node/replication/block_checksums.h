@@ -23,9 +23,13 @@ enum class BlockState : uint8_t {
   kBad = 3,
   kLost = 4,  // It was copied from a block that was known to be bad.
   kUnreadable = 5,
+  kUnproven = 6,  // It was doubtful, and was accepted without another copy that was in sync.
 };
-constexpr bool is_readable(BlockState state) { return state < BlockState::kDoubtful; }
-constexpr bool is_damaged(BlockState state) { return state > BlockState::kDoubtful; }
+constexpr bool matches_checksum(BlockState state) {
+  return state == BlockState::kGood || state == BlockState::kUnproven;
+}
+constexpr bool is_readable(BlockState state) { return state < BlockState::kDoubtful || state == BlockState::kUnproven; }
+constexpr bool is_damaged(BlockState state) { return state != BlockState::kDoubtful && !is_readable(state); }
 
 struct Blocks {
   uint64_t offset = 0;
@@ -38,6 +42,8 @@ struct Blocks {
 };
 
 bool is_all_zeros(std::string_view bytes);
+// Whether a readable block with this stored checksum has these bytes.
+bool is_checksum_of(uint32_t stored, std::string_view bytes);
 
 class BlockChecksums {
  public:
@@ -53,10 +59,11 @@ class BlockChecksums {
   // A write to a part of a damaged block leaves it damaged.
   Status write(uint64_t offset, std::string_view bytes);
   Status zero(uint64_t offset, uint64_t length);
-  // Writes one block as kLost.
-  Status write_lost(uint64_t offset, std::string_view block);
+  // Writes one block as kLost or kUnproven.
+  Status write_marked(uint64_t offset, std::string_view block, BlockState state);
   // Declares the blocks of a chunk whose bits are set to be good. They must not have been written since they were read.
-  Status confirm(const Blocks& chunk, uint32_t blocks);
+  // Those that are also in `unproven` become kUnproven instead, which only a write ends.
+  Status confirm(const Blocks& chunk, uint32_t blocks, uint32_t unproven);
 
  private:
   Status write_part(uint64_t offset, std::string_view bytes);

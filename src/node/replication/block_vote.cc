@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <compare>
 
-#include "lib/base/checksum.h"
-
 namespace skerry::replication {
 namespace {
 
@@ -24,12 +22,12 @@ BlockEvidence evidence_for(std::string_view bytes, std::span<const BlockVersion>
   for (const BlockVersion& version : versions) {
     if (version.currency == Currency::kStale || version.bytes != bytes) continue;
     votes += is_damaged(version.state) ? 0 : 1;
-    is_good |= version.state == BlockState::kGood;
+    is_good |= matches_checksum(version.state);
     is_lost |= version.state == BlockState::kLost;
   }
   // A doubtful block's checksum may be that of an older content, which a stale copy still has.
   if (!is_good && (votes > 0 || versions[0].has_flushed_checksum || versions[0].state == BlockState::kBad))
-    is_good = checksum != 0 && crc_of(bytes) == checksum;
+    is_good = is_checksum_of(checksum, bytes);
   if (!is_good && (votes == 0 || is_lost)) return {};
   // Nothing vouches for a single other block without a checksum, and the primary's checksum speaks against it.
   if (!is_good && votes == 1 && versions[0].state == BlockState::kBad && bytes != versions[0].bytes) return {};

@@ -80,12 +80,13 @@ Status CatchUp::on_hashes(const Message& hashes, Currency currency) {
 
 void CatchUp::send_differences(const Blocks& own, std::string_view hashes) {
   --open_requests_;
-  enum class Block { kEqual, kZero, kData, kLost };
+  enum class Block { kEqual, kZero, kData, kLost, kUnproven };
   const auto classify = [&](size_t index) {
     if (hash_block(own, index) == hashes.substr(index * kHashBytes, kHashBytes)) return Block::kEqual;
     // A copy without checksums would take a damaged block for good, and may have the only good one.
     has_skipped_block_ |= is_damaged(own.states[index]) && !has_checksums_;
     if (is_damaged(own.states[index])) return has_checksums_ ? Block::kLost : Block::kEqual;
+    if (own.states[index] == BlockState::kUnproven && is_stale_ && has_checksums_) return Block::kUnproven;
     return is_all_zeros(own.block(index)) ? Block::kZero : Block::kData;
   };
   const std::string_view data = own.data;
@@ -94,10 +95,12 @@ void CatchUp::send_differences(const Blocks& own, std::string_view hashes) {
   size_t run_start = 0;
   for (size_t at = 0; at <= data.size(); at += kBlockBytes) {
     const Block block = at < data.size() ? classify(at / kBlockBytes) : Block::kEqual;
-    if (block == run && run != Block::kLost) continue;
+    if (block == run && run < Block::kLost) continue;
     Message change{.type = MessageType::kZero, .era = era, .offset = own.offset + run_start, .length = at - run_start};
-    if (run == Block::kData || run == Block::kLost) {
-      change.type = run == Block::kData ? MessageType::kWrite : MessageType::kWriteLost;
+    if (run >= Block::kData) {
+      change.type = run == Block::kData   ? MessageType::kWrite
+                    : run == Block::kLost ? MessageType::kWriteLost
+                                          : MessageType::kWriteUnproven;
       change.payload = data.substr(run_start, at - run_start);
     }
     if (run != Block::kEqual) links_.send(link_, change);

@@ -77,7 +77,8 @@ class Disk {
   virtual Status sync_checksums() = 0;
   // A hint that the next read of the range should come from the medium.
   virtual void evict(uint64_t /*offset*/, uint64_t /*length*/) {}
-  // These three are durable when they return.
+  // These four are durable when they return. The first saves a block outside the volume before it is overwritten.
+  virtual Status keep_block(uint64_t offset, std::string_view block) = 0;
   virtual Status grow(uint64_t size) = 0;
   virtual Status save_stamps(size_t first, std::span<const Era> stamps) = 0;
   virtual Status save_state(const CopyState& state) = 0;

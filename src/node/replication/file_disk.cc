@@ -17,6 +17,7 @@
 #include "lib/os/files.h"
 #include "node/replication/identity.h"
 #include "node/replication/local_copy.h"
+#include "node/replication/set_aside.h"
 
 namespace skerry::replication {
 namespace {
@@ -260,6 +261,15 @@ void FileDisk::evict(uint64_t offset, uint64_t length) {
   (void)::posix_fadvise(data_.get(), static_cast<off_t>(offset), static_cast<off_t>(length), POSIX_FADV_DONTNEED);
 }
 
+Status FileDisk::keep_block(uint64_t offset, std::string_view block) {
+  const std::string path = replaced_blocks_file(directory_);
+  const bool is_new = !os::exists(path);
+  const os::Fd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC | O_DSYNC, 0600));
+  if (const int error = file ? write_fully(file.get(), block, offset) : errno)
+    return errno_error("write " + path, error);
+  return is_new ? os::sync_directory(directory_) : Status();
+}
+
 Status FileDisk::grow(uint64_t size) {
   const uint64_t present = TRY(data_size());
   if (present < size && ::ftruncate(data_.get(), static_cast<off_t>(size)) != 0) return data_error("grow", errno);
@@ -299,14 +309,26 @@ bool FileDisk::is_image_deleted() const {
   return ::fstat(data_.get(), &file) == 0 && file.st_nlink == 0;
 }
 
-Status FileDisk::restore_metadata(const std::function<StoredCopy()>& stored) {
-  if (!is_file_in_place(directory_ + "/checksums", checksums_.get(), 0)) {
-    TRY(os::remove_file(directory_ + "/checksums"));
-    TRY(open_file(checksums_, "/checksums"));
+// Writes them back from the open file. Those that an error leaves out count as unknown.
+Status FileDisk::restore_checksums() {
+  TRY(os::remove_file(directory_ + "/checksums"));
+  os::Fd other;
+  TRY(open_file(other, "/checksums"));
+  std::swap(other, checksums_);
+  std::string buffer(kChunkBytes, '\0');
+  for (uint64_t offset = 0;; offset += buffer.size()) {
+    const ssize_t count = ::pread(other.get(), buffer.data(), buffer.size(), static_cast<off_t>(offset));
+    if (count <= 0) return sync_checksums();
+    const std::string_view part(buffer.data(), static_cast<size_t>(count));
+    if (const int error = is_all_zeros(part) ? 0 : write_fully(checksums_.get(), part, offset))
+      return errno_error("write " + directory_ + "/checksums", error);
   }
+}
+
+Status FileDisk::restore_metadata(uint64_t size, const std::function<StoredCopy()>& stored) {
+  if (!is_file_in_place(directory_ + "/checksums", checksums_.get(), 0)) TRY(restore_checksums());
   struct stat state {};
-  const uint64_t size = TRY(data_size());
-  if (is_file_in_place(directory_ + "/stamps", stamps_.get(), std::min<uint64_t>(size, 1)) &&
+  if (is_file_in_place(directory_ + "/stamps", stamps_.get(), uint64_t{extents_in(size)} * sizeof(Era)) &&
       ::stat((directory_ + "/state.json").c_str(), &state) == 0 && state.st_size > 0 &&
       os::read_file(directory_ + "/key").value_or("") == key_)
     return {};
@@ -344,7 +366,7 @@ Status FileDisk::restore_image(const StoredCopy& stored) {
   TRY(std::move(filled));
   data_ = std::move(file);
   TRY(save_state(stored.state));
-  return restore_metadata([&] { return stored; });
+  return restore_metadata(stored.state.size, [&] { return stored; });
 }
 
 Status FileDisk::remove_key() const {

@@ -43,6 +43,7 @@ class FileDisk final : public Disk {
   Status write_checksums(uint64_t first_block, std::span<const uint32_t> checksums) override;
   Status sync_checksums() override;
   void evict(uint64_t offset, uint64_t length) override;
+  Status keep_block(uint64_t offset, std::string_view block) override;
   Status grow(uint64_t size) override;
   Status save_stamps(size_t first, std::span<const Era> stamps) override;
   Status save_state(const CopyState& state) override;
@@ -51,8 +52,8 @@ class FileDisk final : public Disk {
   // Open files stay usable when somebody deletes or replaces them, so only these checks show that.
   bool has_its_image(uint64_t size) const;
   bool is_image_deleted() const;
-  // Writes the other files again if they are missing or empty.
-  Status restore_metadata(const std::function<StoredCopy()>& stored);
+  // Writes the other files again if they are missing or too short for a volume of this size.
+  Status restore_metadata(uint64_t size, const std::function<StoredCopy()>& stored);
   // Writes a deleted image back from the open file. The copy must then be opened again.
   Status restore_image(const StoredCopy& stored);
   // So that whatever has taken the image's place does not count as this copy.
@@ -62,6 +63,7 @@ class FileDisk final : public Disk {
   explicit FileDisk(std::string directory) : directory_(std::move(directory)) {}
   Result<StoredCopy> load() const;
   Result<StoredCopy> start_over();
+  Status restore_checksums();
   Result<uint64_t> data_size() const;
   Status open_file(os::Fd& fd, const char* name) const;
   Status check_space(uint64_t offset, uint64_t length);

@@ -117,5 +117,19 @@ TEST_CASE("file disk: a missing directory is an error") {
   CHECK_FALSE(FileDisk::open(parent / "absent"));
 }
 
+TEST_CASE("file disk: deleted checksums and shortened stamps are written back") {
+  const CopyOnDisk copy;
+  const FileDisk::Opened running = copy.open();
+  uint32_t checksum = 7;
+  REQUIRE(running.disk->write_checksums(3, {&checksum, 1}));
+  std::filesystem::remove(copy.directory / "checksums");
+  std::filesystem::resize_file(copy.directory / "stamps", sizeof(Era));
+  REQUIRE(running.disk->restore_metadata(copy.state.size, [&] { return running.stored; }));
+  const FileDisk::Opened again = copy.open();
+  CHECK(again.key == copy.key);
+  REQUIRE(again.disk->read_checksums(3, {&checksum, 1}));
+  CHECK(checksum == 7);
+}
+
 }  // namespace
 }  // namespace skerry::replication

@@ -139,9 +139,9 @@ void FuseFile::read(uint64_t request, std::string_view body) {
   const auto range = fuse_argument<fuse_read_in>(body);
   if (range.offset >= replica_.size()) return answer(request, 0);
   const auto length = static_cast<size_t>(std::min<uint64_t>(range.size, replica_.size() - range.offset));
-  if (data_.size() < length) data_.resize(length);
-  const Primary::Read outcome = replica_.primary()->read(range.offset, std::span(data_).first(length));
-  if (outcome == Primary::Read::kDone) answer(request, 0, {data_.data(), length});
+  std::string data;
+  const Primary::Read outcome = replica_.primary()->read(range.offset, length, data);
+  if (outcome == Primary::Read::kDone) answer(request, 0, data);
   else if (outcome == Primary::Read::kDamaged) answer(request, EIO);
   else reads_.emplace_back(request, body);
 }

@@ -47,7 +47,7 @@ class FuseFile {
   const std::string path_;
   os::Fd device_;
   Replica& replica_;
-  std::vector<char> request_, data_;
+  std::vector<char> request_;
   std::deque<std::pair<uint64_t, uint64_t>> flushes_;    // The number of the flush, and the request that waits for it.
   std::vector<std::pair<uint64_t, std::string>> reads_;  // Requests with their bodies.
 };

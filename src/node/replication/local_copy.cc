@@ -108,10 +108,10 @@ Blocks LocalCopy::inspect_chunk(uint64_t offset) {
   return {offset, std::string(length, '\0'), std::vector<uint32_t>(count), std::vector(count, BlockState::kUnreadable)};
 }
 
-Status LocalCopy::confirm(const Blocks& chunk, uint32_t blocks) {
+Status LocalCopy::confirm(const Blocks& chunk, uint32_t blocks, uint32_t unproven) {
   TRY(check_usable());
   const bool had_doubts = checksums_.has_doubts();
-  TRY(note(checksums_.confirm(chunk, blocks)));
+  TRY(note(checksums_.confirm(chunk, blocks, unproven)));
   // A pod may read the block now, so another crash must not bring its earlier checksum back.
   if (std::ranges::count(chunk.states, BlockState::kDoubtful) > 0) TRY(note(disk_.sync_checksums()));
   if (!had_doubts || checksums_.has_doubts()) return {};
@@ -160,10 +160,10 @@ Status LocalCopy::begin_change(uint64_t offset, uint64_t length, Era era) {
   return {};
 }
 
-Status LocalCopy::write_lost(uint64_t offset, std::string_view block, Era era) {
+Status LocalCopy::write_marked(uint64_t offset, std::string_view block, BlockState state, Era era) {
   TRY(begin_change(offset, block.size(), era));
-  TRY(note_damage());
-  return note(checksums_.write_lost(offset, block));
+  if (state == BlockState::kLost) TRY(note_damage());
+  return note(checksums_.write_marked(offset, block, state));
 }
 
 Status LocalCopy::write(uint64_t offset, std::string_view bytes, Era era) {

@@ -53,8 +53,10 @@ class LocalCopy {
   // Reads from the medium. An error only makes the blocks kUnreadable, as writing them again may cure it.
   Blocks inspect_chunk(uint64_t offset);
   // See BlockChecksums.
-  Status confirm(const Blocks& chunk, uint32_t blocks);
-  Status write_lost(uint64_t offset, std::string_view block, Era era);
+  Status confirm(const Blocks& chunk, uint32_t blocks, uint32_t unproven = 0);
+  Status write_marked(uint64_t offset, std::string_view block, BlockState state, Era era);
+  // See Disk.
+  Status keep_block(uint64_t offset, std::string_view block) { return note(disk_.keep_block(offset, block)); }
   // Records that the volume has a block without a good copy, in case this copy becomes the primary.
   Status note_damage();
   void count_repairs(uint64_t blocks) { unsaved_repairs_ += blocks; }  // The next update saves it.

@@ -41,7 +41,7 @@ Result<std::optional<Message>> take_message(std::string_view& bytes) {
   const size_t payload_bytes = le32toh(header.payload_bytes);
   if (payload_bytes > kLargestPayload) return Error(Reason::kBadRequest, "a replication message is too large");
   if (header.type < static_cast<uint8_t>(MessageType::kHello) ||
-      header.type > static_cast<uint8_t>(MessageType::kVerified))
+      header.type > static_cast<uint8_t>(MessageType::kWriteUnproven))
     return Error(Reason::kBadRequest, "a replication message has the unknown type " + std::to_string(header.type));
   if (le64toh(header.term) >= uint64_t{1} << 31)
     return Error(Reason::kBadRequest, "a replication message has an impossible term");

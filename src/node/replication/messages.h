@@ -40,6 +40,7 @@ enum class MessageType : uint8_t {
   kWriteLost = 15,  // era, offset, payload: one block that is known to be damaged.
   kVerify = 16,     // offset: of a chunk, sequence, payload: the primary's hashes.
   kVerified = 17,   // sequence, payload: a BlockState for each block, and then the data unless all hashes are equal.
+  kWriteUnproven = 18,  // era, offset, payload: one block that is BlockState::kUnproven.
 };
 
 struct Message {

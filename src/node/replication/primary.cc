@@ -251,10 +251,10 @@ void Primary::begin_serving() {
   if (!std::exchange(has_served_, true)) verifier_.restart();
 }
 
-Primary::Read Primary::read(uint64_t offset, std::span<char> out) {
+Primary::Read Primary::read(uint64_t offset, size_t length, std::string& out) {
   // A file system takes what it reads to be durable.
   if (durable_ < repair_flush_ && durable() < repair_flush_) return Read::kWaiting;
-  const Result<Blocks> blocks = copy_.read(offset, out.size());
+  Result<Blocks> blocks = copy_.read(offset, length);
   if (!blocks) return Read::kWaiting;
   bool waits = false;
   for (size_t i = 0; i < blocks->count(); ++i) {
@@ -266,7 +266,8 @@ Primary::Read Primary::read(uint64_t offset, std::span<char> out) {
     verifier_.request(at);
   }
   if (waits) return Read::kWaiting;
-  blocks->data.copy(out.data(), out.size(), offset - blocks->offset);
+  out = std::move(blocks->data);
+  out.erase(0, offset - blocks->offset).resize(length);
   return Read::kDone;
 }
 

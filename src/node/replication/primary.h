@@ -40,7 +40,7 @@ class Primary {
   void begin_serving();
   // kWaiting: try again later, as the range is being repaired or this copy has failed.
   enum class Read { kDone, kWaiting, kDamaged };
-  Read read(uint64_t offset, std::span<char> out);
+  Read read(uint64_t offset, size_t length, std::string& out);
   void scrub_now() { scrub_.schedule({}); }
 
   // False while a connection has a backlog.

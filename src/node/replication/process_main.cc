@@ -216,7 +216,8 @@ void CopyProcess::check_files() {
   if (lacks_image_) return leave_missing_image();
   lacks_image_ = !disk_->has_its_image(replica_.size());
   if (lacks_image_) replica_.retire("its data is missing from the node's disk");
-  else (void)disk_->restore_metadata([this] { return replica_.stored(); });  // A failed disk shows in the next write.
+  // A failed disk shows in the next write.
+  if (!lacks_image_) (void)disk_->restore_metadata(replica_.size(), [this] { return replica_.stored(); });
 }
 
 // A deleted image exists only while this process runs, and the other copies may have been deleted as well.

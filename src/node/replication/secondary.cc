@@ -11,6 +11,12 @@ namespace {
 
 Status require_valid(bool valid) { return valid ? Status() : Error(Reason::kBadRequest, "unexpected message"); }
 
+// That is typical of damage, and rare in a write.
+bool differs_in_one_byte(std::string_view one, std::string_view other) {
+  const auto first = static_cast<size_t>(std::ranges::mismatch(one, other).in1 - one.begin());
+  return first < one.size() && one.substr(first + 1) == other.substr(first + 1);
+}
+
 }  // namespace
 
 void Secondary::check_session() {
@@ -68,6 +74,7 @@ Status Secondary::apply(const Message& message) {
   switch (message.type) {
     case MessageType::kWrite:
     case MessageType::kWriteLost:
+    case MessageType::kWriteUnproven:
     case MessageType::kZero:
       return change(message);
     case MessageType::kHistory:
@@ -113,12 +120,17 @@ Status Secondary::change(const Message& message) {
   const Blocks own = TRY(copy_.read(message.offset, length));
   const bool may_be_good =
       own.states[0] == BlockState::kGood || (!is_damaged(own.states[0]) && !is_all_zeros(own.data));
-  if (may_be_good && own.data != message.payload) {
+  const bool loses_block = may_be_good && own.data != message.payload;
+  if (message.type == MessageType::kWriteUnproven && !(loses_block && differs_in_one_byte(own.data, message.payload))) {
+    if (loses_block) TRY(copy_.keep_block(message.offset, own.data));
+    return copy_.write_marked(message.offset, message.payload, BlockState::kUnproven, message.era);
+  }
+  if (loses_block) {
     // One that is in sync is dropped first, as it cannot catch up.
     has_last_good_block_ = !copy_.state().record.is_in_sync(node_);
     return Error(Reason::kConflict, "a damaged block would replace a good one");
   }
-  return copy_.write_lost(message.offset, message.payload, message.era);
+  return copy_.write_marked(message.offset, message.payload, BlockState::kLost, message.era);
 }
 
 Status Secondary::adopt_history(const Message& message) {

@@ -1,7 +1,5 @@
 #include "node/replication/set_aside.h"
 
-#include <algorithm>
-
 #include "lib/os/files.h"
 
 namespace skerry::replication {
@@ -31,7 +29,7 @@ std::vector<std::string> copies_set_aside(const std::string& directory) {
   std::vector<std::string> paths;
   for (const std::string& name : os::list_directory(root).value_or(std::vector<std::string>()))
     if (name.starts_with(set_aside_prefix_of(directory))) paths.push_back(root + name);
-  std::ranges::sort(paths);
+
   return paths;
 }
 

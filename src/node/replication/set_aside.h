@@ -14,4 +14,7 @@ Status set_copy_aside(const std::string& directory, WallTime now);
 // The paths of the copies that had this directory.
 std::vector<std::string> copies_set_aside(const std::string& directory);
 
+// The sparse file in which a copy keeps single blocks that were overwritten without proof, each at its offset.
+inline std::string replaced_blocks_file(const std::string& directory) { return directory + "/replaced.img"; }
+
 }  // namespace skerry::replication

@@ -92,7 +92,7 @@ Result<Verifier::Repairs> Verifier::finish() {
   const Running done = *std::exchange(running_, std::nullopt);
   const Blocks& own = done.own;
   Repairs repairs;
-  uint32_t confirmed = 0, undecided = 0;
+  uint32_t confirmed = 0, unproven = 0, undecided = 0;
   uint64_t repaired = 0;
   // A first checksum would otherwise let old damage win against a copy that is away.
   const bool is_compared =
@@ -116,6 +116,7 @@ Result<Verifier::Repairs> Verifier::finish() {
         ++repaired;
     } else if (own.states[i] != BlockState::kUnknown || is_compared) {
       confirmed |= 1U << i;
+      if (!is_compared && own.states[i] == BlockState::kDoubtful) unproven |= 1U << i;
     }
   }
   if (undecided == 0) beyond_repair_.erase(own.offset);
@@ -124,7 +125,7 @@ Result<Verifier::Repairs> Verifier::finish() {
   if ((!repairs.empty() || done.written != 0) && std::exchange(repeated_, own.offset) != own.offset)
     request(own.offset);
   copy_.count_repairs(repaired);
-  TRY(copy_.confirm(own, confirmed));
+  TRY(copy_.confirm(own, confirmed, unproven));
   return repairs;
 }
 

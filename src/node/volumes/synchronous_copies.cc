@@ -115,7 +115,8 @@ Result<client::Outcome> SynchronousCopies::reconcile(const client::Key& key) {
     return client::Outcome{};
   }
   const Status done = sync(key);
-  const bool has_set_aside = !replication::copies_set_aside(directory_of(key)).empty();
+  const bool has_set_aside = !replication::copies_set_aside(directory_of(key)).empty() ||
+                             exists(replication::replaced_blocks_file(directory_of(key)));
   auto retries = retries_.lock();
   if (done) {
     retries->erase(key);
@@ -144,7 +145,7 @@ Status SynchronousCopies::sync(const std::string& volume) {
   if (auto record = api::replication::record_of(value)) command.record = *record;
   const replication::Copy* own = command.record ? command.record->find(parts_.options.node_name) : nullptr;
   const bool is_removing = own != nullptr && own->removing;
-  if ((own == nullptr || is_removing) && !exists(processes_.root() + "/" + volume))
+  if ((own == nullptr || is_removing) && !exists(directory_of(volume)))
     return is_removing ? exchange_records(volume) : Status();
 
   const auto state = processes_.send(volume, command);
@@ -190,7 +191,10 @@ Status SynchronousCopies::exchange_records(const std::string& name) {
 api::replication::Report SynchronousCopies::report_for(const Json& volume,
                                                        const replication::ProcessState* state) const {
   api::replication::Report report = state != nullptr ? state->report : api::replication::Report();
-  report.set_aside = replication::copies_set_aside(directory_of(json::str(volume, {"metadata", "name"})));
+  const std::string directory = directory_of(json::str(volume, {"metadata", "name"}));
+  report.set_aside = replication::copies_set_aside(directory);
+  if (std::string file = replication::replaced_blocks_file(directory); exists(file))
+    report.replaced_blocks = std::move(file);
   if (state != nullptr) report.restored = api::replication::restore_of(volume);
   if (state != nullptr && !report.restored.empty()) report.record = state->record;
   return report;
@@ -230,7 +234,7 @@ Status SynchronousCopies::report_problem(const std::string& name, const Record& 
 // `is_checked`: a process that knows the copy's history has accepted the record.
 Status SynchronousCopies::remove_copy(const Json& volume, Record record, bool is_checked) {
   const bool is_deleted = std::ranges::all_of(record.copies, &replication::Copy::removing);
-  const std::string name = json::str(volume, {"metadata", "name"}), directory = processes_.root() + "/" + name;
+  const std::string name = json::str(volume, {"metadata", "name"}), directory = directory_of(name);
   if (!uses_of(name).empty()) return Error(Reason::kServiceUnavailable, "a pod still has the volume");
   TRY(processes_.end(name));
   if (exists(directory) && !is_checked && !is_deleted && record.lineage > 1) {
@@ -245,6 +249,8 @@ Status SynchronousCopies::remove_copy(const Json& volume, Record record, bool is
     TRY(store_report(volume, nullptr));
     return {};
   }
+  for (const std::string& path : replication::copies_set_aside(directory))
+    LOG_WARN("volumes", name << " is deleted, but a copy that was set aside stays in " << path);
   std::erase_if(record.copies, [&](const auto& copy) { return copy.node == parts_.options.node_name; });
   ++record.version;
   return store(volume, record);

@@ -17,6 +17,11 @@ Tag tag_at(std::string_view bytes, size_t offset) {
   return tag;
 }
 
+void put_tag(char* sector, Tag tag) {
+  const Tag words[] = {tag, tag & 0xffffff};
+  std::memcpy(sector, words, sizeof words);
+}
+
 std::optional<replication::StoredCopy> SimulatedDisk::open() {
   if (!sync() || !sync_checksums()) return std::nullopt;
   drop_cache();
@@ -96,7 +101,7 @@ Status SimulatedDisk::read(uint64_t offset, std::span<char> out) {
   std::memset(out.data(), 0, out.size());
   const auto end = sectors_.lower_bound((offset + out.size()) / kSectorBytes);
   for (auto it = sectors_.lower_bound(offset / kSectorBytes); it != end; ++it)
-    std::memcpy(&out[it->first * kSectorBytes - offset], &it->second.cached, sizeof(Tag));
+    put_tag(&out[it->first * kSectorBytes - offset], it->second.cached);
   return {};
 }
 
@@ -148,6 +153,10 @@ Status SimulatedDisk::sync(std::map<uint64_t, Sector>& file) {
     sector.unsynced.clear();
   }
   return disk_status(outcome == Outcome::kDone);
+}
+
+Status SimulatedDisk::keep_block(uint64_t /*offset*/, std::string_view /*block*/) {
+  return disk_status(begin_change(health == Health::kFull) == Outcome::kDone);
 }
 
 Status SimulatedDisk::grow(uint64_t size) {

@@ -17,9 +17,11 @@
 namespace skerry::volume_sim {
 
 inline constexpr uint64_t kSectorBytes = 512;
-// The first eight bytes of a sector, whose other bytes are zero.
+// The first eight bytes of a sector.
 using Tag = uint64_t;
 Tag tag_at(std::string_view bytes, size_t offset);
+// It repeats the lowest three bytes, so that a write changes at least two bytes of a sector, and a flipped bit one.
+void put_tag(char* sector, Tag tag);
 
 class SimulatedDisk final : public replication::Disk {
  public:
@@ -54,6 +56,7 @@ class SimulatedDisk final : public replication::Disk {
   Status read_checksums(uint64_t first_block, std::span<uint32_t> out) override;
   Status write_checksums(uint64_t first_block, std::span<const uint32_t> checksums) override;
   Status sync_checksums() override { return sync(checksums_); }
+  Status keep_block(uint64_t offset, std::string_view block) override;
   Status grow(uint64_t size) override;
   Status save_stamps(size_t first, std::span<const replication::Era> stamps) override;
   Status save_state(const replication::CopyState& state) override;

@@ -23,10 +23,10 @@ uint64_t region_offset(uint64_t region) {
 
 std::optional<Ledger::Image> Pod::read_all(const World& world, replication::Replica& replica) {
   Ledger::Image image;
-  std::string bytes(kRegionBytes, '\0');
+  std::string bytes;
   for (uint64_t region = 0; region < regions_in(replica.size()); ++region) {
     if (replica.primary() == nullptr) return std::nullopt;
-    const auto outcome = replica.primary()->read(region_offset(region), bytes);
+    const auto outcome = replica.primary()->read(region_offset(region), kRegionBytes, bytes);
     if (outcome == replication::Primary::Read::kDamaged) world.fail("a block that has a good copy cannot be read");
     if (outcome == replication::Primary::Read::kWaiting) return std::nullopt;
     for (size_t at = 0; at < bytes.size(); at += kSectorBytes)
@@ -58,7 +58,7 @@ void Pod::write(uint64_t offset, uint64_t length) {
   if (primary == nullptr) return;
   last_write_ = ledger_.write(attachment_, offset, length, false);
   std::string bytes(length, '\0');
-  for (size_t at = 0; at < length; at += kSectorBytes) std::memcpy(&bytes[at], &last_write_, sizeof(Tag));
+  for (size_t at = 0; at < length; at += kSectorBytes) put_tag(&bytes[at], last_write_);
   (void)primary->write(offset, bytes);
 }
 

@@ -263,6 +263,26 @@ void flip_bit_on_last_copy(Cluster& cluster, Machine& primary) {
   cluster.restored_machine = nullptr;
 }
 
+void read_flipped_bit_alone(Cluster& cluster, Machine& primary) {
+  cluster.world.log("scenario: a bit flips in a power cut, and a pod reads it before the other copies return");
+  await_scrub(cluster);
+  const Tag tag = write_and_flush(cluster, primary, region_offset(0));
+  const std::vector<Machine*> others = cluster.secondaries();
+  for (Machine* machine : cluster.holders()) machine->cut_power();
+  cluster.site.ledger.forget();
+  cluster.site.may_diverge = true;
+  primary.disk.flip_bit(region_offset(0), false);
+  primary.power_on();
+  cluster.expect(seconds(20), "the copy does not serve alone", [&] { return primary.runs_pod(); });
+  cluster.settle();
+  for (const Machine* other : others) {
+    const auto& images = other->disk.images_set_aside;
+    if (images.empty() || images.back().at(region_offset(0) / kSectorBytes).durable != tag)
+      cluster.world.fail("a flipped bit has overwritten the right one on " + other->host.name);
+  }
+  cluster.site.may_diverge = false;
+}
+
 // Nothing tells the server that it was restored, as when its disk is put back from an image.
 void restore_server_beside_stale_copy(Cluster& cluster, Machine& primary) {
   World& world = cluster.world;
@@ -295,7 +315,7 @@ void run_scenario(Cluster& cluster, Machine& primary) {
   cluster.world.pick<void (*)(Cluster&, Machine&)>(
       {fail_over, move_cleanly, stay_idle, return_after_absence, roll_back_server, promote_by_force,
        restart_without_server, hand_over_twice, restore_primary_from_image, interrupt_catching_up, flip_bit,
-       flip_bit_on_last_copy, restore_server_beside_stale_copy})(cluster, primary);
+       flip_bit_on_last_copy, read_flipped_bit_alone, restore_server_beside_stale_copy})(cluster, primary);
 }
 
 }  // namespace skerry::volume_sim

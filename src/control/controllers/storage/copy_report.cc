@@ -92,10 +92,16 @@ void report_findings(Json& claim, const replication::Record& record, const repli
     if (holds) set_condition(claim["status"]["conditions"], type, "True", type, message, now);
     else remove_condition(claim["status"]["conditions"], type);
   };
-  std::vector<std::string> places;
-  for (const auto& [node, report] : reports)
-    if (record.find(node) != nullptr && !report.set_aside.empty())
-      places.push_back(shown_node_text(report.set_aside.back()) + " on node " + node);
+  std::vector<std::string> places, files;
+  for (const auto& [node, report] : reports) {
+    if (record.find(node) == nullptr) continue;
+    if (!report.set_aside.empty()) places.push_back(shown_node_text(report.set_aside.back()) + " on node " + node);
+    if (!report.replaced_blocks.empty()) files.push_back(shown_node_text(report.replaced_blocks) + " on node " + node);
+  }
+  show(replication::kBlocksReplaced, !files.empty(),
+       "after a crash, a copy ran alone with blocks that could not be verified. Their other versions were saved. If "
+       "the data is right, delete " +
+           join(files, ", "));
   show(replication::kCopySetAside, !places.empty(),
        "a copy may have writes that the volume lacks. Save what you need from its data.img, and then delete " +
            join(places, ", "));
@@ -111,7 +117,7 @@ std::string loss_message(const Json& claim, const replication::Record& record, c
                          const replication::Reports& reports) {
   const replication::Copy* survivor = surviving_copy(record, hosts, reports);
   std::string message =
-      "no copy with its current data is usable. Repair or rejoin the node, restore a backup into a new claim, or " +
+      "no copy with its current data is usable. Repair or rejoin the node, restore a backup, or " +
       (survivor != nullptr ? "continue from the stale copy on node " + survivor->node : "start with an empty volume") +
       ": " + accept_loss_command(claim, loss_token(claim));
   const auto is_known = [&](const replication::Copy& copy) {

@@ -56,10 +56,10 @@ def place_of(text, path):
         return max(data.find(text.encode()), 0)
 
 
-def damage(machine, text):
+def damage(machine, text, wrong=b"#"):
     with open(image(machine), "r+b") as file:
         file.seek(until(f"{machine.name} has {text}", lambda: place_of(text, image(machine))))
-        file.write(b"#")
+        file.write(wrong)
 
 
 def condition(kind):
@@ -155,4 +155,21 @@ whole()
 check(glob.glob(os.path.dirname(directory) + "/*") == [directory] and place_of("tuesday", directory + "/data.img"), "it keeps the later write")
 shutil.rmtree(directory)
 until("the warning ends when it is deleted", lambda: condition("CopySetAside") == "")
+
+# ---- A block is damaged in a power cut, and its copy starts alone.
+primary, secondary = whole()
+write("account", "balance=4000")
+for machine in machines:
+    disks[machine].cut_power()
+damage(primary, "balance=4000", b"###")
+boot(primary)
+until("the copy cannot tell the damage from a write", lambda: read("account") == "###ance=4000")
+boot(secondary)
+saved = re.search(r"delete (\S+) on node", until("the other copy saves its block", lambda: condition("BlocksReplaced")))[1]
+whole()
+copy = shutil.copy(image(secondary), temp_dir())
+sh("dd", "if=" + saved, "of=" + copy, "bs=4096", "conv=sparse,notrunc")
+check(place_of("balance=4000", copy) == place_of("###ance=4000", image(primary)), "the manual's command puts it back")
+os.remove(saved)
+until("the condition ends when the file is deleted", lambda: condition("BlocksReplaced") == "")
 done()
