@@ -1,7 +1,9 @@
 #include "app/commands/departure.h"
 
+#include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <iostream>
 #include <string>
 
@@ -11,12 +13,16 @@
 #include "control/cluster/datastore.h"
 #include "control/cluster/member_files.h"
 #include "control/cluster/membership.h"
+#include "lib/base/strings.h"
+#include "lib/os/fd.h"
 #include "lib/os/files.h"
+#include "lib/os/socket_address.h"
 
 namespace skerry::app {
 namespace {
 
 constexpr seconds kMirrorListTimeout{5};
+constexpr timeval kCopyConnectTimeout{3, 0};
 
 // The node's mirror answers on agents too, and without a quorum.
 departure::Objects list_mirrored(const Layout& layout, const std::string& resource) {
@@ -27,9 +33,36 @@ departure::Objects list_mirrored(const Layout& layout, const std::string& resour
   return objects;
 }
 
+Json probe_own_members(const Options& options) {
+  if (auto probed = ask_own_server(options, kMembersPath, {{"action", "probe"}})) return *probed;
+  return ask_own_server(options, kMembersPath, Json()).value_or(Json());  // An earlier version cannot probe.
+}
+
+bool accepts_connections(const api::replication::Copy& copy) {
+  const size_t colon = copy.address.rfind(':');
+  std::string host = copy.address.substr(0, colon);
+  std::erase_if(host, [](char c) { return c == '[' || c == ']'; });
+  const auto ip = IpAddress::parse(host);
+  const auto port = parse_int(copy.address.substr(colon + 1));
+  if (!ip || !port) return false;
+  const os::SocketAddress address(*ip, static_cast<uint16_t>(*port));
+  const os::Fd socket(::socket(address.family(), SOCK_STREAM | SOCK_CLOEXEC, 0));
+  return socket &&
+         ::setsockopt(socket.get(), SOL_SOCKET, SO_SNDTIMEO, &kCopyConnectTimeout, sizeof kCopyConnectTimeout) == 0 &&
+         ::connect(socket.get(), address.get(), address.size()) == 0;
+}
+
+// The mirror does not say which nodes are down, and its records stay as they are while there is no server.
+bool copies_respond(const std::vector<departure::Volume>& volumes, const std::string& node) {
+  return std::ranges::all_of(volumes, [&](const departure::Volume& volume) {
+    const api::replication::Copy* copy = volume.record.find(node);
+    return copy == nullptr || !copy->in_sync || accepts_connections(*copy);
+  });
+}
+
 departure::Cluster read_own_cluster(const Options& options) {
   const Layout layout = layout_of(options);
-  const Json members = is_member(layout) ? ask_own_server(options, kMembersPath, Json()).value_or(Json()) : Json();
+  const Json members = is_member(layout) ? probe_own_members(options) : Json();
   return {departure::nodes_in(list_mirrored(layout, "nodes")), departure::voters_in(members),
           departure::volumes_in(list_mirrored(layout, "persistentvolumes")),
           departure::addresses_in(list_mirrored(layout, "services"))};
@@ -38,7 +71,9 @@ departure::Cluster read_own_cluster(const Options& options) {
 }  // namespace
 
 Status check_own_departure(const Options& options, departure::Action action, bool force) {
-  const departure::Cluster cluster = read_own_cluster(options);
+  departure::Cluster cluster = read_own_cluster(options);
+  if (action == departure::Action::kUninstall)
+    cluster.responds = [&](const std::string& node) { return copies_respond(cluster.volumes, node); };
   if (cluster.nodes.empty() && os::exists(layout_of(options).data_dir + "/agent/mirror.db"))
     std::cerr << "Warning: This node does not answer, so it was not checked whether the cluster can spare it.\n";
   const departure::Verdict verdict = departure::check(cluster, node_name(options), action);

@@ -231,7 +231,7 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   p->auditor_ = TRY(open_audit_log(options, clock));
   control.auditor = p->auditor_.get();
   if (Membership* membership = p->membership_.get())
-    control.members = [membership] { return membership->carry_out(Json()).value_or(Json()); };
+    control.members = [membership] { return membership->carry_out({{"action", "probe"}}).value_or(Json()); };
   p->control_plane_ =
       TRY(apiserver::ControlPlane::create(control, *p->registry_, p->catalog_, *p->pki_, *p->executor_, clock, random));
   p->control_plane_->start();

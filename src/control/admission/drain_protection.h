@@ -11,7 +11,12 @@
 
 namespace skerry::admission {
 
-// `members` returns the list of `skerry member list`. It is empty without Raft.
-std::unique_ptr<Plugin> make_drain_protection(Reader reader, std::function<Json()> members);
+// Both functions block until they have evidence that is newer than the call.
+struct DrainProbes {
+  std::function<Json()> members;  // Returns the list of `skerry member list`. It is empty without Raft.
+  std::function<bool(const std::string& node)> responds;
+};
+
+std::unique_ptr<Plugin> make_drain_protection(Reader reader, DrainProbes probes, const Clock& clock);
 
 }  // namespace skerry::admission

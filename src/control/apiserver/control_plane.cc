@@ -17,6 +17,7 @@
 #include "control/apiserver/left_over.h"
 #include "control/apiserver/service_endpoints.h"
 #include "control/apiserver/usage/metrics_api.h"
+#include "control/apiserver/usage/node_inquiry.h"
 #include "kube/api/gateway.h"
 #include "kube/api/ingress.h"
 #include "kube/api/storage.h"
@@ -164,6 +165,7 @@ struct ControlPlane::State {
         availability(r, aggregation, own_client, clock),
         availability_controller("apiservices", availability, asking, kAskedAtOnce),
         endpoints(r, tunnels, random),
+        node_probes(r, tunnels, pki, clock),
         webhooks(make_resolve(endpoints)),
         webhook_calls(kWebhookThreads, clock, "webhooks") {
     const admission::Reader reader = make_reader(r, c);
@@ -186,7 +188,8 @@ struct ControlPlane::State {
     admission.add(admission::make_mutating_webhooks(reader, parts));
     admission.add(admission::make_tenant_mark(authorizer));
     admission.add(admission::make_translated_rights(authorizer));
-    admission.add(admission::make_drain_protection(reader, options.members));
+    const auto responds = [this](const std::string& node) { return node_probes.responds(node); };
+    admission.add(admission::make_drain_protection(reader, {options.members, responds}, clock));
     admission.add(admission::make_validating_policies(policies));
     admission.add(admission::make_validating_webhooks(reader, parts));
   }
@@ -214,6 +217,7 @@ struct ControlPlane::State {
   Availability availability;
   client::Controller availability_controller;
   ServiceEndpoints endpoints;
+  NodeInquiry node_probes;
   client::WebhookClient webhooks;
   Executor webhook_calls;
 };

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "control/cluster/member_files.h"
+#include "control/cluster/member_probe.h"
 #include "control/cluster/member_search.h"
 #include "control/cluster/witness_member.h"
 #include "lib/base/log.h"
@@ -126,6 +127,7 @@ Result<Json> Membership::admit(const Json& asked) {
 Result<Json> Membership::carry_out(const Json& body) {
   if (body.is_null()) return list();
   const std::string action = json::str(body, "action"), named = json::str(body, "member");
+  if (action == "probe") return probe();
   if (action != "remove" && action != "promote" && action != "add-witness")
     return Error(Reason::kBadRequest, "the action must be remove, promote or add-witness");
   if (Status fresh = member_.store->barrier(); !fresh)
@@ -174,6 +176,14 @@ Json Membership::list() const {
     warnings.push_back("this server knows of no leader: nothing can be written, and this list may be out of date");
   if (!status.trouble.empty()) warnings.push_back("this server cannot write: " + status.trouble);
   out["warnings"] = warnings;
+  return out;
+}
+
+Json Membership::probe() const {
+  const std::set<raft::MemberId> alive = probe_members(node().status(), *member_.transport, clock_);
+  Json out = list();
+  for (Json& row : out["members"])
+    if (std::ranges::count(alive, json::str(row, "id"), peers::id_text) == 0) row["state"] = "silent";
   return out;
 }
 

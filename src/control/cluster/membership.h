@@ -40,6 +40,7 @@ class Membership {
   // "member" of a request to join (shared_files.h), which has been checked.
   Result<Json> admit(const Json& member);
   // Null: {"members": [...], "warnings": [...]} as this one knows them, with or without a majority.
+  // {"action": "probe"}: the same, after waiting for a sign of life from each member (member_probe.h).
   // {"action": "remove" | "promote", "member": name or id}: the same afterwards.
   // {"action": "add-witness", "member": its address, "token": ...}: likewise.
   Result<Json> carry_out(const Json& body);
@@ -49,6 +50,7 @@ class Membership {
 
  private:
   Json list() const;
+  Json probe() const;
   void watch();
   void refuse_the_removed();
   void tell_of_itself();

@@ -50,22 +50,29 @@ class Checker {
     if (action_ != Action::kReplace) check_quorum();
     if (action_ == Action::kUpgrade) check_servers_are_ready();
     if (action_ == Action::kDrain || action_ == Action::kUninstall) check_addresses();
+    if (!verdict_.allows() && !unresponsive_.empty())
+      verdict_.refusals.push_back("There is no answer from " + listed(unresponsive_) + ".");
     return std::move(verdict_);
   }
 
  private:
   bool is_permanent() const { return action_ == Action::kUninstall || action_ == Action::kReplace; }
-  bool is_usable(const Copy& copy) const {
-    return available_.contains(copy.node) && copy.problem.empty() && !copy.removing;
+
+  bool is_available(const std::string& node) {
+    if (!available_.contains(node)) return false;
+    if (cluster_.responds && probed_.insert(node).second && !cluster_.responds(node)) unresponsive_.insert(node);
+    return !unresponsive_.contains(node);
   }
 
-  bool has_last_copy(const api::replication::Record& record) const {
+  bool is_usable(const Copy& copy) { return copy.problem.empty() && !copy.removing && is_available(copy.node); }
+
+  bool has_last_copy(const api::replication::Record& record) {
     return record.formatted && record.is_in_sync(machine_) &&
            std::ranges::none_of(record.copies, [&](const Copy& copy) { return copy.in_sync && is_usable(copy); });
   }
 
   // An upgrade leaves the volume running, so it waits only for a copy that can catch up now.
-  bool is_worth_waiting_for(const Copy& copy) const {
+  bool is_worth_waiting_for(const Copy& copy) {
     return action_ == Action::kUpgrade ? is_usable(copy) : copy.node != machine_ && !copy.removing;
   }
 
@@ -124,7 +131,7 @@ class Checker {
     for (const FloatingAddress& floating : cluster_.addresses) {
       Names others = possible_holders(cluster_.nodes, floating);
       if (others.erase(machine_) == 0) continue;
-      if (std::ranges::any_of(others, [&](const std::string& name) { return available_.contains(name); })) continue;
+      if (std::ranges::any_of(others, [&](const std::string& name) { return is_available(name); })) continue;
       const std::string risk = "Only " + machine_ + " can hold the floating address " + floating.address.str() + ".";
       if (others.empty()) verdict_.warnings.push_back(risk);
       else verdict_.refusals.push_back(risk + " Bring back " + listed(others, " or ") + ".");
@@ -135,6 +142,7 @@ class Checker {
   const std::string& machine_;
   const Action action_;
   Names available_;  // The other nodes that work.
+  Names probed_, unresponsive_;
   Verdict verdict_;
 };
 

@@ -34,6 +34,9 @@ TEST_CASE("departure: the last usable copy keeps its machine") {
   SUBCASE("the other is listed as in sync, but cannot be used") {
     SUBCASE("not ready") { cluster.nodes[1].ready = false; }
     SUBCASE("a server that has just died") { cluster.voters = {{"b", false}}; }
+    SUBCASE("an agent that has just died") {
+      cluster.responds = [](const std::string&) { return false; };
+    }
     SUBCASE("failed") { record.copies[1].problem = "I/O error"; }
     SUBCASE("deleted") { cluster.nodes[1].name = "c"; }
     CHECK(outcomes(cluster) == "wRRR");
@@ -44,6 +47,20 @@ TEST_CASE("departure: the last usable copy keeps its machine") {
     cluster.nodes.pop_back();
     CHECK(outcomes(cluster) == "---R");
   }
+}
+
+TEST_CASE("departure: nodes are probed once, and only until one can take over") {
+  const FloatingAddress floating{IpAddress::parse("10.0.0.9").value_or(IpAddress())};
+  Cluster cluster{.nodes = {{"a"}, {"b"}, {"c"}, {"d"}}, .addresses = {floating, floating}};
+  std::string probed;
+  cluster.responds = [&](const std::string& node) {
+    probed += node;
+    return node != "b";
+  };
+  CHECK(check(cluster, "a", Action::kDrain).allows());
+  CHECK(probed == "bc");
+  cluster.nodes.resize(2);
+  CHECK(check(cluster, "a", Action::kDrain).why_not().ends_with("Bring back b. There is no answer from b."));
 }
 
 TEST_CASE("departure: a voter stays while the quorum needs it") {

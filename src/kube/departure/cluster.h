@@ -1,6 +1,7 @@
 // What the check of a departure (check.h) needs to know about a cluster. Pure.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -40,6 +41,9 @@ struct Cluster {
   std::vector<Voter> voters{};  // Empty without Raft.
   std::vector<Volume> volumes{};
   std::vector<FloatingAddress> addresses{};
+  // Conditions and records show a death only later. If this is set, a check calls it once for each node that it is
+  // about to rely on.
+  std::function<bool(const std::string& node)> responds{};
 };
 
 using Objects = std::vector<api::ObjectPtr>;

@@ -140,6 +140,12 @@ class Peers final : public TlsTransport {
     if (Route* route = find(id)) route->heard = MonoTime::min();
   }
 
+  MonoTime last_heard(MemberId id) const override {
+    std::lock_guard lock(mutex_);
+    const auto route = std::ranges::find(routes_, id, &Route::id);
+    return route == routes_.end() ? MonoTime::min() : route->heard;
+  }
+
   Report report() const override {
     const MonoTime lately = clock_.mono() - silence_;
     std::lock_guard lock(mutex_);

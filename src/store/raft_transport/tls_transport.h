@@ -45,6 +45,7 @@ class TlsTransport : public raft::Transport {
     uint64_t refused = 0;  // connections
   };
   virtual Report report() const = 0;
+  virtual MonoTime last_heard(raft::MemberId id) const = 0;  // MonoTime::min() if never
 };
 
 }  // namespace skerry::peers

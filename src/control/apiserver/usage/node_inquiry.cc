@@ -31,6 +31,8 @@ std::vector<api::NodeAnswer> NodeInquiry::ask(const std::vector<api::NodeQuestio
   return answers;
 }
 
+bool NodeInquiry::responds(const std::string& node) const { return fetch({node, "/healthz", {}}).has_value(); }
+
 Result<std::string> NodeInquiry::fetch_once(const api::NodeQuestion& question) {
   const std::string key = question.node + question.path;
   const auto kept = kept_.lock()->try_emplace(key, std::make_shared<Kept>()).first->second;

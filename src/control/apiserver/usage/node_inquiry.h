@@ -27,6 +27,8 @@ class NodeInquiry {
 
   // An answer for each, in their order, after eight seconds at most.
   std::vector<api::NodeAnswer> ask(const std::vector<api::NodeQuestion>& questions);
+  // Asks the node now, in the calling thread.
+  bool responds(const std::string& node) const;
 
  private:
   struct Kept {

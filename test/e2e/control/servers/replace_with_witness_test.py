@@ -36,4 +36,14 @@ replace(servers[1], first)
 wipe(till)
 till.run("agent", *first.joining(), "--replace", "till")
 lan.until("a blank agent at the same address joins with the old name", lambda: os.path.exists(till.data + "/agent/identity.json") and first.is_ready(till))
+
+
+def witness_state():
+    members = first.must("POST", "/v1-skerry/members", {"action": "probe"})["members"]
+    return next(member["state"] for member in members if member["role"] == "witness")
+
+
+lan.until("the probe that precedes a drain reaches the witness", lambda: witness_state() == "heard")
+witness.kill()
+check(witness_state() == "silent", "and notices its death at once")
 done()
