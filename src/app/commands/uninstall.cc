@@ -13,6 +13,7 @@
 #include "app/commands/command_line.h"
 #include "app/commands/departure.h"
 #include "app/commands/installed_files.h"
+#include "app/commands/retained_data.h"
 #include "app/commands/take_down.h"
 #include "app/config/options.h"
 #include "control/cluster/datastore.h"
@@ -46,6 +47,12 @@ class Removal {
  public:
   explicit Removal(Complaints& complaints) : complaints_(complaints) {}
 
+  // From now on, directory() and entries() leave it in place.
+  void retain(const RetainedData& data) {
+    std::error_code ec;
+    retained_.push_back(fs::canonical(data.directory, ec));
+    std::cout << "kept " << data.directory.string() << ": " << data.description << std::endl;
+  }
   // A file or a tree, said so. Never crosses into another file system: what is still mounted there is not ours to
   // delete.
   void tree(const std::string& path) {
@@ -106,7 +113,7 @@ class Removal {
     if (::lstat(dir.c_str(), &st) != 0 || !S_ISDIR(st.st_mode) || os::is_mount_point(dir) || ::rmdir(dir.c_str()) == 0)
       return;
     auto left = os::list_directory(dir);
-    if (left) std::erase(*left, "storage");  // that has been said
+    if (left) std::erase_if(*left, [&](const std::string& name) { return holds_retained(fs::path(dir) / name); });
     if (!say_what_stays || !left || left->empty()) return;
     std::string names;
     for (auto& n : *left) names += (names.empty() ? "" : ", ") + n;
@@ -114,6 +121,14 @@ class Removal {
   }
 
  private:
+  bool holds_retained(const fs::path& path) const {
+    std::error_code ec;
+    const fs::path real = fs::canonical(path, ec);
+    return !ec && std::ranges::any_of(retained_, [&](const fs::path& kept) {
+      return (kept / "").string().starts_with((real / "").string());
+    });
+  }
+
   // The names of those that are not empty.
   static std::set<std::string> user_directories_in(const std::string& dir, std::string_view entry) {
     std::set<std::string> names;
@@ -129,11 +144,13 @@ class Removal {
 
   // Removes a directory of Skerry's. One that the user linked to or mounted from another disk is emptied instead, and
   // so is one with entries that are `kept`.
-  static Status remove_or_empty(const std::string& path, const std::set<std::string>& kept = {}) {
+  Status remove_or_empty(const std::string& path, const std::set<std::string>& kept = {}) const {
     std::error_code ec;
     const bool link = fs::is_symlink(path, ec);
-    if (!os::is_directory(path) || (!link && !os::is_mount_point(path) && kept.empty())) return os::remove_tree(path);
+    if (!os::is_directory(path) || (!link && !os::is_mount_point(path) && kept.empty() && !holds_retained(path)))
+      return os::remove_tree(path);
     const fs::path target = fs::canonical(path, ec);
+    if (std::ranges::count(retained_, target) > 0) return {};
     // A link to a directory of another name, such as the root of a disk, may lead to other people's files.
     if (link && target.filename() != fs::path(path).filename()) {
       std::cout << "kept " << target.string() << ": " << path << " links to it, and it may hold other files"
@@ -141,13 +158,17 @@ class Removal {
       return {};
     }
     const auto names = TRY(os::list_directory(target));
-    for (const std::string& name : names)
-      if (name != "lost+found" && !kept.contains(name)) TRY(os::remove_tree(target / name));
+    for (const std::string& name : names) {
+      if (name == "lost+found" || kept.contains(name)) continue;
+      if (!holds_retained(target / name)) TRY(os::remove_tree(target / name));
+      else if (!fs::is_symlink(target / name, ec)) TRY(remove_or_empty(target / name));
+    }
     return {};
   }
 
   Complaints& complaints_;
   InstalledFiles installed_;
+  std::vector<fs::path> retained_;
 };
 
 void remove_service(const Service& service, Removal& remove, Complaints& complaints) {
@@ -269,9 +290,8 @@ int uninstall(const Targets& found, const Witnesses& witnesses) {
     const Layout& layout = target.settings.layout;
     if (os::exists(layout.server_dir()) || std::ranges::count(target.services, "server", &Service::command) > 0)
       kubeconfigs.insert(target.settings.kubeconfig);
-    const std::string storage = layout.data_dir + "/storage";
-    remove.empty_folder(storage, false);
-    if (os::exists(storage)) std::cout << "kept " << storage << ": the data of persistent volumes" << std::endl;
+    remove.empty_folder(layout.data_dir + "/storage", false);
+    for (const RetainedData& data : find_retained_data(target.settings)) remove.retain(data);
     if (is_member(layout) && check_not_removed(layout))
       std::cout << "this server is a member: if its cluster has others, run `skerry member remove NAME` on one of them"
                 << std::endl;

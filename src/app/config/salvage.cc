@@ -84,6 +84,7 @@ Salvaged salvage(const std::vector<std::string>& args, const std::map<std::strin
     s.log_dir = options.text("log-dir");
     s.kubeconfig = kubeconfig_file(options);
     s.node_name = options.text("node-name");
+    s.storage_dir = options.text("default-local-storage-path");
     return s;
   } else {
     s.complaint = loaded.error().message;
@@ -100,6 +101,7 @@ Salvaged salvage(const std::vector<std::string>& args, const std::map<std::strin
   s.log_dir = find("log-dir", "SKERRY_LOG_DIR", 0, "/var/log");
   s.kubeconfig = find("write-kubeconfig", "SKERRY_WRITE_KUBECONFIG", 'o', default_kubeconfig(s.layout.instance));
   s.node_name = find("node-name", "SKERRY_NODE_NAME", 0, "");
+  s.storage_dir = find("default-local-storage-path", "SKERRY_DEFAULT_LOCAL_STORAGE_PATH", 0, "");
   return s;
 }
 

@@ -14,7 +14,8 @@ namespace skerry::app {
 struct Salvaged {
   Layout layout;
   std::string config, log_dir, kubeconfig, node_name;
-  std::string complaint;  // what stops a server from starting with these settings; empty if nothing
+  std::string complaint;      // what stops a server from starting with these settings; empty if nothing
+  std::string storage_dir{};  // Empty for the default.
 };
 
 // Flags, variables and configuration files in the order of Options::load(). Where that fails, what can be recognised
