@@ -24,6 +24,7 @@ namespace {
 
 // A member that has just failed counts as responding for three seconds, and an election takes about one.
 constexpr seconds kNameTransferRetries{8};
+constexpr seconds kTakeoverCheckTimeout{3};
 
 Result<Json> ask_server_of_token(std::string url, const auth::JoinToken& token, const Json& question, bool as_bearer) {
   while (url.ends_with('/')) url.pop_back();
@@ -75,6 +76,26 @@ Result<std::string> seed_by_approval(const Options& options, const Layout& layou
                                    : "without a recovery code the server must be reachable: " + answer.error().message;
     if (std::exchange(said, now) != now) LOG_WARN("agent", now);
   }
+}
+
+// The backup peers lock the old host out without the server, so it is asked first. A recovery code also has to work
+// offline, so only a refusal stops the takeover.
+Status ask_if_replaceable(std::string url, const estate::Holder& visitor, const Json& cluster) {
+  while (url.ends_with('/')) url.pop_back();
+  http::ClientOptions trusting;
+  trusting.tls.ca_pem = json::str(cluster, "serverCA");
+  trusting.tls.server_name = client::server_name_for(url, trusting.tls.ca_pem);
+  http::Client client(trusting);
+  Json question;
+  question["statement"] = visitor.state({{"op", estate::kCheckOp}});
+  const Result<Json> answer = estate::ask_registrar(client, url, question, kTakeoverCheckTimeout);
+  if (answer) return {};
+  if (answer.error().is(Reason::kConflict))
+    return Error(Reason::kConflict, "cannot replace " + visitor.deed.name + ": " + answer.error().message);
+  LOG_WARN("estate",
+           "keep the old host's disk: the server could not check whether it has the last copy of a synchronous volume: "
+               << answer.error().message);
+  return {};
 }
 
 // So that the node's endpoint listens, and the server refuses it, which has the node ask for true ones.
@@ -190,7 +211,12 @@ Status see_to_succession(const Options& options, const Layout& layout, const std
   }
   const std::string key = TRY(has_code ? estate::parse_code(code) : seed_by_approval(options, layout, name, token));
   const auto seed_of = [&](const std::string& node) { return has_code ? estate::seed_of(key, node) : key; };
-  TRY(write_stand_in(layout, TRY(estate::inherit(layout.data_dir, seed_of, name, clock)), clock));
+  estate::InheritOptions checked;
+  checked.check = [&](const estate::Holder& visitor, const Json& cluster) {
+    return ask_if_replaceable(options.text("server"), visitor, cluster);
+  };
+  estate::Inheritance inherited = TRY(estate::inherit(layout.data_dir, seed_of, name, clock, checked));
+  TRY(write_stand_in(layout, std::move(inherited), clock));
   LOG_INFO("agent", "this host has replaced the node. Remove the recovery code from it; it is no longer needed");
   return {};
 }

@@ -49,9 +49,15 @@ class Restorer {
         volumes_only_(volumes_only) {}
 
   // What the row kAboutRows says. Gone: no keeper has a chunk as it was made.
-  Result<Json> restore(const Json& head, const Clock& clock) {
+  Result<Json> restore(const Json& head, const Clock& clock, const InheritOptions& options) {
     const Json manifest = TRY(json::parse_json(TRY(whole(json::str(head, "manifest")))));
     const Json& parts = json::object_or_empty(json::find(manifest, "parts"));
+    const std::string rows = TRY(whole(json::str(parts, {"state", "chunks"})));
+    TRY(read_rows(rows, [&](const std::string& table, const std::string&, std::string_view value) -> Status {
+      if (table != kAboutRows || !options.check) return {};
+      const Json about = TRY(json::parse_json(value));
+      return options.check(visitor_, json::find(about, "cluster"));
+    }));
     LOG_INFO("estate", "taking over node " << maker_.deed.name << " " << age_of(json::str(head, "time"), clock));
     if (const std::string trouble = json::str(manifest, "trouble"); !trouble.empty())
       LOG_WARN("estate", "parts of the node backup are out of date or missing: " << trouble);
@@ -70,7 +76,7 @@ class Restorer {
       TRY(Status(missed_));
       if (!made) return internal_error(key + ": " + made.error().message);
     }
-    return restore_state(TRY(whole(json::str(parts, {"state", "chunks"}))), clock);
+    return restore_state(rows, clock);
   }
 
  private:
@@ -144,7 +150,7 @@ class Restorer {
 };
 
 Result<Inheritance> take_over(Caller& caller, const Succession& plan, const std::string& seed,
-                              const std::string& data_dir, const Clock& clock, bool on_server) {
+                              const std::string& data_dir, const Clock& clock, const InheritOptions& options) {
   SystemRandom random;
   const Holder visitor = Holder::make(seed, plan.name, 0, random);
   const std::string recovery = recovery_key(seed);
@@ -168,7 +174,7 @@ Result<Inheritance> take_over(Caller& caller, const Succession& plan, const std:
   Error why(Reason::kServiceUnavailable,
             "no backup peer has a backup of node " + plan.name + " that this recovery code decrypts");
   if (heads.empty()) return why;
-  if (json::boolean(heads[0].says, "server") && !on_server)
+  if (json::boolean(heads[0].says, "server") && !options.on_server)
     return Error(Reason::kConflict, plan.name + " is a server: replace it with `skerry server --replace`");
   // Broadcasts may not reach it.
   const std::string url = url_of(json::str(heads[0].says, "address"), json::integer(heads[0].says, "port"));
@@ -176,8 +182,8 @@ Result<Inheritance> take_over(Caller& caller, const Succession& plan, const std:
     if (answer.deed.key == heads[0].deed.key) return still_answers(plan.name, url);
 
   for (const Statement& head : heads) {
-    const auto about =
-        Restorer(caller, visitor, Holder::of(seed, head.deed), keepers, data_dir, on_server).restore(head.says, clock);
+    const auto about = Restorer(caller, visitor, Holder::of(seed, head.deed), keepers, data_dir, options.on_server)
+                           .restore(head.says, clock, options);
     if (!about && !about.error().is(Reason::kGone)) return about.error();
     if (!about) {
       why.message = about.error().message;
@@ -251,8 +257,7 @@ Result<Inheritance> inherit(const std::string& data_dir, const SeedOf& seed_of, 
     std::vector<std::string> urls;
     for (const Neighbour& other : nodes_nearby()) urls.push_back(other.url);
     const auto plan = choose_succession(caller.who(urls), seed_of, wanted);
-    auto taken =
-        plan ? take_over(caller, *plan, seed_of(plan->name), data_dir, clock, options.on_server) : plan.error();
+    auto taken = plan ? take_over(caller, *plan, seed_of(plan->name), data_dir, clock, options) : plan.error();
     if (taken || !options.waits || !taken.error().is(Reason::kServiceUnavailable)) return taken;
     if (std::exchange(complaint, taken.error().message) != taken.error().message)
       LOG_WARN("estate", complaint << "; waiting");

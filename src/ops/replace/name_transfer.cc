@@ -140,6 +140,7 @@ Result<Json> NameTransfer::replace(const Json& request) const {
     if (!heartbeat.empty()) return Json{{"pending", heartbeat}};
     TRY(check_replaceable(client, *node, departure::voters_in(parts_.members)));
   }
+  if (!node && !is_repeated) TRY(check_deleted_node_replaceable(client, name));
 
   if (!is_repeated) add_replaced_host(record.value, old_hash);
   record.value["usedBy"] = transfer_id(old_hash, password);

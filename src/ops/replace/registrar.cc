@@ -4,6 +4,7 @@
 
 #include "kube/api/copied_volumes.h"
 #include "kube/api/estate.h"
+#include "kube/auth/pki.h"
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
 #include "ops/replace/holding.h"
@@ -155,9 +156,28 @@ Result<Json> Registrar::hear_request(const Json& question) {
   return answer;
 }
 
+Status Registrar::check_takeover(const Deed& deed) {
+  const Error unknown(Reason::kUnauthorized, "the server does not know this node or its recovery code");
+  if (!is_dns_subdomain(deed.name)) return unknown;
+  const auto node = client_.get(api::kNodes, "", deed.name);
+  if (!node && !node.error().is(Reason::kNotFound)) return node.error();
+  if (!node) {
+    // Anybody can get here, so only a name that is still reserved is worth reading the volumes.
+    if (!client_.get(api::kSecrets, kSwapNamespace, auth::claim_secret(deed.name))) return unknown;
+    return check_deleted_node_replaceable(client_, deed.name);
+  }
+  const std::string seed = TRY(stored_seed(client_, deed.name));
+  if (seed.empty() || !deed.is_by(recovery_key(seed))) return unknown;
+  return check_replaceable(client_, **node, {});
+}
+
 Result<Json> Registrar::answer(const Json& question, const GiveName& give_name) {
   if (!question.contains("statement")) return hear_request(question);
   const Statement shown = TRY(Statement::read(json::str(question, "statement")));
+  if (json::str(shown.says, "op") == kCheckOp) {
+    TRY(check_takeover(shown.deed));
+    return Json::object();
+  }
   const std::string& name = shown.deed.name;
   auto record = record_of(name);
   if (!record && !record.error().is(Reason::kNotFound)) return record.error();

@@ -14,6 +14,8 @@
 
 namespace skerry::estate {
 
+inline constexpr const char* kCheckOp = "check";
+
 struct SiteSettings {
   milliseconds every{}, freeze{};
   int64_t room_bytes = 0;  // 0: by the keeper's disk
@@ -40,12 +42,14 @@ class Registrar {
   //   {name, secret}   of a box with a join token: {word}, and {seed} once that word is approved
   //   {statement: {op: take, password}}   of anybody: a later deed gets the node's name by `give_name`. {deed: the
   //   newest}
+  //   {statement: {op: check}}   of a host with the recovery code: Conflict if the node has a last copy
   using GiveName = std::function<Status(const std::string& node, const std::string& password)>;
   Result<Json> answer(const Json& question, const GiveName& give_name);
 
  private:
   Result<SecretRecord> record_of(const std::string& node);
   Result<Json> hear_request(const Json& question);
+  Status check_takeover(const Deed& deed);
 
   client::Client& client_;
   const Clock& clock_;

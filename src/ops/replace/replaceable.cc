@@ -37,4 +37,15 @@ Status check_replaceable(client::Client& client, const api::Object& node, std::v
                    name + " " + kAbandonCopies + "=" + confirmation + "` and try again");
 }
 
+Status check_deleted_node_replaceable(client::Client& client, const std::string& name) {
+  // The server drops the copies of a deleted Node, unless it has no other that is in sync.
+  const api::List volumes = TRY(client.list(api::kPersistentVolumes));
+  if (departure::check({.volumes = departure::volumes_in(volumes.items)}, name, departure::Action::kReplace).allows())
+    return {};
+  return Error(Reason::kConflict, "The deleted node " + name +
+                                      " has the last in-sync copy of a volume. Start it again, and wait until another "
+                                      "copy is in sync. If the machine is lost for good, give up that data with the "
+                                      "command that `kubectl describe pvc -A` shows, and try again");
+}
+
 }  // namespace skerry::estate
