@@ -93,6 +93,7 @@ void Consensus::absorb(uint64_t now, const std::vector<LogEntry>& entries, uint6
   assert(view_.last == log_.last());
   committed_ = std::max(committed_, view_.commit);
   log_.note_committed(committed_);
+  if (before.role == LIBRAFT_LEADER && !is_leader()) log_.note_led_term(before.term);
   const bool elected = is_leader() && before.role != LIBRAFT_LEADER;
   if (view_.role != before.role || view_.term != before.term || view_.leader != before.leader) role_changed(now);
 
@@ -375,6 +376,12 @@ void Consensus::receive_append(uint64_t now, MemberId from, Message message) {
     message.index = log_.base();
     message.log_term = log_.head().base_term;
     if (!message.entries.empty() && message.entries[0].term < message.log_term) return;
+  }
+  if (const uint64_t replaced = first_replaced(message, log_);
+      replaced != 0 && discardable_ != EntryId{log_.last(), log_.term_at(log_.last())}) {
+    pending_discard_ = replaced;
+    message.entries.clear();
+    message.commit = std::min(message.commit, message.index);
   }
   if (full_ && message.index >= log_.last()) message.entries.clear();
   step_with(now, from, message);

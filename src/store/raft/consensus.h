@@ -62,6 +62,13 @@ class Consensus {
   bool knows_commit() const { return is_leader() && committed_ >= term_start_; }
   bool removed() const { return removed_; }
   bool diverged() const { return diverged_; }
+  void set_diverged() { diverged_ = true; }
+  // The first entry that the leader wants to replace, or 0. It stays until allow_discard() has named the log's end.
+  uint64_t pending_discard() const { return pending_discard_; }
+  void allow_discard(EntryId last) {
+    discardable_ = last;
+    pending_discard_ = 0;
+  }
   void set_applied_at_start(EntryId applied) { applied_at_start_ = applied; }
   uint64_t match(MemberId member) const;
   std::optional<uint64_t> heard_from(MemberId member) const;
@@ -150,7 +157,8 @@ class Consensus {
   uint64_t strangers_until_ = kNever;               // 0: the next tick says
   std::vector<std::pair<MemberId, Message>> held_;  // until the log has stored what they promise
   bool unfit_ = false, leaves_ = false, full_ = false, removed_ = false;
-  EntryId applied_at_start_;
+  EntryId applied_at_start_, discardable_;
+  uint64_t pending_discard_ = 0;
   bool diverged_ = false;      // From then on it neither sends nor receives.
   bool contradicted_ = false;  // said once
 

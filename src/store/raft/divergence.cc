@@ -43,4 +43,12 @@ bool proves_divergence(const Message& append, const Log& log, EntryId applied) {
   return false;
 }
 
+uint64_t first_replaced(const Message& append, const Log& log) {
+  if (append.term < log.head().term || log.term_at(append.index) != append.log_term) return 0;
+  uint64_t index = append.index;
+  for (const LogEntry& entry : append.entries)
+    if (++index <= log.last() && log.term_at(index) != entry.term) return index;
+  return 0;
+}
+
 }  // namespace skerry::raft

@@ -13,6 +13,7 @@ namespace skerry::raft {
 
 struct EntryId {
   uint64_t index = 0, term = 0;  // The term is 0 if it is unknown.
+  bool operator==(const EntryId&) const = default;
 };
 
 // Identifies the content of the entry at `index`. It is 0 only if the log does not have that entry.
@@ -20,5 +21,8 @@ uint64_t fingerprint_at(const Log& log, uint64_t index);
 
 // Whether `append` proves that its sender has another history than `log`, or than a state machine at `applied`.
 bool proves_divergence(const Message& append, const Log& log, EntryId applied);
+
+// The first entry of `log` that `append` would replace, or 0 if there is none.
+uint64_t first_replaced(const Message& append, const Log& log);
 
 }  // namespace skerry::raft

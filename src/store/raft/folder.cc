@@ -59,4 +59,25 @@ Result<Identity> reset_to_lone_member(const std::string& dir, Member self) {
   return Identity{self.id, entries.head().cluster};
 }
 
+Status copy_log(const std::string& dir, const std::string& to,
+                const std::function<Result<Bytes>(const Bytes&)>& change) {
+  LogFiles source(dir, 0), target(to, 0);
+  const Log entries = TRY(source.load());
+  TRY(LogFiles::create(to, entries.head()));
+  Log copy = TRY(target.load());
+  copy.note_committed(entries.known_committed());
+  for (uint64_t index = entries.base() + 1; index <= entries.last(); ++index) {
+    const Log::Slot& slot = entries.at(index);
+    Bytes data = TRY(source.read(slot.place));
+    if (slot.type == LogEntry::Type::kCommand) data = TRY(change(data));
+    copy.append(index, {slot.term, slot.type, std::move(data)});
+  }
+  while (copy.wants_write()) {
+    const LogBatch batch = copy.begin_write();
+    const std::vector<LogPlace> places = TRY(target.write(batch));
+    copy.written(batch, places);
+  }
+  return {};
+}
+
 }  // namespace skerry::raft

@@ -23,6 +23,7 @@ constexpr uint64_t kApplyBytes = 1 << 20;
 constexpr uint64_t kFetchBytes = 256 << 10;
 constexpr uint64_t kTrailingForNeedy = 8;  // times as much is kept for a member that is catching up
 constexpr uint64_t kRetryMs = 500;
+constexpr uint64_t kNotesDelayMs = 250;  // The commit index waits this long for another write to join.
 constexpr const char* kStopping = "this server is stopping";
 
 class RunningNode final : public Node {
@@ -88,6 +89,7 @@ class RunningNode final : public Node {
   uint64_t appliable() const;
   uint64_t apply_due();
   void apply();
+  bool prepare_discard(Discard discard);
   void install(const Transfers::Arrived& snapshot);
   uint64_t files_due();
   void tend_files();
@@ -120,7 +122,7 @@ class RunningNode final : public Node {
   uint64_t applied_, durable_ = 0, syncs_ = 0;
   std::string log_trouble_, machine_trouble_, files_trouble_;
   uint64_t writing_since_ = kNever, applying_since_ = kNever;
-  uint64_t write_again_at_ = 0, apply_again_at_ = 0, files_again_at_ = 0;
+  uint64_t written_at_ = 0, write_again_at_ = 0, apply_again_at_ = 0, files_again_at_ = 0;
   uint64_t unreadable_ = 0;  // up to here the log is cut as soon as it can be: who needs that gets a snapshot
   int purges_ = 0;           // calls of cut_log() that want all cut off
 
@@ -188,6 +190,7 @@ RunningNode::~RunningNode() {
   for (Worker& worker : workers_) worker.wake.notify_one();
   for (Worker& worker : workers_) worker.thread.join();
   consensus_.stand_in().close();
+  if (consensus_.is_leader()) log_.note_led_term(consensus_.term());
   // With a frame behind it, damage to the last entries cannot be taken for a torn write.
   if (syncs_ > 0 && log_trouble_.empty()) (void)files_->write(log_.begin_write());
 }
@@ -350,7 +353,12 @@ Result<std::vector<LogEntry>> RunningNode::load(uint64_t first, uint64_t last) {
 
 // ---- "raft-log" ----
 
-uint64_t RunningNode::write_due() { return log_.wants_write() ? write_again_at_ : kNever; }
+uint64_t RunningNode::write_due() {
+  if (log_.wants_write()) return write_again_at_;
+  // After a power cut, only the stored commit index tells acknowledged entries from those that may be replaced.
+  const bool stores_notes = log_.has_unstored_notes() && (members_.size() > 1 || !log_trouble_.empty());
+  return stores_notes ? std::max(write_again_at_, written_at_ + kNotesDelayMs) : kNever;
+}
 
 void RunningNode::write() {
   const LogBatch batch = log_.begin_write();
@@ -362,10 +370,21 @@ void RunningNode::write() {
   write_again_at_ = places ? 0 : now_ + kRetryMs;
   if (!places) return log_.write_failed(batch);
   ++syncs_;
+  written_at_ = now_;
   consensus_.written(now_, batch, *places);
 }
 
 // ---- "raft-apply" ----
+
+std::vector<Entry> for_machine(uint64_t first, std::vector<LogEntry> loaded) {
+  std::vector<Entry> entries;
+  entries.reserve(loaded.size());
+  for (LogEntry& entry : loaded) {
+    if (entry.type != LogEntry::Type::kCommand) entry.data = nullptr;
+    entries.push_back({first + entries.size(), entry.term, std::move(entry.data)});
+  }
+  return entries;
+}
 
 // What others have committed need not wait for this disk, as long as that holds nothing else in its place.
 uint64_t RunningNode::appliable() const {
@@ -375,22 +394,22 @@ uint64_t RunningNode::appliable() const {
 }
 
 uint64_t RunningNode::apply_due() {
-  return transfers_.arrived() ? 0 : applied_ < appliable() ? apply_again_at_ : kNever;
+  if (transfers_.arrived() || consensus_.pending_discard() != 0) return 0;
+  return applied_ < appliable() ? apply_again_at_ : kNever;
 }
 
 void RunningNode::apply() {
   if (const Transfers::Arrived* snapshot = transfers_.arrived()) return install(*snapshot);
+  if (const uint64_t replaced = consensus_.pending_discard()) {
+    (void)prepare_discard({{}, replaced, ""});
+    return;
+  }
   const uint64_t first = applied_ + 1, last = log_.fitting(first, appliable(), kApplyBytes);
   applying_since_ = now_;
   auto loaded = load(first, last);
   Status outcome = loaded ? Status() : loaded.error();
   if (loaded) {
-    std::vector<Entry> entries;
-    entries.reserve(loaded->size());
-    for (LogEntry& entry : *loaded) {
-      if (entry.type != LogEntry::Type::kCommand) entry.data = nullptr;
-      entries.push_back({first + entries.size(), entry.term, std::move(entry.data)});
-    }
+    const std::vector<Entry> entries = for_machine(first, std::move(*loaded));
     unlocked([&] { outcome = machine_.apply(entries); });
   }
   applying_since_ = kNever;
@@ -401,12 +420,27 @@ void RunningNode::apply() {
   applied_more_.notify_all();
 }
 
+bool RunningNode::prepare_discard(Discard discard) {
+  const EntryId last{log_.last(), log_.term_at(log_.last())};
+  discard.led_term = log_.led_term();
+  if (applied_ >= log_.base() && applied_ < last.index)
+    if (auto loaded = load(applied_ + 1, last.index)) discard.unapplied = for_machine(applied_ + 1, std::move(*loaded));
+  bool allowed = false;
+  unlocked([&] { allowed = machine_.prepare_discard(discard); });
+  if (!allowed) consensus_.set_diverged();
+  consensus_.allow_discard(last);
+  return allowed;
+}
+
 void RunningNode::install(const Transfers::Arrived& snapshot) {
   // Else the state machine has it, or the log will bring it.
   const bool needed = snapshot.index > std::max(applied_, consensus_.committed());
   Status outcome;
+  const bool refused =
+      needed && !prepare_discard({{}, 0, snapshot.path, std::min(log_.known_committed(), snapshot.index)});
   unlocked([&] {
-    if (needed) outcome = machine_.install_snapshot(snapshot.path, snapshot.index);
+    if (refused) outcome = Error(Reason::kConflict, "it lacks writes that this member has committed");
+    else if (needed) outcome = machine_.install_snapshot(snapshot.path, snapshot.index);
     else if (const auto durable = machine_.make_durable(); !durable) outcome = durable.error();
     (void)os::remove_file(snapshot.path);
   });

@@ -37,6 +37,16 @@ struct Leadership {
   bool operator==(const Leadership&) const = default;
 };
 
+// What a leader's entries or snapshot are about to replace. Raft assumes that no acknowledged write is lost that way,
+// which is wrong if other members have started from old disk images.
+struct Discard {
+  std::vector<Entry> unapplied;  // up to the end of the log
+  uint64_t first = 0;            // of those that are replaced; 0 with a snapshot
+  std::string snapshot;
+  uint64_t committed = 0;  // A snapshot must include the entries up to here.
+  uint64_t led_term = 0;   // This member led in that term, and acknowledged none of its uncommitted entries.
+};
+
 class StateMachine {
  public:
   virtual ~StateMachine() = default;
@@ -47,6 +57,8 @@ class StateMachine {
   // Replaces all state by the file, which another member's save_snapshot() has made at `index`; durable when it
   // returns. By the same thread. The file may be moved away. After an error the state is as before.
   virtual Status install_snapshot(const std::string& path, uint64_t index) = 0;
+  // Before anything is replaced, by the same thread. False: the leader lacks committed writes, and is refused.
+  virtual bool prepare_discard(const Discard&) { return true; }
 
   // These two by the thread "raft-files", while apply() goes on.
   // Brings what was applied to the disk, and says up to which index. The log is cut behind that, every few megabytes.
@@ -78,6 +90,9 @@ Status prepare_to_join(const std::string& dir, Identity identity);
 // Makes the member the only one of a new cluster, with its id and all that its log holds, committed or not. Of `self`
 // the name, address and details are taken.
 Result<Identity> reset_to_lone_member(const std::string& dir, Member self);
+// Copies the log to the new directory `to`, with each command as `change` returns it. Replaced entries are left out.
+Status copy_log(const std::string& dir, const std::string& to,
+                const std::function<Result<Bytes>(const Bytes&)>& change);
 
 // ---- the running member ----
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "lib/base/log.h"
+#include "store/store/epochs.h"
 
 namespace skerry::replica {
 namespace {
@@ -134,7 +135,13 @@ Status Leader::flush(Kind kind, MonoTime now) {
     Message form{kind, term_.decided, {parts_.origin, 0}};
     // A number of its own: what a member had without these values is of an earlier revision than with them.
     form.revision = term_.ahead.revision + (kind == Kind::kFlush ? 1 : 0);
-    term_.decided.index = TRY(parts_.node.propose(term_.number, encode_in_parts(form, parts_.copy.heartbeats(0))));
+    std::vector<store::Value> values = parts_.copy.heartbeats(0);
+    // As part of the takeover, the epoch is there before this leader answers anybody.
+    if (kind == Kind::kTakeover && parts_.options.records_epochs) {
+      std::string epochs = store::with_new_epoch(store::epochs_of(parts_.copy), term_.ahead.last_write, form.revision);
+      values.push_back({store::kEpochsKey, ++form.revision, make_bytes(std::move(epochs))});
+    }
+    term_.decided.index = TRY(parts_.node.propose(term_.number, encode_in_parts(form, values)));
     term_.decided.beat = term_.ahead.revision = form.revision;
     term_.flushed = term_.decided;
     term_.begun = true;

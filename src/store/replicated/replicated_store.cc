@@ -4,8 +4,7 @@
 #include <atomic>
 #include <optional>
 
-#include "lib/base/disk_info.h"
-#include "lib/base/log.h"
+#include "store/replicated/discard.h"
 #include "store/replicated/leader.h"
 #include "store/store/snapshots.h"
 
@@ -89,6 +88,7 @@ class MemberStore final : public ReplicatedStore, private raft::StateMachine {
   Status compact(int64_t revision) override { return copy_->compact(revision); }
   Status reseal() override {
     std::unique_lock lock(replaced_mutex_);
+    remove_discard_draft(options_);
     Status resealed = copy_->reseal();
     lock.unlock();
     if (options_.store.cipher) TRY(node_->cut_log());  // its entries stay as they were written
@@ -107,9 +107,10 @@ class MemberStore final : public ReplicatedStore, private raft::StateMachine {
 
  private:
   Status apply(std::span<const raft::Entry> entries) override { return after_change(applier_.apply(entries)); }
-  Status install_snapshot(const std::string& path, uint64_t) override {
-    keep_replaced_store();
-    return after_change(applier_.install(path));
+  Status install_snapshot(const std::string& path, uint64_t) override { return after_change(applier_.install(path)); }
+  bool prepare_discard(const raft::Discard& discard) override {
+    const std::lock_guard lock(replaced_mutex_);
+    return keep_discarded_writes(options_, *copy_, discard);
   }
   Result<uint64_t> make_durable() override { return copy_->make_durable(); }
   Result<uint64_t> save_snapshot(const std::string& path) override {
@@ -132,18 +133,6 @@ class MemberStore final : public ReplicatedStore, private raft::StateMachine {
       note_role();
     }
     wake();
-  }
-
-  // A snapshot does not show whether the leader's history includes this member's, so the store may have unique writes.
-  void keep_replaced_store() {
-    if (options_.replaced_store.empty() || copy_->applied().index == 0) return;
-    const std::lock_guard lock(replaced_mutex_);
-    const auto disk = disk_info(options_.store.path);
-    // The copy must leave space for installing the snapshot.
-    const bool fits = disk && static_cast<int64_t>(disk->available) > 4 * copy_->stats().bytes_on_disk;
-    const bool kept = fits && store::save_snapshot(options_.store.path, options_.replaced_store, {});
-    LOG_WARN("store", "the leader's snapshot replaces this server's data, which "
-                          << (kept ? "stays in " + options_.replaced_store : "could not be set aside"));
   }
 
   Status after_change(Status done) {
@@ -260,7 +249,7 @@ class MemberStore final : public ReplicatedStore, private raft::StateMachine {
   raft::MemberId self_ = 0;
   MonoTime ask_at_;  // the thread's
 
-  Mutex replaced_mutex_;  // guards the file options_.replaced_store
+  Mutex replaced_mutex_;  // guards the stores that are set aside
 
   Mutex role_mutex_;  // guards these
   raft::Leadership leadership_;

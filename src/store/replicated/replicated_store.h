@@ -18,7 +18,8 @@ struct Options {
   milliseconds patience{4000};
   milliseconds write_patience{10'000};  // for a commit() that a working leader has been given
   milliseconds late{200};               // after so long a message of the leader counts as lost
-  std::string replaced_store{};         // where the store is copied before a snapshot replaces it; empty: nowhere
+  std::string replaced_store{};         // where the store is copied before a leader replaces data; empty: nowhere
+  bool records_epochs = false;          // see store/store/epochs.h
 };
 
 class ReplicatedStore : public store::Store {

@@ -27,6 +27,7 @@ Status change_objects(store::Store& store, const std::string& prefix, const std:
       if (object == before) continue;
       store::Operation& operation = changes.operations.emplace_back();
       operation.key = entry.key;
+      operation.expected = entry.revision;
       if (object.is_null()) operation.kind = store::Operation::Kind::kDelete;
       else operation.value = make_bytes(json::dump(object));
     }

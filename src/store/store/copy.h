@@ -39,6 +39,7 @@ struct Ahead {
   int64_t growth = 0;
   int64_t revision = 0;    // the last one given out
   int64_t free_until = 0;  // up to it volatile writes need no entry
+  int64_t last_write = 0;  // the last durable revision when begin_anew() was called
 
   void add(const Decided& decided);
   void applied(const Decided& decided);

@@ -19,9 +19,9 @@ struct StaleEntries {
 };
 
 bool is_set_aside_suffix(std::string_view suffix) {
-  constexpr std::string_view kNumbered = "-old.";
-  return suffix == "-replaced" || suffix == "-old" ||
-         (suffix.starts_with(kNumbered) && parse_int(suffix.substr(kNumbered.size())));
+  for (const std::string_view numbered : {std::string_view("-old."), std::string_view(kUnconfirmedSuffix)})
+    if (suffix.starts_with(numbered) && parse_int(suffix.substr(numbered.size()))) return true;
+  return suffix == "-replaced" || suffix == "-old";
 }
 
 Status find_stale_entries(const std::string& file, const Cipher& cipher, StaleEntries& stale) {
@@ -69,6 +69,11 @@ Status rewrite_set_aside(const std::string& file, const std::string& draft, cons
 }
 
 }  // namespace
+
+bool may_have_plaintext(const std::string& file, const Cipher& cipher) {
+  StaleEntries stale;
+  return !find_stale_entries(file, cipher, stale) || stale.has_plaintext;
+}
 
 Status reseal_set_aside_stores(const std::string& path, const Cipher& cipher) {
   static Mutex one_at_a_time;

@@ -7,8 +7,15 @@
 
 namespace skerry::store {
 
-// Atomically rewrites each of `path`-replaced, -old and -old.N that has stale values. Values whose encryption key is
-// unknown stay as they are. A file that cannot be read is only logged, because damage is a usual reason for a restore.
+// With a revision, it names a store with writes that a Raft member had to discard.
+inline constexpr char kUnconfirmedSuffix[] = "-unconfirmed.";
+
+// Whether a store or snapshot is unreadable, or has plaintext that `cipher` would encrypt.
+bool may_have_plaintext(const std::string& file, const Cipher& cipher);
+
+// Atomically rewrites each of `path`-replaced, -unconfirmed.N, -old and -old.N that has stale values. Values whose
+// encryption key is unknown stay as they are. A file that cannot be read is only logged, because damage is a usual
+// reason for a restore.
 Status reseal_set_aside_stores(const std::string& path, const Cipher& cipher);
 
 }  // namespace skerry::store

@@ -7,6 +7,7 @@
 #include "lib/base/disk_info.h"
 #include "lib/base/log.h"
 #include "lib/os/fd.h"
+#include "store/store/epochs.h"
 #include "store/store/files.h"
 #include "store/store/snapshots.h"
 #include "store/store/sqlite_store_impl.h"
@@ -121,7 +122,8 @@ bool SqliteStore::short_of_disk() {
 Result<Ahead> SqliteStore::begin_anew() {
   std::lock_guard turn(turn_);
   Ahead ahead;
-  ahead.revision = ahead.free_until = std::max(ahead_.revision, TRY(last_entry()) + options_.volatile_room);
+  ahead.last_write = TRY(last_entry());
+  ahead.revision = ahead.free_until = std::max(ahead_.revision, ahead.last_write + options_.volatile_room);
   return ahead;
 }
 
@@ -216,6 +218,7 @@ Result<bool> SqliteStore::apply_flush(const std::vector<Value>& values, bool las
   }));
   bool differs = false;
   for (const Value& value : values) {
+    if (value.key == kEpochsKey) continue;  // It comes with a new leader's flush, and nobody watches it.
     const auto own = volatile_.find(value.key);
     differs |= own == volatile_.end() || own->second.revision != value.revision;
     if (own != volatile_.end()) volatile_.erase(own);

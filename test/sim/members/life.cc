@@ -27,6 +27,7 @@ replica::Options some_options() {
   replica::Options options;
   options.store.keep = milliseconds(one_in(2) ? 300'000 : below(3000));
   options.store.compact_after = 50;
+  options.records_epochs = true;
   if (one_in(2)) options.store.volatile_room = 2 + static_cast<int64_t>(below(20));
   if (one_in(4)) options.store.flush_every = milliseconds(500 + below(5000));
   if (one_in(4)) options.raft.election = 2 * options.raft.heartbeat;  // many elections, also needless ones

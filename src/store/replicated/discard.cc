@@ -1,0 +1,124 @@
+#include "store/replicated/discard.h"
+
+#include <algorithm>
+
+#include "lib/base/disk_info.h"
+#include "lib/base/log.h"
+#include "lib/base/strings.h"
+#include "lib/os/files.h"
+#include "store/replicated/message.h"
+#include "store/store/epochs.h"
+#include "store/store/reseal_set_aside.h"
+#include "store/store/snapshot_edits.h"
+#include "store/store/snapshots.h"
+
+namespace skerry::replica {
+namespace {
+
+constexpr size_t kMostLoggedKeys = 20;
+
+struct DiscardVerdict {
+  bool lacks_committed = false, lacks_writes = false;
+  std::vector<std::string> unconfirmed_keys;
+  int64_t last_write = 0;
+};
+
+std::string discard_draft(const Options& options) { return options.store.path + ".discard"; }
+
+Message message_in(const raft::Entry& entry) {
+  return entry.data ? decode(*entry.data).value_or(Message()) : Message();
+}
+
+std::string unconfirmed_write_note(const std::string& file) {
+  return file +
+         " has writes that were under way in an outage, and that the cluster lacks. They can have been acknowledged "
+         "only "
+         "if a server was put back from a disk image. `skerry snapshot restore` accepts the file; otherwise delete it";
+}
+
+DiscardVerdict judge_discard(const Options& options, store::Copy& copy, const raft::Discard& discard) {
+  DiscardVerdict verdict;
+  store::Epochs own = store::epochs_of(copy), leaders;
+  if (!discard.snapshot.empty()) leaders = store::epochs_in_file(discard.snapshot).value_or(store::Epochs());
+  verdict.last_write = store::kept_revisions(options.store.path).value_or(store::KeptRevisions()).newest;
+  const auto snapshot_lacks_it = [&] {
+    return !own.empty() &&
+           store::contradicts(leaders, {own.back().id, own.back().start, verdict.last_write, verdict.last_write});
+  };
+  verdict.lacks_committed = snapshot_lacks_it();
+  for (const raft::Entry& entry : discard.unapplied) {
+    const Message message = message_in(entry);
+    for (const store::Value& value : message.values)
+      if (value.key == store::kEpochsKey) own = store::parse_epochs(*value.value);
+    if (message.steps.empty()) continue;
+    verdict.last_write = message.steps.back().revision;
+    if (discard.snapshot.empty() ? entry.index < discard.first : !snapshot_lacks_it()) continue;
+    verdict.lacks_writes = true;
+    verdict.lacks_committed |= entry.index <= discard.committed;
+    if (entry.term == discard.led_term) continue;
+    for (const store::Decided& step : message.steps)
+      for (const store::Operation& operation : step.transaction.operations)
+        if (verdict.unconfirmed_keys.size() < kMostLoggedKeys) verdict.unconfirmed_keys.push_back(operation.key);
+  }
+  return verdict;
+}
+
+Status apply_to_draft(const store::SqliteOptions& draft, const std::vector<raft::Entry>& entries) {
+  const SystemClock clock;
+  const auto copy = TRY(store::open_copy(draft, clock));
+  for (const raft::Entry& entry : entries)
+    if (Message message = message_in(entry); !message.steps.empty() && entry.index > copy->applied().index)
+      TRY(copy->apply(message.steps, entry.term, entry.index));
+  return {};
+}
+
+Status save_with_entries(const Options& options, store::Copy& copy, const std::vector<raft::Entry>& entries,
+                         const std::string& to) {
+  // The copies must leave space for installing a snapshot.
+  if (static_cast<int64_t>(TRY(disk_info(options.store.path)).available) <= 4 * copy.stats().bytes_on_disk)
+    return Error(Reason::kServiceUnavailable, "the disk has too little free space");
+  store::SqliteOptions draft = options.store;
+  if (!entries.empty()) {
+    remove_discard_draft(options);
+    TRY(os::make_dirs(discard_draft(options), 0700));
+    draft.path = discard_draft(options) + "/state.db";
+    TRY(store::save_snapshot(options.store.path, draft.path, {}));
+    TRY(apply_to_draft(draft, entries));
+  }
+  TRY(store::save_snapshot(draft.path, to, {}));
+  return {};
+}
+
+}  // namespace
+
+bool keep_discarded_writes(const Options& options, store::Copy& copy, const raft::Discard& discard) {
+  if (copy.applied().index == 0) return true;
+  const DiscardVerdict verdict = judge_discard(options, copy, discard);
+  if (verdict.lacks_committed) return false;
+  // A snapshot may lack writes without showing it, because leaders of earlier versions record no epochs.
+  if (options.replaced_store.empty() || (!verdict.lacks_writes && discard.snapshot.empty())) return true;
+  const std::string keys = join(verdict.unconfirmed_keys, ", ");
+  const std::string file = keys.empty()
+                               ? options.replaced_store
+                               : options.store.path + store::kUnconfirmedSuffix + std::to_string(verdict.last_write);
+  const Status saved = save_with_entries(options, copy, discard.unapplied, file);
+  remove_discard_draft(options);
+  if (!keys.empty()) LOG_WARN("store", "the leader lacks this server's unconfirmed writes to " << keys);
+  if (!saved) LOG_WARN("store", "cannot keep the data that the leader replaces: " << saved.error().message);
+  else if (keys.empty()) LOG_INFO("store", "the data that the leader replaces stays in " << file);
+  else LOG_WARN("store", unconfirmed_write_note(file));
+  return true;
+}
+
+void remove_discard_draft(const Options& options) { (void)os::remove_tree(discard_draft(options)); }
+
+std::vector<std::string> unconfirmed_write_notes(const std::string& path) {
+  const std::string directory = path.substr(0, path.rfind('/') + 1), prefix = path + store::kUnconfirmedSuffix;
+  std::vector<std::string> notes;
+  for (const std::string& name : os::list_directory(directory + ".").value_or(std::vector<std::string>()))
+    if (const std::string file = directory + name; file.starts_with(prefix) && parse_int(file.substr(prefix.size())))
+      notes.push_back(unconfirmed_write_note(file));
+  return notes;
+}
+
+}  // namespace skerry::replica

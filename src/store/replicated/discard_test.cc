@@ -1,0 +1,117 @@
+#include "store/replicated/discard.h"
+
+#include <doctest/doctest.h>
+
+#include "store/raft/log_files.h"
+#include "store/replicated/message.h"
+#include "store/replicated/testing.h"
+#include "store/store/snapshot_edits.h"
+#include "store/store/snapshots.h"
+
+namespace skerry::replica::testing {
+namespace {
+
+// Three members, of which `first` leads at the beginning.
+struct ImagedCluster : Cluster {
+  MemberId first = 0, second = 0, third = 0;
+
+  ImagedCluster() {
+    options.records_epochs = true;
+    options.replaced_store = folder.path + "/replaced";
+    found(3);
+    first = leader();
+    second = first % 3 + 1;
+    third = second % 3 + 1;
+  }
+  bool put(MemberId id, const std::string& key) {
+    store::Transaction transaction;
+    transaction.operations.push_back({store::Operation::Kind::kPut, key, make_bytes("x")});
+    return (*this)[id].commit(std::move(transaction)).has_value();
+  }
+  void must_put(MemberId id, const std::string& key) {
+    REQUIRE(eventually([&] { return put(id, key); }));
+  }
+  void take_image(MemberId id) {
+    std::filesystem::copy(home(id), home(id) + ".image", std::filesystem::copy_options::recursive);
+  }
+  void put_back(MemberId id) {
+    std::filesystem::remove_all(home(id));
+    std::filesystem::rename(home(id) + ".image", home(id));
+  }
+  // The other two write in a later term than `term`.
+  void continue_without_first(uint64_t term, bool cuts_logs) {
+    for (const MemberId id : {second, third}) start(id);
+    for (MemberId id = leader(); (*this)[id].node().leadership().term <= term; id = leader()) {
+      stop(id);
+      start(id);
+    }
+    for (int i = 0; i < 20; ++i) must_put(second, "/other");
+    for (const MemberId id : {second, third})
+      if (cuts_logs) REQUIRE((*this)[id].node().cut_log());
+  }
+  // Stops `first` with a write that only its log has, as a power cut would or after it has given up the lead.
+  void leave_uncommitted_write(bool gives_up_lead) {
+    for (const MemberId id : {second, third, first}) stop(id);
+    const Options own = options_of(first);
+    raft::LogFiles files(own.raft.dir, 0);
+    raft::Log entries = files.load().value();
+    Message write{Kind::kWrites};
+    store::Decided& step = write.steps.emplace_back();
+    step.transaction.operations.push_back({store::Operation::Kind::kPut, "/unique", make_bytes("x")});
+    step.revision = store::kept_revisions(own.store.path).value().newest + 1;
+    write.tickets.emplace_back();
+    const uint64_t term = entries.head().term + 1;
+    entries.set_vote(term, first);
+    entries.append(entries.last() + 1, {term, raft::LogEntry::Type::kCommand, encode(write)});
+    if (gives_up_lead) entries.note_led_term(term);
+    REQUIRE(files.write(entries.begin_write()));
+  }
+  raft::Log stored_log(MemberId id) { return raft::LogFiles(options_of(id).raft.dir, 0).load().value_or(raft::Log()); }
+};
+
+TEST_CASE("discard: the commit index and the end of a lead reach the disk without a further write") {
+  ImagedCluster c;
+  c.must_put(c.first, "/last");
+  const uint64_t committed = c[c.first].node().status().committed;
+  for (MemberId id = 1; id <= 3; ++id)
+    CHECK(eventually([&] { return c.stored_log(id).known_committed() >= committed; }));
+  const MemberId leader = c.leader();
+  c.network.isolate(leader);
+  CHECK(eventually([&] { return c.stored_log(leader).led_term() != 0; }));
+}
+
+TEST_CASE("discard: a snapshot that lacks a committed write is refused") {
+  ImagedCluster c;
+  for (const MemberId id : {c.third, c.second}) c.stop(id);
+  c.take_image(c.second);
+  c.start(c.second);
+  c.must_put(c.first, "/unique");
+  const uint64_t term = c[c.first].node().leadership().term;
+  for (const MemberId id : {c.second, c.first}) c.stop(id);
+  c.put_back(c.second);
+  c.continue_without_first(term, true);
+  c.start(c.first);
+  REQUIRE(eventually([&] { return c[c.first].node().status().diverged || c[c.first].get("/other"); }));
+  CHECK(c[c.first].get("/unique"));
+}
+
+TEST_CASE("discard: uncommitted writes are kept, and reported if they may have been acknowledged") {
+  for (const auto& [by_snapshot, gives_up_lead] : {std::pair{false, false}, {true, false}, {false, true}}) {
+    ImagedCluster c;
+    c.leave_uncommitted_write(gives_up_lead);
+    c.continue_without_first(c.stored_log(c.first).head().term, by_snapshot);
+    c.start(c.first);
+    REQUIRE(eventually([&] { return c[c.first].get("/other").has_value(); }));
+    CHECK_FALSE(c[c.first].get("/unique"));
+    const auto notes = unconfirmed_write_notes(c.options_of(c.first).store.path);
+    REQUIRE(notes.size() == (gives_up_lead ? 0 : 1));
+    store::SqliteOptions restored;
+    restored.path = c.folder.path + "/restored";
+    const std::string kept = notes.empty() ? c.options.replaced_store : notes[0].substr(0, notes[0].find(' '));
+    REQUIRE(store::restore_snapshot(kept, restored.path));
+    CHECK(store::open_sqlite_store(restored, c.clock).value()->get("/unique"));
+  }
+}
+
+}  // namespace
+}  // namespace skerry::replica::testing

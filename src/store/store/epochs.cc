@@ -1,0 +1,95 @@
+#include "store/store/epochs.h"
+
+#include <algorithm>
+
+#include "lib/base/random.h"
+#include "lib/base/strings.h"
+#include "store/store/snapshot_edits.h"
+#include "store/store/sqlite_store_impl.h"
+
+namespace skerry::store {
+namespace {
+
+constexpr size_t kMostEpochs = 128;
+constexpr uint64_t kEpochIds = 1'000'000'000'000;  // An observation must fit into a label value.
+
+std::vector<int64_t> dotted_numbers(std::string_view text) {
+  std::vector<int64_t> numbers;
+  for (const std::string_view part : split(text, '.')) {
+    numbers.push_back(parse_int(part).value_or(-1));
+    if (numbers.back() < 0) return {};
+  }
+  return numbers;
+}
+
+}  // namespace
+
+bool Epoch::follows_restore() const { return start - last_write >= kRestoreJump; }
+
+Epochs parse_epochs(std::string_view text) {
+  Epochs epochs;
+  for (const std::string_view item : split(text, ' ')) {
+    const std::vector<int64_t> numbers = dotted_numbers(item);
+    if (numbers.size() < 3) return {};
+    epochs.push_back({numbers[0], numbers[1], numbers[2]});
+  }
+  return epochs;
+}
+
+std::optional<Observation> parse_observation(std::string_view text) {
+  const std::vector<int64_t> numbers = dotted_numbers(text);
+  if (numbers.size() != 4) return std::nullopt;
+  return Observation{numbers[0], numbers[1], numbers[2], numbers[3]};
+}
+
+std::string with_new_epoch(Epochs epochs, int64_t last_write, int64_t start) {
+  if (epochs.size() >= kMostEpochs) epochs.erase(epochs.begin());
+  epochs.push_back({static_cast<int64_t>(SystemRandom().below(kEpochIds)), last_write, start});
+  std::string text;
+  for (const Epoch& epoch : epochs)
+    text += std::to_string(epoch.id) + "." + std::to_string(epoch.last_write) + "." + std::to_string(epoch.start) + " ";
+  text.pop_back();
+  return text;
+}
+
+bool contradicts(const Epochs& epochs, const Observation& seen) {
+  if (epochs.empty()) return false;
+  const auto own = std::ranges::find(epochs, seen.epoch_id, &Epoch::id);
+  if (own == epochs.end()) return epochs.size() < kMostEpochs || seen.epoch_start >= epochs.front().start;
+  return std::any_of(own + 1, epochs.end(), [&](const Epoch& later) {
+    return seen.revision > later.start || (seen.last_write > later.last_write && seen.last_write <= later.start);
+  });
+}
+
+bool was_restored_since(const Epochs& epochs, const Observation& seen) {
+  return std::ranges::any_of(epochs, [&](const Epoch& epoch) {
+    return epoch.follows_restore() && epoch.start > std::max({seen.epoch_start, seen.revision, seen.last_write});
+  });
+}
+
+Epochs epochs_of(Store& store) {
+  const Result<Value> stored = store.get(kEpochsKey);
+  return stored && stored->value ? parse_epochs(*stored->value) : Epochs();
+}
+
+Result<Epochs> epochs_in_file(const std::string& path) {
+  auto db = TRY(Database::open(path, SQLITE_OPEN_READONLY));
+  auto row = TRY(Statement::prepare(db, "SELECT value, sum FROM log WHERE key=?1 ORDER BY id DESC LIMIT 1"));
+  if (!TRY(row.bind(1, std::string_view(kEpochsKey)).step())) return Epochs();
+  const Bytes value = TRY(checked_value(path, kEpochsKey, false, row.blob(0), row.integer_or_null(1)));
+  return parse_epochs(*value);
+}
+
+Status begin_epoch(Store& store, const std::string& path) {
+  const int64_t last_write = TRY(kept_revisions(path)).newest, start = store.revision();
+  // A server that keeps failing to start must not push all other epochs out of the list.
+  if (const Result<Value> stored = store.get(kEpochsKey); stored && stored->revision == start) return {};
+  Transaction transaction;
+  transaction.deletes = true;  // A full store accepts it too.
+  transaction.operations.push_back(
+      {Operation::Kind::kPut, kEpochsKey, make_bytes(with_new_epoch(epochs_of(store), last_write, start))});
+  TRY(store.commit(std::move(transaction)));
+  return {};
+}
+
+}  // namespace skerry::store

@@ -1,0 +1,53 @@
+// The history of a store as a list of epochs, which shows whether it has lost writes that somebody has seen.
+//
+// Revisions alone cannot show that, because a store that starts from an old disk image gives them out again. So each
+// start of a single server and each new Raft leader adds an epoch with a random ID. The list is an ordinary value,
+// which snapshots and earlier versions carry along. An epoch that was not recorded only hides a loss, and never
+// suggests one.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "store/store/store.h"
+
+namespace skerry::store {
+
+inline constexpr char kEpochsKey[] = "/skerry/epochs";
+
+// No durable write has a revision above `last_write` and up to `start`.
+struct Epoch {
+  int64_t id = 0;
+  int64_t last_write = 0;  // before this epoch
+  int64_t start = 0;       // No higher revision was given out before this epoch.
+
+  bool follows_restore() const;
+};
+using Epochs = std::vector<Epoch>;  // The latest is last.
+
+// What somebody has seen of a store.
+struct Observation {
+  int64_t epoch_id = 0, epoch_start = 0;
+  int64_t revision = 0;    // One that the store had reached before that epoch ended.
+  int64_t last_write = 0;  // The latest durable write, which may be of a later epoch.
+};
+
+Epochs parse_epochs(std::string_view text);  // Empty if it is malformed.
+// From its four numbers, separated by dots.
+std::optional<Observation> parse_observation(std::string_view text);
+// The next value of kEpochsKey, without the oldest epochs if there are many.
+std::string with_new_epoch(Epochs epochs, int64_t last_write, int64_t start);
+
+// Whether the epochs prove that their store has another history than the one that was seen.
+bool contradicts(const Epochs& epochs, const Observation& seen);
+bool was_restored_since(const Epochs& epochs, const Observation& seen);
+
+Epochs epochs_of(Store& store);  // Empty if they cannot be read.
+Result<Epochs> epochs_in_file(const std::string& path);
+// For a single server's store at `path`, before its first write.
+Status begin_epoch(Store& store, const std::string& path);
+
+}  // namespace skerry::store
