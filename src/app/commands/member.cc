@@ -29,6 +29,8 @@ void print_members(const Json& answer) {
   std::fflush(stdout);
   for (const std::string& warning : json::strings(json::find(answer, "warnings")))
     std::fprintf(stderr, "Warning: %s.\n", warning.c_str());
+  for (const std::string& note : json::strings(json::find(answer, "notes")))
+    std::fprintf(stderr, "Note: %s.\n", note.c_str());
 }
 
 Status execute_member(const Options& options) {

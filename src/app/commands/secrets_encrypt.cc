@@ -19,6 +19,8 @@ void print_status(const Json& status) {
               json::str(status, "file").c_str());
   if (const std::string trouble = json::str(status, "trouble"); !trouble.empty())
     std::printf("Not finished: %s\n", trouble.c_str());
+  for (const std::string& path : json::strings(json::find(status, "unencrypted")))
+    std::printf("May have plaintext, delete it when no longer needed: %s\n", path.c_str());
   std::printf("\n%-6s  %-10s  %s\n", "Active", "Key Type", "Name");
   for (const Json& key : keys)
     std::printf("%-6s  %-10s  %s\n", json::boolean(key, "active") ? " *" : "", json::str(key, "type").c_str(),

@@ -70,6 +70,7 @@ std::optional<status::FailedUpgrade> last_failed_upgrade(const Layout& layout) {
 
 void add_facts_from_files(const StatusInstance& instance, status::Facts& facts) {
   const Layout& layout = instance.layout;
+  facts.stale_addresses = stale_address_settings(instance.options, layout);
   facts.failed_upgrade = last_failed_upgrade(layout);
   if (instance.pid == 0) facts.exit_error = os::read_file(exit_error_file(layout)).value_or("");
   else facts.data_path_fault = os::read_file(data_path_file(layout)).value_or("");

@@ -227,6 +227,12 @@ Status check_stays_in_vpn(const std::string& link, const std::vector<IpAddress>&
                                             " (flannel-iface). Remove node-ip to use the VPN, or remove flannel-iface");
   return {};
 }
+
+std::string advertised_address_file(const Layout& layout) { return layout.server_dir() + "/advertised-address"; }
+
+std::vector<IpAddress> addresses_in_setting(const Options& options, const std::string& setting) {
+  return parse_per_family<IpAddress>(options.text(setting)).value_or(std::vector<IpAddress>());
+}
 }  // namespace
 
 Result<std::string> node_ip(const Options& options, const Layout& layout, const std::vector<IpRange>& pods) {
@@ -267,6 +273,29 @@ Result<std::string> node_ip(const Options& options, const Layout& layout, const 
   if (remember && now != before)
     if (auto kept = os::write_file_atomic(record, text + "\n", 0600); !kept) LOG_WARN("app", kept.error().message);
   return text;
+}
+
+void note_advertised_address(const Options& options, const Layout& layout) {
+  const std::string given = options.text("advertise-address"), file = advertised_address_file(layout);
+  if (given.empty() || os::read_file(file, 128).value_or("") == given) return;
+  if (!std::ranges::all_of(addresses_in_setting(options, "advertise-address"), has_address)) return;
+  if (const Status kept = os::write_file_atomic(file, given, 0600); !kept) LOG_WARN("app", kept.error().message);
+}
+
+std::vector<std::string> stale_address_settings(const Options& options, const Layout& layout) {
+  std::vector<std::string> settings{"node-ip", "bind-address"}, stale;
+  if (os::read_file(advertised_address_file(layout), 128).value_or("") == options.text("advertise-address"))
+    settings.emplace_back("advertise-address");
+  for (const std::string& setting : settings)
+    for (const IpAddress& ip : addresses_in_setting(options, setting)) {
+      if (has_address(ip)) continue;
+      std::vector<IpAddress> here;
+      for (const OwnAddress& own : own_addresses())
+        if (own.ip.bits() == ip.bits()) here.push_back(own.ip);
+      if (!here.empty())
+        stale.push_back(setting + " is " + ip.str() + ", but this machine has " + join(texts_of(here), ", "));
+    }
+  return stale;
 }
 
 bool has_default_route() { return source_to_outside(true) || source_to_outside(false); }

@@ -29,6 +29,11 @@ std::string node_name(const Options& options);
 // node starts its pods when its network does not come up; or that of the first interface. ServiceUnavailable where
 // there is none. One for each family of `pods` that the machine has, with a comma.
 Result<std::string> node_ip(const Options& options, const Layout& layout, const std::vector<IpRange>& pods = {});
+
+// Remembers advertise-address if this machine has it. One that it never had may belong to a NAT router.
+void note_advertised_address(const Options& options, const Layout& layout);
+// A sentence for each configured address that this machine lacks, although it has others of that family.
+std::vector<std::string> stale_address_settings(const Options& options, const Layout& layout);
 bool has_default_route();
 // --resolv-conf, or systemd-resolved's list where /etc/resolv.conf only names its stub.
 std::string resolv_conf(const Options& options);

@@ -10,6 +10,7 @@
 
 #include "app/config/module_settings.h"
 #include "control/cluster/datastore.h"
+#include "control/cluster/restored_volumes.h"
 #include "lib/os/files.h"
 #include "node/agent/disk_reserve.h"
 #include "store/store/files.h"
@@ -143,6 +144,7 @@ Status finish_data_rollback(const Layout& layout, const std::string& saved) {
       return renamed;
   }
   if (os::exists(saved + "/state.db")) {
+    TRY(note_lost_writes(layout));
     TRY(roll_back_store(state_file(layout)));
     TRY(store::check_snapshot(state_file(layout)));
   }

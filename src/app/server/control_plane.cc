@@ -32,6 +32,7 @@
 #include "control/cluster/other_servers.h"
 #include "control/cluster/restore_journal.h"
 #include "control/cluster/restored_volumes.h"
+#include "control/cluster/rollback_detector.h"
 #include "control/cluster/server_tokens.h"
 #include "control/cluster/versions.h"
 #include "embedded/version.h"
@@ -43,6 +44,7 @@
 #include "lib/base/strings.h"
 #include "lib/os/memory_limit.h"
 #include "net/podnet/tunnels.h"
+#include "store/store/epochs.h"
 
 namespace skerry::app {
 namespace {
@@ -199,6 +201,10 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
     LOG_WARN("server",
              fits.error().message << ". Continuing with the remaining data because --accept-data-loss is set");
   }
+  if (alone)
+    if (const Status begun = store::begin_epoch(*p->store_, state_file(layout)); !begun)
+      LOG_WARN("server", "cannot record this start in the datastore: " << begun.error().message);
+  TRY(mark_restored_volumes(layout, *p->store_, clock));
   pki_options.tls_sans = options.list("tls-san");
   for (const IpAddress& ip : network::addresses_in(options.text("node-external-ip")))
     pki_options.tls_sans.push_back(ip.str());
@@ -234,6 +240,9 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
     control.members = [membership] { return membership->carry_out({{"action", "probe"}}).value_or(Json()); };
   p->control_plane_ =
       TRY(apiserver::ControlPlane::create(control, *p->registry_, p->catalog_, *p->pki_, *p->executor_, clock, random));
+  if (kind != StoreKind::kEtcd)
+    p->control_plane_->pipeline().set_epoch_check(
+        std::bind_front(&RollbackDetector::check, std::make_shared<RollbackDetector>(*p->store_, clock)));
   p->control_plane_->start();
   if (alone) TRY(p->control_plane_->lead());  // before anybody asks
   if (alone && !options.flag("disable-agent"))
@@ -450,7 +459,7 @@ Status ControlPlaneProcess::open_store(const Layout& layout, const std::string& 
   if (!opened) return with_advice(opened.error());
   membership_ = std::move(opened->membership);
   store_ = std::move(opened->store);
-  return mark_restored_volumes(layout, *store_, clock);
+  return {};
 }
 
 Status ControlPlaneProcess::keep_snapshots() {

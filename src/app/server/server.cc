@@ -158,6 +158,8 @@ Status ServerProcess::start() {
   }
   const std::string ip = ip_;
   *address_.lock() = ip;
+  for (const std::string& stale : stale_address_settings(options_, layout_))
+    LOG_WARN("server", stale << ". Change or remove the setting, and restart Skerry");
   if (Status begun = begin_to_serve(); !begun) {
     // Where no node has been there are no pods that could run.
     if (!with_node_ || !os::exists(layout_.agent_dir() + "/mirror.db")) return begun;
@@ -191,6 +193,7 @@ Status ServerProcess::begin_to_serve() {
   }));
   if (with_node_) take_identity(TRY(started->node_identity(name_, identity_, clock_)));
   TRY(api_address_.announce(started->known_servers()));
+  note_advertised_address(options_, layout_);
   control_plane_ = std::move(started);
   if (with_node_) uplink_.serves(control_plane_->node_client(name_));
   serving_ = control_plane_.get();

@@ -9,6 +9,7 @@
 #include "control/registry/messages.h"
 #include "kube/api/decode.h"
 #include "kube/api/defaults.h"
+#include "kube/api/node.h"
 #include "lib/base/log.h"
 
 namespace skerry::apiserver {
@@ -99,6 +100,9 @@ Result<api::Response> Pipeline::carry_out(api::Request request, const Passage& p
     if (record != nullptr) record_request(*record, request);
     if (request.subresource == "token" && request.gvr.resource == "serviceaccounts")
       return issue_token(request, passage);
+    if (request.options.label_selector.starts_with(api::epoch_check::kSelector) && request.gvr == api::kNamespaces &&
+        request.verb == api::Verb::kList && !api::node_of_user(request.user.name).empty() && epoch_check_)
+      return answer_epoch_check(row, request, passage);
     if (!row->stored) {
       if (row->is("", "Binding")) return bind_legacy(std::move(request), passage);
       return answer_review(row, request, passage);
@@ -143,6 +147,24 @@ Result<api::Response> Pipeline::to_registry(const api::ResourcePtr& row, api::Re
     return authorize(create);
   };
   return p_.registry.execute(row, std::move(request), hooks);
+}
+
+Result<api::Response> Pipeline::answer_epoch_check(const api::ResourcePtr& row, const api::Request& request,
+                                                   Passage passage) {
+  passage.delivery = nullptr;
+  api::Response response = TRY(to_registry(row, request, passage));
+  if (!response.list || response.list->items.size() != 1) return response;
+  const std::string seen = request.options.label_selector.substr(api::epoch_check::kSelector.size());
+  const api::epoch_check::Answer answer = TRY(epoch_check_(api::node_of_user(request.user.name), seen));
+  auto list = std::make_shared<api::List>(*response.list);
+  Json system = list->items[0]->json();
+  Json& annotations = system["metadata"]["annotations"];
+  annotations = Json::object();
+  annotations[api::epoch_check::kEpoch] = answer.epoch;
+  if (answer.lacks_writes) annotations[api::epoch_check::kLacksWrites] = "true";
+  list->items[0] = api::Object::from_json(system);
+  response.list = std::move(list);
+  return response;
 }
 
 Status Pipeline::mutate(admission::Attempt attempt, Json& object, const Passage& passage) const {

@@ -16,6 +16,7 @@
 #include "control/audit/auditor.h"
 #include "control/registry/registry.h"
 #include "kube/api/catalog.h"
+#include "kube/api/epoch_check.h"
 #include "kube/api/request.h"
 #include "kube/auth/authorizer.h"
 #include "kube/auth/rbac.h"
@@ -53,6 +54,10 @@ class Pipeline {
     std::function<void()> settle_kinds{};
   };
   explicit Pipeline(Parts parts) : p_(parts) {}
+
+  // Before the first request of a node. Without it, their epoch checks are ignored.
+  using EpochCheck = std::function<Result<api::epoch_check::Answer>(std::string_view node, std::string_view seen)>;
+  void set_epoch_check(EpochCheck check) { epoch_check_ = std::move(check); }
 
   // Comes before anything is decided about a request, by whoever takes it: tokens, roles and kinds may have been made
   // or taken away at another server a moment ago. An Error as from Registry::catch_up(). `gvr`: what is asked for;
@@ -109,6 +114,7 @@ class Pipeline {
   Result<api::Response> carry_out(api::Request request, const Passage& passage);
   Result<api::Response> to_registry(const api::ResourcePtr& row, api::Request request, const Passage& passage);
   Result<api::Response> answer_review(const api::ResourcePtr& row, api::Request& request, const Passage& passage);
+  Result<api::Response> answer_epoch_check(const api::ResourcePtr& row, const api::Request& request, Passage passage);
   Result<api::Response> issue_token(api::Request& request, const Passage& passage);
   Result<api::Response> bind_legacy(api::Request request, const Passage& passage);
   // By when a write that begins now is done, whoever admission asks.
@@ -122,6 +128,7 @@ class Pipeline {
   Json review_token(const Json& spec) const;
 
   Parts p_;
+  EpochCheck epoch_check_;
   MetricSet client_metrics_;
 };
 

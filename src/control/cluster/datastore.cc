@@ -3,6 +3,7 @@
 #include "control/cluster/datastore_move.h"
 #include "control/cluster/etcd_datastore.h"
 #include "control/cluster/membership.h"
+#include "control/cluster/restored_volumes.h"
 #include "lib/os/files.h"
 #include "lib/os/memory_limit.h"
 #include "store/store/sqlite_store.h"
@@ -20,6 +21,10 @@ StoreKind store_kind(const ClusterOptions& options, const Layout& layout) {
 Status prepare_datastore(const DatastoreParts& parts) {
   TRY(check_not_moving(parts.layout));
   const StoreKind kind = store_kind(parts.options, parts.layout);
+  // A Raft member gets what it lacks from the others, unless it is reset.
+  if (parts.options.accept_data_loss && !is_member(parts.layout) && parts.options.server.empty() &&
+      os::is_directory(parts.layout.server_dir()))
+    TRY(note_lost_writes(parts.layout));
   if (kind == StoreKind::kRaft) return prepare_member(parts);
   return kind == StoreKind::kEtcd ? prepare_etcd(parts) : Status();
 }

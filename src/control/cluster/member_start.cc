@@ -36,6 +36,7 @@ class MemberOpening {
     self_.id = note_.id;
     options_.store = file;
     options_.replaced_store = file.path + "-replaced";
+    options_.records_epochs = true;
     options_.raft.dir = raft_dir(parts.layout);
     options_.raft.address = self_.address;
   }
@@ -152,7 +153,6 @@ class MemberOpening {
 
   // All that the log holds goes into the store: the lost majority may have acknowledged it.
   Status apply_whole_log() {
-    TRY(note_lost_writes(parts_.layout));
     TRY(raft::reset_to_lone_member(options_.raft.dir, self_));
     const OpenMember alone = TRY(open_with(TRY(peers::listen_for_peers("127.0.0.1", 0))));
     Status done = alone.store->barrier();
@@ -168,6 +168,7 @@ class MemberOpening {
     if (const auto intact = store::check_snapshot(options_.store.path); !intact)
       return Error(Reason::kConflict, "cluster-reset: this server's store is unusable (" + intact.error().message +
                                           "). Reset another server, or run `skerry snapshot restore latest`");
+    TRY(note_lost_writes(parts_.layout));
     if (os::exists(options_.raft.dir))
       if (Status applied = apply_whole_log(); !applied && !options_.store.accept_loss)
         return unusable_log(applied.error().message);

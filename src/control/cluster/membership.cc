@@ -12,6 +12,7 @@
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
 #include "store/raft_transport/wire.h"
+#include "store/replicated/discard.h"
 
 namespace skerry::app {
 namespace {
@@ -176,6 +177,7 @@ Json Membership::list() const {
     warnings.push_back("this server knows of no leader: nothing can be written, and this list may be out of date");
   if (!status.trouble.empty()) warnings.push_back("this server cannot write: " + status.trouble);
   out["warnings"] = warnings;
+  for (const std::string& note : replica::unconfirmed_write_notes(state_file(layout_))) out["notes"].push_back(note);
   return out;
 }
 

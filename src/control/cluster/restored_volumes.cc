@@ -19,14 +19,18 @@ std::string lost_writes_note(const Layout& layout) { return layout.server_dir() 
 
 Status note_lost_writes(const Layout& layout) { return os::write_file_atomic(lost_writes_note(layout), "", 0600); }
 
-Status mark_restored_volumes(const Layout& layout, store::Store& store, const Clock& clock) {
-  if (!os::exists(lost_writes_note(layout))) return {};
+Status mark_synchronous_volumes(store::Store& store, const Clock& clock) {
   const auto mark = [now = std::to_string(clock.now().time_since_epoch() / seconds(1))](Json& volume) {
     if (api::replication::is_synchronous(volume)) volume["metadata"]["annotations"][api::replication::kRestored] = now;
   };
+  return backup::change_objects(store, "persistentvolumes/", mark);
+}
+
+Status mark_restored_volumes(const Layout& layout, store::Store& store, const Clock& clock) {
+  if (!os::exists(lost_writes_note(layout))) return {};
   for (const MonoTime end = clock.mono() + kTimeToMarkVolumes;; sleep_for(milliseconds(100))) {
     Status marked = store.barrier();
-    if (marked) marked = backup::change_objects(store, "persistentvolumes/", mark);
+    if (marked) marked = mark_synchronous_volumes(store, clock);
     if (marked) break;
     if (clock.mono() > end) return marked;
   }

@@ -7,7 +7,10 @@
 
 namespace skerry::app {
 
-// Call before a restore or a cluster reset takes effect.
+// Conflict if a volume changes meanwhile.
+Status mark_synchronous_volumes(store::Store& store, const Clock& clock);
+
+// Call before a restore, a cluster reset or an accepted loss takes effect.
 Status note_lost_writes(const Layout& layout);
 // Call before the server serves. It does nothing unless there is such a note, which it then removes.
 Status mark_restored_volumes(const Layout& layout, store::Store& store, const Clock& clock);

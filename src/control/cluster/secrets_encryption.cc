@@ -1,5 +1,6 @@
 #include "control/cluster/secrets_encryption.h"
 
+#include "control/cluster/earlier_copies.h"
 #include "control/cluster/encryption_keys.h"
 #include "lib/base/log.h"
 #include "lib/os/checked_file.h"
@@ -19,6 +20,9 @@ Result<std::unique_ptr<SecretsEncryption>> SecretsEncryption::open(const Cluster
   const std::string given = options.encryption_provider_config;
   std::unique_ptr<SecretsEncryption> made(
       new SecretsEncryption(given.empty() ? encryption_file(layout) : given, given.empty(), random));
+  made->layout_ = layout;
+  made->snapshot_dir_ =
+      options.snapshots.directory.empty() ? layout.server_dir() + "/snapshots" : options.snapshots.directory;
   if (made->own_ && !os::exists(made->file_)) {
     if (!options.secrets_encryption) return made;
     const crypt::Keyring first(std::vector<crypt::Rule>{first_keys(random)});
@@ -76,12 +80,16 @@ void SecretsEncryption::start(store::Store& store, Executor& executor) {
 
 void SecretsEncryption::write_anew() {
   const int64_t change = state_.lock()->changes;
-  const Status done = store_->reseal();
+  const auto done = [this]() -> Result<std::vector<std::string>> {
+    TRY(store_->reseal());
+    return reseal_earlier_copies(layout_, snapshot_dir_, *this);
+  }();
   auto state = state_.lock();
   if (state->changes != change) return;  // whoever has changed them has posted this, too
   state->trouble = done ? "" : done.error().message;
   if (done) {
     state->settled = change;
+    state->unencrypted = *done;
     state->before.clear();
     return;
   }
@@ -131,6 +139,8 @@ Json SecretsEncryption::status() const {
   out["resources"] = rule.resources;
   out["stage"] = !settled ? "reencrypt_active" : own_ && next_key(rule) ? "prepare" : "reencrypt_finished";
   if (!state->trouble.empty()) out["trouble"] = state->trouble;
+  for (const std::string& path : state->unencrypted)
+    if (is_enabled(rule) && os::exists(path)) out["unencrypted"].push_back(path);
   for (const crypt::Key& key : rule.keys)
     if (key.method != crypt::Method::kNone)
       out["keys"].push_back({{"type", method_name(key.method)}, {"name", key.name}, {"active", &key == &rule.keys[0]}});

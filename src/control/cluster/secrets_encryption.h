@@ -53,6 +53,7 @@ class SecretsEncryption final : public store::Cipher {
     std::vector<std::shared_ptr<const crypt::Keyring>> before;  // until nothing can need them any more
     int64_t changes = 0, settled = -1;                          // settled: the change that everything is written by
     std::string trouble;                                        // why it is not, if it does not just take time
+    std::vector<std::string> unencrypted;                       // see reseal_earlier_copies()
   };
   SecretsEncryption(std::string file, bool own, Random& random) : file_(std::move(file)), own_(own), random_(random) {}
   std::shared_ptr<const crypt::Keyring> ring() const { return state_.lock()->ring; }
@@ -63,6 +64,8 @@ class SecretsEncryption final : public store::Cipher {
 
   const std::string file_;
   const bool own_;
+  Layout layout_;
+  std::string snapshot_dir_;
   Random& random_;
   Guarded<State> state_;
   Mutex changing_;  // one word at a time

@@ -18,6 +18,15 @@ namespace {
 
 constexpr const char* kCharterNamespace = "kube-system";
 
+std::string cluster_note(const Acquaintance& known) { return known.cluster + " " + std::to_string(known.revision); }
+
+// It repeats the cluster note, so that it is ignored once an earlier version has changed that.
+std::string epoch_note(const Acquaintance& known) {
+  return cluster_note(known) + " " + std::to_string(known.last_write) + " " + known.epoch;
+}
+
+std::string epoch_note_key() { return std::string(state_keys::kCluster) + "/epoch"; }
+
 std::string table_of(const api::Gvr& gvr) { return gvr.group_resource(); }
 
 // What a node needs to know of itself: who and where it is, whether the server takes it for ready, and its extended
@@ -251,19 +260,26 @@ Mirror::Mirror(MirrorStore& store, NodeState& state, std::string node_name, clie
     const size_t space = note->find(' ');
     known = {note->substr(0, space), space == std::string::npos ? 0 : parse_int(note->substr(space + 1)).value_or(0)};
   }
-  uplink_ = std::make_unique<MirrorGuard>(
-      MirrorGuard::Parts{.uplink = uplink,
-                         .clock = uplink_work.clock(),
-                         .node_name = node_name_,
-                         .known = std::move(known),
-                         .save =
-                             [&state](const Acquaintance& a) {
-                               state.put(state_keys::kCluster, a.cluster + " " + std::to_string(a.revision));
-                             },
-                         .tell =
-                             [this](const Estrangement& e) {
-                               if (estrangement_handler_) estrangement_handler_(e);
-                             }});
+  const std::string epoch = state.get(epoch_note_key()).value_or("");
+  if (const auto fields = split(epoch, ' '); fields.size() == 4 && epoch.starts_with(cluster_note(known) + " ")) {
+    known.last_write = parse_int(fields[2]).value_or(0);
+    known.epoch = fields[3];
+  }
+  uplink_ = std::make_unique<MirrorGuard>(MirrorGuard::Parts{
+      .uplink = uplink,
+      .clock = uplink_work.clock(),
+      .node_name = node_name_,
+      .known = std::move(known),
+      .save =
+          [&state](const Acquaintance& a) {
+            state.put(state_keys::kCluster, cluster_note(a));
+            state.put(epoch_note_key(), epoch_note(a));
+          },
+      .tell =
+          [this](const Estrangement& e) {
+            if (estrangement_handler_) estrangement_handler_(e);
+          },
+      .save_deferred = [&state](const Acquaintance& a) { state.put_deferred(epoch_note_key(), epoch_note(a)); }});
   add_collection(api::kPods, {.ns = "", .label_selector = "", .field_selector = "spec.nodeName=" + node_name_});
   add_collection(api::kNodes, {});
   add_collection(api::kServices, {});

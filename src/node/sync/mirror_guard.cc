@@ -2,6 +2,7 @@
 
 #include <vector>
 
+#include "kube/api/epoch_check.h"
 #include "lib/base/log.h"
 
 namespace skerry::agent {
@@ -9,6 +10,11 @@ namespace {
 
 constexpr auto kAskAgain = std::chrono::hours(1);
 constexpr int64_t kSaveEvery = 1000;  // revisions
+
+std::string epoch_id(const Acquaintance& state) { return state.epoch.substr(0, state.epoch.find('.')); }
+
+// A server may lose these in any crash.
+bool has_heartbeats(const api::Gvr& gvr) { return gvr == api::kNodes || gvr == api::kLeases; }
 
 // Keeps a watch' events until it is known whose they are.
 struct Gate {
@@ -38,7 +44,7 @@ struct Gate {
 Likeness compare(const Acquaintance& known, const Acquaintance& server) {
   if (known.cluster.empty()) return Likeness::kSame;
   if (known.cluster != server.cluster) return Likeness::kOtherCluster;
-  return server.revision < known.revision ? Likeness::kOlderState : Likeness::kSame;
+  return server.lacks_writes || server.revision < known.revision ? Likeness::kOlderState : Likeness::kSame;
 }
 
 std::string acceptance(const Acquaintance& known, const Acquaintance& server) {
@@ -54,15 +60,30 @@ void MirrorGuard::saw(int64_t revision) {
 void MirrorGuard::save() {
   std::lock_guard l(turn_);
   if (cluster_.empty() || told_.why != Likeness::kSame || saved_ == seen_) return;
-  saved_ = seen_;
-  parts_.save({cluster_, saved_});
+  save_record();
+}
+
+void MirrorGuard::save_record() {
+  auto record = record_.lock();
+  record->cluster = cluster_;
+  record->revision = saved_ = seen_;
+  parts_.save(*record);
+}
+
+void MirrorGuard::saw_write(int64_t revision) {
+  auto record = record_.lock();
+  if (revision <= record->last_write) return;
+  record->last_write = revision;
+  if (!record->epoch.empty() && parts_.save_deferred) parts_.save_deferred(*record);
 }
 
 Result<api::Response> MirrorGuard::send(api::Request request) {
-  const bool lists = request.verb == api::Verb::kList;
+  const bool lists = request.verb == api::Verb::kList, is_durable = !has_heartbeats(request.gvr);
   auto response = parts_.uplink.send(std::move(request));
   if (!response) doubtful_ = true;
   if (response && lists) TRY(verify());
+  if (response && response->list && is_durable)
+    for (const api::ObjectPtr& object : response->list->items) saw_write(object->meta().revision);
   return response;
 }
 
@@ -75,11 +96,16 @@ Result<std::unique_ptr<api::Watch>> MirrorGuard::watch(api::Request request, api
   if (estranged) TRY(verify());  // before it sends all it has, again and again
   bool ask = request.options.send_initial_events || request.options.resource_version.empty() ||
              request.options.resource_version == "0";
-  auto gate = std::make_shared<Gate>([this, to = std::move(handler)](std::span<const api::WatchEvent> events) {
-    for (auto& event : events)
-      if (event.type != api::EventType::kError) saw(event.object->meta().revision);
-    to(events);
-  });
+  const bool is_durable = !has_heartbeats(request.gvr);
+  auto gate =
+      std::make_shared<Gate>([this, is_durable, to = std::move(handler)](std::span<const api::WatchEvent> events) {
+        for (auto& event : events) {
+          if (event.type == api::EventType::kError) continue;
+          saw(event.object->meta().revision);
+          if (is_durable && event.type != api::EventType::kBookmark) saw_write(event.object->meta().revision);
+        }
+        to(events);
+      });
   auto watch =
       parts_.uplink.watch(std::move(request), [gate](std::span<const api::WatchEvent> events) { gate->take(events); });
   if (!watch) {
@@ -110,18 +136,23 @@ Status MirrorGuard::verify() {
 }
 
 Status MirrorGuard::ask() {
-  const Acquaintance known{cluster_, seen_};  // before the question: the answer may not be older
-  const Acquaintance server = TRY(this->server());
+  Acquaintance known = *record_.lock();
+  known.revision = seen_;  // before the question: the answer may not be older
+  Acquaintance server = TRY(this->server(known));
+  // A server that resumes from a snapshot of its memory begins no epoch, and its revisions catch up in time.
+  if (server.lacks_writes) lacking_epoch_ = epoch_id(server);
+  else server.lacks_writes = !lacking_epoch_.empty() && lacking_epoch_ == epoch_id(server);
   const Likeness likeness = compare(known, server);
   if (likeness != Likeness::kSame) {
     const std::string token = acceptance(known, server);
     if (!accepted(token)) {
-      const std::string what = likeness == Likeness::kOtherCluster
-                                   ? "the server belongs to another cluster (" + server.cluster +
-                                         ") than this node's pods (" + known.cluster + ")"
-                                   : "the server's state is older (revision " + std::to_string(server.revision) +
-                                         ") than what this node has seen of it (" + std::to_string(known.revision) +
-                                         ")";
+      const std::string what =
+          likeness == Likeness::kOtherCluster ? "the server belongs to another cluster (" + server.cluster +
+                                                    ") than this node's pods (" + known.cluster + ")"
+          : server.lacks_writes
+              ? "the server's state is older than what this node has seen of it, as after a start from a disk image"
+              : "the server's state is older (revision " + std::to_string(server.revision) +
+                    ") than what this node has seen of it (" + std::to_string(known.revision) + ")";
       tell({likeness, what +
                           ": the node keeps its pods and their data, and starts no new pods. To accept the server's "
                           "state, which may delete them: kubectl annotate --overwrite node " +
@@ -131,20 +162,25 @@ Status MirrorGuard::ask() {
     LOG_WARN("mirror", "this node serves cluster " << server.cluster << " at revision " << server.revision
                                                    << " from now on, as its annotation requests");
     seen_ = server.revision;
+    record_.lock()->last_write = 0;
   }
+  lacking_epoch_.clear();
+  record_.lock()->epoch = server.epoch;
   tell({});
   saw(server.revision);
-  if (cluster_ != server.cluster || seen_ - saved_ >= kSaveEvery || seen_ < saved_) {
+  if (cluster_ != server.cluster || seen_ - saved_ >= kSaveEvery || likeness != Likeness::kSame ||
+      epoch_id(known) != epoch_id(server)) {
     cluster_ = server.cluster;
-    saved_ = seen_;
-    parts_.save({cluster_, saved_});
+    save_record();
   }
   return {};
 }
 
-Result<Acquaintance> MirrorGuard::server() {
+Result<Acquaintance> MirrorGuard::server(const Acquaintance& known) {
   api::Options options;
   options.field_selector = "metadata.name=kube-system";
+  options.label_selector = std::string(api::epoch_check::kSelector) +
+                           (known.epoch.empty() ? "0" : known.epoch + "." + std::to_string(known.last_write));
   api::List list = TRY(parts_.uplink.list(api::kNamespaces, "", options));
   if (list.revision < seen_) {
     // A watch tells of a write a moment before lists of other kinds count it. Asked for it by name, a server that has
@@ -153,7 +189,10 @@ Result<Acquaintance> MirrorGuard::server() {
     if (auto later = parts_.uplink.list(api::kNamespaces, "", options)) list = std::move(*later);
   }
   if (list.items.size() != 1) return Error(Reason::kServiceUnavailable, "the server has no namespace kube-system yet");
-  return Acquaintance{list.items[0]->meta().uid, list.revision};
+  const Json system = list.items[0]->json();
+  const Json& answer = json::find(system, {"metadata", "annotations"});
+  return Acquaintance{list.items[0]->meta().uid, list.revision, json::str(answer, api::epoch_check::kEpoch), 0,
+                      answer.contains(api::epoch_check::kLacksWrites)};
 }
 
 bool MirrorGuard::accepted(const std::string& token) {

@@ -3,7 +3,7 @@
 // A server whose store was lost answers "there are no pods", and a node that believed it would end its pods and delete
 // their volumes. So each list, and each watch that begins with one, counts only when the server has shown afterwards
 // that it is the one this node knows: by the cluster's identity (the uid of its namespace kube-system, made once) and a
-// revision not older than what was seen. Until then nothing of it reaches the mirror, which stays as if the server were
+// history that includes what was seen. Until then nothing of it reaches the mirror, which stays as if the server were
 // away. Watches that go on where they were ask only after a failure, and once an hour.
 //
 // Whoever wants the node to serve that server all the same says so in an annotation of the Node (kAcceptAnnotation).
@@ -15,6 +15,7 @@
 
 #include "kube/client/client.h"
 #include "lib/base/clock.h"
+#include "lib/base/guarded.h"
 #include "lib/base/thread.h"
 
 namespace skerry::agent {
@@ -25,6 +26,9 @@ inline constexpr const char* kAcceptAnnotation = "skerry.io/accept-cluster";
 struct Acquaintance {
   std::string cluster;
   int64_t revision = 0;
+  std::string epoch{};        // see kube/api/epoch_check.h
+  int64_t last_write = 0;     // of what is known: the last revision that was no heartbeat
+  bool lacks_writes = false;  // of a server: its answer to the epoch check
 };
 enum class Likeness { kSame, kOtherCluster, kOlderState };
 // Pure: is the server the one that is known?
@@ -49,9 +53,14 @@ class MirrorGuard final : public client::Client {
     std::function<void(const Acquaintance&)> save;  // rarely called
     // First and when it changes; on a thread that may block on the uplink.
     std::function<void(const Estrangement&)> tell;
+    std::function<void(const Acquaintance&)> save_deferred{};  // after each write that is seen
   };
   explicit MirrorGuard(Parts parts)
-      : parts_(std::move(parts)), cluster_(parts_.known.cluster), seen_(parts_.known.revision), saved_(seen_) {}
+      : parts_(std::move(parts)),
+        cluster_(parts_.known.cluster),
+        seen_(parts_.known.revision),
+        saved_(seen_),
+        record_(parts_.known) {}
 
   Result<api::Response> send(api::Request request) override;
   Result<std::unique_ptr<api::Watch>> watch(api::Request request, api::WatchHandler handler) override;
@@ -66,7 +75,9 @@ class MirrorGuard final : public client::Client {
  private:
   Status verify();
   Status ask();
-  Result<Acquaintance> server();
+  Result<Acquaintance> server(const Acquaintance& known);
+  void saw_write(int64_t revision);
+  void save_record();
   bool accepted(const std::string& token);
   void tell(Estrangement now);
 
@@ -81,6 +92,8 @@ class MirrorGuard final : public client::Client {
   std::string cluster_;
   std::atomic<int64_t> seen_;
   int64_t saved_;
+  Guarded<Acquaintance> record_;  // what is saved; watches update it without turn_
+  std::string lacking_epoch_;     // the ID of the last epoch that lacked writes
   Estrangement told_;
   bool has_told_ = false;
 };

@@ -74,6 +74,7 @@ struct Facts {
   Status server_probe = not_checked();
 
   // From this machine's server. NotFound means that the cluster has no such object or resource.
+  std::vector<std::string> stale_addresses;  // settings with an address that the machine lacks
   std::string server_start_error{};
   Status api_ready = not_checked();
   bool is_member = false;

@@ -77,6 +77,12 @@ void check_process(const Facts& facts, Section& section) {
   }
 }
 
+void check_addresses(const Facts& facts, Section& section) {
+  for (const std::string& stale : facts.stale_addresses)
+    section.add({"AddressGone", "A configured address is gone", stale,
+                 "Change or remove the setting, and restart Skerry", facts.commands.restart});
+}
+
 void check_disk(const Facts& facts, Section& section) {
   const std::string directory = shell_word(facts.data_dir);
   if (!facts.disk) {
@@ -160,6 +166,7 @@ Section assess_machine(const Facts& facts) {
   for (const std::string& error : facts.config_errors)
     section.add({"InvalidConfig", "Skerry cannot start with this configuration", error, "Correct it, and check again",
                  facts.commands.status});
+  check_addresses(facts, section);
   check_process(facts, section);
   if (facts.process == Process::kNotInstalled) return section;
   check_disk(facts, section);

@@ -55,6 +55,25 @@ move({a: "10.98.8.31", b: "10.98.8.32", c: "10.98.8.33", till: "10.98.8.34"})
 recovers("running machines move to another subnet", [a, b, c], [a, b, c])
 lan.until("the agent reports its new address", lambda: till.host in str(a.ask("GET", NODES + "/till")[1]) and a.is_ready(till))
 
+SETTINGS = {a: "node-ip", b: "advertise-address", c: "bind-address"}
+for server, setting in SETTINGS.items():
+    server.kill()
+    server.argv += ["--" + setting, server.host]
+    server.start()
+    check("address is gone" not in server.skerry("status").stdout, f"a correct {setting} is not reported")
+power_cut({a: "10.98.7.51", b: "10.98.7.52", c: "10.98.7.53"})
+for server, setting in SETTINGS.items():
+    report = f"{setting} is {server.argv[-1]}, but this machine has {server.host}"
+    lan.until("the status says: " + report, lambda s=server, text=report: text in s.skerry("status", "-o", "json", "--timeout", "1s").stdout)
+for server in SETTINGS:
+    server.argv[-1] = server.host
+power_cut({server: server.host for server in SETTINGS})
+recovers("the settings are changed", [a, b, c], [a, b, c])
+for server in SETTINGS:
+    del server.argv[-2:]
+power_cut({a: "10.98.8.31", b: "10.98.8.32", c: "10.98.8.33"})
+recovers("the settings are removed", [a, b, c], [a, b, c])
+
 lan.until("a server is removed", lambda: a.skerry("member", "remove", "c").returncode == 0 or len(addresses(a)) == 2)
 witness, foreign = lan.machine("witness"), lan.machine("foreign")
 for host in (witness, foreign):

@@ -7,6 +7,7 @@ from pathlib import Path
 
 from lib import Lan, check, done, sh
 from lib.replacing import MAPS
+from lib.rollback import accept_older_state, older_state_remedy, show_to_node
 
 SECRETS, PIN = "/api/v1/namespaces/default/secrets", "c2VjcmV0IHBpbiA0NzEx"
 lan = Lan()
@@ -47,7 +48,8 @@ def rejoin(server, other):
 
 
 def stores_with_plaintext(server):
-    return [path for path in Path(server.data).glob("server/state.db*") if PIN.encode() in path.read_bytes()]
+    paths = [*Path(server.data).glob("server/state.db*"), *Path(server.data).glob("server/member/raft-old*/*")]
+    return [path for path in paths if PIN.encode() in path.read_bytes()]
 
 
 def restore(server, snapshot):
@@ -75,6 +77,7 @@ for remedy in ("rejoin", "reset"):
     a.run("server", wait=False)
     b.start()
     check(a.write("unique-" + remedy), "two servers commit a write")
+    show_to_node(a, "seen-" + remedy)
     b.kill()
     lost_term = term(a)
     a.kill()
@@ -92,6 +95,8 @@ for remedy in ("rejoin", "reset"):
         rejoin(a, c)
         lan.wait_voters(a, 3)
         has(a, "other-rejoin-9", "it joins the others again")
+        accept_older_state(lan, c, a)
+        check(not older_state_remedy(c, b) and not older_state_remedy(c, c), "the nodes that saw only this history report nothing")
 
 a.run("server", "--cluster-reset")
 has(a, "unique-reset", "after --cluster-reset it still has the write")
@@ -107,9 +112,12 @@ restore(a, "early")
 check(a.ask("GET", MAPS + "/late")[0] == 404, "two restores discard it")
 shutil.copy(next(Path(a.data).glob("server/snapshots/early*.db")), a.data + "/server/state.db-replaced")
 check(len(stores_with_plaintext(a)) >= 4, "the stores that were set aside have a Secret")
+check("raft-old" in str(stores_with_plaintext(a)), "and so has a Raft log")
 a.skerry("secrets-encrypt", "enable")
 lan.until("encryption is enabled", lambda: "reencrypt_finished" in a.skerry("secrets-encrypt", "status").stdout)
 check(not stores_with_plaintext(a), "then none has it in plaintext")
+named = re.findall(r"May have plaintext.*: (.*)", a.skerry("secrets-encrypt", "status").stdout)
+check(named and all("/snapshots/" in path for path in named), f"the status names the snapshots that have: {named}")
 a.kill()
 restore(a, a.data + "/server/state.db-old.2")
 has(a, "late", "the store that the first restore set aside still has it")

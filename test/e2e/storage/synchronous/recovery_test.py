@@ -7,6 +7,7 @@ import shutil
 import time
 
 from lib import SKERRY, Lan, check, done, ledger, own_mounts, power, require, sh, synchronous
+from lib.rollback import accept_older_state, older_state_remedy
 
 synchronous.require_kernel()
 own_mounts()
@@ -74,16 +75,19 @@ keeps_unsynced_file("killall", lambda machine: sh(*machine.inside, SKERRY, "kill
 stale, current = db.writer, other()
 api.stop()
 sh("cp", "-a", api.data, api.dir + "/earlier")
-api.start()
 disks[stale].cut_power()
+api.start()
 commits("the pod moves after the server's state was saved", on=current)
 api.stop()
 shutil.rmtree(api.data)
 os.rename(api.dir + "/earlier", api.data)
 api.start()
+until("the node that has seen later writes reports it", lambda: older_state_remedy(api, current))
+check("record-restored" in api.kubectl("get", "pv", "-o", "json"), "the volume waits for its copies, as after a restore")
 power.plug_in(stale)
 stale.start()
-until("the node with the newer record writes it back", lambda: synchronous.record(api, db.claim).get("lineage", 0) > 1)
+accept_older_state(lan, api, current)
+until("the copies confirm the record", lambda: "record-restored" not in api.kubectl("get", "pv", "-o", "json"))
 whole()
 commits("the database runs again")
 problems = db.verify()

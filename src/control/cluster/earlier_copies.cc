@@ -1,0 +1,44 @@
+#include "control/cluster/earlier_copies.h"
+
+#include "control/cluster/datastore.h"
+#include "control/cluster/member_files.h"
+#include "lib/base/log.h"
+#include "lib/os/files.h"
+#include "store/replicated/reseal_log.h"
+#include "store/store/reseal_set_aside.h"
+
+namespace skerry::app {
+namespace {
+
+std::vector<std::string> paths_below(const std::string& directory) {
+  std::vector<std::string> paths = os::list_directory(directory).value_or(std::vector<std::string>());
+  for (std::string& path : paths) path.insert(0, directory + "/");
+  return paths;
+}
+
+}  // namespace
+
+Result<std::vector<std::string>> reseal_earlier_copies(const Layout& layout, const std::string& snapshot_dir,
+                                                       const store::Cipher& cipher) {
+  std::vector<std::string> remaining;
+  for (const std::string& path : paths_below(member_dir(layout))) {
+    if (!path.starts_with(raft_dir(layout) + "-old")) continue;
+    if (const Status done = replica::reseal_log(path, cipher); !done) {
+      LOG_WARN("server", "cannot re-encrypt " << path << ": " << done.error().message);
+      remaining.push_back(path);
+    }
+  }
+  TRY(store::reseal_set_aside_stores(state_file(layout), cipher));
+  for (const std::string& path : paths_below(layout.server_dir()))
+    if (path.starts_with(state_file(layout) + "-old") && !path.ends_with("-wal") && !path.ends_with("-shm") &&
+        store::may_have_plaintext(path, cipher))
+      remaining.push_back(path);
+  for (const std::string& directory :
+       {snapshot_dir, layout.upgrade_dir() + "/saved", layout.server_dir(), member_dir(layout)})
+    for (const std::string& path : paths_below(directory))
+      if (path.ends_with(".db") && path != state_file(layout) && store::may_have_plaintext(path, cipher))
+        remaining.push_back(path);
+  return remaining;
+}
+
+}  // namespace skerry::app
