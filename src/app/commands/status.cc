@@ -42,11 +42,6 @@ status::Process state_of_process(const StatusInstance& instance) {
   return trim(ready_pid) == std::to_string(instance.pid) ? status::Process::kRunning : status::Process::kStarting;
 }
 
-Result<DiskInfo> disk_of_nearest_directory(std::filesystem::path path) {
-  while (!os::is_directory(path) && path.has_relative_path()) path = path.parent_path();
-  return disk_info(path);
-}
-
 Result<WallTime> certificate_expiry(const Result<std::string>& pem) {
   if (!pem) return pem.error();
   return TRY(auth::parse_certificate(*pem)).not_after;

@@ -1,12 +1,34 @@
 #include "kube/api/node_storage.h"
 
 #include "lib/base/strings.h"
+#include "lib/json/scan.h"
 
 namespace skerry::api::node_storage {
 
 std::optional<int64_t> free_bytes(const Json& node) {
   const int64_t bytes = parse_int(json::str(node, {"metadata", "annotations", kFree})).value_or(-1);
   return bytes < 0 ? std::nullopt : std::optional(bytes);
+}
+
+std::optional<int64_t> free_bytes(const Object& node) {
+  const Bytes held = node.bytes();
+  const std::string_view text = *held;
+  size_t at = 0;
+  for (const char* key : {"metadata", "annotations", kFree}) {
+    at = json::find_value(text, key, at);
+    if (at == std::string_view::npos) return std::nullopt;
+  }
+  const int64_t bytes = parse_int(text.substr(at + 1, text.find('"', at + 1) - at - 1)).value_or(-1);
+  return bytes < 0 ? std::nullopt : std::optional(bytes);
+}
+
+bool reports_copies(const Json& node) { return json::str(node, {"metadata", "annotations", kReportsCopies}) == "true"; }
+
+std::string printable_cause(std::string_view text, size_t max_bytes) {
+  std::string line(text.substr(0, max_bytes));
+  for (char& c : line)
+    if (c < ' ' || c > '~') c = c == '\n' || c == '\t' ? ' ' : '?';
+  return line;
 }
 
 MountFailures mount_failures(const Json& node) {

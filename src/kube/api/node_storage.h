@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "kube/api/object.h"
 #include "kube/api/replication.h"
 
 namespace skerry::api::node_storage {
@@ -17,8 +18,16 @@ inline constexpr const char* kFree = "skerry.io/storage-free";
 // volume's record, because the copy still receives every write, and because the cause may be common to all copies.
 inline constexpr std::string_view kCannotMount = "cannot-mount.skerry.io/";
 
-// Unset for a node of an earlier release.
+// Its value is "true" on a node that reports the state of its copies (replication_reports.h).
+inline constexpr const char* kReportsCopies = "skerry.io/reports-copies";
+
+// Unset if the node has not reported it.
 std::optional<int64_t> free_bytes(const Json& node);
+std::optional<int64_t> free_bytes(const Object& node);  // It does not parse the node.
+bool reports_copies(const Json& node);
+
+// The start of a node's text as one line of printable ASCII. The output of e2fsck, for example, may contain any name.
+std::string printable_cause(std::string_view text, size_t max_bytes = 500);
 
 using MountFailures = std::map<std::string, std::string>;  // By volume name.
 MountFailures mount_failures(const Json& node);

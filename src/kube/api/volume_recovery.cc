@@ -7,14 +7,23 @@
 
 namespace skerry::api::volume_data {
 
+const Json& unavailability(const Json& claim) {
+  const Json &data = find_condition(claim, kUnavailable), &file_system = find_condition(claim, kFileSystemFailed);
+  const std::string reason = json::str(data, "reason");
+  const bool says_less = reason.empty() || reason == kBeingRestored || reason == kRestoreIncomplete;
+  return says_less && !file_system.is_null() ? file_system : data;
+}
+
+bool is_unavailable(const Json& claim) { return json::str(unavailability(claim), "status") == "True"; }
+
 bool has_file_system_fault(const Json& claim) {
-  const std::string reason = json::str(find_condition(claim, kUnavailable), "reason");
+  const std::string reason = json::str(unavailability(claim), "reason");
   return reason == kFileSystemError || reason == kMountFailed;
 }
 
 bool needs_fresh_volume(const Json& claim) {
   if (json::str(claim, {"status", "phase"}) == "Lost") return true;
-  const std::string reason = json::str(find_condition(claim, kUnavailable), "reason");
+  const std::string reason = json::str(unavailability(claim), "reason");
   // Nothing is left of such a local-path volume, so its node creates it again.
   if (reason == kLost) return !json::find(claim, {"metadata", "annotations"}).contains(local_path::kData);
   if (reason == kNodeMissing || reason == kMountFailed) return true;
@@ -22,7 +31,7 @@ bool needs_fresh_volume(const Json& claim) {
 }
 
 Status check_state_is_known(const Json& claim) {
-  const Json& condition = find_condition(claim, kUnavailable);
+  const Json& condition = unavailability(claim);
   const std::string reason = json::str(condition, "reason");
   // During a restore, only its own mount can end the error.
   const bool awaits_check = reason == kFileSystemError && !is_being_restored(claim) && !needs_fresh_volume(claim);
@@ -31,13 +40,25 @@ Status check_state_is_known(const Json& claim) {
                                                 " may be intact: " + json::str(condition, "message"));
 }
 
-std::string restore_mark(const Json& claim, const std::string& id) {
-  return needs_fresh_volume(claim) ? id + "/" + json::str(claim, {"spec", "volumeName"}) : id;
+std::string preserving_mark(const Json& claim, const std::string& id) {
+  return id + "/" + json::str(claim, {"spec", "volumeName"});
 }
 
-bool has_recovered_during_restore(const Json& claim) {
+std::string preserved_volume(const Json& claim) {
   const std::string mark = json::str(claim, {"metadata", "annotations", kRestoring});
-  return mark.ends_with("/" + json::str(claim, {"spec", "volumeName"})) && !needs_fresh_volume(claim);
+  const size_t slash = mark.find('/');
+  return slash == std::string::npos ? "" : mark.substr(slash + 1);
 }
+
+bool awaits_swap(const Json& claim) {
+  const std::string volume = preserved_volume(claim);
+  return !volume.empty() && volume == json::str(claim, {"spec", "volumeName"});
+}
+
+bool is_staging_claim(const Json& claim) {
+  return json::find(claim, {"metadata", "annotations"}).contains(kStagingFor);
+}
+
+std::string staging_claim_name(const std::string& claim_uid) { return "restore-" + claim_uid; }
 
 }  // namespace skerry::api::volume_data

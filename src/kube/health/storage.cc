@@ -7,6 +7,7 @@
 #include "kube/api/replication_status.h"
 #include "kube/api/site_backups.h"
 #include "kube/api/volume_data.h"
+#include "kube/api/volume_recovery.h"
 
 namespace skerry::health {
 namespace {
@@ -75,9 +76,9 @@ std::optional<Cause> claim_cause(const Json& claim) {
   };
   if (json::str(claim, {"status", "phase"}) == "Lost")
     return about(Severity::kCritical, reason::kVolumeUnavailable, data::kUnavailable, "its volume is lost");
-  if (api::condition_is_true(claim, data::kUnavailable))
-    return about(field(data::kUnavailable, "reason") == data::kBeingRestored ? Severity::kInfo : Severity::kCritical,
-                 reason::kVolumeUnavailable, data::kUnavailable, field(data::kUnavailable, "message"));
+  if (const Json& condition = data::unavailability(claim); data::is_unavailable(claim))
+    return about(json::str(condition, "reason") == data::kBeingRestored ? Severity::kInfo : Severity::kCritical,
+                 reason::kVolumeUnavailable, data::kUnavailable, json::str(condition, "message"));
   if (api::condition_is_true(claim, replication::kDataDamaged))
     return about(Severity::kCritical, "VolumeDamaged", replication::kDataDamaged,
                  field(replication::kDataDamaged, "message"));

@@ -13,5 +13,7 @@ struct DiskInfo {
   uint64_t inodes = 0, inodes_free = 0;
 };
 Result<DiskInfo> disk_info(const std::string& path);
+// For a directory that may not exist yet.
+Result<DiskInfo> disk_of_nearest_directory(const std::string& path);
 
 }  // namespace skerry

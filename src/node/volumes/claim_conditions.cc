@@ -12,6 +12,21 @@ std::string condition_key(const Json& claim, const std::string& type) {
 
 }  // namespace
 
+Json true_condition(const char* type, const char* reason, WallTime since, const std::string& message) {
+  Json condition = {
+      {"type", type}, {"status", "True"}, {"reason", reason}, {"lastTransitionTime", format_rfc3339(since)}};
+  if (!message.empty()) condition["message"] = message;
+  return condition;
+}
+
+std::optional<WallTime> condition_since(const Json& claim, const char* type, const char* reason) {
+  const Json& condition = api::find_condition(claim, type);
+  if (json::str(condition, "reason") != reason) return std::nullopt;
+  return parse_rfc3339(json::str(condition, "lastTransitionTime"));
+}
+
+std::string occurrence_token(WallTime since) { return std::to_string(since.time_since_epoch() / seconds(1)); }
+
 ClaimConditions::ClaimConditions(client::Client& uplink, Executor& uplink_work)
     : uplink_(uplink), queue_("claim-conditions", *this, uplink_work) {
   queue_.start();

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 
 #include "kube/client/client.h"
@@ -10,6 +11,12 @@
 #include "lib/base/guarded.h"
 
 namespace skerry::agent {
+
+Json true_condition(const char* type, const char* reason, WallTime since, const std::string& message = "");
+// When the claim's condition began, if it has that reason.
+std::optional<WallTime> condition_since(const Json& claim, const char* type, const char* reason);
+// The number by which a user's annotation refers to one occurrence of a condition.
+std::string occurrence_token(WallTime since);
 
 class ClaimConditions final : public client::Reconciler {
  public:

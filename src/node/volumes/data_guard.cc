@@ -6,6 +6,7 @@
 #include "kube/api/pod.h"
 #include "kube/api/volume_recovery.h"
 #include "node/common/files.h"
+#include "node/volumes/filling.h"
 #include "node/volumes/uses.h"
 
 namespace skerry::agent {
@@ -29,22 +30,14 @@ WallTime load_notes_since(NodeState& state, const Clock& clock) {
 
 // When the claim's condition DataUnavailable began, if it has that reason.
 std::optional<WallTime> unavailable_since(const Json& claim, const char* reason) {
-  const Json& condition = api::find_condition(claim, volume_data::kUnavailable);
-  if (json::str(condition, "reason") != reason) return std::nullopt;
-  return parse_rfc3339(json::str(condition, "lastTransitionTime"));
+  return condition_since(claim, volume_data::kUnavailable, reason);
 }
-
-std::string acceptance_token(WallTime since) { return std::to_string(since.time_since_epoch() / seconds(1)); }
 
 std::string acceptance_command(const Json& claim, WallTime since) {
   const api::Meta meta = api::parse_meta(claim);
   return "`kubectl annotate --overwrite -n " + meta.ns + " pvc " + meta.name + " " + volume_data::kAcceptLoss + "=" +
-         acceptance_token(since) + (is_being_restored(claim) ? std::string(" ") + volume_data::kRestoring + "-" : "") +
+         occurrence_token(since) + (is_being_restored(claim) ? std::string(" ") + volume_data::kRestoring + "-" : "") +
          "`";
-}
-
-Json true_condition(const char* type, const char* reason, WallTime since) {
-  return {{"type", type}, {"status", "True"}, {"reason", reason}, {"lastTransitionTime", format_rfc3339(since)}};
 }
 
 // The marker comes first: should the restore never fill the volume, no pod gets it empty.
@@ -122,6 +115,7 @@ Result<bool> DataGuard::check_files(const VolumeUse& use, const std::string& pat
   const Result<os::Fd> opened = open_volume_root(root);
   if (!opened) return opened.error();
   const os::Fd& directory = *opened;
+  if (!is_for_backup(use)) (void)set_restore_stage_in(root, RestoreStage::kNone);
   const DataMark mark = data_mark(directory.get());
   DataMark next = mark;
   if (!TRY(is_empty_volume(directory.get()))) {
@@ -204,17 +198,17 @@ void DataGuard::record(const VolumeUse& use, const std::string& path, DataMark m
 bool DataGuard::is_accepted(const VolumeUse& use, const char* reason) const {
   const Json claim = newest(api::kPersistentVolumeClaims, use.claim);
   const auto since = unavailable_since(claim, reason);
-  return since && json::str(claim, {"metadata", "annotations", volume_data::kAcceptLoss}) == acceptance_token(*since);
+  return since && json::str(claim, {"metadata", "annotations", volume_data::kAcceptLoss}) == occurrence_token(*since);
 }
 
 // The remedies come before the path, because a hub shows only the start of a message.
 Error DataGuard::lost(const VolumeUse& use, const std::string& path, const std::string& cause) {
   const Json claim = newest(api::kPersistentVolumeClaims, use.claim);
   const WallTime since = begin_refusal(claim, path, volume_data::kLost);
-  const char* copies =
-      json::str(use.volume, {"metadata", "annotations", api::estate::kReplicated}) == "true"
-          ? " Other nodes may have a copy (`skerry replace status` on that node), and accepting the loss deletes it"
-          : "";
+  const char* copies = json::str(use.volume, {"metadata", "annotations", api::estate::kReplicated}) == "true"
+                           ? " Other nodes may have a copy (`skerry replace status` on that node), which a restore or "
+                             "accepting the loss deletes"
+                           : "";
   return refuse(claim, volume_data::kLost, since,
                 "its data is gone. Put it back, run `skerry backup restore`, or accept the loss: " +
                     acceptance_command(claim, since) + ". On node " + node_name_ + ", " + path + " " + cause + copies);
@@ -232,9 +226,8 @@ Error DataGuard::refuse(const Json& claim, const char* reason, WallTime since, c
   if (json::str(shown, "message") == message) {
     conditions_.withdraw(claim, volume_data::kUnavailable);
   } else {
-    Json condition = true_condition(volume_data::kUnavailable, reason, since);
-    condition["message"] = message;
-    conditions_.report(claim, volume_data::kUnavailable, condition);
+    conditions_.report(claim, volume_data::kUnavailable,
+                       true_condition(volume_data::kUnavailable, reason, since, message));
     events_.record(event_subject("PersistentVolumeClaim", claim), "Warning", reason, message);
   }
   return Error(Reason::kGone, "claim " + json::str(claim, {"metadata", "name"}) + ": " + message);

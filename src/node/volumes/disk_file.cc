@@ -38,18 +38,24 @@ struct DiskHead {
   bool xfs = false;
   int64_t ext4_bytes = 0;
   bool ext4_damaged = false;
+  bool has_idle_orphan_file = false;
 };
 
 Result<DiskHead> read_disk_head(const std::string& file) {
   // In words of 32 bits; ext4's superblock begins at byte 1024.
-  constexpr size_t kBlocks = 257, kMagicAndState = 270;
+  constexpr size_t kBlocks = 257, kMagicAndState = 270, kCompatible = 279, kIncompatible = 280,
+                   kReadOnlyCompatible = 281;
+  constexpr uint32_t kOrphanFile = 0x1000, kNeedsRecovery = 0x4, kOrphanPresent = 0x10000;
   constexpr uint32_t kXfsMagic = 0x58465342, kHasErrors = 2 << 16;
   uint32_t words[512];
   const os::Fd fd(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
   if (!fd || ::read(fd.get(), words, sizeof words) != sizeof words) return internal_error(file + " cannot be read");
   if (be32toh(words[0]) == kXfsMagic) return DiskHead{.xfs = true};
+  const auto has = [&](size_t word, uint32_t flag) { return (le32toh(words[word]) & flag) != 0; };
   return DiskHead{.ext4_bytes = int64_t{le32toh(words[kBlocks])} * os::kLoopBlockBytes,
-                  .ext4_damaged = (le32toh(words[kMagicAndState]) & kHasErrors) != 0};
+                  .ext4_damaged = has(kMagicAndState, kHasErrors),
+                  .has_idle_orphan_file = has(kCompatible, kOrphanFile) && !has(kIncompatible, kNeedsRecovery) &&
+                                          !has(kReadOnlyCompatible, kOrphanPresent)};
 }
 
 // Its size afterwards, which is on the disk before a file system counts on it.
@@ -80,6 +86,16 @@ Status format_xfs(const std::string& file) {
       command.insert(command.end(), {section, std::string(feature) + "0"});
   command.push_back(file);
   return os::run_tool(command);
+}
+
+// A file about the ext4 that has the directory, below /sys or /proc. Empty for other file systems.
+std::string ext4_property(const std::string& directory, const std::string& root, const char* name) {
+  struct stat st {};
+  if (::stat(directory.c_str(), &st) != 0) return "";
+  std::error_code ignored;
+  const auto device = std::filesystem::read_symlink(
+      "/sys/dev/block/" + std::to_string(major(st.st_dev)) + ":" + std::to_string(minor(st.st_dev)), ignored);
+  return read_file(root + "/fs/ext4/" + device.filename().string() + "/" + name).value_or(std::string());
 }
 
 }  // namespace
@@ -164,23 +180,31 @@ Status repair_disk_file(const std::string& file, Repair repair) {
   return checked.exit_code >= 0 && checked.exit_code < kErrorsLeft ? Status() : os::tool_error("e2fsck", checked);
 }
 
+Status remove_orphan_file(const std::string& file) {
+  const DiskHead head = TRY(read_disk_head(file));
+  if (!head.has_idle_orphan_file || head.ext4_damaged || TRY(os::find_loop_device(file))) return {};
+  // tune2fs writes the superblock field by field. The page cache of a device makes that one write.
+  const os::LoopDevice device = TRY(os::loop_device_for(file));
+  return os::run_tool({"tune2fs", "-O", "^orphan_file", device.path});
+}
+
 std::string file_system_fault(const VolumeUse& use) {
-  const char* root = use.directory.c_str();
-  struct stat directory {};
+  const std::string errors = ext4_property(use.directory, "/sys", "errors_count");
+  return errors.empty() || errors.starts_with('0') ? directory_fault(use.directory, use) : "its file system has errors";
+}
+
+std::string directory_fault(const std::string& directory, const VolumeUse& use) {
+  const char* root = directory.c_str();
+  struct stat st {};
   struct statvfs mounted {};
-  if (::stat(root, &directory) != 0 || ::statvfs(root, &mounted) != 0 ||
+  if (::stat(root, &st) != 0 || ::statvfs(root, &mounted) != 0 ||
       (::getxattr(root, "trusted.skerry.probe", nullptr, 0) < 0 && errno == EIO))
     return errno == EIO ? "its file system has shut down" : "";
-  std::error_code ignored;
-  const auto device = std::filesystem::read_symlink(
-      "/sys/dev/block/" + std::to_string(major(directory.st_dev)) + ":" + std::to_string(minor(directory.st_dev)),
-      ignored);
+  if ((parse_mount_options(use.mount_options).flags & MS_RDONLY) != 0) return "";
   // Recent kernels refuse writes after an error without marking the mount as read-only.
-  if (const auto errors = read_file("/sys/fs/ext4/" + device.filename().string() + "/errors_count");
-      errors && !errors->starts_with('0'))
-    return "its file system has errors";
-  const bool is_writable = (parse_mount_options(use.mount_options).flags & MS_RDONLY) == 0;
-  return is_writable && (mounted.f_flag & ST_RDONLY) != 0 ? "its file system has become read-only" : "";
+  const bool is_read_only = (mounted.f_flag & ST_RDONLY) != 0 ||
+                            ext4_property(directory, "/proc", "options").find("emergency_ro") != std::string::npos;
+  return is_read_only ? "its file system has become read-only" : "";
 }
 
 Status grow_disk_file(const std::string& file, int64_t bytes, const VolumeUse& use) {

@@ -31,8 +31,13 @@ Status mount_disk_file(const std::string& file, int64_t bytes, const VolumeUse& 
 // While it is not mounted. kForced may delete damaged files, or move them to lost+found.
 enum class Repair { kSafe, kForced };
 Status repair_disk_file(const std::string& file, Repair repair);
+// While it is not mounted. Linux before 5.15 cannot mount an ext4 with that feature after a crash. It changes only a
+// file system that was unmounted cleanly, and a safe repair recovers from an interruption.
+Status remove_orphan_file(const std::string& file);
 // Why the file system on the use's directory has stopped working, or an empty string. It writes nothing.
 std::string file_system_fault(const VolumeUse& use);
+// The same for a directory of the host, whose file system may continue after errors.
+std::string directory_fault(const std::string& directory, const VolumeUse& use);
 // While it is mounted. It never shrinks.
 Status grow_disk_file(const std::string& file, int64_t bytes, const VolumeUse& use);
 Status remove_disk_file(const std::string& file);

@@ -50,6 +50,21 @@ Status set_restore_stage_in(const std::string& root, RestoreStage stage) {
   return done == 0 ? os::sync_directory(root) : errno_error("mark the volume", errno);
 }
 
+RestoreStage confirmed_restore_stage(const std::string& path, const std::string& root) {
+  const Result<os::Fd> directory = open_volume_root(root);
+  const DataMark mark = directory ? data_mark(directory->get()) : DataMark::kNone;
+  // Earlier releases did not record the stage in the volume.
+  const bool never_had_files = mark == DataMark::kNew || mark == DataMark::kAccepted;
+  return never_had_files || mark == DataMark::kUnsupported || restore_stage_in(root) != RestoreStage::kNone
+             ? restore_stage(path)
+             : RestoreStage::kNone;
+}
+
+Status set_confirmed_restore_stage(const std::string& path, const std::string& root, RestoreStage stage) {
+  (void)set_restore_stage_in(root, stage);  // The file system may lack extended attributes.
+  return set_restore_stage(path, stage);
+}
+
 Status check_restore_finished(const VolumeUse& use) {
   if (is_for_restore(use)) return {};
   if (api::volume_data::is_being_restored(use.claim) || restore_stage_in(use.directory) == RestoreStage::kFilling)

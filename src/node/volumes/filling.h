@@ -16,7 +16,12 @@ Status fill_from_snapshot(const VolumeUse& use, const std::string& root);
 // A synchronous volume has its restore stage in an extended attribute of its root, which is replicated with the data.
 RestoreStage restore_stage_in(const std::string& root);
 Status set_restore_stage_in(const std::string& root, RestoreStage stage);  // Durable on return.
-// For such a volume, mounted on the use's directory, before a pod gets it. Gone while its restore has not finished.
+// The stage of a local-path volume, if the files in `root` are those of that restore. Data that was put back at `path`
+// since then has the stage kNone.
+RestoreStage confirmed_restore_stage(const std::string& path, const std::string& root);
+Status set_confirmed_restore_stage(const std::string& path, const std::string& root, RestoreStage stage);
+// For a synchronous volume, mounted on the use's directory, before a pod gets it. Gone while its restore has not
+// finished.
 Status check_restore_finished(const VolumeUse& use);
 
 }  // namespace skerry::agent

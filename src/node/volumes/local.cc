@@ -101,36 +101,84 @@ Result<ReadyVolume> LocalVolumes::set_up(const VolumeUse& use) {
   const std::string path = local_path_of(use);
   TRY(check_node(use.volume));
   if (is_provisioned(use) && !is_block_device(path) && !use.block) return set_up_provisioned(path, use);
+  Result<ReadyVolume> ready = set_up_manual(path, use);
+  if (use.block) return ready;
+  if (!ready && ready.error().is(Reason::kNotFound) && !is_block_device(path))
+    mounts_.report_fault(use, path + " does not exist", "Is its disk mounted?");
+  if (!ready) return ready;
+  monitor_manual(is_block_device(path) || has_disk_file(path) ? use.directory : path, use);
+  ready->again_after = kDataCheckInterval;
+  return ready;
+}
+
+// A PersistentVolume that a user has written.
+Result<ReadyVolume> LocalVolumes::set_up_manual(const std::string& path, const VolumeUse& use) {
   if (copies_.holds(volume_id(use)))
     return Error(Reason::kServiceUnavailable, "it is being copied by a backup or a snapshot");
   if (is_block_device(path)) return use_device(path, use);
   if (use.block) return Error(Reason::kInvalid, "path " + in_quotes(path) + " is not a block device");
-  if (has_disk_file(path)) return mount_from_disk_file(path, use);
+  if (has_disk_file(path))
+    return is_mount_point(use.directory) ? ReadyVolume{use.directory, true} : mount_from_disk_file(path, use);
   if (!has_directory(path, use))
     return Error(Reason::kNotFound,
                  "path " + in_quotes(path) + " does not exist, or is neither a directory nor a block device");
   return use_directory(path, use);
 }
 
+void LocalVolumes::monitor_manual(const std::string& directory, const VolumeUse& use) {
+  struct stat st {};
+  const bool is_known = ::stat(directory.c_str(), &st) == 0;
+  const std::pair identity(st.st_dev, st.st_ino);
+  if (is_known && directories_.lock()->try_emplace(use.directory, identity).first->second != identity)
+    mounts_.report_fault(use, directory + " was replaced or unmounted", "Put it back, or stop all pods that have it");
+  else monitor_directory(directory, use);
+}
+
+// Only the host can repair its file system, so pods keep the volume.
+void LocalVolumes::monitor_directory(const std::string& directory, const VolumeUse& use) {
+  const std::string fault = directory_fault(directory, use);
+  const bool only_reads = use.read_only || json::strings(json::find(use.claim, {"spec", "accessModes"})) ==
+                                               std::vector<std::string>{"ReadOnlyMany"};
+  if (fault.empty()) mounts_.report_mounted(use);
+  else if (!only_reads) mounts_.report_fault(use, fault, "Repair the disk that has " + local_path_of(use));
+}
+
+// Does nothing unless the file system has failed, and can be checked now.
+Status LocalVolumes::recover_disk_file(const std::string& path, const VolumeUse& use) {
+  if (!has_disk_file(path) || is_for_backup(use)) return {};
+  if (is_mount_point(use.directory)) {
+    const std::string fault = file_system_fault(use);
+    if (fault.empty()) return {};
+    mounts_.report_fault(use, fault,
+                         "The node restarts its pods to check it, once its disk is writable and has free space");
+    if (copies_.holds(volume_id(use)) || !fencing_.can_recover(disk_file_of(path), use)) return {};
+  }
+  if (!mounts_.has_fault(use)) return {};
+  in_use_.lock()->erase(path);
+  remove_volume_link(path);
+  return fencing_.release(disk_file_of(path), use);
+}
+
 Result<ReadyVolume> LocalVolumes::set_up_provisioned(const std::string& path, const VolumeUse& use) {
   if (is_disk_file_unfinished(disk_file_of(path))) TRY(unmount(use.directory));
+  if (is_mount_point(use.directory) && !TRY(is_mounted_from(path, use))) return guard_.detached(use, path);
+  TRY(recover_disk_file(path, use));
   const bool mounted = is_mount_point(use.directory);
-  if (mounted && !TRY(is_mounted_from(path, use))) return guard_.detached(use, path);
   bool has_it = false;
   if (auto in_use = in_use_.lock(); in_use->contains(path)) has_it = in_use->at(path).users.contains(user_of(use));
   const std::string fault = mounted ? disk_file_fault(path, use) : "";
-  // It can be checked only when its pods have gone, so no further pod gets it. A backup may save what is readable.
-  if (!fault.empty() && !is_for_backup(use)) {
-    mounts_.report_fault(use, fault);
-    if (!has_it) return Error(Reason::kGone, fault + ": delete the pods that have the volume");
-  }
+  // No further pod gets it before its check. A backup may save what is readable.
+  if (!fault.empty() && !is_for_backup(use) && !has_it) return Error(Reason::kGone, fault + ", and awaits a check");
   if (!has_it || !mounted) {
     TRY(guard_.check_restore(use, path));
     if (copies_.holds(volume_id(use)))
       return Error(Reason::kServiceUnavailable, "it is being copied by a backup or a snapshot");
     TRY(mount_provisioned(path, use));
   }
-  if (fault.empty()) mounts_.report_mounted(use);
+  // A container may have been starting while nothing was mounted.
+  if (!mounted && mounts_.has_fault(use)) fencing_.kill_pods(use);
+  if (!has_disk_file(path)) monitor_directory(use.directory, use);
+  else if (fault.empty()) mounts_.report_mounted(use);
   const Result<bool> has_files = guard_.check_files(use, path, use.directory, mounted);
   if (!has_files) {
     if (!mounted) TRY(unmount_volume(path, use));
@@ -177,7 +225,6 @@ Result<ReadyVolume> LocalVolumes::mount_from_disk_file(const std::string& path, 
   const int64_t bytes = TRY(disk_file_size_of(path, use));
   if (const Status mounted = mounts_.mount(disk_file_of(path), bytes, use); !mounted)
     return mounts_.report_failure(use, mounted.error());
-  if (!is_provisioned(use)) mounts_.report_mounted(use);
   remove_volume_link(path);
   std::error_code ignored;
   std::filesystem::create_symlink(use.directory, path, ignored);  // only people need it
@@ -210,6 +257,7 @@ Status LocalVolumes::expand(const VolumeUse& use, int64_t bytes) {
 
 Status LocalVolumes::tear_down(const VolumeUse& use, bool last) {
   if (last) mounts_.forget(use);
+  if (last) directories_.lock()->erase(use.directory);
   const std::string path = local_path_of(use);
   if (!is_provisioned(use) || is_block_device(path)) return last ? unmount_volume(path, use) : Status();
   const bool intact = is_mount_point(use.directory) && is_mounted_from(path, use).value_or(true);

@@ -18,6 +18,7 @@
 #include "node/volumes/copies.h"
 #include "node/volumes/data_guard.h"
 #include "node/volumes/driver.h"
+#include "node/volumes/local_fencing.h"
 #include "node/volumes/mount_guard.h"
 
 namespace skerry::agent {
@@ -25,14 +26,15 @@ namespace skerry::agent {
 class LocalVolumes final : public VolumeDriver {
  public:
   LocalVolumes(std::string node_name, Mirror& mirror, NodeState& state, client::EventRecorder& events,
-               const VolumeCopies& copies, DataGuard& guard, MountGuard& mounts)
+               const VolumeCopies& copies, DataGuard& guard, MountGuard& mounts, const LocalFencing& fencing)
       : node_name_(std::move(node_name)),
         mirror_(mirror),
         state_(state),
         events_(events),
         copies_(copies),
         guard_(guard),
-        mounts_(mounts) {}
+        mounts_(mounts),
+        fencing_(fencing) {}
 
   Result<ReadyVolume> set_up(const VolumeUse& use) override;
   Status expand(const VolumeUse& use, int64_t bytes) override;
@@ -51,6 +53,10 @@ class LocalVolumes final : public VolumeDriver {
     milliseconds interval{0};     // until its next check
   };
   Result<ReadyVolume> set_up_provisioned(const std::string& path, const VolumeUse& use);
+  Result<ReadyVolume> set_up_manual(const std::string& path, const VolumeUse& use);
+  void monitor_manual(const std::string& directory, const VolumeUse& use);
+  void monitor_directory(const std::string& directory, const VolumeUse& use);
+  Status recover_disk_file(const std::string& path, const VolumeUse& use);
   Status mount_provisioned(const std::string& path, const VolumeUse& use);
   Result<ReadyVolume> mount_from_disk_file(const std::string& path, const VolumeUse& use);
   Result<bool> is_mounted_from(const std::string& path, const VolumeUse& use);
@@ -67,7 +73,9 @@ class LocalVolumes final : public VolumeDriver {
   const VolumeCopies& copies_;
   DataGuard& guard_;
   MountGuard& mounts_;
-  Guarded<std::map<std::string, InUse>> in_use_;  // by path
+  const LocalFencing& fencing_;
+  Guarded<std::map<std::string, std::pair<dev_t, ino_t>>> directories_;  // Of manual volumes, by VolumeUse::directory.
+  Guarded<std::map<std::string, InUse>> in_use_;                         // by path
 };
 
 }  // namespace skerry::agent

@@ -1,13 +1,18 @@
 #include "node/volumes/mount_guard.h"
 
+#include <sys/stat.h>
+
 #include <utility>
 
+#include "kube/api/node_storage.h"
 #include "kube/api/pod.h"
 #include "kube/api/volume_data.h"
 #include "kube/api/volume_recovery.h"
 #include "lib/base/shutdown.h"
 #include "node/common/files.h"
+#include "node/volumes/directories.h"
 #include "node/volumes/disk_file.h"
+#include "node/volumes/image_copy.h"
 #include "node/volumes/uses.h"
 
 namespace skerry::agent {
@@ -19,40 +24,33 @@ namespace volume_data = api::volume_data;
 constexpr size_t kMostRecentFaults = 4;
 constexpr std::chrono::minutes kRecentFaultAge{5};
 
+// It follows the number in kRepair.
+constexpr const char* kWithoutCopy = "-without-copy";
+
 std::optional<WallTime> mount_failed_since(const Json& claim) {
-  const Json& condition = api::find_condition(claim, volume_data::kUnavailable);
-  if (json::str(condition, "reason") != volume_data::kMountFailed) return std::nullopt;
-  return parse_rfc3339(json::str(condition, "lastTransitionTime"));
+  return condition_since(claim, volume_data::kFileSystemFailed, volume_data::kMountFailed);
 }
 
-std::string repair_token(WallTime since) { return std::to_string(since.time_since_epoch() / seconds(1)); }
-
-bool asks_for_repair(const Json& claim) {
+// The value of kRepair, or an empty string if that does not refer to the present failure.
+std::string repair_request(const Json& claim) {
   const auto since = mount_failed_since(claim);
-  return since && json::str(claim, {"metadata", "annotations", volume_data::kRepair}) == repair_token(*since);
+  const std::string value = json::str(claim, {"metadata", "annotations", volume_data::kRepair});
+  return since && (value == occurrence_token(*since) || value == occurrence_token(*since) + kWithoutCopy) ? value : "";
 }
 
-Json fault_condition(const char* reason, WallTime since, const std::string& message) {
-  return {{"type", volume_data::kUnavailable},
-          {"status", "True"},
-          {"reason", reason},
-          {"lastTransitionTime", format_rfc3339(since)},
-          {"message", message}};
+std::string repair_command(const Json& claim, const std::string& request) {
+  const api::Meta meta = api::parse_meta(claim);
+  return "`kubectl annotate --overwrite -n " + meta.ns + " pvc " + meta.name + " " + volume_data::kRepair + "=" +
+         request + "`";
 }
 
 }  // namespace
 
-std::string mount_failure_text(const Error& cause) {
-  constexpr size_t kLongestCause = 500;
-  std::string text = cause.message.substr(0, kLongestCause);
-  for (char& c : text)
-    if (c < ' ' || c > '~') c = ' ';
-  return text;
-}
-
-MountGuard::MountGuard(std::string node_name, Mirror& mirror, client::EventRecorder& events, client::Client& uplink,
-                       Executor& uplink_work)
-    : node_name_(std::move(node_name)),
+MountGuard::MountGuard(const AgentOptions& options, Mirror& mirror, client::EventRecorder& events,
+                       client::Client& uplink, Executor& uplink_work)
+    : node_name_(options.node_name),
+      storage_directory_(storage_directory_of(options)),
+      synchronous_directory_(synchronous_directory_of(options)),
       mirror_(mirror),
       events_(events),
       clock_(uplink_work.clock()),
@@ -62,8 +60,8 @@ Status MountGuard::mount(const std::string& file, int64_t bytes, const VolumeUse
   if (is_mount_point(use.directory)) return {};
   auto& [outage, faults] = history_of(use);
   std::erase_if(faults, [&](MonoTime time) { return clock_.mono() - time > kRecentFaultAge; });
-  if (!outage.was_forced && asks_for_repair(current_claim(use))) {
-    TRY(repair_disk_file(file, Repair::kForced));
+  if (const std::string request = repair_request(current_claim(use)); !outage.was_forced && !request.empty()) {
+    TRY(force_repair(file, use, request));
     outage.was_forced = true;
     faults.clear();
   } else if (faults.size() > kMostRecentFaults) {
@@ -81,16 +79,33 @@ Status MountGuard::mount(const std::string& file, int64_t bytes, const VolumeUse
   return {};
 }
 
-void MountGuard::report_fault(const VolumeUse& use, const std::string& fault) {
+Status MountGuard::force_repair(const std::string& file, const VolumeUse& use, const std::string& request) {
+  if (request.ends_with(kWithoutCopy)) return repair_disk_file(file, Repair::kForced);
+  constexpr uint64_t kStatBlockBytes = 512;
+  const std::string volume = json::str(use.volume, {"metadata", "name"});
+  const std::string copy = storage_directory_ + "/before-repair/" + volume + "-" + request + ".img";
+  const std::string stored = use.kind == kSynchronousKind ? synchronous_directory_ + "/" + volume + "/data.img" : file;
+  struct stat image {};
+  (void)::stat(stored.c_str(), &image);
+  const client::ObjectReference claim = event_subject("PersistentVolumeClaim", use.claim);
+  if (const Status copied = copy_image(file, copy, static_cast<uint64_t>(image.st_blocks) * kStatBlockBytes); !copied) {
+    const std::string message =
+        "Node " + node_name_ + " cannot copy the volume before its repair: " + copied.error().message +
+        ". To repair it without a copy, run " + repair_command(use.claim, request + kWithoutCopy);
+    events_.record(claim, "Warning", "RepairPostponed", message);
+    return internal_error(message);
+  }
+  events_.record(claim, "Warning", "CopiedBeforeRepair",
+                 "Node " + node_name_ + " keeps the volume as it was before the repair in " + copy +
+                     " until you delete that file");
+  return repair_disk_file(file, Repair::kForced);
+}
+
+void MountGuard::report_fault(const VolumeUse& use, const std::string& fault, const std::string& remedy) {
   History& history = history_of(use);
-  if (std::exchange(history.outage.has_fault, true)) return;
-  history.faults.push_back(clock_.mono());
-  const api::Meta pod = api::parse_meta(use.pod);
-  const std::string remedy = use.kind == kSynchronousKind ? "Node " + node_name_ + " stops its pods to check it"
-                                                          : "Run `kubectl delete pod -n " + pod.ns + " " + pod.name +
-                                                                "`, and delete any other pod that has it. Node " +
-                                                                node_name_ + " checks it when the next pod starts";
-  report(use, fault_condition(volume_data::kFileSystemError, clock_.now(), fault + ". " + remedy));
+  if (!std::exchange(history.outage.has_fault, true)) history.faults.push_back(clock_.mono());
+  report(use, true_condition(volume_data::kFileSystemFailed, volume_data::kFileSystemError, clock_.now(),
+                             fault + " on node " + node_name_ + ". " + remedy));
 }
 
 // The remedies come before the cause, because a hub shows only the start of a message.
@@ -100,15 +115,15 @@ Error MountGuard::report_failure(const VolumeUse& use, const Error& cause) {
   const api::Meta claim = api::parse_meta(use.claim);
   if (outage.condition.is_null()) {
     const WallTime since = mount_failed_since(current_claim(use)).value_or(clock_.now());
-    outage.condition = fault_condition(
-        volume_data::kMountFailed, since,
-        "it cannot be mounted. If it is damaged, run `skerry backup restore`, or allow a repair that may delete files: "
-        "`kubectl annotate --overwrite -n " +
-            claim.ns + " pvc " + claim.name + " " + volume_data::kRepair + "=" + repair_token(since) + "`. On node " +
-            node_name_ + ": " + mount_failure_text(cause));
+    outage.condition = true_condition(volume_data::kFileSystemFailed, volume_data::kMountFailed, since,
+                                      "it cannot be mounted. If it is damaged, run `skerry backup restore`, or allow a "
+                                      "repair that may delete files: " +
+                                          repair_command(use.claim, occurrence_token(since)) + ". On node " +
+                                          node_name_ + ": " + api::node_storage::printable_cause(cause.message));
   }
   report(use, outage.condition);
-  return {Reason::kGone, "claim " + claim.name + " cannot be mounted: " + mount_failure_text(cause)};
+  return {Reason::kGone,
+          "claim " + claim.name + " cannot be mounted: " + api::node_storage::printable_cause(cause.message)};
 }
 
 void MountGuard::report_mounted(const VolumeUse& use) {
@@ -116,9 +131,9 @@ void MountGuard::report_mounted(const VolumeUse& use) {
   const Json claim = current_claim(use);
   // A restore that has found the volume unusable has made no backup of it, and so must not write to it.
   const bool awaits_swap = volume_data::is_being_restored(claim) && !is_for_restore(use);
-  if (volume_data::has_file_system_fault(claim) && !awaits_swap)
-    conditions_.report(claim, volume_data::kUnavailable, Json());
-  else conditions_.withdraw(use.claim, volume_data::kUnavailable);
+  if (api::condition_is_true(claim, volume_data::kFileSystemFailed) && !awaits_swap)
+    conditions_.report(claim, volume_data::kFileSystemFailed, Json());
+  else conditions_.withdraw(use.claim, volume_data::kFileSystemFailed);
 }
 
 // Null if the claim has another volume by now.
@@ -132,9 +147,13 @@ Json MountGuard::current_claim(const VolumeUse& use) const {
 void MountGuard::report(const VolumeUse& use, const Json& condition) {
   const Json claim = current_claim(use);
   const std::string reason = json::str(condition, "reason");
+  // The image of a local-path volume has been put back.
+  if (use.kind != kSynchronousKind && condition_since(claim, volume_data::kUnavailable, volume_data::kLost))
+    conditions_.report(claim, volume_data::kUnavailable, Json());
   // Another node's report of the same kind stays, or two nodes would overwrite each other without end.
-  if (claim.is_null() || json::str(api::find_condition(claim, volume_data::kUnavailable), "reason") == reason) return;
-  conditions_.report(claim, volume_data::kUnavailable, condition);
+  if (claim.is_null() || json::str(api::find_condition(claim, volume_data::kFileSystemFailed), "reason") == reason)
+    return;
+  conditions_.report(claim, volume_data::kFileSystemFailed, condition);
   events_.record(event_subject("PersistentVolumeClaim", claim), "Warning", reason, json::str(condition, "message"));
 }
 

@@ -9,25 +9,25 @@
 #include <vector>
 
 #include "kube/client/events.h"
+#include "node/common/options.h"
 #include "node/sync/mirror.h"
 #include "node/volumes/claim_conditions.h"
 #include "node/volumes/driver.h"
 
 namespace skerry::agent {
 
-// One line of printable ASCII. The output of e2fsck may contain any file name.
-std::string mount_failure_text(const Error& cause);
-
 class MountGuard {
  public:
-  MountGuard(std::string node_name, Mirror& mirror, client::EventRecorder& events, client::Client& uplink,
+  MountGuard(const AgentOptions& options, Mirror& mirror, client::EventRecorder& events, client::Client& uplink,
              Executor& uplink_work);
   void stop() { conditions_.stop(); }
 
   // mount_disk_file(), after a safe repair if there was a fault, or after a forced one if the claim asks for it.
   Status mount(const std::string& file, int64_t bytes, const VolumeUse& use);
-  // The mounted file system has failed, and is going to be mounted again.
-  void report_fault(const VolumeUse& use, const std::string& fault);
+  // The mounted file system has failed. `remedy` is a sentence.
+  void report_fault(const VolumeUse& use, const std::string& fault, const std::string& remedy);
+  // Whether that has been reported since the last report_mounted().
+  bool has_fault(const VolumeUse& use) { return history_of(use).outage.has_fault; }
   // Returns the error for the pod. From the second failure in a row, it is Gone, and the claim names the remedies.
   Error report_failure(const VolumeUse& use, const Error& cause);
   // Withdraws the reports of this node and of others.
@@ -46,10 +46,11 @@ class MountGuard {
     std::vector<MonoTime> faults;
   };
   History& history_of(const VolumeUse& use) { return (*volumes_.lock())[use.directory]; }
+  Status force_repair(const std::string& file, const VolumeUse& use, const std::string& request);
   Json current_claim(const VolumeUse& use) const;
   void report(const VolumeUse& use, const Json& condition);
 
-  const std::string node_name_;
+  const std::string node_name_, storage_directory_, synchronous_directory_;
   Mirror& mirror_;
   client::EventRecorder& events_;
   const Clock& clock_;

@@ -47,6 +47,7 @@ class Storage {
   DataGuard guard_;
   MountGuard mounts_;
   StorageReport report_;
+  LocalFencing fencing_;
   LocalVolumes local_;
   NfsVolumes nfs_;
   IscsiVolumes iscsi_;

@@ -2,11 +2,10 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <filesystem>
-#include <optional>
 
 #include "kube/api/node_storage.h"
 #include "kube/client/server_away.h"
+#include "lib/base/disk_info.h"
 #include "node/volumes/directories.h"
 
 namespace skerry::agent {
@@ -16,15 +15,6 @@ namespace node_storage = api::node_storage;
 
 constexpr seconds kFreeSpaceInterval{60}, kStorageReportRetry{10};
 constexpr std::chrono::minutes kMountFailureLifetime{10};
-
-// The directory is created with its first volume.
-std::optional<int64_t> free_space_at(std::filesystem::path directory) {
-  std::error_code failed;
-  while (directory.has_relative_path() && !std::filesystem::exists(directory, failed))
-    directory = directory.parent_path();
-  const auto space = std::filesystem::space(directory, failed);
-  return failed ? std::nullopt : std::optional(static_cast<int64_t>(space.available));
-}
 
 // Each report costs a write on the servers, and traffic on the uplink.
 bool is_worth_reporting(int64_t free, int64_t reported) {
@@ -59,8 +49,11 @@ void StorageReport::has_mounted(const std::string& volume) {
 
 Json StorageReport::changed_annotations(const Json& node) {
   Json changes = Json::object();
-  const auto free = free_space_at(storage_directory_of(options_)), reported = node_storage::free_bytes(node);
-  if (free && (!reported || is_worth_reporting(*free, *reported))) changes[node_storage::kFree] = std::to_string(*free);
+  if (!node_storage::reports_copies(node)) changes[node_storage::kReportsCopies] = "true";
+  const auto disk = disk_of_nearest_directory(storage_directory_of(options_));
+  const auto reported = node_storage::free_bytes(node);
+  if (disk && (!reported || is_worth_reporting(static_cast<int64_t>(disk->available), *reported)))
+    changes[node_storage::kFree] = std::to_string(disk->available);
 
   const std::string prefix(node_storage::kCannotMount);
   const node_storage::MountFailures shown = node_storage::mount_failures(node);

@@ -9,8 +9,11 @@
 #include <cerrno>
 #include <utility>
 
+#include "kube/api/node_storage.h"
 #include "kube/api/pod.h"
 #include "kube/api/volume_data.h"
+#include "kube/api/volume_recovery.h"
+#include "lib/base/log.h"
 #include "lib/base/strings.h"
 #include "lib/os/loop_device.h"
 #include "lib/os/tools.h"
@@ -120,7 +123,7 @@ Result<ReadyVolume> SynchronousVolumes::set_up(const VolumeUse& use) {
   if (!state || state->attachment != Attachment::kServing) {
     const Error error = state ? not_attached(*state) : state.error();
     if (is_dead) return Error(Reason::kGone, "the volume was fenced on this node: " + error.message);
-    const bool lacks_data = api::condition_is_true(use.claim, api::volume_data::kUnavailable) && !is_for_backup(use);
+    const bool lacks_data = api::volume_data::is_unavailable(use.claim) && !is_for_backup(use);
     return lacks_data && !is_live ? Error(Reason::kGone, error.message) : error;
   }
   parts_.monitor.label_copy(use.volume);
@@ -149,7 +152,7 @@ Status SynchronousVolumes::detach_if_faulty(const VolumeUse& use) const {
   const std::string fault = is_mount_point(use.directory) ? file_system_fault(use) : "";
   // The errors of a file system whose device was fenced say nothing about the volume.
   if (fault.empty() || !refresh_device_file(use) || !TRY(os::find_loop_device(device_file_of(use)))) return {};
-  parts_.mounts.report_fault(use, fault);
+  parts_.mounts.report_fault(use, fault, "The node stops its pods to check it");
   fence(use);
   (void)sync_file_system(use.directory);
   shut_down_file_system(use.directory);
@@ -159,6 +162,9 @@ Status SynchronousVolumes::detach_if_faulty(const VolumeUse& use) const {
 
 Status SynchronousVolumes::mount(const VolumeUse& use, const ProcessState& state) const {
   TRY(unmount(use.directory));
+  if (const Status removed = remove_orphan_file(device_file_of(use)); !removed)
+    LOG_WARN("volumes",
+             "cannot remove the feature orphan_file of " << synchronous_name(use) << ": " << removed.error().message);
   Status mounted = parts_.mounts.mount(device_file_of(use), static_cast<int64_t>(state.size), use);
   if (mounted || !refresh_device_file(use)) return mounted;
   return report_failure(use, mounted.error());
@@ -166,7 +172,8 @@ Status SynchronousVolumes::mount(const VolumeUse& use, const ProcessState& state
 
 Error SynchronousVolumes::report_failure(const VolumeUse& use, const Error& cause) const {
   Error error = parts_.mounts.report_failure(use, cause);
-  if (error.is(Reason::kGone)) parts_.report.cannot_mount(synchronous_name(use), mount_failure_text(cause));
+  if (error.is(Reason::kGone))
+    parts_.report.cannot_mount(synchronous_name(use), api::node_storage::printable_cause(cause.message));
   return error;
 }
 

@@ -60,7 +60,8 @@ CopyHost CopyHost::of(const api::Object& node) {
                 .out_of_service = is_out_of_service(node),
                 .taints = json::find(value, {"spec", "taints"}),
                 .free_bytes = api::node_storage::free_bytes(value),
-                .mount_failures = api::node_storage::mount_failures(value)};
+                .mount_failures = api::node_storage::mount_failures(value),
+                .reports_copies = api::node_storage::reports_copies(value)};
   host.identity["metadata"] = {{"name", host.name}, {"labels", json::find(value, {"metadata", "labels"})}};
   for (const Json& entry : json::list_of(json::find(value, "status"), "addresses")) {
     const auto ip = IpAddress::parse(json::str(entry, "address"));

@@ -26,6 +26,7 @@ struct CopyHost {
   Json taints{};
   std::optional<int64_t> free_bytes{};
   api::node_storage::MountFailures mount_failures{};
+  bool reports_copies = false;
 };
 // By name. A node that is missing is not in the cluster.
 using CopyHosts = std::map<std::string, CopyHost>;

@@ -18,15 +18,9 @@ namespace volume_data = api::volume_data;
 
 constexpr size_t kLongestCopyProblem = 200;
 
-// A node wrote this text. Anything but printable ASCII is replaced, so that it is safe in a terminal and can be cut.
-std::string shown_node_text(const std::string& whole) {
-  std::string text = whole.substr(0, kLongestCopyProblem);
-  for (char& c : text)
-    if (c < ' ' || c > '~') c = '?';
-  return text;
+std::string shown_problem(const replication::Copy& copy) {
+  return api::node_storage::printable_cause(copy.problem, kLongestCopyProblem);
 }
-
-std::string shown_problem(const replication::Copy& copy) { return shown_node_text(copy.problem); }
 
 struct CopyTally {
   size_t copies = 0, in_sync = 0;
@@ -95,8 +89,8 @@ void report_findings(Json& claim, const replication::Record& record, const repli
   std::vector<std::string> places, files;
   for (const auto& [node, report] : reports) {
     if (record.find(node) == nullptr) continue;
-    if (!report.set_aside.empty()) places.push_back(shown_node_text(report.set_aside.back()) + " on node " + node);
-    if (!report.replaced_blocks.empty()) files.push_back(shown_node_text(report.replaced_blocks) + " on node " + node);
+    if (!report.set_aside.empty()) places.push_back(api::node_storage::printable_cause(report.set_aside.back(), kLongestCopyProblem) + " on node " + node);
+    if (!report.replaced_blocks.empty()) files.push_back(api::node_storage::printable_cause(report.replaced_blocks, kLongestCopyProblem) + " on node " + node);
   }
   show(replication::kBlocksReplaced, !files.empty(),
        "after a crash, a copy ran alone with blocks that could not be verified. Their other versions were saved. If "

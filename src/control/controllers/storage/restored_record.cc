@@ -46,8 +46,8 @@ bool awaits_only_earlier_versions(const Json& volume, const replication::Record&
   return now.time_since_epoch() / seconds(1) - kSecondsUntilNodesAreKnown >
              parse_int(replication::restore_of(volume)).value_or(0) &&
          std::ranges::all_of(awaited_copies(volume, record), [&](const std::string& node) {
-           // Nodes that can answer also report their free space.
-           return !reports.contains(node) && hosts.contains(node) && hosts.at(node).ready && !hosts.at(node).free_bytes;
+           return !reports.contains(node) && hosts.contains(node) && hosts.at(node).ready &&
+                  !hosts.at(node).reports_copies;
          });
 }
 

@@ -61,22 +61,24 @@ void show_missing_node(const Json& claim, const std::string& node, Json& conditi
 
 }  // namespace
 
-bool may_lack_data(const api::ObjectPtr& claim) { return claim && claim->contains(volume_data::kUnavailable); }
+bool may_lack_data(const api::ObjectPtr& claim) {
+  return claim && (claim->contains(volume_data::kUnavailable) || claim->contains(volume_data::kFileSystemFailed));
+}
 
 void show_unavailable_data(Json& status, const std::vector<api::ObjectPtr>& pods, client::Cache& claims,
                            const std::string& now) {
   api::ObjectPtr first;
   for (const api::ObjectPtr& pod : pods)
     for (const std::string& key : api::storage::claim_keys_of_pod(*pod))
-      if (auto claim = claims.get(key); may_lack_data(claim) && (!first || key < first->key()) &&
-                                        api::condition_is_true(claim->json(), volume_data::kUnavailable))
+      if (auto claim = claims.get(key);
+          may_lack_data(claim) && (!first || key < first->key()) && volume_data::is_unavailable(claim->json()))
         first = std::move(claim);
   if (!first) {
     if (status.contains("conditions")) remove_condition(status["conditions"], volume_data::kUnavailable);
     return;
   }
   const Json claim = first->json();
-  const Json& condition = api::find_condition(claim, volume_data::kUnavailable);
+  const Json& condition = volume_data::unavailability(claim);
   set_condition(status["conditions"], volume_data::kUnavailable, "True", json::str(condition, "reason"),
                 "claim " + first->meta().name + ": " + json::str(condition, "message"), now);
 }

@@ -74,7 +74,7 @@ class VolumeBinding final : public StorageExtension {
     if (bytes == 0) return;
     const std::vector<api::ObjectPtr> nodes = nodes_.all();
     for (const api::ObjectPtr& node : nodes)
-      if (const auto free = api::node_storage::free_bytes(node->json()); !free || static_cast<double>(*free) >= bytes)
+      if (const auto free = api::node_storage::free_bytes(*node); !free || static_cast<double>(*free) >= bytes)
         demand.with_space.insert(node->meta().name);
     if (demand.with_space.size() == nodes.size()) demand.with_space.clear();
   }

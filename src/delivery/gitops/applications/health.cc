@@ -3,6 +3,7 @@
 #include "delivery/gitops/applications/names.h"
 #include "kube/api/pod.h"
 #include "kube/api/volume_data.h"
+#include "kube/api/volume_recovery.h"
 #include "kube/health/cluster.h"
 #include "kube/health/pod_fault.h"
 #include "lib/base/strings.h"
@@ -25,7 +26,7 @@ std::string condition_says(const Json& object, std::string_view type) {
 
 // Of a claim, a StatefulSet or a Deployment. Never final: the data may be restored.
 Health data_health(const Json& object) {
-  const Json& condition = api::find_condition(object, api::volume_data::kUnavailable);
+  const Json& condition = api::volume_data::unavailability(object);
   if (json::str(condition, "status") != "True") return {};
   const bool restoring = json::str(condition, "reason") == api::volume_data::kBeingRestored;
   return {restoring ? Health::kProgressing : Health::kDegraded, json::str(condition, "message")};

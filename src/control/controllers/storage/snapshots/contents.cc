@@ -9,6 +9,7 @@
 #include "kube/api/replication.h"
 #include "kube/api/volume_copy.h"
 #include "kube/api/volume_data.h"
+#include "kube/api/volume_recovery.h"
 #include "lib/base/duration.h"
 #include "lib/base/strings.h"
 
@@ -127,7 +128,7 @@ Result<Json> SnapshotController::request_for(const Json& content) {
                  "volume " + in_quotes(name) + " is not bound to a claim in the snapshot's namespace");
   const Json claim =
       TRY(read(api::kPersistentVolumeClaims, api::make_key(json::str(bound, "namespace"), json::str(bound, "name"))));
-  if (api::volume_data::is_being_restored(claim) || api::condition_is_true(claim, api::volume_data::kUnavailable))
+  if (api::volume_data::is_being_restored(claim) || api::volume_data::is_unavailable(claim))
     return Error(Reason::kInvalid, "the claim's data is lost or being restored");
   if (!has_been_mounted(volume)) return Error(Reason::kInvalid, "no pod has used the claim yet");
   const auto planned = handle_of_content(content);

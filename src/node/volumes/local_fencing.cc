@@ -1,0 +1,52 @@
+#include "node/volumes/local_fencing.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+
+#include "lib/base/disk_info.h"
+#include "lib/base/thread.h"
+#include "lib/os/links.h"
+#include "lib/os/loop_device.h"
+#include "node/common/files.h"
+#include "node/replication/pod_killer.h"
+#include "node/volumes/uses.h"
+
+namespace skerry::agent {
+
+std::vector<VolumeUse> LocalFencing::uses_of(const VolumeUse& use) const {
+  std::vector<VolumeUse> uses = volumes_.uses(use.kind);
+  std::erase_if(uses, [&](const VolumeUse& other) { return other.directory != use.directory; });
+  return uses;
+}
+
+bool LocalFencing::can_recover(const std::string& file, const VolumeUse& use) const {
+  constexpr uint64_t kSpaceForCheck = 64 << 20;
+  const auto disk = disk_info(file);
+  return disk && disk->available >= std::min(kSpaceForCheck, disk->total / 20) && ::access(file.c_str(), W_OK) == 0 &&
+         std::ranges::none_of(uses_of(use), is_for_backup);
+}
+
+void LocalFencing::kill_pods(const VolumeUse& use) const {
+  volumes_.fence(use);
+  std::vector<std::string> pods;
+  for (const VolumeUse& user : uses_of(use)) pods.push_back(user.pod_uid);
+  if (const auto cgroups = os::Cgroups::detect(options_.root_cgroup)) replication::kill_pods(*cgroups, pods);
+}
+
+Status LocalFencing::release(const std::string& file, const VolumeUse& use) const {
+  constexpr milliseconds kExitTimeout{2000}, kExitPoll{50};
+  kill_pods(use);
+  for (const VolumeUse& user : uses_of(use))
+    if (const std::string sub_paths = options_.data_dir + "/pods/" + user.pod_uid + "/subpaths"; exists(sub_paths))
+      TRY(unmount_below(os::real_path(sub_paths)));
+  TRY(unmount(use.directory));
+  for (milliseconds waited{0}; waited < kExitTimeout; waited += kExitPoll) {
+    if (!TRY(os::find_loop_device(file))) return {};
+    sleep_for(kExitPoll);
+  }
+  return Error(Reason::kGone,
+               "its file system cannot be checked, because another pod or process still has " + file + " mounted");
+}
+
+}  // namespace skerry::agent
