@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <map>
+#include <set>
 
 #include "app/commands/command_line.h"
 #include "app/commands/usage.h"
@@ -20,6 +21,7 @@
 #include "ops/backup/namespaces/backups.h"
 #include "ops/backup/namespaces/files.h"
 #include "ops/backup/namespaces/objects.h"
+#include "ops/backup/schedules/schedule.h"
 #include "ops/backup/schedules/stored.h"
 #include "ops/backup/volumes/copier.h"
 #include "store/snapshots/sealing.h"
@@ -183,6 +185,25 @@ class BackupCommand {
     return names;
   }
 
+  // A schedule that cannot be reached reads the results from the repository at its next backup.
+  void refresh_schedules_of(const std::vector<std::string>& names) {
+    std::set<std::string> paths;
+    for (const std::string& name : names)
+      if (const auto stored = backup::StoredBackup::parse(name))
+        paths.insert("/apis/skerry.io/v1/namespaces/" + url_encode(stored->ns) + "/backupschedules/" +
+                     url_encode(stored->schedule));
+    if (paths.empty()) return;
+    const auto cluster = connect();
+    Json patch;
+    patch["metadata"]["annotations"][backup::kRefreshRequest] = "true";
+    for (const std::string& path : paths) {
+      const Result<Json> asked = cluster ? (*cluster)->ask("PATCH", path, patch) : cluster.error();
+      if (asked || (cluster && asked.error().is(Reason::kNotFound))) continue;
+      print_backup_warning("schedules will show this result only at their next backup: " + asked.error().message);
+      return;
+    }
+  }
+
   // Verifies all backups if `only` is empty.
   Status verify_stored(const std::string& only) {
     TRY(open());
@@ -204,6 +225,7 @@ class BackupCommand {
       failed += !damage || !damage->empty();
     }
     if (checked == 0) return no_such_backup(only.empty() ? "to verify" : only);
+    refresh_schedules_of(names);
     if (failed == 0) return {};
     return internal_error(std::to_string(failed) + " of " + std::to_string(checked) +
                           " backups failed verification. The next backup uploads damaged data again");

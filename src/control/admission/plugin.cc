@@ -5,6 +5,7 @@
 #include "control/admission/network_policies.h"
 #include "control/admission/plugins.h"
 #include "control/admission/storage_protection.h"
+#include "control/admission/volume_swap_rights.h"
 
 namespace skerry::admission {
 
@@ -71,6 +72,7 @@ Chain make_default_chain(const Reader& reader, Random& random, const auth::Autho
   chain.add(make_external_ips(reader, authorizer, cluster_ranges));
   chain.add(make_application_rights(reader, authorizer));
   chain.add(make_backup_hook_rights(authorizer));
+  chain.add(make_volume_swap_rights(authorizer));
   chain.add(make_signers(authorizer));
   chain.add(make_certificate_subjects());
   return chain;

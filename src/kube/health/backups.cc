@@ -1,6 +1,7 @@
 // backup_cause() of storage.h.
 #include <algorithm>
 
+#include "kube/health/left_out.h"
 #include "kube/health/storage.h"
 #include "lib/base/strings.h"
 
@@ -16,8 +17,9 @@ std::optional<Cause> left_out_cause(const Json& schedule) {
   std::vector<std::string> unaccepted = claims;
   for (const std::string_view claim : split(accepted, ',')) std::erase(unaccepted, trim(claim));
   if (unaccepted.empty()) return std::nullopt;
+  for (std::string& entry : unaccepted) entry = left_out_label(entry);
   Cause cause = cause_about(schedule, "BackupSchedule", Severity::kWarning, "BackupIncomplete",
-                            "has left out the data of claim " + join(unaccepted, ", claim "));
+                            "has left out the data of " + join(unaccepted, ", "));
   cause.detail = "to accept that, run `kubectl -n " + cause.ns + " annotate --overwrite backupschedule " + cause.name +
                  " " + kAcceptLeftOut + "=" + join(claims, ",") + "`";
   return cause;

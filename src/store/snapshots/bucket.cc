@@ -41,8 +41,13 @@ Error Bucket::refusal(const http::ClientResponse& answer) const {
     if (!secret->empty() && said.find(*secret) != said.npos) said = xml_text(answer.body, "Code");
   if (answer.status / 100 == 2 && trim(said).empty()) said = "but the response is cut short, or is not an S3 response";
   std::ranges::replace(said, '\n', ' ');
-  return Error(answer.status == 404 ? Reason::kNotFound : Reason::kServiceUnavailable,
-               settings_.url + " answers " + std::to_string(answer.status) + " " + printable(said.substr(0, 300)));
+  Error error(answer.status == 404 ? Reason::kNotFound : Reason::kServiceUnavailable,
+              settings_.url + " answers " + std::to_string(answer.status) + " " + printable(said.substr(0, 300)));
+  // S3 has no standard code for this.
+  if (answer.status == kRepositoryFull) error.code = kRepositoryFull;
+  for (const char* words : {"quota", "no space", "storagefull", "insufficientstorage", "cap exceeded"})
+    if (to_lower(said).find(words) != std::string::npos) error.code = kRepositoryFull;
+  return error;
 }
 
 Result<http::ClientResponse> Bucket::ask(const std::string& method, const std::string& key, const S3Query& query,

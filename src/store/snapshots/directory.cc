@@ -48,8 +48,10 @@ Error repository_stopped() { return Error(Reason::kServiceUnavailable, "the serv
 
 Error DirectoryRepository::failure(const char* action, const std::string& name) const {
   const int number = errno;
-  return Error(number == ENOENT && !name.empty() ? Reason::kNotFound : Reason::kServiceUnavailable,
-               errno_error(std::string(action) + " " + root_ + "/" + name, number).message);
+  Error error(number == ENOENT && !name.empty() ? Reason::kNotFound : Reason::kServiceUnavailable,
+              errno_error(std::string(action) + " " + root_ + "/" + name, number).message);
+  if (number == ENOSPC || number == EDQUOT) error.code = kRepositoryFull;
+  return error;
 }
 
 Result<os::Fd> DirectoryRepository::open_parent(const std::string& name, IfMissing missing) const {
@@ -111,8 +113,11 @@ Result<std::string> DirectoryRepository::get_range(const std::string& name, uint
 Status DirectoryRepository::fill(int file, const std::string& name, const archive::Source& bytes) const {
   for (std::string_view piece = TRY(bytes()); !piece.empty(); piece = TRY(bytes())) {
     if (stopped_) return repository_stopped();
-    if (const Status written = os::write_all(file, piece); !written)
-      return Error(Reason::kServiceUnavailable, root_ + ": " + written.error().message);
+    while (!piece.empty()) {
+      const ssize_t written = ::write(file, piece.data(), piece.size());
+      if (written < 0 && errno != EINTR) return failure("write", name);
+      if (written > 0) piece.remove_prefix(static_cast<size_t>(written));
+    }
   }
   return ::fsync(file) == 0 ? Status() : failure("write", name);
 }

@@ -14,6 +14,9 @@
 
 namespace skerry::backup {
 
+// The Error::code of a write that failed for lack of space or quota.
+inline constexpr int kRepositoryFull = 507;
+
 class Repository {
  public:
   struct Entry {

@@ -56,6 +56,7 @@ Status VolumeSwap::advance(const Key& key) {
   if (target_of_staging(*staging.object).empty() || staging.meta().deleting) return {};
   const std::string target = annotation(staging.object->json(), volume_data::kStagingFor);
   const Claim claim(TRY(client().get(api::kPersistentVolumeClaims, ns, target)));
+  if (name != volume_data::staging_claim_name(claim.meta().uid)) return {};
   // The claim's quota must cover the volume.
   if (claim.meta().deleting || !volume_data::is_being_restored(claim.object->json()) || claim.volume.empty() ||
       claim.terms.storage_class != staging.terms.storage_class || claim.terms.block != staging.terms.block ||
@@ -67,6 +68,7 @@ Status VolumeSwap::advance(const Key& key) {
 }
 
 // Retained volumes count against no quota, so a user must not be able to set aside one that works.
+// A schedule marks such a volume itself, after it has checked the quota.
 Status VolumeSwap::release_old_volume(const Claim& claim, const Claim& staging) {
   const api::storage::Volume old(TRY(client().get(api::kPersistentVolumes, "", claim.volume)));
   Json value = old.object->json();
@@ -74,6 +76,11 @@ Status VolumeSwap::release_old_volume(const Claim& claim, const Claim& staging) 
   if (!old.is_for(claim) || (!is_marked && !volume_data::needs_fresh_volume(claim.object->json()))) return {};
   const bool releases = is_staging_filled(staging);
   value["metadata"]["annotations"][volume_data::kReplacedBy] = staging.meta().uid;
+  if (releases && old.reclaim_policy == "Retain") {
+    Json patch;
+    patch["spec"]["persistentVolumeReclaimPolicy"] = "Retain";
+    TRY(client().patch(api::kPersistentVolumes, "", staging.volume, api::PatchType::kMerge, std::move(patch)));
+  }
   if (releases) {
     value["spec"]["persistentVolumeReclaimPolicy"] = "Retain";
     value["spec"]["claimRef"]["uid"] = staging.meta().uid;  // No claim has this name together with this UID.

@@ -3,7 +3,8 @@
 // The claim is never deleted, so no StatefulSet or Application can create it again with an empty volume. Each step
 // follows from the objects alone, and a new leader continues it:
 //
-//   1. While the claim's volume is unusable, it is marked as replaceable by the staging claim.
+//   1. While the claim's volume is unusable, it is marked as replaceable by the staging claim. One that works
+//      must be marked by somebody who may change PersistentVolumes.
 //   2. When that is filled, the old volume is released with the policy Retain, and the claim becomes Lost.
 //   3. The claim names the fresh volume. Its pods are deleted, because they may be on the wrong node.
 //   4. The fresh volume names the claim. Once they are bound, the staging claim is deleted.

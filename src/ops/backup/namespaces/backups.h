@@ -14,16 +14,23 @@ namespace skerry::backup {
 inline constexpr int kBackupFormat = 1;
 inline constexpr int64_t kLargestContents = 128 << 20;  // of backup.json
 
+// What a restore does with a usable volume whose claim the caller has marked as being restored.
+enum class Replacement {
+  kNone,       // It fails if the volume has files.
+  kSwap,       // The claim gets a fresh volume. This needs the right to patch PersistentVolumes.
+  kOverwrite,  // The volume is emptied first, unless the mark preserves it (kube/api/volume_recovery.h).
+};
+
 struct BackupOptions {
   std::string ns;             // restoring: empty for the one that it was taken of
   milliseconds freeze_limit;  // 0: pods are not frozen
   milliseconds patience;      // with holders
   Tell tell;
-  std::string scratch_directory{};     // creating: where the objects are kept until they are written
-  bool keep_intact = false;            // restoring: a volume that has files or a pod is skipped, and is no error
-  Json holder_annotations{};           // creating
-  bool skips_lost_volumes = false;     // creating: a claim that lacks its data is left out, and is no error
-  bool replaces_files = false;         // restoring: volumes whose claims are marked as being restored are emptied first
+  std::string scratch_directory{};  // creating: where the objects are kept until they are written
+  bool keep_intact = false;         // restoring: a volume that has files or a pod is skipped, and is no error
+  Json holder_annotations{};        // creating
+  bool skips_lost_volumes = false;  // creating: a claim that lacks its data is left out, and is no error
+  Replacement replacement = Replacement::kNone;
   bool skips_refused_objects = false;  // restoring: an object that cannot be created is reported, and is no error
   // Restoring: if set, only these objects are created, besides the claims of the backup's volumes.
   std::function<bool(const Json& object, const Json& contents)> selects{};
@@ -39,7 +46,7 @@ struct BackupOptions {
 
 struct CreatedBackup {
   std::string summary{};
-  std::vector<std::string> claims_left_out{};  // Without those of ephemeral volumes.
+  std::vector<std::string> claims_left_out{};  // As in coverage.h, without those of ephemeral volumes.
 };
 
 // `keep` is given the tar when the pods are thawed again.

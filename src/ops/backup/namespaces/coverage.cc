@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "kube/api/volume_recovery.h"
+#include "kube/health/left_out.h"
 #include "ops/backup/namespaces/objects.h"
 #include "store/snapshots/s3.h"
 
@@ -23,7 +24,34 @@ const char* why_left_out(const Json& claim) {
   return "its volume was not provisioned by a built-in class";
 }
 
+bool is_mounted_writable(const Json& spec, const std::string& volume) {
+  for (const char* list : {"initContainers", "containers"})
+    for (const Json& container : json::list_of(spec, list))
+      for (const Json& mount : json::list_of(container, "volumeMounts"))
+        if (json::str(mount, "name") == volume && !json::boolean(mount, "readOnly")) return true;
+  return false;
+}
+
+bool can_hold_data(const Json& source) {
+  const std::string type = json::str(source, "type"), path = json::str(source, "path") + "/";
+  for (const char* directory : {"/dev/", "/proc/", "/sys/", "/run/", "/var/run/"})
+    if (path.starts_with(directory) && type != "BlockDevice") return false;
+  return source.is_object() && !json::boolean(source, "readOnly") && type != "Socket" && type != "CharDevice";
+}
+
 }  // namespace
+
+void add_unclaimed_volumes(const Json& object, std::vector<LeftOutClaim>& left_out) {
+  if (kind_of(object) != "Pod") return;
+  const Json& spec = json::find(object, "spec");
+  for (const Json& volume : json::list_of(spec, "volumes"))
+    for (const std::string kind : {"hostPath", "nfs", "iscsi"}) {
+      const std::string name = json::str(volume, "name"), entry = kind + "/" + name;
+      if (can_hold_data(json::find(volume, kind)) && is_mounted_writable(spec, name) &&
+          std::ranges::count(left_out, entry, &LeftOutClaim::name) == 0)
+        left_out.push_back({entry, "pod " + printable(name_of(object)) + " mounts it without a claim"});
+    }
+}
 
 bool is_block_claim(const Json& claim) { return json::str(claim, {"spec", "volumeMode"}) == "Block"; }
 
@@ -32,9 +60,10 @@ std::vector<LeftOutClaim> claims_left_out(const Json& objects, const Json& volum
   for (const Json& volume : volumes) saved.insert(json::str(volume, "claim"));
   std::vector<LeftOutClaim> claims;
   for (const Json& object : objects) {
+    add_unclaimed_volumes(object, claims);
     const std::string phase = json::str(object, {"status", "phase"});
     if (kind_of(object) == "PersistentVolumeClaim" && (phase == "Bound" || phase == "Lost") &&
-        !saved.contains(name_of(object)))
+        !saved.contains(name_of(object)) && !api::volume_data::is_staging_claim(object))
       claims.push_back({name_of(object), why_left_out(object), is_ephemeral_claim(object)});
   }
   return claims;
@@ -43,7 +72,7 @@ std::vector<LeftOutClaim> claims_left_out(const Json& objects, const Json& volum
 std::string describe_left_out(const std::vector<LeftOutClaim>& claims) {
   std::string text;
   for (const LeftOutClaim& claim : claims)
-    text += "; the data of claim " + printable(claim.name) + " is left out: " + claim.reason;
+    text += "; the data of " + printable(health::left_out_label(claim.name)) + " is left out: " + claim.reason;
   return text;
 }
 

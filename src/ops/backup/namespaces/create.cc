@@ -7,6 +7,7 @@
 
 #include "kube/api/pod.h"
 #include "kube/api/volume_recovery.h"
+#include "kube/health/left_out.h"
 #include "lib/archive/tar_writer.h"
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
@@ -59,6 +60,7 @@ struct SavedObjects {
   int64_t bytes = 0;
   size_t worth_restoring = 0;
   Json claims = Json::array();
+  std::vector<LeftOutClaim> unclaimed;
 };
 
 Status read_objects(Cluster& cluster, const std::vector<Cluster::Kind>& kinds, const BackupOptions& options,
@@ -70,6 +72,7 @@ Status read_objects(Cluster& cluster, const std::vector<Cluster::Kind>& kinds, c
     if (saved.bytes > kLargestContents) return objects_too_large();
     if (is_selecting_service(object)) selecting.insert(name_of(object));
     saved.worth_restoring += is_worth_restoring(object, selecting);
+    add_unclaimed_volumes(object, saved.unclaimed);
     if (kind_of(object) == "PersistentVolumeClaim") saved.claims.push_back(std::move(object));
     return os::write_all(saved.file.get(), text);
   };
@@ -151,7 +154,7 @@ CreatedBackup report_coverage(const std::string& summary, const std::vector<Left
   CreatedBackup created{.summary = summary + describe_left_out(claims)};
   for (const LeftOutClaim& claim : claims) {
     if (claim.is_ephemeral) continue;
-    tell("the data of claim " + claim.name + " is left out: " + claim.reason);
+    tell("the data of " + health::left_out_label(claim.name) + " is left out: " + claim.reason);
     created.claims_left_out.push_back(claim.name);
   }
   return created;
@@ -222,7 +225,9 @@ Result<CreatedBackup> create_backup(Cluster& cluster, const BackupOptions& optio
                               std::to_string(contents["volumes"].size()) + " volumes of " +
                               std::to_string((bytes + 999'999) / 1'000'000) + " MB; pods were frozen for " +
                               std::to_string(frozen.count()) + " ms" + left_out_of(contents);
-  return report_coverage(summary, claims_left_out(objects.claims, contents["volumes"]), options.tell);
+  std::vector<LeftOutClaim> unsaved = claims_left_out(objects.claims, contents["volumes"]);
+  unsaved.insert(unsaved.end(), objects.unclaimed.begin(), objects.unclaimed.end());
+  return report_coverage(summary, unsaved, options.tell);
 }
 
 }  // namespace skerry::backup

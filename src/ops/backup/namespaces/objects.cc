@@ -9,6 +9,7 @@
 #include "kube/api/storage.h"
 #include "kube/api/volume_copy.h"
 #include "kube/api/volume_data.h"
+#include "kube/api/volume_recovery.h"
 #include "lib/base/strings.h"
 
 namespace skerry::backup {
@@ -95,7 +96,7 @@ bool waits_for_data(const Json& pod) {
 }
 
 bool lacks_data(const Json& claim) {
-  return api::volume_data::is_being_restored(claim) || api::condition_is_true(claim, api::volume_data::kUnavailable);
+  return api::volume_data::is_being_restored(claim) || api::volume_data::is_unavailable(claim);
 }
 
 bool is_selecting_service(const Json& object) {
@@ -104,7 +105,7 @@ bool is_selecting_service(const Json& object) {
 
 bool is_worth_restoring(const Json& object, const std::set<std::string>& selecting) {
   return !name_of(object).empty() && !is_among(kOfTheMoment, kind_of(object)) && !has_ended(object) &&
-         !is_made_by_others(object, selecting);
+         !is_made_by_others(object, selecting) && !api::volume_data::is_staging_claim(object);
 }
 
 std::vector<const Json*> worth_restoring(const Json& objects) {

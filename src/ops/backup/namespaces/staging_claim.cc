@@ -1,8 +1,10 @@
 #include "ops/backup/namespaces/staging_claim.h"
 
 #include "kube/api/pod.h"
+#include "kube/api/storage.h"
 #include "kube/api/volume_data.h"
 #include "kube/api/volume_recovery.h"
+#include "lib/base/strings.h"
 #include "lib/base/thread.h"
 #include "ops/backup/namespaces/objects.h"
 
@@ -14,9 +16,9 @@ StagingClaim::StagingClaim(Cluster& cluster, const BackupOptions& options, Json 
       claim_(std::move(claim)),
       id_(std::move(id)),
       ns_(json::str(claim_, {"metadata", "namespace"})),
-      name_("restore-" + json::str(claim_, {"metadata", "uid"})) {}
+      name_(api::volume_data::staging_claim_name(json::str(claim_, {"metadata", "uid"}))) {}
 
-Status StagingClaim::create() {
+Status StagingClaim::create(const std::string& node) {
   const Json type = {{"apiVersion", "v1"}, {"kind", "PersistentVolumeClaim"}};
   Json staging = type, owner = type;
   owner["name"] = name_of(claim_);
@@ -24,12 +26,19 @@ Status StagingClaim::create() {
   staging["metadata"] = {{"name", name_}, {"ownerReferences", Json::array({owner})}};
   staging["metadata"]["annotations"] = {{api::volume_data::kStagingFor, name_of(claim_)},
                                         {api::volume_data::kRestoring, id_}};
+  if (!node.empty()) staging["metadata"]["annotations"][api::storage::kSelectedNode] = node;
   staging["spec"] = json::find(claim_, "spec");
   for (const char* key : {"volumeName", "dataSource", "dataSourceRef"}) staging["spec"].erase(key);
   const auto created = cluster_.ask("POST", core_path(ns_, "/persistentvolumeclaims"), staging);
-  if (created) return {};
-  return Error(created.error().reason,
-               "cannot create a fresh volume for claim " + name_of(claim_) + ": " + created.error().message);
+  if (!created)
+    return Error(created.error().reason,
+                 "cannot create a fresh volume for claim " + name_of(claim_) + ": " + created.error().message);
+  if (options_.replacement != Replacement::kSwap || json::str(claim_, {"status", "phase"}) != "Bound") return {};
+  Json patch;
+  patch["metadata"]["annotations"][api::volume_data::kReplacedBy] = json::str(*created, {"metadata", "uid"});
+  (void)TRY(cluster_.ask("PATCH", "/api/v1/persistentvolumes/" + url_encode(json::str(claim_, {"spec", "volumeName"})),
+                         patch));
+  return {};
 }
 
 Status StagingClaim::remove() {

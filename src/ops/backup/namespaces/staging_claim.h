@@ -1,4 +1,4 @@
-// StagingClaim: the claim whose fresh volume a restore fills when the real claim's volume cannot be used. The server
+// StagingClaim: the claim whose fresh volume a restore fills in place of the real claim's volume. The server
 // then swaps the volumes (control/controllers/storage/volume_swap.h).
 #pragma once
 
@@ -15,7 +15,8 @@ class StagingClaim {
 
   // It is the same in each run, so that a run finds what an interrupted one has left.
   const std::string& name() const { return name_; }
-  Status create();
+  // The scheduler chooses the volume's node if `node` is empty.
+  Status create(const std::string& node);
   Status remove();
   // Call it when the volume is filled and no holder has it. Returns when the real claim is bound to that volume.
   Status swap();

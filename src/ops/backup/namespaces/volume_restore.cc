@@ -105,7 +105,9 @@ Result<Json> VolumeRestore::read_claim(const std::string& name, const Json& pods
 Status VolumeRestore::prepare(Target& target, const Json& pods, const CreateClaim& create) {
   if (!is_dns_subdomain(target.name)) return Error(Reason::kInvalid, "a volume has no claim");
   const Json claim = TRY(read_claim(target.name, pods));
-  if (volume_data::has_recovered_during_restore(claim)) {
+  const bool is_unusable = volume_data::needs_fresh_volume(claim);
+  target.preserved = volume_data::awaits_swap(claim);
+  if (target.preserved && !is_unusable && options_.replacement == Replacement::kNone) {
     TRY(annotate(target.name, {{volume_data::kRestoring, nullptr}}));
     return Error(Reason::kServiceUnavailable,
                  "the volume of claim " + target.name + " has recovered, and is unchanged");
@@ -116,36 +118,36 @@ Status VolumeRestore::prepare(Target& target, const Json& pods, const CreateClai
   target.unfinished = volume_data::is_being_restored(claim);
   target.restored_before = json::str(claim, {"metadata", "annotations", volume_data::kRestoredFrom}) == id_;
   if (const std::string user = user_of_claim(pods, target.name, claim); !user.empty()) {
-    const bool intact =
-        !api::condition_is_true(claim, volume_data::kUnavailable) && !volume_data::needs_fresh_volume(claim);
+    const bool intact = !volume_data::is_unavailable(claim) && !is_unusable;
     target.kept = intact && (target.restored_before || options_.keep_intact);
     if (target.kept) return {};
-    return Error(Reason::kConflict,
-                 "pod " + user + " uses claim " + target.name + " in namespace " + ns_ +
-                     (volume_data::needs_fresh_volume(claim) ? ": scale its workload to zero first"
-                                                             : ": restore into another one, or delete what is there") +
-                     (intact ? kKeepIntactHint : ""));
+    return Error(Reason::kConflict, "pod " + user + " uses claim " + target.name + " in namespace " + ns_ +
+                                        (is_unusable ? ": scale its workload to zero first"
+                                                     : ": restore into another one, or delete what is there") +
+                                        (intact ? kKeepIntactHint : ""));
   }
   if (claim.is_null()) {
     TRY(create(target.name));
     target.created = true;
   } else if (!target.unfinished) {
-    TRY(annotate(target.name, {{volume_data::kRestoring, volume_data::restore_mark(claim, id_)}}));
+    TRY(annotate(target.name,
+                 {{volume_data::kRestoring, is_unusable ? volume_data::preserving_mark(claim, id_) : id_}}));
     target.annotated = true;
   }
   return claim.is_null() ? Status() : stage(target, claim, pods);
 }
 
 Status VolumeRestore::stage(Target& target, const Json& claim, const Json& pods) {
-  const bool is_needed = volume_data::needs_fresh_volume(claim);
+  const bool is_unusable = volume_data::needs_fresh_volume(claim);
+  const bool is_needed = is_unusable || (target.preserved && options_.replacement == Replacement::kSwap);
   if (!is_needed && !target.unfinished) return {};
   auto staging = std::make_unique<StagingClaim>(cluster_, options_, claim, id_);
   TRY(staging->remove());
   (void)TRY(read_claim(staging->name(), pods));
   if (!is_needed) return {};
-  target.node.clear();
+  if (is_unusable) target.node.clear();
   target.staging = std::move(staging);
-  return target.staging->create();
+  return target.staging->create(target.node);
 }
 
 // Claims that were on one node may be used together, so they get one holder.
@@ -163,13 +165,13 @@ Status VolumeRestore::make_holders(std::list<Holder>& holders) {
     Group& group = groups[{scheduled, scheduled ? target.saved_on : target.node}];
     group.claims.push_back(target.name);
     group.filled.push_back(target.filled_claim());
-    if (target.unfinished) group.unfinished.push_back(target.name);
+    if (target.unfinished && !target.preserved) group.unfinished.push_back(target.name);
   }
   for (const auto& [where, group] : groups) {
     const Json placement = where.first ? placement_of(json::list_of(contents_, "objects"), group.claims, where.second)
                                        : placement_on(where.second);
     Json annotations = {{volume_data::kRestoring, join(group.unfinished, ",")}};
-    if (options_.replaces_files) annotations[api::volume_copy::kReplacesFiles] = "true";
+    if (options_.replacement == Replacement::kOverwrite) annotations[api::volume_copy::kReplacesFiles] = "true";
     TRY(holders.emplace_back(cluster_, ns_, group.filled, options_.tell).make(placement, annotations));
   }
   const MonoTime end = cluster_.clock().mono() + options_.patience;
@@ -198,8 +200,8 @@ void VolumeRestore::undo() {
     bool blocked = target.created || target.annotated || target.unfinished;
     if (target.created) blocked = !cluster_.ask("DELETE", claim_path(ns_, target.name));
     if (target.staging) (void)target.staging->remove();
-    // An unusable volume may return, and must not look half restored then, or the next run would overwrite it.
-    if (target.staging || (target.annotated && !target.written))
+    // A schedule's marks stay for its next attempt, so that no pod runs on volumes of two different times.
+    if (options_.replacement == Replacement::kNone && (target.staging || (target.annotated && !target.written)))
       blocked = !annotate(target.name, {{volume_data::kRestoring, nullptr}});
     if (blocked)
       options_.tell("claim " + target.name +

@@ -4,8 +4,8 @@
 // backup has been read and found intact. Its node gives it to no pod meanwhile. Then kRestoredFrom takes its place, by
 // which a later run knows that there is nothing left to do for it.
 //
-// A claim whose volume cannot be used gets a fresh one (staging_claim.h), also only after the whole backup has been
-// read.
+// A claim whose volume cannot be used, or whose data is to be replaced, gets a fresh one (staging_claim.h), also only
+// after the whole backup has been read. A volume is filled directly only if its node finds no other data in it.
 #pragma once
 
 #include <list>
@@ -36,6 +36,7 @@ class VolumeRestore {
     std::string name{}, saved_on{};  // The claim, and its node when the backup was taken.
     std::string node{};              // Its node in this cluster, if it is bound.
     bool unfinished = false;         // An earlier restore into it did not finish.
+    bool preserved = false;          // Its files must not be deleted.
     bool restored_before = false;    // A restore of this backup into it has finished.
     bool created = false, annotated = false, written = false, kept = false;  // By this run.
     std::unique_ptr<StagingClaim> staging{};                                 // Null if the claim keeps its volume.

@@ -29,6 +29,10 @@ std::string restore_request_of(const Json& object) {
   return json::str(object, {"metadata", "annotations", kRestoreRequest});
 }
 
+bool asks_for_refresh(const Json& object) {
+  return json::find(object, {"metadata", "annotations"}).contains(kRefreshRequest);
+}
+
 // It changes when a user has done something that is worth an immediate attempt.
 std::string intent_of(const api::ObjectPtr& object) {
   if (!object) return "";
@@ -113,7 +117,8 @@ class ScheduleController final : public client::AddOn, client::Reconciler {
         queue_("backups", *this, context.executor, kNamespacesAtOnce) {
     context.caches.of(schedules_gvr()).add_handler([this](const api::ObjectPtr& before, const api::ObjectPtr& after) {
       if (!after) retries_.lock()->erase(before->key());
-      else if (intent_of(before) != intent_of(after)) queue_.enqueue(after->meta().ns);
+      else if (intent_of(before) != intent_of(after) || asks_for_refresh(after->json()))
+        queue_.enqueue(after->meta().ns);
     });
   }
 
@@ -211,7 +216,13 @@ Result<milliseconds> ScheduleController::attend(const api::ObjectPtr& stored) {
   const bool is_due = due && *due <= context_.clock.now();
   const bool is_idle =
       status.text("state") == schedule_state::kScheduled || status.text("state") == schedule_state::kSuspended;
-  const bool needs_bucket = is_due || !is_idle || request != status.text("handledRestore");
+  if (asks_for_refresh(object)) {
+    Json patch;
+    patch["metadata"]["annotations"][kRefreshRequest] = nullptr;
+    TRY(context_.client.patch(schedules_gvr(), stored->meta().ns, stored->meta().name, api::PatchType::kMerge,
+                              std::move(patch)));
+  }
+  const bool needs_bucket = asks_for_refresh(object) || is_due || !is_idle || request != status.text("handledRestore");
   if (needs_bucket && !attempt(stored, *schedule, status, is_due)) {
     retry.delay = std::clamp(2 * retry.delay, kFirstBackupRetry, kLongestBackupRetry);
     retry.due = context_.clock.mono() + retry.delay;

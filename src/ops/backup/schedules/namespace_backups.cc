@@ -10,6 +10,8 @@
 #include "lib/base/thread.h"
 #include "ops/backup/incremental/verifier.h"
 #include "ops/backup/namespaces/objects.h"
+#include "ops/backup/namespaces/staging_claim.h"
+#include "ops/backup/schedules/swap_capacity.h"
 
 namespace skerry::backup {
 namespace {
@@ -23,7 +25,7 @@ bool has_annotation(const Json& object, const char* key) {
   return json::find(object, {"metadata", "annotations"}).contains(key);
 }
 
-Json annotation_patch(const char* key, const std::string& value) {
+Json annotation_patch(const char* key, const Json& value) {
   Json patch;
   patch["metadata"]["annotations"][key] = value;
   return patch;
@@ -45,6 +47,20 @@ std::string digest_of_volumes(const Json& claims) {
 bool can_be_saved(const Json& claim) {
   return (!node_of_claim(claim).empty() || is_synchronous_claim(claim)) && !lacks_data(claim) &&
          !api::volume_data::needs_fresh_volume(claim);
+}
+
+// The value of kRestoring. Only a volume whose data has been saved may be overwritten.
+std::string mark_for_replacement(const Json& claim, const std::string& id, Replacement how) {
+  const std::string earlier = json::str(claim, {"metadata", "annotations", api::volume_data::kRestoring});
+  if (!api::volume_data::preserved_volume(claim).empty()) return earlier;
+  const bool overwrites = how == Replacement::kOverwrite && (can_be_saved(claim) || earlier == id);
+  return overwrites ? id : api::volume_data::preserving_mark(claim, id);
+}
+
+bool gets_fresh_volume(const Json& claim, Replacement how) {
+  const bool is_swapped = !api::volume_data::preserved_volume(claim).empty() && !api::volume_data::awaits_swap(claim);
+  return api::volume_data::needs_fresh_volume(claim) ||
+         (how == Replacement::kSwap && !is_swapped && !json::str(claim, {"spec", "volumeName"}).empty());
 }
 
 }  // namespace
@@ -83,10 +99,15 @@ Status NamespaceBackups::load(const std::vector<std::string>& damaged) {
   origin_ = short_digest(json::str(ns, {"metadata", "uid"}));
   superseded_ = json::str(ns, {"metadata", "annotations", kSupersededBackup});
   stored_ = TRY(list_stored_backups(repository_, folder_, options_.ns + "_"));
-  BackupStore::Survey survey = TRY(store().survey());
+  const BackupStore::Survey survey = TRY(store().survey());
   pack_bytes_ = survey.bytes;
-  survey.damaged.insert(damaged.begin(), damaged.end());
-  for (StoredBackup& backup : stored_) backup.is_damaged = survey.damaged.contains(backup.name());
+  Verifier verifier(store(), options_.tell);
+  for (StoredBackup& backup : stored_) {
+    backup.is_damaged = survey.damaged.contains(backup.name());
+    if (backup.is_damaged || std::ranges::count(damaged, backup.name()) == 0) continue;
+    const auto damage = verifier.find_damage(backup.name());
+    backup.is_damaged = !damage || !damage->empty();
+  }
   return {};
 }
 
@@ -206,15 +227,15 @@ Status NamespaceBackups::exclude_installations(const StoredBackup& backup) {
   }
 }
 
-Result<std::string> NamespaceBackups::restore_with(const StoredBackup& backup, bool replaces) {
+Result<std::string> NamespaceBackups::restore_with(const StoredBackup& backup, Replacement how) {
   BackupOptions options = options_;
   const bool is_blank = lineage() == Lineage::kBlank;
   options.selects = [&](const Json& object, const Json& contents) {
     return is_site_data(object) || (is_blank && options_.selects && options_.selects(object, contents));
   };
-  options.replaces_files = replaces;
+  options.replacement = how;
   // Pods use the volumes again before the objects are created, so a retry would replace what they have written since.
-  options.skips_refused_objects = replaces;
+  options.skips_refused_objects = how != Replacement::kNone;
   options.review = [&](const Json& contents) { return steps_.review(context_.client, options_.ns, contents); };
   archive::Source tar = TRY(store().get(backup.name()));
   const std::string summary = TRY(restore_backup(cluster_, options, std::move(tar)));
@@ -224,22 +245,48 @@ Result<std::string> NamespaceBackups::restore_with(const StoredBackup& backup, b
 
 Result<std::string> NamespaceBackups::restore(const StoredBackup& backup) {
   TRY(exclude_installations(backup));
-  return restore_with(backup, false);
+  return restore_with(backup, Replacement::kNone);
 }
 
 // Reads the backup to its end, which authenticates it.
-Result<std::vector<std::string>> NamespaceBackups::verified_claims(const StoredBackup& backup) {
+Result<Json> NamespaceBackups::verified_volumes(const StoredBackup& backup) {
   archive::Source source = TRY(store().get(backup.name()));
   archive::TarReader tar([&] { return source(); });
   const Json contents = TRY(read_contents(tar));
   (void)TRY(archive::drain([&] { return source(); }));
-  std::vector<std::string> claims;
-  for (const Json& volume : json::list_of(contents, "volumes")) claims.push_back(json::str(volume, "claim"));
-  return claims;
+  return json::list_of(contents, "volumes");
 }
 
-Result<std::string> NamespaceBackups::replace(const StoredBackup& backup, const std::string& schedule) {
-  const std::vector<std::string> in_backup = TRY(verified_claims(backup));
+Status NamespaceBackups::check_capacity(const StoredBackup& backup, const Json& claims, const Json& saved,
+                                        Replacement how) {
+  SwapCapacity capacity;
+  for (const Json& claim : claims)
+    if (gets_fresh_volume(claim, how)) capacity.swapped.push_back(claim);
+  if (capacity.swapped.empty()) return {};
+  capacity.saved = saved;
+  capacity.claims = TRY(list("persistentvolumeclaims"));
+  capacity.quotas = TRY(list("resourcequotas"));
+  capacity.nodes = TRY(cluster_.list("/api/v1/nodes"));
+  TRY(cluster_.for_each("/api/v1/persistentvolumes", [&](Json volume) {
+    if (has_annotation(volume, api::volume_data::kReplacedBy) && json::str(volume, {"status", "phase"}) == "Released" &&
+        json::str(volume, {"spec", "claimRef", "namespace"}) == options_.ns)
+      capacity.retained.push_back(std::move(volume));
+    return Status();
+  }));
+  const std::string shortage = capacity.shortage();
+  if (shortage.empty()) return {};
+  std::string message = "fresh volumes do not fit, because " + shortage;
+  if (std::ranges::none_of(capacity.swapped, api::volume_data::needs_fresh_volume))
+    message += std::string(". To overwrite the present ones after a last backup, annotate it with ") + kRestoreRequest +
+               "=" + backup.name() + std::string(kOverwriteSuffix);
+  return Error(Reason::kForbidden, message);
+}
+
+Result<std::string> NamespaceBackups::replace(const StoredBackup& backup, const std::string& schedule,
+                                              Replacement how) {
+  const Json saved = TRY(verified_volumes(backup));
+  std::vector<std::string> in_backup;
+  for (const Json& volume : saved) in_backup.push_back(json::str(volume, "claim"));
   TRY(exclude_installations(backup));
   const Json listed = TRY(list("persistentvolumeclaims"));
   Json claims = Json::array();
@@ -255,16 +302,16 @@ Result<std::string> NamespaceBackups::replace(const StoredBackup& backup, const 
     present.push_back(name_of(claim));
     claims.push_back(claim);
   }
+  TRY(check_capacity(backup, claims, saved, how));
   if (std::ranges::any_of(claims, can_be_saved)) TRY(save_present_data(schedule, claims));
-  // From here on, nodes give these volumes to no new pod. The mark of an earlier attempt stays.
+  // From here on, nodes give these volumes to no new pod.
   for (const Json& claim : claims) {
-    if (api::volume_data::is_being_restored(claim)) continue;
-    const std::string mark = api::volume_data::restore_mark(claim, short_digest(backup.name()));
+    const std::string mark = mark_for_replacement(claim, short_digest(backup.name()), how);
     (void)TRY(cluster_.ask("PATCH", core_path(options_.ns, "/persistentvolumeclaims/" + name_of(claim)),
                            annotation_patch(api::volume_data::kRestoring, mark)));
   }
   TRY(delete_users_of(present));
-  return restore_with(backup, true);
+  return restore_with(backup, how);
 }
 
 // Returns when the only pods with these claims are those that their node has refused the data, or that have no node.
@@ -292,7 +339,20 @@ Status NamespaceBackups::delete_users_of(const std::vector<std::string>& claims)
   }
 }
 
+// Gives pods the volumes that a failed restore has not changed.
+Status NamespaceBackups::cancel_swaps() {
+  const Json claims = TRY(list("persistentvolumeclaims"));
+  for (const Json& claim : claims) {
+    if (!api::volume_data::awaits_swap(claim) || json::str(claim, {"status", "phase"}) != "Bound") continue;
+    TRY(StagingClaim(cluster_, options_, claim, "").remove());
+    (void)TRY(cluster_.ask("PATCH", core_path(options_.ns, "/persistentvolumeclaims/" + name_of(claim)),
+                           annotation_patch(api::volume_data::kRestoring, nullptr)));
+  }
+  return {};
+}
+
 Status NamespaceBackups::decline_restore() {
+  TRY(cancel_swaps());
   TRY(steps_.decline(context_.client, options_.ns));
   return supersede();
 }

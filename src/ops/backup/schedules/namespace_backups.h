@@ -26,7 +26,7 @@ class NamespaceBackups {
         options_(std::move(options)) {}
 
   // Reads the namespace and lists its backups. It comes before all other calls.
-  // `damaged` are those that are known to be, besides the ones that are marked in the repository.
+  // `damaged` were damaged at the last attempt. Those that have no mark in the repository are verified again.
   Status load(const std::vector<std::string>& damaged);
   const StoredBackups& stored() const { return stored_; }
   Lineage lineage() const { return lineage_of(stored_, origin_, superseded_); }
@@ -45,7 +45,7 @@ class NamespaceBackups {
   // Fills volumes that are missing or empty, and fails if one has files or is in use. Returns a summary.
   Result<std::string> restore(const StoredBackup& backup);
   // Verifies the backup, saves the present data for `schedule`, deletes the pods that use it, and replaces it.
-  Result<std::string> replace(const StoredBackup& backup, const std::string& schedule);
+  Result<std::string> replace(const StoredBackup& backup, const std::string& schedule, Replacement how);
   // Records in the Namespace that its data supersedes all backups so far.
   Status supersede();
   Status decline_restore();  // Likewise, at the request of a user.
@@ -53,8 +53,10 @@ class NamespaceBackups {
  private:
   BackupStore store() const { return {repository_, cluster_.clock(), folder_, options_.ns}; }
   Result<Json> list(const char* resource) { return cluster_.list(core_path(options_.ns, std::string("/") + resource)); }
-  Result<std::vector<std::string>> verified_claims(const StoredBackup& backup);
-  Result<std::string> restore_with(const StoredBackup& backup, bool replaces);
+  Result<Json> verified_volumes(const StoredBackup& backup);
+  Status check_capacity(const StoredBackup& backup, const Json& claims, const Json& saved, Replacement how);
+  Status cancel_swaps();
+  Result<std::string> restore_with(const StoredBackup& backup, Replacement how);
   Status exclude_installations(const StoredBackup& backup);
   Status delete_users_of(const std::vector<std::string>& claims);
   Status save_present_data(const std::string& schedule, const Json& claims);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kube/health/left_out.h"
 #include "lib/base/strings.h"
 #include "store/snapshots/s3.h"
 
@@ -20,14 +21,6 @@ StoredBackup best_backup(const StoredBackups& stored) {
   StoredBackups intact = stored;
   std::erase_if(intact, [](const StoredBackup& backup) { return backup.is_damaged || backup.is_replaced; });
   return intact.empty() ? *newest_backup(stored) : intact.back();
-}
-
-// S3 has no standard code for this, and file systems have two.
-bool is_lack_of_space(const Error& error) {
-  const std::string text = to_lower(error.message);
-  for (const char* words : {"quota", "no space", "storagefull", "insufficientstorage", "cap exceeded"})
-    if (text.find(words) != std::string::npos) return true;
-  return false;
 }
 
 }  // namespace
@@ -55,7 +48,8 @@ std::string ScheduleStatus::shortcomings() const {
     parts.push_back("cannot verify the newest backup: " + error);
   if (const size_t count = list("damagedBackups").size(); count > 0)
     parts.push_back(std::to_string(count) + " of the backups failed verification");
-  for (const std::string& claim : list("claimsLeftOut")) parts.push_back("the data of claim " + claim + " is left out");
+  for (const std::string& claim : list("claimsLeftOut"))
+    parts.push_back("the data of " + health::left_out_label(claim) + " is left out");
   return join(parts, "; ");
 }
 
@@ -131,12 +125,14 @@ Status ScheduleRun::handle_request(const std::string& request) {
       return fail(schedule_state::kRetrying, noted.error().message);
   } else {
     const StoredBackups stored = backups_.stored();
-    const auto backup = std::ranges::find(stored, request, &StoredBackup::name);
+    const bool overwrites = request.ends_with(kOverwriteSuffix);
+    const std::string name = request.substr(0, request.size() - (overwrites ? kOverwriteSuffix.size() : 0));
+    const auto backup = std::ranges::find(stored, name, &StoredBackup::name);
     if (backup == stored.end())
       return fail(schedule_state::kRestoreRequired, std::string("correct or remove the annotation ") + kRestoreRequest +
                                                         ", because this namespace has no backup named " +
-                                                        in_quotes(request));
-    TRY(restore(*backup, true));
+                                                        in_quotes(name));
+    TRY(restore(*backup, overwrites ? Replacement::kOverwrite : Replacement::kSwap));
   }
   status_.set("handledRestore", request);
   return {};
@@ -150,16 +146,17 @@ Status ScheduleRun::restore_if_blank() {
   if (lineage == Lineage::kBlank && newest.is_damaged)
     return fail(schedule_state::kRestoreRequired,
                 remedy + ", or with =none to keep it. The newest backup, " + newest.name() + ", is damaged");
-  if (lineage == Lineage::kBlank) return restore(newest, false);
+  if (lineage == Lineage::kBlank) return restore(newest, Replacement::kNone);
   return fail(schedule_state::kRestoreRequired, "another machine has made a backup as this site. Stop that one, and " +
                                                     remedy + ", or with =none to keep it");
 }
 
-Status ScheduleRun::restore(const StoredBackup& backup, bool replaces) {
+Status ScheduleRun::restore(const StoredBackup& backup, Replacement how) {
+  const bool replaces = how != Replacement::kNone;
   // Repeated attempts keep the last failure on display.
   if (replaces || status_.text("state") != schedule_state::kRestoreRequired)
     TRY(status_.publish(schedule_state::kRestoring, "restoring " + backup.name()));
-  const auto restored = replaces ? backups_.replace(backup, name_) : backups_.restore(backup);
+  const auto restored = replaces ? backups_.replace(backup, name_, how) : backups_.restore(backup);
   status_.set_backups(backups_.stored(), name_);
   if (restored) {
     status_.set("restoredFrom", backup.name());
@@ -181,7 +178,7 @@ Status ScheduleRun::back_up(const Schedule& schedule) {
                 restore_remedy(best_backup(backups_.stored())) + ". Claim " + *claim + " lacks its data");
   if (status_.text("state") != schedule_state::kRetrying) TRY(status_.publish(schedule_state::kBackingUp, ""));
   const auto saved = backups_.back_up(name_);
-  if (!saved && is_lack_of_space(saved.error())) free_space(schedule);
+  if (!saved && saved.error().code == kRepositoryFull) free_space(schedule);
   if (!saved) return fail(schedule_state::kRetrying, "the backup failed: " + saved.error().message);
   const std::string previous_run = status_.text("lastScheduleTime");
   status_.set("lastScheduleTime", format_rfc3339(backups_.stored().back().taken));

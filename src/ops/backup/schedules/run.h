@@ -57,7 +57,7 @@ class ScheduleRun {
  private:
   Status handle_request(const std::string& request);
   Status restore_if_blank();
-  Status restore(const StoredBackup& backup, bool replaces);
+  Status restore(const StoredBackup& backup, Replacement how);
   Status back_up(const Schedule& schedule);
   VerificationPlan plan(const Schedule& schedule) const;
   void verify();

@@ -14,6 +14,10 @@ namespace skerry::backup {
 
 inline api::Gvr schedules_gvr() { return {"skerry.io", "v1", "backupschedules"}; }
 
+// An annotation of a BackupSchedule that makes it list its backups again. The schedule then removes it.
+inline constexpr char kRefreshRequest[] = "skerry.io/refresh-backups";
+// After the name in kRestoreRequest, it allows the restore to overwrite the present volumes.
+inline constexpr std::string_view kOverwriteSuffix = ":overwrite";
 // An annotation of a BackupSchedule: the name of a backup that is to replace the data, or kNoRestore.
 inline constexpr char kRestoreRequest[] = "skerry.io/restore";
 inline constexpr char kNoRestore[] = "none";
