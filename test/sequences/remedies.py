@@ -31,6 +31,11 @@ def _unavailable(shop: Shop, message: str) -> None:
         actions.run_printed(shop, message)
 
 
+def _file_system_failed(shop: Shop, message: str) -> None:
+    if "cannot be mounted" in message:  # The node repairs other faults by itself.
+        _unavailable(shop, message)
+
+
 def _damaged(shop: Shop, _message: str) -> None:
     checks.data(shop)
     script = "for file in *.order; do dd if=$file of=/dev/null bs=4096 iflag=direct || dd if=/dev/zero of=$file bs=4096 count=1 conv=notrunc,fsync || exit; done"
@@ -48,7 +53,7 @@ def _set_aside(shop: Shop, message: str) -> None:
         shop.sync(machine)
 
 
-_REMEDIES = {"DataUnavailable": _unavailable, "CopySetAside": _set_aside, "DataDamaged": _damaged}
+_REMEDIES = {"DataUnavailable": _unavailable, "FileSystemFailed": _file_system_failed, "CopySetAside": _set_aside, "DataDamaged": _damaged}
 
 
 def _follow(shop: Shop, kind: str, message: str) -> None:

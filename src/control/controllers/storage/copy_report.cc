@@ -89,8 +89,12 @@ void report_findings(Json& claim, const replication::Record& record, const repli
   std::vector<std::string> places, files;
   for (const auto& [node, report] : reports) {
     if (record.find(node) == nullptr) continue;
-    if (!report.set_aside.empty()) places.push_back(api::node_storage::printable_cause(report.set_aside.back(), kLongestCopyProblem) + " on node " + node);
-    if (!report.replaced_blocks.empty()) files.push_back(api::node_storage::printable_cause(report.replaced_blocks, kLongestCopyProblem) + " on node " + node);
+    if (!report.set_aside.empty())
+      places.push_back(api::node_storage::printable_cause(report.set_aside.back(), kLongestCopyProblem) + " on node " +
+                       node);
+    if (!report.replaced_blocks.empty())
+      files.push_back(api::node_storage::printable_cause(report.replaced_blocks, kLongestCopyProblem) + " on node " +
+                      node);
   }
   show(replication::kBlocksReplaced, !files.empty(),
        "after a crash, a copy ran alone with blocks that could not be verified. Their other versions were saved. If "

@@ -132,6 +132,8 @@ Status ScheduleRun::handle_request(const std::string& request) {
       return fail(schedule_state::kRestoreRequired, std::string("correct or remove the annotation ") + kRestoreRequest +
                                                         ", because this namespace has no backup named " +
                                                         in_quotes(name));
+    // If this fails, it can be given up with that request.
+    if (status_.text("handledRestore") == kNoRestore) status_.set("handledRestore", "");
     TRY(restore(*backup, overwrites ? Replacement::kOverwrite : Replacement::kSwap));
   }
   status_.set("handledRestore", request);

@@ -149,15 +149,20 @@ check("FAILED" in backup("create", "default") and not repository.exists(), "a mi
 os.rename(away, repository)
 
 s.delete(PODS + "db")
-s.patch(CLAIMS + "db/status", {"status": {"conditions": [{"type": "DataUnavailable", "status": "True", "reason": "MountFailed"}]}})
+s.patch(CLAIMS + "db/status", {"status": {"conditions": [{"type": "FileSystemFailed", "status": "True", "reason": "MountFailed"}]}})
 newest = next_backup()["backups"][0]
 comes("a past mount failure stops no backup", lambda: not s.must("GET", CLAIMS + "db")["status"].get("conditions"))
 
-# This is the mark of an interrupted restore that had found the volume unusable.
-s.kubectl("annotate", "pvc", "db", "skerry.io/restoring=1/" + s.must("GET", CLAIMS + "db")["spec"]["volumeName"])
-s.kubectl("annotate", "backupschedule", "nightly", "skerry.io/restore=" + newest)
-until("it is restored", lambda: status().get("handledRestore"))
-check("1 volume" in backup("restore", saved := status()["backups"][0], "-n", "saved") and saved.endswith("_replaced"), "a volume that has recovered is saved first")
+index = next(repository.rglob(newest + ".tar.sealed"))
+for is_damaged in True, False:
+    flip(index)
+    backup("verify", newest)
+    comes(f"the schedule shows what the command has found: {is_damaged}", lambda wanted=is_damaged: (newest in status().get("damagedBackups", [])) == wanted)
+
+s.pod("logger", {"hostPath": {"path": temp_dir()}})
+check("hostPath/v" in next_backup()["claimsLeftOut"] and "volume hostPath/v" in (said := health()), "a pod's hostPath is named as left out")
+s.kubectl(*said.split("to accept that, run `kubectl")[1].split("`")[0].split())
+check("BackupIncomplete" not in health(), "until that is accepted")
 
 
 def install():

@@ -30,7 +30,7 @@ def replace_tool(name, script):
 
 os.mkdir(TOOLS)
 write(TOOLS + "/mke2fs.conf", "[fs_types]\next4 = {\nfeatures = has_journal,extent,inline_data\n}\nsmall = {\ninode_ratio = 4096\n}\n")
-replace_tool("mkfs.ext4", f'MKE2FS_CONFIG={TOOLS}/mke2fs.conf exec {shutil.which("mkfs.ext4")} "$@"')
+replace_tool("mkfs.ext4", f'MKE2FS_CONFIG={TOOLS}/mke2fs.conf exec {shutil.which("mkfs.ext4")} "$@" -O orphan_file')
 os.environ["PATH"] = TOOLS + ":" + os.environ["PATH"]
 far = lan.agent(api, name="two")
 lan.until("both nodes are ready", lambda: api.is_ready(api) and api.is_ready(far))
@@ -85,7 +85,7 @@ def damage():
         sh(*primary.inside, "fsfreeze", flag, device.removesuffix(".device"))
     sh(*primary.inside, "debugfs", "-w", "-R", "unlink /spare", device)
     raise_error()
-    lan.until("the claim says that it cannot be mounted", lambda: condition("DataUnavailable").get("reason") == "MountFailed")
+    lan.until("the claim says that it cannot be mounted", lambda: condition("FileSystemFailed").get("reason") == "MountFailed")
 
 
 api.kubectl("cordon", api.name)
@@ -98,6 +98,12 @@ lan.until("the pods run", lambda: all(run("echo sold >/v/order; sync -f /v; echo
 api.kubectl("uncordon", api.name)
 volume = synchronous.volume_of(api, "data")
 check("inline_data" not in sh("dumpe2fs", "-h", loop_device()).stdout, "the host's mke2fs.conf adds no feature")
+check("orphan_file" in sh("dumpe2fs", "-h", loop_device()).stdout, "the volume has a feature that earlier releases allowed")
+api.kubectl("cordon", api.name)
+api.kubectl("delete", "pod", "db-0", "--grace-period=1")
+works("its pod is replaced")
+api.kubectl("uncordon", api.name)
+check("orphan_file" not in sh("dumpe2fs", "-h", loop_device()).stdout, "which removes the feature")
 check("2 volumes" in skerry("backup", "create", "default", BACKUP, "--kubeconfig", api.kubeconfig), "a backup is taken")
 
 raise_error("bare")  # The node looks every ten seconds, so the result is checked further down.
@@ -108,48 +114,47 @@ for _ in range(6):
     works("a fenced pod restarts")
 
 # ---- Faults of the file system, of one node, and of all copies.
-lan.until("a local-path claim reports an error", lambda: condition("DataUnavailable", "local").get("reason") == "FileSystemError")
-check("claim local: its file system" in skerry("status"), "and so does skerry status")
-api.must("POST", PODS, {"metadata": {"name": "successor"}, "spec": pod_spec("local")})
-lan.until("a new pod waits", lambda: "VolumeDataUnavailable" in api.kubectl("get", "pod", "successor"))
-run_remedies(condition("DataUnavailable", "local")["message"])
-works("until the printed command is run", "successor")
-lan.until("which ends the condition", lambda: not condition("DataUnavailable", "local"))
+lan.until("a local-path volume is repaired", lambda: events("FileSystemError", "local") and events("FileSystemRecovered", "local"))
+works("its pod restarts", "bare")
+lan.until("which ends the condition", lambda: not condition("FileSystemFailed", "local"))
 
 raise_error()
 lan.until("a file system error is reported and repaired", lambda: events("FileSystemError") and events("FileSystemRecovered"))
 works("the volume takes writes again")
-lan.until("the claim is healthy", lambda: not condition("DataUnavailable") and condition("Replicated")["status"] == "True")
+lan.until("the claim is healthy", lambda: not condition("FileSystemFailed") and condition("Replicated")["status"] == "True")
 
 replace_tool("e2fsck", "echo unsupported feature; exit 12")
 raise_error()
 lan.until("the claim names the node that cannot mount", lambda: "two Failed (it cannot be mounted" in condition("Replicated")["message"])
 works("the pod moves to the other copy")
-lan.until("which ends the outage", lambda: not condition("DataUnavailable"))
+lan.until("which ends the outage", lambda: not condition("FileSystemFailed"))
 os.remove(TOOLS + "/e2fsck")
 
 damage()
 status = skerry("status")
 check("claim data: it cannot be mounted" in status, "skerry status says so: " + status)
 check(len(synchronous.in_sync(api, "data")) == 2, "both copies stay in sync")
-run_remedies(condition("DataUnavailable")["message"])
+run_remedies(condition("FileSystemFailed")["message"])
 works("the repair that the claim names works")
 check(run("cat /v/lost+found/*") == "spare", "it has saved the damaged file")
-lan.until("the condition ends", lambda: not condition("DataUnavailable"))
+copy = re.search(r"\S+\.img", lan.until("an event names the copy", lambda: events("CopiedBeforeRepair"))[0])[0]
+check(sh("e2fsck", "-fn", copy, check=False).returncode == 4 and sh("debugfs", "-R", "cat /order", copy).stdout == "sold\n", "which is from before the repair")
+lan.until("the condition ends", lambda: not condition("FileSystemFailed"))
 
 # ---- A restore replaces volumes of both classes.
 run("echo later >/v/order")
 damage()
-api.kubectl("delete", "pod", "successor", "--grace-period=1")
+api.kubectl("delete", "pod", "bare", "--grace-period=1")
 image, = glob.glob(far.data + "/storage/*_local.img")
 write(image, "x" * 8192)
 api.must("POST", PODS, {"metadata": {"name": "bare"}, "spec": pod_spec("local")})
-lan.until("a local-path claim reports its damage too", lambda: condition("DataUnavailable", "local").get("reason") == "MountFailed")
+lan.until("a local-path claim reports its damage too", lambda: condition("FileSystemFailed", "local").get("reason") == "MountFailed")
 output = skerry("backup", "restore", BACKUP, "--kubeconfig", api.kubeconfig)
 check("2 volumes" in output, "the restore succeeds: " + output)
 works("the StatefulSet has the backup's files")
 works("and so has the pod without an owner", "bare")
-lan.until("the claims are healthy", lambda: not condition("DataUnavailable") and not condition("DataUnavailable", "local"))
+lan.until("the claims are healthy",
+          lambda: not any(condition(kind, claim) for kind in ("FileSystemFailed", "DataUnavailable") for claim in ("data", "local")))
 old = [image, synchronous.copy_directory(api, volume), synchronous.copy_directory(far, volume)]
 check(all(map(os.path.exists, old)), "the old volumes are kept")
 run_remedies(output)

@@ -1,0 +1,120 @@
+#!/usr/bin/env python3
+"""A restore keeps the data that it replaces, and only a user with the necessary rights can swap a volume."""
+import os
+import re
+import shlex
+from pathlib import Path
+
+from e2e.storage.volumes.disks import CLAIMS, PODS, VOLUMES, Machine, claim_spec, comes, of_claim, until
+from lib import MERGE, SKERRY, check, done, sh, skip, synchronous, temp_dir
+
+SCHEDULES = "/apis/skerry.io/v1/namespaces/default/backupschedules"
+NIGHTLY = SCHEDULES + "/nightly"
+FLAGS = ["--backup-dir", temp_dir(), "--s3-passphrase", "sesame"]
+NAMES = "local", "mirrored"
+synchronous.require_kernel()
+s = Machine(*FLAGS)
+
+
+def status():
+    return s.must("GET", NIGHTLY).get("status", {})
+
+
+def volume(claim="local"):
+    return s.must("GET", VOLUMES + s.must("GET", CLAIMS + claim)["spec"]["volumeName"])
+
+
+def rows(then):
+    """Reads each volume in a new pod, and then overwrites it."""
+    for name in NAMES:
+        s.pod(name, of_claim(name), terminationGracePeriodSeconds=1)
+    return {s.run(name, f"cat /v/rows; echo {then} >/v/rows; sync -f /v") for name in NAMES}
+
+
+def rows_in(image):
+    return sh("debugfs", "-R", "cat /rows", image).stdout.strip()
+
+
+def request(value):
+    s.patch(NIGHTLY, {"metadata": {"annotations": {"skerry.io/restore": value}}})
+
+
+def restore(value):
+    request(value)
+    s.until("the schedule has handled " + value, lambda: status().get("handledRestore") == value)
+
+
+s.claim("local", "16Mi")
+s.must("POST", synchronous.CLAIMS, synchronous.claim("mirrored", size="16Mi"))
+rows("monday")
+old = volume()
+path = old["spec"]["local"]["path"]
+if not os.path.exists(path + ".img"):
+    skip("volumes are not disk files on this machine")
+until("schedules are served", lambda: s.admin("GET", SCHEDULES)[0] == 200)
+s.must("POST", SCHEDULES, {"apiVersion": "skerry.io/v1", "kind": "BackupSchedule", "metadata": {"name": "nightly"}, "spec": {"schedule": "@every 24h", "suspend": True}})
+until("it is idle", lambda: status().get("state") == "Suspended")
+s.patch(NIGHTLY + "/status", {"status": {"lastScheduleTime": "2020-01-01T00:00:00Z"}})
+s.patch(NIGHTLY, {"spec": {"suspend": False}})
+monday, = until("a backup is made", lambda: status().get("backups"))
+for name in NAMES:
+    s.run(name, "echo tuesday >/v/rows; sync -f /v")
+
+print("data returns while its claim says that it is lost")
+s.delete(PODS + "local")
+os.rename(path + ".img", s.dir + "/away")
+s.pod("local", of_claim("local"))
+until("the loss is reported", lambda: "DataLost" in str(s.must("GET", CLAIMS + "local")["status"]))
+s.delete(PODS + "local")
+Path(path + ".restoring").touch()  # An interrupted restore leaves this.
+os.rename(s.dir + "/away", path + ".img")
+said = sh(SKERRY, "backup", "restore", monday, "--keep-intact", "--config", "/dev/null", *s.own, "--kubeconfig", s.kubeconfig, *FLAGS).stdout
+check(" 0 volumes" in said and rows_in(path + ".img") == "tuesday", "the command does not take it for half restored: " + said)
+
+s.patch(VOLUMES + old["metadata"]["name"], {"spec": {"persistentVolumeReclaimPolicy": "Retain"}})
+images = path + ".img", synchronous.copy_directory(s, volume("mirrored")["metadata"]["name"]) + "/data.img"
+restore(monday)
+check(rows("wednesday") == {"monday"}, "a schedule restores both classes")
+check(set(map(rows_in, images)) == {"tuesday"}, "and keeps the old volumes")
+check([volume(name)["spec"]["persistentVolumeReclaimPolicy"] for name in NAMES] == ["Retain", "Delete"], "the new ones have their policies")
+
+print("a restore fails after it has stopped the pods")
+restore("none")
+s.kubectl("create", "quota", "pods", "--hard=pods=0")
+s.delete(*(PODS + name for name in NAMES))
+for name in NAMES:  # The marks of an interrupted attempt.
+    s.kubectl("annotate", "pvc", name, "skerry.io/restoring=1/" + volume(name)["metadata"]["name"])
+request(monday)
+until("it fails", lambda: "cannot create the helper pod" in status().get("message", ""))
+request("none")
+until("it is given up", lambda: status()["state"] == "Scheduled")
+s.kubectl("delete", "quota", "pods")
+check(rows("thursday") == {"wednesday"}, "the pods get their data back")
+
+print("there is no room for two")
+s.kubectl("create", "quota", "storage", "--hard=requests.storage=80Mi")
+request(monday)
+remedy = until("retained volumes count against the quota", lambda: re.search(r"retained.*restore=(\S+)", status().get("message", "")))[1]
+check(s.run("local", "cat /v/rows") == "thursday", "the pods keep running")
+before = volume()["metadata"]["name"]
+restore(remedy)
+check(rows("friday") == {"monday"} and volume()["metadata"]["name"] == before, "the printed request overwrites the volumes")
+for event in s.must("GET", "/api/v1/namespaces/default/events")["items"]:
+    for command in re.findall("`kubectl (patch pv .*)`", event["message"]):
+        s.kubectl(*shlex.split(command))
+comes("the printed commands delete the old volumes", lambda: not any(map(os.path.exists, images)))
+
+print("a user who may only write claims")
+token = s.account_token()
+s.kubectl("create", "role", "claims", "--verb=get,create,patch", "--resource=persistentvolumeclaims")
+s.kubectl("create", "rolebinding", "claims", "--role=claims", "--serviceaccount=default:default")
+until("the role applies", lambda: s.call("GET", CLAIMS + "local", token=token)[0] == 200)
+staging = {"metadata": {"name": "staging", "annotations": {"skerry.io/staging-for": "local"}}, "spec": claim_spec("1Mi")}
+code, answer = s.call("POST", CLAIMS[:-1], staging, token=token)
+check(code == 403 and "delete pods" in answer["message"], "cannot start a swap")
+s.must("POST", CLAIMS[:-1], {"metadata": {"name": "lost", "annotations": {"pv.kubernetes.io/bind-completed": "yes", "skerry.io/restoring": "1"}},
+                             "spec": claim_spec("1Mi", volumeName="missing")})
+until("a claim is lost", lambda: s.must("GET", CLAIMS + "lost")["status"]["phase"] == "Lost")
+code, answer = s.call("PATCH", CLAIMS + "lost", {"spec": {"volumeName": before}}, token=token, headers=MERGE)
+check(code == 403 and "update persistentvolumes" in answer["message"], "and cannot point it at another volume")
+done()
