@@ -5,6 +5,8 @@
 #include "app/commands/own_server.h"
 #include "app/config/layout_settings.h"
 #include "app/config/snapshot_settings.h"
+#include "app/config/uplink_account.h"
+#include "app/config/uplink_settings.h"
 #include "app/node/lifecycle.h"
 #include "control/cluster/cluster_identity.h"
 #include "delivery/fleet/site/decisions.h"
@@ -14,6 +16,7 @@
 #include "delivery/gitops/restore/release_backup.h"
 #include "delivery/gitops/restore/restore_barrier.h"
 #include "lib/base/strings.h"
+#include "lib/os/files.h"
 #include "ops/backup/schedules/controller.h"
 #include "ops/backup/schedules/discovery.h"
 #include "ops/backup/schedules/schedule.h"
@@ -21,6 +24,29 @@
 
 namespace skerry::app {
 namespace {
+
+// The node's account. It is saved here too, because a server may have no node.
+class BackupAllowance final : public UplinkAllowance::Keeper {
+ public:
+  BackupAllowance(const Options& options, const Layout& layout, const Clock& clock)
+      : account_(open_uplink_account(uplink_terms(options).value_or(agent::UplinkTerms()), layout, clock, nullptr)) {
+    (void)os::make_dirs(layout.agent_dir(), 0700);  // keep() reports a failure.
+  }
+  ~BackupAllowance() override { account_->keep(/*now=*/true); }
+
+  std::optional<UplinkWait> wait() override {
+    std::optional<UplinkWait> wait = account_->wait();
+    if (wait) wait->message = wait->message.substr(0, wait->message.find(';'));  // The rest is advice for pods.
+    return wait;
+  }
+  void count(uint64_t bytes) override {
+    account_->count(bytes);
+    account_->keep();
+  }
+
+ private:
+  const std::shared_ptr<agent::UplinkAccount> account_;
+};
 
 // Empty if this server has no settings of a site.
 std::string configured_site_name(const Options& options) {
@@ -72,7 +98,11 @@ backup::ScheduleSettings schedule_settings_of(const Options& options, const Layo
                             .review = gitops::review_restore,
                             .decline = gitops::decline_restore},
           .start_missed_restores = gitops::start_missed_restores,
-          .is_metered = is_repository_metered(options)};
+          .is_metered = is_repository_metered(options),
+          .open_allowance =
+              [own, layout](const Clock& clock) {
+                return UplinkAllowance(std::make_shared<BackupAllowance>(*own, layout, clock));
+              }};
 }
 
 }  // namespace

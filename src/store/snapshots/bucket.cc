@@ -11,6 +11,7 @@ namespace {
 
 // The least that S3 takes. There may be 10,000 parts: they grow, so that 270 GB fit.
 constexpr size_t kBucketPart = 5 << 20, kPartsOfOneSize = 1000, kMostParts = 10'000;
+constexpr size_t kS3HeaderBytes = 1000;  // An estimate, for a request and its response.
 constexpr int kBucketTries = 3, kMostListPages = 100;
 
 // S3 sends its 200 before some results are known, and a body may end with the connection. So a success counts only if
@@ -67,6 +68,7 @@ Result<http::ClientResponse> Bucket::ask(const std::string& method, const std::s
     if (!range.empty()) request.headers.add("Range", "bytes=" + range);
     auto answer = client_.send(request);
     if (answer) {
+      count_traffic(kS3HeaderBytes + (request.body ? request.body->size() : 0) + answer->body.size());
       const bool late = answer->status / 100 == 2 && !is_whole_s3_answer(method, query, *answer);
       if ((answer->status / 100 == 2 && !late) || (answer->status == 416 && !range.empty())) return answer;
       std::tm date{};

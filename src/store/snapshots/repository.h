@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "lib/archive/stream.h"
+#include "lib/base/uplink_allowance.h"
 
 namespace skerry::backup {
 
@@ -39,6 +40,13 @@ class Repository {
   Status verify(const std::string& name);
   Status check_passphrase() const;
 
+  // Traffic is counted there from now on. With `pauses`, a large upload ends when it is no longer allowed.
+  void set_allowance(UplinkAllowance allowance, bool pauses) {
+    allowance_ = std::move(allowance);
+    pauses_ = pauses;
+  }
+  std::optional<UplinkWait> upload_pause() const { return pauses_ ? allowance_.wait() : std::nullopt; }
+
   // "bucket" or "directory", for messages.
   virtual std::string kind() const = 0;
   // All objects whose names have the prefix, at any depth.
@@ -52,12 +60,17 @@ class Repository {
   // Makes the running call fail soon, and all later ones.
   virtual void stop() = 0;
 
+ protected:
+  void count_traffic(uint64_t bytes) const { allowance_.count(bytes); }
+
  private:
   // Creates or replaces an object durably.
   virtual Status write(const std::string& name, archive::Source bytes) = 0;
   Error not_read_back(const std::string& name, const std::string& why) const;
 
   const std::vector<std::string> passphrases_;
+  UplinkAllowance allowance_;
+  bool pauses_ = false;
 };
 
 }  // namespace skerry::backup

@@ -11,7 +11,7 @@ namespace skerry::backup {
 namespace {
 
 // Chunks average 48 KiB, so the index takes less than a thousandth of the data.
-constexpr size_t kSmallestBackupChunk = 16 << 10, kFullPack = 4 << 20;
+constexpr size_t kSmallestBackupChunk = 16 << 10;
 constexpr int kBackupChunkBits = 15;
 
 std::string_view label_of_chunk(const ChunkIndex::Id& id) { return {id.data(), id.size()}; }
@@ -98,10 +98,11 @@ ChunkIndex worth_reusing(ChunkIndex index, const std::map<std::string, uint64_t>
   return index;
 }
 
-PackWriter::PackWriter(std::string backup, ChunkIndex base, Upload upload)
+PackWriter::PackWriter(std::string backup, ChunkIndex base, Upload upload, size_t full_pack_bytes)
     : backup_(std::move(backup)),
       base_(std::move(base)),
       upload_(std::move(upload)),
+      full_pack_bytes_(full_pack_bytes),
       chunker_(backup_chunking(), [this](std::string_view chunk) { return add_chunk(chunk); }) {
   std::ranges::sort(base_.chunks, {}, &ChunkIndex::Chunk::id);
 }
@@ -113,7 +114,7 @@ const ChunkIndex::Chunk* PackWriter::find_in_base(const ChunkIndex::Id& id) cons
 
 Status PackWriter::check_limits() const {
   if (index_.chunks.size() < kMostChunks && index_.packs.size() < kMostPacks) return {};
-  return Error(Reason::kRequestEntityTooLarge, "it is too large for a bucket");
+  return Error(Reason::kRequestEntityTooLarge, "it is too large for a backup");
 }
 
 Status PackWriter::reuse(ChunkIndex::Chunk known) {
@@ -147,7 +148,7 @@ Status PackWriter::add_chunk(std::string_view plain) {
   index_.chunks.push_back(
       {id, open_position_, static_cast<uint32_t>(open_.size()), static_cast<uint32_t>(box.size()), size});
   open_ += box;
-  return open_.size() < kFullPack ? Status() : upload_pack();
+  return open_.size() < full_pack_bytes_ ? Status() : upload_pack();
 }
 
 Status PackWriter::upload_pack() {
@@ -162,6 +163,15 @@ Result<ChunkIndex> PackWriter::finish() {
   TRY(chunker_.finish());
   if (!open_.empty()) TRY(upload_pack());
   base_ = {};
+  return std::move(index_);
+}
+
+ChunkIndex PackWriter::abandon() {
+  if (!open_.empty())
+    std::erase_if(index_.chunks, [&](const ChunkIndex::Chunk& chunk) { return chunk.pack == open_position_; });
+  std::erase_if(index_.chunks, [&](const ChunkIndex::Chunk& chunk) { return find_in_base(chunk.id) != nullptr; });
+  for (const ChunkIndex::Chunk& chunk : base_.chunks)
+    if (!reuse(chunk)) break;
   return std::move(index_);
 }
 

@@ -22,11 +22,13 @@ class PackWriter {
  public:
   using Upload = std::function<Status(const std::string& pack, const std::string& bytes)>;
   // Chunks that `base` has are not uploaded again. New packs are named after `backup`.
-  PackWriter(std::string backup, ChunkIndex base, Upload upload);
+  PackWriter(std::string backup, ChunkIndex base, Upload upload, size_t full_pack_bytes = 4 << 20);
   PackWriter(const PackWriter&) = delete;
 
   Status add(std::string_view bytes) { return chunker_.add(bytes); }
   Result<ChunkIndex> finish();
+  // Instead of finish(), after an upload has failed: the base and all uploaded chunks, as the base of another attempt.
+  ChunkIndex abandon();
 
   // For data that has been cut into chunks elsewhere. end_chunk() comes between add() and the others.
   Status end_chunk() { return chunker_.finish(); }
@@ -41,6 +43,7 @@ class PackWriter {
   const std::string backup_;
   ChunkIndex base_;  // Its chunks are sorted by ID.
   const Upload upload_;
+  const size_t full_pack_bytes_;
   ContentChunker chunker_;
   ChunkIndex index_;
   std::map<uint32_t, uint32_t> reused_;  // From a pack's position in base_ to that in index_.

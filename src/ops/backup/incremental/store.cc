@@ -15,7 +15,7 @@ namespace skerry::backup {
 namespace {
 
 constexpr std::string_view kRefsSuffix = ".refs", kPackSuffix = ".pack", kMarkSuffix = ".damaged",
-                           kSizesSuffix = ".sizes";
+                           kSizesSuffix = ".sizes", kPausedSuffix = ".paused";
 // Below this, the requests for an incremental backup would cost about as much as they save.
 constexpr int64_t kSmallestChunkedBackup = 256 << 10;
 constexpr size_t kChunkedAtOnce = 256 << 10;
@@ -46,7 +46,8 @@ std::set<std::string> packs_of_others(const std::string& backup, const ChunkInde
 // Whether pruning deletes a pack, a list of sizes or a mark.
 bool is_unused_file(const std::string& file, const std::vector<std::string>& deleted,
                     const std::set<std::string>& alive, const std::set<std::string>& needed) {
-  if (file.ends_with(kSizesSuffix)) return !alive.contains(file.substr(0, file.size() - kSizesSuffix.size()));
+  for (const std::string_view suffix : {kSizesSuffix, kPausedSuffix})
+    if (file.ends_with(suffix)) return !alive.contains(file.substr(0, file.size() - suffix.size()));
   const std::string subject = file.ends_with(kMarkSuffix) ? subject_of_mark(file) : file;
   if (!subject.ends_with(kPackSuffix)) return std::ranges::count(deleted, subject) > 0;
   return !alive.contains(backup_of_pack(subject)) && !needed.contains(subject);
@@ -120,6 +121,10 @@ std::string BackupStore::references_key(const std::string& name) const {
 
 std::string BackupStore::sizes_key(const std::string& name) const { return chunks_ + name + std::string(kSizesSuffix); }
 
+std::string BackupStore::paused_key(const std::string& name) const {
+  return chunks_ + name + std::string(kPausedSuffix);
+}
+
 std::string BackupStore::mark_key(const std::string& backup_or_pack) const {
   return chunks_ + backup_or_pack + std::string(kMarkSuffix);
 }
@@ -167,6 +172,7 @@ Result<ChunkIndex> BackupStore::begin(const std::string& name, PackReferences& o
   const Sizes present = without_damaged(TRY(list_chunks_folder()));
   std::map<int64_t, std::string, std::greater<>> earlier;
   for (const auto& [file, bytes] : present) {
+    if (file.ends_with(kPausedSuffix)) paused_.push_back(file.substr(0, file.size() - kPausedSuffix.size()));
     if (backup_of_references(file).empty()) continue;
     if (const auto references = read_references(file, bytes))
       earlier[references->sequence] = backup_of_references(file);
@@ -175,35 +181,50 @@ Result<ChunkIndex> BackupStore::begin(const std::string& name, PackReferences& o
   own.sequence = earlier.empty() ? 1 : earlier.begin()->first + 1;
   own.begun_s = clock_.now().time_since_epoch() / seconds(1);
   ChunkIndex base;
-  std::string base_name;
+  std::string base_key;
   for (const auto& [sequence, candidate] : earlier) {
     // One that is unfinished, damaged or of another passphrase is passed over.
-    auto index = download_index(repository_, index_key(candidate));
+    const std::string key = std::ranges::count(paused_, candidate) > 0 ? paused_key(candidate) : index_key(candidate);
+    auto index = download_index(repository_, key);
     if (!index && index.error().is(Reason::kServiceUnavailable)) return index.error();
     if (!index) continue;
     // Without them, nodes send all their data, but it is still not uploaded again.
     if (auto sizes = repository_.get(sizes_key(candidate))) (void)index->decode_sizes(std::move(*sizes));
     base = worth_reusing(std::move(*index), present);
-    base_name = candidate;
+    base_key = key;
     break;
   }
   for (const ChunkIndex::Chunk& chunk : base.chunks) own.packs.insert(base.packs[chunk.pack].name);
   TRY(repository_.put_as_is(references_key(name), own.encoded()));
-  if (!base_name.empty() && !TRY(has_object(index_key(base_name)))) return ChunkIndex{};
+  if (!base_key.empty() && !TRY(has_object(base_key))) return ChunkIndex{};
   return base;
 }
 
-Status BackupStore::put_chunks(const std::string& name, const BackupTar& tar) {
+Status BackupStore::put_chunks(const std::string& name, const BackupTar& tar, bool& is_paused) {
   PackReferences own;
   ChunkIndex base = TRY(begin(name, own));
   if (TRY(repository_.expires(references_key(name)))) {
     TRY(repository_.remove(references_key(name)));
     return repository_.put(index_key(name), tar.whole());
   }
-  PackWriter writer(name, std::move(base), [this](const std::string& pack, const std::string& bytes) {
+  // The first pack is always sent, so that each attempt makes progress, and so is the last.
+  bool may_pause = false;
+  std::optional<UplinkWait> pause;
+  PackWriter writer(name, std::move(base), [&](const std::string& pack, const std::string& bytes) -> Status {
+    if (std::exchange(may_pause, true)) pause = repository_.upload_pause();
+    if (pause) return Error(Reason::kTooManyRequests, "its upload continues later, because " + pause->message);
     return repository_.put_as_is(chunks_ + pack, bytes);
   });
-  TRY(tar.write_to(writer));
+  Status written = tar.write_to(writer);
+  if (written) written = writer.end_chunk();
+  if (pause) {
+    const ChunkIndex uploaded = writer.abandon();
+    TRY(repository_.put(sizes_key(name), archive::text_source(uploaded.encoded_sizes())));
+    TRY(repository_.put(paused_key(name), uploaded.encoded()));
+    is_paused = true;
+  }
+  if (!written) return written;
+  may_pause = false;
   const ChunkIndex index = TRY(writer.finish());
   TRY(repository_.put(sizes_key(name), archive::text_source(index.encoded_sizes())));
   own.packs = packs_of_others(name, index);
@@ -220,9 +241,22 @@ Status BackupStore::put_chunks(const std::string& name, const BackupTar& tar) {
 Status BackupStore::put(const std::string& name, const BackupTar& tar) {
   TRY(repository_.check_passphrase());
   if (tar.bytes() < kSmallestChunkedBackup) return repository_.put(index_key(name), tar.whole());
-  Status stored = put_chunks(name, tar);
-  if (!stored) (void)remove({name});
+  bool is_paused = false;
+  paused_.clear();
+  Status stored = put_chunks(name, tar, is_paused);
+  std::erase(paused_, name);
+  if (stored || is_paused) (void)remove_paused();
+  else (void)remove({name});
   return stored;
+}
+
+Status BackupStore::remove_paused() {
+  std::vector<std::string> unfinished;
+  for (const std::string& name : paused_) {
+    TRY(repository_.remove(paused_key(name)));
+    if (!TRY(has_object(index_key(name)))) unfinished.push_back(name);
+  }
+  return unfinished.empty() ? Status() : remove(unfinished);
 }
 
 Result<archive::Source> BackupStore::get(const std::string& name) {
@@ -277,7 +311,8 @@ Status BackupStore::remove(const std::vector<std::string>& names) {
       auto references = read_references(file, bytes);
       if (!references && references.error().is(Reason::kNotFound)) continue;
       if (!references) return references.error();
-      if (now_s - references->begun_s < kAbandonedAfterS || TRY(has_object(index_key(backup)))) {
+      if (now_s - references->begun_s < kAbandonedAfterS || after.contains(backup + std::string(kPausedSuffix)) ||
+          TRY(has_object(index_key(backup)))) {
         alive.insert(backup);
         needed.merge(references->packs);
         continue;

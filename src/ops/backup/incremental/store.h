@@ -4,6 +4,7 @@
 //   <folder>chunks/<ns>/<backup>.<n>.pack    the chunks that the backup before it did not have (packs.h)
 //   <folder>chunks/<ns>/<backup>.refs        which packs of other backups it needs
 //   <folder>chunks/<ns>/<backup>.sizes       the plain sizes of its chunks, which only save traffic (transfer.h)
+//   <folder>chunks/<ns>/<backup>.paused      an index of what it had uploaded when the uplink allowance ended
 //   <folder>chunks/<ns>/<name>.damaged       a mark on a backup or pack that has failed verification (verifier.h)
 //
 // A backup exists once its index does, which is written last and deleted first. No index refers to another, so any
@@ -37,6 +38,7 @@ class BackupStore {
         chunks_(folder_ + std::string(kChunksFolder) + ns + "/") {}
 
   // Uploads what the latest backup lacks, and reads that back. After a failure, there is no such backup.
+  // If it has failed because of Repository::upload_pause(), the next one reuses what it has uploaded.
   Status put(const std::string& name, const BackupTar& tar);
   Result<archive::Source> get(const std::string& name);
   // Whether the backup exists, or its removal was interrupted.
@@ -62,13 +64,16 @@ class BackupStore {
   Result<bool> has_object(const std::string& key);
   Result<PackReferences> read_references(const std::string& file, uint64_t bytes);
   Result<ChunkIndex> begin(const std::string& name, PackReferences& own);
-  Status put_chunks(const std::string& name, const BackupTar& tar);
+  std::string paused_key(const std::string& name) const;
+  Status put_chunks(const std::string& name, const BackupTar& tar, bool& is_paused);
+  Status remove_paused();
   Status add_backups_without_references(const Sizes& files, std::set<std::string>& alive,
                                         std::set<std::string>& needed);
 
   Repository& repository_;
   const Clock& clock_;
   const std::string folder_, chunks_;
+  std::vector<std::string> paused_;  // The paused backups that begin() has found.
 };
 
 // The backup that has stored this pack; empty if `file` is not the name of a pack.

@@ -161,6 +161,8 @@ class ScheduleController final : public client::AddOn, client::Reconciler {
 
   client::AddOnContext& context_;
   const ScheduleSettings settings_;
+  const UplinkAllowance allowance_ =
+      settings_.is_metered ? settings_.open_allowance(context_.clock) : UplinkAllowance();
   std::atomic<bool> stopping_{false};
   Guarded<std::set<Repository*>> open_repositories_;
   Guarded<std::map<std::string, Retry>> retries_;  // by the key of a schedule whose last attempt failed
@@ -213,9 +215,20 @@ Result<milliseconds> ScheduleController::attend(const api::ObjectPtr& stored) {
   else if (const MonoTime now = context_.clock.mono(); now < retry.due) return schedule_wait(retry.due - now);
 
   auto due = schedule->due(stored->meta().uid, context_.clock.now());
-  const bool is_due = due && *due <= context_.clock.now();
+  bool is_due = due && *due <= context_.clock.now();
   const bool is_idle =
       status.text("state") == schedule_state::kScheduled || status.text("state") == schedule_state::kSuspended;
+  // A restore does not wait for the uplink, and neither does the check whether one is needed.
+  if (const auto wait = is_due ? allowance_.wait() : std::nullopt) {
+    const bool has_request = asks_for_refresh(object) || request != status.text("handledRestore");
+    if (!has_request && status.has_checked() && (is_idle || status.text("state") == schedule_state::kRetrying)) {
+      const std::string more = status.shortcomings();
+      TRY(status.publish(is_idle ? schedule_state::kScheduled : schedule_state::kRetrying,
+                         "the backup waits, because " + wait->message + (more.empty() ? "" : "; " + more)));
+      return wait->ask_again;
+    }
+    is_due = !has_request && status.text("state") == schedule_state::kRestoreRequired;
+  }
   if (asks_for_refresh(object)) {
     Json patch;
     patch["metadata"]["annotations"][kRefreshRequest] = nullptr;
@@ -277,6 +290,7 @@ Status ScheduleController::attempt(const api::ObjectPtr& stored, const Schedule&
        .restore_releases = [&](const Json& contents) { return settings_.restore_releases(context_, ns, contents); },
        .hooks = schedule.hooks});
   const std::string request = restore_request_of(stored->json());
+  (*repository)->set_allowance(allowance_, /*pauses=*/request == status.text("handledRestore"));
   return ScheduleRun(backups, status, stored->meta().name, record)
       .run(schedule, request == status.text("handledRestore") ? "" : request, is_due);
 }

@@ -28,6 +28,7 @@ struct ScheduleSettings {
   // Called when a new site has listed its bucket.
   std::function<Status(client::Client&)> start_missed_restores{};
   bool is_metered = false;  // The repository is behind a metered uplink.
+  std::function<UplinkAllowance(const Clock&)> open_allowance{};
 };
 
 std::unique_ptr<client::AddOn> make_schedule_controller(client::AddOnContext& context, ScheduleSettings settings);
