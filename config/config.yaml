@@ -551,6 +551,9 @@
 # File that contains the recovery code.
 #replace-code-file: ""
 
+# Restore the node backup on this peer instead of the newest.
+#replace-from: ""
+
 # ---- Node ----
 # For servers and agents.
 

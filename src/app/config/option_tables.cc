@@ -312,6 +312,8 @@ const std::vector<Option> kReplacement = {
     {"replace-code", 0, kString, "", "Node replacement",
      "Recovery code from `skerry replace enable`; without a node name, the one missing node is replaced", "CODE"},
     {"replace-code-file", 0, kString, "", "Node replacement", "File that contains the recovery code", "FILE"},
+    {"replace-from", 0, kString, "", "Node replacement", "Restore the node backup on this peer instead of the newest",
+     "NODE"},
 };
 
 const std::vector<Option> kNode = {

@@ -47,7 +47,7 @@ Result<std::optional<estate::Inheritance>> restore_node_backup(const Layout& lay
   if (backup.seed.empty()) return std::optional<estate::Inheritance>();
   if (backup.exists) LOG_INFO("estate", "looking for the node backup of " << name << ". " << skip << " and restart");
   auto restored = estate::inherit(layout.data_dir, [&](const std::string&) { return backup.seed; }, name, clock,
-                                  {.on_server = on_server, .waits = backup.exists});
+                                  {.on_server = on_server, .waits = backup.exists, .peer = backup.peer});
   if (restored) return std::optional(std::move(*restored));
   if (!restored.error().is(Reason::kServiceUnavailable)) return restored.error();
   LOG_WARN("estate", "continuing without a node backup: " << restored.error().message);
@@ -129,7 +129,7 @@ Result<NodeBackup> backup_by_code(const Options& options, const std::string& nam
     text = TRY(os::read_file(file, 4096));
   if (text.empty()) return NodeBackup();
   const std::string code = TRY(estate::parse_code(text));
-  return NodeBackup{estate::seed_of(code, name), true};
+  return NodeBackup{estate::seed_of(code, name), true, options.text("replace-from")};
 }
 
 Result<NodeBackup> request_name(const Options& options, const Layout& layout, const std::string& token,
@@ -148,7 +148,8 @@ Result<NodeBackup> request_name(const Options& options, const Layout& layout, co
   for (MonoTime deadline = clock.mono() + kNameTransferRetries;; sleep_for(seconds(1))) {
     const Result<Json> answer = ask_server_of_token(options.text("server"), parsed, request, false);
     if (answer && !answer->contains("pending"))
-      return NodeBackup{base64_decode(json::str(*answer, "seed")).value_or(""), json::boolean(*answer, "backup")};
+      return NodeBackup{base64_decode(json::str(*answer, "seed")).value_or(""), json::boolean(*answer, "backup"),
+                        options.text("replace-from")};
     std::string status = "waiting until the server has marked node " + name + " as unreachable";
     if (answer) {
       if (heartbeat.empty()) heartbeat = json::str(*answer, "pending");
@@ -211,7 +212,7 @@ Status see_to_succession(const Options& options, const Layout& layout, const std
   }
   const std::string key = TRY(has_code ? estate::parse_code(code) : seed_by_approval(options, layout, name, token));
   const auto seed_of = [&](const std::string& node) { return has_code ? estate::seed_of(key, node) : key; };
-  estate::InheritOptions checked;
+  estate::InheritOptions checked{.peer = options.text("replace-from")};
   checked.check = [&](const estate::Holder& visitor, const Json& cluster) {
     return ask_if_replaceable(options.text("server"), visitor, cluster);
   };

@@ -24,6 +24,7 @@ Status claim_inheritance(const Layout& layout, const std::string& name, http::Cl
 struct NodeBackup {
   std::string seed;     // its key; empty if that is not known
   bool exists = false;  // the restore waits for it
+  std::string peer{};   // the setting replace-from
 };
 // By the settings replace-code and replace-code-file. Empty without them.
 Result<NodeBackup> backup_by_code(const Options& options, const std::string& name);

@@ -107,7 +107,7 @@ Status replace_failed_server(const Options& options, const Layout& layout, const
     if (!has_store) {
       const std::string token = TRY(auth::read_token(cluster.token));
       const NodeBackup offered = TRY(request_name(options, layout, token, clock));
-      backup = {has_code ? backup.seed : offered.seed, offered.exists};
+      backup = {has_code ? backup.seed : offered.seed, offered.exists, offered.peer};
     }
     if (!options.flag("disable-agent")) TRY(restore_server_volumes(layout, name, backup, clock));
     return auth::write_secret_file(estate_dir(layout) + "/name", name);

@@ -212,6 +212,14 @@ Result<std::shared_ptr<void>> Agent::freeze(const std::string& ns, const std::se
   return storage_->copies().freeze(ns, volume_ids, pods_->list(), runtime_);
 }
 
+Result<Json> Agent::take_snapshots(const std::string& ns, const Json& volumes, milliseconds freeze_limit,
+                                   const std::function<Status()>& goes_on) {
+  const auto pods = [this] { return pods_->list(); };
+  return storage_->copies().take_snapshots(ns, volumes, freeze_limit, goes_on, pods, runtime_);
+}
+
+std::string Agent::snapshot_directory() const { return storage_->copies().snapshot_directory(); }
+
 void Agent::schedule_housekeeping() {
   core_.pod_work().post_after(kHousekeepingPeriod, [this] {
     run_housekeeping();

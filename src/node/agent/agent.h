@@ -70,6 +70,10 @@ class Agent final : public KubeletApi {
   std::set<std::string> images_in_use() const { return pods_->images_in_use(); }
   // Freezes the pods that use these volumes until the result is destroyed.
   Result<std::shared_ptr<void>> freeze(const std::string& ns, const std::set<std::string>& volume_ids);
+  // See VolumeCopies.
+  Result<Json> take_snapshots(const std::string& ns, const Json& volumes, milliseconds freeze_limit,
+                              const std::function<Status()>& goes_on);
+  std::string snapshot_directory() const;
 
   // KubeletApi, implemented in kubelet_view.cc.
   Result<ContainerRef> find_container(const std::string& ns, const std::string& pod, const std::string& container,

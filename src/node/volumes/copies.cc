@@ -130,7 +130,7 @@ class VolumeCopies::Copy final : public runtime::Session {
     for (const Json& volume : json::list_of(order_, "volumes"))
       if (!json::str(volume, "image").empty() && !json::str(volume, "path").empty())
         TRY(os::write_all(all_.holds_.lock()->at(ns_).note.get(),
-                          json::str(volume, "path").append(kFrozenMount) + "\n"));
+                          json::str(volume, "mount", json::str(volume, "path")).append(kFrozenMount) + "\n"));
     return all_.hold_pods(ns_, all_.users_of(snapshots_.volumes), snapshots_.pods(), *snapshots_.runtime);
   }
 
@@ -390,6 +390,25 @@ Result<Json> VolumeCopies::take_snapshot(const SnapshotOrder& wanted, const std:
   order["note"] = directory_ + "/" + wanted.ns;
   order["volumes"][0] = {{"path", wanted.path}, {"image", wanted.image}, {"snapshot", wanted.directory}};
   Copy copy(*this, wanted.ns, {{wanted.volume_id}, pods, &runtime, wanted.goes_on});
+  TRY(copy.start(order));
+  const std::string said = TRY(copy.copier().result(copy.wait()));
+  return json::parse_json(said);
+}
+
+Result<Json> VolumeCopies::take_snapshots(const std::string& ns, Json volumes, milliseconds freeze_limit,
+                                          const std::function<Status()>& goes_on,
+                                          const std::function<std::vector<Json>()>& pods, runtime::Runtime& runtime) {
+  std::set<std::string> ids;
+  for (Json& volume : volumes) {
+    ids.insert(json::str(volume, "id"));
+    const std::string mount = mount_of(json::str(volume, "id"));
+    volume["mount"] = mount;
+    volume["image"] = mount.empty() ? "" : image_of("", json::str(volume, "localPath"));
+  }
+  Json order = {{"task", volume_copy::kTakeSnapshot}, {"freezeMs", freeze_limit.count()}, {"forBackup", true}};
+  order["note"] = directory_ + "/" + ns;
+  order["volumes"] = std::move(volumes);
+  Copy copy(*this, ns, {ids, pods, &runtime, goes_on});
   TRY(copy.start(order));
   const std::string said = TRY(copy.copier().result(copy.wait()));
   return json::parse_json(said);

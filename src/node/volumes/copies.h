@@ -46,6 +46,10 @@ class VolumeCopies {
   // Blocks until the snapshot is on the disk. Returns {takenNs, frozenMs}.
   Result<Json> take_snapshot(const SnapshotOrder& order, const std::function<std::vector<Json>()>& pods,
                              runtime::Runtime& runtime);
+  // The same for several local volumes at one moment: [{id, claim, localPath, path, snapshot}].
+  Result<Json> take_snapshots(const std::string& ns, Json volumes, milliseconds freeze_limit,
+                              const std::function<Status()>& goes_on, const std::function<std::vector<Json>()>& pods,
+                              runtime::Runtime& runtime);
   const std::string& snapshot_directory() const { return snapshot_directory_; }
   // Where a volume of a built-in class is mounted. Empty if it is not.
   std::string mount_of(const std::string& volume_id) const;

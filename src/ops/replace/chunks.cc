@@ -5,6 +5,7 @@
 #include "lib/base/strings.h"
 #include "lib/crypto/box.h"
 #include "lib/crypto/primitives.h"
+#include "lib/crypto/sha256.h"
 
 namespace skerry::estate {
 namespace {
@@ -42,6 +43,13 @@ Result<std::string> seal_chunk(const std::string& secret, const std::string& id,
 
 Result<std::string> open_chunk(const std::string& secret, const std::string& id, std::string_view sealed) {
   return crypt::unseal(crypt::Method::kAesGcm, crypt::hmac_sha256(secret, "seal"), id, sealed);
+}
+
+std::string pack_id(std::string_view pack) { return base64url_encode(crypt::sha256(pack)).substr(0, kIdLetters); }
+
+Result<std::string> open_object(const std::string& secret, const std::string& id, std::string_view stored) {
+  if (pack_id(stored) == id) return std::string(stored);
+  return open_chunk(secret, id, stored);
 }
 
 Chunker::Chunker(const std::string& secret, Size size, Take take)

@@ -28,6 +28,11 @@ std::string chunk_id(const std::string& secret, std::string_view plain);
 Result<std::string> seal_chunk(const std::string& secret, const std::string& id, std::string_view plain, Random&);
 Result<std::string> open_chunk(const std::string& secret, const std::string& id, std::string_view sealed);
 
+// A pack (packed_volume.h) is encrypted already, and is named by its hash.
+std::string pack_id(std::string_view pack);
+// Returns a pack as it is, and the plain text of a chunk. Fails if the object is damaged.
+Result<std::string> open_object(const std::string& secret, const std::string& id, std::string_view stored);
+
 // Derives the gear table from `secret`.
 class Chunker : public ContentChunker {
  public:

@@ -20,16 +20,16 @@ Deposit::Deposit(Caller& caller, const Holding& holding, const std::vector<Neigh
                  const DamagedChunks& damaged)
     : caller_(caller), holding_(holding) {
   for (const Neighbour& keeper : keepers) {
-    keepers_.push_back({keeper, {}});
+    Peer& peer = peers_.emplace(keeper.name, Peer{keeper}).first->second;
     const auto listed = call(keeper, "list", {}, "");
-    if (!listed) drop(keepers_.size() - 1, listed.error());
-    else
-      for (std::string& id : ids_in(listed->payload)) keepers_.back().has.insert(std::move(id));
+    if (!listed) {
+      drop(keeper.name, listed.error());
+      continue;
+    }
+    const auto known = damaged.find(keeper.name);
+    for (const std::string& id : ids_in(listed->payload))
+      (known != damaged.end() && known->second.contains(id) ? peer.damaged : peer.has).insert(id);
   }
-  for (With& keeper : keepers_)
-    if (const auto ids = damaged.find(keeper.who.name); ids != damaged.end())
-      for (const std::string& id : ids->second)
-        if (keeper.has.erase(id) > 0) keeper.damaged.insert(id);
 }
 
 Result<Statement> Deposit::call(const Neighbour& keeper, const char* op, Json says, std::string_view payload) {
@@ -43,95 +43,161 @@ Result<Statement> Deposit::call(const Neighbour& keeper, const char* op, Json sa
   return answer;
 }
 
-void Deposit::drop(size_t keeper, const Error& why) {
+std::vector<Neighbour> Deposit::keepers() const {
+  std::vector<Neighbour> all;
+  all.reserve(peers_.size());
+  for (const auto& [name, peer] : peers_) all.push_back(peer.who);
+  return all;
+}
+
+void Deposit::drop(const std::string& keeper, const Error& why) {
   last_loss_ = Error(Reason::kServiceUnavailable, why.message);
-  lost_.push_back(keepers_[keeper].who);
-  keepers_.erase(keepers_.begin() + static_cast<ptrdiff_t>(keeper));
+  lost_.push_back(peers_.at(keeper).who);
+  peers_.erase(keeper);
 }
 
-size_t Deposit::count_having(const Json& part, bool damaged_too) const {
-  size_t count = 0;
-  const std::vector<std::string> ids = ids_in(json::str(part, "chunks"));
-  for (const With& keeper : keepers_)
-    count += !ids.empty() && std::ranges::all_of(ids, [&](const std::string& id) {
-      return keeper.has.contains(id) || (damaged_too && keeper.damaged.contains(id));
-    });
-  return count;
-}
-
-bool Deposit::all_have(const Json& part) const { return count_having(part, false) == keepers_.size(); }
-bool Deposit::some_have(const Json& part) const { return count_having(part, true) > 0; }
-
-Status Deposit::take(std::string_view chunk, bool vital, std::string& ids) {
+Status Deposit::check() const {
   if (SystemClock().mono() >= deadline_) return frozen_too_long();
-  if (keepers_.empty()) return last_loss_;
-  if (ids.size() / kIdLetters >= kMostChunks) return Error(Reason::kRequestEntityTooLarge, "it is too large");
-  const std::string id = chunk_id(holding_.holder.secret, chunk);
-  ids += id;
-  if (std::ranges::all_of(keepers_, [&](const With& keeper) { return keeper.has.contains(id); })) return {};
-  SystemRandom random;
-  waiting_.push_back({id, TRY(seal_chunk(holding_.holder.secret, id, chunk, random)), vital});
-  waiting_bytes_ += chunk.size();
-  return deadline_ == MonoTime::max() || waiting_bytes_ > kWaitsWhileFrozen ? send() : Status();
+  return peers_.empty() ? Status(last_loss_) : Status();
 }
 
-// What does not fit must not take the room of the parts that follow.
-void Deposit::take_back() {
-  for (With& keeper : keepers_) {
-    (void)call(keeper.who, "forget", {}, keeper.given);
-    for (const std::string& id : ids_in(std::exchange(keeper.given, ""))) keeper.has.erase(id);
+bool Deposit::has_all_of(const std::string& keeper, const Json& part) const {
+  const std::vector<std::string> ids = ids_in(json::str(part, "chunks"));
+  const std::set<std::string>& has = peers_.at(keeper).has;
+  return !ids.empty() && std::ranges::all_of(ids, [&](const std::string& id) { return has.contains(id); });
+}
+
+bool Deposit::all_have(const Json& part) const {
+  return std::ranges::all_of(peers_, [&](const auto& peer) { return has_all_of(peer.first, part); });
+}
+
+bool Deposit::is_everywhere(const std::string& id) const {
+  return std::ranges::all_of(peers_, [&](const auto& peer) { return peer.second.has.contains(id); });
+}
+
+Result<std::string> Deposit::fetch(const std::string& id) {
+  for (const Neighbour& keeper : keepers()) {
+    Peer& peer = peers_.at(keeper.name);
+    if (!peer.has.contains(id)) continue;
+    auto answer = call(keeper, "get", {{"id", id}}, "");
+    if (answer && open_object(holding_.holder.secret, id, answer->payload)) return std::move(answer->payload);
+    if (!answer && answer.error().is(Reason::kExpired)) return answer.error();
+    peer.damaged.insert(peer.has.extract(id));
+    if (!answer && !read_head(caller_, holding_.holder, keeper)) drop(keeper.name, answer.error());
   }
+  return Error(Reason::kNotFound, "no backup peer has an intact copy of a chunk");
+}
+
+Status Deposit::put(Peer& peer, const Object& object) {
+  if (peer.has.contains(object.id)) return {};
+  TRY(call(peer.who, "put", {{"id", object.id}, {"vital", object.vital}}, object.bytes));
+  const bool is_repair = peer.damaged.contains(object.id);
+  if (!is_repair) peer.given += object.id;
+  const auto stored = call(peer.who, "get", {{"id", object.id}}, "");
+  if (stored && (stored->payload == object.bytes || open_object(holding_.holder.secret, object.id, stored->payload))) {
+    peer.has.insert(object.id);
+    return {};
+  }
+  if (is_repair) return {};  // An earlier release does not replace an object. The verifier reports that.
+  if (!stored) return stored.error();
+  (void)call(peer.who, "forget", {}, object.id);
+  return internal_error("keeper " + peer.who.name + " does not return the data that it was sent");
 }
 
 Status Deposit::send() {
   waiting_bytes_ = 0;
-  for (const Waiting& chunk : std::exchange(waiting_, {})) {
-    Json says;
-    says["id"] = chunk.id;
-    says["vital"] = chunk.vital;
-    for (size_t i = keepers_.size(); i-- > 0;) {
-      if (keepers_[i].has.contains(chunk.id)) continue;
-      const auto put = call(keepers_[i].who, "put", says, chunk.sealed);
-      if (put) {
-        keepers_[i].has.insert(chunk.id);
-        keepers_[i].given += chunk.id;
-      } else if (put.error().is(Reason::kRequestEntityTooLarge)) {
-        return take_back(), put.error();
-      } else if (SystemClock().mono() + milliseconds(10) >= deadline_) {
-        return put.error();
-      } else {
-        drop(i, put.error());
-      }
+  for (const Object& object : std::exchange(waiting_, {}))
+    for (const Neighbour& keeper : keepers()) {
+      Status stored = put(peers_.at(keeper.name), object);
+      if (stored) continue;
+      if (stored.error().is(Reason::kRequestEntityTooLarge) || stored.error().is(Reason::kExpired)) return stored;
+      drop(keeper.name, stored.error());
     }
-  }
-  return keepers_.empty() ? Status(last_loss_) : Status();
+  return check();
 }
 
-Result<std::string> Deposit::add(const Writer& write, bool vital) {
-  for (With& keeper : keepers_) keeper.given.clear();
+Status Deposit::enqueue(Object object) {
+  waiting_bytes_ += object.bytes.size();
+  waiting_.push_back(std::move(object));
+  return deadline_ == MonoTime::max() || waiting_bytes_ > kWaitsWhileFrozen ? send() : Status();
+}
+
+Result<std::string> Deposit::add(const WriteStream& write, bool vital) {
+  const std::string& secret = holding_.holder.secret;
   std::string ids;
-  Chunker chunker(holding_.holder.secret, vital ? Chunker::Size::kSmall : Chunker::Size::kLarge,
-                  [&](std::string_view chunk) { return take(chunk, vital, ids); });
+  Chunker chunker(secret, vital ? Chunker::Size::kSmall : Chunker::Size::kLarge, [&](std::string_view chunk) -> Status {
+    if (ids.size() / kIdLetters >= kMostChunks) return Error(Reason::kRequestEntityTooLarge, "it is too large");
+    const std::string id = chunk_id(secret, chunk);
+    ids += id;
+    if (is_everywhere(id)) return check();
+    SystemRandom random;
+    std::string sealed = TRY(seal_chunk(secret, id, chunk, random));
+    return enqueue({id, std::move(sealed), vital});
+  });
   TRY(write([&](std::string_view bytes) { return chunker.add(bytes); }));
   TRY(chunker.finish());
   return ids;
 }
 
+PackStorage Deposit::packs() {
+  return {.has = [this](const std::string& id) { return is_everywhere(id); },
+          .fetch = [this](const std::string& id) { return fetch(id); },
+          .put =
+              [this](const std::string& id, const std::string& pack) {
+                return enqueue({id, pack});
+              }};
+}
+
+void Deposit::replicate(const Json& part) {
+  if (!part.contains("stamp")) return;  // It has another key (portable_volumes).
+  (void)all_or_nothing([&]() -> Status {
+    for (const std::string& id : ids_in(json::str(part, "chunks"))) {
+      if (is_everywhere(id)) continue;
+      if (auto bytes = fetch(id)) TRY(enqueue({id, std::move(*bytes)}));
+    }
+    return {};
+  });
+}
+
+Status Deposit::all_or_nothing(const std::function<Status()>& upload) {
+  for (auto& [name, peer] : peers_) peer.given.clear();
+  Status uploaded = upload();
+  if (uploaded) return {};
+  waiting_.clear();
+  for (auto& [name, peer] : peers_) {
+    (void)call(peer.who, "forget", {}, peer.given);
+    for (const std::string& id : ids_in(peer.given)) peer.has.erase(id);
+  }
+  return uploaded;
+}
+
+// A peer refuses a list with an object that it lacks. Of an incomplete volume, it keeps what it has.
+std::string Deposit::ids_to_keep(const Peer& peer, const Json& parts) {
+  std::string ids, optional;
+  for (const Json& part : parts) {
+    (part.contains("incomplete") ? optional : ids) += json::str(part, "chunks");
+    optional += json::str(part, {"earlier", peer.who.name, "chunks"});
+  }
+  for (const std::string& id : ids_in(optional))
+    if (peer.has.contains(id) || peer.damaged.contains(id)) ids += id;
+  return ids;
+}
+
 Result<std::vector<std::string>> Deposit::commit(const Json& manifest, Json head) {
-  std::string ids = TRY(add([&](const backup::Sink& out) { return out(json::dump(manifest)); }, true));
+  const std::string manifest_ids = TRY(add([&](const backup::Sink& out) { return out(json::dump(manifest)); }, true));
   head["op"] = "head";
-  head["manifest"] = ids;
-  for (const Json& part : json::find(manifest, "parts")) ids += json::str(part, "chunks");
-  if (ids.size() / kIdLetters > kMostChunks)
-    return Error(Reason::kRequestEntityTooLarge, "the node backup is too large");
+  head["manifest"] = manifest_ids;
   Json says;
   says["head"] = holding_.holder.state(std::move(head));
   std::vector<std::string> names;
-  for (size_t i = keepers_.size(); i-- > 0;)
-    if (const auto kept = call(keepers_[i].who, "commit", says, ids)) names.push_back(keepers_[i].who.name);
-    else drop(i, kept.error());
+  for (const Neighbour& keeper : keepers()) {
+    const std::string ids = manifest_ids + ids_to_keep(peers_.at(keeper.name), json::find(manifest, "parts"));
+    if (ids.size() / kIdLetters > kMostChunks)
+      return Error(Reason::kRequestEntityTooLarge, "the node backup is too large");
+    if (const auto kept = call(keeper, "commit", says, ids)) names.push_back(keeper.name);
+    else drop(keeper.name, kept.error());
+  }
   if (names.empty()) return last_loss_;
-  std::ranges::sort(names);
   return names;
 }
 

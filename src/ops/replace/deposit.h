@@ -1,67 +1,74 @@
-// Deposit: one generation of this box's estate on its way to its keepers.
+// Deposit: the upload of one generation of this node's backup to its peers.
 //
-// The manifest names its parts: {parts: {key: {chunks: ids, stamp, time, ...}}}. A keeper is sent the chunks that it
-// lacks. One that fails is left out of the rest, and keeps the generation it had. Where one has no room, the part
-// fails.
+// The manifest names its parts: {parts: {key: {chunks: IDs, stamp, time, ...}}}. A peer is sent the objects that it
+// lacks, and each is read back before the commit deletes anything. A peer that fails is left out of the rest, and keeps
+// the generation that it had. If a peer has no room, the part fails.
 #pragma once
 
-#include <functional>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
 
-#include "ops/backup/volumes/files.h"
 #include "ops/replace/calls.h"
 #include "ops/replace/chunks.h"
 #include "ops/replace/holding.h"
+#include "ops/replace/packed_volume.h"
 #include "ops/replace/verifier.h"
 
 namespace skerry::estate {
 
 class Deposit {
  public:
-  // Asks them what they have. Damaged chunks count as missing.
+  // Asks them what they have. Damaged objects count as missing.
   Deposit(Caller& caller, const Holding& holding, const std::vector<Neighbour>& keepers, const DamagedChunks& damaged);
 
-  bool has_keepers() const { return !keepers_.empty(); }
-  bool all_have(const Json& part) const;
-  bool some_have(const Json& part) const;  // Here, damaged chunks count as present.
-
-  using Writer = std::function<Status(const backup::Sink&)>;
-  // The ids of what `write` gives. Some megabytes may wait in memory until send(): nobody waits for a keeper who has
-  // changed little. `vital`: small, and without it there is no estate.
-  Result<std::string> add(const Writer& write, bool vital);
-  Status send();
-  // While pods are frozen: what is not done by then fails. MonoTime::max(): there is time again.
-  void set_deadline(MonoTime deadline) { deadline_ = deadline; }
-
-  // `head`: what it says beside the manifest. The names of those who have the generation now.
-  Result<std::vector<std::string>> commit(const Json& manifest, Json head);
+  std::vector<Neighbour> keepers() const;
+  void drop(const std::string& keeper, const Error& why);
   const std::vector<Neighbour>& lost() const { return lost_; }
+  // Fails if no peer is left, or after the deadline.
+  Status check() const;
+  bool has_all_of(const std::string& keeper, const Json& part) const;
+  bool all_have(const Json& part) const;
+
+  // Stores a stream as sealed chunks, and returns their IDs. `vital`: it is small, and there is no backup without it.
+  Result<std::string> add(const WriteStream& write, bool vital);
+  PackStorage packs();
+  // Copies the part's objects from the peers that have them to the others, as far as possible.
+  void replicate(const Json& part);
+  // If `upload` fails, what it has stored is deleted, so that it does not take the room of other parts.
+  Status all_or_nothing(const std::function<Status()>& upload);
+
+  // While there is a deadline, pods are frozen, and some megabytes wait in memory until send().
+  void set_deadline(MonoTime deadline) { deadline_ = deadline; }
+  Status send();
+
+  // `head`: what it says beside the manifest. Returns the names of the peers that have the generation now.
+  Result<std::vector<std::string>> commit(const Json& manifest, Json head);
 
  private:
-  struct With {
+  struct Peer {
     Neighbour who;
-    std::set<std::string> has;
-    std::string given{};              // since the last add() began
-    std::set<std::string> damaged{};  // The keeper has listed them.
+    std::set<std::string> has{}, damaged{};
+    std::string given{};  // Since all_or_nothing() began.
   };
-  struct Waiting {
-    std::string id, sealed;
-    bool vital;
+  struct Object {
+    std::string id, bytes;
+    bool vital = false;
   };
   Result<Statement> call(const Neighbour& keeper, const char* op, Json says, std::string_view payload);
-  Status take(std::string_view chunk, bool vital, std::string& ids);
-  void take_back();
-  void drop(size_t keeper, const Error& why);
-  size_t count_having(const Json& part, bool damaged_too) const;
+  bool is_everywhere(const std::string& id) const;
+  Result<std::string> fetch(const std::string& id);
+  Status enqueue(Object object);
+  Status put(Peer& peer, const Object& object);
+  static std::string ids_to_keep(const Peer& peer, const Json& parts);
 
   Caller& caller_;
   const Holding& holding_;
-  std::vector<With> keepers_;
+  std::map<std::string, Peer> peers_;
   std::vector<Neighbour> lost_;
   Error last_loss_{Reason::kServiceUnavailable, "no backup peer is reachable"};
-  std::vector<Waiting> waiting_;
+  std::vector<Object> waiting_;
   size_t waiting_bytes_ = 0;
   MonoTime deadline_ = MonoTime::max();
 };

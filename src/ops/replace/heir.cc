@@ -17,6 +17,9 @@
 #include "ops/backup/volumes/files.h"
 #include "ops/replace/calls.h"
 #include "ops/replace/chunks.h"
+#include "ops/replace/keeper.h"
+#include "ops/replace/lineage.h"
+#include "ops/replace/packed_volume.h"
 #include "ops/replace/rows.h"
 #include "ops/replace/volume_files.h"
 
@@ -49,7 +52,8 @@ class Restorer {
         volumes_only_(volumes_only) {}
 
   // What the row kAboutRows says. Gone: no keeper has a chunk as it was made.
-  Result<Json> restore(const Json& head, const Clock& clock, const InheritOptions& options) {
+  Result<Json> restore(const Statement& signed_head, const Clock& clock, const InheritOptions& options) {
+    const Json& head = signed_head.says;
     const Json manifest = TRY(json::parse_json(TRY(whole(json::str(head, "manifest")))));
     const Json& parts = json::object_or_empty(json::find(manifest, "parts"));
     const std::string rows = TRY(whole(json::str(parts, {"state", "chunks"})));
@@ -66,26 +70,68 @@ class Restorer {
       Status made;
       if (key.starts_with("layer/") && !volumes_only_) {
         made = restore_layer(key.substr(key.find('/') + 1), ids);
-      } else if (key.starts_with("volume/")) {
-        LOG_INFO("estate", "claim " << json::str(part.value(), "namespace") << "/" << json::str(part.value(), "claim")
-                                    << " " << age_of(json::str(part.value(), "time"), clock));
-        made =
-            restore_volume(key.substr(key.find('/')), json::integer(part.value(), "bytes"),
-                           json::boolean(part.value(), "mayBeEmpty"), source(ids), data_dir_ + "/agent/estate/mount");
+      } else if (is_volume_key(key)) {
+        made = restore_best_copy(key, part.value(), clock);
       }
       TRY(Status(missed_));
       if (!made) return internal_error(key + ": " + made.error().message);
     }
+    TRY(write_ledger(signed_head, manifest));
     return restore_state(rows, clock);
   }
 
  private:
-  Result<std::string> chunk(const std::string& id) {
+  Status restore_copy(const std::string& key, const Json& part, const Clock& clock) {
+    LOG_INFO("estate", "claim " << claim_of_part(part) << " " << age_of(json::str(part, "time"), clock));
+    const std::string secret =
+        part.contains("stamp") ? maker_.secret : base64_decode(json::str(part, "secret")).value_or("");
+    archive::Source tar = source(json::str(part, "chunks"), secret);
+    if (is_packed(part))
+      tar = TRY(read_packed(part, [this](const std::string& id) { return chunk(id, maker_.secret); }));
+    return restore_volume(path_of_volume_key(key), json::integer(part, "bytes"), json::boolean(part, "mayBeEmpty"),
+                          std::move(tar), data_dir_ + "/agent/estate/mount");
+  }
+
+  // A volume that was incomplete when the generation was made does not keep the others from being restored.
+  Status restore_best_copy(const std::string& key, const Json& part, const Clock& clock) {
+    std::multimap<std::string, Json, std::greater<>> earlier;
+    for (const Json& copy : json::object_or_empty(json::find(part, "earlier")))
+      earlier.emplace(json::str(copy, "time"), copy);
+    Status made = restore_copy(key, part, clock);
+    if (missed_ || !part.contains("incomplete")) return made;
+    for (const auto& [time, copy] : earlier) {
+      missed_ = {};
+      made = restore_copy(key, copy, clock);
+      if (!missed_) continue;
+      earlier_copies_[key] = copy;
+      return made;
+    }
+    missed_ = {};
+    LOG_WARN("estate", "claim " << claim_of_part(part) << " is not restored: no reachable peer has a complete copy");
+    return {};
+  }
+
+  // See overwrite_guard.h. An earlier copy of a volume does not descend from all generations in the lineage.
+  Status write_ledger(const Statement& head, const Json& manifest) {
+    const int64_t serial = json::integer(head.says, "serial");
+    Json ledger;
+    ledger["source"] = generation_of(head.deed, serial);
+    ledger["parts"] = portable_volumes(json::find(manifest, "parts"), maker_.secret);
+    for (const auto& [key, copy] : earlier_copies_) ledger["parts"][key] = copy;
+    if (earlier_copies_.empty()) {
+      for (const char* key : {"lineage", "cleared"}) ledger[key] = json::object_or_empty(json::find(manifest, key));
+      extend_lineage(ledger["lineage"], run_of(head), serial);
+    }
+    TRY(os::make_dirs(data_dir_ + "/agent/estate", 0700));
+    return os::write_file_atomic(data_dir_ + "/agent/estate/ledger.json", json::dump(ledger), 0600);
+  }
+
+  Result<std::string> chunk(const std::string& id, const std::string& secret) {
     Json says;
     says["id"] = id;
     for (size_t tries = 1; tries <= kRoundsForChunk * keepers_.size(); ++tries) {
       const auto answer = caller_.call(visitor_, keepers_[0], "get", says, "", kToGiveChunk);
-      if (auto plain = answer ? open_chunk(maker_.secret, id, answer->payload) : answer.error()) return plain;
+      if (auto plain = answer ? open_object(secret, id, answer->payload) : answer.error()) return plain;
       LOG_WARN("estate", keepers_[0].url << " did not return an intact chunk of the node backup");
       std::rotate(keepers_.begin(), keepers_.begin() + 1, keepers_.end());
       if (tries % keepers_.size() == 0) sleep_for(seconds(1));
@@ -94,16 +140,17 @@ class Restorer {
     return missed_.error();
   }
 
-  archive::Source source(const std::string& list) {
-    return [this, ids = ids_in(list), next = size_t{0}, held = std::string()]() mutable -> Result<std::string_view> {
-      held = next < ids.size() ? TRY(chunk(ids[next++])) : "";
+  archive::Source source(const std::string& list, const std::string& secret) {
+    return [this, secret, ids = ids_in(list), next = size_t{0},
+            held = std::string()]() mutable -> Result<std::string_view> {
+      held = next < ids.size() ? TRY(chunk(ids[next++], secret)) : "";
       return std::string_view(held);
     };
   }
 
   Result<std::string> whole(const std::string& list) {
     std::string text;
-    for (const std::string& id : ids_in(list)) text += TRY(chunk(id));
+    for (const std::string& id : ids_in(list)) text += TRY(chunk(id, maker_.secret));
     return text;
   }
 
@@ -115,8 +162,8 @@ class Restorer {
     TRY(os::make_dirs(layers, 0700));
     TRY(os::make_dirs(fresh, 0700));
     const os::Fd root(::open(fresh.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-    (void)TRY(
-        backup::unpack_volume(source(ids), root.get(), {.most_bytes = INT64_MAX, .as_root = true, .layer = true}));
+    (void)TRY(backup::unpack_volume(source(ids, maker_.secret), root.get(),
+                                    {.most_bytes = INT64_MAX, .as_root = true, .layer = true}));
     if (::syncfs(root.get()) != 0) return errno_error("write " + fresh, errno);
     TRY(os::rename_file(fresh, layers + "/" + name));
     return os::sync_directory(layers);
@@ -147,6 +194,7 @@ class Restorer {
   const std::string data_dir_;
   const bool volumes_only_;
   Status missed_;
+  std::map<std::string, Json> earlier_copies_;  // That were restored, by key.
 };
 
 Result<Inheritance> take_over(Caller& caller, const Succession& plan, const std::string& seed,
@@ -155,7 +203,7 @@ Result<Inheritance> take_over(Caller& caller, const Succession& plan, const std:
   const Holder visitor = Holder::make(seed, plan.name, 0, random);
   const std::string recovery = recovery_key(seed);
   std::vector<Neighbour> keepers;
-  std::vector<Statement> heads;
+  std::vector<Statement> heads, chosen;
   int64_t epoch = plan.epoch;
   for (const Statement& answer : plan.keepers) {
     const Neighbour keeper{answer.deed.name, json::str(answer.says, "url")};
@@ -165,6 +213,7 @@ Result<Inheritance> take_over(Caller& caller, const Succession& plan, const std:
       continue;
     epoch = std::max(epoch, head->deed.epoch);
     keepers.push_back(keeper);
+    if (keeper.name == options.peer) chosen.push_back(*head);
     const auto serial = [](const Statement& one) { return json::integer(one.says, "serial"); };
     const auto place = std::ranges::find_if(heads, [&](const Statement& other) {
       return other.deed.key == head->deed.key ? serial(*head) >= serial(other) : head->deed.follows(other.deed);
@@ -181,9 +230,10 @@ Result<Inheritance> take_over(Caller& caller, const Succession& plan, const std:
   for (const Statement& answer : caller.who({url}))
     if (answer.deed.key == heads[0].deed.key) return still_answers(plan.name, url);
 
-  for (const Statement& head : heads) {
+  if (!options.peer.empty()) why.message = "peer " + options.peer + " is unreachable, or has no backup of " + plan.name;
+  for (const Statement& head : options.peer.empty() ? heads : chosen) {
     const auto about = Restorer(caller, visitor, Holder::of(seed, head.deed), keepers, data_dir, options.on_server)
-                           .restore(head.says, clock, options);
+                           .restore(head, clock, options);
     if (!about && !about.error().is(Reason::kGone)) return about.error();
     if (!about) {
       why.message = about.error().message;

@@ -21,11 +21,9 @@ namespace {
 
 constexpr std::string_view kLayerKey = "layer/", kVolumeKey = "volume";
 constexpr const char* kLayersGroup = "/layers";  // other groups are namespaces
-// Files have their times from a clock that ticks: a write in the tick in which they were looked at changes none.
-constexpr milliseconds kFileTick{25};
 constexpr const char* kUnreadableStamp = "unreadable";
+constexpr int kIntervalsToKeepSnapshot = 60;
 constexpr int kRestsLonger = 10;  // than pods were frozen, or a copy took to fail
-constexpr int64_t kSpareForTar = 16 << 20;
 
 std::string file_row(const std::string& data_dir, const std::string& path) {
   const auto text = os::read_file(data_dir + "/" + path, 16 << 20);
@@ -33,15 +31,6 @@ std::string file_row(const std::string& data_dir, const std::string& path) {
 }
 
 }  // namespace
-
-std::vector<std::string> claims_changed_since(const Json& earlier_parts, const Json& parts) {
-  std::vector<std::string> claims;
-  for (const auto& part : json::object_or_empty(parts).items())
-    if (part.key().starts_with(kVolumeKey) &&
-        json::str(part.value(), "chunks") != json::str(earlier_parts, {part.key(), "chunks"}))
-      claims.push_back(json::str(part.value(), "namespace") + "/" + json::str(part.value(), "claim"));
-  return claims;
-}
 
 Status Inventory::write_state(const backup::Sink& out, bool passing_too) {
   Status written = out(files_ + images_);
@@ -110,7 +99,8 @@ void Inventory::recall_volumes(const Json& before) {
     const std::string path = part.key().substr(kVolumeKey.size());
     if (!parts_.state.get(agent::state_keys::kReplicatedVolumes + path) &&
         (os::exists(path) || os::exists(path + ".img")))
-      (now_[part.key()] = part.value()).erase("chunks");
+      for (const char* field : {"id", "namespace", "claim", "bytes", "group"})
+        now_[part.key()][field] = json::find(part.value(), field);
   }
 }
 
@@ -121,7 +111,7 @@ void Inventory::look_at_volumes() {
     const std::string path = part.key().substr(kVolumeKey.size());
     auto& [of_disk, of_files] = resting_[path];
     if (of_disk.empty() || of_disk != resting_stamp(path)) {
-      auto root = open_volume(path, parts_.data_dir + "/agent/estate/mount");
+      auto root = open_volume(path, parts_.volumes.mount_directory);
       of_files = root ? stamp_of_files(root->get()) : root.error().is(Reason::kNotFound) ? "" : kUnreadableStamp;
       const bool rested = root && !resting_stamp(path).empty();
       if (root) root->reset();  // which writes to a disk file
@@ -138,67 +128,56 @@ bool Inventory::rests(const std::string& group) const {
   return rest != rests_.end() && parts_.clock.mono() < rest->second.until;
 }
 
+bool Inventory::has_failed(const std::string& group_or_key) const {
+  const auto rest = rests_.find(group_or_key);
+  return rest != rests_.end() && !rest->second.trouble.empty();
+}
+
 bool Inventory::differs_from(const Json& before, const Holding& holding) {
   look_at_state(holding);
   recall_volumes(before);
   look_at_volumes();
+  const milliseconds kept_for =
+      std::max<milliseconds>(kIntervalsToKeepSnapshot * holding.every(), std::chrono::hours(1));
+  snapshots_.trim(now_, parts_.clock.mono() - kept_for);
   bool differs = false;
   for (const auto& part : json::object_or_empty(before).items()) differs = differs || !now_.contains(part.key());
   for (const auto& part : now_.items()) {
     const std::string stamp = json::str(part.value(), "stamp"), group = json::str(part.value(), "group");
-    const bool is_due = !stamp.empty() && stamp != json::str(before, {part.key(), "stamp"});
-    differs = differs || ((is_due || (rests_.contains(group) && !rests_[group].trouble.empty())) && !rests(group));
+    const Json& old = json::find(before, part.key());
+    const bool is_due = (!stamp.empty() && stamp != files_stamp_of(old)) || old.contains("incomplete") ||
+                        has_failed(group) || (is_volume_key(part.key()) && has_failed(part.key()));
+    differs = differs || (is_due && !rests(group) && !(is_volume_key(part.key()) && rests(part.key())));
   }
   return differs;
 }
 
-Status Inventory::copy_volume(Deposit& deposit, const std::string& key, Json& part, int root) {
-  if (json::str(part, "stamp") == stamp_of_files(root) && deposit.all_have(part)) return {};
-  ::syncfs(root);  // from now on a write to a mapped file changes its time
-  part = now_[key];
-  part["stamp"] = stamp_of_files(root);
-  part["time"] = format_rfc3339(parts_.clock.now());
-  part["mayBeEmpty"] = may_be_empty(root);
-  sleep_for(kFileTick);
-  const int64_t spare = std::min(json::integer(part, "bytes"), int64_t{1} << 60) + kSpareForTar;
-  auto ids = deposit.add(
-      [&](const backup::Sink& out) -> Status { return TRY(backup::pack_volume(root, spare, out)), Status(); }, false);
-  if (!ids) ids.error().message = "claim " + json::str(part, "claim") + ": " + ids.error().message;
-  part["chunks"] = TRY(std::move(ids));
-  return {};
+// The server takes "volumes of namespace NAME:" to mean all of them (controllers/storage/missing_copy.cc).
+void Inventory::fail_volume(const std::string& key, const std::string& why, std::chrono::nanoseconds cost) {
+  rests_[key] = {parts_.clock.mono() + kRestsLonger * cost, "volumes of namespace " + json::str(now_, {key, "group"}) +
+                                                                ", claim " + json::str(now_, {key, "claim"}) + ": " +
+                                                                why};
 }
 
 Status Inventory::copy_volumes(Deposit& deposit, const std::string& ns, const Holding& holding, Json& parts) {
-  std::map<std::string, os::Fd> roots;
-  std::set<std::string> ids;
+  Json volumes = Json::object();
+  bool changes_format = false;
   for (const auto& part : now_.items()) {
-    if (json::str(part.value(), "group") != ns || json::str(part.value(), "stamp").empty()) continue;
-    roots[part.key()] = TRY(open_volume(part.key().substr(kVolumeKey.size()), parts_.data_dir + "/agent/estate/mount"));
-    ids.insert(json::str(part.value(), "id"));
+    if (json::str(part.value(), "group") != ns || rests(part.key())) continue;
+    rests_.erase(part.key());
+    if (json::str(part.value(), "stamp").empty()) continue;
+    volumes[part.key()] = part.value();
+    changes_format = changes_format || (parts.contains(part.key()) && !is_packed(parts[part.key()]));
   }
-  const auto copy_all = [&]() -> Result<bool> {  // has none changed meanwhile?
-    for (const auto& [key, root] : roots) TRY(copy_volume(deposit, key, parts[key], root.get()));
-    for (const auto& [key, root] : roots)
-      if (json::str(parts[key], "stamp") != stamp_of_files(root.get())) return false;
-    return true;
-  };
-  if (TRY(copy_all())) return {};
-  {
-    const auto frozen = TRY(parts_.freeze(ns, ids));
-    const MonoTime began = SystemClock().mono();
-    deposit.set_deadline(began + milliseconds(json::integer(holding.value, "freezeMs")));
-    const Result<bool> still = copy_all();
-    frozen_for_ = SystemClock().mono() - began;
-    deposit.set_deadline(MonoTime::max());
-    if (!TRY(Result<bool>(still))) return Error(Reason::kConflict, "a process that cannot be frozen is writing to it");
-  }
-  Status sent = deposit.send();
-  if (sent) return sent;
-  // What was read while the pods were frozen is sent together, so the error may be about any of their volumes.
-  std::vector<std::string> claims;
-  for (const auto& [key, root] : roots) claims.push_back(json::str(parts[key], "claim"));
-  sent.error().message = "claim " + join(claims, " or ") + ": " + sent.error().message;
-  return sent;
+  const MonoTime began = parts_.clock.mono();
+  GroupCopy copy({parts_.volumes, snapshots_, deposit, parts_.clock, ns,
+                  milliseconds(json::integer(holding.value, "freezeMs")), keeps_format_.contains(ns)});
+  Status copied = copy.run(volumes, parts);
+  frozen_for_ = copy.frozen_for();
+  for (const auto& [key, why] : copy.unreadable()) fail_volume(key, why, parts_.clock.mono() - began + holding.every());
+  if (!copied && copied.error().is(Reason::kRequestEntityTooLarge) && changes_format && keeps_format_.insert(ns).second)
+    return copy_volumes(deposit, ns, holding, parts);
+  return copied;
 }
 
 Status Inventory::copy_layers(Deposit& deposit, Json& parts) {
@@ -207,48 +186,74 @@ Status Inventory::copy_layers(Deposit& deposit, Json& parts) {
     if (!wanted.key().starts_with(kLayerKey) || deposit.all_have(json::find(parts, wanted.key()))) continue;
     const std::string folder = parts_.data_dir + "/images/layers/" + wanted.key().substr(kLayerKey.size());
     const os::Fd root(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-    const auto ids = deposit.add(
-        [&](const backup::Sink& out) -> Status {
-          return TRY(backup::pack_volume(root.get(), INT64_MAX / 2, out, true)), Status();
-        },
-        false);
-    if (!ids) all = ids.error();
-    else (parts[wanted.key()] = wanted.value())["chunks"] = *ids;
+    const WriteStream tar = [&](const backup::Sink& out) -> Status {
+      return TRY(backup::pack_volume(root.get(), INT64_MAX / 2, out, true)), Status();
+    };
+    const Status copied = deposit.all_or_nothing([&]() -> Status {
+      const std::string ids = TRY(deposit.add(tar, false));
+      (parts[wanted.key()] = wanted.value())["chunks"] = ids;
+      return {};
+    });
+    if (!copied) all = copied;
   }
   return all;
 }
 
-Result<Json> Inventory::copy_into(Deposit& deposit, const Json& before, const Holding& holding) {
+// A volume stays even if no reachable peer has all of it. Otherwise the peers would delete what is left of it.
+Result<Json> Inventory::carry_over(Deposit& deposit, const Json& before) {
   Json parts = Json::object();
-  std::set<std::string> groups;
-  for (const auto& part : now_.items()) {
-    // A volume that is lost here stays in the manifest even if no reachable peer has all of it. Otherwise the peers
-    // would delete what is left of its only copy.
-    const std::string stamp = json::str(part.value(), "stamp");
-    const Json& old = json::find(before, part.key());
-    const bool is_lost = (stamp.empty() || stamp == kUnreadableStamp) && old.contains("chunks");
-    if (is_lost || deposit.some_have(old)) parts[part.key()] = old;
-    if (part.key() != "state") groups.insert(json::str(part.value(), "group"));
+  for (const auto& wanted : now_.items()) {
+    const std::string& key = wanted.key();
+    Json part = json::find(before, key);
+    if (!part.contains("chunks") || (!is_volume_key(key) && !deposit.all_have(part))) continue;
+    if (is_packed(part)) {  // The node's key may have changed.
+      const std::string notice = TRY(add_version_notice(deposit));
+      part["chunks"] = json::str(part, "chunks").replace(0, kIdLetters, notice);
+    }
+    if (!rests(key)) deposit.replicate(part);
+    parts[key] = std::move(part);
   }
-  std::erase_if(rests_, [&](const auto& rest) { return !groups.contains(rest.first); });
-  // Volumes first: an image can be fetched again. A group is all new or all as it was.
+  return parts;
+}
+
+void Inventory::mark_incomplete(const Deposit& deposit, const Holding& holding, Json& parts) {
+  for (auto& part : parts.items()) {
+    if (!is_volume_key(part.key())) continue;
+    if (deposit.all_have(part.value())) {
+      for (const char* field : {"incomplete", "earlier"}) part.value().erase(field);
+      continue;
+    }
+    part.value()["incomplete"] = true;
+    if (rests(part.key())) continue;
+    fail_volume(part.key(), "a peer has no complete copy of claim " + claim_of_part(part.value()), holding.every());
+    // The volumes of a namespace are tried again together, so that their copies are of one moment.
+    if (const std::string group = json::str(part.value(), "group"); has_failed(group) || rests(group))
+      rests_[part.key()].until = rests_[group].until;
+  }
+}
+
+Result<Json> Inventory::copy_into(Deposit& deposit, const Json& before, const Holding& holding) {
+  Json parts = TRY(carry_over(deposit, before));
+  std::set<std::string> groups;
+  for (const auto& part : now_.items())
+    if (part.key() != "state") groups.insert(json::str(part.value(), "group"));
+  std::erase_if(rests_, [&](const auto& rest) {
+    return !groups.contains(rest.first) && !(is_volume_key(rest.first) && now_.contains(rest.first));
+  });
+  // Volumes first: an image can be fetched again.
   for (auto group = groups.rbegin(); group != groups.rend(); ++group) {
-    bool whole = true;
-    for (const auto& part : parts.items())
-      whole = whole && (json::str(part.value(), "group") != *group || deposit.all_have(part.value()));
-    if (rests(*group) && whole) continue;
+    if (rests(*group)) continue;
     const MonoTime began = parts_.clock.mono();
-    Json next = parts;
     const bool layers = *group == kLayersGroup;
-    const Status copied = layers ? copy_layers(deposit, parts) : copy_volumes(deposit, *group, holding, next);
-    if (copied && !layers) parts = std::move(next);
-    if (!deposit.has_keepers()) return copied ? deposit.send().error() : copied.error();
+    const Status copied = layers ? copy_layers(deposit, parts) : copy_volumes(deposit, *group, holding, parts);
+    TRY(deposit.check());
     const MonoTime ended = parts_.clock.mono();
     Rest& rest = rests_[*group];
     // What has failed has written to the keepers' flash for nothing.
     rest.until = ended + kRestsLonger * (copied ? std::exchange(frozen_for_, {}) : ended - began + holding.every());
     rest.trouble = copied ? "" : (layers ? "images" : "volumes of namespace " + *group) + ": " + copied.error().message;
   }
+  mark_incomplete(deposit, holding, parts);
   Json& state = parts["state"] = now_["state"];
   state["chunks"] = TRY(deposit.add([this](const backup::Sink& out) { return write_state(out, true); }, true));
   return parts;
@@ -257,8 +262,8 @@ Result<Json> Inventory::copy_into(Deposit& deposit, const Json& before, const Ho
 std::string Inventory::copied_volumes(const Json& parts) const {
   std::vector<std::string> digests;
   for (const auto& part : json::object_or_empty(parts).items()) {
-    const auto rest = rests_.find(json::str(part.value(), "group"));
-    if (part.key().starts_with(kVolumeKey) && (rest == rests_.end() || rest->second.trouble.empty()))
+    if (is_volume_key(part.key()) && !part.value().contains("incomplete") && !has_failed(part.key()) &&
+        !has_failed(json::str(part.value(), "group")))
       digests.push_back(api::estate::volume_digest(part.key().substr(kVolumeKey.size())));
   }
   std::ranges::sort(digests);

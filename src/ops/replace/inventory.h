@@ -2,11 +2,10 @@
 //
 //   state           rows.h
 //   layer/<name>    of the images that its pods use, and of those that were imported: a tar of the layer's folder
-//   volume<path>    a tar of a replicated volume; namespace, claim, bytes
+//   volume<path>    a replicated volume (packed_volume.h); namespace, claim, bytes
 //
-// The volumes of a namespace are copied as they are at one moment. They are read while their pods run; if anything in
-// them has changed meanwhile, the pods are frozen and they are read again. A part that cannot be copied stays as it was
-// in the generation before, and holds no other back.
+// A part that cannot be copied stays as it was in the generation before. A volume is marked `incomplete` if a peer
+// lacks some of it, and may then have `earlier` copies, by peer (overwrite_guard.h).
 //
 // One call at a time.
 #pragma once
@@ -20,12 +19,9 @@
 
 #include "node/sync/mirror_store.h"
 #include "node/sync/node_state.h"
-#include "ops/replace/deposit.h"
+#include "ops/replace/group_copy.h"
 
 namespace skerry::estate {
-
-// The claims, as "namespace/name", whose data in the parts of a manifest is not in those of an earlier one.
-std::vector<std::string> claims_changed_since(const Json& earlier_parts, const Json& parts);
 
 class Inventory {
  public:
@@ -34,16 +30,18 @@ class Inventory {
     agent::MirrorStore& store;
     agent::NodeState& state;
     std::function<std::set<std::string>()> images_in_use;  // ids
-    // The pods that have these volumes are frozen for as long as the result lives.
-    std::function<Result<std::shared_ptr<void>>(const std::string& ns, const std::set<std::string>& volume_ids)> freeze;
+    VolumeAccess volumes;
     const Clock& clock;
     bool volumes_only = false;  // on a server: no objects, keys, static pods or images
   };
-  explicit Inventory(Parts parts) : parts_(std::move(parts)) {}
+  explicit Inventory(Parts parts) : parts_(std::move(parts)), snapshots_(parts_.volumes.snapshot_directory) {}
 
   // Reads names and times, and writes nothing. Is anything other than in those parts of a manifest, and to be copied
   // now?
   bool differs_from(const Json& before, const Holding& holding);
+  // After that. What is here, by key. A volume whose data is missing has an empty stamp.
+  const Json& local() const { return now_; }
+  void remove_snapshots() { snapshots_.trim(Json::object(), {}); }
   // After that. The parts of the next manifest.
   Result<Json> copy_into(Deposit& deposit, const Json& before, const Holding& holding);
   // Why parts are not as they are here; empty: all are.
@@ -52,7 +50,7 @@ class Inventory {
   std::string copied_volumes(const Json& parts) const;
 
  private:
-  struct Rest {  // of a namespace's volumes, or of the layers, after a copy that froze pods or failed
+  struct Rest {  // of a volume, a namespace's volumes or the layers, after a copy that froze pods or failed
     MonoTime until{};
     std::string trouble;
   };
@@ -62,8 +60,11 @@ class Inventory {
   void recall_volumes(const Json& before);
   void look_at_volumes();
   Status write_state(const backup::Sink& out, bool passing_too);
-  Status copy_volume(Deposit& deposit, const std::string& key, Json& part, int root);
+  Result<Json> carry_over(Deposit& deposit, const Json& before);
   Status copy_volumes(Deposit& deposit, const std::string& ns, const Holding& holding, Json& parts);
+  void fail_volume(const std::string& key, const std::string& why, std::chrono::nanoseconds cost);
+  void mark_incomplete(const Deposit& deposit, const Holding& holding, Json& parts);
+  bool has_failed(const std::string& group_or_key) const;
   Status copy_layers(Deposit& deposit, Json& parts);
   bool rests(const std::string& group) const;
 
@@ -72,7 +73,9 @@ class Inventory {
   std::string files_, images_;  // rows
   std::string looked_;          // what the state's stamp and the layers were worked out from
   std::map<std::string, std::pair<std::string, std::string>> resting_;  // by path: stamps of disk file, of its files
-  std::map<std::string, Rest> rests_;                                   // by group
+  std::map<std::string, Rest> rests_;                                   // by group or key
+  SnapshotCache snapshots_;
+  std::set<std::string> keeps_format_;  // namespaces; see GroupCopy::Parts
   std::chrono::nanoseconds frozen_for_{};
 };
 

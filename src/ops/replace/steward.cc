@@ -9,6 +9,7 @@
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
 #include "node/agent/other_nodes.h"
+#include "ops/replace/lineage.h"
 
 namespace skerry::estate {
 namespace {
@@ -37,16 +38,6 @@ int64_t own_serial(const std::string& generation, const Holding& holding) {
   return generation.starts_with(prefix) ? parse_int(generation.substr(prefix.size())).value_or(0) : 0;
 }
 
-// Peers refuse an incomplete generation. It could not be restored, and would replace one that perhaps can.
-Status check_volumes_are_complete(const Deposit& deposit, const Json& parts) {
-  for (const Json& part : parts)
-    if (part.contains("claim") && !deposit.some_have(part))
-      return Error(Reason::kConflict, "no reachable peer has a complete copy of claim " + json::str(part, "namespace") +
-                                          "/" + json::str(part, "claim") +
-                                          ", and this host cannot make one. Backups resume when its data is back");
-  return {};
-}
-
 bool is_recent(MonoTime then, MonoTime now, std::chrono::nanoseconds time) {
   return then != MonoTime{} && now - then < time;
 }
@@ -56,16 +47,26 @@ bool is_recent(MonoTime then, MonoTime now, std::chrono::nanoseconds time) {
 Steward::Steward(Parts parts)
     : parts_(std::move(parts)),
       dir_(parts_.data_dir + "/agent/estate"),
-      inventory_(
-          {parts_.data_dir, parts_.agent.store(), parts_.agent.state(), [this] { return parts_.agent.images_in_use(); },
-           [this](const std::string& ns, const std::set<std::string>& ids) { return parts_.agent.freeze(ns, ids); },
-           parts_.clock, parts_.on_server}) {
+      inventory_({parts_.data_dir, parts_.agent.store(), parts_.agent.state(),
+                  [this] { return parts_.agent.images_in_use(); }, volume_access(), parts_.clock, parts_.on_server}) {
   if (auto holding = Holding::load(dir_); holding && holding->name() == parts_.node_name) make_keeper(*holding);
   parts_.agent.source(api::kNodes).add_handler([this](const api::ObjectPtr&, const api::ObjectPtr& node) {
     if (node && node->meta().name == parts_.node_name &&
         (is_enabled() || node->contains(in_quotes(api::estate::kEnabled))))
       wake();
   });
+}
+
+VolumeAccess Steward::volume_access() {
+  const auto goes_on = [this] {
+    const std::lock_guard held(mutex_);
+    return stopped_ ? Status(Error(Reason::kServiceUnavailable, "the node is stopping")) : Status();
+  };
+  return {[this](const std::string& ns, const std::set<std::string>& ids) { return parts_.agent.freeze(ns, ids); },
+          [this, goes_on](const std::string& ns, const Json& volumes, milliseconds freeze_limit) {
+            return parts_.agent.take_snapshots(ns, volumes, freeze_limit, goes_on);
+          },
+          goes_on, parts_.agent.snapshot_directory(), dir_ + "/mount"};
 }
 
 std::shared_ptr<Keeper> Steward::keeper() const {
@@ -110,6 +111,7 @@ void Steward::stop() {
     if (caller_) caller_->stop();
   }
   thread_.join();
+  inventory_.remove_snapshots();
 }
 
 Result<std::string> Steward::answer(const http::Request& request) {
@@ -167,6 +169,7 @@ Status Steward::follow_server() {
     LOG_INFO("estate", "node replacement is disabled: removing the backups of other nodes");
     if (const std::lock_guard held(mutex_); keeper_) keeper_.reset();
     ledger_ = Json::object();
+    inventory_.remove_snapshots();
     TRY(os::remove_file(dir_ + "/holding.json"));
     TRY(os::remove_file(dir_ + "/ledger.json"));
     return os::remove_tree(dir_ + "/kept");
@@ -186,6 +189,10 @@ Status Steward::follow_server() {
     TRY(os::make_dirs(dir_, 0700));
     TRY(os::write_file_atomic(dir_ + "/unrestored", "", 0600));
   }
+  if (before && before->holding().holder.secret != holding.holder.secret && ledger_.contains("parts")) {
+    ledger_["parts"] = portable_volumes(ledger_["parts"], before->holding().holder.secret);
+    TRY(save_ledger());
+  }
   TRY(holding.save(dir_));
   if (before) before->set_holding(holding);
   else make_keeper(holding);
@@ -204,39 +211,25 @@ bool Steward::has_unrestored_backup() {
   return false;
 }
 
-// A peer has a generation that the ledger does not know if the ledger was lost, or if this host's disk was rolled back.
-// In the first case the peer's manifest replaces the ledger. In the second, the peer may have the only current data.
-Status Steward::protect_newer_backups(Keeper& keeper, const Holding& holding) {
-  const bool has_ledger = own_serial(json::str(ledger_, "generation"), holding) > 0;
-  int64_t known = own_serial(json::str(ledger_, "generation"), holding);
-  if (has_ledger) known = std::max(known, json::integer(ledger_, "offered"));
-  for (const auto& member : holding.members().items()) {
-    if (member.key() == parts_.node_name) continue;
-    const Keeper::Seen seen = keeper.seen(member.key());
-    const int64_t serial = own_serial(seen.kept, holding);
-    if (!seen.answers || serial <= known) continue;
-    const Result<Json> manifest = read_manifest(*caller_, holding.holder, {member.key(), seen.url});
-    if (!manifest) {
-      keeper.lose(member.key());
-      continue;
-    }
-    const Json& parts = json::find(*manifest, "parts");
-    const std::vector<std::string> claims = claims_changed_since(json::find(ledger_, "parts"), parts);
-    // Versions that write no time do not record their offers either, so their last commit may be missing in the ledger.
-    const std::string time = json::str(*manifest, "time");
-    if (has_ledger && !claims.empty() && !time.empty())
-      return Error(Reason::kConflict, "this host's disk is older than its backup of claim " + join(claims, ", ") +
-                                          ", made at " + time +
-                                          ", or could not record that backup. Reinstall it with --replace to get that "
-                                          "data and lose all later writes, or keep the disk's data by running "
-                                          "`skerry replace enable` again without --code-file");
-    ledger_["serial"] = std::max(json::integer(ledger_, "serial"), serial);
-    if (has_ledger || parts.is_null()) continue;
-    known = serial;
-    ledger_["generation"] = seen.kept;
-    ledger_["parts"] = parts;
-  }
-  return {};
+void Steward::examine_peer(Keeper& keeper, OverwriteGuard& guard, const Neighbour& peer) {
+  if (const auto generation = guard.examine(peer, inventory_.local(), own_annotation(kDiscardBackup)))
+    keeper.has_given(peer.name, *generation);
+  else keeper.lose(peer.name);
+}
+
+Json Steward::next_head(const Deposit& deposit, const Json& parts) {
+  std::string peers;
+  for (const Neighbour& peer : deposit.keepers()) peers += peer.name + " ";
+  if (std::exchange(peers_of_run_, peers) != peers) run_ = SystemRandom().name_suffix(12);
+  Json head = next_whereabouts();
+  head["time"] = format_rfc3339(parts_.clock.now());
+  head["run"] = run_;
+  head["volumes"] = volume_digests(parts);
+  if (parts_.on_server) head["server"] = true;
+  // Before the commit, or a power cut after it would look like a disk that was rolled back.
+  extend_lineage(ledger_["lineage"], run_, json::integer(head, "serial"));
+  (void)save_ledger();  // A failing disk needs its backup most. The save after the commit reports the error.
+  return head;
 }
 
 void Steward::verify(Keeper& keeper, const Holding& holding) {
@@ -309,7 +302,16 @@ Status Steward::deposit(Keeper& keeper, const Holding& holding) {
     return Error(Reason::kConflict,
                  "its peers have volumes that this host has not restored. Reinstall it with --replace, or discard them "
                  "with `skerry replace disable`");
-  TRY(protect_newer_backups(keeper, holding));
+  const bool differs = inventory_.differs_from(json::find(ledger_, "parts"), holding);
+  OverwriteGuard guard(*caller_, holding, ledger_);
+  for (const auto& member : holding.members().items()) {
+    if (member.key() == parts_.node_name) continue;
+    // What a peer said in its last greeting is out of date if this host was resumed from a snapshot of its memory.
+    const Keeper::Seen seen = keeper.seen(member.key());
+    const bool is_next = differs && seen.kept == json::str(ledger_, "source");
+    if (seen.answers && (is_next || !guard.is_cleared(member.key(), seen.kept)))
+      examine_peer(keeper, guard, {member.key(), seen.url});
+  }
   // Those that have it already; then those whose names follow this one's, so that each keeps about as many.
   std::vector<std::string> names = json::strings(json::find(ledger_, "keepers"));
   for (const bool behind : {true, false})
@@ -323,12 +325,11 @@ Status Steward::deposit(Keeper& keeper, const Holding& holding) {
   for (const std::string& name : names) {
     if (name == parts_.node_name || !holding.members().contains(name) || keepers.size() == kKeepers) continue;
     const Keeper::Seen seen = keeper.seen(name);
+    if (!guard.is_cleared(name, seen.kept)) continue;
     if (seen.answers && own && seen.kept == generation) have_it.push_back(name);
     if (seen.answers && (!is_recent(failed_[name], parts_.clock.mono(), 10 * holding.every()) || names.size() <= 2))
       keepers.push_back({name, seen.url});
   }
-  const Json before = own ? json::find(ledger_, "parts") : Json();
-  const bool differs = inventory_.differs_from(before, holding);
   if (!differs && !needs_repair_ && !have_it.empty() && have_it.size() >= keepers.size()) {
     std::ranges::sort(have_it);
     ledger_["keepers"] = have_it;
@@ -339,18 +340,12 @@ Status Steward::deposit(Keeper& keeper, const Holding& holding) {
   Json manifest, head;
   const auto kept_by = [&]() -> Result<std::vector<std::string>> {
     TRY(deposit.send());  // fails without a keeper
-    manifest["parts"] = TRY(inventory_.copy_into(deposit, before, holding));
+    manifest["parts"] = TRY(inventory_.copy_into(deposit, json::find(ledger_, "parts"), holding));
     manifest["trouble"] = inventory_.trouble();
-    head = next_whereabouts();
-    manifest["time"] = head["time"] = format_rfc3339(parts_.clock.now());
-    if (parts_.on_server) head["server"] = true;
-    // Otherwise a power cut after the commit would look like a disk that was rolled back.
-    ledger_["offered"] = head["serial"];
-    (void)save_ledger();  // A failing disk needs its backup most. The save after the commit reports the error.
-    const Status complete = check_volumes_are_complete(deposit, manifest["parts"]);
-    auto committed = deposit.commit(manifest, head);
-    if (!committed && !complete) return complete.error();
-    return committed;
+    guard.keep_earlier_copies(deposit, manifest["parts"]);
+    head = next_head(deposit, manifest["parts"]);
+    for (const char* key : {"lineage", "cleared"}) manifest[key] = json::object_or_empty(json::find(ledger_, key));
+    return deposit.commit(manifest, head);
   }();
   for (const Neighbour& lost : deposit.lost()) {
     keeper.lose(lost.name);
@@ -358,6 +353,7 @@ Status Steward::deposit(Keeper& keeper, const Holding& holding) {
   }
   ledger_["keepers"] = TRY(Result<std::vector<std::string>>(kept_by));
   ledger_["generation"] = generation_of(holding.holder.deed, json::integer(head, "serial"));
+  ledger_["source"] = json::str(ledger_, "generation");
   ledger_["time"] = head["time"];
   ledger_["parts"] = std::move(manifest["parts"]);
   for (const std::string& name : *kept_by) keeper.has_given(name, json::str(ledger_, "generation"));
@@ -371,9 +367,12 @@ Status Steward::deposit(Keeper& keeper, const Holding& holding) {
 // All nodes mirror the annotation, so it has no time that changes with each generation.
 void Steward::tell(const Status& deposited) {
   if (std::lock_guard held(mutex_); stopped_) return;
-  std::string trouble =
-      deposited ? verifier_.trouble(json::strings(json::find(ledger_, "keepers"))) : deposited.error().message;
-  if (trouble.empty()) trouble = inventory_.trouble();
+  const std::string decision = unique_backup_message(ledger_);
+  std::vector<std::string> troubles{
+      deposited ? verifier_.trouble(json::strings(json::find(ledger_, "keepers"))) : deposited.error().message,
+      deposited ? inventory_.trouble() : ""};
+  std::erase(troubles, "");
+  const std::string trouble = decision.empty() ? join(troubles, "; ") : decision;
   const std::string before = json::str(ledger_, "state");
   std::string state = "kept by " + join(json::strings(json::find(ledger_, "keepers")), ", ");
   if (!trouble.empty()) {
@@ -381,12 +380,13 @@ void Steward::tell(const Status& deposited) {
     state = "behind since " + json::str(ledger_, "since") + ": " + trouble;
   }
   // An error's words may be others each time.
-  const bool same_trouble = !trouble.empty() && before.find(": " + trouble.substr(0, 20)) != std::string::npos;
+  const size_t compared = !decision.empty() ? decision.size() : deposited ? 120 : 20;
+  const bool same_trouble = !trouble.empty() && before.find("Z: " + trouble.substr(0, compared)) != std::string::npos;
   if (state != before && !same_trouble) {
     ledger_["state"] = state;
     (void)save_ledger();
     LOG_INFO("estate", "this node's backup is " << state);
-    if (!trouble.empty() && ledger_.contains("generation"))
+    if (!trouble.empty() && (ledger_.contains("generation") || !decision.empty()))
       parts_.agent.node_event({"Warning", "EstateBehind", trouble});
   }
   Json patch;

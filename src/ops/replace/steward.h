@@ -16,6 +16,7 @@
 #include "node/agent/agent.h"
 #include "ops/replace/inventory.h"
 #include "ops/replace/keeper.h"
+#include "ops/replace/overwrite_guard.h"
 #include "ops/replace/verifier.h"
 
 namespace skerry::estate {
@@ -51,7 +52,9 @@ class Steward {
   Status greet(Keeper& keeper, const Holding& holding, const Neighbour& member);
   Status deposit(Keeper& keeper, const Holding& holding);
   bool has_unrestored_backup();
-  Status protect_newer_backups(Keeper& keeper, const Holding& holding);
+  VolumeAccess volume_access();
+  void examine_peer(Keeper& keeper, OverwriteGuard& guard, const Neighbour& peer);
+  Json next_head(const Deposit& deposit, const Json& parts);
   void verify(Keeper& keeper, const Holding& holding);
   Json next_whereabouts();
   Status save_ledger();
@@ -66,7 +69,8 @@ class Steward {
   Inventory inventory_;
   Verifier verifier_;
   bool needs_repair_ = false;
-  Json ledger_;  // serial, address; offered (the last serial sent to a peer); generation, time, keepers, parts; state
+  Json ledger_;  // serial, address; generation, time, keepers, parts; state; and see overwrite_guard.h
+  std::string run_, peers_of_run_;  // See lineage.h.
   MonoTime greeted_all_{}, greeted_some_{}, told_{};
   Json told_patch_;
   std::map<std::string, MonoTime> failed_;  // keepers that had to be left out of a deposit

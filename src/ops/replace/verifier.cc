@@ -10,7 +10,7 @@ namespace skerry::estate {
 namespace {
 
 // By default, that is about 10 MB a minute from each peer, and a pause of an hour after each pass.
-constexpr int kChunksPerStep = 32, kStepsBetweenPasses = 60;
+constexpr int kChunksPerStep = 20, kStepsBetweenPasses = 60;
 constexpr seconds kReadBackTimeout{5}, kReadChunkTimeout{20};
 
 Result<std::string> read_manifest_ids(Caller& caller, const Holder& self, const Neighbour& peer) {
@@ -29,19 +29,27 @@ Result<std::optional<std::string>> read_back(Caller& caller, const Holder& self,
   if (!answer) TRY(read_manifest_ids(caller, self, peer));  // This tells an unreachable peer from an unreadable chunk.
   for (const Reason transient : {Reason::kTimeout, Reason::kServiceUnavailable, Reason::kTooManyRequests})
     if (!answer && answer.error().is(transient)) return Error(Reason::kServerTimeout, answer.error().message);
-  auto plain = answer ? open_chunk(self.secret, id, answer->payload) : answer.error();
+  auto plain = answer ? open_object(self.secret, id, answer->payload) : answer.error();
   return plain ? std::optional(std::move(*plain)) : std::nullopt;
 }
 
 Result<std::set<std::string>> chunks_of_generation(Caller& caller, const Holder& self, const Neighbour& peer,
                                                    const Json& parts) {
   std::string list = TRY(read_manifest_ids(caller, self, peer));
-  for (const Json& part : json::object_or_empty(parts)) list += json::str(part, "chunks");
+  for (const Json& part : json::object_or_empty(parts))
+    if (part.contains("stamp")) list += json::str(part, "chunks");  // Others have another key (portable_volumes).
   const std::vector<std::string> ids = ids_in(list);
   return std::set<std::string>(ids.begin(), ids.end());
 }
 
 }  // namespace
+
+Result<std::optional<Statement>> read_head(Caller& caller, const Holder& self, const Neighbour& peer) {
+  const auto answer = caller.call(self, peer, "head", {}, "", kReadChunkTimeout);
+  if (!answer && !answer.error().is(Reason::kNotFound)) return answer.error();
+  auto head = Statement::read(answer ? answer->payload : "");
+  return head && head->deed.name == self.deed.name ? std::optional(std::move(*head)) : std::nullopt;
+}
 
 Result<Json> read_manifest(Caller& caller, const Holder& self, const Neighbour& peer) {
   const std::string ids = TRY(read_manifest_ids(caller, self, peer));

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -17,6 +18,8 @@ namespace skerry::estate {
 // The IDs of missing or corrupt chunks, by peer.
 using DamagedChunks = std::map<std::string, std::set<std::string>>;
 
+// The head of the generation that the peer stores, unless it has none or that is damaged.
+Result<std::optional<Statement>> read_head(Caller& caller, const Holder& self, const Neighbour& peer);
 // The manifest of the generation that the peer stores. It is null if it is damaged.
 Result<Json> read_manifest(Caller& caller, const Holder& self, const Neighbour& peer);
 

@@ -203,7 +203,8 @@ Result<MonoTime> finish_snapshots(const Json& order, std::list<SnapshotWriter>& 
 }
 
 Status take_snapshot(const Json& order, Frozen& frozen) {
-  frozen.late_message = "the snapshot took longer than the freezeLimit of its class, and the pods were thawed\n";
+  if (!json::boolean(order, "forBackup"))
+    frozen.late_message = "the snapshot took longer than the freezeLimit of its class, and the pods were thawed\n";
   std::list<SnapshotWriter> writers;
   TRY(prepare_snapshots(order, writers));
   const MonoTime began = TRY(finish_snapshots(order, writers, frozen));

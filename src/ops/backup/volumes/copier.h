@@ -27,7 +27,7 @@ inline constexpr size_t kCopierPortion = 4 << 20;
 // Returns the exit code. `order` is JSON: task, volumes [{path, claim, bytes}], note, freezeMs, and by task:
 //   saving     freeze [cgroup.freeze files]
 //   snapshots  for each volume, snapshot (a new directory) and image; asks and answers (the paths of two pipes: a byte
-//              on the first is answered on the second with a line {freeze} or {error})
+//              on the first is answered on the second with a line {freeze} or {error}); forBackup (for messages)
 //   filling    only snapshot and path
 //   restoring  asRoot, clears (the volume is emptied first)
 int run_copier(const std::string& order);

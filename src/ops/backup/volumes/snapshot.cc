@@ -62,6 +62,7 @@ Status SnapshotWriter::check_space(int64_t bytes) {
 }
 
 Status SnapshotWriter::prepare() {
+  if (os::exists(directory_ + kSnapshotImage)) TRY(os::remove_file(directory_ + kSnapshotImage));
   TRY(check_space(0));
   if (!source_.path.empty()) root_ = TRY(open_checked(source_.path, O_RDONLY | O_DIRECTORY));
   if (!source_.image.empty() && TRY(prepare_image())) return {};

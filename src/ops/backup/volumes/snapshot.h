@@ -20,7 +20,7 @@ struct SnapshotSource {
 
 class SnapshotWriter {
  public:
-  // `directory` exists and is empty.
+  // `directory` exists. It is empty, or has an earlier snapshot of the volume, which is updated.
   SnapshotWriter(SnapshotSource source, std::string directory)
       : source_(std::move(source)), directory_(std::move(directory)) {}
   SnapshotWriter(const SnapshotWriter&) = delete;

@@ -250,6 +250,8 @@ Status TreeCopy::copy_leaf(const Entry& entry) {
   const os::Fd to(::openat(entry.parent, name, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600));
   TRY(checked_call(to.get(), "create"));
   bytes_read_ += st.st_size;
+  // Without reflinks, a file of an earlier copy must not be truncated, or all of it would be written again.
+  if (!std::exchange(has_tried_reflink_, true)) reflinks_ = reflink_file(from.get(), to.get()) || errno == EINVAL;
   // A reflink does not shorten its target.
   if (reflinks_) TRY(checked_call(::ftruncate(to.get(), 0), "truncate"));
   reflinks_ = reflinks_ && reflink_file(from.get(), to.get());

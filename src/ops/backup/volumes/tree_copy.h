@@ -62,6 +62,7 @@ class TreeCopy {
   int64_t settled_before_ = 0, bytes_read_ = 0;
   int left_out_ = 0;
   bool reflinks_ = true;  // Until an attempt has failed.
+  bool has_tried_reflink_ = false;
   // Hashes of the path, inode, size and ctime of the files whose copies are complete: after the previous pass
   // (sorted), and in this one.
   std::vector<uint64_t> settled_, settling_;

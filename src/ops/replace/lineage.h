@@ -1,0 +1,24 @@
+// Lineage: the generations from which this host's data descends. Only those may be overwritten on a peer. Pure.
+//
+// Serials cannot tell, because a host with older data soon has the highest one. So each head names a run: a random ID
+// that changes when Skerry starts or turns to other peers, like a generation identifier of DRBD. The lineage has the
+// last serial of each run. It is in the ledger, and so is rolled back with the disk, and in the manifest, and so is
+// restored with the volumes. Heads of earlier releases have no run; the salt of their deed takes its place.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "ops/replace/deed.h"
+
+namespace skerry::estate {
+
+std::string run_of(const Statement& head);
+// The oldest runs are forgotten. Their generations then count as unique.
+void extend_lineage(Json& lineage, const std::string& run, int64_t serial);
+// The content digests of the volumes. A head lists them, because a replacement cannot decrypt its manifest.
+std::vector<std::string> volume_digests(const Json& parts);
+// Whether the generation is in the lineage, or has no other data of volumes than `parts`.
+bool is_superseded(const Statement& head, const Json& lineage, const Json& parts);
+
+}  // namespace skerry::estate
