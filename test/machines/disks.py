@@ -171,9 +171,9 @@ def build(system: System, cache: Path, third_party: Path) -> None:
     if stamp.exists() and stamp.read_text() == recipe:
         return
     print(f"  DISK  {system.name}", flush=True)
-    userland = cache / "userlands" / f"{system.suite}-{system.arch}"
+    userland = cache / "userlands" / "-".join([system.suite, system.arch, *system.extra_packages])
     kernel_tree = cache / "kernels" / system.name
-    unpack(third_party, system.suite, system.arch, ["packages", *PACKAGES], userland)
+    unpack(third_party, system.suite, system.arch, ["packages", *PACKAGES, *system.extra_packages], userland)
     unpack(third_party, system.kernel_suite, system.arch, ["kernel", "linux-image-" + system.kernel_pattern], kernel_tree)
 
     shutil.rmtree(disk.directory, ignore_errors=True)

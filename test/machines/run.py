@@ -11,10 +11,12 @@ import time
 from pathlib import Path
 
 import disks
+from cluster import Cluster
+from failover import FailoverCluster, host_executable
 from lan import Lan
 from machine import BOARDS, Machine
-from platforms import SCENARIOS, Scenario
-from scenario import Cluster
+from platforms import SCENARIOS, FailoverScenario, Scenario
+from scenario import ShopCluster
 from waiting import Failure
 
 # The programs that the test runs, and the Debian packages that have them.
@@ -36,10 +38,10 @@ def parse_arguments() -> argparse.Namespace:
     return parser.parse_args()
 
 
-def check_prerequisites(scenarios: list[Scenario], dist: Path) -> None:
+def check_prerequisites(scenarios: list[Scenario | FailoverScenario], dist: Path) -> None:
     if os.geteuid() != 0:
         sys.exit("The test creates network namespaces and disk images: run it as root.")
-    arches = {host.system.arch for scenario in scenarios for host in (scenario.server, scenario.agent)}
+    arches = {host.system.arch for scenario in scenarios for host in scenario.hosts.values()}
     unused = {board[0] for arch, board in BOARDS.items() if arch not in arches}
     if missing := {package for name, package in PROGRAMS.items() if name not in unused and not shutil.which(name)}:
         sys.exit("Some programs are missing: apt-get install --no-install-recommends " + " ".join(sorted(missing)))
@@ -49,7 +51,7 @@ def check_prerequisites(scenarios: list[Scenario], dist: Path) -> None:
 
 
 def hold(cluster: Cluster) -> None:
-    print("Enter `server COMMAND`, `agent COMMAND` or `kubectl ARGUMENTS`. Ctrl-D stops the machines.", flush=True)
+    print("Enter `MACHINE COMMAND` or `kubectl ARGUMENTS`. Ctrl-D stops the machines.", flush=True)
     for line in sys.stdin:
         target, _, command = line.strip().partition(" ")
         machines = {machine.name: machine for machine in cluster.machines}
@@ -59,7 +61,7 @@ def hold(cluster: Cluster) -> None:
             print(failure, flush=True)
 
 
-def run_scenario(scenario: Scenario, options: argparse.Namespace) -> bool:
+def run_scenario(scenario: Scenario | FailoverScenario, options: argparse.Namespace) -> bool:
     if os.getpid() != 1:
         sys.exit("A scenario runs only in the namespaces that this program creates for it.")
     work = options.cache / "logs" / scenario.name
@@ -67,11 +69,13 @@ def run_scenario(scenario: Scenario, options: argparse.Namespace) -> bool:
     work.mkdir(parents=True)
     with contextlib.ExitStack() as stack:
         network = Lan(work, stack, 2, options.dist, options.test_tools / "bin/docker-registry")
-        server = Machine("server", 1, scenario.server, disks.disk_of(scenario.server.system, options.cache), work)
-        stack.callback(server.remove)
-        agent = Machine("agent", 2, scenario.agent, disks.disk_of(scenario.agent.system, options.cache), work)
-        stack.callback(agent.remove)
-        cluster = Cluster(network, server, agent, options.test_tools / "bin/kubectl")
+        machines = []
+        for number, (name, host) in enumerate(scenario.hosts.items(), 1):
+            machines.append(Machine(name, number, host, disks.disk_of(host.system, options.cache), work))
+            stack.callback(machines[-1].remove)
+        kubectl = options.test_tools / "bin/kubectl"
+        cluster = (FailoverCluster(network, machines, kubectl, host_executable(options.dist))
+                   if isinstance(scenario, FailoverScenario) else ShopCluster(network, machines, kubectl))
         for step in cluster.steps():
             name, start = step.__name__.replace("_", " "), time.monotonic()
             try:
@@ -97,7 +101,7 @@ def main() -> int:
     failed = []
     for scenario in scenarios:
         print(scenario.name, flush=True)
-        for host in (scenario.server, scenario.agent):
+        for host in scenario.hosts.values():
             disks.build(host.system, options.cache, options.third_party)
         # The network namespace has no route out, and the PID namespace ends every process with the scenario.
         isolated = ["unshare", "--net", "--pid", "--mount-proc", "--kill-child"]

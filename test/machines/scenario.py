@@ -1,22 +1,20 @@
 """The steps of the scenario, which are the same on every platform."""
 import http.client
-import json
 import re
 import shlex
 import shutil
-import subprocess
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
 import lan
+from cluster import Cluster
 from disks import DISK_BYTES
 from machine import Machine
-from shop_image import PLATFORMS, Repository
-from waiting import PATIENCE_SECONDS, Failure, eventually, expect, require
+from shop_image import PLATFORMS
+from waiting import Failure, eventually, expect, require
 
 SITE = Path(__file__).resolve().parent / "site"
-DIAGNOSIS = "skerry check-config; busybox ip address; busybox ip route; iptables -S; lsmod; cat /proc/meminfo; dmesg"
 
 
 def quantity(text: str) -> float:
@@ -26,16 +24,12 @@ def quantity(text: str) -> float:
     return int(digits) * factors[text[len(digits):]]
 
 
-class Cluster:
-    """A server and an agent on a LAN. kubectl runs outside the machines, where it costs no emulation."""
+class ShopCluster(Cluster):
+    """A server and an agent that run the shop from git."""
 
-    def __init__(self, network: lan.Lan, server: Machine, agent: Machine, kubectl: Path) -> None:
-        self.lan = network
-        self.server = server
-        self.agent = agent
-        self.machines = [server, agent]
-        self.kubectl_executable = kubectl
-        self.kubeconfig = network.work / "kubeconfig"
+    def __init__(self, network: lan.Lan, machines: list[Machine], kubectl: Path) -> None:
+        super().__init__(network, machines, kubectl)
+        self.server, self.agent = machines
 
     def steps(self) -> list[Callable[[], None]]:
         return [self.machines_boot, self.server_installs, self.agent_joins_by_mdns_name, self.nodes_report_their_platform,
@@ -43,18 +37,6 @@ class Cluster:
                 self.services_use_ebpf_since_linux_5_18, self.seccomp_filters, self.volumes_hold_large_files,
                 self.usage_is_measured, self.agent_serves_after_power_cut_without_uplink,
                 self.new_commit_reaches_both_nodes, self.policy_allows_and_denies, self.skerry_never_crashed]
-
-    def kubectl(self, *arguments: str) -> str:
-        command = [str(self.kubectl_executable), f"--kubeconfig={self.kubeconfig}", f"--cache-dir={self.lan.work}/cache"]
-        try:
-            result = subprocess.run([*command, *arguments], capture_output=True, text=True, timeout=300, check=False)
-        except subprocess.TimeoutExpired as error:
-            raise Failure(str(error)) from error
-        require(result.returncode == 0, f"kubectl {shlex.join(arguments)}: {result.stdout}{result.stderr}")
-        return result.stdout.strip()
-
-    def get(self, *arguments: str) -> Any:
-        return json.loads(self.kubectl("get", "-o", "json", *arguments))
 
     def pod(self, app: str, machine: Machine) -> Any:
         pods = self.get("pods", "-l", f"app={app}", "--field-selector", f"spec.nodeName={machine.name}")["items"]
@@ -80,37 +62,11 @@ class Cluster:
     def wait_for_page(self, entry: Machine, shop: Machine, version: str, query: str = "") -> None:
         eventually(lambda: self.expect_page(entry, shop, version, query))
 
-    def install(self, machine: Machine, variables: str, arguments: str) -> None:
-        output = machine.shell(f"curl -sfL {lan.RELEASES}/install.sh | SKERRY_RELEASE_URL={lan.RELEASES} "
-                               f"INSTALL_SKERRY_TIMEOUT={PATIENCE_SECONDS - 100} {variables} sh -s - {arguments}")
-        (self.lan.work / f"{machine.name}.install.log").write_text(output + "\n")
-        require("skerry: done" in output, f"install.sh did not finish on {machine.name}: {output}")
-
-    def push_image(self, version: str) -> None:
-        # Debian 11's static busybox cannot resolve names without the NSS libraries, which the image lacks.
-        donors = [machine for machine in self.machines if machine.host.system.suite != "bullseye"]
-        busyboxes = {machine.host.system.arch: machine.disk.busybox for machine in donors}
-        eventually(lambda: Repository(self.lan.ca).push(version, busyboxes))
-
     def expect_all_ready(self) -> None:
         ready = "jsonpath={.items[*].status.conditions[?(@.type=='Ready')].status}"
         for kind, count in (("nodes", 2), ("pods", 6)):
             expect(f"Ready of the {kind}", self.kubectl("get", kind, "-o", ready).split(), ["True"] * count)
         expect("Ready of the Application", self.kubectl("get", "applications", "-A", "-o", ready), "True")
-
-    def machines_boot(self) -> None:
-        for machine in self.machines:
-            machine.power_on()
-        for machine in self.machines:
-            machine.wait_for_boot()
-            machine.shell(f"echo '{self.lan.ca.read_text()}' >/etc/ssl/certs/ca-certificates.crt && sync")
-            controllers = machine.shell("cat /sys/fs/cgroup/cgroup.controllers").split()
-            expect(f"memory controller of {machine.name}", "memory" in controllers, machine.host.memory_controller)
-            loaded = set(machine.shell("cut -d' ' -f1 /proc/modules").split())
-            expect("modules loaded in advance", loaded & {"bridge", "br_netfilter", "overlay", "veth", "vxlan"}, set())
-            if machine.host.forward_drop:
-                expect("the firewall", machine.shell("iptables -S FORWARD"), "-P FORWARD DROP")
-            print("       ", machine.name + ":", machine.shell('. /etc/os-release; echo "$PRETTY_NAME," $(uname -rm)'))
 
     def server_installs(self) -> None:
         self.push_image("v1")
@@ -227,17 +183,3 @@ class Cluster:
     def skerry_never_crashed(self) -> None:
         for machine in self.machines:
             self.expect_no_restarts(machine)
-
-    def save_diagnosis(self) -> None:
-        """Writes what helps to explain a failure beside the logs, as far as the machines still answer."""
-        sources: dict[str, Callable[[], str]] = {
-            "cluster": lambda: self.kubectl("describe", "nodes,pods,pvc,ingresses,applications,sources", "-A"),
-            "server": lambda: self.server.shell(DIAGNOSIS),
-            "agent": lambda: self.agent.shell(DIAGNOSIS),
-        }
-        for name, source in sources.items():
-            try:
-                text = source()
-            except Failure as failure:
-                text = str(failure)
-            (self.lan.work / f"{name}.state.log").write_text(text + "\n")
