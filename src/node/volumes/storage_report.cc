@@ -4,8 +4,11 @@
 #include <cstdlib>
 
 #include "kube/api/node_storage.h"
+#include "kube/api/snapshot_inventory.h"
 #include "kube/client/server_away.h"
 #include "lib/base/disk_info.h"
+#include "lib/base/strings.h"
+#include "lib/os/files.h"
 #include "node/volumes/directories.h"
 
 namespace skerry::agent {
@@ -20,6 +23,17 @@ constexpr std::chrono::minutes kMountFailureLifetime{10};
 bool is_worth_reporting(int64_t free, int64_t reported) {
   constexpr int64_t kLeastChange = 32 << 20;
   return std::abs(free - reported) > std::max(kLeastChange, reported / 8);
+}
+
+std::string snapshot_inventory(const std::string& directory) {
+  constexpr size_t kMostListed = 1000;
+  std::vector<std::string> ids;
+  for (const std::string& name : os::list_directory(directory).value_or(std::vector<std::string>()))
+    if (const std::string path = directory + "/" + name;
+        !name.ends_with(".new") && os::exists(path + "/info.json") &&
+        (os::exists(path + "/files") || os::exists(path + "/disk.img")))
+      ids.push_back(node_storage::printable_cause(api::volume_snapshot::inventory_id(name)));
+  return ids.size() > kMostListed ? api::volume_snapshot::kTooManyToList : join(ids, ",");
 }
 
 }  // namespace
@@ -54,6 +68,9 @@ Json StorageReport::changed_annotations(const Json& node) {
   const auto reported = node_storage::free_bytes(node);
   if (disk && (!reported || is_worth_reporting(static_cast<int64_t>(disk->available), *reported)))
     changes[node_storage::kFree] = std::to_string(disk->available);
+  if (const std::string snapshots = snapshot_inventory(snapshot_directory_of(options_));
+      snapshots != json::str(node, {"metadata", "annotations", api::volume_snapshot::kInventory}))
+    changes[api::volume_snapshot::kInventory] = snapshots;
 
   const std::string prefix(node_storage::kCannotMount);
   const node_storage::MountFailures shown = node_storage::mount_failures(node);

@@ -15,7 +15,7 @@ struct SwapCapacity {
   Json nodes{};
   Json saved{};  // `volumes` of the backup.json.
 
-  // What is lacking, or an empty text. Retained volumes count as used storage, so that restores cannot evade a quota.
+  // What is lacking, or an empty text. Retained volumes count as used, so that restores cannot evade a quota.
   std::string shortage() const;
 };
 

@@ -46,6 +46,12 @@ s.start()
 comes("it is taken after the restart", lambda: s.must("GET", SNAPSHOT + "/one").get("status", {}).get("readyToUse"))
 check(len(os.listdir(storage + "/snapshots")) == 1, "and nothing else is left")
 
+until("the node has listed it", lambda: "listed-by-node" in str(s.must("GET", API + "volumesnapshotcontents")))
+for old, new, is_ready in ("snapshots", "away", False), ("away", "snapshots", True):
+    os.rename(f"{storage}/{old}", f"{storage}/{new}")
+    s.kubectl("annotate", "node", s.name, new + "=1")  # The node then checks at once.
+    comes(f"readyToUse follows its data: {is_ready}", lambda wanted=is_ready: s.must("GET", SNAPSHOT + "/one")["status"]["readyToUse"] == wanted)
+
 s.must("POST", API + "volumesnapshotclasses", {"apiVersion": "snapshot.storage.k8s.io/v1", "kind": "VolumeSnapshotClass", "metadata": {"name": "brief"},
                                                "driver": "rancher.io/local-path", "deletionPolicy": "Delete", "parameters": {"freezeLimit": "1ms"}})
 s.must("POST", SNAPSHOT, {"apiVersion": "snapshot.storage.k8s.io/v1", "kind": "VolumeSnapshot", "metadata": {"name": "slow"},

@@ -45,7 +45,7 @@ Result<client::Outcome> SnapshotController::keep_claim(Json claim) {
 Result<bool> SnapshotController::is_being_snapshotted(const std::string& claim_key) {
   const api::Gvr gvr = api::volume_snapshot::snapshots_gvr();
   for (const api::ObjectPtr& cached : cache(gvr).by_index(kBySource, claim_key)) {
-    if (json::boolean(cached->json(), {"status", "readyToUse"})) continue;
+    if (was_taken(cached->json())) continue;
     const Json snapshot = TRY(read(gvr, cached->key()));
     if (has_finalizer(snapshot, kFinalizer) && !is_deleting(snapshot)) return true;
   }

@@ -7,6 +7,7 @@
 #include "kube/api/local_path.h"
 #include "kube/api/pod.h"
 #include "kube/api/replication.h"
+#include "kube/api/snapshot_inventory.h"
 #include "kube/api/volume_copy.h"
 #include "kube/api/volume_data.h"
 #include "kube/api/volume_recovery.h"
@@ -22,6 +23,8 @@ namespace volume_snapshot = api::volume_snapshot;
 constexpr const char* kContentFinalizer = "snapshot.storage.kubernetes.io/volumesnapshotcontent-bound-protection";
 // The handle that a content is going to have. It is stored before the node is asked, so that no data is forgotten.
 constexpr const char* kPlannedHandle = "skerry.io/planned-handle";
+// Its node has listed the snapshot, so it is lost if the node no longer does. Earlier releases list none.
+constexpr const char* kListedByNode = "skerry.io/listed-by-node";
 constexpr size_t kMostSnapshotRequestsOfNode = 20;
 constexpr seconds kDefaultFreezeLimit{10};
 constexpr int64_t kSnapshotAnswerPatienceS = 30;
@@ -71,7 +74,10 @@ Result<client::Outcome> SnapshotController::keep_content(Json content) {
   if (is_deleting(content)) return delete_content(std::move(content));
   const api::Gvr gvr = volume_snapshot::contents_gvr();
   TRY(set_finalizer(gvr, content, kContentFinalizer, true));
-  if (json::boolean(content, {"status", "readyToUse"})) return Outcome{};
+  if (was_taken(content)) {
+    TRY(monitor_content(std::move(content)));
+    return Outcome{};
+  }
 
   const std::string id = json::str(content, {"metadata", "uid"});
   const bool exists = json::find(content, {"spec", "source"}).contains("snapshotHandle");
@@ -106,6 +112,33 @@ Result<client::Outcome> SnapshotController::keep_content(Json content) {
     return fail_content(content, where + " has not begun yet: it is offline, or runs an earlier release");
   TRY(set_status(gvr, std::move(content), {{"readyToUse", false}}));
   return Outcome{kLookAgain};
+}
+
+// A lost snapshot is never taken again, because it would have the data of another time.
+Status SnapshotController::monitor_content(Json content) {
+  const auto handle = handle_of_content(content);
+  if (!handle) return {};
+  const api::Gvr gvr = volume_snapshot::contents_gvr();
+  const Json node = TRY(read(api::kNodes, handle->node));
+  const std::string inventory = annotation(node, volume_snapshot::kInventory);
+  const bool is_listed = inventory.find(volume_snapshot::inventory_id(handle->path)) != std::string::npos;
+  const bool was_listed = !annotation(content, kListedByNode).empty();
+  if (is_listed && !was_listed) {
+    content["metadata"]["annotations"][kListedByNode] = "true";
+    content = TRY(context_.client.update(gvr, "", content))->json();
+  }
+  const std::string directory = clean_path(annotation(node, api::local_path::kRoot) + volume_snapshot::kDirectory);
+  std::string loss;
+  if (node.is_null()) loss = "node " + handle->node + " is not in the cluster";
+  else if (was_listed && !is_listed && inventory != volume_snapshot::kTooManyToList &&
+           handle->path.starts_with(directory))
+    loss = "node " + handle->node + " no longer has " + handle->path + ": is its disk mounted?";
+  Json status = json::find(content, "status");
+  if (json::str(status, {"error", "message"}) == loss) return {};
+  status["readyToUse"] = loss.empty();
+  status.erase("error");
+  if (!loss.empty()) status["error"] = {{"message", loss}, {"time", format_rfc3339(context_.clock.now())}};
+  return set_status(gvr, std::move(content), std::move(status));
 }
 
 Result<client::Outcome> SnapshotController::fail_content(const Json& content, const std::string& message) {
@@ -168,8 +201,8 @@ Result<client::Outcome> SnapshotController::delete_content(Json content) {
     const Json node = TRY(read(api::kNodes, handle->node));
     const Json answer = answer_to(node, id, volume_snapshot::kDelete);
     // A node answers before it writes anything.
-    const bool has_data = json::boolean(content, {"status", "readyToUse"}) ||
-                          !volume_snapshot::message_of(node, volume_snapshot::kAnswer, id).is_null();
+    const bool has_data =
+        was_taken(content) || !volume_snapshot::message_of(node, volume_snapshot::kAnswer, id).is_null();
     if (has_data && node.is_null())
       tell(content, "Warning", "SnapshotDeleteError",
            "The node is not in the cluster, so " + handle->text() + " stays");
@@ -208,7 +241,7 @@ Status SnapshotController::clean_node(const Json& node) {
     const auto found = cache(volume_snapshot::contents_gvr()).by_index(kByUid, key.substr(key.find('/') + 1));
     const Json content = TRY(read(volume_snapshot::contents_gvr(), found.empty() ? "" : found[0]->key()));
     const auto handle = handle_of_content(content);
-    if (handle && handle->node == name && (is_deleting(content) || !json::boolean(content, {"status", "readyToUse"})))
+    if (handle && handle->node == name && (is_deleting(content) || !was_taken(content)))
       enqueue(kContent, found[0]->key());
     else removed["metadata"]["annotations"][key] = nullptr;
   }

@@ -7,6 +7,7 @@
 #include "control/controllers/storage/snapshots/add_on.h"
 #include "kube/api/local_path.h"
 #include "kube/api/replication.h"
+#include "kube/api/snapshot_inventory.h"
 #include "lib/base/strings.h"
 
 namespace skerry::controllers {
@@ -15,6 +16,11 @@ namespace {
 constexpr size_t kMostToldOfSnapshots = 1000;
 
 bool mentions(const api::ObjectPtr& object, std::string_view text) { return object && object->contains(text); }
+
+std::string inventory_of_node(const api::ObjectPtr& node) {
+  return mentions(node, api::volume_snapshot::kInventory) ? annotation(node->json(), api::volume_snapshot::kInventory)
+                                                          : "";
+}
 
 std::vector<std::string> key_beside(const api::Object& object, const std::string& name) {
   if (name.empty()) return {};
@@ -97,7 +103,10 @@ void SnapshotController::watch() {
   cache(api::kPersistentVolumes).add_handler([this](auto&, auto& after) {
     if (mentions(after, api::volume_snapshot::kSource)) enqueue(kClaim, api::storage::Volume(after).claim);
   });
-  cache(api::kNodes).add_handler([this](auto&, auto& after) {
+  cache(api::kNodes).add_handler([this](auto& before, auto& after) {
+    if (!before || !after || inventory_of_node(before) != inventory_of_node(after))
+      for (const api::ObjectPtr& content : cache(api::volume_snapshot::contents_gvr()).all())
+        if (mentions(content, (after ? after : before)->key() + ":/")) enqueue(kContent, content->key());
     if (mentions(after, api::volume_snapshot::kRequest) || mentions(after, api::volume_snapshot::kAnswer))
       enqueue(kNode, after->key());
   });

@@ -49,6 +49,10 @@ class SnapshotController final : public client::AddOn, client::Reconciler {
   bool tell(const Json& object, const char* type, const char* reason, const std::string& message);
   Status make_classes();
   static std::string content_name_of(const Json& snapshot);
+  // Of a snapshot or a content. Its data may have been lost since.
+  static bool was_taken(const Json& object) {
+    return json::boolean(object, {"status", "readyToUse"}) || json::find(object, "status").contains("creationTime");
+  }
   static bool is_deleting(const Json& object) { return json::find(object, "metadata").contains("deletionTimestamp"); }
 
   // snapshots.cc
@@ -62,6 +66,7 @@ class SnapshotController final : public client::AddOn, client::Reconciler {
 
   // contents.cc
   Result<Outcome> keep_content(Json content);
+  Status monitor_content(Json content);
   Result<Json> request_for(const Json& content);
   Result<Outcome> delete_content(Json content);
   Result<Outcome> fail_content(const Json& content, const std::string& message);

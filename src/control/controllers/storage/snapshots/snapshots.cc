@@ -157,7 +157,8 @@ Result<client::Outcome> SnapshotController::bind(Json snapshot, Json content) {
   // Nothing changes once both are ready, and a snapshot-controller may write the status too.
   if (json::boolean(status, "readyToUse") && json::boolean(snapshot, {"status", "readyToUse"})) return Outcome{};
   if (status.contains("error"))
-    tell(snapshot, "Warning", "SnapshotCreationFailed", json::str(status, {"error", "message"}));
+    tell(snapshot, "Warning", was_taken(content) ? "SnapshotLost" : "SnapshotCreationFailed",
+         json::str(status, {"error", "message"}));
   else if (json::boolean(status, "readyToUse"))
     tell(snapshot, "Normal", "SnapshotReady", "The snapshot is ready to use");
   TRY(set_status(api::volume_snapshot::snapshots_gvr(), std::move(snapshot), status));
