@@ -148,10 +148,16 @@ Status make_disk_file(const std::string& file, int64_t bytes, const VolumeUse& u
   return os::sync_directory(file.substr(0, file.rfind('/') + 1));
 }
 
+bool grows_offline(const std::string& file, int64_t bytes) {
+  if (mounted_ext4_grows()) return false;
+  const Result<DiskHead> head = read_disk_head(file);
+  return head && !head->xfs && head->ext4_bytes < bytes && os::has_tool("resize2fs");
+}
+
 Status mount_disk_file(const std::string& file, int64_t bytes, const VolumeUse& use) {
   if (is_mount_point(use.directory)) return {};
   const DiskHead head = TRY(read_disk_head(file));
-  const bool grows_now = !head.xfs && head.ext4_bytes < bytes && !mounted_ext4_grows() && os::has_tool("resize2fs");
+  const bool grows_now = grows_offline(file, bytes);
   if ((grows_now || head.ext4_damaged) && !TRY(os::find_loop_device(file))) {
     TRY(check_ext(file, true));
     if (grows_now) {

@@ -26,6 +26,8 @@ Status make_disk_file(const std::string& file, int64_t bytes, const VolumeUse& u
                       const std::function<Status()>& fill = {});
 // Whether make_disk_file() was interrupted, which may have left the unfinished file mounted.
 bool is_disk_file_unfinished(const std::string& file);
+// Whether mount_disk_file() would run resize2fs, which is not safe against a power cut.
+bool grows_offline(const std::string& file, int64_t bytes);
 // `bytes`: the size it is going to have.
 Status mount_disk_file(const std::string& file, int64_t bytes, const VolumeUse& use);
 // While it is not mounted. kForced may delete damaged files, or move them to lost+found.

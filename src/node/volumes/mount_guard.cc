@@ -71,7 +71,7 @@ Status MountGuard::mount(const std::string& file, int64_t bytes, const VolumeUse
   } else if (outage.failures == 1) {
     (void)repair_disk_file(file, Repair::kSafe);  // The cause may be another, so the mount decides.
   }
-  TRY(mount_disk_file(file, bytes, use));
+  TRY(grows_offline(file, bytes) ? grow_and_mount(file, bytes, use) : mount_disk_file(file, bytes, use));
   if (outage.has_fault || outage.was_forced)
     events_.record(event_subject("PersistentVolumeClaim", use.claim), "Warning", "FileSystemRecovered",
                    "Node " + node_name_ + " has mounted the volume again" +
@@ -79,16 +79,38 @@ Status MountGuard::mount(const std::string& file, int64_t bytes, const VolumeUse
   return {};
 }
 
-Status MountGuard::force_repair(const std::string& file, const VolumeUse& use, const std::string& request) {
-  if (request.ends_with(kWithoutCopy)) return repair_disk_file(file, Repair::kForced);
+std::string MountGuard::copy_path(const VolumeUse& use, const std::string& suffix) const {
+  return storage_directory_ + "/before-repair/" + json::str(use.volume, {"metadata", "name"}) + "-" + suffix + ".img";
+}
+
+Status MountGuard::save_copy(const std::string& file, const VolumeUse& use, const std::string& copy) const {
   constexpr uint64_t kStatBlockBytes = 512;
   const std::string volume = json::str(use.volume, {"metadata", "name"});
-  const std::string copy = storage_directory_ + "/before-repair/" + volume + "-" + request + ".img";
   const std::string stored = use.kind == kSynchronousKind ? synchronous_directory_ + "/" + volume + "/data.img" : file;
   struct stat image {};
   (void)::stat(stored.c_str(), &image);
+  return copy_image(file, copy, static_cast<uint64_t>(image.st_blocks) * kStatBlockBytes);
+}
+
+// The copy of an attempt that was interrupted stays. Without a copy, the volume keeps its size.
+Status MountGuard::grow_and_mount(const std::string& file, int64_t bytes, const VolumeUse& use) {
+  const std::string copy = copy_path(use, "resize-" + std::to_string(bytes));
+  const bool was_interrupted = exists(copy);
+  if (const Status copied = save_copy(file, use, copy); !copied) {
+    events_.record(
+        event_subject("PersistentVolumeClaim", use.claim), "Warning", "FileSystemResizeFailed",
+        "Node " + node_name_ + " cannot copy the volume before it runs resize2fs: " + copied.error().message);
+    return mount_disk_file(file, 0, use);
+  }
+  TRY(mount_disk_file(file, bytes, use));
+  return was_interrupted ? Status() : os::remove_file(copy);
+}
+
+Status MountGuard::force_repair(const std::string& file, const VolumeUse& use, const std::string& request) {
+  if (request.ends_with(kWithoutCopy)) return repair_disk_file(file, Repair::kForced);
+  const std::string copy = copy_path(use, request);
   const client::ObjectReference claim = event_subject("PersistentVolumeClaim", use.claim);
-  if (const Status copied = copy_image(file, copy, static_cast<uint64_t>(image.st_blocks) * kStatBlockBytes); !copied) {
+  if (const Status copied = save_copy(file, use, copy); !copied) {
     const std::string message =
         "Node " + node_name_ + " cannot copy the volume before its repair: " + copied.error().message +
         ". To repair it without a copy, run " + repair_command(use.claim, request + kWithoutCopy);

@@ -46,6 +46,9 @@ class MountGuard {
     std::vector<MonoTime> faults;
   };
   History& history_of(const VolumeUse& use) { return (*volumes_.lock())[use.directory]; }
+  std::string copy_path(const VolumeUse& use, const std::string& suffix) const;
+  Status save_copy(const std::string& file, const VolumeUse& use, const std::string& copy) const;
+  Status grow_and_mount(const std::string& file, int64_t bytes, const VolumeUse& use);
   Status force_repair(const std::string& file, const VolumeUse& use, const std::string& request);
   Json current_claim(const VolumeUse& use) const;
   void report(const VolumeUse& use, const Json& condition);
