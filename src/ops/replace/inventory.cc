@@ -92,16 +92,22 @@ void Inventory::look_at_state(const Holding& holding) {
   }
 }
 
-// A mirror may lose notes. A volume that was copied and is still on the disk goes on being copied.
+// A corrupt mirror loses its notes, and a missing note otherwise means that the volume was deleted. An empty note tells
+// the two apart, so that a volume that is lost too keeps its backup. Earlier releases do not write that note.
 void Inventory::recall_volumes(const Json& before) {
+  const std::string prefix = agent::state_keys::kReplicatedVolumes;
+  const bool has_lost_notes = !parts_.state.get(prefix + "/");
   for (const auto& part : json::object_or_empty(before).items()) {
-    if (!part.key().starts_with(kVolumeKey) || now_.contains(part.key())) continue;
-    const std::string path = part.key().substr(kVolumeKey.size());
-    if (!parts_.state.get(agent::state_keys::kReplicatedVolumes + path) &&
-        (os::exists(path) || os::exists(path + ".img")))
-      for (const char* field : {"id", "namespace", "claim", "bytes", "group"})
-        now_[part.key()][field] = json::find(part.value(), field);
+    if (!is_volume_key(part.key())) continue;
+    const std::string path = path_of_volume_key(part.key());
+    if (parts_.state.get(prefix + path)) continue;
+    if (!os::exists(path) && !os::exists(path + ".img") && !(has_lost_notes && is_packed(part.value()))) continue;
+    Json note;
+    for (const char* field : {"id", "namespace", "claim", "bytes"}) note[field] = json::find(part.value(), field);
+    parts_.state.put(prefix + path, json::dump(note));
+    looked_.clear();
   }
+  if (has_lost_notes) parts_.state.put(prefix + "/", "{}");
 }
 
 // One whose data is not there has no stamp: its disk may be missing, so its copy stays.
@@ -134,8 +140,8 @@ bool Inventory::has_failed(const std::string& group_or_key) const {
 }
 
 bool Inventory::differs_from(const Json& before, const Holding& holding) {
-  look_at_state(holding);
   recall_volumes(before);
+  look_at_state(holding);
   look_at_volumes();
   const milliseconds kept_for =
       std::max<milliseconds>(kIntervalsToKeepSnapshot * holding.every(), std::chrono::hours(1));

@@ -35,6 +35,8 @@ OverwriteGuard::OverwriteGuard(Caller& caller, const Holding& holding, Json& led
   const size_t slash = generation.find('/');
   extend_lineage(ledger_["lineage"], generation.substr(0, slash), parse_int(generation.substr(slash + 1)).value_or(0));
   ledger_["source"] = generation;
+  if (generation.substr(0, slash) != holding.holder.deed.salt)  // It has not kept the key of those parts.
+    ledger_["parts"] = portable_volumes(ledger_["parts"], "");
 }
 
 bool OverwriteGuard::is_cleared(const std::string& peer, const std::string& generation) const {
