@@ -55,7 +55,7 @@ class ApplicationPass {
     std::string new_apis;                       // new_apis_of() the latest release, as far as they have been considered
     std::vector<ObjectId> objects_of_new_apis;  // that Argo CD would render now, and the release lacks
     std::string new_apis_error;                 // why that is unknown
-    std::string new_apis_revision;              // at which such objects were found
+    std::string new_apis_revision;              // at which such an object was last missing
     std::set<std::string> missing_submodules;   // of those files
     bool lacks_site_values = false;             // the cause of render_error
     // The namespaces and names of the Sources that files_of_clone() has read.
@@ -165,7 +165,7 @@ class ApplicationPass {
   Json hook_object(const Release::Item& item, int64_t run) const;
   Result<Health> run_hook(Json object, const std::string& step, bool secretive, bool failed);
   bool must_delete_earlier_hook(const Json& object, const Json& live);
-  Status update_install_hook(const Release::Item& item);
+  Result<Health> update_install_hook(const Release::Item& item);
   void observe_install_hook(const Release::Item& item);
   Result<Health> hold_install_hook(const Release::Item& item);
   std::string manifest_mark(const Release::Item& item) const;

@@ -1,6 +1,7 @@
 // Hooks: running them, removing them, and Argo CD's hooks that run after a failure.
 #include <algorithm>
 
+#include "delivery/gitops/applications/difference.h"
 #include "delivery/gitops/applications/pass.h"
 #include "delivery/gitops/applications/prune.h"
 #include "delivery/gitops/restore/install_hooks.h"
@@ -64,7 +65,7 @@ std::string ApplicationPass::manifest_mark(const Release::Item& item) const {
 }
 
 // Writes it if its manifest has changed. Values that were edited in the cluster stay, such as a rotated password.
-Status ApplicationPass::update_install_hook(const Release::Item& item) {
+Result<Health> ApplicationPass::update_install_hook(const Release::Item& item) {
   Json object = item.object();
   const Json live = TRY(account_.get(item.id));
   const std::string prefix = self_.uid + kManifestMark, written = annotation_in(live, kHookRun);
@@ -74,17 +75,21 @@ Status ApplicationPass::update_install_hook(const Release::Item& item) {
       written.starts_with(prefix)
           ? written == wanted
           : healthy == nullptr || std::ranges::count(healthy->items, item.text, &Release::Item::text) > 0;
-  if (is_unchanged || (!live.is_null() && (render::is_only_created(object) || is_reconcile_disabled(live)))) return {};
+  if (is_unchanged || (!live.is_null() && (render::is_only_created(object) || is_reconcile_disabled(live))))
+    return Health();
   TRY(account_.check_claim(live));
   if (!live.is_null()) TRY(account_.keep_edited_values(object));
   object["metadata"]["annotations"][kHookRun] = wanted;
   const Result<Json> applied = account_.apply(std::move(object), current_->secretive);
-  if (applied) return {};
+  if (applied) return Health();
   if (live.is_null() || !applied.error().is(Reason::kInvalid)) return applied.error();
   TRY(account_.try_to_create(item.object(), current_->secretive));
-  if (!account_.may_replace(item.object(), live))
-    tell(true, "HookNotUpdated", item.id.text() + ": " + applied.error().message);  // A field is immutable.
-  return {};
+  if (account_.may_replace(item.object(), live)) {
+    TRY(account_.remove(live));
+    return Health{Health::kProgressing, "it is being replaced"};
+  }
+  tell(true, "HookNotUpdated", item.id.text() + ": " + applied.error().message);  // A field is immutable.
+  return Health();
 }
 
 // Reports an install hook that is missing or cannot be updated to its manifest. It does not fail the release.
@@ -111,24 +116,22 @@ Result<Health> ApplicationPass::hold_install_hook(const Release::Item& item) {
   }
   if (render::is_only_created(object) || is_reconcile_disabled(live) || !account_.check_claim(live)) return Health();
   TRY(account_.keep_edited_values(object));
-  const Result<Json> tried = account_.apply(object, current_->secretive, /*dry_run=*/true);
-  if (tried) {
-    memory_.valid_hooks[item.id.key()] = state;
-    return Health();
-  }
-  if (!tried.error().is(Reason::kInvalid)) return tried.error();
-  if (!repairs || !account_.may_replace(object, live))
-    return Health{Health::kDegraded, "it cannot be updated; revert the change: " + tried.error().message};
-  TRY(account_.try_to_create(item.object(), current_->secretive));
-  TRY(account_.remove(live));
-  return Health{Health::kProgressing, "it is being replaced"};
+  // An earlier version has not applied changes of the manifest. Only a sync that a user asks for makes up for that.
+  const bool writes = asked_ && repairs;
+  object["metadata"]["annotations"][kHookRun] = writes ? mark : annotation_in(live, kHookRun);
+  const Result<Json> tried = account_.apply(std::move(object), current_->secretive, /*dry_run=*/!writes);
+  if (!tried && !tried.error().is(Reason::kInvalid)) return tried.error();
+  if (!tried) return Health{Health::kDegraded, "it cannot be updated; revert the change: " + tried.error().message};
+  if (writes || differing_fields(live, *tried, true).empty()) memory_.valid_hooks[item.id.key()] = state;
+  else note_difference(drift_, item.id, "Changed");
+  return Health();
 }
 
 Health ApplicationPass::run_hook_of_step(const Release::Item& item, size_t step) {
   if (is_updated_install_hook(item, record_.occasion_of_hooks(), rules_named(record_.tool))) {
-    const Status updated = update_install_hook(item);
-    if (updated) observe_install_hook(item);
-    return observe(item.id, updated ? Health() : trouble(updated.error()));
+    const Result<Health> updated = update_install_hook(item);
+    if (updated && updated->state == Health::kHealthy) observe_install_hook(item);
+    return observe(item.id, updated ? *updated : trouble(updated.error()));
   }
   Json object = hook_object(item, record_.run);
   const ObjectId id = ObjectId::of(object);

@@ -173,7 +173,6 @@ Result<Release> ApplicationPass::check_new_apis(const Inputs& inputs, const tree
   if (!is_same && rules_.name == "ArgoCD") {
     if (release) memory_.objects_of_new_apis = added_objects(last, *release);
     else memory_.new_apis_error = release.error().message;
-    if (!memory_.objects_of_new_apis.empty()) memory_.new_apis_revision = memory_.revision;
   }
   show_notes(notes);
   if (!is_same) return last;
@@ -198,8 +197,10 @@ void ApplicationPass::observe_objects_of_new_apis() {
     observe_uncounted(ObjectId::of(application_),
                       {Health::kUnknown, "its chart fails to render with the new APIs: " + memory_.new_apis_error});
   }
+  memory_.new_apis_revision.clear();
   for (const ObjectId& id : memory_.objects_of_new_apis) {
     if (!account_.get(id).value_or(Json()).is_null()) continue;
+    memory_.new_apis_revision = memory_.revision;
     note_difference(drift_, id, "Missing");
     observe_uncounted(id, {Health::kMissing, "it does not exist, because " + new_apis_note()});
   }
