@@ -11,6 +11,7 @@ struct BlockEvidence {
   bool is_usable = false;
   bool has_majority = false;  // A disk that has lost a write may have the old checksum as well.
   bool has_checksum = false;
+  bool is_proven = false;
   bool has_agreement = false;
   bool has_data = false;
   auto operator<=>(const BlockEvidence&) const = default;  // NOLINT(modernize-use-nullptr)
@@ -18,11 +19,12 @@ struct BlockEvidence {
 
 BlockEvidence evidence_for(std::string_view bytes, std::span<const BlockVersion> versions, uint32_t checksum) {
   int votes = 0;
-  bool is_good = false, is_lost = false;
+  bool is_good = false, is_lost = false, is_unproven = false;
   for (const BlockVersion& version : versions) {
     if (version.currency == Currency::kStale || version.bytes != bytes) continue;
     votes += is_damaged(version.state) ? 0 : 1;
     is_good |= matches_checksum(version.state);
+    is_unproven |= version.state == BlockState::kUnproven;
     is_lost |= version.state == BlockState::kLost;
   }
   // A doubtful block's checksum may be that of an older content, which a stale copy still has.
@@ -33,7 +35,7 @@ BlockEvidence evidence_for(std::string_view bytes, std::span<const BlockVersion>
   if (!is_good && votes == 1 && versions[0].state == BlockState::kBad && bytes != versions[0].bytes) return {};
   // Zeros are the one content that independent faults have in common.
   const bool has_data = !is_all_zeros(bytes);
-  return {true, votes > 1 && has_data, is_good, votes > 1, has_data};
+  return {true, votes > 1 && has_data, is_good, !is_unproven, votes > 1, has_data};
 }
 
 }  // namespace

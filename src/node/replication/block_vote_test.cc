@@ -29,6 +29,7 @@ TEST_CASE("block vote: checksums and majorities decide, and nothing else overwri
       {"a crash has not lost it", {{"x", kDoubtful, kEqual, true}, {"a", kGood, kStale}}, "a", "a"},
       {"a crash does not clear known damage", {{"x", kDoubtful}, {"x", kLost}}, "a", "none"},
       {"a block that was accepted without proof repairs later damage", {{"x", kBad}, {"a", kUnproven}}, "y", "a"},
+      {"but not a good one", {{"x", kUnproven}, {"a", kGood, kFlushed}}, "y", "a"},
       {"an unflushed write", {{"a", kGood}, {"b", kGood, kFlushed}}, "a", "a"},
       {"two copies without checksums differ", {{"a", kUnknown}, {"b", kUnknown}}, "", "none"},
       {"an unreadable block", {{kZeros, kUnreadable}, {"a", kUnknown}}, "", "a"},

@@ -86,8 +86,12 @@ void CatchUp::send_differences(const Blocks& own, std::string_view hashes) {
     // A copy without checksums would take a damaged block for good, and may have the only good one.
     has_skipped_block_ |= is_damaged(own.states[index]) && !has_checksums_;
     if (is_damaged(own.states[index])) return has_checksums_ ? Block::kLost : Block::kEqual;
-    if (own.states[index] == BlockState::kUnproven && is_stale_ && has_checksums_) return Block::kUnproven;
-    return is_all_zeros(own.block(index)) ? Block::kZero : Block::kData;
+    const bool is_zero = is_all_zeros(own.block(index));
+    const bool lacks_checksum =
+        own.states[index] == BlockState::kUnknown && !is_zero && copy_.state().had_all_checksums;
+    if ((own.states[index] == BlockState::kUnproven || lacks_checksum) && is_stale_ && has_checksums_)
+      return Block::kUnproven;
+    return is_zero ? Block::kZero : Block::kData;
   };
   const std::string_view data = own.data;
   const Era era = copy_.stamps()[own.offset / kExtentBytes];

@@ -54,6 +54,8 @@ struct CopyState {
   ScrubState scrub{};
   // No checksum is older than its block's last flush, so any content that matches it is correct after a crash.
   bool flushes_checksums = false;
+  // All its data has had checksums, so a block that lacks one has lost it in a crash.
+  bool had_all_checksums = false;
 
   bool operator==(const CopyState&) const = default;
 };

@@ -79,6 +79,7 @@ Json state_to_json(const CopyState& state) {
                 {"checksumEra", state.checksum_era},
                 {"inSyncVersion", state.in_sync_version},
                 {"flushesChecksums", state.flushes_checksums},
+                {"hadAllChecksums", state.had_all_checksums},
                 {"partial", state.is_partial},
                 {"scrubOffset", state.scrub.offset},
                 {"scrubbedAt", state.scrub.completed_at},
@@ -106,6 +107,7 @@ Result<CopyState> state_from_json(const Json& file) {
   state.checksum_era = number("checksumEra");
   state.in_sync_version = json::integer(value, "inSyncVersion");
   state.flushes_checksums = json::boolean(value, "flushesChecksums");
+  state.had_all_checksums = json::boolean(value, "hadAllChecksums");
   state.is_partial = json::boolean(value, "partial");
   state.scrub = {number("scrubOffset"), json::integer(value, "scrubbedAt"), number("repairedBlocks"),
                  number("damagedBlocks"), json::str(value, "scrubRequest")};

@@ -64,6 +64,7 @@ Status LocalCopy::raise_checksum_era(CopyState& state) {
   TRY(note(disk_.sync_checksums()));
   TRY(note(disk_.sync()));
   state.flushes_checksums |= !checksums_.has_doubts();
+  state.had_all_checksums |= state.flushes_checksums;
   state.checksum_era = state.checkpoint;
   for (size_t extent = 0; extent < stamps_.size(); ++extent)
     if (checksums_.is_in_doubt(extent)) state.checksum_era = std::min(state.checksum_era, stamps_[extent]);

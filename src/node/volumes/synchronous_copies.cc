@@ -237,7 +237,9 @@ Status SynchronousCopies::remove_copy(const Json& volume, Record record, bool is
   const std::string name = json::str(volume, {"metadata", "name"}), directory = directory_of(name);
   if (!uses_of(name).empty()) return Error(Reason::kServiceUnavailable, "a pod still has the volume");
   TRY(processes_.end(name));
-  if (exists(directory) && !is_checked && !is_deleted && record.lineage > 1) {
+  const bool may_be_unique =
+      (!is_checked && record.lineage > 1) || exists(replication::replaced_blocks_file(directory));
+  if (exists(directory) && may_be_unique && !is_deleted) {
     TRY(replication::set_copy_aside(directory, parts_.work.clock().now()));
   } else if (exists(directory)) {
     TRY(remove_tree(directory));
