@@ -2,14 +2,16 @@
 """What a synchronous volume costs beside local-path: pgbench, memory, and traffic and writes when idle. Also the time from
 a power cut to the next commit. Prints "name value unit".
 
-All three nodes share this machine's CPUs and disk, and their network has no delay.
+All three nodes share this machine's CPUs and disk, and their network has no delay unless a figure says so.
 """
 import os
 import re
+import socket
 import statistics
 import sys
 import time
 
+from delay_line import delayed
 from lib import Lan, Machine, failover, ledger, own_mounts, poll, postgres, power, sh, synchronous
 
 SECONDS, ROUNDS = int(os.environ.get("PGBENCH_SECONDS", "15")), 3
@@ -46,6 +48,24 @@ def measure_rates(api: Machine) -> None:
             if name != "local":
                 share = 100 * statistics.median(rates[name]) / statistics.median(rates["local"])
                 print(f"volumes_pgbench_{clients}_clients_{name}_share {share:.0f} %", flush=True)
+
+
+def connection_time(machine: Machine) -> float:
+    began = time.monotonic()
+    with socket.create_connection((machine.host, 6443)):
+        return time.monotonic() - began
+
+
+def measure_delayed_rate(api: Machine, machines: list[Machine]) -> None:
+    primary = synchronous.primary(api, "synchronous", machines)
+    assert primary
+    with delayed(primary, 0.001):
+        print(f"volumes_delayed_round_trip_ms {1000 * statistics.median(connection_time(primary) for _ in range(21)):.1f} ms")
+        rounds = [(pgbench(api, "local-path", 8), pgbench(api, "synchronous", 8)) for _ in range(ROUNDS)]
+        assert len(synchronous.in_sync(api, "synchronous")) == 3
+    local, replicated = map(statistics.median, zip(*rounds, strict=True))
+    print(f"volumes_delayed_local_tps {local:.0f} tps\nvolumes_delayed_three_copies_tps {replicated:.0f} tps")
+    print(f"volumes_delayed_three_copies_share {100 * replicated / local:.0f} %", flush=True)
 
 
 def replication_bytes(machine: Machine) -> int:
@@ -111,6 +131,7 @@ def main() -> None:
     wait_for_copies(api, "synchronous", 3)
     measure_rates(api)
     wait_for_copies(api, "synchronous", 3)
+    measure_delayed_rate(api, machines)
     if "--rates" not in sys.argv:
         measure_idle(api, machines)
         measure_failover(machines)
