@@ -28,8 +28,9 @@ def eviction():
     return server.ask("POST", PODS + "/db/eviction?dryRun=All", {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": "db"}})[0]
 
 
-def uninstall(machine):
-    ended = sh(*machine.inside, SKERRY, "uninstall", *machine.own, "--config", "/dev/null", "--node-name", machine.name, "--log-dir", machine.dir + "/log")
+def uninstall(machine, *flags):
+    ended = sh(*machine.inside, SKERRY, "uninstall", *machine.own, "--config", "/dev/null", "--node-name", machine.name,
+               "--log-dir", machine.dir + "/log", *flags)
     machine.kill()
     check(not os.path.exists(machine.data + "/agent/identity.json"), "a script uninstalls " + machine.name)
     return ended.stdout + ended.stderr
@@ -88,8 +89,18 @@ spare.lose_power()
 server.must("DELETE", NODES + "/till")
 second = spare_for_till()
 refused(second, "deleting the Node does not bypass the check", "The deleted node till has the last in-sync copy", *BY_CODE)
+spare.start()
+lan.until("its host can still bring the data back", lambda: server.is_ready(spare) and not loss_command())
+spare.lose_power()
+server.must("DELETE", NODES + "/till")
 server.kubectl(*lan.until("the claim offers to give up the data", loss_command)[1].split())
 lan.until("it continues from the stale copy", lambda: synchronous.in_sync(server, "data") == {"office"})
 second.start()
 lan.until("then the replacement is not refused", lambda: "this host has replaced the node" in Path(second.log).read_text())
+
+note = Path(second.data, "agent/volumes/note")
+note.parent.mkdir()
+note.touch()
+uninstall(second, "--default-local-storage-path", str(note.parent))
+check(note.exists(), "a storage directory stays even inside a directory that is removed")
 done()
