@@ -186,6 +186,9 @@ Status ServerProcess::start() {
 }
 
 Status ServerProcess::begin_to_serve() {
+  for (const std::string& stale : stale_address_settings(options_, layout_))
+    if (stale.starts_with("bind-address"))
+      return Error(Reason::kServiceUnavailable, stale + ". Change or remove the setting, and restart Skerry");
   TRY(api_address_.check_differs_from(ip_));
   auto started = TRY(ControlPlaneProcess::start(options_, layout_, ip_, clock_, random_, [this](bool reached) {
     uplink_.note_majority(reached);

@@ -7,11 +7,13 @@ from pathlib import Path
 
 from lib import Lan, check, done, sh
 from lib.replacing import MAPS
-from lib.rollback import accept_older_state, older_state_remedy, show_to_node
+from lib.rollback import accept_older_state, show_to_node
 
 SECRETS, PIN = "/api/v1/namespaces/default/secrets", "c2VjcmV0IHBpbiA0NzEx"
 lan = Lan()
 servers = lan.servers(3)
+till = lan.machine("till").run("agent", "--server", servers[0].url, "--token", servers[0].join_token())
+lan.until("the agent is ready", lambda: all(server.is_ready(till) for server in servers))
 
 
 def take_image(server):
@@ -77,7 +79,7 @@ for remedy in ("rejoin", "reset"):
     a.run("server", wait=False)
     b.start()
     check(a.write("unique-" + remedy), "two servers commit a write")
-    show_to_node(a, "seen-" + remedy)
+    show_to_node(a, "seen-" + remedy, till)
     b.kill()
     lost_term = term(a)
     a.kill()
@@ -90,18 +92,20 @@ for remedy in ("rejoin", "reset"):
         leader.kill()
         leader.start()
     check(all(c.write(f"other-{remedy}-{i}") for i in range(10)), "one of them forgets it, and continues with the third")
+    if remedy == "rejoin":
+        accept_older_state(lan, c, till)
     refuses(a, "it has committed writes that the leader lacks")
     if remedy == "rejoin":
         rejoin(a, c)
         lan.wait_voters(a, 3)
         has(a, "other-rejoin-9", "it joins the others again")
-        accept_older_state(lan, c, a)
-        check(not older_state_remedy(c, b) and not older_state_remedy(c, c), "the nodes that saw only this history report nothing")
 
 a.run("server", "--cluster-reset")
 has(a, "unique-reset", "after --cluster-reset it still has the write")
 for server in (b, c):
     exits(server, "It keeps its data")
+show_to_node(a, "after-reset", till)
+till.kill()
 a.must("POST", SECRETS, {"metadata": {"name": "pin"}, "data": {"pin": PIN}})
 check(a.skerry("snapshot", "save", "early").returncode == 0 and a.write("late"), "a write follows a snapshot")
 

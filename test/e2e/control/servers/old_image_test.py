@@ -35,10 +35,4 @@ till.start(wait=False)
 lan.until("the status reports the loss", lambda: "ServerEstranged" in server.skerry("status").stdout)
 accept_older_state(lan, server, till)
 show_to_node(server, "after-acceptance", till)
-
-server.must("POST", "/api/v1/persistentvolumes", {"metadata": {"name": "held"}, "spec": {
-    "capacity": {"storage": "1Gi"}, "accessModes": ["ReadWriteOnce"], "csi": {"driver": "synchronous.skerry.io", "volumeHandle": "held"}}})
-server.kill()
-server.run("server", "--accept-data-loss")
-check("record-restored" in server.kubectl("get", "pv", "held", "-o", "json"), "--accept-data-loss holds synchronous volumes")
 done()

@@ -117,4 +117,9 @@ api.kubectl("annotate", "pvc", db.claim, re.search(r"skerry.io/accept-data-loss=
 commits("the pod runs once the loss is accepted")
 until("it has the stale copy's data", lambda: in_pod("cat /data/shutdown") == "kept")
 whole()
+
+version = synchronous.record(api, db.claim)["version"]
+api.stop()
+api.run("server", "--accept-data-loss")
+until("after --accept-data-loss the copies confirm the record", lambda: synchronous.record(api, db.claim)["version"] >= version + 1_000_000)
 done()
