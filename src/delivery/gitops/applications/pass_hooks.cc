@@ -4,6 +4,7 @@
 #include "delivery/gitops/applications/difference.h"
 #include "delivery/gitops/applications/pass.h"
 #include "delivery/gitops/applications/prune.h"
+#include "delivery/gitops/applications/rehearsal.h"
 #include "delivery/gitops/restore/install_hooks.h"
 #include "delivery/render/flux_options.h"
 #include "delivery/render/objects.h"

@@ -3,6 +3,7 @@
 
 #include "delivery/gitops/applications/capabilities.h"
 #include "delivery/gitops/applications/pass.h"
+#include "delivery/gitops/applications/rehearsal.h"
 #include "delivery/gitops/expansion/withheld_files.h"
 #include "lib/base/strings.h"
 #include "lib/tree/missing.h"
