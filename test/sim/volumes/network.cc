@@ -140,7 +140,8 @@ void SimulatedLinks::send(LinkId link, const replication::Message& message) {
   replication::append_message(end.unpushed.emplace_back(), message);
   end.bytes += end.unpushed.back().size();
   if (port_ == Port::kData) ++network_.data_messages;
-  if (message.type == replication::MessageType::kWrite) network_.written_bytes += message.payload.size();
+  if (message.type == replication::MessageType::kWrite || message.type == replication::MessageType::kWriteUnproven)
+    network_.written_bytes += message.payload.size();
   if (end.bytes >= 64 << 10) push();
 }
 
