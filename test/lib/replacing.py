@@ -1,6 +1,7 @@
 """Helpers of the tests that replace failed machines."""
 import json
 import os
+import re
 import secrets
 from pathlib import Path
 from typing import Any
@@ -82,3 +83,18 @@ def write_replicated_volume(server: Machine, node: Machine) -> str:
     wait_for_copy(node)
     server.lan.until("the claim reports no missing copy", lambda: not server.must("GET", CLAIM)["status"].get("conditions"))
     return rows
+
+
+def _unique_backup_remedy(node: Machine, start: str) -> list[str]:
+    found = node.lan.until("a peer's backup is kept and reported", lambda: re.findall(f"`({start} [^`]+)`", ledger(node).get("state", "")))
+    return str(found[0]).split()
+
+
+def unique_backup_flags(node: Machine) -> list[str]:
+    """The flags that the node prints for going back to a backup whose data it lacks."""
+    return _unique_backup_remedy(node, "--replace")
+
+
+def discard_unique_backup(server: Machine, node: Machine) -> None:
+    server.kubectl(*_unique_backup_remedy(node, "kubectl")[1:])
+    node.lan.until("after the printed command, backups continue", lambda: ledger(node)["state"].startswith("kept by"))

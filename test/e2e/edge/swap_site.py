@@ -137,7 +137,7 @@ class Site:
             if part.get("claim") == claim:
                 top = key[len("volume"):] + "/."
                 digest = hashlib.sha256(stamp(top) + b"".join(walk(top, ""))).digest()
-                return part["stamp"] == base64.urlsafe_b64encode(digest).decode().rstrip("=")
+                return part.get("stamp") == "packs:" + base64.urlsafe_b64encode(digest).decode().rstrip("=")
 
     def copied(self, box, claim):
         """What changes with each copy of that volume."""

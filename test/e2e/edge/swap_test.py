@@ -117,7 +117,8 @@ refuses("a wrong code is refused", "does not belong to", "--replace", "till", "-
 open(site.shelf(third) + "/head", "wb").write(old_head)
 for path, data in old_chunks.items():
     open(path, "wb").write(data)
-shared = [os.path.basename(path) for path in chunks(peer) if os.path.join(site.shelf(third), "chunks", os.path.basename(path)) in old_chunks]
+shared = [os.path.basename(path) for path in chunks(peer) if os.path.join(site.shelf(third), "chunks", os.path.basename(path)) in old_chunks
+          and os.path.getsize(path) > 1000]  # Only earlier releases read the version notice.
 for keeper, name in ((peer, shared[0]), (third, shared[1])):
     with open(site.shelf(keeper) + "/chunks/" + name, "r+b") as chunk:
         chunk.write(b"forged")
@@ -182,6 +183,7 @@ check(len(found) == 2 and int(found[0]) - int(found[1]) in (0, 1), "its two volu
 print("a card spoils the mirror")
 server.must("DELETE", "/api/v1/namespaces/busy/pods/count")
 until("a pod ends, and its volumes stay", lambda: server.admin("GET", "/api/v1/namespaces/busy/pods/count")[0] == 404 and site.copied(last, "left"))
+until("the replacement has made a backup", lambda: "generation" in site.ledger(last))
 last.stop()
 lan.cut([last], [server])
 for path in glob.glob(last.data + "/agent/mirror.db*"):

@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
 """A node backup is repaired or reported when a peer damages it, and survives a rolled-back disk (docs/edge/node-replacement.md)."""
 import os
+import re
 import shutil
 from pathlib import Path
 
 from lib import Lan, check, done, own_mounts, sh
-from lib.replacing import CLAIM, ledger, run_in, wait_for_copy, wipe, write_replicated_volume
+from lib.replacing import CLAIM, PODS, discard_unique_backup, ledger, run_in, unique_backup_flags, wait_for_copy, wipe, write_replicated_volume
 
 own_mounts()
 lan = Lan()
@@ -20,16 +21,15 @@ def enable(*flags):
 
 
 def volume():
-    """Its path, and the peer's file with a chunk of /data/large, which later generations keep."""
+    """Its path, and the peer's file with a pack of /data/large."""
     key, part = next((key, part) for key, part in ledger(till)["parts"].items() if "claim" in part)
-    return key.removeprefix("volume"), shelf / "chunks" / part["chunks"][22:44]
+    return key.removeprefix("volume"), max((shelf / "chunks" / name for name in re.findall(".{22}", part["chunks"])), key=os.path.getsize)
 
 
 def flip_bit(path):
     data = bytearray(path.read_bytes())
     data[len(data) // 2] ^= 1
     path.write_bytes(data)
-    return bytes(data)
 
 
 def reports(text):
@@ -46,7 +46,7 @@ def roll_back_disk(row):
     wipe(till)
     os.rename(till.dir + "/image", till.data)
     till.start()
-    lan.until("a host with a rolled-back disk makes no backup", lambda: reports("older than its backup of claim default/data, made at 2"))
+    return unique_backup_flags(till)
 
 
 code = enable()
@@ -54,8 +54,8 @@ write_replicated_volume(server, till)
 run_in(till, "db", "head -c 3000000 /dev/urandom >/data/large; sync")
 wait_for_copy(till)
 chunk = volume()[1]
-damaged = flip_bit(chunk)
-lan.until("a damaged chunk is sent again", lambda: chunk.read_bytes() != damaged and reports("kept by server"))
+flip_bit(chunk)
+lan.until("a damaged pack is replaced", lambda: not chunk.exists() and reports("kept by server"))
 
 blocked = Path(till.data, "agent/estate/ledger.json")
 till.kill()
@@ -68,16 +68,20 @@ for row in ("first", "second"):
 sh("umount", str(blocked))
 wait_for_copy(till)
 
-roll_back_disk("newest")
+flags = roll_back_disk("newest")
+Path(till.dir, "code").write_text(code)
+enable()
+lan.until("a new code does not discard the backup", lambda: reports("enable the previous recovery code again"))
+enable("--code-file", till.dir + "/code")
+lan.until("the previous code is valid again", lambda: reports("To go back to it, reinstall"))
 lan.until("the claim shows it", lambda: "CopyFailed" in str(server.must("GET", CLAIM)["status"]))
 wipe(till)
-till.run("agent", "--server", server.url, "--replace", "till", "--replace-code", code)
+till.run("agent", "--server", server.url, *flags, "--replace-code", code)
 lan.until("--replace brings the newest data back", lambda: run_in(till, "db", "cat /data/rows") == "newest")
 wait_for_copy(till)
 
 roll_back_disk("unwanted")
-Path(till.dir, "code").write_text(enable())
-lan.until("with a new code, backups continue from the older data", lambda: reports("kept by server"))
+discard_unique_backup(server, till)
 
 chunk = volume()[1]
 enable("--code-file", till.dir + "/code", "--max-size", "5Mi")
@@ -95,6 +99,20 @@ Path(till.data, "agent/estate/ledger.json").write_text("{}")
 till.start()
 lan.until("damage that cannot be repaired is reported", lambda: reports("the backup on server is damaged"))
 check(chunk.exists() and volume()[1] == chunk, "a host that has lost its volume and its ledger does not delete the volume's copy")
+generation = ledger(till).get("source")
+lan.until("its backups continue", lambda: ledger(till).get("source") != generation)
+key = ledger(till)["generation"].split("/")[0]
+enable()
+lan.until("they do so with a new code", lambda: not ledger(till)["generation"].startswith(key))
+check(chunk.exists(), "which keeps the copy too")
+server.must("DELETE", PODS + "/db?gracePeriodSeconds=0")
+till.stop()
+for file in Path(till.data, "agent").glob("mirror.db*"):
+    file.unlink()
+generation = ledger(till)["generation"]
+till.start()
+lan.until("they do so after the mirror is lost", lambda: ledger(till)["generation"] != generation)
+check(chunk.exists(), "and the copy is still there")
 chunk.unlink()
 lan.until("an incomplete copy of a lost volume is reported", lambda: reports("complete copy of claim default/data"))
 done()

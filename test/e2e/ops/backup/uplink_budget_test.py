@@ -1,0 +1,53 @@
+#!/usr/bin/env python3
+"""A scheduled backup stops when the uplink budget is used up, and later continues where it stopped."""
+import time
+from pathlib import Path
+
+from e2e.storage.volumes.disks import Machine, comes, of_claim, until
+from lib import check, done, temp_dir
+from s3_server import S3
+
+SCHEDULES = "/apis/skerry.io/v1/namespaces/default/backupschedules"
+NIGHTLY = SCHEDULES + "/nightly"
+PERIOD = "/month" if time.gmtime(time.time() + 3600).tm_mon == time.gmtime().tm_mon else "/week"
+s = Machine()
+s3 = S3("127.0.0.1", temp_dir())
+s.argv += [*s3.flags, "--s3-passphrase", "sesame", "--uplink-budget", ""]
+
+
+def set_budget(size):
+    s.stop()
+    s.argv[-1] = size + PERIOD
+    s.start()
+
+
+def status():
+    return s.admin("GET", NIGHTLY)[1].get("status", {})
+
+
+def packs():
+    return {key: len(data) for key, data in dict(s3.objects).items() if key.endswith(".pack")}
+
+
+s.claim("db", "64Mi")
+s.pod("db", of_claim("db"))
+table = s.run("db", "head -c 19000000 /dev/urandom >/v/table; sha256sum /v/table")
+set_budget("12MB")
+until("schedules are served", lambda: s.admin("GET", SCHEDULES)[0] == 200)
+s.must("POST", SCHEDULES, {"apiVersion": "skerry.io/v1", "kind": "BackupSchedule", "metadata": {"name": "nightly"}, "spec": {"schedule": "@every 1s"}})
+comes("the backup waits", lambda: "the backup waits, because the node's uplink-budget" in str(status()))
+check(len(packs()) == 2 and not status().get("lastSuccessTime"), "it has stopped after the pack that used the budget up, and does not count")
+check(int(Path(s.dir, "data/agent/uplink-use").read_text().split()[2]) >= 12_000_000, "the usage is saved")
+set_budget("20MB")
+comes("it continues, and waits again", lambda: "uplink-budget of 20MB" in str(status()) and len(packs()) == 3)
+sent = packs()
+set_budget("40MB")
+comes("it is completed and verified", lambda: "lastVerifiedBackup" in status())
+check(sent.keys() < packs().keys() and sum(packs().values()) < 20_000_000, "no data was uploaded twice")
+check(not any(key.endswith(".paused") for key in s3.objects), "the records of the pauses are deleted")
+s.run("db", "echo spoiled >/v/table")
+s.patch(NIGHTLY, {"metadata": {"annotations": {"skerry.io/restore": status()["lastVerifiedBackup"]}}})
+comes("a restore does not wait for the budget", lambda: "restoredFrom" in status())
+s.pod("reader", of_claim("db"))
+check(s.run("reader", "sha256sum /v/table") == table, "and brings the data back")
+done()
