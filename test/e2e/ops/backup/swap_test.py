@@ -25,9 +25,10 @@ def volume(claim="local"):
 
 
 def rows(then):
-    """Reads each volume in a new pod, and then overwrites it."""
+    """Reads each volume in a pod, and then overwrites it."""
     for name in NAMES:
-        s.pod(name, of_claim(name), terminationGracePeriodSeconds=1)
+        if s.gone(PODS + name):
+            s.pod(name, of_claim(name), terminationGracePeriodSeconds=1)
     return {s.run(name, f"cat /v/rows; echo {then} >/v/rows; sync -f /v") for name in NAMES}
 
 
@@ -70,9 +71,10 @@ Path(path + ".restoring").touch()  # An interrupted restore leaves this.
 os.rename(s.dir + "/away", path + ".img")
 said = sh(SKERRY, "backup", "restore", monday, "--keep-intact", "--config", "/dev/null", *s.own, "--kubeconfig", s.kubeconfig, *FLAGS).stdout
 check(" 0 volumes" in said and rows_in(path + ".img") == "tuesday", "the command does not take it for half restored: " + said)
+until("the restored pod waits", lambda: "VolumeDataUnavailable" in str(s.must("GET", PODS + "local")["status"]))
 
 s.patch(VOLUMES + old["metadata"]["name"], {"spec": {"persistentVolumeReclaimPolicy": "Retain"}})
-images = path + ".img", synchronous.copy_directory(s, volume("mirrored")["metadata"]["name"]) + "/data.img"
+images = path + ".img", f"{s.dir}/data/storage/synchronous/{volume('mirrored')['metadata']['name']}/data.img"
 restore(monday)
 check(rows("wednesday") == {"monday"}, "a schedule restores both classes")
 check(set(map(rows_in, images)) == {"tuesday"}, "and keeps the old volumes")
