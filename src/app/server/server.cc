@@ -186,14 +186,19 @@ Status ServerProcess::start() {
 }
 
 Status ServerProcess::begin_to_serve() {
-  for (const std::string& stale : stale_address_settings(options_, layout_))
-    if (stale.starts_with("bind-address"))
-      return Error(Reason::kServiceUnavailable, stale + ". Change or remove the setting, and restart Skerry");
   TRY(api_address_.check_differs_from(ip_));
-  auto started = TRY(ControlPlaneProcess::start(options_, layout_, ip_, clock_, random_, [this](bool reached) {
+  auto opened = ControlPlaneProcess::start(options_, layout_, ip_, clock_, random_, [this](bool reached) {
     uplink_.note_majority(reached);
     api_address_.note_majority(reached);
-  }));
+  });
+  // The error of a failed bind does not name the setting.
+  if (!opened && opened.error().message.find(options_.text("bind-address")) != std::string::npos)
+    for (const std::string& stale : stale_address_settings(options_, layout_))
+      if (stale.starts_with("bind-address"))
+        return Error(opened.error().reason,
+                     "cannot listen: " + stale + ". Change or remove the setting, and restart Skerry");
+  if (!opened) return opened.error();
+  std::unique_ptr<ControlPlaneProcess> started = std::move(*opened);
   if (with_node_) take_identity(TRY(started->node_identity(name_, identity_, clock_)));
   TRY(api_address_.announce(started->known_servers()));
   note_advertised_address(options_, layout_);
