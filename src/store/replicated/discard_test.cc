@@ -65,6 +65,12 @@ struct ImagedCluster : Cluster {
     entries.append(entries.last() + 1, {term, raft::LogEntry::Type::kCommand, encode(write)});
     if (gives_up_lead) entries.note_led_term(term);
     REQUIRE(files.write(entries.begin_write()));
+    for (const MemberId id : {second, third}) {
+      raft::LogFiles voter(options_of(id).raft.dir, 0);
+      raft::Log voted = voter.load().value();
+      voted.set_vote(term, first);
+      REQUIRE(voter.write(voted.begin_write()));
+    }
   }
   raft::Log stored_log(MemberId id) { return raft::LogFiles(options_of(id).raft.dir, 0).load().value_or(raft::Log()); }
 };
