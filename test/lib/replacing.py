@@ -97,4 +97,4 @@ def unique_backup_flags(node: Machine) -> list[str]:
 
 def discard_unique_backup(server: Machine, node: Machine) -> None:
     server.kubectl(*_unique_backup_remedy(node, "kubectl")[1:])
-    node.lan.until("after the printed command, backups continue", lambda: ledger(node)["state"].startswith("kept by"))
+    node.lan.until("after the printed command, backups continue", lambda: str(ledger(node)["state"]).startswith("kept by"))
