@@ -119,7 +119,7 @@ for path, data in old_chunks.items():
     open(path, "wb").write(data)
 shared = [os.path.basename(path) for path in chunks(peer) if os.path.join(site.shelf(third), "chunks", os.path.basename(path)) in old_chunks
           and os.path.getsize(path) > 1000]  # Only earlier releases read the version notice.
-for keeper, name in ((peer, shared[0]), (third, shared[1])):
+for keeper, name in zip([peer, third] * len(shared), shared, strict=False):  # A restore need not read every chunk.
     with open(site.shelf(keeper) + "/chunks/" + name, "r+b") as chunk:
         chunk.write(b"forged")
 heir = site.blank("--replace-code", site.code.lower(), offline=True)
