@@ -64,7 +64,8 @@ for server, setting in SETTINGS.items():
 power_cut({a: "10.98.7.51", b: "10.98.7.52", c: "10.98.7.53"})
 for server, setting in SETTINGS.items():
     report = f"{setting} is {server.argv[-1]}, but this machine has {server.host}"
-    lan.until("the status says: " + report, lambda s=server, text=report: text in s.skerry("status", "-o", "json", "--timeout", "1s").stdout)
+    status = ("status", "-o", "json", "--timeout", "1s", "--run-dir", server.dir + "/run")
+    lan.until("the status says: " + report, lambda s=server, argv=status, text=report: text in s.skerry(*argv).stdout)
 for server in SETTINGS:
     server.argv[-1] = server.host
 power_cut({server: server.host for server in SETTINGS})
