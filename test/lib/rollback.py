@@ -11,11 +11,11 @@ def show_to_node(server: Machine, name: str, node: Machine) -> None:
     require("the node stores a write", lambda: any(name.encode() in path.read_bytes() for path in agent.glob("mirror.db*")))
 
 
-def older_state_remedy(server: Machine, node: Machine) -> list[str] | None:
-    """The arguments of the kubectl command in the node's condition, or None."""
+def older_state_remedy(server: Machine, node: Machine) -> list[str]:
+    """The arguments of the kubectl command in the node's condition, if it has one."""
     code, found = server.ask("GET", "/api/v1/nodes/" + node.name)[:2]
     conditions = found["status"].get("conditions", []) if code == 200 else []
-    return next((c["message"].split("kubectl ")[1].split() for c in conditions if c.get("reason") == "OlderState"), None)
+    return next((c["message"].split("kubectl ")[1].split() for c in conditions if c.get("reason") == "OlderState"), [])
 
 
 def accept_older_state(lan: Lan, server: Machine, node: Machine) -> None:
