@@ -63,7 +63,7 @@ def measure_delayed_rate(api: Machine, machines: list[Machine]) -> None:
         print(f"volumes_delayed_round_trip_ms {1000 * statistics.median(connection_time(primary) for _ in range(21)):.1f} ms")
         rounds = [(pgbench(api, "local-path", 8), pgbench(api, "synchronous", 8)) for _ in range(ROUNDS)]
         assert len(synchronous.in_sync(api, "synchronous")) == 3
-    local, replicated = map(statistics.median, zip(*rounds, strict=True))
+    local, replicated = (statistics.median(rates) for rates in zip(*rounds, strict=True))
     print(f"volumes_delayed_local_tps {local:.0f} tps\nvolumes_delayed_three_copies_tps {replicated:.0f} tps")
     print(f"volumes_delayed_three_copies_share {100 * replicated / local:.0f} %", flush=True)
 
