@@ -96,5 +96,6 @@ def unique_backup_flags(node: Machine) -> list[str]:
 
 
 def discard_unique_backup(server: Machine, node: Machine) -> None:
-    server.kubectl(*_unique_backup_remedy(node, "kubectl")[1:])
-    node.lan.until("after the printed command, backups continue", lambda: str(ledger(node)["state"]).startswith("kept by"))
+    command = _unique_backup_remedy(node, "kubectl")
+    server.kubectl(*command[1:])
+    node.lan.until("after the printed command, it is no longer reported", lambda: command[-1] not in ledger(node)["state"])

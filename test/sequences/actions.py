@@ -66,7 +66,7 @@ def restore_backup(shop: Shop, _machine: Machine) -> None:
         shop.succeeds(shop.backup("restore", shop.backup_name, "--keep-intact", "--timeout", "30s"))
 
 
-def replace(shop: Shop, machine: Machine) -> None:
+def replace(shop: Shop, machine: Machine, *flags: str) -> None:
     """A machine without a disk goes first. Skerry checks only synchronous volumes, so for the other classes the old disk counts as lost."""
     machine = next(iter(shop.blank), machine)
     shop.power_off(machine)
@@ -80,7 +80,7 @@ def replace(shop: Shop, machine: Machine) -> None:
     shop.require("remedy", "the other servers have a quorum", shop.ready_server)
     server = shop.server()
     token = shop.token if machine in shop.servers else server.skerry("replace", "token", machine.name).stdout.strip()
-    shop.configure(machine, "--server", server.url, "--token", token, "--replace", machine.name)
+    shop.configure(machine, "--server", server.url, "--token", token, "--replace", machine.name, *flags)
     shop.blank.remove(machine)
     started = time.strftime("%FT%TZ", time.gmtime())
     with open(machine.log) as log:

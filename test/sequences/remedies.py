@@ -65,6 +65,18 @@ def _follow(shop: Shop, kind: str, message: str) -> None:
         shop.require("remedy", f"the remedy has ended {kind}: {message}", has_ended)
 
 
+def _decide_on_backup(shop: Shop, machine: Machine, message: str) -> None:
+    """Goes back to the backup only if the pod lacks orders that were copied."""
+    shop.note("  remedy for a node backup: " + message)
+    source = re.findall("--replace-from ([^`]+)", message)[0]
+    if shop.sequence.preference == "restore" and machine == shop.orders.host and shop.on_peers - shop.orders.read():
+        actions.replace(shop, machine, "--replace-from", source)
+        shop.require("remedy", "the chosen backup has the orders", lambda: shop.on_peers <= shop.orders.read())
+    else:
+        actions.run_printed(shop, message)
+    shop.require("remedy", "the remedy has ended: " + message, lambda: source not in str(shop.unique_backup()))
+
+
 def follow_at_once(shop: Shop, _machine: Machine) -> None:
     """An operator who does not wait for the machines that are off."""
     for machine in shop.lan.machines:
@@ -93,7 +105,11 @@ def recover(shop: Shop) -> None:
                     _follow(shop, kind, conditions[kind])
                 return False
         has_copies = "3 of 3" in conditions.get("Replicated", "") if shop.is_synchronous else "NotReplicated" not in conditions
-        return has_copies and shop.orders.write()
+        if not has_copies or not shop.orders.write():
+            return False
+        if unique := shop.unique_backup():
+            _decide_on_backup(shop, *unique)
+        return not unique
     if not shop.wait(is_whole):
         shop.fail("remedy", f"the volume does not recover although all faults have ended: {shop.conditions()}")
     if not shop.wait(lambda: shop.promised <= shop.orders.read(), PATIENCE_S / 4):

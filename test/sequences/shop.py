@@ -157,6 +157,13 @@ class Shop:
         """The messages of the claim's true conditions."""
         return {one["type"]: one.get("message", "") for one in self.claim().get("status", {}).get("conditions", []) if one["status"] == "True"}
 
+    def unique_backup(self) -> tuple[Machine, str] | None:
+        """A node that reports a backup that is set aside, and its line of `skerry replace status`."""
+        if self.sequence.storage_class != "replicated":
+            return None
+        lines = self.server().skerry("replace", "status").stdout.splitlines()
+        return next(((node, line) for node in self.nodes for line in lines if f"--replace {node.name} --replace-from" in line), None)
+
     def images(self, machine: Machine) -> list[Path]:
         """Of the claim's present and former volumes, including copies that are set aside."""
         found = [Path(directory, name) for directory, _, names in os.walk(machine.data + "/storage") for name in names if name.endswith(".img")]

@@ -26,6 +26,7 @@ Deposit::Deposit(Caller& caller, const Holding& holding, const std::vector<Neigh
       drop(keeper.name, listed.error());
       continue;
     }
+    peer.had = listed->payload;
     const auto known = damaged.find(keeper.name);
     for (const std::string& id : ids_in(listed->payload))
       (known != damaged.end() && known->second.contains(id) ? peer.damaged : peer.has).insert(id);
@@ -83,7 +84,7 @@ Result<std::string> Deposit::fetch(const std::string& id) {
     if (answer && open_object(holding_.holder.secret, id, answer->payload)) return std::move(answer->payload);
     if (!answer && answer.error().is(Reason::kExpired)) return answer.error();
     peer.damaged.insert(peer.has.extract(id));
-    if (!answer && !read_head(caller_, holding_.holder, keeper)) drop(keeper.name, answer.error());
+    if (!answer && !read_head(caller_, holding_, keeper)) drop(keeper.name, answer.error());
   }
   return Error(Reason::kNotFound, "no backup peer has an intact copy of a chunk");
 }
@@ -110,6 +111,7 @@ Status Deposit::send() {
     for (const Neighbour& keeper : keepers()) {
       Status stored = put(peers_.at(keeper.name), object);
       if (stored) continue;
+      if (stored.error().is(Reason::kRequestEntityTooLarge)) full_ = keeper.name;
       if (stored.error().is(Reason::kRequestEntityTooLarge) || stored.error().is(Reason::kExpired)) return stored;
       drop(keeper.name, stored.error());
     }
@@ -150,13 +152,38 @@ PackStorage Deposit::packs() {
 
 void Deposit::replicate(const Json& part) {
   if (!part.contains("stamp")) return;  // It has another key (portable_volumes).
-  (void)all_or_nothing([&]() -> Status {
+  const Status copied = all_or_nothing([&]() -> Status {
     for (const std::string& id : ids_in(json::str(part, "chunks"))) {
       if (is_everywhere(id)) continue;
       if (auto bytes = fetch(id)) TRY(enqueue({id, std::move(*bytes)}));
     }
     return {};
   });
+  if (!copied && copied.error().is(Reason::kRequestEntityTooLarge) &&
+      std::ranges::any_of(peers_, [&](const auto& peer) { return has_all_of(peer.first, part); }))
+    drop(full_, copied.error());
+}
+
+Status Deposit::set_aside(const std::string& keeper, Json entry) {
+  Peer& peer = peers_.at(keeper);
+  std::string list = json::str(entry, "list"), ids;
+  for (const std::string& id : ids_in(list)) {
+    if (const auto piece = call(peer.who, "get", {{"id", id}}, ""); piece && pack_id(piece->payload) == id)
+      ids += piece->payload;
+    else list.clear();
+  }
+  if (list.empty()) {
+    ids = peer.had;
+    for (size_t at = 0; at < ids.size(); at += kLargestChunk) {
+      const std::string piece = ids.substr(at, kLargestChunk), id = pack_id(piece);
+      TRY(put(peer, {id, piece, true}));
+      list += id;
+    }
+  }
+  entry["list"] = list;
+  peer.aside_ids += list + ids;
+  peer.aside.push_back(std::move(entry));
+  return {};
 }
 
 Status Deposit::all_or_nothing(const std::function<Status()>& upload) {
@@ -173,13 +200,16 @@ Status Deposit::all_or_nothing(const std::function<Status()>& upload) {
 
 // A peer refuses a list with an object that it lacks. Of an incomplete volume, it keeps what it has.
 std::string Deposit::ids_to_keep(const Peer& peer, const Json& parts) {
-  std::string ids, optional;
+  std::string ids, optional = peer.aside_ids;
   for (const Json& part : parts) {
     (part.contains("incomplete") ? optional : ids) += json::str(part, "chunks");
     optional += json::str(part, {"earlier", peer.who.name, "chunks"});
   }
+  std::set<std::string> listed;
+  if (!optional.empty())
+    for (const std::string& id : ids_in(ids)) listed.insert(id);
   for (const std::string& id : ids_in(optional))
-    if (peer.has.contains(id) || peer.damaged.contains(id)) ids += id;
+    if ((peer.has.contains(id) || peer.damaged.contains(id)) && listed.insert(id).second) ids += id;
   return ids;
 }
 
@@ -187,10 +217,10 @@ Result<std::vector<std::string>> Deposit::commit(const Json& manifest, Json head
   const std::string manifest_ids = TRY(add([&](const backup::Sink& out) { return out(json::dump(manifest)); }, true));
   head["op"] = "head";
   head["manifest"] = manifest_ids;
-  Json says;
-  says["head"] = holding_.holder.state(std::move(head));
   std::vector<std::string> names;
   for (const Neighbour& keeper : keepers()) {
+    head["aside"] = peers_.at(keeper.name).aside;
+    const Json says = {{"head", holding_.holder.state(head)}};
     const std::string ids = manifest_ids + ids_to_keep(peers_.at(keeper.name), json::find(manifest, "parts"));
     if (ids.size() / kIdLetters > kMostChunks)
       return Error(Reason::kRequestEntityTooLarge, "the node backup is too large");

@@ -34,8 +34,13 @@ class Deposit {
   // Stores a stream as sealed chunks, and returns their IDs. `vital`: it is small, and there is no backup without it.
   Result<std::string> add(const WriteStream& write, bool vital);
   PackStorage packs();
-  // Copies the part's objects from the peers that have them to the others, as far as possible.
+  // Copies the part's objects from the peers that have them to the others, as far as possible. A peer without room
+  // for them is dropped, or it would keep the others from getting new data.
   void replicate(const Json& part);
+  bool is_full(const std::string& keeper) const { return keeper == full_; }
+  // Adds the entry (lineage.h) to the peer's head, and keeps the objects in its `list`. Without an intact list, those
+  // are all that the peer had when the deposit began. The list is not encrypted, so that any later host can read it.
+  Status set_aside(const std::string& keeper, Json entry);
   // If `upload` fails, what it has stored is deleted, so that it does not take the room of other parts.
   Status all_or_nothing(const std::function<Status()>& upload);
 
@@ -51,6 +56,8 @@ class Deposit {
     Neighbour who;
     std::set<std::string> has{}, damaged{};
     std::string given{};  // Since all_or_nothing() began.
+    std::string had{}, aside_ids{};
+    Json aside = Json::array();
   };
   struct Object {
     std::string id, bytes;
@@ -67,6 +74,7 @@ class Deposit {
   const Holding& holding_;
   std::map<std::string, Peer> peers_;
   std::vector<Neighbour> lost_;
+  std::string full_;  // The last peer that had no room.
   Error last_loss_{Reason::kServiceUnavailable, "no backup peer is reachable"};
   std::vector<Object> waiting_;
   size_t waiting_bytes_ = 0;

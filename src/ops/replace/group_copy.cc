@@ -39,7 +39,9 @@ void GroupCopy::stamp(Volume& volume) const {
 
 Status GroupCopy::store(Volume& volume, const WriteStream& tar) const {
   Json part = volume.about;
-  if (parts_.keeps_format && volume.part.contains("stamp") && !is_packed(volume.part)) {
+  if ((parts_.keeps_format || volume.part.contains("keepsFormat")) && volume.part.contains("stamp") &&
+      !is_packed(volume.part)) {
+    part["keepsFormat"] = true;
     part["chunks"] = TRY(parts_.deposit.add(tar, false));
   } else {
     const PackedVolume packed = TRY(write_packed(tar, volume.part, parts_.deposit.packs()));
@@ -106,8 +108,10 @@ Status GroupCopy::take_snapshots(const Keys& busy) {
   }
   const Result<Json> taken = parts_.access.take_snapshots(parts_.ns, orders, parts_.freeze_limit);
   if (!taken) {
-    // The next attempt then reads them directly, and finds out if one is unreadable.
-    for (const std::string& key : busy) parts_.snapshots.remove(key);
+    // If a volume is the cause, the next attempt reads it directly, and finds out whether it is unreadable.
+    for (const std::string& key : busy)
+      if (taken.error().message.find("claim " + json::str(volumes_.at(key).about, "claim") + ":") != std::string::npos)
+        parts_.snapshots.remove(key);
     return taken.error();
   }
   frozen_for_ += milliseconds(json::integer(*taken, "frozenMs"));
@@ -161,6 +165,16 @@ Status GroupCopy::copy() {
   }
 }
 
+Status GroupCopy::check_pods_are_whole(const Json& manifest_parts) const {
+  for (const auto& [key, why] : unreadable_) {
+    const std::string claim = json::str(manifest_parts, {key, "claim"});
+    for (const auto& [other, volume] : volumes_)
+      if (!claim.empty() && parts_.access.share_pod(parts_.ns, claim, json::str(volume.about, "claim")))
+        return internal_error("claim " + claim + ": " + why);
+  }
+  return {};
+}
+
 Status GroupCopy::run(const Json& volumes, Json& manifest_parts) {
   for (const auto& volume : volumes.items()) {
     Json part = json::object_or_empty(json::find(manifest_parts, volume.key()));
@@ -170,7 +184,11 @@ Status GroupCopy::run(const Json& volumes, Json& manifest_parts) {
       volumes_.emplace(volume.key(), Volume{std::move(*root), volume.value(), std::move(part)});
     else unreadable_[volume.key()] = root.error().message;
   }
-  TRY(parts_.deposit.all_or_nothing([this] { return copy(); }));
+  const auto copy_all = [&]() -> Status {
+    TRY(copy());
+    return check_pods_are_whole(manifest_parts);
+  };
+  TRY(parts_.deposit.all_or_nothing(copy_all));
   for (auto& [key, volume] : volumes_) manifest_parts[key] = std::move(volume.part);
   return {};
 }

@@ -20,6 +20,7 @@ namespace skerry::estate {
 struct VolumeAccess {
   std::function<Result<std::shared_ptr<void>>(const std::string& ns, const std::set<std::string>& volume_ids)> freeze;
   std::function<Result<Json>(const std::string& ns, const Json& volumes, milliseconds freeze_limit)> take_snapshots;
+  std::function<bool(const std::string& ns, const std::string& claim, const std::string& other)> share_pod;
   std::function<Status()> goes_on;  // Fails when the node stops.
   std::string snapshot_directory, mount_directory;
 };
@@ -39,7 +40,8 @@ class GroupCopy {
 
   // Call it once. `volumes` describes them, by their keys in `manifest_parts`, which change only if it succeeds.
   Status run(const Json& volumes, Json& manifest_parts);
-  // Why volumes could not be read, by key. They keep their parts, and do not fail the others.
+  // Why volumes could not be read, by key. They keep their parts, and fail the copy only if a pod uses one
+  // together with a readable volume, because those must stay of one moment.
   const std::map<std::string, std::string>& unreadable() const { return unreadable_; }
   std::chrono::nanoseconds frozen_for() const { return frozen_for_; }
 
@@ -59,6 +61,7 @@ class GroupCopy {
   Status read_snapshots(const Keys& busy);
   Status read_frozen();
   Status copy();
+  Status check_pods_are_whole(const Json& manifest_parts) const;
 
   const Parts parts_;
   std::map<std::string, Volume> volumes_;

@@ -42,11 +42,14 @@ std::string age_of(const std::string& time, const Clock& clock) {
 // One generation, from whoever has its chunks.
 class Restorer {
  public:
-  Restorer(Caller& caller, const Holder& visitor, Holder maker, std::vector<Neighbour> keepers, std::string data_dir,
+  Restorer(Caller& caller, const Holder& visitor, const std::string& seed, const Deed& maker,
+           const std::vector<Statement>& others, std::vector<Neighbour> keepers, std::string data_dir,
            bool volumes_only)
       : caller_(caller),
         visitor_(visitor),
-        maker_(std::move(maker)),
+        seed_(seed),
+        maker_(Holder::of(seed, maker)),
+        others_(others),
         keepers_(std::move(keepers)),
         data_dir_(std::move(data_dir)),
         volumes_only_(volumes_only) {}
@@ -54,9 +57,9 @@ class Restorer {
   // What the row kAboutRows says. Gone: no keeper has a chunk as it was made.
   Result<Json> restore(const Statement& signed_head, const Clock& clock, const InheritOptions& options) {
     const Json& head = signed_head.says;
-    const Json manifest = TRY(json::parse_json(TRY(whole(json::str(head, "manifest")))));
+    const Json manifest = TRY(manifest_of(signed_head));
     const Json& parts = json::object_or_empty(json::find(manifest, "parts"));
-    const std::string rows = TRY(whole(json::str(parts, {"state", "chunks"})));
+    const std::string rows = TRY(whole(json::str(parts, {"state", "chunks"}), maker_.secret));
     TRY(read_rows(rows, [&](const std::string& table, const std::string&, std::string_view value) -> Status {
       if (table != kAboutRows || !options.check) return {};
       const Json about = TRY(json::parse_json(value));
@@ -71,7 +74,7 @@ class Restorer {
       if (key.starts_with("layer/") && !volumes_only_) {
         made = restore_layer(key.substr(key.find('/') + 1), ids);
       } else if (is_volume_key(key)) {
-        made = restore_best_copy(key, part.value(), clock);
+        made = restore_best_copy(key, part.value(), clock, options.peer.empty());
       }
       TRY(Status(missed_));
       if (!made) return internal_error(key + ": " + made.error().message);
@@ -92,20 +95,51 @@ class Restorer {
                           std::move(tar), data_dir_ + "/agent/estate/mount");
   }
 
-  // A volume that was incomplete when the generation was made does not keep the others from being restored.
-  Status restore_best_copy(const std::string& key, const Json& part, const Clock& clock) {
-    std::multimap<std::string, Json, std::greater<>> earlier;
-    for (const Json& copy : json::object_or_empty(json::find(part, "earlier")))
-      earlier.emplace(json::str(copy, "time"), copy);
+  Result<Json> manifest_of(const Statement& head) {
+    return json::parse_json(TRY(whole(json::str(head.says, "manifest"), Holder::of(seed_, head.deed).secret)));
+  }
+
+  // By time, the newest first.
+  std::multimap<std::string, Json, std::greater<>> other_copies(const std::string& key, const Json& part) {
+    std::multimap<std::string, Json, std::greater<>> copies;
+    std::set<std::string> digests{content_digest(part)};
+    const auto add = [&](const Json& copy) {
+      if (copy.is_object() && digests.insert(content_digest(copy)).second)
+        copies.emplace(json::str(copy, "time"), copy);
+    };
+    for (const Json& copy : json::object_or_empty(json::find(part, "earlier"))) add(copy);
+    for (const Statement& head : others_) {
+      const Json manifest = manifest_of(head).value_or(Json());
+      const Json volumes = portable_volumes(json::find(manifest, "parts"), Holder::of(seed_, head.deed).secret);
+      add(json::find(volumes, key));
+      for (const Json& copy : json::object_or_empty(json::find(volumes, {key, "earlier"}))) add(copy);
+    }
+    return copies;
+  }
+
+  // A volume of which no peer has a complete copy does not keep the others from being restored.
+  Status restore_best_copy(const std::string& key, const Json& part, const Clock& clock, bool waits_for_peers) {
     Status made = restore_copy(key, part, clock);
     if (missed_ || !part.contains("incomplete")) return made;
-    for (const auto& [time, copy] : earlier) {
+    const std::vector<std::string> complete = json::strings(json::find(part, "completeOn"));
+    for (const auto& [time, copy] : other_copies(key, part)) {
       missed_ = {};
       made = restore_copy(key, copy, clock);
       if (!missed_) continue;
       earlier_copies_[key] = copy;
+      ahead_.insert(complete.begin(), complete.end());
+      for (const auto& other : json::object_or_empty(json::find(part, "earlier")).items())
+        if (json::str(other.value(), "time") >= time && content_digest(other.value()) != content_digest(copy))
+          ahead_.insert(other.key());
       return made;
     }
+    for (const std::string& peer : complete)
+      if (waits_for_peers && std::ranges::count(keepers_, peer, &Neighbour::name) == 0) {
+        missed_ = Error(Reason::kServiceUnavailable, "only peer " + peer + " has claim " + claim_of_part(part) +
+                                                         ". Start it, or leave that volume out with `--replace-from " +
+                                                         keepers_[0].name + "`");
+        return missed_;
+      }
     missed_ = {};
     LOG_WARN("estate", "claim " << claim_of_part(part) << " is not restored: no reachable peer has a complete copy");
     return {};
@@ -115,12 +149,16 @@ class Restorer {
   Status write_ledger(const Statement& head, const Json& manifest) {
     const int64_t serial = json::integer(head.says, "serial");
     Json ledger;
-    ledger["source"] = generation_of(head.deed, serial);
+    for (const char* key : {"unique", "discarded"}) ledger[key] = json::object_or_empty(json::find(manifest, key));
     ledger["parts"] = portable_volumes(json::find(manifest, "parts"), maker_.secret);
     for (const auto& [key, copy] : earlier_copies_) ledger["parts"][key] = copy;
     if (earlier_copies_.empty()) {
       for (const char* key : {"lineage", "cleared"}) ledger[key] = json::object_or_empty(json::find(manifest, key));
       extend_lineage(ledger["lineage"], run_of(head), serial);
+      ledger["source"] = generation_of(head.deed, serial);
+    } else {
+      for (const Neighbour& peer : keepers_)
+        if (!ahead_.contains(peer.name)) ledger["cleared"][peer.name] = generation_of(head.deed, serial);
     }
     TRY(os::make_dirs(data_dir_ + "/agent/estate", 0700));
     return os::write_file_atomic(data_dir_ + "/agent/estate/ledger.json", json::dump(ledger), 0600);
@@ -148,9 +186,9 @@ class Restorer {
     };
   }
 
-  Result<std::string> whole(const std::string& list) {
+  Result<std::string> whole(const std::string& list, const std::string& secret) {
     std::string text;
-    for (const std::string& id : ids_in(list)) text += TRY(chunk(id, maker_.secret));
+    for (const std::string& id : ids_in(list)) text += TRY(chunk(id, secret));
     return text;
   }
 
@@ -189,12 +227,15 @@ class Restorer {
 
   Caller& caller_;
   const Holder& visitor_;
+  const std::string& seed_;
   const Holder maker_;
-  std::vector<Neighbour> keepers_;  // who has answered last comes first
+  const std::vector<Statement>& others_;  // Generations that may have a copy of an incomplete volume.
+  std::vector<Neighbour> keepers_;        // who has answered last comes first
   const std::string data_dir_;
   const bool volumes_only_;
   Status missed_;
   std::map<std::string, Json> earlier_copies_;  // That were restored, by key.
+  std::set<std::string> ahead_;                 // Peers that may have newer copies than those.
 };
 
 Result<Inheritance> take_over(Caller& caller, const Succession& plan, const std::string& seed,
@@ -203,7 +244,7 @@ Result<Inheritance> take_over(Caller& caller, const Succession& plan, const std:
   const Holder visitor = Holder::make(seed, plan.name, 0, random);
   const std::string recovery = recovery_key(seed);
   std::vector<Neighbour> keepers;
-  std::vector<Statement> heads, chosen;
+  std::vector<Statement> heads, chosen, others;
   int64_t epoch = plan.epoch;
   for (const Statement& answer : plan.keepers) {
     const Neighbour keeper{answer.deed.name, json::str(answer.says, "url")};
@@ -213,7 +254,16 @@ Result<Inheritance> take_over(Caller& caller, const Succession& plan, const std:
       continue;
     epoch = std::max(epoch, head->deed.epoch);
     keepers.push_back(keeper);
-    if (keeper.name == options.peer) chosen.push_back(*head);
+    const auto is_chosen = [&](const Json& says) { return options.peer == keeper.name + ":" + backup_number(says); };
+    for (const Json& entry : json::list_of(head->says, "aside")) {
+      const Statement aside = head_of_entry(entry);
+      if (!aside.deed.is_by(recovery)) continue;
+      if (is_chosen(entry)) chosen.push_back(aside);
+      others.push_back(aside);
+    }
+    head->says.erase("aside");  // The rest is the same on all peers.
+    others.push_back(*head);
+    if (keeper.name == options.peer || is_chosen(head->says)) chosen.push_back(*head);
     const auto serial = [](const Statement& one) { return json::integer(one.says, "serial"); };
     const auto place = std::ranges::find_if(heads, [&](const Statement& other) {
       return other.deed.key == head->deed.key ? serial(*head) >= serial(other) : head->deed.follows(other.deed);
@@ -232,7 +282,7 @@ Result<Inheritance> take_over(Caller& caller, const Succession& plan, const std:
 
   if (!options.peer.empty()) why.message = "peer " + options.peer + " is unreachable, or has no backup of " + plan.name;
   for (const Statement& head : options.peer.empty() ? heads : chosen) {
-    const auto about = Restorer(caller, visitor, Holder::of(seed, head.deed), keepers, data_dir, options.on_server)
+    const auto about = Restorer(caller, visitor, seed, head.deed, others, keepers, data_dir, options.on_server)
                            .restore(head, clock, options);
     if (!about && !about.error().is(Reason::kGone)) return about.error();
     if (!about) {

@@ -36,7 +36,7 @@ struct InheritOptions {
   bool waits = true;  // for as long as no peer has the backup; otherwise that is ServiceUnavailable
   // If set, it can refuse the takeover before anything is written. `visitor` proves that this host has the code.
   std::function<Status(const Holder& visitor, const Json& cluster)> check{};
-  std::string peer{};  // Restores the generation on this peer, and not the newest.
+  std::string peer{};  // PEER or PEER:NUMBER. Restores that generation, and not the newest.
 };
 // Finds the estate, and puts it below `data_dir` and where the volumes belong. Can be begun anew at any point, until
 // the caller has made the machine one that has joined.

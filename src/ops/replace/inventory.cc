@@ -180,7 +180,9 @@ Status Inventory::copy_volumes(Deposit& deposit, const std::string& ns, const Ho
                   milliseconds(json::integer(holding.value, "freezeMs")), keeps_format_.contains(ns)});
   Status copied = copy.run(volumes, parts);
   frozen_for_ = copy.frozen_for();
-  for (const auto& [key, why] : copy.unreadable()) fail_volume(key, why, parts_.clock.mono() - began + holding.every());
+  if (copied)  // Otherwise they are all tried again together.
+    for (const auto& [key, why] : copy.unreadable())
+      fail_volume(key, why, parts_.clock.mono() - began + holding.every());
   if (!copied && copied.error().is(Reason::kRequestEntityTooLarge) && changes_format && keeps_format_.insert(ns).second)
     return copy_volumes(deposit, ns, holding, parts);
   return copied;
@@ -225,11 +227,14 @@ Result<Json> Inventory::carry_over(Deposit& deposit, const Json& before) {
 void Inventory::mark_incomplete(const Deposit& deposit, const Holding& holding, Json& parts) {
   for (auto& part : parts.items()) {
     if (!is_volume_key(part.key())) continue;
+    part.value().erase("completeOn");
     if (deposit.all_have(part.value())) {
       for (const char* field : {"incomplete", "earlier"}) part.value().erase(field);
       continue;
     }
     part.value()["incomplete"] = true;
+    for (const Neighbour& peer : deposit.keepers())
+      if (deposit.has_all_of(peer.name, part.value())) part.value()["completeOn"].push_back(peer.name);
     if (rests(part.key())) continue;
     fail_volume(part.key(), "a peer has no complete copy of claim " + claim_of_part(part.value()), holding.every());
     // The volumes of a namespace are tried again together, so that their copies are of one moment.

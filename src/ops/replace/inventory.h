@@ -5,7 +5,8 @@
 //   volume<path>    a replicated volume (packed_volume.h); namespace, claim, bytes
 //
 // A part that cannot be copied stays as it was in the generation before. A volume is marked `incomplete` if a peer
-// lacks some of it, and may then have `earlier` copies, by peer (overwrite_guard.h).
+// lacks some of it, and may then have `earlier` copies, by peer (overwrite_guard.h). `completeOn` names the other
+// peers.
 //
 // One call at a time.
 #pragma once

@@ -39,4 +39,17 @@ bool is_superseded(const Statement& head, const Json& lineage, const Json& parts
          std::ranges::includes(volume_digests(parts), json::strings(json::find(head.says, "volumes")));
 }
 
+Json aside_entry(const Statement& head) {
+  Json entry = {{"deed", head.deed.text()}};
+  for (const char* field : {"serial", "time", "run", "volumes", "manifest", "server"})
+    if (head.says.contains(field)) entry[field] = json::find(head.says, field);
+  return entry;
+}
+
+Statement head_of_entry(const Json& entry) {
+  return {Deed::parse(json::str(entry, "deed")).value_or(Deed()), entry, ""};
+}
+
+std::string backup_number(const Json& head_or_entry) { return std::to_string(json::integer(head_or_entry, "serial")); }
+
 }  // namespace skerry::estate

@@ -21,4 +21,10 @@ std::vector<std::string> volume_digests(const Json& parts);
 // Whether the generation is in the lineage, or has no other data of volumes than `parts`.
 bool is_superseded(const Statement& head, const Json& lineage, const Json& parts);
 
+// A head lists in `aside` the generations that its peer keeps beside it. An entry has the fields of that generation's
+// head, its `deed`, and `list` (Deposit::set_aside). It is a `fallback` if it is kept only for an incomplete volume.
+Json aside_entry(const Statement& head);
+Statement head_of_entry(const Json& entry);
+std::string backup_number(const Json& head_or_entry);
+
 }  // namespace skerry::estate

@@ -1,5 +1,7 @@
 #include "ops/replace/overwrite_guard.h"
 
+#include <algorithm>
+
 #include "lib/base/strings.h"
 #include "ops/replace/keeper.h"
 #include "ops/replace/lineage.h"
@@ -7,28 +9,29 @@
 namespace skerry::estate {
 namespace {
 
+constexpr size_t kMostSetAside = 16;  // They have to fit into a head.
+
 std::string generation_of_head(const Statement& head) {
   return generation_of(head.deed, json::integer(head.says, "serial"));
 }
 
 std::string describe_unique_backup(const std::string& peer, const Statement& head, const Holding& holding) {
-  const std::string number = std::to_string(json::integer(head.says, "serial"));
+  const std::string number = backup_number(head.says);
   return "backup " + number + " on " + peer + ", made at " + json::str(head.says, "time") +
-         ", may have data that this host lacks, so that peer gets no new backups. To go back to it, " +
+         ", may have data that this host lacks, and is kept. To go back to it, " +
          (holding.honours(head.deed) ? "" : "enable the previous recovery code again and ") +
-         "reinstall this host with `--replace " + holding.name() + " --replace-from " + peer +
+         "reinstall this host with `--replace " + holding.name() + " --replace-from " + peer + ":" + number +
          "`. To discard it, run `kubectl annotate --overwrite node " + holding.name() + " " + kDiscardBackup + "=" +
          number + "`";
 }
 
 }  // namespace
 
-OverwriteGuard::OverwriteGuard(Caller& caller, const Holding& holding, Json& ledger)
+OverwriteGuard::OverwriteGuard(Caller& caller, const Holding& holding, Json& ledger, const std::string& discarded)
     : caller_(caller), holding_(holding), ledger_(ledger) {
-  Json unique = Json::object();
-  for (const auto& member : holding.members().items())
-    if (protects(member.key())) unique[member.key()] = ledger_["unique"][member.key()];
-  ledger_["unique"] = std::move(unique);
+  if (parse_int(discarded)) ledger_["discarded"][discarded] = true;
+  const Json unique = std::exchange(ledger_["unique"], Json::object());
+  for (const auto& member : holding.members().items()) note_unique(member.key(), json::list_of(unique, member.key()));
   // They differ if an earlier release has made the last generation.
   const std::string generation = json::str(ledger_, "generation");
   if (generation.empty() || generation == json::str(ledger_, "source")) return;
@@ -40,58 +43,94 @@ OverwriteGuard::OverwriteGuard(Caller& caller, const Holding& holding, Json& led
 }
 
 bool OverwriteGuard::is_cleared(const std::string& peer, const std::string& generation) const {
-  return !protects(peer) && (generation.empty() || generation == json::str(ledger_, "source") ||
-                             generation == json::str(ledger_, {"cleared", peer}));
+  return generation.empty() || generation == json::str(ledger_, "source") ||
+         generation == json::str(ledger_, {"cleared", peer});
 }
 
-Result<std::string> OverwriteGuard::examine(const Neighbour& peer, const Json& local, const std::string& discarded) {
-  const std::optional<Statement> head = TRY(read_head(caller_, holding_.holder, peer));
+void OverwriteGuard::note_unique(const std::string& peer, const Json& entries) {
+  ledger_["unique"].erase(peer);
+  for (const Json& entry : entries)
+    if (entry.is_object() && !entry.contains("fallback") &&
+        !json::find(ledger_, "discarded").contains(backup_number(entry)) &&
+        !is_superseded(head_of_entry(entry), json::find(ledger_, "lineage"), Json()))
+      ledger_["unique"][peer].push_back(entry);
+}
+
+Result<std::string> OverwriteGuard::examine(const Neighbour& peer, const Json& local, const std::string& greeted) {
+  const std::optional<Statement> head = TRY(read_head(caller_, holding_, peer));
+  // Unlike a greeting, "not found" is not signed.
+  if (!head && !greeted.empty()) return Error(Reason::kConflict, "keeper " + peer.name + " has lost the backup");
+  Json entries = Json::array();
+  if (head) entries = json::list_of(head->says, "aside");
   if (head && !is_cleared(peer.name, generation_of_head(*head))) {
     const int64_t serial = json::integer(head->says, "serial");
     if (head->deed.key == holding_.holder.deed.key && serial > json::integer(ledger_, "serial"))
       ledger_["serial"] = serial;
-    if (discarded != std::to_string(serial) && TRY(has_unique_data(peer, *head, local))) {
-      ledger_["unique"][peer.name] = describe_unique_backup(peer.name, *head, holding_);
-      return generation_of_head(*head);
-    }
-    ledger_["cleared"][peer.name] = generation_of_head(*head);
+    if (TRY(has_unique_data(peer, *head, local))) entries.push_back(aside_entry(*head));
+    else ledger_["cleared"][peer.name] = generation_of_head(*head);
   }
-  ledger_["unique"].erase(peer.name);
+  note_unique(peer.name, entries);
+  heads_[peer.name] = head;
   return head ? generation_of_head(*head) : "";
 }
 
 // Volumes that the ledger lacks are added to it, if they are unchanged or lost here.
 Result<bool> OverwriteGuard::has_unique_data(const Neighbour& peer, const Statement& head, const Json& local) {
   if (is_superseded(head, json::find(ledger_, "lineage"), json::find(ledger_, "parts"))) return false;
-  if (!holding_.honours(head.deed)) return protects(peer.name);  // A new recovery code has made it invalid.
   if (head.deed.key != holding_.holder.deed.key) return true;
   const Json manifest = TRY(read_manifest(caller_, holding_.holder, peer));
   if (manifest.is_null()) return true;
   Json parts = json::object_or_empty(json::find(ledger_, "parts"));
+  bool is_unique = false;
   for (const auto& part : json::object_or_empty(json::find(manifest, "parts")).items()) {
     const std::string& key = part.key();
     if (!is_volume_key(key) || content_digest(part.value()) == content_digest(json::find(parts, key))) continue;
     const std::string stamp = json::str(local, {key, "stamp"});
     if (stamp.empty() ? !local.contains(key) || parts.contains(key) : stamp != files_stamp_of(part.value()))
-      return true;
+      is_unique = true;
+    const bool is_newer = !stamp.empty() && json::str(part.value(), "time") > json::str(parts, {key, "time"});
+    if (is_newer || !parts.contains(key)) newer_parts_[key] = part.value();
     if (!parts.contains(key)) parts[key] = part.value();
   }
+  if (is_unique) return true;
   ledger_["parts"] = std::move(parts);
   if (!ledger_.contains("lineage")) ledger_["lineage"] = json::object_or_empty(json::find(manifest, "lineage"));
   return false;
 }
 
-void OverwriteGuard::keep_earlier_copies(Deposit& deposit, Json& parts) {
-  bool is_needed = false;
-  for (const Json& part : parts) is_needed = is_needed || part.contains("incomplete");
-  if (!is_needed) return;
+Json OverwriteGuard::base_parts() const {
+  Json parts = json::object_or_empty(json::find(ledger_, "parts"));
+  for (const auto& part : newer_parts_.items()) parts[part.key()] = part.value();
+  return parts;
+}
+
+void OverwriteGuard::preserve(Deposit& deposit, Json& parts) {
   for (const Neighbour& peer : deposit.keepers())
-    if (const Status kept = keep_earlier_copies_on(peer, deposit, parts); !kept) deposit.drop(peer.name, kept.error());
+    if (const Status kept = preserve_on(peer, deposit, parts); !kept) deposit.drop(peer.name, kept.error());
+}
+
+Status OverwriteGuard::preserve_on(const Neighbour& peer, Deposit& deposit, Json& parts) {
+  const std::optional<Statement>& head = heads_.at(peer.name);
+  if (!head) return {};
+  Json entries = json::list_of(ledger_["unique"], peer.name);
+  const auto is_lacking = [&](const Json& part) {
+    return part.contains("incomplete") && !deposit.has_all_of(peer.name, part);
+  };
+  if (std::any_of(parts.begin(), parts.end(), is_lacking)) {
+    for (const Json& entry : json::list_of(head->says, "aside"))
+      if (entry.contains("fallback")) entries.push_back(entry);
+    if (generation_of_head(*head) != json::str(ledger_, "source") || !newer_parts_.empty()) {
+      if (head->deed.key == holding_.holder.deed.key) TRY(keep_earlier_copies_on(peer, deposit, parts));
+      else entries.emplace_back(aside_entry(*head))["fallback"] = true;  // Only an heir can read its manifest.
+    }
+  }
+  if (entries.size() > kMostSetAside)
+    return Error(Reason::kConflict, "keeper " + peer.name + " has too many backups that await a decision");
+  for (const Json& entry : entries) TRY(deposit.set_aside(peer.name, entry));
+  return {};
 }
 
 Status OverwriteGuard::keep_earlier_copies_on(const Neighbour& peer, const Deposit& deposit, Json& parts) {
-  const std::optional<Statement> head = TRY(read_head(caller_, holding_.holder, peer));
-  if (!head || generation_of_head(*head) == json::str(ledger_, "source")) return {};
   const Json manifest = TRY(read_manifest(caller_, holding_.holder, peer));
   Json stored = portable_volumes(json::find(manifest, "parts"), holding_.holder.secret);
   for (auto& volume : stored.items()) {
@@ -106,9 +145,11 @@ Status OverwriteGuard::keep_earlier_copies_on(const Neighbour& peer, const Depos
   return {};
 }
 
-std::string unique_backup_message(const Json& ledger) {
-  const Json& unique = json::object_or_empty(json::find(ledger, "unique"));
-  return unique.empty() ? "" : json::str(unique, unique.begin().key());
+std::string unique_backup_message(const Json& ledger, const Holding& holding) {
+  for (const auto& member : holding.members().items())
+    if (const Json& entries = json::list_of(json::find(ledger, "unique"), member.key()); !entries.empty())
+      return describe_unique_backup(member.key(), head_of_entry(entries.back()), holding);
+  return "";
 }
 
 }  // namespace skerry::estate

@@ -1,14 +1,17 @@
 // OverwriteGuard: keeps a new generation from replacing data that only a peer has.
 //
-// A peer whose generation is not in this host's lineage (lineage.h) gets no backups until a person decides. That needs
-// nothing of the peer, which may run an earlier release. The guard lives for one attempt, and uses the ledger's keys:
+// A generation that is not in this host's lineage (lineage.h) is set aside until a person decides: each later commit
+// lists its objects too. That needs nothing of the peer, which may run an earlier release. The record is in the peer's
+// head, so it outlives this host. The guard lives for one attempt, and uses the ledger's keys:
 //
 //   lineage, parts
 //   source     the generation that `parts` are from
 //   cleared    by peer, a generation that may be overwritten
-//   unique     by peer, the message about one that may not
+//   unique     by peer, the entries of those that may not
+//   discarded  the numbers of those that a person has given up
 #pragma once
 
+#include <map>
 #include <string>
 
 #include "ops/replace/deposit.h"
@@ -20,25 +23,34 @@ inline constexpr const char* kDiscardBackup = "skerry.io/discard-backup";
 
 class OverwriteGuard {
  public:
-  OverwriteGuard(Caller& caller, const Holding& holding, Json& ledger);
+  OverwriteGuard(Caller& caller, const Holding& holding, Json& ledger, const std::string& discarded);
 
-  // Decides on the peer's generation, and returns it. `local` is Inventory::local().
-  Result<std::string> examine(const Neighbour& peer, const Json& local, const std::string& discarded);
+  // Decides on the peer's generation, and returns it. `local` is Inventory::local(), and `greeted` is the generation
+  // that the peer last said it has.
+  Result<std::string> examine(const Neighbour& peer, const Json& local, const std::string& greeted);
   bool is_cleared(const std::string& peer, const std::string& generation) const;
   bool protects(const std::string& peer) const { return json::find(ledger_, "unique").contains(peer); }
-  // Adds to each incomplete volume in `parts` the older, complete copies that the new generation would delete.
-  void keep_earlier_copies(Deposit& deposit, Json& parts);
+  // The parts that the next generation builds on. If the ledger is out of date, they are those of the generation that
+  // is set aside, so that only changes are sent.
+  Json base_parts() const;
+  // Call it before the commit, when all keepers have been examined. It sets unique generations aside, and adds to each
+  // incomplete volume in `parts` the older, complete copies that the new generation would delete.
+  void preserve(Deposit& deposit, Json& parts);
 
  private:
+  void note_unique(const std::string& peer, const Json& entries);
+  Status preserve_on(const Neighbour& peer, Deposit& deposit, Json& parts);
   Result<bool> has_unique_data(const Neighbour& peer, const Statement& head, const Json& local);
   Status keep_earlier_copies_on(const Neighbour& peer, const Deposit& deposit, Json& parts);
 
   Caller& caller_;
   const Holding& holding_;
   Json& ledger_;
+  Json newer_parts_ = Json::object();
+  std::map<std::string, std::optional<Statement>> heads_;  // Of the examined peers.
 };
 
 // What a person has to decide, or nothing.
-std::string unique_backup_message(const Json& ledger);
+std::string unique_backup_message(const Json& ledger, const Holding& holding);
 
 }  // namespace skerry::estate

@@ -52,15 +52,16 @@ Result<ChunkIndex> decode_volume_index(archive::Source source) {
   return ChunkIndex::decode(text);
 }
 
+Result<ChunkIndex> root_index_of(const Json& part) {
+  return decode_volume_index(archive::text_source(base64_decode(json::str(part, "index")).value_or("")));
+}
+
 Result<ChunkIndex> fetch_volume_index(const Json& part, const FetchObject& fetch) {
-  ChunkIndex root =
-      TRY(decode_volume_index(archive::text_source(base64_decode(json::str(part, "index")).value_or(""))));
+  ChunkIndex root = TRY(root_index_of(part));
   return decode_volume_index(backup::read_chunks(std::move(root), cached_pack_reader(part, fetch)));
 }
 
-ChunkIndex reusable_chunks(const Json& part, const PackStorage& storage) {
-  if (!is_packed(part)) return {};
-  Result<ChunkIndex> index = fetch_volume_index(part, storage.fetch);
+ChunkIndex reusable_chunks(Result<ChunkIndex> index, const Json& part, const PackStorage& storage) {
   if (!index) return {};
   const auto is_small = [](const ChunkIndex::Pack& pack) { return pack.bytes < kFullPeerPack / 2; };
   const bool merges = std::ranges::count_if(index->packs, is_small) > kMostSmallPacks;
@@ -71,17 +72,44 @@ ChunkIndex reusable_chunks(const Json& part, const PackStorage& storage) {
   return backup::worth_reusing(std::move(*index), present);
 }
 
+// Each chunk's record has the number of its pack. If the numbers shifted, no part of the stored index could be reused.
+void keep_pack_numbers(ChunkIndex& index, const std::map<std::string, uint32_t>& before) {
+  std::vector<ChunkIndex::Pack> packs(index.packs.size());
+  std::vector<uint32_t> numbers(packs.size());
+  std::vector<size_t> unplaced;
+  const auto place = [&](size_t from, uint32_t to) {
+    numbers[from] = to;
+    packs[to] = std::move(index.packs[from]);
+  };
+  for (size_t from = 0; from < packs.size(); ++from) {
+    const auto known = before.find(index.packs[from].name);
+    if (known != before.end() && known->second < packs.size()) place(from, known->second);
+    else unplaced.push_back(from);
+  }
+  uint32_t vacant = 0;
+  for (const size_t from : unplaced) {
+    while (!packs[vacant].name.empty()) ++vacant;
+    place(from, vacant);
+  }
+  index.packs = std::move(packs);
+  for (ChunkIndex::Chunk& chunk : index.chunks) chunk.pack = numbers[chunk.pack];
+}
+
 // Appends the IDs of the result's packs to `pack_ids`.
-Result<ChunkIndex> store_in_packs(const WriteStream& write, const Json& base, const PackStorage& storage,
-                                  std::string& pack_ids) {
+Result<ChunkIndex> store_in_packs(const WriteStream& write, const Json& base, Result<ChunkIndex> stored,
+                                  const PackStorage& storage, std::string& pack_ids) {
   std::map<std::string, std::string> ids = ids_by_pack_name(base);
   const auto upload = [&](const std::string& name, const std::string& pack) {
     ids[name] = pack_id(pack);
     return storage.put(ids[name], pack);
   };
-  backup::PackWriter writer("new", reusable_chunks(base, storage), upload, kFullPeerPack);
+  ChunkIndex reusable = reusable_chunks(std::move(stored), base, storage);
+  std::map<std::string, uint32_t> numbers;
+  for (uint32_t number = 0; number < reusable.packs.size(); ++number) numbers[reusable.packs[number].name] = number;
+  backup::PackWriter writer("new", std::move(reusable), upload, kFullPeerPack);
   TRY(write([&](std::string_view bytes) { return writer.add(bytes); }));
   ChunkIndex index = TRY(writer.finish());
+  keep_pack_numbers(index, numbers);
   for (ChunkIndex::Pack& pack : index.packs) {
     pack_ids += ids[pack.name];
     pack.name = name_of_peer_pack(ids[pack.name]);
@@ -115,9 +143,10 @@ std::string version_notice() {
 
 Result<PackedVolume> write_packed(const WriteStream& tar, const Json& base, const PackStorage& storage) {
   PackedVolume packed;
-  const ChunkIndex index = TRY(store_in_packs(tar, base, storage, packed.pack_ids));
+  const ChunkIndex index =
+      TRY(store_in_packs(tar, base, fetch_volume_index(base, storage.fetch), storage, packed.pack_ids));
   const WriteStream encode = [&](const backup::Sink& out) { return write_volume_index(index, out); };
-  const ChunkIndex root = TRY(store_in_packs(encode, Json(), storage, packed.pack_ids));
+  const ChunkIndex root = TRY(store_in_packs(encode, base, root_index_of(base), storage, packed.pack_ids));
   TRY(write_volume_index(root, [&](std::string_view piece) {
     packed.index += piece;
     return Status();

@@ -44,6 +44,16 @@ TEST_CASE("node backup: only changed chunks and those of missing packs are sent"
   CHECK(peer.back_up(tar) < 1 << 20);
 }
 
+TEST_CASE("node backup: the stored index is reused, and packs keep their numbers") {
+  PeerInMemory peer;
+  std::string tar = SeededRandom(3).bytes(2 << 20);
+  peer.back_up(tar);
+  CHECK(peer.back_up(tar) == 0);
+  const std::string first_packs = json::str(peer.part, "chunks").substr(0, 3 * kIdLetters);
+  peer.back_up(tar.insert(0, "more"));
+  CHECK(json::str(peer.part, "chunks").starts_with(first_packs));
+}
+
 TEST_CASE("node backup: a volume that grows slowly does not get a pack for each generation") {
   PeerInMemory peer;
   SeededRandom random(2);

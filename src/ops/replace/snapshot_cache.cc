@@ -10,8 +10,8 @@
 namespace skerry::estate {
 namespace {
 
-// Below 10%, the node refuses the backups of its peers.
-constexpr uint64_t kFreeBesideSnapshotsPercent = 12;
+// Below 15%, the node deletes unused images by default.
+constexpr uint64_t kFreeBesideSnapshotsPercent = 17;
 
 bool directory_has_reflinks(const std::string& directory) {
   const auto create = [&] { return os::Fd(::open(directory.c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, 0600)); };

@@ -15,6 +15,7 @@ namespace skerry::estate {
 namespace {
 
 constexpr size_t kKeepers = 2;
+constexpr int kIntervalsWhenFull = 50;  // Added to the pause, because each attempt fills the peer's flash again.
 constexpr seconds kGreetAgain{10}, kGreetAtRest{3600}, kToAnswerHello{5}, kAskServerAgain{5};
 
 // True if one of them names a box that has taken this one's place, which is noted then.
@@ -57,6 +58,16 @@ Steward::Steward(Parts parts)
   });
 }
 
+bool Steward::share_pod(const std::string& ns, const std::string& claim, const std::string& other) const {
+  return std::ranges::any_of(parts_.agent.source(api::kPods).all(), [&](const api::ObjectPtr& object) {
+    const Json pod = object->json();
+    std::set<std::string> claims;
+    for (const Json& volume : json::list_of(json::find(pod, "spec"), "volumes"))
+      claims.insert(json::str(volume, {"persistentVolumeClaim", "claimName"}));
+    return json::str(pod, {"metadata", "namespace"}) == ns && claims.contains(claim) && claims.contains(other);
+  });
+}
+
 VolumeAccess Steward::volume_access() {
   const auto goes_on = [this] {
     const std::lock_guard held(mutex_);
@@ -66,7 +77,10 @@ VolumeAccess Steward::volume_access() {
           [this, goes_on](const std::string& ns, const Json& volumes, milliseconds freeze_limit) {
             return parts_.agent.take_snapshots(ns, volumes, freeze_limit, goes_on);
           },
-          goes_on, parts_.agent.snapshot_directory(), dir_ + "/mount"};
+          std::bind_front(&Steward::share_pod, this),
+          goes_on,
+          parts_.agent.snapshot_directory(),
+          dir_ + "/mount"};
 }
 
 std::shared_ptr<Keeper> Steward::keeper() const {
@@ -151,7 +165,7 @@ void Steward::run() {
                                      !is_recent(looked, parts_.clock.mono(), seconds(1));
       if (waits_for_keepers || !is_recent(looked, parts_.clock.mono(), holding.every())) {
         verify(*now, holding);
-        tell(deposit(*now, holding));
+        tell(deposit(*now, holding), holding);
         looked = parts_.clock.mono();
       }
     }
@@ -201,20 +215,24 @@ Status Steward::follow_server() {
   return {};
 }
 
-// A blank host can join under a node's name without --replace. Its first backup would delete the only copy of the
-// node's volumes. Disabling the node's backups removes the annotation.
+// A blank host can join under a node's name without --replace. Until it has data of its own, it makes no backups, so
+// that --replace still restores the node's volumes. Disabling the node's backups removes the annotation.
 bool Steward::has_unrestored_backup() {
   const std::string marker = dir_ + "/unrestored";
   if (!os::exists(marker)) return false;
-  if (!own_annotation(api::estate::kCopiedVolumes).empty()) return true;
+  bool has_data = false;
+  for (const auto& part : inventory_.local().items())
+    has_data = has_data || (is_volume_key(part.key()) && !json::str(part.value(), "stamp").empty());
+  if (!has_data && !own_annotation(api::estate::kCopiedVolumes).empty()) return true;
   (void)os::remove_file(marker);
   return false;
 }
 
-void Steward::examine_peer(Keeper& keeper, OverwriteGuard& guard, const Neighbour& peer) {
-  if (const auto generation = guard.examine(peer, inventory_.local(), own_annotation(kDiscardBackup)))
-    keeper.has_given(peer.name, *generation);
+Status Steward::examine_peer(Keeper& keeper, OverwriteGuard& guard, const Neighbour& peer) {
+  const auto generation = guard.examine(peer, inventory_.local(), keeper.seen(peer.name).kept);
+  if (generation) keeper.has_given(peer.name, *generation);
   else keeper.lose(peer.name);
+  return generation ? Status() : generation.error();
 }
 
 Json Steward::next_head(const Deposit& deposit, const Json& parts) {
@@ -298,19 +316,17 @@ Status Steward::deposit(Keeper& keeper, const Holding& holding) {
   if (!parts_.agent.source(api::kNodes).get(parts_.node_name))
     return Error(Reason::kServiceUnavailable,
                  "this node has lost its copy of the cluster state and waits for the server");
+  const bool differs = inventory_.differs_from(json::find(ledger_, "parts"), holding);
   if (has_unrestored_backup())
     return Error(Reason::kConflict,
                  "its peers have volumes that this host has not restored. Reinstall it with --replace, or discard them "
                  "with `skerry replace disable`");
-  const bool differs = inventory_.differs_from(json::find(ledger_, "parts"), holding);
-  OverwriteGuard guard(*caller_, holding, ledger_);
+  OverwriteGuard guard(*caller_, holding, ledger_, own_annotation(kDiscardBackup));
   for (const auto& member : holding.members().items()) {
     if (member.key() == parts_.node_name) continue;
-    // What a peer said in its last greeting is out of date if this host was resumed from a snapshot of its memory.
     const Keeper::Seen seen = keeper.seen(member.key());
-    const bool is_next = differs && seen.kept == json::str(ledger_, "source");
-    if (seen.answers && (is_next || !guard.is_cleared(member.key(), seen.kept)))
-      examine_peer(keeper, guard, {member.key(), seen.url});
+    if (seen.answers && (guard.protects(member.key()) || !guard.is_cleared(member.key(), seen.kept)))
+      (void)examine_peer(keeper, guard, {member.key(), seen.url});
   }
   // Those that have it already; then those whose names follow this one's, so that each keeps about as many.
   std::vector<std::string> names = json::strings(json::find(ledger_, "keepers"));
@@ -325,7 +341,6 @@ Status Steward::deposit(Keeper& keeper, const Holding& holding) {
   for (const std::string& name : names) {
     if (name == parts_.node_name || !holding.members().contains(name) || keepers.size() == kKeepers) continue;
     const Keeper::Seen seen = keeper.seen(name);
-    if (!guard.is_cleared(name, seen.kept)) continue;
     if (seen.answers && own && seen.kept == generation) have_it.push_back(name);
     if (seen.answers && (!is_recent(failed_[name], parts_.clock.mono(), 10 * holding.every()) || names.size() <= 2))
       keepers.push_back({name, seen.url});
@@ -337,19 +352,23 @@ Status Steward::deposit(Keeper& keeper, const Holding& holding) {
   }
 
   Deposit deposit(*caller_, holding, keepers, verifier_.damaged());
+  // What a peer said in its last greeting is out of date if this host was resumed from a snapshot of its memory.
+  for (const Neighbour& peer : deposit.keepers())
+    if (const Status examined = examine_peer(keeper, guard, peer); !examined) deposit.drop(peer.name, examined.error());
   Json manifest, head;
   const auto kept_by = [&]() -> Result<std::vector<std::string>> {
     TRY(deposit.send());  // fails without a keeper
-    manifest["parts"] = TRY(inventory_.copy_into(deposit, json::find(ledger_, "parts"), holding));
+    manifest["parts"] = TRY(inventory_.copy_into(deposit, guard.base_parts(), holding));
     manifest["trouble"] = inventory_.trouble();
-    guard.keep_earlier_copies(deposit, manifest["parts"]);
+    guard.preserve(deposit, manifest["parts"]);
     head = next_head(deposit, manifest["parts"]);
-    for (const char* key : {"lineage", "cleared"}) manifest[key] = json::object_or_empty(json::find(ledger_, key));
+    for (const char* key : {"lineage", "cleared", "unique", "discarded"})
+      manifest[key] = json::object_or_empty(json::find(ledger_, key));
     return deposit.commit(manifest, head);
   }();
   for (const Neighbour& lost : deposit.lost()) {
     keeper.lose(lost.name);
-    failed_[lost.name] = parts_.clock.mono();
+    failed_[lost.name] = parts_.clock.mono() + (deposit.is_full(lost.name) ? kIntervalsWhenFull : 0) * holding.every();
   }
   ledger_["keepers"] = TRY(Result<std::vector<std::string>>(kept_by));
   ledger_["generation"] = generation_of(holding.holder.deed, json::integer(head, "serial"));
@@ -365,28 +384,33 @@ Status Steward::deposit(Keeper& keeper, const Holding& holding) {
 }
 
 // All nodes mirror the annotation, so it has no time that changes with each generation.
-void Steward::tell(const Status& deposited) {
+void Steward::tell(const Status& deposited, const Holding& holding) {
   if (std::lock_guard held(mutex_); stopped_) return;
-  const std::string decision = unique_backup_message(ledger_);
+  const std::string decision = unique_backup_message(ledger_, holding);
   std::vector<std::string> troubles{
       deposited ? verifier_.trouble(json::strings(json::find(ledger_, "keepers"))) : deposited.error().message,
       deposited ? inventory_.trouble() : ""};
   std::erase(troubles, "");
-  const std::string trouble = decision.empty() ? join(troubles, "; ") : decision;
+  const std::string trouble = join(troubles, "; ");
   const std::string before = json::str(ledger_, "state");
   std::string state = "kept by " + join(json::strings(json::find(ledger_, "keepers")), ", ");
   if (!trouble.empty()) {
     if (!before.starts_with("behind")) ledger_["since"] = format_rfc3339(parts_.clock.now());
     state = "behind since " + json::str(ledger_, "since") + ": " + trouble;
   }
+  // After a comma, because servers split the list of peers at commas.
+  const std::string suffix = decision.empty() ? "" : ", and " + decision;
+  state += suffix;
   // An error's words may be others each time.
-  const size_t compared = !decision.empty() ? decision.size() : deposited ? 120 : 20;
-  const bool same_trouble = !trouble.empty() && before.find("Z: " + trouble.substr(0, compared)) != std::string::npos;
+  const bool same_trouble = !trouble.empty() &&
+                            before.find("Z: " + trouble.substr(0, deposited ? 120 : 20)) != std::string::npos &&
+                            before.substr(std::min(before.size(), before.find(", and backup "))) == suffix;
   if (state != before && !same_trouble) {
     ledger_["state"] = state;
     (void)save_ledger();
     LOG_INFO("estate", "this node's backup is " << state);
-    if (!trouble.empty() && (ledger_.contains("generation") || !decision.empty()))
+    if (!decision.empty()) parts_.agent.node_event({"Warning", "EstateBehind", decision});
+    if (!trouble.empty() && ledger_.contains("generation"))
       parts_.agent.node_event({"Warning", "EstateBehind", trouble});
   }
   Json patch;

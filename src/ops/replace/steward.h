@@ -52,13 +52,14 @@ class Steward {
   Status greet(Keeper& keeper, const Holding& holding, const Neighbour& member);
   Status deposit(Keeper& keeper, const Holding& holding);
   bool has_unrestored_backup();
+  bool share_pod(const std::string& ns, const std::string& claim, const std::string& other) const;
   VolumeAccess volume_access();
-  void examine_peer(Keeper& keeper, OverwriteGuard& guard, const Neighbour& peer);
+  Status examine_peer(Keeper& keeper, OverwriteGuard& guard, const Neighbour& peer);
   Json next_head(const Deposit& deposit, const Json& parts);
   void verify(Keeper& keeper, const Holding& holding);
   Json next_whereabouts();
   Status save_ledger();
-  void tell(const Status& deposited);
+  void tell(const Status& deposited, const Holding& holding);
   std::string listed_address(const std::string& node);
   std::string own_annotation(const char* key);
 

@@ -1,5 +1,6 @@
 #include "ops/replace/verifier.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -36,17 +37,28 @@ Result<std::optional<std::string>> read_back(Caller& caller, const Holder& self,
 Result<std::set<std::string>> chunks_of_generation(Caller& caller, const Holder& self, const Neighbour& peer,
                                                    const Json& parts) {
   std::string list = TRY(read_manifest_ids(caller, self, peer));
+  std::string partial;  // The peer may never have been sent these.
   for (const Json& part : json::object_or_empty(parts))
-    if (part.contains("stamp")) list += json::str(part, "chunks");  // Others have another key (portable_volumes).
-  const std::vector<std::string> ids = ids_in(list);
+    if (part.contains("stamp"))  // Others have another key (portable_volumes).
+      (part.contains("incomplete") ? partial : list) += json::str(part, "chunks");
+  std::vector<std::string> ids = ids_in(list);
+  if (!partial.empty()) {
+    std::vector<std::string> stored = ids_in(TRY(caller.call(self, peer, "list")).payload);
+    std::ranges::sort(stored);
+    for (const std::string& id : ids_in(partial))
+      if (std::ranges::binary_search(stored, id)) ids.push_back(id);
+  }
   return std::set<std::string>(ids.begin(), ids.end());
 }
 
 }  // namespace
 
-Result<std::optional<Statement>> read_head(Caller& caller, const Holder& self, const Neighbour& peer) {
+Result<std::optional<Statement>> read_head(Caller& caller, const Holding& holding, const Neighbour& peer) {
+  const Holder& self = holding.holder;
   const auto answer = caller.call(self, peer, "head", {}, "", kReadChunkTimeout);
   if (!answer && !answer.error().is(Reason::kNotFound)) return answer.error();
+  if (answer && (answer->deed.name != peer.name || !holding.honours(answer->deed)))
+    return Error(Reason::kUnauthorized, "a different node answers at the address of " + peer.name);
   auto head = Statement::read(answer ? answer->payload : "");
   return head && head->deed.name == self.deed.name ? std::optional(std::move(*head)) : std::nullopt;
 }

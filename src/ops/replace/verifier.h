@@ -19,7 +19,7 @@ namespace skerry::estate {
 using DamagedChunks = std::map<std::string, std::set<std::string>>;
 
 // The head of the generation that the peer stores, unless it has none or that is damaged.
-Result<std::optional<Statement>> read_head(Caller& caller, const Holder& self, const Neighbour& peer);
+Result<std::optional<Statement>> read_head(Caller& caller, const Holding& holding, const Neighbour& peer);
 // The manifest of the generation that the peer stores. It is null if it is damaged.
 Result<Json> read_manifest(Caller& caller, const Holder& self, const Neighbour& peer);
 

@@ -213,6 +213,8 @@ Status take_snapshot(const Json& order, Frozen& frozen) {
   const std::string directory = json::str(json::list_of(order, "volumes").at(0), "snapshot");
   const os::Fd written(::open(directory.c_str(), O_RDONLY | O_CLOEXEC));
   if (!written || ::syncfs(written.get()) != 0) return errno_error("write the snapshot to the disk", errno);
+  if (json::boolean(order, "forBackup"))
+    for (const SnapshotWriter& writer : writers) (void)writer.save_progress();
   const Json result = {{"takenNs", taken.time_since_epoch() / std::chrono::nanoseconds(1)}, {"frozenMs", took}};
   return os::write_all(STDOUT_FILENO, json::dump(result));
 }

@@ -15,7 +15,7 @@
 namespace skerry::backup {
 namespace {
 
-constexpr const char *kSnapshotFiles = "/files", *kSnapshotImage = "/disk.img";
+constexpr const char *kSnapshotFiles = "/files", *kSnapshotImage = "/disk.img", *kSnapshotProgress = "/progress";
 constexpr int64_t kCheckSpaceEvery = 4 << 20;
 constexpr uint64_t kSpaceKeptFreePercent = 6;  // Below five, the node evicts pods.
 // Passes end when one is quick enough for a freeze, or is no longer much quicker than the one before.
@@ -89,6 +89,10 @@ Status SnapshotWriter::prepare_files() {
   TRY(os::make_dirs(directory_ + kSnapshotFiles, 0700));
   target_ = TRY(open_checked(directory_ + kSnapshotFiles, O_RDONLY | O_DIRECTORY));
   files_.emplace(root_.get(), target_.get(), [this](int64_t bytes) { return check_space(bytes); });
+  if (const std::string progress = directory_ + kSnapshotProgress; os::exists(progress)) {
+    files_->resume(os::read_file(progress, 64 << 20).value_or(""));
+    TRY(os::remove_file(progress));  // It would be wrong after an interrupted pass.
+  }
   const SystemClock clock;
   std::chrono::nanoseconds previous = std::chrono::hours(24);
   for (int pass = 0; pass < kMostPreparingPasses; ++pass) {
@@ -109,6 +113,10 @@ Status SnapshotWriter::finish() {
       now.st_ctim.tv_nsec == image_before_.st_ctim.tv_nsec)
     return {};
   return Error(Reason::kConflict, "the volume was mounted while it was copied");
+}
+
+Status SnapshotWriter::save_progress() const {
+  return files_ ? os::write_file_atomic(directory_ + kSnapshotProgress, files_->progress(), 0600) : Status();
 }
 
 Result<os::Fd> open_snapshot(const std::string& directory) {

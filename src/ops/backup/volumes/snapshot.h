@@ -31,6 +31,8 @@ class SnapshotWriter {
   int file_system_to_freeze() const { return image_ && root_ ? root_.get() : -1; }
   // Fixes the point in time. Nothing is flushed to the disk.
   Status finish();
+  // After finish(). It lets the next update of this snapshot skip the files that have not changed.
+  Status save_progress() const;
   int left_out() const { return files_ ? files_->left_out() : 0; }
 
  private:

@@ -145,6 +145,15 @@ Status TreeCopy::prepare(int64_t settled_before) {
 
 Status TreeCopy::finish() { return pass(INT64_MIN); }
 
+std::string TreeCopy::progress() const {
+  return {reinterpret_cast<const char*>(settled_.data()), settled_.size() * sizeof(uint64_t)};
+}
+
+void TreeCopy::resume(std::string_view progress) {
+  settled_.resize(progress.size() / sizeof(uint64_t));
+  std::copy_n(progress.data(), settled_.size() * sizeof(uint64_t), reinterpret_cast<char*>(settled_.data()));
+}
+
 Status TreeCopy::pass(int64_t settled_before) {
   settled_before_ = settled_before;
   bytes_read_ = left_out_ = 0;
@@ -179,13 +188,14 @@ Status TreeCopy::copy(Entry entry) {
   const uint64_t version = version_hash(entry.path, st);
   struct stat present {};
   const bool exists = ::fstatat(entry.parent, entry.name.c_str(), &present, AT_SYMLINK_NOFOLLOW) == 0;
-  if (!exists || !std::ranges::binary_search(settled_, version)) {
+  const bool is_settled = exists && std::ranges::binary_search(settled_, version);
+  if (!is_settled) {
     const bool is_reused = exists && S_ISREG(st.st_mode) && S_ISREG(present.st_mode) && present.st_nlink == 1;
     if (exists && !is_reused) TRY(remove_entry(entry.parent, entry.name));
     if (const Status copied = copy_leaf(entry); !copied)
       return Error(copied.error().reason, entry.path.substr(0, 200) + ": " + copied.error().message);
   }
-  if (st.st_ctim.tv_sec < settled_before_) settling_.push_back(version);
+  if (is_settled || st.st_ctim.tv_sec < settled_before_) settling_.push_back(version);
   return {};
 }
 

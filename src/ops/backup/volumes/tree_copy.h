@@ -38,6 +38,9 @@ class TreeCopy {
   Status prepare(int64_t settled_before);
   // The last pass.
   Status finish();
+  // Which files are complete. With that, another TreeCopy of the same directories does not read them again.
+  std::string progress() const;
+  void resume(std::string_view progress);
 
   int left_out() const { return left_out_; }          // Devices and mounts, in the latest pass.
   int64_t bytes_read() const { return bytes_read_; }  // The size of the files that the latest pass has copied.

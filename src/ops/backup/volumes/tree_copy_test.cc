@@ -113,6 +113,19 @@ TEST_CASE("tree copy: the last pass reads only changed files, and writes only ch
   CHECK(describe_tree(trees.from) == describe_tree(trees.to));
 }
 
+TEST_CASE("tree copy: a later copy that resumes reads only changed files") {
+  TwoTrees trees;
+  for (const char* name : {"still", "busy"}) trees.write(name, "old");
+  trees.prepare();
+  REQUIRE(trees.copy.finish());
+  trees.write("busy", "new");
+  TreeCopy later(trees.source.get(), trees.target.get(), [](int64_t) { return Status(); });
+  later.resume(trees.copy.progress());
+  REQUIRE(later.finish());
+  CHECK(later.bytes_read() == 3);
+  CHECK(describe_tree(trees.from) == describe_tree(trees.to));
+}
+
 TEST_CASE("tree copy: directories that trade places are noticed, although their files have not changed") {
   TwoTrees trees;
   for (const std::string name : {"a", "b"}) {

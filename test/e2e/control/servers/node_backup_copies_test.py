@@ -7,8 +7,8 @@ import os
 import shutil
 from pathlib import Path
 
-from lib import Lan, check, done, own_mounts
-from lib.replacing import CLAIM, discard_unique_backup, ledger, run_in, start_pod, unique_backup_flags, wipe
+from lib import Lan, check, done, own_mounts, sh
+from lib.replacing import CLAIM, PODS, discard_unique_backup, ledger, run_in, start_pod, unique_backup_flags, wipe
 
 BUSY_MB = int(os.environ.get("BUSY_MB", "20"))
 own_mounts()
@@ -44,6 +44,16 @@ def replace(*flags):
     till.run("agent", "--server", server.url, "--replace-code", code, *(flags or ("--replace", "till")))
 
 
+def lose_logs_and_right():
+    till.lose_power()
+    right.stop()
+    shutil.rmtree(part("logs")["path"], ignore_errors=True)
+    Path(part("logs")["path"] + ".img").unlink(missing_ok=True)
+    left.start()
+    till.start()
+    lan.until("it is reported", lambda: reports("no complete copy of claim default/logs"))
+
+
 for name in ("data", "logs"):
     server.must("POST", CLAIM.removesuffix("/data"), {"metadata": {"name": name}, "spec": {
         "storageClassName": "replicated", "accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": f"{3 * BUSY_MB}Mi"}}}})
@@ -56,6 +66,11 @@ lan.until("it is reported", lambda: reports("claim logs") and reports("too deepl
 write("data", "beside", left, right)
 lan.until("only its own claim shows it", lambda: ["NotReplicated" in str(server.must("GET", CLAIM.removesuffix("data") + name)["status"])
                                                   for name in ("data", "logs")] == [False, True])
+CLAIMS = [{"name": name, "persistentVolumeClaim": {"claimName": name}} for name in ("data", "logs")]
+server.must("POST", PODS, {"metadata": {"name": "both"}, "spec": {"nodeName": "till", "volumes": CLAIMS, "terminationGracePeriodSeconds": 0, "containers": [
+    {"name": "main", "image": "skerry.local/busybox:1", "command": ["sleep", "9999"]}]}})
+lan.until("volumes of one pod fail together", lambda: reports("volumes of namespace default: claim logs"))
+server.must("DELETE", PODS + "/both")
 
 print("a busy volume")
 run("data", f"dd if=/dev/urandom of=table bs=1M count={BUSY_MB}")
@@ -69,6 +84,17 @@ replace()
 first, last = map(int, run("data", f"for at in 0 {BUSY_MB - 1}; do dd if=table bs=1M skip=$at count=1 | head -n 1; done"))
 check(first - last in (0, 1) and last > 0, f"both ends of its file are of one moment: {first}, {last}")
 check(run("logs", "cat row") == ["first"], "the unreadable volume has its last good copy")
+
+print("a peer has no room for a copy that the other has")
+right.stop()
+shelf = right.data + "/agent/estate/kept/till"
+sh("mount", "-t", "tmpfs", "-o", "size=2m", "small", shelf)
+right.start()
+lan.until("it is tried", lambda: os.path.exists(shelf + "/chunks"))
+write("data", "beside", left)
+right.stop()
+sh("umount", shelf)
+right.start()
 run("data", "rm table")
 lan.until("the smaller volume is copied", lambda: part("data")["size"] < 1 << 20 and reports("kept by left, right"))
 
@@ -83,26 +109,32 @@ check(run("data", "cat row") == ["beside"], "the older backup is restored")
 write("data", "diverged", left)
 right.start()
 flags = unique_backup_flags(till)
-write("data", "further", left)
+write("data", "further", left, right)
 replace(*flags)
 check(run("data", "cat row") == ["newest"], "the printed flags restore the backup that was away")
-check(unique_backup_flags(till)[-1] == "left", "and the other is kept in turn")
+check(unique_backup_flags(till)[-1].startswith("left:"), "and the other is kept in turn")
 discard_unique_backup(server, till)
 write("logs", "older", left, right)
 
 print("a volume is lost together with the peer that has its last copy")
 left.stop()
 write("logs", "lost", right)
-till.lose_power()
-right.stop()
-shutil.rmtree(part("logs")["path"], ignore_errors=True)
-Path(part("logs")["path"] + ".img").unlink(missing_ok=True)
-left.start()
-till.start()
-lan.until("it is reported", lambda: reports("no complete copy of claim default/logs"))
+lose_logs_and_right()
 write("data", "last", left)
 replace()
 check(run("data", "cat row") + run("logs", "cat row") == ["last", "older"], "the other volume is current, and the lost one has its older copy")
 right.start()
-check(unique_backup_flags(till)[-1] == "right", "its newer copy is kept when that peer returns")
+check(unique_backup_flags(till)[-1].startswith("right:"), "its newer copy is kept when that peer returns")
+discard_unique_backup(server, till)
+
+print("a replacement cannot read the stale peer's generation, and has no copy of a volume to give it")
+write("logs", "stale", left, right)
+left.stop()
+write("logs", "fresh", right)
+replace()
+write("data", "heir", right)
+lose_logs_and_right()
+write("data", "continued", left)
+replace()
+check(run("data", "cat row") + run("logs", "cat row") == ["continued", "stale"], "that peer gets backups, and keeps its older copy")
 done()

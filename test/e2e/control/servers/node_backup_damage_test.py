@@ -6,7 +6,7 @@ import shutil
 from pathlib import Path
 
 from lib import Lan, check, done, own_mounts, sh
-from lib.replacing import CLAIM, PODS, discard_unique_backup, ledger, run_in, unique_backup_flags, wait_for_copy, wipe, write_replicated_volume
+from lib.replacing import PODS, discard_unique_backup, ledger, run_in, unique_backup_flags, wait_for_copy, wipe, write_replicated_volume
 
 own_mounts()
 lan = Lan()
@@ -69,19 +69,22 @@ sh("umount", str(blocked))
 wait_for_copy(till)
 
 flags = roll_back_disk("newest")
+wait_for_copy(till)  # On the only peer, beside the backup that is set aside.
 Path(till.dir, "code").write_text(code)
 enable()
 lan.until("a new code does not discard the backup", lambda: reports("enable the previous recovery code again"))
 enable("--code-file", till.dir + "/code")
-lan.until("the previous code is valid again", lambda: reports("To go back to it, reinstall"))
-lan.until("the claim shows it", lambda: "CopyFailed" in str(server.must("GET", CLAIM)["status"]))
+lan.until("the previous code is valid again", lambda: reports("kept by server") and reports("To go back to it, reinstall"))
 wipe(till)
 till.run("agent", "--server", server.url, *flags, "--replace-code", code)
 lan.until("--replace brings the newest data back", lambda: run_in(till, "db", "cat /data/rows") == "newest")
+discard_unique_backup(server, till)
 wait_for_copy(till)
 
 roll_back_disk("unwanted")
 discard_unique_backup(server, till)
+wait_for_copy(till)
+check('"aside":[]' in (shelf / "head").read_text(), "the peer no longer keeps a discarded backup")
 
 chunk = volume()[1]
 enable("--code-file", till.dir + "/code", "--max-size", "5Mi")
