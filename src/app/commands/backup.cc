@@ -44,6 +44,14 @@ void print_backup_warning(const std::string& warning) { std::fprintf(stderr, "Wa
 
 bool is_backup_file(const std::string& name) { return name.find('/') != name.npos || os::exists(name); }
 
+bool is_plain_tar(const std::string& path) {
+  constexpr size_t kEndOfTarMagic = 262;
+  std::error_code unknown;
+  if (!std::filesystem::is_regular_file(path, unknown)) return false;
+  auto file = archive::open_source(path);
+  return file && archive::Portions(std::move(*file)).take(kEndOfTarMagic).value_or("").ends_with("ustar");
+}
+
 class BackupCommand {
  public:
   explicit BackupCommand(const Options& options) : options_(options) {}
@@ -60,7 +68,9 @@ class BackupCommand {
     if (!is("delete", 1)) return wrong_arguments("backup", options_.rest());
     TRY(open());
     if (!TRY(store_of(words[1]).can_remove(words[1]))) return no_such_backup(words[1]);
-    return store_of(words[1]).remove({words[1]});
+    Status removed = store_of(words[1]).remove({words[1]});
+    refresh_schedules_of({words[1]});
+    return removed;
   }
 
  private:
@@ -94,6 +104,10 @@ class BackupCommand {
       TRY(open());
       return store_of(name).get(name);
     }
+    if (is_plain_tar(name))
+      return Error(
+          Reason::kBadRequest,
+          name + " has been decompressed, so it has no checksum. Use the original file, or compress it with gzip");
     archive::Source file = TRY(open_backup_file(name, options_));
     if (!backup::is_sealed_file(name)) return archive::decompressed(std::move(file));
     return backup::open_downloaded_backup(std::move(file), name);
@@ -185,6 +199,22 @@ class BackupCommand {
     return names;
   }
 
+  // The backups that schedules list, but that the repository lacks. None if the cluster cannot be asked.
+  std::vector<std::string> vanished_backups() const {
+    std::vector<std::string> listed;
+    if (const auto cluster = connect())
+      for (const Json& schedule : (*cluster)->list("/apis/skerry.io/v1/backupschedules").value_or(Json::array())) {
+        const Json& status = json::find(schedule, "status");
+        // A schedule that is at work may just have pruned some.
+        if (json::str(status, "folder") != own_backup_folder(options_) || json::str(status, "state") == "BackingUp")
+          continue;
+        for (const std::string& name : json::strings(json::find(status, "backups"))) listed.push_back(name);
+      }
+    if (listed.empty()) return listed;
+    for (const std::string& name : stored_names().value_or(listed)) std::erase(listed, name);
+    return listed;
+  }
+
   // A schedule that cannot be reached reads the results from the repository at its next backup.
   void refresh_schedules_of(const std::vector<std::string>& names) {
     std::set<std::string> paths;
@@ -224,11 +254,17 @@ class BackupCommand {
       ++checked;
       failed += !damage || !damage->empty();
     }
-    if (checked == 0) return no_such_backup(only.empty() ? "to verify" : only);
+    if (only.empty())
+      for (const std::string& name : vanished_backups()) {
+        std::printf("%s: is gone, although its schedule lists it\n", backup::printable(name).c_str());
+        names.push_back(name);
+        ++checked;
+        ++failed;
+      }
     refresh_schedules_of(names);
+    if (checked == 0) return no_such_backup(only.empty() ? "to verify" : only);
     if (failed == 0) return {};
-    return internal_error(std::to_string(failed) + " of " + std::to_string(checked) +
-                          " backups failed verification. The next backup uploads damaged data again");
+    return internal_error(std::to_string(failed) + " of " + std::to_string(checked) + " backups failed verification");
   }
 
   Status restore(const std::string& name) {
@@ -236,6 +272,7 @@ class BackupCommand {
     const auto cluster = TRY(connect());
     backup::BackupOptions chosen = settings(options_.text("namespace"));
     chosen.keep_intact = options_.flag("keep-intact");
+    chosen.discards_peer_copies = options_.flag("discard-peer-copies");
     const std::string told = TRY(backup::restore_backup(*cluster, chosen, std::move(tar)));
     std::printf("restored %s\n", told.c_str());
     return {};
@@ -286,6 +323,8 @@ std::vector<Option> backup_options() {
       {"namespace", 'n', kString, "", "Backups", "Namespace to restore into (default: the original one)", "NAME"});
   out.push_back({"keep-intact", 0, kBool, "false", "Backups",
                  "When restoring, skip volumes that contain files or are used by a pod"});
+  out.push_back({"discard-peer-copies", 0, kBool, "false", "Backups",
+                 "Restore a lost replicated volume, although that replaces its copies on other nodes"});
   out.push_back({"incremental", 0, kBool, "true", "Backups",
                  "Upload only what the previous backup lacks; with --incremental=false a backup is one object"});
   out.push_back({"verify", 0, kBool, "true", "Backups",

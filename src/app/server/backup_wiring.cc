@@ -102,6 +102,11 @@ backup::ScheduleSettings schedule_settings_of(const Options& options, const Layo
           .open_allowance =
               [own, layout](const Clock& clock) {
                 return UplinkAllowance(std::make_shared<BackupAllowance>(*own, layout, clock));
+              },
+          .next_off_peak =
+              [own](WallTime time) {
+                const auto hours = uplink_terms(*own).value_or(agent::UplinkTerms()).hours;
+                return hours ? hours->next(time).value_or(time) : time;
               }};
 }
 

@@ -56,7 +56,8 @@ bool awaits_swap(const Json& claim) {
 }
 
 bool is_staging_claim(const Json& claim) {
-  return json::find(claim, {"metadata", "annotations"}).contains(kStagingFor);
+  return !json::str(claim, {"metadata", "annotations", kStagingFor}).empty() &&
+         json::str(claim, {"metadata", "name"}).starts_with(staging_claim_name(""));
 }
 
 std::string staging_claim_name(const std::string& claim_uid) { return "restore-" + claim_uid; }

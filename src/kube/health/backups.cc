@@ -41,6 +41,8 @@ std::optional<Cause> backup_cause(const Json& schedule) {
   if (json::boolean(status, "stale"))
     return warning("BackupStale",
                    "is stale, and " + (last.empty() ? "has never succeeded" : "last succeeded at " + last));
+  if (status.contains("backups") && backups.empty() && status.contains("lastScheduleTime"))
+    return warning("BackupStale", "has no backups left");
   if (!json::str(status, "verificationError").empty()) return warning("BackupNotVerified", "has an unverified backup");
   if (auto cause = left_out_cause(schedule)) return cause;
   if (damaged.empty()) return std::nullopt;

@@ -57,6 +57,13 @@ std::string shorten(const std::string& text, size_t width) {
   return text.substr(0, character_start(text, half)) + "..." + text.substr(character_start(text, text.size() - half));
 }
 
+// A command in a message may destroy data, so it is shown only with all the text that leads to it.
+std::string shorten_message(const std::string& text) {
+  constexpr size_t kLongestRemedy = 700;
+  if (text.find("`kubectl ") == std::string::npos) return shorten(text, kLongestMessage);
+  return text.size() <= kLongestRemedy ? text : text.substr(0, character_start(text, kLongestRemedy)) + "...";
+}
+
 std::string bullet_paragraph(std::string_view text) {
   std::string out;
   while (!text.empty()) {
@@ -71,7 +78,7 @@ std::string bullet_paragraph(std::string_view text) {
 std::string finding_text(const Finding& finding) {
   const std::string command = one_line(finding.command);
   const bool shares_line = finding.advice.size() + 2 + command.size() <= kTextWidth;
-  return bullet_paragraph(shorten(one_line(message_of(finding)), kLongestMessage)) + "  " + finding.advice +
+  return bullet_paragraph(shorten_message(one_line(message_of(finding)))) + "  " + finding.advice +
          (shares_line ? ": " : ":\n    ") + command + "\n";
 }
 
@@ -119,7 +126,7 @@ std::string volumes_text(const Report& report, size_t free_lines) {
   for (size_t i = 0; i < report.volumes.size(); ++i) {
     const VolumeCopies& volume = report.volumes[i];
     const std::string text =
-        bullet_paragraph(shorten(one_line("Volume " + volume.claim + ": " + volume.message), kLongestMessage));
+        bullet_paragraph(shorten_message(one_line("Volume " + volume.claim + ": " + volume.message)));
     const size_t left = report.volumes.size() - i;
     if (screen_lines(text) + (left > 1 ? 1 : 0) > free_lines)
       return out + std::to_string(left) + " more volumes not shown. Add -o json to list them all.\n";

@@ -53,5 +53,12 @@ TEST_CASE("status screen: a long command stays whole, and the lines that it wrap
                                     "\n1 more not shown. Add -o json to list them all.\n"));
 }
 
+TEST_CASE("status screen: the alternatives to a command in a message are not cut out") {
+  const std::string filler(150, 'x');
+  Report report;
+  report.cluster.add({"DataLost", "Claim", filler + " restore " + filler + " `kubectl annotate`", "Run", "describe"});
+  CHECK(to_screen(report).find("restore") != std::string::npos);
+}
+
 }  // namespace
 }  // namespace skerry::status

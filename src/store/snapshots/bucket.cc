@@ -67,6 +67,8 @@ Result<http::ClientResponse> Bucket::ask(const std::string& method, const std::s
                               place.substr(path), parameters, request.body ? *request.body : std::string_view());
     if (!range.empty()) request.headers.add("Range", "bytes=" + range);
     auto answer = client_.send(request);
+    // How much was sent is unknown. Further tries usually find the link down.
+    if (!answer && tries == 1 && request.body) count_traffic(request.body->size());
     if (answer) {
       count_traffic(kS3HeaderBytes + (request.body ? request.body->size() : 0) + answer->body.size());
       const bool late = answer->status / 100 == 2 && !is_whole_s3_answer(method, query, *answer);

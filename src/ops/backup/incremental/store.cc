@@ -240,9 +240,15 @@ Status BackupStore::put_chunks(const std::string& name, const BackupTar& tar, bo
 
 Status BackupStore::put(const std::string& name, const BackupTar& tar) {
   TRY(repository_.check_passphrase());
-  if (tar.bytes() < kSmallestChunkedBackup) return repository_.put(index_key(name), tar.whole());
-  bool is_paused = false;
   paused_.clear();
+  if (tar.bytes() < kSmallestChunkedBackup) {
+    TRY(repository_.put(index_key(name), tar.whole()));
+    for (const auto& [file, bytes] : list_chunks_folder().value_or(Sizes()))
+      if (file.ends_with(kPausedSuffix)) paused_.push_back(file.substr(0, file.size() - kPausedSuffix.size()));
+    (void)remove_paused();
+    return {};
+  }
+  bool is_paused = false;
   Status stored = put_chunks(name, tar, is_paused);
   std::erase(paused_, name);
   if (stored || is_paused) (void)remove_paused();

@@ -41,7 +41,8 @@ struct BackupOptions {
   // Restoring: gets backup.json to record what the namespace lacks of it. The last call counts. May be null.
   std::function<Status(const Json& contents)> review{};
   HookPolicy hooks = HookPolicy::kSkip;
-  bool shows_hook_output = false;  // Not in a schedule's status, which users without the right to exec can read.
+  bool shows_hook_output = false;     // Not in a schedule's status, which users without the right to exec can read.
+  bool discards_peer_copies = false;  // Restoring: a lost `replicated` volume may be filled (restore_checks.h).
 };
 
 struct CreatedBackup {
@@ -55,6 +56,8 @@ Result<CreatedBackup> create_backup(Cluster& cluster, const BackupOptions& optio
 
 // The backup.json that a backup begins with.
 Result<Json> read_contents(archive::TarReader& backup);
+// The value of kRestoredFrom on the claims that are restored from that backup.
+std::string id_of_backup(const Json& contents);
 // Reads the rest of a backup, and checks that it has exactly the volumes that `contents` declares.
 Status verify_volumes(archive::TarReader& backup, const Json& contents);
 // The kinds and the data that the backup lacks, as clauses that begin with "; ". Empty if it lacks nothing.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kube/api/pod.h"
 #include "kube/api/volume_recovery.h"
 #include "kube/health/left_out.h"
 #include "ops/backup/namespaces/objects.h"
@@ -34,19 +35,28 @@ bool is_mounted_writable(const Json& spec, const std::string& volume) {
 
 bool can_hold_data(const Json& source) {
   const std::string type = json::str(source, "type"), path = json::str(source, "path") + "/";
-  for (const char* directory : {"/dev/", "/proc/", "/sys/", "/run/", "/var/run/"})
+  for (const char* directory : {"/dev/", "/proc/", "/sys/", "/run/", "/var/run/", "/etc/localtime/", "/etc/timezone/"})
     if (path.starts_with(directory) && type != "BlockDevice") return false;
   return source.is_object() && !json::boolean(source, "readOnly") && type != "Socket" && type != "CharDevice";
+}
+
+// It is encoded, because it becomes an item of a list in a shell command.
+std::string unclaimed_entry(const std::string& kind, const Json& source) {
+  std::string place = json::str(source, "server") + json::str(source, "path");
+  if (kind == "iscsi") place = json::str(source, "iqn") + "/" + std::to_string(json::integer(source, "lun"));
+  return kind + (place.starts_with('/') ? "" : "/") + encode_s3_path(place);
 }
 
 }  // namespace
 
 void add_unclaimed_volumes(const Json& object, std::vector<LeftOutClaim>& left_out) {
   if (kind_of(object) != "Pod") return;
+  // A finished pod with an owner may be a run of a CronJob, which will write again.
+  if (api::is_pod_terminal(object) && !json::find(object, "metadata").contains("ownerReferences")) return;
   const Json& spec = json::find(object, "spec");
   for (const Json& volume : json::list_of(spec, "volumes"))
     for (const std::string kind : {"hostPath", "nfs", "iscsi"}) {
-      const std::string name = json::str(volume, "name"), entry = kind + "/" + name;
+      const std::string name = json::str(volume, "name"), entry = unclaimed_entry(kind, json::find(volume, kind));
       if (can_hold_data(json::find(volume, kind)) && is_mounted_writable(spec, name) &&
           std::ranges::count(left_out, entry, &LeftOutClaim::name) == 0)
         left_out.push_back({entry, "pod " + printable(name_of(object)) + " mounts it without a claim"});

@@ -9,7 +9,7 @@
 namespace skerry::backup {
 
 struct LeftOutClaim {
-  std::string name, reason;   // A pod's own volume is named by its kind and its name in the pod, as "hostPath/logs".
+  std::string name, reason;   // A pod's own volume is named by its kind and its source, as "hostPath/var/log".
   bool is_ephemeral = false;  // Its data is meant to be lost with its pod.
 };
 

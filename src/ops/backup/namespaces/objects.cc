@@ -136,6 +136,7 @@ Json restored(Json object, const std::string& from, const std::string& to) {
   erase_keys(metadata, "annotations", kRestorePending);
   if (kind == "Namespace") {
     erase_keys(metadata, "labels", "kubernetes.io/metadata.name");
+    erase_keys(metadata, "annotations", "skerry.io/superseded-backup");  // It was a decision about other data.
     object.erase("spec");
   } else if (kind == "PersistentVolumeClaim") {
     erase_keys(

@@ -8,6 +8,7 @@
 #include "ops/backup/namespaces/backups.h"
 #include "ops/backup/namespaces/coverage.h"
 #include "ops/backup/namespaces/objects.h"
+#include "ops/backup/namespaces/restore_checks.h"
 #include "ops/backup/namespaces/volume_restore.h"
 #include "store/snapshots/s3.h"
 
@@ -42,7 +43,7 @@ class Restorer {
         left_out_(claims_left_out(objects_, json::list_of(contents_, "volumes"))),
         from_(name_of(json::find(contents_, "namespace"))),
         ns_(options.ns.empty() ? from_ : options.ns),
-        id_(crypt::sha256_hex(json::dump(contents_)).substr(0, 16)) {
+        id_(id_of_backup(contents_)) {
     for (const Json* object : chosen_)
       if (is_selected(*object)) chosen_uids_.insert(uid_of(*object));
   }
@@ -111,6 +112,9 @@ class Restorer {
       return Error(Reason::kBadRequest, in_quotes(printable(ns_)) + " is not a valid namespace name");
     const auto there = cluster_.ask("GET", core_path(ns_, ""));
     if (!there && !there.error().is(Reason::kNotFound)) return there.error();
+    if (there && json::find(*there, "metadata").contains("deletionTimestamp"))
+      return Error(Reason::kServiceUnavailable,
+                   "namespace " + ns_ + " is being deleted: run the restore again when it is gone");
     if (there && !is_pending(*there)) return {};
     if (!there) {
       Json old = json::object_or_empty(json::find(contents_, "namespace"));
@@ -140,6 +144,7 @@ class Restorer {
     const auto object = std::ranges::find_if(
         chosen_, [&](auto* o) { return kind_of(*o) == "PersistentVolumeClaim" && name_of(*o) == name; });
     if (object == chosen_.end()) return Error(Reason::kInvalid, "a volume has no claim");
+    TRY(check_storage_class(cluster_, **object));
     const size_t before = made_;
     TRY(make(**object, true));
     return made_ > before ? Status()
@@ -247,6 +252,8 @@ Result<Json> read_contents(archive::TarReader& backup) {
     return Error(Reason::kInvalid, "the backup was written by a newer version of Skerry");
   return contents;
 }
+
+std::string id_of_backup(const Json& contents) { return crypt::sha256_hex(json::dump(contents)).substr(0, 16); }
 
 Status verify_volumes(archive::TarReader& backup, const Json& contents) {
   archive::TarEntry item;

@@ -10,6 +10,7 @@
 #include "lib/base/strings.h"
 #include "lib/base/thread.h"
 #include "ops/backup/namespaces/objects.h"
+#include "ops/backup/namespaces/restore_checks.h"
 #include "store/snapshots/s3.h"
 
 namespace skerry::backup {
@@ -29,6 +30,14 @@ std::string user_of_claim(const Json& pods, const std::string& name, const Json&
   for (const Json& pod : pods)
     if (uses_claim(pod, name) && !is_holder(pod) && (!unavailable || has_running_container(pod))) return name_of(pod);
   return "";
+}
+
+std::string acceptance_of_incomplete(const Json& claim) {
+  const Json& condition = volume_data::unavailability(claim);
+  const std::string message = json::str(condition, "message");
+  const size_t command = message.find("`kubectl");
+  const bool is_incomplete = json::str(condition, "reason") == volume_data::kRestoreIncomplete;
+  return is_incomplete && command != std::string::npos ? printable(message.substr(command)) : "";
 }
 
 }  // namespace
@@ -107,11 +116,7 @@ Status VolumeRestore::prepare(Target& target, const Json& pods, const CreateClai
   const Json claim = TRY(read_claim(target.name, pods));
   const bool is_unusable = volume_data::needs_fresh_volume(claim);
   target.preserved = volume_data::awaits_swap(claim);
-  if (target.preserved && !is_unusable && options_.replacement == Replacement::kNone) {
-    TRY(annotate(target.name, {{volume_data::kRestoring, nullptr}}));
-    return Error(Reason::kServiceUnavailable,
-                 "the volume of claim " + target.name + " has recovered, and is unchanged");
-  }
+  if (target.preserved && !is_unusable && options_.replacement == Replacement::kNone) return release_unchanged(claim);
   if (const Status known = volume_data::check_state_is_known(claim); !known)
     return Error(known.error().reason, printable(known.error().message));
   target.node = node_of_claim(claim);
@@ -130,11 +135,26 @@ Status VolumeRestore::prepare(Target& target, const Json& pods, const CreateClai
     TRY(create(target.name));
     target.created = true;
   } else if (!target.unfinished) {
+    TRY(is_unusable ? check_fresh_volume(cluster_, claim) : check_peer_copies(cluster_, options_, claim));
+    if (!target.restored_before) target.acceptance = acceptance_of_incomplete(claim);
     TRY(annotate(target.name,
                  {{volume_data::kRestoring, is_unusable ? volume_data::preserving_mark(claim, id_) : id_}}));
     target.annotated = true;
   }
   return claim.is_null() ? Status() : stage(target, claim, pods);
+}
+
+// Always fails, because the claim is not restored.
+Status VolumeRestore::release_unchanged(const Json& claim) {
+  const Json claims = TRY(cluster_.list(core_path(ns_, "/persistentvolumeclaims")));
+  const bool is_own = json::str(claim, {"metadata", "annotations", volume_data::kRestoring}).starts_with(id_);
+  if (const Json* swapped = partly_swapped_claim(claims); swapped != nullptr && !is_own)
+    return Error(Reason::kServiceUnavailable, "another restore has already replaced the volume of claim " +
+                                                  name_of(*swapped) +
+                                                  ", and must finish first: see the namespace's BackupSchedule");
+  TRY(annotate(name_of(claim), {{volume_data::kRestoring, nullptr}}));
+  return Error(Reason::kServiceUnavailable,
+               "the volume of claim " + name_of(claim) + " has recovered, and is unchanged");
 }
 
 Status VolumeRestore::stage(Target& target, const Json& claim, const Json& pods) {
@@ -183,6 +203,11 @@ Status VolumeRestore::fill(Target& target, Holder& holder, archive::TarReader& b
   int64_t offset = 0;
   Status filled = holder.restore(target.filled_claim(), [&] { return backup.data(offset); });
   target.written = filled || filled.error().message.find(volume_data::kNotEmpty) == std::string::npos;
+  if (!target.written && !target.acceptance.empty())
+    return Error(Reason::kConflict, "claim " + target.name +
+                                        " has files, but the .restoring file beside its volume marks them as "
+                                        "incomplete. If you have put its data back, run " +
+                                        target.acceptance + ". Otherwise, delete the claim and restore again");
   target.kept = !target.written && (target.restored_before || options_.keep_intact);
   if (!target.written) filled = Error(Reason::kConflict, filled.error().message + kKeepIntactHint);
   return target.kept ? Status() : filled;

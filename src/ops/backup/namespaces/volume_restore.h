@@ -35,6 +35,7 @@ class VolumeRestore {
   struct Target {
     std::string name{}, saved_on{};  // The claim, and its node when the backup was taken.
     std::string node{};              // Its node in this cluster, if it is bound.
+    std::string acceptance{};        // The command that releases it, if only its node knows of an unfinished restore.
     bool unfinished = false;         // An earlier restore into it did not finish.
     bool preserved = false;          // Its files must not be deleted.
     bool restored_before = false;    // A restore of this backup into it has finished.
@@ -46,6 +47,7 @@ class VolumeRestore {
   Status restore(archive::TarReader& backup, const CreateClaim& create);
   Result<Json> read_claim(const std::string& name, const Json& pods);
   Status prepare(Target& target, const Json& pods, const CreateClaim& create);
+  Status release_unchanged(const Json& claim);
   Status stage(Target& target, const Json& claim, const Json& pods);
   Status make_holders(std::list<Holder>& holders);
   Status fill(Target& target, Holder& holder, archive::TarReader& backup);

@@ -25,8 +25,34 @@ milliseconds schedule_wait(std::chrono::nanoseconds wait) {
   return std::clamp<milliseconds>(std::chrono::ceil<milliseconds>(wait), milliseconds(10), kLongestScheduleWait);
 }
 
+// A request has this suffix until its swap has finished. Release 7a9bd3d9 then finds no such backup after a rollback.
+// Otherwise it would overwrite the volumes that the swap preserves, without saving them.
+constexpr std::string_view kSwapSuffix = ":swap";
+
 std::string restore_request_of(const Json& object) {
-  return json::str(object, {"metadata", "annotations", kRestoreRequest});
+  std::string request = json::str(object, {"metadata", "annotations", kRestoreRequest});
+  if (request.ends_with(kSwapSuffix)) request.resize(request.size() - kSwapSuffix.size());
+  return request;
+}
+
+// Adds or removes kSwapSuffix. Fails if the user has made another request.
+Status mark_swap_request(client::Client& client, const api::Meta& schedule, const std::string& request,
+                         bool is_pending) {
+  if (!StoredBackup::parse(request)) return {};
+  const api::ObjectPtr current = TRY(client.get(schedules_gvr(), schedule.ns, schedule.name));
+  const Json object = current->json();
+  if (restore_request_of(object) != request) return Error(Reason::kConflict, "the restore request has changed");
+  const std::string wanted = is_pending ? request + std::string(kSwapSuffix) : request;
+  if (json::str(object, {"metadata", "annotations", kRestoreRequest}) == wanted) return {};
+  Json patch;
+  patch["metadata"]["resourceVersion"] = json::find(object, {"metadata", "resourceVersion"});
+  patch["metadata"]["annotations"][kRestoreRequest] = wanted;
+  TRY(client.patch(schedules_gvr(), schedule.ns, schedule.name, api::PatchType::kMerge, std::move(patch)));
+  return {};
+}
+
+bool is_urgent_schedule(const Json& object) {
+  return json::str(object, {"metadata", "annotations", "skerry.io/urgent"}) == "true";
 }
 
 bool asks_for_refresh(const Json& object) {
@@ -37,7 +63,7 @@ bool asks_for_refresh(const Json& object) {
 std::string intent_of(const api::ObjectPtr& object) {
   if (!object) return "";
   return object->meta().uid + "/" + std::to_string(object->meta().generation) + "/" +
-         restore_request_of(object->json());
+         restore_request_of(object->json()) + (is_urgent_schedule(object->json()) ? "/urgent" : "");
 }
 
 Status patch_schedule_status(client::Client& client, const api::Meta& schedule, Json status) {
@@ -73,8 +99,9 @@ Status retire_temporary_schedule(client::Client& client, std::vector<api::Object
 // Keeps status.stale. It is a separate loop, so that a backup that hangs or waits for its turn becomes stale too.
 class StalenessWatch final : client::Reconciler {
  public:
-  explicit StalenessWatch(client::AddOnContext& context)
+  StalenessWatch(client::AddOnContext& context, const ScheduleSettings& settings)
       : context_(context),
+        settings_(settings),
         schedules_(context.caches.of(schedules_gvr())),
         queue_("backup-age", *this, context.executor) {
     schedules_.add_handler([this](const api::ObjectPtr&, const api::ObjectPtr& after) {
@@ -91,7 +118,8 @@ class StalenessWatch final : client::Reconciler {
     const Json object = stored->json();
     const auto schedule = Schedule::parse(object);
     const WallTime now = context_.clock.now();
-    const auto due = schedule ? schedule->due(stored->meta().uid, now) : std::nullopt;
+    auto due = schedule ? schedule->due(stored->meta().uid, now) : std::nullopt;
+    if (due && settings_.is_metered && !is_urgent_schedule(object)) due = settings_.next_off_peak(*due);
     const bool is_stale = due && now >= *due + schedule->stale_after;
     if (is_stale != json::boolean(object, {"status", "stale"})) {
       Json status;
@@ -102,6 +130,7 @@ class StalenessWatch final : client::Reconciler {
   }
 
   client::AddOnContext& context_;
+  const ScheduleSettings& settings_;
   client::Cache& schedules_;
   client::Controller queue_;
 };
@@ -113,7 +142,7 @@ class ScheduleController final : public client::AddOn, client::Reconciler {
       : context_(context),
         settings_(std::move(settings)),
         events_(context.client, context.executor, "backup-schedules"),
-        staleness_(context),
+        staleness_(context, settings_),
         queue_("backups", *this, context.executor, kNamespacesAtOnce) {
     context.caches.of(schedules_gvr()).add_handler([this](const api::ObjectPtr& before, const api::ObjectPtr& after) {
       if (!after) retries_.lock()->erase(before->key());
@@ -219,12 +248,14 @@ Result<milliseconds> ScheduleController::attend(const api::ObjectPtr& stored) {
   const bool is_idle =
       status.text("state") == schedule_state::kScheduled || status.text("state") == schedule_state::kSuspended;
   // A restore does not wait for the uplink, and neither does the check whether one is needed.
-  if (const auto wait = is_due ? allowance_.wait() : std::nullopt) {
+  if (const auto wait = is_due && !is_urgent_schedule(object) ? allowance_.wait() : std::nullopt) {
     const bool has_request = asks_for_refresh(object) || request != status.text("handledRestore");
     if (!has_request && status.has_checked() && (is_idle || status.text("state") == schedule_state::kRetrying)) {
       const std::string more = status.shortcomings();
-      TRY(status.publish(is_idle ? schedule_state::kScheduled : schedule_state::kRetrying,
-                         "the backup waits, because " + wait->message + (more.empty() ? "" : "; " + more)));
+      // A failure stays on display.
+      if (is_idle)
+        TRY(status.publish(schedule_state::kScheduled,
+                           "the backup waits, because " + wait->message + (more.empty() ? "" : "; " + more)));
       return wait->ask_again;
     }
     is_due = !has_request && status.text("state") == schedule_state::kRestoreRequired;
@@ -235,6 +266,7 @@ Result<milliseconds> ScheduleController::attend(const api::ObjectPtr& stored) {
     TRY(context_.client.patch(schedules_gvr(), stored->meta().ns, stored->meta().name, api::PatchType::kMerge,
                               std::move(patch)));
   }
+  if (request != status.text("handledRestore")) TRY(mark_swap_request(context_.client, stored->meta(), request, true));
   const bool needs_bucket = asks_for_refresh(object) || is_due || !is_idle || request != status.text("handledRestore");
   if (needs_bucket && !attempt(stored, *schedule, status, is_due)) {
     retry.delay = std::clamp(2 * retry.delay, kFirstBackupRetry, kLongestBackupRetry);
@@ -248,6 +280,7 @@ Result<milliseconds> ScheduleController::attend(const api::ObjectPtr& stored) {
   status.set("nextScheduleTime", due ? format_rfc3339(*due) : "");
   TRY(status.publish(schedule->is_suspended ? schedule_state::kSuspended : schedule_state::kScheduled,
                      status.shortcomings()));
+  TRY(mark_swap_request(context_.client, stored->meta(), request, false));
   return due ? schedule_wait(*due - context_.clock.now()) : milliseconds(kLongestScheduleWait);
 }
 
@@ -290,7 +323,8 @@ Status ScheduleController::attempt(const api::ObjectPtr& stored, const Schedule&
        .restore_releases = [&](const Json& contents) { return settings_.restore_releases(context_, ns, contents); },
        .hooks = schedule.hooks});
   const std::string request = restore_request_of(stored->json());
-  (*repository)->set_allowance(allowance_, /*pauses=*/request == status.text("handledRestore"));
+  if (!is_urgent_schedule(stored->json()))
+    (*repository)->set_allowance(allowance_, /*pauses=*/request == status.text("handledRestore"));
   return ScheduleRun(backups, status, stored->meta().name, record)
       .run(schedule, request == status.text("handledRestore") ? "" : request, is_due);
 }

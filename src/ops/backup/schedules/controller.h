@@ -29,6 +29,8 @@ struct ScheduleSettings {
   std::function<Status(client::Client&)> start_missed_restores{};
   bool is_metered = false;  // The repository is behind a metered uplink.
   std::function<UplinkAllowance(const Clock&)> open_allowance{};
+  // The first moment, from that one on, that is within the uplink's off-peak window.
+  std::function<WallTime(WallTime)> next_off_peak{};
 };
 
 std::unique_ptr<client::AddOn> make_schedule_controller(client::AddOnContext& context, ScheduleSettings settings);

@@ -10,6 +10,7 @@
 #include "lib/base/thread.h"
 #include "ops/backup/incremental/verifier.h"
 #include "ops/backup/namespaces/objects.h"
+#include "ops/backup/namespaces/restore_checks.h"
 #include "ops/backup/namespaces/staging_claim.h"
 #include "ops/backup/schedules/swap_capacity.h"
 
@@ -54,7 +55,26 @@ std::string mark_for_replacement(const Json& claim, const std::string& id, Repla
   const std::string earlier = json::str(claim, {"metadata", "annotations", api::volume_data::kRestoring});
   if (!api::volume_data::preserved_volume(claim).empty()) return earlier;
   const bool overwrites = how == Replacement::kOverwrite && (can_be_saved(claim) || earlier == id);
-  return overwrites ? id : api::volume_data::preserving_mark(claim, id);
+  if (overwrites) return id;
+  return api::volume_data::preserving_mark(claim,
+                                           how == Replacement::kOverwrite ? id + std::string(kOverwriteSuffix) : id);
+}
+
+// Fails if overwriting would destroy data that cannot be saved first.
+Status check_overwrite(const Json& claim) {
+  if (api::volume_data::needs_fresh_volume(claim)) return {};
+  const std::string mark = json::str(claim, {"metadata", "annotations", api::volume_data::kRestoring});
+  if (api::volume_data::awaits_swap(claim) && mark.find(kOverwriteSuffix) == std::string::npos)
+    return Error(Reason::kConflict, "claim " + name_of(claim) +
+                                        " cannot be overwritten until the earlier restore is finished or given up");
+  if (mentions_peer_copies(json::str(api::volume_data::unavailability(claim), "message")))
+    return Error(Reason::kConflict, "other nodes may have a newer copy of claim " + name_of(claim) +
+                                        ", which only a request without " + std::string(kOverwriteSuffix) + " keeps");
+  return {};
+}
+
+bool is_releasable(const Json& claim) {
+  return api::volume_data::awaits_swap(claim) && json::str(claim, {"status", "phase"}) == "Bound";
 }
 
 bool gets_fresh_volume(const Json& claim, Replacement how) {
@@ -212,11 +232,8 @@ Status NamespaceBackups::prune(const StoredBackups& expired) {
 // A hook or Job that was created for an empty site must not get the restored data.
 Status NamespaceBackups::exclude_installations(const StoredBackup& backup) {
   if (backup.origin == origin_) return {};
-  {
-    archive::TarReader tar(TRY(store().get(backup.name())));
-    const Json contents = TRY(read_contents(tar));
-    TRY(steps_.announce(context_.client, options_.ns, contents));
-  }
+  const Json contents = TRY(contents_of(backup));
+  TRY(steps_.announce(context_.client, options_.ns, contents));
   TRY(steps_.raise_barrier(context_.client));
   for (const MonoTime end = cluster_.clock().mono() + options_.patience;; sleep_for(milliseconds(200))) {
     TRY(cluster_.goes_on());
@@ -248,13 +265,22 @@ Result<std::string> NamespaceBackups::restore(const StoredBackup& backup) {
   return restore_with(backup, Replacement::kNone);
 }
 
-// Reads the backup to its end, which authenticates it.
-Result<Json> NamespaceBackups::verified_volumes(const StoredBackup& backup) {
-  archive::Source source = TRY(store().get(backup.name()));
-  archive::TarReader tar([&] { return source(); });
-  const Json contents = TRY(read_contents(tar));
-  (void)TRY(archive::drain([&] { return source(); }));
-  return json::list_of(contents, "volumes");
+Result<Json> NamespaceBackups::contents_of(const StoredBackup& backup) {
+  archive::TarReader tar(TRY(store().get(backup.name())));
+  return read_contents(tar);
+}
+
+Result<bool> NamespaceBackups::has_restored_other_than(const StoredBackup& backup) {
+  const Json claims = TRY(list("persistentvolumeclaims"));
+  std::set<std::string> ids;
+  for (const Json& claim : claims) {
+    if (lacks_data(claim) && !has_annotation(claim, api::volume_data::kRestoredFrom)) return false;
+    if (json::str(claim, {"status", "phase"}) == "Bound" && has_annotation(claim, api::volume_data::kRestoredFrom))
+      ids.insert(json::str(claim, {"metadata", "annotations", api::volume_data::kRestoredFrom}));
+  }
+  if (ids.empty() || backup.is_damaged) return !ids.empty();
+  const Json contents = TRY(contents_of(backup));
+  return !ids.contains(id_of_backup(contents));
 }
 
 Status NamespaceBackups::check_capacity(const StoredBackup& backup, const Json& claims, const Json& saved,
@@ -273,24 +299,27 @@ Status NamespaceBackups::check_capacity(const StoredBackup& backup, const Json& 
       capacity.retained.push_back(std::move(volume));
     return Status();
   }));
-  const std::string shortage = capacity.shortage();
-  if (shortage.empty()) return {};
-  std::string message = "fresh volumes do not fit, because " + shortage;
-  if (std::ranges::none_of(capacity.swapped, api::volume_data::needs_fresh_volume))
+  std::string message = capacity.shortage();
+  if (!message.empty()) message = "fresh volumes do not fit, because " + message;
+  for (const Json& claim : capacity.swapped)
+    if (const Status possible = check_fresh_volume(cluster_, claim); !possible)
+      message = "no fresh volume can be created, because " + possible.error().message;
+  if (message.empty()) return {};
+  if (std::ranges::all_of(capacity.swapped, [](const Json& claim) {
+        return !api::volume_data::needs_fresh_volume(claim) && check_overwrite(claim) &&
+               (is_synchronous_claim(claim) || !node_of_claim(claim).empty());
+      }))
     message += std::string(". To overwrite the present ones after a last backup, annotate it with ") + kRestoreRequest +
                "=" + backup.name() + std::string(kOverwriteSuffix);
   return Error(Reason::kForbidden, message);
 }
 
-Result<std::string> NamespaceBackups::replace(const StoredBackup& backup, const std::string& schedule,
-                                              Replacement how) {
-  const Json saved = TRY(verified_volumes(backup));
+// The present claims of the `saved` volumes. Fails if one of them cannot be replaced in that way.
+Result<Json> NamespaceBackups::replaceable_claims(const StoredBackup& backup, const Json& saved, Replacement how) {
   std::vector<std::string> in_backup;
   for (const Json& volume : saved) in_backup.push_back(json::str(volume, "claim"));
-  TRY(exclude_installations(backup));
   const Json listed = TRY(list("persistentvolumeclaims"));
   Json claims = Json::array();
-  std::vector<std::string> present;
   for (const Json& claim : listed) {
     if (std::ranges::count(in_backup, name_of(claim)) == 0) continue;
     TRY(api::volume_data::check_state_is_known(claim));
@@ -299,13 +328,30 @@ Result<std::string> NamespaceBackups::replace(const StoredBackup& backup, const 
         json::str(api::find_condition(claim, api::volume_data::kUnavailable), "reason") ==
             api::volume_data::kBeingRestored)
       return Error(Reason::kConflict, "the status of claim " + name_of(claim) + " is not yet up to date");
-    present.push_back(name_of(claim));
+    if (how == Replacement::kOverwrite) TRY(check_overwrite(claim));
     claims.push_back(claim);
   }
   TRY(check_capacity(backup, claims, saved, how));
+  return claims;
+}
+
+Result<std::string> NamespaceBackups::replace(const StoredBackup& backup, const std::string& schedule,
+                                              Replacement how) {
+  Json saved = TRY(contents_of(backup));
+  saved = json::list_of(saved, "volumes");  // The objects may be large.
+  // A refusal is retried until a user acts, so it comes before the download that authenticates the whole backup.
+  (void)TRY(replaceable_claims(backup, saved, how));
+  {
+    const archive::Source whole = TRY(store().get(backup.name()));
+    (void)TRY(archive::drain(whole));
+  }
+  TRY(exclude_installations(backup));
+  const Json claims = TRY(replaceable_claims(backup, saved, how));
   if (std::ranges::any_of(claims, can_be_saved)) TRY(save_present_data(schedule, claims));
+  std::vector<std::string> present;
   // From here on, nodes give these volumes to no new pod.
   for (const Json& claim : claims) {
+    present.push_back(name_of(claim));
     const std::string mark = mark_for_replacement(claim, short_digest(backup.name()), how);
     (void)TRY(cluster_.ask("PATCH", core_path(options_.ns, "/persistentvolumeclaims/" + name_of(claim)),
                            annotation_patch(api::volume_data::kRestoring, mark)));
@@ -339,11 +385,25 @@ Status NamespaceBackups::delete_users_of(const std::vector<std::string>& claims)
   }
 }
 
+bool NamespaceBackups::can_release_volumes() {
+  const auto claims = list("persistentvolumeclaims");
+  return claims && partly_swapped_claim(*claims) == nullptr && std::ranges::any_of(*claims, is_releasable);
+}
+
 // Gives pods the volumes that a failed restore has not changed.
 Status NamespaceBackups::cancel_swaps() {
   const Json claims = TRY(list("persistentvolumeclaims"));
+  if (const Json* swapped = partly_swapped_claim(claims)) {
+    const std::string mark = json::str(*swapped, {"metadata", "annotations", api::volume_data::kRestoring});
+    const auto begun = std::ranges::find_if(
+        stored_, [&](const StoredBackup& backup) { return mark.starts_with(short_digest(backup.name())); });
+    return Error(Reason::kConflict, std::string("annotate it with ") + kRestoreRequest + "=" +
+                                        (begun == stored_.end() ? "NAME" : begun->name()) +
+                                        " to finish the restore. It cannot be given up, because claim " +
+                                        name_of(*swapped) + " already has its restored volume");
+  }
   for (const Json& claim : claims) {
-    if (!api::volume_data::awaits_swap(claim) || json::str(claim, {"status", "phase"}) != "Bound") continue;
+    if (!is_releasable(claim)) continue;
     TRY(StagingClaim(cluster_, options_, claim, "").remove());
     (void)TRY(cluster_.ask("PATCH", core_path(options_.ns, "/persistentvolumeclaims/" + name_of(claim)),
                            annotation_patch(api::volume_data::kRestoring, nullptr)));

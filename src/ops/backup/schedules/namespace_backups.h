@@ -40,12 +40,17 @@ class NamespaceBackups {
   uint64_t pack_bytes() const { return pack_bytes_; }  // At the time of load().
   Status prune(const StoredBackups& expired);
   bool is_interrupted() const { return !cluster_.goes_on(); }
+  std::optional<UplinkWait> uplink_pause() const { return repository_.upload_pause(); }
   WallTime now() const { return cluster_.clock().now(); }
 
   // Fills volumes that are missing or empty, and fails if one has files or is in use. Returns a summary.
   Result<std::string> restore(const StoredBackup& backup);
   // Verifies the backup, saves the present data for `schedule`, deletes the pods that use it, and replaces it.
   Result<std::string> replace(const StoredBackup& backup, const std::string& schedule, Replacement how);
+  // Whether pods wait for volumes that decline_restore() would give back to them.
+  bool can_release_volumes();
+  // Whether a finished restore has filled claims from another backup than this one.
+  Result<bool> has_restored_other_than(const StoredBackup& backup);
   // Records in the Namespace that its data supersedes all backups so far.
   Status supersede();
   Status decline_restore();  // Likewise, at the request of a user.
@@ -53,7 +58,8 @@ class NamespaceBackups {
  private:
   BackupStore store() const { return {repository_, cluster_.clock(), folder_, options_.ns}; }
   Result<Json> list(const char* resource) { return cluster_.list(core_path(options_.ns, std::string("/") + resource)); }
-  Result<Json> verified_volumes(const StoredBackup& backup);
+  Result<Json> contents_of(const StoredBackup& backup);
+  Result<Json> replaceable_claims(const StoredBackup& backup, const Json& saved, Replacement how);
   Status check_capacity(const StoredBackup& backup, const Json& claims, const Json& saved, Replacement how);
   Status cancel_swaps();
   Result<std::string> restore_with(const StoredBackup& backup, Replacement how);

@@ -112,6 +112,7 @@ Status ScheduleStatus::publish(const char* state, const std::string& message) {
 Status ScheduleRun::run(const Schedule& schedule, const std::string& request, bool is_due) {
   if (const Status loaded = backups_.load(status_.list("damagedBackups")); !loaded)
     return fail(schedule_state::kRetrying, "cannot list the backups: " + loaded.error().message);
+  report_vanished();
   status_.set_backups(backups_.stored(), name_);
   if (!request.empty()) TRY(handle_request(request));
   TRY(restore_if_blank());
@@ -119,10 +120,18 @@ Status ScheduleRun::run(const Schedule& schedule, const std::string& request, bo
   return is_due ? back_up(schedule) : Status();
 }
 
+void ScheduleRun::report_vanished() {
+  std::vector<std::string> vanished = status_.list("backups");
+  for (const StoredBackup& backup : backups_.stored()) std::erase(vanished, backup.name());
+  if (!vanished.empty())
+    record_("Warning", "BackupWarning", "Backups that the schedule has not pruned are gone: " + join(vanished, ", "));
+}
+
 Status ScheduleRun::handle_request(const std::string& request) {
   if (request == kNoRestore) {
     if (const Status noted = backups_.decline_restore(); !noted)
-      return fail(schedule_state::kRetrying, noted.error().message);
+      return fail(noted.error().is(Reason::kConflict) ? schedule_state::kRestoreRequired : schedule_state::kRetrying,
+                  noted.error().message);
   } else {
     const StoredBackups stored = backups_.stored();
     const bool overwrites = request.ends_with(kOverwriteSuffix);
@@ -144,6 +153,13 @@ Status ScheduleRun::restore_if_blank() {
   const Lineage lineage = backups_.lineage();
   if (lineage == Lineage::kCurrent) return {};
   const StoredBackup newest = *newest_backup(backups_.stored());
+  // The schedule has come with `skerry backup restore`, whose user has chosen the data.
+  if (lineage == Lineage::kBlank && status_.text("state").empty() &&
+      backups_.has_restored_other_than(newest).value_or(false) && backups_.decline_restore()) {
+    record_("Warning", "BackupWarning",
+            newest.name() + " is not restored, because the claims were restored from another backup");
+    return {};
+  }
   const std::string remedy = restore_remedy(best_backup(backups_.stored()));
   if (lineage == Lineage::kBlank && newest.is_damaged)
     return fail(schedule_state::kRestoreRequired,
@@ -168,8 +184,14 @@ Status ScheduleRun::restore(const StoredBackup& backup, Replacement how) {
   // A hub shows only the start of a message, so the remedy comes first.
   if (!replaces && restored.error().is(Reason::kConflict))
     return fail(schedule_state::kRestoreRequired,
-                restore_remedy(backup) + ", or with =none to keep it. Pods started before the restore");
-  return fail(schedule_state::kRestoreRequired, "cannot restore " + backup.name() + ": " + restored.error().message);
+                restore_remedy(backup) +
+                    ", or with =none to keep it. Pods started before the restore, or a volume has other data");
+  const std::string remedy = backups_.can_release_volumes()
+                                 ? std::string("annotate it with ") + kRestoreRequest +
+                                       "=none to give up, and to let pods use the present volumes. It "
+                                 : "";
+  return fail(schedule_state::kRestoreRequired,
+              remedy + "cannot restore " + backup.name() + ": " + restored.error().message);
 }
 
 Status ScheduleRun::back_up(const Schedule& schedule) {
@@ -180,6 +202,8 @@ Status ScheduleRun::back_up(const Schedule& schedule) {
                 restore_remedy(best_backup(backups_.stored())) + ". Claim " + *claim + " lacks its data");
   if (status_.text("state") != schedule_state::kRetrying) TRY(status_.publish(schedule_state::kBackingUp, ""));
   const auto saved = backups_.back_up(name_);
+  // The backup stays due, and the schedule shows what it waits for.
+  if (!saved && saved.error().is(Reason::kTooManyRequests) && backups_.uplink_pause()) return {};
   if (!saved && saved.error().code == kRepositoryFull) free_space(schedule);
   if (!saved) return fail(schedule_state::kRetrying, "the backup failed: " + saved.error().message);
   const std::string previous_run = status_.text("lastScheduleTime");
@@ -225,6 +249,10 @@ VerificationPlan ScheduleRun::plan(const Schedule& schedule) const {
 }
 
 void ScheduleRun::verify() {
+  if (const auto pause = backups_.uplink_pause(); pause && backups_.pack_bytes() > kLongDownloadBytes) {
+    status_.set("verificationError", "it is postponed to the next backup, because " + pause->message);
+    return;
+  }
   // This also stores lastScheduleTime, so that a long download does not make the schedule stale. Retries keep it back,
   // so that backups that keep failing verification do.
   if (backups_.pack_bytes() > kLongDownloadBytes && status_.text("state") != schedule_state::kRetrying)

@@ -55,6 +55,7 @@ class ScheduleRun {
   Status run(const Schedule& schedule, const std::string& request, bool is_due);
 
  private:
+  void report_vanished();
   Status handle_request(const std::string& request);
   Status restore_if_blank();
   Status restore(const StoredBackup& backup, Replacement how);

@@ -1,5 +1,6 @@
 #include "ops/backup/schedules/swap_capacity.h"
 
+#include <algorithm>
 #include <map>
 
 #include "kube/api/node_storage.h"
@@ -10,7 +11,7 @@
 namespace skerry::backup {
 namespace {
 
-// By the name of a quota's resource, or of a node. The sums may exceed any integer.
+// By the name of a quota's resource. The sums may exceed any integer.
 using SwapDemand = std::map<std::string, double>;
 
 double quantity_value(const Json& quantity) { return static_cast<double>(api::Quantity::from_json(quantity).value()); }
@@ -43,23 +44,35 @@ std::string quota_shortage(const SwapCapacity& capacity) {
   return "";
 }
 
+// The bytes of the backup that the claim's fresh volume puts on the node.
+double restored_bytes_on(const Json& node, const Json& claim, const SwapCapacity& capacity) {
+  const std::string staging = api::volume_data::staging_claim_name(json::str(claim, {"metadata", "uid"}));
+  // The scheduler places a volume that replaces an unusable one. An interrupted attempt still occupies its space.
+  if (api::volume_data::needs_fresh_volume(claim) || std::ranges::count(capacity.claims, staging, name_of) > 0)
+    return 0;
+  const std::string home = node_of_claim(claim);
+  const bool has_copy =
+      json::find(node, {"metadata", "annotations"})
+          .contains(std::string(api::replication::kHasCopy) + json::str(claim, {"spec", "volumeName"}));
+  for (const Json& volume : capacity.saved)
+    if (json::str(volume, "claim") == name_of(claim) &&
+        (has_copy || name_of(node) == (home.empty() ? json::str(volume, "node") : home)))
+      return static_cast<double>(json::integer(volume, "bytes"));
+  return 0;
+}
+
 std::string disk_shortage(const SwapCapacity& capacity) {
-  constexpr double kFileSystemOverhead = 1.1;
-  SwapDemand needed;
-  for (const Json& claim : capacity.swapped)
-    for (const Json& volume : capacity.saved) {
-      // The scheduler places a volume that replaces an unusable one. An earlier attempt may still occupy its space.
-      if (json::str(volume, "claim") != name_of(claim) || api::volume_data::needs_fresh_volume(claim) ||
-          api::volume_data::awaits_swap(claim))
-        continue;
-      const std::string node = node_of_claim(claim);
-      needed[node.empty() ? json::str(volume, "node") : node] +=
-          kFileSystemOverhead * static_cast<double>(json::integer(volume, "bytes"));
-    }
-  for (const Json& node : capacity.nodes)
+  // A node reports its free space when that has changed by an eighth, and by default evicts pods below 5% of its disk.
+  constexpr double kFileSystemOverhead = 1.1, kCertainlyFree = 0.875, kDiskReserve = 0.06;
+  for (const Json& node : capacity.nodes) {
+    double bytes = 0;
+    for (const Json& claim : capacity.swapped) bytes += restored_bytes_on(node, claim, capacity);
+    const double reserve = kDiskReserve * quantity_value(json::find(node, {"status", "capacity", "ephemeral-storage"}));
     if (const auto free = api::node_storage::free_bytes(node);
-        free && static_cast<double>(*free) < needed[name_of(node)])
-      return "node " + name_of(node) + " has only " + std::to_string(*free >> 20) + "Mi free";
+        free && bytes > 0 && kCertainlyFree * static_cast<double>(*free) < kFileSystemOverhead * bytes + reserve)
+      return "node " + name_of(node) + " has only " + std::to_string(*free >> 20) +
+             "Mi free, including its reserve against evictions";
+  }
   return "";
 }
 

@@ -30,7 +30,22 @@ TEST_CASE("swap capacity: a node needs space for the data, not for the claim's s
   capacity.nodes = capacity_list(R"({"metadata":{"name":"a","annotations":{"skerry.io/storage-free":"20971520"}}})");
   CHECK(capacity.shortage().empty());
   capacity.saved[0]["bytes"] = 30'000'000;
-  CHECK(capacity.shortage() == "node a has only 20Mi free");
+  CHECK(capacity.shortage().starts_with("node a has only 20Mi free"));
+}
+
+TEST_CASE("swap capacity: each node with a copy keeps its eviction reserve, also at a retry") {
+  SwapCapacity capacity = sample_capacity();
+  capacity.swapped[0]["spec"]["volumeName"] = "old";
+  capacity.nodes = capacity_list(R"({"status":{"capacity":{"ephemeral-storage":"32G"}},
+      "metadata":{"name":"b","annotations":{"skerry.io/storage-free":"6000000000"}}})");
+  capacity.saved[0]["bytes"] = 4'500'000'000;
+  CHECK(capacity.shortage().empty());
+  capacity.nodes[0]["metadata"]["annotations"]["copy.skerry.io/old"] = "true";
+  CHECK(capacity.shortage().starts_with("node b"));
+  capacity.swapped[0]["metadata"]["annotations"]["skerry.io/restoring"] = "1/old";
+  CHECK(capacity.shortage().starts_with("node b"));
+  capacity.saved[0]["bytes"] = 2'000'000'000;
+  CHECK(capacity.shortage().empty());
 }
 
 }  // namespace

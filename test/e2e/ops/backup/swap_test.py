@@ -45,6 +45,16 @@ def restore(value):
     s.until("the schedule has handled " + value, lambda: status().get("handledRestore") == value)
 
 
+def command(*flags):
+    ended = sh(SKERRY, "backup", "restore", monday, "--keep-intact", *flags, "--config", "/dev/null", *s.own, "--kubeconfig", s.kubeconfig, *FLAGS, check=False)
+    return ended.stdout + ended.stderr
+
+
+def refusal(value, text):
+    request(value)
+    return until("the schedule says: " + text, lambda: text in (message := status().get("message", "")) and message)
+
+
 s.claim("local", "16Mi")
 s.must("POST", synchronous.CLAIMS, synchronous.claim("mirrored", size="16Mi"))
 rows("monday")
@@ -69,9 +79,12 @@ until("the loss is reported", lambda: "DataLost" in str(s.must("GET", CLAIMS + "
 s.delete(PODS + "local")
 Path(path + ".restoring").touch()  # An interrupted restore leaves this.
 os.rename(s.dir + "/away", path + ".img")
-said = sh(SKERRY, "backup", "restore", monday, "--keep-intact", "--config", "/dev/null", *s.own, "--kubeconfig", s.kubeconfig, *FLAGS).stdout
+said = command()
 check(" 0 volumes" in said and rows_in(path + ".img") == "tuesday", "the command does not take it for half restored: " + said)
 until("the restored pod waits", lambda: "VolumeDataUnavailable" in str(s.must("GET", PODS + "local")["status"]))
+until("its claim says why", lambda: "RestoreIncomplete" in (claim := str(s.must("GET", CLAIMS + "local"))) and "skerry.io/restoring-" not in claim)
+s.kubectl(*shlex.split(re.search("put its data back, run `kubectl (.*)`", command())[1]))
+check(s.run("local", "cat /v/rows") == "tuesday", "a second run prints the command that releases the data")
 
 s.patch(VOLUMES + old["metadata"]["name"], {"spec": {"persistentVolumeReclaimPolicy": "Retain"}})
 images = path + ".img", f"{s.dir}/data/storage/synchronous/{volume('mirrored')['metadata']['name']}/data.img"
@@ -88,7 +101,12 @@ for name in NAMES:  # The marks of an interrupted attempt.
     s.kubectl("annotate", "pvc", name, "skerry.io/restoring=1/" + volume(name)["metadata"]["name"])
 request(monday)
 until("it fails", lambda: "cannot create the helper pod" in status().get("message", ""))
-request("none")
+check(s.must("GET", NIGHTLY)["metadata"]["annotations"]["skerry.io/restore"] == monday + ":swap", "the last release would not take the request over")
+check("restore=none" in refusal(monday + ":overwrite", "cannot be overwritten"), "an overwrite names the request that must come first")
+s.kubectl("annotate", "--overwrite", "pvc", "mirrored", "skerry.io/restoring=1/former")
+refusal("none", "cannot be given up")
+check("must finish first" in command(), "nothing releases one volume after the other has been swapped")
+s.kubectl("annotate", "--overwrite", "pvc", "mirrored", "skerry.io/restoring=1/" + volume("mirrored")["metadata"]["name"])
 until("it is given up", lambda: status()["state"] == "Scheduled")
 s.kubectl("delete", "quota", "pods")
 check(rows("thursday") == {"wednesday"}, "the pods get their data back")
@@ -102,9 +120,24 @@ before = volume()["metadata"]["name"]
 restore(remedy)
 check(rows("friday") == {"monday"} and volume()["metadata"]["name"] == before, "the printed request overwrites the volumes")
 for event in s.must("GET", "/api/v1/namespaces/default/events")["items"]:
-    for command in re.findall("`kubectl (patch pv .*)`", event["message"]):
-        s.kubectl(*shlex.split(command))
+    for printed in re.findall("`kubectl (patch pv .*)`", event["message"]):
+        s.kubectl(*shlex.split(printed))
 comes("the printed commands delete the old volumes", lambda: not any(map(os.path.exists, images)))
+
+print("a replicated volume is lost, and no pod has noticed")
+s.kubectl("annotate", "pv", before, "skerry.io/replicated=true")
+s.delete(PODS + "local")
+image = volume()["spec"]["local"]["path"] + ".img"
+os.remove(image)
+check("add --discard-peer-copies" in command() and not os.path.exists(image), "the command does not create it again")
+until("the loss is reported", lambda: "DataLost" in str(s.must("GET", CLAIMS + "local")["status"]))
+check(" 1 volumes in" in command("--discard-peer-copies") and s.run("local", "cat /v/rows") == "monday", "until that is confirmed")
+
+print("a class is missing")
+s.kubectl("delete", "storageclass", "synchronous")
+refusal(monday, "needs the StorageClass synchronous")
+check(s.run("mirrored", "cat /v/rows") == "friday", "the pods keep running")
+check("needs the StorageClass synchronous" in command("-n", "copy"), "the command names it too")
 
 print("a user who may only write claims")
 token = s.account_token()

@@ -159,10 +159,27 @@ for is_damaged in True, False:
     backup("verify", newest)
     comes(f"the schedule shows what the command has found: {is_damaged}", lambda wanted=is_damaged: (newest in status().get("damagedBackups", [])) == wanted)
 
-s.pod("logger", {"hostPath": {"path": temp_dir()}})
-check("hostPath/v" in next_backup()["claimsLeftOut"] and "volume hostPath/v" in (said := health()), "a pod's hostPath is named as left out")
+s.pod("logger", {"hostPath": {"path": (logs := temp_dir())}})
+check("hostPath" + logs in next_backup()["claimsLeftOut"] and "volume hostPath" + logs in (said := health()), "a pod's hostPath is named as left out")
 s.kubectl(*said.split("to accept that, run `kubectl")[1].split("`")[0].split())
 check("BackupIncomplete" not in health(), "until that is accepted")
+
+NIGHTLY = NIGHTLY.replace("default", "copy")
+chosen = next_backup(runHooks=False, retention={"count": 9})["backups"][0]
+next_backup()
+s.kubectl("-n", "copy", "create", "configmap", "held")
+s.patch("/api/v1/namespaces/copy/configmaps/held", {"metadata": {"finalizers": ["example.com/held"]}})
+s.kubectl("-n", "copy", "delete", "pod", "db", "--now")
+s.kubectl("delete", "namespace", "copy", "--wait=false")
+check("namespace copy is being deleted" in backup("restore", chosen), "a namespace that is being deleted is not restored")
+s.patch("/api/v1/namespaces/copy/configmaps/held", {"metadata": {"finalizers": None}})
+until("it is gone", lambda: s.gone("/api/v1/namespaces/copy"))
+backup("restore", chosen)
+comes("a schedule accepts the older backup that it was restored with", lambda: status().get("state") == "Scheduled")
+for index in list(repository.rglob("copy_*.tar.sealed")):
+    index.unlink()
+check(f"{chosen}: is gone" in backup("verify"), "the command reports backups that have vanished")
+comes("and so does the schedule", lambda: "has no backups left" in health())
 
 
 def install():
@@ -170,7 +187,7 @@ def install():
     s.must("POST", os.path.dirname(NIGHTLY), {"apiVersion": "skerry.io/v1", "kind": "BackupSchedule", "metadata": {"name": "nightly"}, "spec": {"schedule": "@every 24h"}})
 
 
-NIGHTLY = NIGHTLY.replace("default", "blank")
+NIGHTLY = NIGHTLY.replace("copy", "blank")
 install()
 next_backup()
 spoiled, intact = next_backup()["backups"][:2]
