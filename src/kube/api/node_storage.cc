@@ -1,5 +1,7 @@
 #include "kube/api/node_storage.h"
 
+#include "kube/api/pod.h"
+#include "kube/api/volume_recovery.h"
 #include "lib/base/strings.h"
 #include "lib/json/scan.h"
 
@@ -22,7 +24,16 @@ std::optional<int64_t> free_bytes(const Object& node) {
   return bytes < 0 ? std::nullopt : std::optional(bytes);
 }
 
-bool reports_copies(const Json& node) { return json::str(node, {"metadata", "annotations", kReportsCopies}) == "true"; }
+bool reports_copies(const Json& node) {
+  const std::string version = json::str(node, {"metadata", "annotations", kReportsCopies});
+  return !version.empty() && version == json::str(node, {"status", "nodeInfo", "containerRuntimeVersion"});
+}
+
+bool has_reported_fault(const std::string& node, const Json& claim) {
+  const std::string message = json::str(find_condition(claim, volume_data::kFileSystemFailed), "message");
+  return message.find(" on node " + node + ". ") != std::string::npos ||
+         message.find(" On node " + node + ": ") != std::string::npos;
+}
 
 std::string printable_cause(std::string_view text, size_t max_bytes) {
   std::string line(text.substr(0, max_bytes));

@@ -18,13 +18,16 @@ inline constexpr const char* kFree = "skerry.io/storage-free";
 // volume's record, because the copy still receives every write, and because the cause may be common to all copies.
 inline constexpr std::string_view kCannotMount = "cannot-mount.skerry.io/";
 
-// Its value is "true" on a node that reports the state of its copies (replication_reports.h).
+// The containerRuntimeVersion of a node that reports the state of its copies (replication_reports.h), file systems and
+// snapshots. After a rollback, the two differ.
 inline constexpr const char* kReportsCopies = "skerry.io/reports-copies";
 
 // Unset if the node has not reported it.
 std::optional<int64_t> free_bytes(const Json& node);
 std::optional<int64_t> free_bytes(const Object& node);  // It does not parse the node.
 bool reports_copies(const Json& node);
+// Whether the claim's condition FileSystemFailed is from that node.
+bool has_reported_fault(const std::string& node, const Json& claim);
 
 // The start of a node's text as one line of printable ASCII. The output of e2fsck, for example, may contain any name.
 std::string printable_cause(std::string_view text, size_t max_bytes = 500);

@@ -4,10 +4,12 @@
 #include "kube/api/pod.h"
 #include "kube/api/replication_reports.h"
 #include "kube/api/volume_data.h"
+#include "kube/api/volume_generation.h"
 
 namespace skerry::api::volume_data {
 
 const Json& unavailability(const Json& claim) {
+  if (const Json& newer = find_condition(claim, volume_generation::kSuperseded); !newer.is_null()) return newer;
   const Json &data = find_condition(claim, kUnavailable), &file_system = find_condition(claim, kFileSystemFailed);
   const std::string reason = json::str(data, "reason");
   const bool says_less = reason.empty() || reason == kBeingRestored || reason == kRestoreIncomplete;
@@ -24,6 +26,7 @@ bool has_file_system_fault(const Json& claim) {
 bool needs_fresh_volume(const Json& claim) {
   if (json::str(claim, {"status", "phase"}) == "Lost") return true;
   const std::string reason = json::str(unavailability(claim), "reason");
+  if (reason == volume_generation::kSuperseded) return false;
   // Nothing is left of such a local-path volume, so its node creates it again.
   if (reason == kLost) return !json::find(claim, {"metadata", "annotations"}).contains(local_path::kData);
   if (reason == kNodeMissing || reason == kMountFailed) return true;
@@ -35,7 +38,7 @@ Status check_state_is_known(const Json& claim) {
   const std::string reason = json::str(condition, "reason");
   // During a restore, only its own mount can end the error.
   const bool awaits_check = reason == kFileSystemError && !is_being_restored(claim) && !needs_fresh_volume(claim);
-  if (!awaits_check && reason != replication::kUnconfirmed) return {};
+  if (!awaits_check && reason != replication::kUnconfirmed && reason != volume_generation::kSuperseded) return {};
   return Error(Reason::kServiceUnavailable, "the data of claim " + json::str(claim, {"metadata", "name"}) +
                                                 " may be intact: " + json::str(condition, "message"));
 }

@@ -3,6 +3,7 @@
 #include <endian.h>
 #include <fcntl.h>
 #include <linux/capability.h>
+#include <sys/file.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
@@ -14,6 +15,7 @@
 #include <cerrno>
 #include <filesystem>
 
+#include "lib/base/thread.h"
 #include "lib/os/loop_device.h"
 #include "lib/os/tools.h"
 #include "node/common/files.h"
@@ -38,24 +40,18 @@ struct DiskHead {
   bool xfs = false;
   int64_t ext4_bytes = 0;
   bool ext4_damaged = false;
-  bool has_idle_orphan_file = false;
 };
 
 Result<DiskHead> read_disk_head(const std::string& file) {
   // In words of 32 bits; ext4's superblock begins at byte 1024.
-  constexpr size_t kBlocks = 257, kMagicAndState = 270, kCompatible = 279, kIncompatible = 280,
-                   kReadOnlyCompatible = 281;
-  constexpr uint32_t kOrphanFile = 0x1000, kNeedsRecovery = 0x4, kOrphanPresent = 0x10000;
+  constexpr size_t kBlocks = 257, kMagicAndState = 270;
   constexpr uint32_t kXfsMagic = 0x58465342, kHasErrors = 2 << 16;
   uint32_t words[512];
   const os::Fd fd(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
   if (!fd || ::read(fd.get(), words, sizeof words) != sizeof words) return internal_error(file + " cannot be read");
   if (be32toh(words[0]) == kXfsMagic) return DiskHead{.xfs = true};
-  const auto has = [&](size_t word, uint32_t flag) { return (le32toh(words[word]) & flag) != 0; };
   return DiskHead{.ext4_bytes = int64_t{le32toh(words[kBlocks])} * os::kLoopBlockBytes,
-                  .ext4_damaged = has(kMagicAndState, kHasErrors),
-                  .has_idle_orphan_file = has(kCompatible, kOrphanFile) && !has(kIncompatible, kNeedsRecovery) &&
-                                          !has(kReadOnlyCompatible, kOrphanPresent)};
+                  .ext4_damaged = (le32toh(words[kMagicAndState]) & kHasErrors) != 0};
 }
 
 // Its size afterwards, which is on the disk before a file system counts on it.
@@ -186,12 +182,17 @@ Status repair_disk_file(const std::string& file, Repair repair) {
   return checked.exit_code >= 0 && checked.exit_code < kErrorsLeft ? Status() : os::tool_error("e2fsck", checked);
 }
 
-Status remove_orphan_file(const std::string& file) {
-  const DiskHead head = TRY(read_disk_head(file));
-  if (!head.has_idle_orphan_file || head.ext4_damaged || TRY(os::find_loop_device(file))) return {};
-  // tune2fs writes the superblock field by field. The page cache of a device makes that one write.
-  const os::LoopDevice device = TRY(os::loop_device_for(file));
-  return os::run_tool({"tune2fs", "-O", "^orphan_file", device.path});
+Result<os::Fd> lock_disk_file(const std::string& file) {
+  constexpr milliseconds kLockTimeout{3000}, kLockPoll{20};
+  os::Fd lock(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!lock) return errno_error("open " + file, errno);
+  for (milliseconds waited{0}; ::flock(lock.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+       waited += kLockPoll) {
+    if (waited >= kLockTimeout)
+      return Error(Reason::kServiceUnavailable, "its file system is being checked or resized");
+    sleep_for(kLockPoll);
+  }
+  return lock;
 }
 
 std::string file_system_fault(const VolumeUse& use) {

@@ -9,6 +9,7 @@
 #include <functional>
 #include <string>
 
+#include "lib/os/fd.h"
 #include "node/volumes/driver.h"
 
 namespace skerry::agent {
@@ -28,14 +29,14 @@ Status make_disk_file(const std::string& file, int64_t bytes, const VolumeUse& u
 bool is_disk_file_unfinished(const std::string& file);
 // Whether mount_disk_file() would run resize2fs, which is not safe against a power cut.
 bool grows_offline(const std::string& file, int64_t bytes);
+// Whoever mounts, checks or resizes a file that node backups may also mount holds this lock meanwhile. It waits a few
+// seconds, and then fails with ServiceUnavailable.
+Result<os::Fd> lock_disk_file(const std::string& file);
 // `bytes`: the size it is going to have.
 Status mount_disk_file(const std::string& file, int64_t bytes, const VolumeUse& use);
 // While it is not mounted. kForced may delete damaged files, or move them to lost+found.
 enum class Repair { kSafe, kForced };
 Status repair_disk_file(const std::string& file, Repair repair);
-// While it is not mounted. Linux before 5.15 cannot mount an ext4 with that feature after a crash. It changes only a
-// file system that was unmounted cleanly, and a safe repair recovers from an interruption.
-Status remove_orphan_file(const std::string& file);
 // Why the file system on the use's directory has stopped working, or an empty string. It writes nothing.
 std::string file_system_fault(const VolumeUse& use);
 // The same for a directory of the host, whose file system may continue after errors.

@@ -67,8 +67,8 @@ Result<std::string> DrivenVolumes::want(VolumeUse use) {
     return Error(Reason::kServiceUnavailable, "it is being torn down");
   bool news = std::exchange(entry.aim, Aim::kSetUp) != Aim::kSetUp;
   // A pod keeps the volume it began with, should its claim be replaced by force.
-  if (!entry.use ||
-      (entry.volume == volume_id(use) && (entry.use->volume != use.volume || entry.use->claim != use.claim))) {
+  if (!entry.use || (entry.volume == volume_id(use) &&
+                     (entry.use->volume != use.volume || entry.use->claim != use.claim || entry.use->pod != use.pod))) {
     put(entry, std::move(use));
     news = true;
   }

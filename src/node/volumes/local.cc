@@ -14,10 +14,14 @@
 #include "lib/os/files.h"
 #include "lib/os/loop_device.h"
 #include "lib/os/project_quota.h"
+#include "lib/os/sysinfo.h"
 #include "node/common/files.h"
+#include "node/volumes/directories.h"
 #include "node/volumes/disk_file.h"
 #include "node/volumes/filling.h"
+#include "node/volumes/image_copy.h"
 #include "node/volumes/mounting.h"
+#include "node/volumes/swap_records.h"
 #include "node/volumes/uses.h"
 
 namespace skerry::agent {
@@ -95,11 +99,31 @@ Status unmount_volume(const std::string& path, const VolumeUse& use) {
   return unmount(use.directory);
 }
 
+// It has a file for each use of a manual volume, which says what that pod was given. Pods outlive the agent.
+std::string identities_of(const VolumeUse& use) { return use.directory + ".given/"; }
+std::string identity_file_of(const VolumeUse& use) { return identities_of(use) + use.pod_uid + "_" + use.name; }
+
+// Whether any pod has another directory than the one that is there now.
+bool was_directory_replaced(const std::string& directory, const VolumeUse& use) {
+  struct stat st {};
+  if (::stat(directory.c_str(), &st) != 0) return false;
+  const std::string boot = os::boot_id() + " ";
+  const std::string identity = boot + std::to_string(st.st_dev) + " " + std::to_string(st.st_ino);
+  if (!read_file(identity_file_of(use)).value_or(std::string()).starts_with(boot) &&
+      os::make_dirs(identities_of(use), 0700))
+    (void)os::write_file_atomic(identity_file_of(use), identity, 0600);
+  return std::ranges::any_of(list_directory(identities_of(use)), [&](const std::string& name) {
+    const std::string given = read_file(identities_of(use) + name).value_or(std::string());
+    return given.starts_with(boot) && given != identity;
+  });
+}
+
 }  // namespace
 
 Result<ReadyVolume> LocalVolumes::set_up(const VolumeUse& use) {
   const std::string path = local_path_of(use);
   TRY(check_node(use.volume));
+  TRY(SwapRecords(options_).admit(use.volume, use.claim));
   if (is_provisioned(use) && !is_block_device(path) && !use.block) return set_up_provisioned(path, use);
   Result<ReadyVolume> ready = set_up_manual(path, use);
   if (use.block) return ready;
@@ -126,19 +150,19 @@ Result<ReadyVolume> LocalVolumes::set_up_manual(const std::string& path, const V
 }
 
 void LocalVolumes::monitor_manual(const std::string& directory, const VolumeUse& use) {
-  struct stat st {};
-  const bool is_known = ::stat(directory.c_str(), &st) == 0;
-  const std::pair identity(st.st_dev, st.st_ino);
-  if (is_known && directories_.lock()->try_emplace(use.directory, identity).first->second != identity)
-    mounts_.report_fault(use, directory + " was replaced or unmounted", "Put it back, or stop all pods that have it");
+  // A file system that this node has mounted gets another device number each time.
+  if (directory != use.directory && was_directory_replaced(directory, use))
+    mounts_.report_fault(use, directory + " was replaced or unmounted",
+                         "Put it back, or replace all pods that have it");
   else monitor_directory(directory, use);
 }
 
 // Only the host can repair its file system, so pods keep the volume.
 void LocalVolumes::monitor_directory(const std::string& directory, const VolumeUse& use) {
   const std::string fault = directory_fault(directory, use);
-  const bool only_reads = use.read_only || json::strings(json::find(use.claim, {"spec", "accessModes"})) ==
-                                               std::vector<std::string>{"ReadOnlyMany"};
+  const bool only_reads =
+      use.read_only || use.pod.contains("onlyReads") ||
+      json::strings(json::find(use.claim, {"spec", "accessModes"})) == std::vector<std::string>{"ReadOnlyMany"};
   if (fault.empty()) mounts_.report_mounted(use);
   else if (!only_reads) mounts_.report_fault(use, fault, "Repair the disk that has " + local_path_of(use));
 }
@@ -223,6 +247,9 @@ Status LocalVolumes::mount_provisioned(const std::string& path, const VolumeUse&
 
 Result<ReadyVolume> LocalVolumes::mount_from_disk_file(const std::string& path, const VolumeUse& use) {
   const int64_t bytes = TRY(disk_file_size_of(path, use));
+  const Result<os::Fd> lock = lock_disk_file(disk_file_of(path));
+  if (!lock)
+    return lock.error().is(Reason::kServiceUnavailable) ? lock.error() : mounts_.report_failure(use, lock.error());
   if (const Status mounted = mounts_.mount(disk_file_of(path), bytes, use); !mounted)
     return mounts_.report_failure(use, mounted.error());
   remove_volume_link(path);
@@ -257,7 +284,7 @@ Status LocalVolumes::expand(const VolumeUse& use, int64_t bytes) {
 
 Status LocalVolumes::tear_down(const VolumeUse& use, bool last) {
   if (last) mounts_.forget(use);
-  if (last) directories_.lock()->erase(use.directory);
+  (void)os::remove_tree(last ? clean_path(identities_of(use)) : identity_file_of(use));
   const std::string path = local_path_of(use);
   if (!is_provisioned(use) || is_block_device(path)) return last ? unmount_volume(path, use) : Status();
   const bool intact = is_mount_point(use.directory) && is_mounted_from(path, use).value_or(true);
@@ -279,7 +306,9 @@ void LocalVolumes::stop() {
       (void)guard_.check_files(volume.use, path, volume.use.directory, true);
 }
 
-Status LocalVolumes::erase(const std::string& path) {
+Status LocalVolumes::erase(const Json& volume, const std::string& path) {
+  const SwapRecords swaps(options_);
+  TRY(swaps.check_deletion(volume));
   if (!exists(folder_of_volume(path)))
     return guard_.was_created_here(path)
                ? internal_error(folder_of_volume(path) + " is not there: is its disk mounted?")
@@ -290,6 +319,8 @@ Status LocalVolumes::erase(const std::string& path) {
   TRY(remove_disk_file(disk_file_of(path)));
   TRY(set_restore_stage(path, RestoreStage::kNone));
   TRY(os::sync_directory(folder_of_volume(path)));
+  TRY(swaps.forget(volume));
+  TRY(remove_temporary_images(storage_directory_of(options_), json::str(volume, {"metadata", "name"})));
   guard_.forget(path);
   state_.erase(state_keys::kReplicatedVolumes + path);
   return {};

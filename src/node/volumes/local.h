@@ -25,9 +25,10 @@ namespace skerry::agent {
 
 class LocalVolumes final : public VolumeDriver {
  public:
-  LocalVolumes(std::string node_name, Mirror& mirror, NodeState& state, client::EventRecorder& events,
+  LocalVolumes(const AgentOptions& options, Mirror& mirror, NodeState& state, client::EventRecorder& events,
                const VolumeCopies& copies, DataGuard& guard, MountGuard& mounts, const LocalFencing& fencing)
-      : node_name_(std::move(node_name)),
+      : options_(options),
+        node_name_(options.node_name),
         mirror_(mirror),
         state_(state),
         events_(events),
@@ -41,7 +42,7 @@ class LocalVolumes final : public VolumeDriver {
   Status tear_down(const VolumeUse& use, bool last) override;
 
   // Deletes the data of a volume of local-path. Enters nothing that is mounted in it.
-  Status erase(const std::string& path);
+  Status erase(const Json& volume, const std::string& path);
   // Checks the volumes that pods have a last time. No other call may be running.
   void stop();
 
@@ -66,6 +67,7 @@ class LocalVolumes final : public VolumeDriver {
   Status limit(const std::string& path, const VolumeUse& use);
   void warn_of_room(const std::string& path, const VolumeUse& use, int64_t more_bytes);
 
+  const AgentOptions& options_;
   const std::string node_name_;
   Mirror& mirror_;
   NodeState& state_;
@@ -74,8 +76,7 @@ class LocalVolumes final : public VolumeDriver {
   DataGuard& guard_;
   MountGuard& mounts_;
   const LocalFencing& fencing_;
-  Guarded<std::map<std::string, std::pair<dev_t, ino_t>>> directories_;  // Of manual volumes, by VolumeUse::directory.
-  Guarded<std::map<std::string, InUse>> in_use_;                         // by path
+  Guarded<std::map<std::string, InUse>> in_use_;  // by path
 };
 
 }  // namespace skerry::agent

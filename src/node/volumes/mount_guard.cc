@@ -1,9 +1,8 @@
 #include "node/volumes/mount_guard.h"
 
-#include <sys/stat.h>
-
 #include <utility>
 
+#include "kube/api/local_path.h"
 #include "kube/api/node_storage.h"
 #include "kube/api/pod.h"
 #include "kube/api/volume_data.h"
@@ -58,6 +57,9 @@ MountGuard::MountGuard(const AgentOptions& options, Mirror& mirror, client::Even
 
 Status MountGuard::mount(const std::string& file, int64_t bytes, const VolumeUse& use) {
   if (is_mount_point(use.directory)) return {};
+  if (const std::string copy = copy_path(use, "resize-" + std::to_string(bytes)); exists(copy))
+    events_.record(event_subject("PersistentVolumeClaim", use.claim), "Warning", "ResizeInterrupted",
+                   "Node " + node_name_ + " has a copy of the volume from before an interrupted resize in " + copy);
   auto& [outage, faults] = history_of(use);
   std::erase_if(faults, [&](MonoTime time) { return clock_.mono() - time > kRecentFaultAge; });
   if (const std::string request = repair_request(current_claim(use)); !outage.was_forced && !request.empty()) {
@@ -80,26 +82,27 @@ Status MountGuard::mount(const std::string& file, int64_t bytes, const VolumeUse
 }
 
 std::string MountGuard::copy_path(const VolumeUse& use, const std::string& suffix) const {
-  return storage_directory_ + "/before-repair/" + json::str(use.volume, {"metadata", "name"}) + "-" + suffix + ".img";
+  return storage_directory_ + kImageCopyDirectory + json::str(use.volume, {"metadata", "name"}) + "-" + suffix + ".img";
 }
 
 Status MountGuard::save_copy(const std::string& file, const VolumeUse& use, const std::string& copy) const {
-  constexpr uint64_t kStatBlockBytes = 512;
   const std::string volume = json::str(use.volume, {"metadata", "name"});
   const std::string stored = use.kind == kSynchronousKind ? synchronous_directory_ + "/" + volume + "/data.img" : file;
-  struct stat image {};
-  (void)::stat(stored.c_str(), &image);
-  return copy_image(file, copy, static_cast<uint64_t>(image.st_blocks) * kStatBlockBytes);
+  return copy_image(file, stored, copy);
 }
 
 // The copy of an attempt that was interrupted stays. Without a copy, the volume keeps its size.
 Status MountGuard::grow_and_mount(const std::string& file, int64_t bytes, const VolumeUse& use) {
-  const std::string copy = copy_path(use, "resize-" + std::to_string(bytes));
+  const std::string request = "resize-" + std::to_string(bytes), copy = copy_path(use, request);
+  const client::ObjectReference claim = event_subject("PersistentVolumeClaim", use.claim);
+  if (json::str(current_claim(use), {"metadata", "annotations", volume_data::kRepair}) == request + kWithoutCopy)
+    return mount_disk_file(file, bytes, use);
   const bool was_interrupted = exists(copy);
   if (const Status copied = save_copy(file, use, copy); !copied) {
-    events_.record(
-        event_subject("PersistentVolumeClaim", use.claim), "Warning", "FileSystemResizeFailed",
-        "Node " + node_name_ + " cannot copy the volume before it runs resize2fs: " + copied.error().message);
+    events_.record(claim, "Warning", "FileSystemResizeFailed",
+                   "Node " + node_name_ + " cannot copy the volume before it runs resize2fs: " +
+                       copied.error().message + ". To do without a copy, run " +
+                       repair_command(use.claim, request + kWithoutCopy) + ", and replace the pods");
     return mount_disk_file(file, 0, use);
   }
   TRY(mount_disk_file(file, bytes, use));
@@ -143,6 +146,10 @@ Error MountGuard::report_failure(const VolumeUse& use, const Error& cause) {
                                           repair_command(use.claim, occurrence_token(since)) + ". On node " +
                                           node_name_ + ": " + api::node_storage::printable_cause(cause.message));
   }
+  // The image of a local-path volume has been put back.
+  if (const Json current = current_claim(use);
+      use.kind != kSynchronousKind && condition_since(current, volume_data::kUnavailable, volume_data::kLost))
+    conditions_.report(current, volume_data::kUnavailable, Json());
   report(use, outage.condition);
   return {Reason::kGone,
           "claim " + claim.name + " cannot be mounted: " + api::node_storage::printable_cause(cause.message)};
@@ -153,7 +160,10 @@ void MountGuard::report_mounted(const VolumeUse& use) {
   const Json claim = current_claim(use);
   // A restore that has found the volume unusable has made no backup of it, and so must not write to it.
   const bool awaits_swap = volume_data::is_being_restored(claim) && !is_for_restore(use);
-  if (api::condition_is_true(claim, volume_data::kFileSystemFailed) && !awaits_swap)
+  // The path of a manual volume is another disk on each node.
+  const bool is_same_data = use.kind == kSynchronousKind || !api::local_path::node_of(use.volume).empty() ||
+                            api::node_storage::has_reported_fault(node_name_, claim);
+  if (api::condition_is_true(claim, volume_data::kFileSystemFailed) && !awaits_swap && is_same_data)
     conditions_.report(claim, volume_data::kFileSystemFailed, Json());
   else conditions_.withdraw(use.claim, volume_data::kFileSystemFailed);
 }
@@ -169,9 +179,6 @@ Json MountGuard::current_claim(const VolumeUse& use) const {
 void MountGuard::report(const VolumeUse& use, const Json& condition) {
   const Json claim = current_claim(use);
   const std::string reason = json::str(condition, "reason");
-  // The image of a local-path volume has been put back.
-  if (use.kind != kSynchronousKind && condition_since(claim, volume_data::kUnavailable, volume_data::kLost))
-    conditions_.report(claim, volume_data::kUnavailable, Json());
   // Another node's report of the same kind stays, or two nodes would overwrite each other without end.
   if (claim.is_null() || json::str(api::find_condition(claim, volume_data::kFileSystemFailed), "reason") == reason)
     return;

@@ -46,7 +46,7 @@ Result<client::Outcome> Reclaim::reconcile(const client::Key& name) {
   if (std::ranges::any_of(parts_.volumes.uses("local"),
                           [&](auto& use) { return clean_path(json::str(use.source, "path")) == path; }))
     return client::Outcome{.requeue_after = seconds(1)};
-  if (Status erased = parts_.local.erase(path); !erased) {
+  if (Status erased = parts_.local.erase(volume, path); !erased) {
     parts_.events.record(event_subject("PersistentVolume", volume), "Warning", "VolumeFailedDelete",
                          erased.error().message);
     return erased.error();

@@ -23,7 +23,7 @@ Storage::Storage(const Parts& p)
       mounts_(p.options, p.mirror, p.events, p.uplink, p.uplink_work),
       report_(p.options, p.uplink, p.mirror, p.uplink_work),
       fencing_(p.options, volumes_),
-      local_(p.options.node_name, p.mirror, p.state, p.events, copies_, guard_, mounts_, fencing_),
+      local_(p.options, p.mirror, p.state, p.events, copies_, guard_, mounts_, fencing_),
       iscsi_(volumes_, p.mirror, p.state),
       synchronous_copies_({p.options, p.uplink, p.mirror, volumes_, work_}),
       monitor_(p.options, p.mirror, p.events, volumes_, work_),

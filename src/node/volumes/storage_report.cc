@@ -10,6 +10,7 @@
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
 #include "node/volumes/directories.h"
+#include "node/volumes/swap_records.h"
 
 namespace skerry::agent {
 namespace {
@@ -34,6 +35,18 @@ std::string snapshot_inventory(const std::string& directory) {
         (os::exists(path + "/files") || os::exists(path + "/disk.img")))
       ids.push_back(node_storage::printable_cause(api::volume_snapshot::inventory_id(name)));
   return ids.size() > kMostListed ? api::volume_snapshot::kTooManyToList : join(ids, ",");
+}
+
+Json changed_swap_annotations(const Json& node, const SwapRecords& records) {
+  const std::string prefix(api::volume_generation::kSaved);
+  Json changes = Json::object();
+  for (const auto& shown : api::volume_generation::saved_on(node)) changes[prefix + shown.name] = nullptr;
+  for (const auto& saved : records.list()) {
+    const std::string key = prefix + saved.name, value = saved.claim_uid + "/" + std::to_string(saved.generation);
+    if (json::str(node, {"metadata", "annotations", key}) == value) changes.erase(key);
+    else changes[key] = value;
+  }
+  return changes;
 }
 
 }  // namespace
@@ -62,8 +75,9 @@ void StorageReport::has_mounted(const std::string& volume) {
 }
 
 Json StorageReport::changed_annotations(const Json& node) {
-  Json changes = Json::object();
-  if (!node_storage::reports_copies(node)) changes[node_storage::kReportsCopies] = "true";
+  Json changes = changed_swap_annotations(node, SwapRecords(options_));
+  if (json::str(node, {"metadata", "annotations", node_storage::kReportsCopies}) != options_.runtime_version)
+    changes[node_storage::kReportsCopies] = options_.runtime_version;
   const auto disk = disk_of_nearest_directory(storage_directory_of(options_));
   const auto reported = node_storage::free_bytes(node);
   if (disk && (!reported || is_worth_reporting(static_cast<int64_t>(disk->available), *reported)))

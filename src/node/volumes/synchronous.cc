@@ -13,13 +13,13 @@
 #include "kube/api/pod.h"
 #include "kube/api/volume_data.h"
 #include "kube/api/volume_recovery.h"
-#include "lib/base/log.h"
 #include "lib/base/strings.h"
 #include "lib/os/loop_device.h"
 #include "lib/os/tools.h"
 #include "node/common/files.h"
 #include "node/volumes/disk_file.h"
 #include "node/volumes/filling.h"
+#include "node/volumes/swap_records.h"
 #include "node/volumes/uses.h"
 
 namespace skerry::agent {
@@ -110,6 +110,7 @@ Result<ProcessState> SynchronousVolumes::attach(const VolumeUse& use) {
 
 Result<ReadyVolume> SynchronousVolumes::set_up(const VolumeUse& use) {
   if (use.block) return Error(Reason::kInvalid, "synchronous volumes do not support volumeMode Block");
+  TRY(SwapRecords(parts_.options).admit(use.volume, use.claim));
   TRY(detach_if_faulty(use));
   const bool is_live = TRY(is_mounted_from_device(use));
   const bool is_dead = !is_live && is_mount_point(use.directory);
@@ -162,9 +163,6 @@ Status SynchronousVolumes::detach_if_faulty(const VolumeUse& use) const {
 
 Status SynchronousVolumes::mount(const VolumeUse& use, const ProcessState& state) const {
   TRY(unmount(use.directory));
-  if (const Status removed = remove_orphan_file(device_file_of(use)); !removed)
-    LOG_WARN("volumes",
-             "cannot remove the feature orphan_file of " << synchronous_name(use) << ": " << removed.error().message);
   Status mounted = parts_.mounts.mount(device_file_of(use), static_cast<int64_t>(state.size), use);
   if (mounted || !refresh_device_file(use)) return mounted;
   return report_failure(use, mounted.error());

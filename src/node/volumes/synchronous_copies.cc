@@ -11,6 +11,9 @@
 #include "node/replication/pod_killer.h"
 #include "node/replication/record_changes.h"
 #include "node/replication/set_aside.h"
+#include "node/volumes/directories.h"
+#include "node/volumes/image_copy.h"
+#include "node/volumes/swap_records.h"
 
 namespace skerry::agent {
 namespace {
@@ -153,6 +156,8 @@ Status SynchronousCopies::sync(const std::string& volume) {
   if (is_hung && command.record && command.record->primary != parts_.options.node_name) fence_hung_process(volume);
   if (!state && is_removing) return exchange_records(volume);
   if (!state) return command.record ? report_problem(volume, *command.record, state.error()) : state.error();
+  // The primary has saved it before a pod started, and writes may be waiting for a proposal.
+  if (own != nullptr && !is_removing && !state->proposal) (void)SwapRecords(parts_.options).save(value);
   const bool is_outdated = state->executable != replication::executable_identity();
   const bool has_news = own != nullptr && api::replication::reports_of(value)[own->node] != report_for(value, &*state);
   if (state->proposal || is_removing || (command.record && *command.record != state->record))
@@ -236,6 +241,8 @@ Status SynchronousCopies::remove_copy(const Json& volume, Record record, bool is
   const bool is_deleted = std::ranges::all_of(record.copies, &replication::Copy::removing);
   const std::string name = json::str(volume, {"metadata", "name"}), directory = directory_of(name);
   if (!uses_of(name).empty()) return Error(Reason::kServiceUnavailable, "a pod still has the volume");
+  const SwapRecords swaps(parts_.options);
+  if (is_deleted) TRY(swaps.check_deletion(volume));
   TRY(processes_.end(name));
   const bool may_be_unique =
       (!is_checked && record.lineage > 1) || exists(replication::replaced_blocks_file(directory));
@@ -246,6 +253,8 @@ Status SynchronousCopies::remove_copy(const Json& volume, Record record, bool is
     TRY(os::sync_directory(processes_.root()));
     LOG_INFO("volumes", "deleted this node's copy of " << name);
   }
+  TRY(swaps.forget(volume));
+  if (is_deleted) TRY(remove_temporary_images(storage_directory_of(parts_.options), name));
   // The entry stays for as long as it has something to report.
   if (!replication::copies_set_aside(directory).empty() && !is_deleted) {
     TRY(store_report(volume, nullptr));

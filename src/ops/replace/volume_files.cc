@@ -54,6 +54,7 @@ Result<os::Fd> open_volume_files(const std::string& path, const std::string& scr
   os::Fd root = open_folder(path);
   if (os::exists(path + ".img")) {
     if (root && is_root_of_mount(root.get())) return root;
+    const os::Fd lock = TRY(agent::lock_disk_file(path + ".img"));
     return hold_disk_file(path + ".img", 0, scratch);
   }
   std::error_code ignored;  // a link may have outlived its disk file

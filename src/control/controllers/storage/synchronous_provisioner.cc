@@ -117,7 +117,7 @@ Status SynchronousProvisioner::expand(const api::storage::Claim& claim) {
   volume["spec"]["capacity"]["storage"] = status["allocatedResources"]["storage"] = claim.terms.size.to_string();
   status["allocatedResourceStatuses"]["storage"] = "NodeResizePending";
   set_condition(status["conditions"], "FileSystemResizePending", "True", "",
-                "Waiting for the primary to grow the file system.", now_text());
+                "Waiting for user to (re-)start a pod to finish file system resize of volume on node.", now_text());
   // The claim comes first, because the node removes the condition as soon as it has seen the volume.
   TRY(client().update_status(api::kPersistentVolumeClaims, claim.meta().ns, std::move(value)));
   TRY(client().update(api::kPersistentVolumes, "", std::move(volume)));

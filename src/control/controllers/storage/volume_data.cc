@@ -4,9 +4,11 @@
 
 #include "control/controllers/object_util.h"
 #include "control/controllers/storage/missing_copy.h"
+#include "control/controllers/storage/node_findings.h"
 #include "kube/api/local_path.h"
 #include "kube/api/pod.h"
 #include "kube/api/volume_data.h"
+#include "kube/api/volume_generation.h"
 #include "kube/api/volume_recovery.h"
 
 namespace skerry::controllers {
@@ -15,12 +17,19 @@ namespace {
 namespace volume_data = api::volume_data;
 
 constexpr const char* kLocalPathOnNode = "local-path-on-node";
+constexpr const char* kBySavedClaim = "saved-claim";
+using api::volume_generation::kSuperseded;
 using volume_data::kNodeMissing;
 
 std::vector<std::string> node_of_local_path(const api::Object& object) {
   std::string node = api::local_path::node_of(object.json());
   if (node.empty()) return {};
   return {std::move(node)};
+}
+
+std::vector<api::volume_generation::SavedVolume> volumes_saved_on(const api::ObjectPtr& node) {
+  return api::volume_generation::saved_on(node && node->contains(api::volume_generation::kSaved) ? node->json()
+                                                                                                 : Json());
 }
 
 bool is_running_pod(const api::ObjectPtr& pod) {
@@ -62,7 +71,8 @@ void show_missing_node(const Json& claim, const std::string& node, Json& conditi
 }  // namespace
 
 bool may_lack_data(const api::ObjectPtr& claim) {
-  return claim && (claim->contains(volume_data::kUnavailable) || claim->contains(volume_data::kFileSystemFailed));
+  return claim && (claim->contains(volume_data::kUnavailable) || claim->contains(volume_data::kFileSystemFailed) ||
+                   claim->contains(kSuperseded));
 }
 
 void show_unavailable_data(Json& status, const std::vector<api::ObjectPtr>& pods, client::Cache& claims,
@@ -93,10 +103,12 @@ VolumeDataController::VolumeDataController(Context& context)
   });
   cache(api::kPods).add_index(api::storage::kByClaim, api::storage::claim_keys_of_pod);
   cache(api::kPods).add_handler([this](auto& before, auto& after) {
-    if (!is_running_pod(after) || is_running_pod(before)) return;
-    for (const std::string& key : api::storage::claim_keys_of_pod(*after)) queue_.enqueue(key);
+    if (after && is_running_pod(after) == is_running_pod(before)) return;
+    for (const std::string& key : api::storage::claim_keys_of_pod(after ? *after : *before)) queue_.enqueue(key);
   });
+  cache(api::kNodes).add_index(kBySavedClaim, claims_saved_on);
   cache(api::kNodes).add_handler([this](auto& before, auto& after) {
+    if (volumes_saved_on(before) != volumes_saved_on(after)) enqueue_bound_claims();
     on_node(before, after);
     on_backup_peer(before, after);
   });
@@ -138,6 +150,12 @@ Result<Outcome> VolumeDataController::reconcile(const Key& key) {
   show_restore(value, conditions, now_text());
   const api::ObjectPtr bound = claim.phase == "Bound" ? cache(api::kPersistentVolumes).get(claim.volume) : nullptr;
   const Json volume = bound && api::storage::Volume(bound).is_for(claim) ? bound->json() : Json();
+  const std::string newer = describe_newer_volume(volume, cache(api::kNodes).by_index(kBySavedClaim, claim.meta().uid));
+  if (newer.empty()) remove_condition(conditions, kSuperseded);
+  else set_condition(conditions, kSuperseded, "True", kSuperseded, newer, now_text());
+  if (is_fault_outdated(value, volume, cache(api::kPods).by_index(api::storage::kByClaim, key),
+                        [this](const std::string& name) { return cache(api::kNodes).get(name); }))
+    remove_condition(conditions, volume_data::kFileSystemFailed);
   if (!volume.is_null()) show_missing_copy(claim, volume, conditions);
   if (!api::local_path::node_of(volume).empty()) {
     TRY(record_state(claim, volume));

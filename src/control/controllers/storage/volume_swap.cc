@@ -3,22 +3,32 @@
 #include <algorithm>
 
 #include "control/controllers/object_util.h"
+#include "kube/api/estate.h"
+#include "kube/api/local_path.h"
 #include "kube/api/pod.h"
 #include "kube/api/volume_data.h"
+#include "kube/api/volume_generation.h"
 #include "kube/api/volume_recovery.h"
 
 namespace skerry::controllers {
 namespace {
 
 namespace volume_data = api::volume_data;
+namespace volume_generation = api::volume_generation;
 
 constexpr const char* kStagingByTarget = "staging-for";
+constexpr const char* kReturningByTarget = "returns-to";
 
 std::vector<std::string> target_of_staging(const api::Object& claim) {
   const std::string name =
       claim.contains(volume_data::kStagingFor) ? annotation(claim.json(), volume_data::kStagingFor) : "";
   if (name.empty() || name == claim.meta().name) return {};
   return {api::make_key(claim.meta().ns, name)};
+}
+
+std::vector<std::string> target_of_returning(const api::Object& volume) {
+  if (!volume.contains(volume_generation::kReturnsTo)) return {};
+  return {volume_generation::returns_to(volume.json())};
 }
 
 bool is_staging_filled(const api::storage::Claim& staging) {
@@ -37,8 +47,15 @@ VolumeSwap::VolumeSwap(Context& context)
     : Part(context, "volume-swap"), events_(context.client, context.executor, "volume-swap") {
   client::Cache& claims = cache(api::kPersistentVolumeClaims);
   claims.add_index(kStagingByTarget, target_of_staging);
-  claims.add_handler([this, &claims](auto&, auto& after) {
+  client::Cache& volumes = cache(api::kPersistentVolumes);
+  volumes.add_index(kReturningByTarget, target_of_returning);
+  volumes.add_handler([this](auto&, auto& after) {
+    if (after && after->contains(volume_generation::kReturnsTo)) queue_.enqueue(after->key());
+  });
+  claims.add_handler([this, &claims, &volumes](auto&, auto& after) {
     if (!after) return;
+    for (const api::ObjectPtr& volume : volumes.by_index(kReturningByTarget, after->meta().uid))
+      queue_.enqueue(volume->key());
     if (after->contains(volume_data::kStagingFor)) queue_.enqueue(after->key());
     for (const api::ObjectPtr& staging : claims.by_index(kStagingByTarget, after->key()))
       queue_.enqueue(staging->key());
@@ -46,7 +63,7 @@ VolumeSwap::VolumeSwap(Context& context)
 }
 
 Result<Outcome> VolumeSwap::reconcile(const Key& key) {
-  TRY(ignore_not_found(advance(key)));
+  TRY(ignore_not_found(key.find('/') == std::string::npos ? return_volume(key) : advance(key)));
   return Outcome{};
 }
 
@@ -76,11 +93,12 @@ Status VolumeSwap::release_old_volume(const Claim& claim, const Claim& staging) 
   if (!old.is_for(claim) || (!is_marked && !volume_data::needs_fresh_volume(claim.object->json()))) return {};
   const bool releases = is_staging_filled(staging);
   value["metadata"]["annotations"][volume_data::kReplacedBy] = staging.meta().uid;
-  if (releases && old.reclaim_policy == "Retain") {
-    Json patch;
-    patch["spec"]["persistentVolumeReclaimPolicy"] = "Retain";
+  Json patch;
+  if (old.reclaim_policy == "Retain") patch["spec"]["persistentVolumeReclaimPolicy"] = "Retain";
+  if (annotation(value, api::estate::kReplicated) == "true")
+    patch["metadata"]["annotations"][api::estate::kReplicated] = "true";
+  if (releases && !patch.is_null())
     TRY(client().patch(api::kPersistentVolumes, "", staging.volume, api::PatchType::kMerge, std::move(patch)));
-  }
   if (releases) {
     value["spec"]["persistentVolumeReclaimPolicy"] = "Retain";
     value["spec"]["claimRef"]["uid"] = staging.meta().uid;  // No claim has this name together with this UID.
@@ -97,14 +115,57 @@ Status VolumeSwap::bind_fresh_volume(const Claim& claim, const Claim& staging) {
   const api::storage::Volume fresh(TRY(client().get(api::kPersistentVolumes, "", staging.volume)));
   if (fresh.claim_uid != staging.meta().uid) return {};
   Json value = claim.object->json();
-  value["spec"]["volumeName"] = staging.volume;
   if (!staging.selected_node.empty())
     value["metadata"]["annotations"][api::storage::kSelectedNode] = staging.selected_node;
+  return rebind(claim, std::move(value), fresh.object->json());
+}
+
+// Only somebody who may create PersistentVolumes can ask for this.
+Status VolumeSwap::return_volume(const std::string& name) {
+  Json volume = TRY(client().get(api::kPersistentVolumes, "", name))->json();
+  const std::string uid = volume_generation::returns_to(volume);
+  if (uid.empty()) return {};
+  const std::string ns = json::str(volume, {"spec", "claimRef", "namespace"});
+  const Claim claim(
+      TRY(client().get(api::kPersistentVolumeClaims, ns, json::str(volume, {"spec", "claimRef", "name"}))));
+  if (claim.meta().uid != uid || claim.meta().deleting || claim.volume.empty()) return {};
+  if (claim.phase != "Lost") {
+    Json old = TRY(client().get(api::kPersistentVolumes, "", claim.volume))->json();
+    if (json::str(old, {"spec", "claimRef", "uid"}) != uid) return {};
+    old["spec"]["persistentVolumeReclaimPolicy"] = "Retain";
+    old["spec"]["claimRef"]["uid"] = old["metadata"]["annotations"][volume_data::kReplacedBy] = name;
+    TRY(client().update(api::kPersistentVolumes, "", std::move(old)));
+    return {};
+  }
+  Json value = claim.object->json();
+  if (claim.volume != name) {
+    value["metadata"]["annotations"][volume_data::kRestoring] = name;  // Only such a claim may name another volume.
+    value = TRY(client().update(api::kPersistentVolumeClaims, ns, value))->json();
+  }
+  value["metadata"]["annotations"].erase(volume_data::kRestoring);
+  if (const std::string node = api::local_path::node_of(volume); !node.empty())
+    value["metadata"]["annotations"][api::storage::kSelectedNode] = node;
+  return rebind(claim, std::move(value), std::move(volume));
+}
+
+// The time puts it above the generations that a restored datastore has forgotten.
+int64_t VolumeSwap::next_generation(const Json& volume) {
+  int64_t highest =
+      std::max<int64_t>(clock().now().time_since_epoch() / seconds(1), volume_generation::generation_of(volume));
+  for (const api::ObjectPtr& other : cache(api::kPersistentVolumes).all())
+    if (other->contains(volume_generation::kGeneration))
+      highest = std::max(highest, volume_generation::generation_of(other->json()));
+  return highest + 1;
+}
+
+// `value` is the claim with the caller's changes.
+Status VolumeSwap::rebind(const Claim& claim, Json value, Json volume) {
+  value["spec"]["volumeName"] = json::str(volume, {"metadata", "name"});
   value = TRY(client().update(api::kPersistentVolumeClaims, claim.meta().ns, std::move(value)))->json();
   TRY(delete_pods(claim));
   value["status"] = {{"phase", "Lost"}};  // The rest described the old volume.
   TRY(client().update_status(api::kPersistentVolumeClaims, claim.meta().ns, std::move(value)));
-  Json volume = fresh.object->json();
+  volume["metadata"]["annotations"][volume_generation::kGeneration] = std::to_string(next_generation(volume));
   volume["spec"]["claimRef"]["name"] = claim.meta().name;
   volume["spec"]["claimRef"]["uid"] = claim.meta().uid;
   TRY(client().update(api::kPersistentVolumes, "", std::move(volume)));

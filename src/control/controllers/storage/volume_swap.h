@@ -8,6 +8,8 @@
 //   2. When that is filled, the old volume is released with the policy Retain, and the claim becomes Lost.
 //   3. The claim names the fresh volume. Its pods are deleted, because they may be on the wrong node.
 //   4. The fresh volume names the claim. Once they are bound, the staging claim is deleted.
+//
+// A volume that returns after a restore of the datastore (kube/api/volume_generation.h) takes steps 2 to 4.
 #pragma once
 
 #include "control/controllers/part.h"
@@ -15,7 +17,7 @@
 
 namespace skerry::controllers {
 
-// Keys are staging claims.
+// Keys are staging claims, and returning volumes, which have no namespace.
 class VolumeSwap final : public Part {
  public:
   explicit VolumeSwap(Context& context);
@@ -26,6 +28,9 @@ class VolumeSwap final : public Part {
   Status advance(const Key& key);
   Status release_old_volume(const Claim& claim, const Claim& staging);
   Status bind_fresh_volume(const Claim& claim, const Claim& staging);
+  Status return_volume(const std::string& name);
+  Status rebind(const Claim& claim, Json value, Json volume);
+  int64_t next_generation(const Json& volume);
   Status delete_pods(const Claim& claim);
 
   client::EventRecorder events_;

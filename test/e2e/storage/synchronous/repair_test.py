@@ -30,7 +30,7 @@ def replace_tool(name, script):
 
 os.mkdir(TOOLS)
 write(TOOLS + "/mke2fs.conf", "[fs_types]\next4 = {\nfeatures = has_journal,extent,inline_data\n}\nsmall = {\ninode_ratio = 4096\n}\n")
-replace_tool("mkfs.ext4", f'MKE2FS_CONFIG={TOOLS}/mke2fs.conf exec {shutil.which("mkfs.ext4")} "$@" -O orphan_file')
+replace_tool("mkfs.ext4", f'MKE2FS_CONFIG={TOOLS}/mke2fs.conf exec {shutil.which("mkfs.ext4")} "$@"')
 os.environ["PATH"] = TOOLS + ":" + os.environ["PATH"]
 far = lan.agent(api, name="two")
 lan.until("both nodes are ready", lambda: api.is_ready(api) and api.is_ready(far))
@@ -98,12 +98,6 @@ lan.until("the pods run", lambda: all(run("echo sold >/v/order; sync -f /v; echo
 api.kubectl("uncordon", api.name)
 volume = synchronous.volume_of(api, "data")
 check("inline_data" not in sh("dumpe2fs", "-h", loop_device()).stdout, "the host's mke2fs.conf adds no feature")
-check("orphan_file" in sh("dumpe2fs", "-h", loop_device()).stdout, "the volume has a feature that earlier releases allowed")
-api.kubectl("cordon", api.name)
-api.kubectl("delete", "pod", "db-0", "--grace-period=1")
-works("its pod is replaced")
-api.kubectl("uncordon", api.name)
-check("orphan_file" not in sh("dumpe2fs", "-h", loop_device()).stdout, "which removes the feature")
 check("2 volumes" in skerry("backup", "create", "default", BACKUP, "--kubeconfig", api.kubeconfig), "a backup is taken")
 
 raise_error("bare")  # The node looks every ten seconds, so the result is checked further down.

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """The node's disk fills up or becomes read-only under a volume, or a directory disappears."""
+import fcntl
 import os
 import re
 import shlex
@@ -7,7 +8,7 @@ import time
 from pathlib import Path
 
 from e2e.storage.volumes.disks import CLAIMS, PODS, VOLUMES, Machine, comes, of_claim, until
-from lib import SKERRY, check, done, own_mounts, sh, temp_dir
+from lib import SKERRY, check, done, own_mounts, poll, sh, temp_dir
 
 own_mounts()
 disk = temp_dir()
@@ -52,6 +53,23 @@ run_remedy(until("it cannot be mounted", lambda: fault("db")))
 run_remedy(until("the repair waits", lambda: s.must("GET", "/api/v1/events?fieldSelector=reason=RepairPostponed")["items"])[0]["message"])
 check(s.run("db", "cat /v/lost+found/*") == "spare" and not os.listdir(disk + "/before-repair"), "the printed command repairs it without one")
 
+print("the image is locked, as by a node backup")
+s.delete(PODS + "db")
+with open(path + ".img") as image:
+    fcntl.flock(image, fcntl.LOCK_EX)
+    s.pod("db", of_claim("db"))
+    check(not poll(s.mounted, 2), "the node leaves it alone")
+check(s.run("db", "cat /v/lost+found/*") == "spare", "until the lock is free")
+
+s.patch(CLAIMS + "db", {"spec": {"resources": {"requests": {"storage": "40Mi"}}}})
+if until("an answer", lambda: (s.told("db", "FileSystemResizeFailed") and "offline") or s.told("db", "FileSystemResizeSuccessful")) == "offline":
+    s.delete(PODS + "db")
+    s.pod("db", of_claim("db"))
+    run_remedy(until("a resize has no room for its copy", lambda: re.search("To do without a copy.*", s.kubectl("get", "events")))[0])
+    s.delete(PODS + "db")
+    s.pod("db", of_claim("db"))
+    comes("the printed command resizes it without one", lambda: s.told("db", "FileSystemResizeSuccessful"))
+
 print("directories")
 s.delete(PODS + "db")
 os.remove(path + ".img")
@@ -76,5 +94,13 @@ os.rename(disk + "/away", manual)
 comes("until it is back", lambda: not fault("manual"))
 sh("mount", "-t", "tmpfs", "other", manual)
 comes("so is one that was replaced", lambda: "was replaced" in fault("manual"))
+s.stop()
+s.start()
+s.patch(CLAIMS + "manual/status", {"status": {"conditions": None}})
+comes("also after a restart", lambda: "was replaced" in fault("manual"))
+s.pod("reader", of_claim("manual"), mount={"readOnly": True})
+s.run("reader", "true")
+s.delete(PODS + "manual")
+comes("until its pods are replaced", lambda: not fault("manual"))
 sh("umount", "--lazy", disk)
 done()

@@ -51,6 +51,11 @@ for old, new, is_ready in ("snapshots", "away", False), ("away", "snapshots", Tr
     os.rename(f"{storage}/{old}", f"{storage}/{new}")
     s.kubectl("annotate", "node", s.name, new + "=1")  # The node then checks at once.
     comes(f"readyToUse follows its data: {is_ready}", lambda wanted=is_ready: s.must("GET", SNAPSHOT + "/one")["status"]["readyToUse"] == wanted)
+    if not is_ready:
+        s.kubectl("annotate", "volumesnapshotcontents", "--all", "skerry.io/listed-by-node-", "skerry.io/unlisted-since-")
+        until("a node has time to list a snapshot", lambda: s.must("GET", SNAPSHOT + "/one")["status"]["readyToUse"])
+        s.kubectl("annotate", "volumesnapshotcontents", "--all", "--overwrite", "skerry.io/unlisted-since=1")
+        comes("one that it never lists is lost", lambda: not s.must("GET", SNAPSHOT + "/one")["status"]["readyToUse"])
 
 s.must("POST", API + "volumesnapshotclasses", {"apiVersion": "snapshot.storage.k8s.io/v1", "kind": "VolumeSnapshotClass", "metadata": {"name": "brief"},
                                                "driver": "rancher.io/local-path", "deletionPolicy": "Delete", "parameters": {"freezeLimit": "1ms"}})

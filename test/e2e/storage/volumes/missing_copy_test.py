@@ -55,4 +55,16 @@ for path, patch, expected in [
 s.until("each is also a Warning", lambda: "has no copy" in s.kubectl("get", "events", "--field-selector", "type=Warning,reason=NotReplicated"))
 check(s.must("GET", "/api/v1/persistentvolumes/pvc-1")["metadata"]["annotations"].get("skerry.io/volume-created") == "true",
       "a volume without a state is assumed to exist on its node")
+
+print("a node that was rolled back cannot clear its report")
+s.account_token()
+s.patch("/api/v1/nodes/till", {"metadata": {"annotations": {"skerry.io/reports-copies": "skerry://v2"}}})
+s.patch("/api/v1/nodes/till/status", {"status": {"nodeInfo": {"containerRuntimeVersion": "skerry://v1"}}})
+s.patch(CLAIM + "/status", {"status": {"conditions": [{"type": "FileSystemFailed", "status": "True", "reason": "FileSystemError",
+                                                       "lastTransitionTime": "2026-01-01T00:00:00Z", "message": "it failed on node till. Wait"}]}})
+s.must("POST", "/api/v1/namespaces/default/pods", {"metadata": {"name": "db"}, "spec": {
+    "nodeName": "till", "containers": [{"name": "c", "image": "db"}], "volumes": [{"name": "v", "persistentVolumeClaim": {"claimName": "data"}}]}})
+check("FileSystemFailed" in str(s.must("GET", CLAIM)["status"]), "it stays while the pod waits")
+s.patch("/api/v1/namespaces/default/pods/db/status", {"status": {"phase": "Running", "startTime": "2026-01-02T00:00:00Z"}})
+s.until("the server clears it when a new pod runs", lambda: "FileSystemFailed" not in str(s.must("GET", CLAIM)["status"]))
 done()

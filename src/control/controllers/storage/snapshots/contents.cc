@@ -5,6 +5,7 @@
 #include "control/controllers/storage/data_source.h"
 #include "control/controllers/storage/snapshots/controller.h"
 #include "kube/api/local_path.h"
+#include "kube/api/node_storage.h"
 #include "kube/api/pod.h"
 #include "kube/api/replication.h"
 #include "kube/api/snapshot_inventory.h"
@@ -25,6 +26,9 @@ constexpr const char* kContentFinalizer = "snapshot.storage.kubernetes.io/volume
 constexpr const char* kPlannedHandle = "skerry.io/planned-handle";
 // Its node has listed the snapshot, so it is lost if the node no longer does. Earlier releases list none.
 constexpr const char* kListedByNode = "skerry.io/listed-by-node";
+// When the server first missed it in the list of a node that keeps one.
+constexpr const char* kUnlistedSince = "skerry.io/unlisted-since";
+constexpr int64_t kInventoryPatienceS = 90;
 constexpr size_t kMostSnapshotRequestsOfNode = 20;
 constexpr seconds kDefaultFreezeLimit{10};
 constexpr int64_t kSnapshotAnswerPatienceS = 30;
@@ -75,8 +79,10 @@ Result<client::Outcome> SnapshotController::keep_content(Json content) {
   const api::Gvr gvr = volume_snapshot::contents_gvr();
   TRY(set_finalizer(gvr, content, kContentFinalizer, true));
   if (was_taken(content)) {
+    const bool awaits_list =
+        annotation(content, kListedByNode).empty() && !json::find(content, "status").contains("error");
     TRY(monitor_content(std::move(content)));
-    return Outcome{};
+    return awaits_list ? Outcome{seconds(kInventoryPatienceS)} : Outcome{};
   }
 
   const std::string id = json::str(content, {"metadata", "uid"});
@@ -123,14 +129,19 @@ Status SnapshotController::monitor_content(Json content) {
   const std::string inventory = annotation(node, volume_snapshot::kInventory);
   const bool is_listed = inventory.find(volume_snapshot::inventory_id(handle->path)) != std::string::npos;
   const bool was_listed = !annotation(content, kListedByNode).empty();
-  if (is_listed && !was_listed) {
-    content["metadata"]["annotations"][kListedByNode] = "true";
+  const int64_t now = context_.clock.now().time_since_epoch() / seconds(1);
+  const auto unlisted_since = parse_int(annotation(content, kUnlistedSince));
+  const bool keeps_list = api::node_storage::reports_copies(node);
+  const bool is_overdue = keeps_list && unlisted_since && *unlisted_since <= now - kInventoryPatienceS;
+  if (!was_listed && (is_listed || (keeps_list && !unlisted_since))) {
+    content["metadata"]["annotations"][is_listed ? kListedByNode : kUnlistedSince] =
+        is_listed ? "true" : std::to_string(now);
     content = TRY(context_.client.update(gvr, "", content))->json();
   }
   const std::string directory = clean_path(annotation(node, api::local_path::kRoot) + volume_snapshot::kDirectory);
   std::string loss;
   if (node.is_null()) loss = "node " + handle->node + " is not in the cluster";
-  else if (was_listed && !is_listed && inventory != volume_snapshot::kTooManyToList &&
+  else if ((was_listed || is_overdue) && !is_listed && inventory != volume_snapshot::kTooManyToList &&
            handle->path.starts_with(directory))
     loss = "node " + handle->node + " no longer has " + handle->path + ": is its disk mounted?";
   Json status = json::find(content, "status");

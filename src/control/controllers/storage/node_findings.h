@@ -1,0 +1,20 @@
+// The conditions of a claim that follow from what several nodes report. Pure.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "kube/api/object.h"
+
+namespace skerry::controllers {
+
+// The UIDs of the claims for which the node has saved a volume (kube/api/volume_generation.h).
+std::vector<std::string> claims_saved_on(const api::Object& node);
+// The message of the condition VolumeSuperseded for the claim of `volume`, or an empty string.
+std::string describe_newer_volume(const Json& volume, const std::vector<api::ObjectPtr>& nodes);
+// Whether the claim works again, although no node is going to clear its condition FileSystemFailed.
+bool is_fault_outdated(const Json& claim, const Json& volume, const std::vector<api::ObjectPtr>& pods,
+                       const std::function<api::ObjectPtr(const std::string&)>& node_named);
+
+}  // namespace skerry::controllers

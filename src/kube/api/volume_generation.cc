@@ -1,0 +1,47 @@
+#include "kube/api/volume_generation.h"
+
+#include <algorithm>
+
+#include "lib/base/strings.h"
+
+namespace skerry::api::volume_generation {
+namespace {
+
+int64_t parse_generation(const std::string& text) {
+  constexpr int64_t kHighest = int64_t{1} << 62;  // Callers add to it.
+  return std::clamp<int64_t>(parse_int(text).value_or(0), 0, kHighest);
+}
+
+}  // namespace
+
+int64_t generation_of(const Json& volume) {
+  return parse_generation(json::str(volume, {"metadata", "annotations", kGeneration}));
+}
+
+std::string returns_to(const Json& volume) {
+  const std::string uid = json::str(volume, {"spec", "claimRef", "uid"});
+  return uid.starts_with(kReturnsTo) ? uid.substr(kReturnsTo.size()) : "";
+}
+
+std::vector<SavedVolume> saved_on(const Json& node) {
+  std::vector<SavedVolume> saved;
+  const Json& annotations = json::object_or_empty(json::find(node, {"metadata", "annotations"}));
+  for (const auto& [key, unused] : annotations.items()) {
+    if (!key.starts_with(kSaved)) continue;
+    const std::string value = json::str(annotations, key);
+    if (const size_t slash = value.find('/'); slash != std::string::npos)
+      saved.push_back({key.substr(kSaved.size()), value.substr(0, slash), parse_generation(value.substr(slash + 1))});
+  }
+  return saved;
+}
+
+const SavedVolume* successor_of(const Json& volume, const std::vector<SavedVolume>& saved) {
+  const SavedVolume* newest = nullptr;
+  for (const SavedVolume& other : saved)
+    if (other.claim_uid == json::str(volume, {"spec", "claimRef", "uid"}) &&
+        other.generation > (newest != nullptr ? newest->generation : generation_of(volume)))
+      newest = &other;
+  return newest != nullptr && newest->name != json::str(volume, {"metadata", "name"}) ? newest : nullptr;
+}
+
+}  // namespace skerry::api::volume_generation

@@ -1,0 +1,35 @@
+// SwapRecords: the PersistentVolumes that a swap has given to a claim, as files in the node's storage directory
+// (kube/api/volume_generation.h). It has no state besides those files.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "kube/api/volume_generation.h"
+#include "lib/base/result.h"
+#include "node/common/options.h"
+
+namespace skerry::agent {
+
+class SwapRecords {
+ public:
+  explicit SwapRecords(const AgentOptions& options);
+
+  std::vector<api::volume_generation::SavedVolume> list() const;
+  // Does nothing for a volume without a generation. Durable on return.
+  Status save(const Json& volume) const;
+  // Before a pod gets the volume. Gone if the datastore has forgotten a swap of it. Otherwise it saves the volume.
+  Status admit(const Json& volume, const Json& claim) const;
+  // Fails if the datastore is from the middle of a swap, and takes a claim's volume for a temporary one.
+  Status check_deletion(const Json& volume) const;
+  // After the volume's data was deleted.
+  Status forget(const Json& volume) const;
+
+ private:
+  Status check_owner(const Json& volume) const;
+  std::string file_of(const Json& volume) const;
+
+  const std::string directory_;
+};
+
+}  // namespace skerry::agent

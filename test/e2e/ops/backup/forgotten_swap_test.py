@@ -1,0 +1,77 @@
+#!/usr/bin/env python3
+"""A datastore snapshot from before a swap of volumes does not silently put pods back on the old ones."""
+import re
+import shlex
+
+from e2e.storage.volumes.disks import CLAIMS, PODS, VOLUMES, Machine, of_claim, until
+from lib import SKERRY, check, done, sh, synchronous, temp_dir
+
+SCHEDULES = "/apis/skerry.io/v1/namespaces/default/backupschedules"
+NIGHTLY = SCHEDULES + "/nightly"
+NAMES = "local", "mirrored"
+synchronous.require_kernel()
+s = Machine("--backup-dir", temp_dir(), "--s3-passphrase", "sesame")
+
+
+def status():
+    return s.must("GET", NIGHTLY).get("status", {})
+
+
+def volume(claim):
+    return s.must("GET", CLAIMS + claim)["spec"]["volumeName"]
+
+
+def warning(claim):
+    return next((c["message"] for c in s.must("GET", CLAIMS + claim)["status"].get("conditions", []) if c["type"] == "VolumeSuperseded"), "")
+
+
+def start_pods():
+    for name in NAMES:
+        if s.gone(PODS + name):
+            s.pod(name, of_claim(name), terminationGracePeriodSeconds=1)
+
+
+def rows(then):
+    start_pods()
+    found = {s.run(name, f"cat /v/rows; echo {then} >/v/rows; sync -f /v") for name in NAMES}
+    s.delete(*(PODS + name for name in NAMES))
+    return found
+
+
+s.claim("local", "16Mi")
+s.must("POST", synchronous.CLAIMS, synchronous.claim("mirrored", size="16Mi"))
+rows("old")
+s.kubectl("annotate", "pv", volume("local"), "skerry.io/replicated=true")
+until("schedules are served", lambda: s.admin("GET", SCHEDULES)[0] == 200)
+s.must("POST", SCHEDULES, {"apiVersion": "skerry.io/v1", "kind": "BackupSchedule", "metadata": {"name": "nightly"}, "spec": {"schedule": "@every 24h", "suspend": True}})
+until("it is idle", lambda: status().get("state") == "Suspended")
+s.patch(NIGHTLY + "/status", {"status": {"lastScheduleTime": "2020-01-01T00:00:00Z"}})
+s.patch(NIGHTLY, {"spec": {"suspend": False}})
+backup, = until("a backup is made", lambda: status().get("backups"))
+sh(SKERRY, "snapshot", "save", "before", "--config", "/dev/null", *s.own)
+old = [volume(name) for name in NAMES]
+s.patch(NIGHTLY, {"metadata": {"annotations": {"skerry.io/restore": backup}}})
+until("it is restored", lambda: status().get("handledRestore") == backup)
+rows("new")
+new = {name: volume(name) for name in NAMES}
+check(s.must("GET", VOLUMES + new["local"])["metadata"]["annotations"].get("skerry.io/replicated") == "true", "a fresh volume stays replicated")
+
+s.stop()
+sh(SKERRY, "snapshot", "restore", "before", "--config", "/dev/null", *s.own)
+s.start()
+start_pods()
+remedies = []
+for name in NAMES:
+    s.until(f"pod {name} waits", lambda name=name: new[name] in str(s.must("GET", PODS + name)["status"]))
+    remedies.append(re.findall("`kubectl (.*?)`", until("its claim says why", lambda name=name: warning(name))))
+check("newer volume" in sh(SKERRY, "status", "--timeout", "30s", *s.own, check=False).stdout, "skerry status reports it")
+
+for _, keep_older in remedies:
+    s.kubectl(*shlex.split(keep_older))
+check(rows("old") == {"old"} and not any(map(warning, NAMES)), "one printed command continues with the older data")
+for use_newer, _ in remedies:
+    s.kubectl(*shlex.split(use_newer))
+until("the claims change", lambda: all(volume(name) == new[name] and s.must("GET", CLAIMS + name)["status"]["phase"] == "Bound" for name in NAMES))
+check(rows("newer") == {"new"} and not any(map(warning, NAMES)), "the other brings the newer data back, even after that")
+check({s.must("GET", VOLUMES + name)["spec"]["persistentVolumeReclaimPolicy"] for name in old} == {"Retain"}, "and retains the older")
+done()
