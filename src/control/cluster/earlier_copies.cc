@@ -4,6 +4,7 @@
 #include "control/cluster/member_files.h"
 #include "lib/base/log.h"
 #include "lib/os/files.h"
+#include "store/replicated/discard.h"
 #include "store/replicated/reseal_log.h"
 #include "store/store/reseal_set_aside.h"
 
@@ -28,10 +29,11 @@ Result<std::vector<std::string>> reseal_earlier_copies(const Layout& layout, con
       remaining.push_back(path);
     }
   }
-  TRY(store::reseal_set_aside_stores(state_file(layout), cipher));
+  // A member's store has done this under its own lock.
+  if (!is_member(layout)) TRY(store::reseal_set_aside_stores(state_file(layout), cipher));
   for (const std::string& path : paths_below(layout.server_dir()))
-    if (path.starts_with(state_file(layout) + "-old") && !path.ends_with("-wal") && !path.ends_with("-shm") &&
-        store::may_have_plaintext(path, cipher))
+    if (store::is_set_aside_store(state_file(layout), path) ? store::may_have_plaintext(path, cipher)
+                                                            : replica::lists_plaintext_writes(path, cipher))
       remaining.push_back(path);
   for (const std::string& directory :
        {snapshot_dir, layout.upgrade_dir() + "/saved", layout.server_dir(), member_dir(layout)})

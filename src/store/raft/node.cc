@@ -423,8 +423,11 @@ void RunningNode::apply() {
 bool RunningNode::prepare_discard(Discard discard) {
   const EntryId last{log_.last(), log_.term_at(log_.last())};
   discard.led_term = log_.led_term();
-  if (applied_ >= log_.base() && applied_ < last.index)
-    if (auto loaded = load(applied_ + 1, last.index)) discard.unapplied = for_machine(applied_ + 1, std::move(*loaded));
+  for (uint64_t index = applied_ + 1; index > log_.base() && index <= std::min(last.index, log_.last()); ++index) {
+    if (auto loaded = load(index, index)) discard.unapplied.push_back(for_machine(index, std::move(*loaded))[0]);
+    else
+      LOG_WARN("raft", "cannot keep entry " << index << ", which the leader may replace: " << loaded.error().message);
+  }
   bool allowed = false;
   unlocked([&] { allowed = machine_.prepare_discard(discard); });
   if (!allowed) consensus_.set_diverged();

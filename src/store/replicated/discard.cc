@@ -15,10 +15,11 @@
 namespace skerry::replica {
 namespace {
 
-constexpr size_t kMostLoggedKeys = 20;
+constexpr char kWriteListEnding[] = ".writes", kPlainWrite[] = "put ";
 
 struct DiscardVerdict {
-  bool lacks_committed = false, lacks_writes = false;
+  bool lacks_committed = false, needs_store = false;
+  std::string write_list;
   std::vector<std::string> unconfirmed_keys;
   int64_t last_write = 0;
 };
@@ -31,14 +32,32 @@ Message message_in(const raft::Entry& entry) {
 
 std::string unconfirmed_write_note(const std::string& file) {
   return file +
-         " has writes that were under way in an outage, and that the cluster lacks. They can have been acknowledged "
-         "only "
-         "if a server was put back from a disk image. `skerry snapshot restore` accepts the file; otherwise delete it";
+         " has writes that were under way in an outage, and that the cluster lacks. "
+         "They can have been acknowledged only if a server was put back from a disk image. " +
+         (file.ends_with(kWriteListEnding) ? "In that case repeat them"
+                                           : "In that case `skerry snapshot restore` accepts the file, but discards "
+                                             "all later writes and removes the other servers") +
+         "; otherwise delete the file";
+}
+
+void list_writes(const store::Decided& step, bool was_refused, DiscardVerdict& verdict) {
+  for (size_t i = 0; i < step.transaction.operations.size(); ++i) {
+    const store::Operation& operation = step.transaction.operations[i];
+    verdict.unconfirmed_keys.push_back(operation.key);
+    if (operation.kind == store::Operation::Kind::kDelete) {
+      verdict.write_list += "delete " + operation.key + "\n";
+    } else if (operation.value) {
+      verdict.write_list += kPlainWrite + operation.key + " " + *operation.value + "\n";
+    } else {
+      verdict.write_list += "encrypted " + operation.key + " " + base64_encode(*step.written[i]) + "\n";
+      verdict.needs_store |= !was_refused;
+    }
+  }
 }
 
 DiscardVerdict judge_discard(const Options& options, store::Copy& copy, const raft::Discard& discard) {
   DiscardVerdict verdict;
-  store::Epochs own = store::epochs_of(copy), leaders;
+  store::Epochs own = store::epochs_of(copy).value_or(store::Epochs()), leaders;
   if (!discard.snapshot.empty()) leaders = store::epochs_in_file(discard.snapshot).value_or(store::Epochs());
   verdict.last_write = store::kept_revisions(options.store.path).value_or(store::KeptRevisions()).newest;
   const auto snapshot_lacks_it = [&] {
@@ -53,12 +72,8 @@ DiscardVerdict judge_discard(const Options& options, store::Copy& copy, const ra
     if (message.steps.empty()) continue;
     verdict.last_write = message.steps.back().revision;
     if (discard.snapshot.empty() ? entry.index < discard.first : !snapshot_lacks_it()) continue;
-    verdict.lacks_writes = true;
     verdict.lacks_committed |= entry.index <= discard.committed;
-    if (entry.term == discard.led_term) continue;
-    for (const store::Decided& step : message.steps)
-      for (const store::Operation& operation : step.transaction.operations)
-        if (verdict.unconfirmed_keys.size() < kMostLoggedKeys) verdict.unconfirmed_keys.push_back(operation.key);
+    for (const store::Decided& step : message.steps) list_writes(step, entry.term == discard.led_term, verdict);
   }
   return verdict;
 }
@@ -95,18 +110,25 @@ bool keep_discarded_writes(const Options& options, store::Copy& copy, const raft
   if (copy.applied().index == 0) return true;
   const DiscardVerdict verdict = judge_discard(options, copy, discard);
   if (verdict.lacks_committed) return false;
+  if (options.replaced_store.empty()) return true;
+  const std::string unconfirmed = options.store.path + store::kUnconfirmedSuffix + std::to_string(verdict.last_write);
+  const auto report = [&](const std::string& file, const Status& saved) {
+    if (!saved)
+      LOG_WARN("store", "cannot keep the data that the leader replaces in " << file << ": " << saved.error().message);
+    else if (file == options.replaced_store) LOG_INFO("store", "the data that the leader replaces stays in " << file);
+    else LOG_WARN("store", unconfirmed_write_note(file));
+  };
+  if (!verdict.write_list.empty()) {
+    LOG_WARN("store", "the leader lacks this server's unconfirmed writes to " << join(verdict.unconfirmed_keys, ", "));
+    const std::string file = unconfirmed + kWriteListEnding;
+    report(file, os::write_file_atomic(file, verdict.write_list, 0600));
+  }
   // A snapshot may lack writes without showing it, because leaders of earlier versions record no epochs.
-  if (options.replaced_store.empty() || (!verdict.lacks_writes && discard.snapshot.empty())) return true;
-  const std::string keys = join(verdict.unconfirmed_keys, ", ");
-  const std::string file = keys.empty()
-                               ? options.replaced_store
-                               : options.store.path + store::kUnconfirmedSuffix + std::to_string(verdict.last_write);
-  const Status saved = save_with_entries(options, copy, discard.unapplied, file);
-  remove_discard_draft(options);
-  if (!keys.empty()) LOG_WARN("store", "the leader lacks this server's unconfirmed writes to " << keys);
-  if (!saved) LOG_WARN("store", "cannot keep the data that the leader replaces: " << saved.error().message);
-  else if (keys.empty()) LOG_INFO("store", "the data that the leader replaces stays in " << file);
-  else LOG_WARN("store", unconfirmed_write_note(file));
+  if (verdict.needs_store || !discard.snapshot.empty()) {
+    const std::string file = verdict.needs_store ? unconfirmed : options.replaced_store;
+    report(file, save_with_entries(options, copy, discard.unapplied, file));
+    remove_discard_draft(options);
+  }
   return true;
 }
 
@@ -116,9 +138,18 @@ std::vector<std::string> unconfirmed_write_notes(const std::string& path) {
   const std::string directory = path.substr(0, path.rfind('/') + 1), prefix = path + store::kUnconfirmedSuffix;
   std::vector<std::string> notes;
   for (const std::string& name : os::list_directory(directory + ".").value_or(std::vector<std::string>()))
-    if (const std::string file = directory + name; file.starts_with(prefix) && parse_int(file.substr(prefix.size())))
+    if (const std::string file = directory + name;
+        file.starts_with(prefix) && (file.ends_with(kWriteListEnding) || store::is_set_aside_store(path, file)))
       notes.push_back(unconfirmed_write_note(file));
   return notes;
+}
+
+bool lists_plaintext_writes(const std::string& file, const store::Cipher& cipher) {
+  if (!file.ends_with(kWriteListEnding)) return false;
+  const auto text = os::read_file(file);
+  return !text || std::ranges::any_of(cipher.prefixes(), [&](const std::string& prefix) {
+    return text->find(kPlainWrite + prefix) != std::string::npos;
+  });
 }
 
 }  // namespace skerry::replica

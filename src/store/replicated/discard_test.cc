@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include "lib/os/files.h"
 #include "store/raft/log_files.h"
 #include "store/replicated/message.h"
 #include "store/replicated/testing.h"
@@ -50,7 +51,7 @@ struct ImagedCluster : Cluster {
       if (cuts_logs) REQUIRE((*this)[id].node().cut_log());
   }
   // Stops `first` with a write that only its log has, as a power cut would or after it has given up the lead.
-  void leave_uncommitted_write(bool gives_up_lead) {
+  void leave_uncommitted_write(bool gives_up_lead, bool encrypted) {
     for (const MemberId id : {second, third, first}) stop(id);
     const Options own = options_of(first);
     raft::LogFiles files(own.raft.dir, 0);
@@ -58,6 +59,7 @@ struct ImagedCluster : Cluster {
     Message write{Kind::kWrites};
     store::Decided& step = write.steps.emplace_back();
     step.transaction.operations.push_back({store::Operation::Kind::kPut, "/unique", make_bytes("x")});
+    if (encrypted) step.written.push_back(make_bytes("y"));
     step.revision = store::kept_revisions(own.store.path).value().newest + 1;
     write.tickets.emplace_back();
     const uint64_t term = entries.head().term + 1;
@@ -101,19 +103,25 @@ TEST_CASE("discard: a snapshot that lacks a committed write is refused") {
   CHECK(c[c.first].get("/unique"));
 }
 
-TEST_CASE("discard: uncommitted writes are kept, and reported if they may have been acknowledged") {
-  for (const auto& [by_snapshot, gives_up_lead] : {std::pair{false, false}, {true, false}, {false, true}}) {
+TEST_CASE("discard: uncommitted writes are listed, and the store is copied only for a snapshot or an encrypted value") {
+  for (const auto& [by_snapshot, gives_up_lead, encrypted] :
+       {std::tuple{false, false, false}, {true, false, false}, {false, true, true}, {false, false, true}}) {
     ImagedCluster c;
-    c.leave_uncommitted_write(gives_up_lead);
+    c.leave_uncommitted_write(gives_up_lead, encrypted);
     c.continue_without_first(c.stored_log(c.first).head().term, by_snapshot);
     c.start(c.first);
     REQUIRE(eventually([&] { return c[c.first].get("/other").has_value(); }));
     CHECK_FALSE(c[c.first].get("/unique"));
-    const auto notes = unconfirmed_write_notes(c.options_of(c.first).store.path);
-    REQUIRE(notes.size() == (gives_up_lead ? 0 : 1));
+    auto notes = unconfirmed_write_notes(c.options_of(c.first).store.path);
+    REQUIRE(notes.size() == (encrypted && !gives_up_lead ? 2 : 1));
+    for (std::string& note : notes) note.resize(note.find(' '));
+    std::ranges::sort(notes);
+    CHECK(os::read_file(notes.back()).value() == (encrypted ? "encrypted /unique eQ==\n" : "put /unique x\n"));
+    CHECK(os::exists(c.options.replaced_store) == by_snapshot);
+    if (!by_snapshot && notes.size() == 1) continue;
     store::SqliteOptions restored;
     restored.path = c.folder.path + "/restored";
-    const std::string kept = notes.empty() ? c.options.replaced_store : notes[0].substr(0, notes[0].find(' '));
+    const std::string kept = by_snapshot ? c.options.replaced_store : notes[0];
     REQUIRE(store::restore_snapshot(kept, restored.path));
     CHECK(store::open_sqlite_store(restored, c.clock).value()->get("/unique"));
   }

@@ -138,8 +138,13 @@ Status Leader::flush(Kind kind, MonoTime now) {
     std::vector<store::Value> values = parts_.copy.heartbeats(0);
     // As part of the takeover, the epoch is there before this leader answers anybody.
     if (kind == Kind::kTakeover && parts_.options.records_epochs) {
-      std::string epochs = store::with_new_epoch(store::epochs_of(parts_.copy), term_.ahead.last_write, form.revision);
-      values.push_back({store::kEpochsKey, ++form.revision, make_bytes(std::move(epochs))});
+      // A member may stop between the parts of the takeover, with a heartbeat as its last write.
+      int64_t last_write = term_.ahead.last_write;
+      for (const store::Value& value : values) last_write = std::max(last_write, value.revision);
+      if (const auto earlier = store::epochs_of(parts_.copy)) {
+        std::string epochs = store::with_new_epoch(*earlier, last_write, form.revision);
+        values.push_back({store::kEpochsKey, ++form.revision, make_bytes(std::move(epochs))});
+      }
     }
     term_.decided.index = TRY(parts_.node.propose(term_.number, encode_in_parts(form, values)));
     term_.decided.beat = term_.ahead.revision = form.revision;

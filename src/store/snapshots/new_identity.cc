@@ -18,6 +18,7 @@ Status change_objects(store::Store& store, const std::string& prefix, const std:
   for (std::string after;;) {
     const store::Page page = TRY(store.read("/registry/" + prefix, after, kKeysAtOnce));
     store::Transaction changes;
+    changes.deletes = true;  // A full store accepts it too.
     for (const store::Value& entry : page.values) {
       after = entry.key;
       if (!entry.value) return internal_error(entry.key + " cannot be read");

@@ -67,9 +67,17 @@ bool was_restored_since(const Epochs& epochs, const Observation& seen) {
   });
 }
 
-Epochs epochs_of(Store& store) {
+bool is_still_lost(const Epochs& epochs, const Observation& seen, int64_t lacking_id) {
+  const auto has = [&](int64_t id) { return std::ranges::find(epochs, id, &Epoch::id) != epochs.end(); };
+  return has(lacking_id) || !has(seen.epoch_id);
+}
+
+Result<Epochs> epochs_of(Store& store) {
   const Result<Value> stored = store.get(kEpochsKey);
-  return stored && stored->value ? parse_epochs(*stored->value) : Epochs();
+  if (!stored && stored.error().is(Reason::kNotFound)) return Epochs();
+  if (!stored) return stored.error();
+  if (!stored->value) return internal_error("the datastore's epochs cannot be read");
+  return parse_epochs(*stored->value);
 }
 
 Result<Epochs> epochs_in_file(const std::string& path) {
@@ -84,10 +92,11 @@ Status begin_epoch(Store& store, const std::string& path) {
   const int64_t last_write = TRY(kept_revisions(path)).newest, start = store.revision();
   // A server that keeps failing to start must not push all other epochs out of the list.
   if (const Result<Value> stored = store.get(kEpochsKey); stored && stored->revision == start) return {};
+  const Epochs epochs = TRY(epochs_of(store));
   Transaction transaction;
   transaction.deletes = true;  // A full store accepts it too.
   transaction.operations.push_back(
-      {Operation::Kind::kPut, kEpochsKey, make_bytes(with_new_epoch(epochs_of(store), last_write, start))});
+      {Operation::Kind::kPut, kEpochsKey, make_bytes(with_new_epoch(epochs, last_write, start))});
   TRY(store.commit(std::move(transaction)));
   return {};
 }

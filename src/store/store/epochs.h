@@ -2,8 +2,8 @@
 //
 // Revisions alone cannot show that, because a store that starts from an old disk image gives them out again. So each
 // start of a single server and each new Raft leader adds an epoch with a random ID. The list is an ordinary value,
-// which snapshots and earlier versions carry along. An epoch that was not recorded only hides a loss, and never
-// suggests one.
+// which snapshots and earlier versions carry along. An epoch that was not recorded hides a loss. It suggests
+// one only if it is the first after a restore.
 #pragma once
 
 #include <cstdint>
@@ -44,8 +44,11 @@ std::string with_new_epoch(Epochs epochs, int64_t last_write, int64_t start);
 // Whether the epochs prove that their store has another history than the one that was seen.
 bool contradicts(const Epochs& epochs, const Observation& seen);
 bool was_restored_since(const Epochs& epochs, const Observation& seen);
+// Whether a loss that was found in the epoch `lacking_id` is not undone. A server that resumes from a snapshot of its
+// memory begins no epoch, so its later writes hide the loss from contradicts().
+bool is_still_lost(const Epochs& epochs, const Observation& seen, int64_t lacking_id);
 
-Epochs epochs_of(Store& store);  // Empty if they cannot be read.
+Result<Epochs> epochs_of(Store& store);
 Result<Epochs> epochs_in_file(const std::string& path);
 // For a single server's store at `path`, before its first write.
 Status begin_epoch(Store& store, const std::string& path);

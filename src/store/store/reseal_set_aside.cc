@@ -70,6 +70,10 @@ Status rewrite_set_aside(const std::string& file, const std::string& draft, cons
 
 }  // namespace
 
+bool is_set_aside_store(const std::string& path, const std::string& file) {
+  return file.starts_with(path) && is_set_aside_suffix(file.substr(path.size()));
+}
+
 bool may_have_plaintext(const std::string& file, const Cipher& cipher) {
   StaleEntries stale;
   return !find_stale_entries(file, cipher, stale) || stale.has_plaintext;
@@ -84,7 +88,7 @@ Status reseal_set_aside_stores(const std::string& path, const Cipher& cipher) {
   Status all;
   for (const std::string& name : TRY(os::list_directory(directory + "."))) {
     const std::string file = directory + name;
-    if (!file.starts_with(path) || !is_set_aside_suffix(file.substr(path.size()))) continue;
+    if (!is_set_aside_store(path, file)) continue;
     // An interrupted restore leaves a hard link to the store itself.
     if (std::error_code unknown; std::filesystem::equivalent(file, path, unknown)) continue;
     StaleEntries stale;

@@ -10,6 +10,9 @@ namespace skerry::store {
 // With a revision, it names a store with writes that a Raft member had to discard.
 inline constexpr char kUnconfirmedSuffix[] = "-unconfirmed.";
 
+// Whether `file` is one of the stores that were set aside from the one at `path`.
+bool is_set_aside_store(const std::string& path, const std::string& file);
+
 // Whether a store or snapshot is unreadable, or has plaintext that `cipher` would encrypt.
 bool may_have_plaintext(const std::string& file, const Cipher& cipher);
 
