@@ -21,7 +21,7 @@ StoreKind store_kind(const ClusterOptions& options, const Layout& layout) {
 Status prepare_datastore(const DatastoreParts& parts) {
   TRY(check_not_moving(parts.layout));
   const StoreKind kind = store_kind(parts.options, parts.layout);
-  // A Raft member gets what it lacks from the others, unless it is reset.
+  // A Raft member gets what it lacks from the others, unless it is reset or alone.
   if (parts.options.accept_data_loss && !is_member(parts.layout) && parts.options.server.empty() &&
       os::is_directory(parts.layout.server_dir()))
     TRY(note_lost_writes(parts.layout));
@@ -41,6 +41,9 @@ Result<Datastore> open_datastore(const DatastoreParts& parts, const store::Ciphe
       return Datastore{nullptr, TRY(store::open_sqlite_store(file, parts.clock))};
     case StoreKind::kRaft: {
       OpenMember member = TRY(open_member(parts, file));
+      if (file.accept_loss && member.store->node().members().size() == 1 &&
+          member.store->node().members()[0].name == parts.options.node_name())
+        TRY(note_lost_writes(parts.layout));
       auto membership = std::make_shared<Membership>(parts, std::move(member));
       return Datastore{membership, {membership, &membership->store()}};
     }

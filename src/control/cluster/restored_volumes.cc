@@ -19,8 +19,12 @@ std::string lost_writes_note(const Layout& layout) { return layout.server_dir() 
 
 Status note_lost_writes(const Layout& layout) { return os::write_file_atomic(lost_writes_note(layout), "", 0600); }
 
-Status mark_synchronous_volumes(store::Store& store, const Clock& clock) {
-  const auto mark = [now = std::to_string(clock.now().time_since_epoch() / seconds(1))](Json& volume) {
+Status mark_synchronous_volumes(store::Store& store, const Clock& clock, std::string_view only_on) {
+  const auto mark = [only_on, now = std::to_string(clock.now().time_since_epoch() / seconds(1))](Json& volume) {
+    if (!only_on.empty()) {
+      const auto record = api::replication::record_of(volume);
+      if (!record || record->find(only_on) == nullptr || !api::replication::restore_of(volume).empty()) return;
+    }
     if (api::replication::is_synchronous(volume)) volume["metadata"]["annotations"][api::replication::kRestored] = now;
   };
   return backup::change_objects(store, "persistentvolumes/", mark);

@@ -1,14 +1,16 @@
 // Marks the records of synchronous volumes after the datastore may have lost writes (api::replication::kRestored).
 #pragma once
 
+#include <string_view>
+
 #include "kube/layout/layout.h"
 #include "lib/base/clock.h"
 #include "store/store/store.h"
 
 namespace skerry::app {
 
-// Conflict if a volume changes meanwhile.
-Status mark_synchronous_volumes(store::Store& store, const Clock& clock);
+// Conflict if a volume changes meanwhile. With `only_on`, it marks only unmarked volumes with a copy on that node.
+Status mark_synchronous_volumes(store::Store& store, const Clock& clock, std::string_view only_on = {});
 
 // Call before a restore, a cluster reset or an accepted loss takes effect.
 Status note_lost_writes(const Layout& layout);

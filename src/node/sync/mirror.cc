@@ -22,7 +22,7 @@ std::string cluster_note(const Acquaintance& known) { return known.cluster + " "
 
 // It repeats the cluster note, so that it is ignored once an earlier version has changed that.
 std::string epoch_note(const Acquaintance& known) {
-  return cluster_note(known) + " " + std::to_string(known.last_write) + " " + known.epoch;
+  return cluster_note(known) + " " + std::to_string(known.last_write) + " " + known.epoch + " " + known.lacking_epoch;
 }
 
 std::string epoch_note_key() { return std::string(state_keys::kCluster) + "/epoch"; }
@@ -261,9 +261,10 @@ Mirror::Mirror(MirrorStore& store, NodeState& state, std::string node_name, clie
     known = {note->substr(0, space), space == std::string::npos ? 0 : parse_int(note->substr(space + 1)).value_or(0)};
   }
   const std::string epoch = state.get(epoch_note_key()).value_or("");
-  if (const auto fields = split(epoch, ' '); fields.size() == 4 && epoch.starts_with(cluster_note(known) + " ")) {
+  if (const auto fields = split(epoch, ' '); fields.size() >= 4 && epoch.starts_with(cluster_note(known) + " ")) {
     known.last_write = parse_int(fields[2]).value_or(0);
     known.epoch = fields[3];
+    if (fields.size() > 4) known.lacking_epoch = fields[4];
   }
   uplink_ = std::make_unique<MirrorGuard>(MirrorGuard::Parts{
       .uplink = uplink,
@@ -277,7 +278,7 @@ Mirror::Mirror(MirrorStore& store, NodeState& state, std::string node_name, clie
           },
       .tell =
           [this](const Estrangement& e) {
-            if (estrangement_handler_) estrangement_handler_(e);
+            for (const auto& handler : estrangement_handlers_) handler(e);
           },
       .save_deferred = [&state](const Acquaintance& a) { state.put_deferred(epoch_note_key(), epoch_note(a)); }});
   add_collection(api::kPods, {.ns = "", .label_selector = "", .field_selector = "spec.nodeName=" + node_name_});

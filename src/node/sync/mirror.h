@@ -63,7 +63,10 @@ class Mirror final : public client::NodeSources {
   // Reports that the server has listed a collection for the first time in this run.
   void on_fresh(std::function<void(const api::Gvr&)> handler);
   // Reports whether the server belongs to the mirrored cluster, once that is known and whenever it changes.
-  void on_estrangement(std::function<void(const Estrangement&)> handler) { estrangement_handler_ = std::move(handler); }
+  void on_estrangement(std::function<void(const Estrangement&)> handler) {
+    estrangement_handlers_.push_back(std::move(handler));
+  }
+  bool is_ahead_of_server() const { return uplink_->likeness() == Likeness::kOlderState; }
   // Reports that an object that a pod needs has changed or is known to be missing.
   void on_reference(std::function<void(const std::string& pod_uid)> handler);
 
@@ -124,7 +127,7 @@ class Mirror final : public client::NodeSources {
   const std::string node_name_;
   Executor& uplink_work_;
   const ReferencesOf references_of_;
-  std::function<void(const Estrangement&)> estrangement_handler_;
+  std::vector<std::function<void(const Estrangement&)>> estrangement_handlers_;
   LookupFilter lookup_filter_;
   std::unique_ptr<MirrorGuard> uplink_;  // It must outlive the watches below.
   std::map<api::Gvr, std::unique_ptr<Collection>> collections_;

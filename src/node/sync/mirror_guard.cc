@@ -59,14 +59,14 @@ void MirrorGuard::saw(int64_t revision) {
 
 void MirrorGuard::save() {
   std::lock_guard l(turn_);
-  if (cluster_.empty() || told_.why != Likeness::kSame || saved_ == seen_) return;
+  const Acquaintance saved = *record_.lock();
+  if (saved.cluster.empty() || told_.why != Likeness::kSame || saved.revision == seen_) return;
   save_record();
 }
 
 void MirrorGuard::save_record() {
   auto record = record_.lock();
-  record->cluster = cluster_;
-  record->revision = saved_ = seen_;
+  record->revision = seen_;
   parts_.save(*record);
 }
 
@@ -88,17 +88,14 @@ Result<api::Response> MirrorGuard::send(api::Request request) {
 }
 
 Result<std::unique_ptr<api::Watch>> MirrorGuard::watch(api::Request request, api::WatchHandler handler) {
-  bool estranged;
-  {
-    std::lock_guard l(turn_);
-    estranged = told_.why != Likeness::kSame;
-  }
-  if (estranged) TRY(verify());  // before it sends all it has, again and again
-  bool ask = request.options.send_initial_events || request.options.resource_version.empty() ||
-             request.options.resource_version == "0";
+  if (likeness_ != Likeness::kSame) TRY(verify());  // before it sends all it has, again and again
+  const std::string subject = request.gvr.group_resource() + "/" + request.ns + "/" + request.options.field_selector;
+  const bool lists = request.options.send_initial_events || request.options.resource_version.empty() ||
+                     request.options.resource_version == "0";
   const bool is_durable = !has_heartbeats(request.gvr);
   auto gate =
       std::make_shared<Gate>([this, is_durable, to = std::move(handler)](std::span<const api::WatchEvent> events) {
+        if (events.empty() || events.back().type == api::EventType::kError) doubtful_ = true;
         for (auto& event : events) {
           if (event.type == api::EventType::kError) continue;
           saw(event.object->meta().revision);
@@ -112,11 +109,17 @@ Result<std::unique_ptr<api::Watch>> MirrorGuard::watch(api::Request request, api
     doubtful_ = true;
     return watch;
   }
+  bool ask = lists;
   if (!ask) {
     std::lock_guard l(turn_);
     ask = doubtful_ || !answer_ || parts_.clock.mono() - asked_at_ > kAskAgain;
   }
   if (ask) TRY(verify());
+  {
+    std::lock_guard l(turn_);
+    if (relisted_ && relisted_->insert(subject).second && !lists)
+      return Error(Reason::kExpired, "the revision belongs to a state that this node has given up");
+  }
   gate->let_through();
   return watch;
 }
@@ -139,9 +142,11 @@ Status MirrorGuard::ask() {
   Acquaintance known = *record_.lock();
   known.revision = seen_;  // before the question: the answer may not be older
   Acquaintance server = TRY(this->server(known));
-  // A server that resumes from a snapshot of its memory begins no epoch, and its revisions catch up in time.
-  if (server.lacks_writes) lacking_epoch_ = epoch_id(server);
-  else server.lacks_writes = !lacking_epoch_.empty() && lacking_epoch_ == epoch_id(server);
+  if (server.epoch.empty()) server.lacks_writes = !known.lacking_epoch.empty();  // No answer changes no verdict.
+  if (server.lacks_writes && known.lacking_epoch.empty()) {
+    record_.lock()->lacking_epoch = epoch_id(server);
+    save_record();
+  }
   const Likeness likeness = compare(known, server);
   if (likeness != Likeness::kSame) {
     const std::string token = acceptance(known, server);
@@ -163,16 +168,20 @@ Status MirrorGuard::ask() {
                                                    << " from now on, as its annotation requests");
     seen_ = server.revision;
     record_.lock()->last_write = 0;
+    relisted_.emplace();
   }
-  lacking_epoch_.clear();
-  record_.lock()->epoch = server.epoch;
-  tell({});
+  bool is_due = known.cluster != server.cluster || likeness != Likeness::kSame || epoch_id(known) != epoch_id(server) ||
+                !known.lacking_epoch.empty();
   saw(server.revision);
-  if (cluster_ != server.cluster || seen_ - saved_ >= kSaveEvery || likeness != Likeness::kSame ||
-      epoch_id(known) != epoch_id(server)) {
-    cluster_ = server.cluster;
-    save_record();
+  {
+    auto record = record_.lock();
+    record->cluster = server.cluster;
+    record->epoch = server.epoch;
+    record->lacking_epoch.clear();
+    is_due |= seen_ - record->revision >= kSaveEvery;
   }
+  if (is_due) save_record();
+  tell({});
   return {};
 }
 
@@ -181,6 +190,9 @@ Result<Acquaintance> MirrorGuard::server(const Acquaintance& known) {
   options.field_selector = "metadata.name=kube-system";
   options.label_selector = std::string(api::epoch_check::kSelector) +
                            (known.epoch.empty() ? "0" : known.epoch + "." + std::to_string(known.last_write));
+  for (const std::string& term : {known.cluster, known.lacking_epoch})
+    if (!known.epoch.empty() && !term.empty())
+      options.label_selector += "," + std::string(api::epoch_check::kSelector) + term;
   api::List list = TRY(parts_.uplink.list(api::kNamespaces, "", options));
   if (list.revision < seen_) {
     // A watch tells of a write a moment before lists of other kinds count it. Asked for it by name, a server that has
@@ -203,6 +215,7 @@ bool MirrorGuard::accepted(const std::string& token) {
 void MirrorGuard::tell(Estrangement now) {
   if (std::exchange(has_told_, true) && now == told_) return;
   if (now.why != Likeness::kSame) LOG_WARN("mirror", now.message);
+  likeness_ = now.why;
   told_ = std::move(now);
   parts_.tell(told_);
 }

@@ -4,13 +4,15 @@
 // their volumes. So each list, and each watch that begins with one, counts only when the server has shown afterwards
 // that it is the one this node knows: by the cluster's identity (the uid of its namespace kube-system, made once) and a
 // history that includes what was seen. Until then nothing of it reaches the mirror, which stays as if the server were
-// away. Watches that go on where they were ask only after a failure, and once an hour.
+// away. Watches that go on where they were ask only after an interruption, and once an hour.
 //
 // Whoever wants the node to serve that server all the same says so in an annotation of the Node (kAcceptAnnotation).
 #pragma once
 
 #include <atomic>
 #include <functional>
+#include <optional>
+#include <set>
 #include <string>
 
 #include "kube/client/client.h"
@@ -26,9 +28,10 @@ inline constexpr const char* kAcceptAnnotation = "skerry.io/accept-cluster";
 struct Acquaintance {
   std::string cluster;
   int64_t revision = 0;
-  std::string epoch{};        // see kube/api/epoch_check.h
-  int64_t last_write = 0;     // of what is known: the last revision that was no heartbeat
-  bool lacks_writes = false;  // of a server: its answer to the epoch check
+  std::string epoch{};          // see kube/api/epoch_check.h
+  int64_t last_write = 0;       // of what is known: the last revision that was no heartbeat
+  bool lacks_writes = false;    // of a server: its answer to the epoch check
+  std::string lacking_epoch{};  // of what is known: the ID of the epoch that was first found to lack writes
 };
 enum class Likeness { kSame, kOtherCluster, kOlderState };
 // Pure: is the server the one that is known?
@@ -55,12 +58,7 @@ class MirrorGuard final : public client::Client {
     std::function<void(const Estrangement&)> tell;
     std::function<void(const Acquaintance&)> save_deferred{};  // after each write that is seen
   };
-  explicit MirrorGuard(Parts parts)
-      : parts_(std::move(parts)),
-        cluster_(parts_.known.cluster),
-        seen_(parts_.known.revision),
-        saved_(seen_),
-        record_(parts_.known) {}
+  explicit MirrorGuard(Parts parts) : parts_(std::move(parts)), seen_(parts_.known.revision), record_(parts_.known) {}
 
   Result<api::Response> send(api::Request request) override;
   Result<std::unique_ptr<api::Watch>> watch(api::Request request, api::WatchHandler handler) override;
@@ -71,6 +69,7 @@ class MirrorGuard final : public client::Client {
   // A revision that is known to have been.
   void saw(int64_t revision);
   void save();
+  Likeness likeness() const { return likeness_; }
 
  private:
   Status verify();
@@ -82,6 +81,7 @@ class MirrorGuard final : public client::Client {
   void tell(Estrangement now);
 
   const Parts parts_;
+  std::atomic<Likeness> likeness_{Likeness::kSame};
   std::atomic<uint64_t> asked_{0};
   std::atomic<bool> doubtful_{true};  // something has failed since the server was asked
 
@@ -89,11 +89,9 @@ class MirrorGuard final : public client::Client {
   uint64_t covered_ = 0;  // the questions that the last answer is good for
   Status answer_;
   MonoTime asked_at_{};
-  std::string cluster_;
   std::atomic<int64_t> seen_;
-  int64_t saved_;
-  Guarded<Acquaintance> record_;  // what is saved; watches update it without turn_
-  std::string lacking_epoch_;     // the ID of the last epoch that lacked writes
+  Guarded<Acquaintance> record_;                   // what is saved; watches update it without turn_
+  std::optional<std::set<std::string>> relisted_;  // the watches that have begun anew since an acceptance
   Estrangement told_;
   bool has_told_ = false;
 };

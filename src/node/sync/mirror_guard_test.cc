@@ -4,6 +4,8 @@
 
 #include <vector>
 
+#include "kube/api/epoch_check.h"
+
 using namespace skerry;
 using namespace skerry::agent;
 
@@ -26,6 +28,7 @@ struct Swapped : client::Client {
   int64_t revision = 100;
   int64_t lag = 0;  // of lists that name no revision
   std::string accepts;
+  Json epoch_answer = Json::object();
   int questions = 0;
   api::WatchHandler to_watcher;
 
@@ -34,7 +37,8 @@ struct Swapped : client::Client {
     if (r.verb == api::Verb::kList) {
       auto list = std::make_shared<api::List>();
       list->revision = r.options.resource_version.empty() ? revision - lag : revision;
-      if (r.gvr == api::kNamespaces) ++questions, list->items.push_back(plain("Namespace", "kube-system", cluster, 3));
+      if (r.gvr == api::kNamespaces)
+        ++questions, list->items.push_back(plain("Namespace", "kube-system", cluster, 3, epoch_answer));
       answer.list = list;
     } else {
       answer.object = plain("Node", "n", "u", 5, {{kAcceptAnnotation, accepts}});
@@ -137,4 +141,27 @@ TEST_CASE("mirror guard: a server whose lists are a moment behind its watches is
   g.server.lag = 1;
   CHECK(g.watch(true) == 2);
   CHECK(g.told.why == Likeness::kSame);
+}
+
+TEST_CASE("mirror guard: a loss is found after a broken watch, outlasts a restart, and its acceptance causes a list") {
+  GuardedMirror g{{"A", 50, "7.0.50"}};
+  g.server.epoch_answer = {{api::epoch_check::kEpoch, "7.0.100"}};
+  CHECK(g.watch(true) == 2);
+  const std::span<const api::WatchEvent> end;
+  api::Request request;
+  const auto running = g.guard.watch(request, [](auto) {});
+  g.server.to_watcher(end);
+  g.server.epoch_answer[api::epoch_check::kLacksWrites] = "true";
+  CHECK(g.watch(false) == -1);
+
+  GuardedMirror restarted{g.saved};  // Its server is of a version without epochs.
+  restarted.server.revision = 500;
+  CHECK(restarted.watch(true) == -1);
+  restarted.server.accepts = "A@101";
+  request.options.resource_version = "101";
+  const auto resumed = restarted.guard.watch(request, [](auto) {});
+  CHECK((!resumed && resumed.error().is(Reason::kExpired)));
+  CHECK(restarted.watch(true) == 2);
+  CHECK(restarted.watch(false) == 2);
+  CHECK(restarted.saved.lacking_epoch.empty());
 }

@@ -20,7 +20,7 @@ namespace {
 
 constexpr const char* kWatchVolumesKey = "/";  // No volume has this name.
 constexpr int kUrgentAttempts = 6, kFailuresToReport = 4;
-constexpr milliseconds kSetAsideCheckInterval{10'000};
+constexpr milliseconds kCopyRecheckInterval{10'000};
 
 std::string describe_record(const api::replication::Record& record) {
   std::string text = "term " + std::to_string(record.term) + ", primary " +
@@ -39,6 +39,9 @@ SynchronousCopies::SynchronousCopies(Parts parts)
       processes_(parts_.options, [this](const std::string& volume) { on_process(volume); }) {
   parts_.mirror.source(api::kNodes).add_handler([this](const api::ObjectPtr&, const api::ObjectPtr& node) {
     if (node && node->meta().name == parts_.options.node_name) on_node(*node);
+  });
+  parts_.mirror.on_estrangement([this](const Estrangement& now) {
+    if (now.why == Likeness::kOlderState) queue_.enqueue(kWatchVolumesKey);
   });
   on_return_.emplace(parts_.uplink, [this] {
     for (const std::string& volume : std::exchange(*compared_.lock(), {})) queue_.enqueue(volume);
@@ -117,13 +120,16 @@ Result<client::Outcome> SynchronousCopies::reconcile(const client::Key& key) {
     watch_volumes();
     return client::Outcome{};
   }
+  // The mirror is then frozen, and does not show that the server waits for this copy's report.
+  const bool polls = parts_.mirror.is_ahead_of_server();
+  if (polls) compared_.lock()->erase(key);
   const Status done = sync(key);
   const bool has_set_aside = !replication::copies_set_aside(directory_of(key)).empty() ||
                              exists(replication::replaced_blocks_file(directory_of(key)));
   auto retries = retries_.lock();
   if (done) {
     retries->erase(key);
-    return client::Outcome{.requeue_after = has_set_aside ? kSetAsideCheckInterval : milliseconds(0)};
+    return client::Outcome{.requeue_after = has_set_aside || polls ? kCopyRecheckInterval : milliseconds(0)};
   }
   // Writes to the volume may be waiting for this, so the back-off stays short.
   Backoff& retry = retries->try_emplace(key, Backoff{milliseconds(50), seconds(2)}).first->second;

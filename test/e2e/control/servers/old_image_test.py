@@ -3,9 +3,17 @@
 import os
 import shutil
 import signal
+import sqlite3
+from contextlib import closing
 
 from lib import Lan, check, done, sh
 from lib.rollback import accept_older_state, older_state_remedy, show_to_node
+
+
+def is_mirrored(name):
+    with closing(sqlite3.connect(f"file:{till.data}/agent/mirror.db?mode=ro", uri=True)) as mirror:
+        return bool(mirror.execute("SELECT 1 FROM object WHERE key=?", ("default/" + name,)).fetchall())
+
 
 lan = Lan()
 server = lan.machine("server").run("server")
@@ -26,13 +34,13 @@ server.process.send_signal(signal.SIGSTOP)
 sh("cp", "-a", server.data, server.dir + "/image")
 server.process.send_signal(signal.SIGCONT)
 show_to_node(server, "after-image", till)
-till.kill()
 server.kill()
 shutil.rmtree(server.data)
 os.rename(server.dir + "/image", server.data)
 server.start()
-till.start(wait=False)
 lan.until("the status reports the loss", lambda: "ServerEstranged" in server.skerry("status").stdout)
+check(is_mirrored("after-image"), "the running agent keeps the lost object")
 accept_older_state(lan, server, till)
+lan.until("and drops it after the acceptance", lambda: not is_mirrored("after-image"))
 show_to_node(server, "after-acceptance", till)
 done()

@@ -1,0 +1,73 @@
+#include "control/cluster/rollback_detector.h"
+
+#include <doctest/doctest.h>
+
+#include "kube/api/replication_reports.h"
+#include "store/replicated/testing.h"
+#include "store/store/epochs.h"
+
+namespace skerry::app {
+namespace {
+
+// The cluster "A", with one volume that has a copy on the node "disk".
+struct RolledBackStore : replica::testing::Cluster {
+  static constexpr char kVolume[] = "/registry/persistentvolumes/v";
+
+  RolledBackStore() {
+    found(1);
+    put("/registry/namespaces/kube-system", R"({"metadata":{"uid":"A"}})");
+    put(store::kEpochsKey, "7.0.0");
+    end_hold();
+  }
+  void put(const std::string& key, const std::string& value) {
+    store::Transaction transaction;
+    transaction.operations.push_back({store::Operation::Kind::kPut, key, make_bytes(value)});
+    REQUIRE((*this)[leader()].commit(std::move(transaction)));
+  }
+  void end_hold() {
+    Json volume;
+    volume["spec"]["csi"]["driver"] = api::replication::kDriver;
+    api::replication::Record record;
+    record.version = record.lineage = 1;
+    record.copies.emplace_back().node = "disk";
+    api::replication::set_record(volume, record);
+    put(kVolume, json::dump(volume));
+  }
+  bool is_held() {
+    return (*this)[1].get(kVolume).value().value->find(api::replication::kRestored) != std::string::npos;
+  }
+  bool lacks(const char* node, const char* question) {
+    return RollbackDetector((*this)[1], clock).check(node, question).value().lacks_writes;
+  }
+};
+
+TEST_CASE("rollback detector: a loss holds all volumes once, whichever server hears of it again") {
+  RolledBackStore s;
+  CHECK_FALSE(s.lacks("till", "5.0.2.2,seen!=B"));
+  CHECK_FALSE(s.is_held());
+  CHECK(s.lacks("till", "5.0.2.2,seen!=A"));
+  CHECK(s.is_held());
+  s.end_hold();
+  s.put(store::kEpochsKey, "7.0.0 8.3.4");
+  for (const char* node : {"till", "other-till"}) CHECK(s.lacks(node, "5.0.2.2,seen!=A"));
+  CHECK_FALSE(s.is_held());
+  for (const bool is_first : {true, false}) {
+    CHECK(s.lacks("disk", "5.0.2.2,seen!=A"));
+    CHECK(s.is_held() == is_first);
+    s.end_hold();
+  }
+  CHECK(s.lacks("till", "9.4.900000.900000,seen!=A"));
+  CHECK(s.is_held());
+}
+
+TEST_CASE("rollback detector: a known loss ends only with a restore or the return of the newer state") {
+  RolledBackStore s;
+  s.put(store::kEpochsKey, "7.0.0 8.3.4");
+  CHECK(s.lacks("till", "7.0.2.2,seen!=A,seen!=7"));
+  CHECK_FALSE(s.lacks("till", "7.0.2.2,seen!=A,seen!=6"));
+  s.put(store::kEpochsKey, "7.0.0 8.3.2000000");
+  CHECK_FALSE(s.lacks("till", "7.0.2.2,seen!=A,seen!=7"));
+}
+
+}  // namespace
+}  // namespace skerry::app
