@@ -56,12 +56,23 @@ void OverwriteGuard::note_unique(const std::string& peer, const Json& entries) {
       ledger_["unique"][peer].push_back(entry);
 }
 
+// A damaged head does not take the generations that were set aside with it.
+Result<Json> OverwriteGuard::surviving_entries(const Neighbour& peer) {
+  Json entries = Json::array();
+  if (!protects(peer.name)) return entries;
+  const Statement stored = TRY(caller_.call(holding_.holder, peer, "list"));
+  if (!holding_.honours(stored.deed)) return Error(Reason::kUnauthorized, "a different node answers for " + peer.name);
+  for (const Json& entry : json::list_of(ledger_["unique"], peer.name))
+    if (stored.payload.find(json::str(entry, "manifest").substr(0, kIdLetters)) != std::string::npos)
+      entries.push_back(entry);
+  return entries;
+}
+
 Result<std::string> OverwriteGuard::examine(const Neighbour& peer, const Json& local, const std::string& greeted) {
   const std::optional<Statement> head = TRY(read_head(caller_, holding_, peer));
   // Unlike a greeting, "not found" is not signed.
   if (!head && !greeted.empty()) return Error(Reason::kConflict, "keeper " + peer.name + " has lost the backup");
-  Json entries = Json::array();
-  if (head) entries = json::list_of(head->says, "aside");
+  Json entries = head ? json::list_of(head->says, "aside") : TRY(surviving_entries(peer));
   if (head && !is_cleared(peer.name, generation_of_head(*head))) {
     const int64_t serial = json::integer(head->says, "serial");
     if (head->deed.key == holding_.holder.deed.key && serial > json::integer(ledger_, "serial"))
@@ -111,12 +122,11 @@ void OverwriteGuard::preserve(Deposit& deposit, Json& parts) {
 
 Status OverwriteGuard::preserve_on(const Neighbour& peer, Deposit& deposit, Json& parts) {
   const std::optional<Statement>& head = heads_.at(peer.name);
-  if (!head) return {};
   Json entries = json::list_of(ledger_["unique"], peer.name);
   const auto is_lacking = [&](const Json& part) {
     return part.contains("incomplete") && !deposit.has_all_of(peer.name, part);
   };
-  if (std::any_of(parts.begin(), parts.end(), is_lacking)) {
+  if (head && std::any_of(parts.begin(), parts.end(), is_lacking)) {
     for (const Json& entry : json::list_of(head->says, "aside"))
       if (entry.contains("fallback")) entries.push_back(entry);
     if (generation_of_head(*head) != json::str(ledger_, "source") || !newer_parts_.empty()) {

@@ -39,6 +39,7 @@ class OverwriteGuard {
 
  private:
   void note_unique(const std::string& peer, const Json& entries);
+  Result<Json> surviving_entries(const Neighbour& peer);
   Status preserve_on(const Neighbour& peer, Deposit& deposit, Json& parts);
   Result<bool> has_unique_data(const Neighbour& peer, const Statement& head, const Json& local);
   Status keep_earlier_copies_on(const Neighbour& peer, const Deposit& deposit, Json& parts);

@@ -70,6 +70,8 @@ wait_for_copy(till)
 
 flags = roll_back_disk("newest")
 wait_for_copy(till)  # On the only peer, beside the backup that is set aside.
+flip_bit(shelf / "head")
+wait_for_copy(till)
 Path(till.dir, "code").write_text(code)
 enable()
 lan.until("a new code does not discard the backup", lambda: reports("enable the previous recovery code again"))
