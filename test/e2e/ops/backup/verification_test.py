@@ -176,6 +176,7 @@ s.patch("/api/v1/namespaces/copy/configmaps/held", {"metadata": {"finalizers": N
 until("it is gone", lambda: s.gone("/api/v1/namespaces/copy"))
 backup("restore", chosen)
 comes("a schedule accepts the older backup that it was restored with", lambda: status().get("state") == "Scheduled")
+next_backup()
 for index in list(repository.rglob("copy_*.tar.sealed")):
     index.unlink()
 check(f"{chosen}: is gone" in backup("verify"), "the command reports backups that have vanished")
