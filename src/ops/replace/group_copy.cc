@@ -39,9 +39,7 @@ void GroupCopy::stamp(Volume& volume) const {
 
 Status GroupCopy::store(Volume& volume, const WriteStream& tar) const {
   Json part = volume.about;
-  if ((parts_.keeps_format || volume.part.contains("keepsFormat")) && volume.part.contains("stamp") &&
-      !is_packed(volume.part)) {
-    part["keepsFormat"] = true;
+  if (parts_.keeps_format && volume.part.contains("stamp") && !is_packed(volume.part)) {
     part["chunks"] = TRY(parts_.deposit.add(tar, false));
   } else {
     const PackedVolume packed = TRY(write_packed(tar, volume.part, parts_.deposit.packs()));

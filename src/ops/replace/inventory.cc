@@ -167,17 +167,24 @@ void Inventory::fail_volume(const std::string& key, const std::string& why, std:
 
 Status Inventory::copy_volumes(Deposit& deposit, const std::string& ns, const Holding& holding, Json& parts) {
   Json volumes = Json::object();
-  bool changes_format = false;
+  bool changes_format = false, keeps_format = keeps_format_.contains(ns);
+  const int64_t room = json::integer(holding.value, "room");
   for (const auto& part : now_.items()) {
     if (json::str(part.value(), "group") != ns || rests(part.key())) continue;
     rests_.erase(part.key());
     if (json::str(part.value(), "stamp").empty()) continue;
     volumes[part.key()] = part.value();
+    // Each attempt to change the format fills the peers, so a restart repeats it only with another limit.
+    const Json& old = json::find(parts, part.key());
+    if (old.is_object() && !is_packed(old)) {
+      keeps_format = keeps_format || json::integer(old, "triedRoom", -1) == room;
+      volumes[part.key()]["triedRoom"] = room;
+    }
     changes_format = changes_format || (parts.contains(part.key()) && !is_packed(parts[part.key()]));
   }
   const MonoTime began = parts_.clock.mono();
   GroupCopy copy({parts_.volumes, snapshots_, deposit, parts_.clock, ns,
-                  milliseconds(json::integer(holding.value, "freezeMs")), keeps_format_.contains(ns)});
+                  milliseconds(json::integer(holding.value, "freezeMs")), keeps_format});
   Status copied = copy.run(volumes, parts);
   frozen_for_ = copy.frozen_for();
   if (copied)  // Otherwise they are all tried again together.
