@@ -167,20 +167,20 @@ void Inventory::fail_volume(const std::string& key, const std::string& why, std:
 
 Status Inventory::copy_volumes(Deposit& deposit, const std::string& ns, const Holding& holding, Json& parts) {
   Json volumes = Json::object();
-  bool changes_format = false, keeps_format = keeps_format_.contains(ns);
+  bool changes_format = false, keeps_format = false;
   const int64_t room = json::integer(holding.value, "room");
   for (const auto& part : now_.items()) {
     if (json::str(part.value(), "group") != ns || rests(part.key())) continue;
     rests_.erase(part.key());
     if (json::str(part.value(), "stamp").empty()) continue;
     volumes[part.key()] = part.value();
-    // Each attempt to change the format fills the peers, so a restart repeats it only with another limit.
+    // Each attempt to change the format fills the peers, so it is repeated only with another limit.
     const Json& old = json::find(parts, part.key());
     if (old.is_object() && !is_packed(old)) {
+      changes_format = true;
       keeps_format = keeps_format || json::integer(old, "triedRoom", -1) == room;
       volumes[part.key()]["triedRoom"] = room;
     }
-    changes_format = changes_format || (parts.contains(part.key()) && !is_packed(parts[part.key()]));
   }
   const MonoTime began = parts_.clock.mono();
   GroupCopy copy({parts_.volumes, snapshots_, deposit, parts_.clock, ns,
@@ -190,9 +190,10 @@ Status Inventory::copy_volumes(Deposit& deposit, const std::string& ns, const Ho
   if (copied)  // Otherwise they are all tried again together.
     for (const auto& [key, why] : copy.unreadable())
       fail_volume(key, why, parts_.clock.mono() - began + holding.every());
-  if (!copied && copied.error().is(Reason::kRequestEntityTooLarge) && changes_format && keeps_format_.insert(ns).second)
-    return copy_volumes(deposit, ns, holding, parts);
-  return copied;
+  if (copied || !copied.error().is(Reason::kRequestEntityTooLarge) || !changes_format || keeps_format) return copied;
+  for (const auto& volume : volumes.items())
+    if (volume.value().contains("triedRoom")) parts[volume.key()]["triedRoom"] = room;
+  return copy_volumes(deposit, ns, holding, parts);
 }
 
 Status Inventory::copy_layers(Deposit& deposit, Json& parts) {

@@ -76,7 +76,6 @@ class Inventory {
   std::map<std::string, std::pair<std::string, std::string>> resting_;  // by path: stamps of disk file, of its files
   std::map<std::string, Rest> rests_;                                   // by group or key
   SnapshotCache snapshots_;
-  std::set<std::string> keeps_format_;  // namespaces; see GroupCopy::Parts
   std::chrono::nanoseconds frozen_for_{};
 };
 
