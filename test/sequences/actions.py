@@ -3,6 +3,7 @@ import re
 import shlex
 import shutil
 import time
+from collections.abc import Callable
 from pathlib import Path
 
 from lib import SKERRY, Machine, sh
@@ -135,5 +136,6 @@ def roll_back(shop: Shop, machine: Machine) -> None:
     _change_version(shop, machine, back=True)
 
 
-STEPS = {"restore-snapshot": restore_snapshot, "restore-backup": restore_backup, "back-up": back_up, "replace": replace, "drain": drain,
-         "upgrade": upgrade, "roll-back": roll_back}
+STEPS: dict[str, Callable[[Shop, Machine], None]] = {
+    "restore-snapshot": restore_snapshot, "restore-backup": restore_backup, "back-up": back_up, "replace": replace, "drain": drain,
+    "upgrade": upgrade, "roll-back": roll_back}
