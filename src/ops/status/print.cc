@@ -57,11 +57,13 @@ std::string shorten(const std::string& text, size_t width) {
   return text.substr(0, character_start(text, half)) + "..." + text.substr(character_start(text, text.size() - half));
 }
 
-// A command in a message may destroy data, so it is shown only with all the text that leads to it.
-std::string shorten_message(const std::string& text) {
+// A command in a message may destroy data, so it is shown with all the text that leads to it, or not at all.
+std::string shorten_message(const std::string& text, bool with_command) {
   constexpr size_t kLongestRemedy = 700;
-  if (text.find("`kubectl ") == std::string::npos) return shorten(text, kLongestMessage);
-  return text.size() <= kLongestRemedy ? text : text.substr(0, character_start(text, kLongestRemedy)) + "...";
+  const size_t command = text.find("`kubectl ");
+  if (command == std::string::npos) return shorten(text, kLongestMessage);
+  const size_t most = with_command ? kLongestRemedy : std::clamp<size_t>(command, 3, kLongestMessage);
+  return text.size() <= most ? text : text.substr(0, character_start(text, most)) + "...";
 }
 
 std::string bullet_paragraph(std::string_view text) {
@@ -75,10 +77,10 @@ std::string bullet_paragraph(std::string_view text) {
   return out;
 }
 
-std::string finding_text(const Finding& finding) {
+std::string finding_text(const Finding& finding, bool with_command) {
   const std::string command = one_line(finding.command);
   const bool shares_line = finding.advice.size() + 2 + command.size() <= kTextWidth;
-  return bullet_paragraph(shorten_message(one_line(message_of(finding)))) + "  " + finding.advice +
+  return bullet_paragraph(shorten_message(one_line(message_of(finding)), with_command)) + "  " + finding.advice +
          (shares_line ? ": " : ":\n    ") + command + "\n";
 }
 
@@ -105,14 +107,20 @@ std::string findings_text(const Report& report, size_t free_lines) {
   }
   std::map<size_t, std::string> shown;
   for (const auto& [priority, index] : by_priority) {
-    std::string text = finding_text(*findings[index]);
+    std::string text = finding_text(*findings[index], false);
     const size_t lines = screen_lines(text), footer_lines = shown.size() + 1 == findings.size() ? 0 : 1;
     if (lines + footer_lines > free_lines) continue;
     free_lines -= lines;
     shown[index] = std::move(text);
   }
   std::string out;
-  for (const auto& [index, text] : shown) out += text;
+  for (const auto& [index, text] : shown) {
+    const std::string whole = finding_text(*findings[index], true);
+    const size_t available = free_lines + screen_lines(text), footer_lines = shown.size() < findings.size() ? 1 : 0;
+    const std::string& chosen = screen_lines(whole) + footer_lines <= available ? whole : text;
+    free_lines = available - screen_lines(chosen);
+    out += chosen;
+  }
   if (shown.size() < findings.size())
     out += std::to_string(findings.size() - shown.size()) + " more not shown. Add -o json to list them all.\n";
   return out;
@@ -126,7 +134,7 @@ std::string volumes_text(const Report& report, size_t free_lines) {
   for (size_t i = 0; i < report.volumes.size(); ++i) {
     const VolumeCopies& volume = report.volumes[i];
     const std::string text =
-        bullet_paragraph(shorten_message(one_line("Volume " + volume.claim + ": " + volume.message)));
+        bullet_paragraph(shorten_message(one_line("Volume " + volume.claim + ": " + volume.message), true));
     const size_t left = report.volumes.size() - i;
     if (screen_lines(text) + (left > 1 ? 1 : 0) > free_lines)
       return out + std::to_string(left) + " more volumes not shown. Add -o json to list them all.\n";
