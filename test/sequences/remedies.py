@@ -19,7 +19,7 @@ def _unavailable(shop: Shop, message: str) -> None:
         for machine in [*(shop.blank - {shop.orders.host}), shop.orders.host]:
             actions.replace(shop, machine)
     elif (restores or "`kubectl" not in message) and shop.in_backup and re.search("backup restore|restore a backup", message):
-        confirmation = ["--discard-peer-copies"] if not shop.on_peers else []
+        confirmation = re.findall("--discard-peer-copies", message)
         if not shop.succeeds(shop.backup("restore", shop.backup_name, *confirmation)):
             shop.fail("remedy", "an intact backup cannot be restored after: " + message)
         shop.promised = set(shop.in_backup)

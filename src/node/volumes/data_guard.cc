@@ -205,12 +205,14 @@ bool DataGuard::is_accepted(const VolumeUse& use, const char* reason) const {
 Error DataGuard::lost(const VolumeUse& use, const std::string& path, const std::string& cause) {
   const Json claim = newest(api::kPersistentVolumeClaims, use.claim);
   const WallTime since = begin_refusal(claim, path, volume_data::kLost);
-  const char* copies = json::str(use.volume, {"metadata", "annotations", api::estate::kReplicated}) == "true"
+  const bool is_replicated = json::str(use.volume, {"metadata", "annotations", api::estate::kReplicated}) == "true";
+  const std::string restore = is_replicated ? "skerry backup restore --discard-peer-copies" : "skerry backup restore";
+  const char* copies = is_replicated
                            ? " Other nodes may have a copy (`skerry replace status` on that node), which a restore or "
                              "accepting the loss deletes"
                            : "";
   return refuse(claim, volume_data::kLost, since,
-                "its data is gone. Put it back, run `skerry backup restore`, or accept the loss: " +
+                "its data is gone. Put it back, run `" + restore + "`, or accept the loss: " +
                     acceptance_command(claim, since) + ". On node " + node_name_ + ", " + path + " " + cause + copies);
 }
 
