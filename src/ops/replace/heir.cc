@@ -122,6 +122,14 @@ class Restorer {
     Status made = restore_copy(key, part, clock);
     if (missed_ || !part.contains("incomplete")) return made;
     const std::vector<std::string> complete = json::strings(json::find(part, "completeOn"));
+    for (const std::string& peer : complete)
+      if (waits_for_peers && std::ranges::count(keepers_, peer, &Neighbour::name) == 0) {
+        missed_ =
+            Error(Reason::kServiceUnavailable, "only peer " + peer + " has claim " + claim_of_part(part) +
+                                                   ". Start it, or accept an older copy or none with `--replace-from " +
+                                                   keepers_[0].name + "`");
+        return missed_;
+      }
     for (const auto& [time, copy] : other_copies(key, part)) {
       missed_ = {};
       made = restore_copy(key, copy, clock);
@@ -133,13 +141,6 @@ class Restorer {
           ahead_.insert(other.key());
       return made;
     }
-    for (const std::string& peer : complete)
-      if (waits_for_peers && std::ranges::count(keepers_, peer, &Neighbour::name) == 0) {
-        missed_ = Error(Reason::kServiceUnavailable, "only peer " + peer + " has claim " + claim_of_part(part) +
-                                                         ". Start it, or leave that volume out with `--replace-from " +
-                                                         keepers_[0].name + "`");
-        return missed_;
-      }
     missed_ = {};
     LOG_WARN("estate", "claim " << claim_of_part(part) << " is not restored: no reachable peer has a complete copy");
     return {};
@@ -259,7 +260,7 @@ Result<Inheritance> take_over(Caller& caller, const Succession& plan, const std:
       const Statement aside = head_of_entry(entry);
       if (!aside.deed.is_by(recovery)) continue;
       if (is_chosen(entry)) chosen.push_back(aside);
-      others.push_back(aside);
+      if (entry.contains("fallback") || !options.peer.empty()) others.push_back(aside);
     }
     head->says.erase("aside");  // The rest is the same on all peers.
     others.push_back(*head);

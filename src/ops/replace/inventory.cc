@@ -235,14 +235,18 @@ Result<Json> Inventory::carry_over(Deposit& deposit, const Json& before) {
 void Inventory::mark_incomplete(const Deposit& deposit, const Holding& holding, Json& parts) {
   for (auto& part : parts.items()) {
     if (!is_volume_key(part.key())) continue;
-    part.value().erase("completeOn");
+    std::vector<std::string> complete = json::strings(json::find(part.value(), "completeOn"));
+    for (const Neighbour& peer : deposit.keepers()) {
+      std::erase(complete, peer.name);
+      if (deposit.has_all_of(peer.name, part.value())) complete.push_back(peer.name);
+    }
+    part.value()["completeOn"] = complete;
     if (deposit.all_have(part.value())) {
       for (const char* field : {"incomplete", "earlier"}) part.value().erase(field);
       continue;
     }
     part.value()["incomplete"] = true;
-    for (const Neighbour& peer : deposit.keepers())
-      if (deposit.has_all_of(peer.name, part.value())) part.value()["completeOn"].push_back(peer.name);
+
     if (rests(part.key())) continue;
     fail_volume(part.key(), "a peer has no complete copy of claim " + claim_of_part(part.value()), holding.every());
     // The volumes of a namespace are tried again together, so that their copies are of one moment.

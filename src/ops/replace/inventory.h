@@ -5,8 +5,8 @@
 //   volume<path>    a replicated volume (packed_volume.h); namespace, claim, bytes
 //
 // A part that cannot be copied stays as it was in the generation before. A volume is marked `incomplete` if a peer
-// lacks some of it, and may then have `earlier` copies, by peer (overwrite_guard.h). `completeOn` names the other
-// peers.
+// lacks some of it, and may then have `earlier` copies, by peer (overwrite_guard.h). `completeOn` names the peers
+// that had all of it when they were last reached.
 //
 // One call at a time.
 #pragma once

@@ -238,7 +238,11 @@ Status Steward::examine_peer(Keeper& keeper, OverwriteGuard& guard, const Neighb
 Json Steward::next_head(const Deposit& deposit, const Json& parts) {
   std::string peers;
   for (const Neighbour& peer : deposit.keepers()) peers += peer.name + " ";
-  if (std::exchange(peers_of_run_, peers) != peers) run_ = SystemRandom().name_suffix(12);
+  // A host that resumes from a snapshot of its memory must not continue the run of a backup that it has set aside.
+  bool has_forked = false;
+  for (const Json& entries : json::object_or_empty(json::find(ledger_, "unique")))
+    for (const Json& entry : entries) has_forked = has_forked || json::str(entry, "run") == run_;
+  if (std::exchange(peers_of_run_, peers) != peers || has_forked) run_ = SystemRandom().name_suffix(12);
   Json head = next_whereabouts();
   head["time"] = format_rfc3339(parts_.clock.now());
   head["run"] = run_;
