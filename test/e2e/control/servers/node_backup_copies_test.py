@@ -39,9 +39,9 @@ def write(claim, row, *peers):
     lan.until(f"{row} is copied", lambda: part(claim)["size"] > size + 15000 and ledger(till)["keepers"] == [peer.name for peer in peers])
 
 
-def replace(*flags):
+def replace(*flags, **options):
     wipe(till)
-    till.run("agent", "--server", server.url, "--replace-code", code, *(flags or ("--replace", "till")))
+    till.run("agent", "--server", server.url, "--replace-code", code, *(flags or ("--replace", "till")), **options)
 
 
 def lose_logs_and_right():
@@ -121,7 +121,9 @@ left.stop()
 write("logs", "lost", right)
 lose_logs_and_right()
 write("data", "last", left)
-replace()
+replace(wait=False)
+lan.until("the replacement waits for that peer", lambda: "older copy or none with `--replace-from left`" in till.tail(4000))
+replace("--replace", "till", "--replace-from", "left")
 check(run("data", "cat row") + run("logs", "cat row") == ["last", "older"], "the other volume is current, and the lost one has its older copy")
 right.start()
 check(unique_backup_flags(till)[-1].startswith("right:"), "its newer copy is kept when that peer returns")
@@ -135,6 +137,6 @@ replace()
 write("data", "heir", right)
 lose_logs_and_right()
 write("data", "continued", left)
-replace()
+replace("--replace", "till", "--replace-from", "left")
 check(run("data", "cat row") + run("logs", "cat row") == ["continued", "stale"], "that peer gets backups, and keeps its older copy")
 done()
