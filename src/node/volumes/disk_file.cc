@@ -211,7 +211,7 @@ std::string directory_fault(const std::string& directory, const VolumeUse& use) 
   // Recent kernels refuse writes after an error without marking the mount as read-only.
   const bool is_read_only = (mounted.f_flag & ST_RDONLY) != 0 ||
                             ext4_property(directory, "/proc", "options").find("emergency_ro") != std::string::npos;
-  return is_read_only ? "its file system has become read-only" : "";
+  return is_read_only ? kReadOnlyFault : "";
 }
 
 Status grow_disk_file(const std::string& file, int64_t bytes, const VolumeUse& use) {

@@ -164,7 +164,8 @@ void LocalVolumes::monitor_directory(const std::string& directory, const VolumeU
       use.read_only || use.pod.contains("onlyReads") ||
       json::strings(json::find(use.claim, {"spec", "accessModes"})) == std::vector<std::string>{"ReadOnlyMany"};
   if (fault.empty()) mounts_.report_mounted(use);
-  else if (!only_reads) mounts_.report_fault(use, fault, "Repair the disk that has " + local_path_of(use));
+  else if (!only_reads || fault != kReadOnlyFault)
+    mounts_.report_fault(use, fault, "Repair the disk that has " + local_path_of(use));
 }
 
 // Does nothing unless the file system has failed, and can be checked now.

@@ -60,6 +60,11 @@ StorageReport::StorageReport(const AgentOptions& options, client::Client& uplink
   mirror_.source(api::kNodes).add_handler([this](const api::ObjectPtr&, const api::ObjectPtr& node) {
     if (node && node->meta().name == options_.node_name) queue_.enqueue(options_.node_name);
   });
+  mirror_.on_estrangement([this](const Estrangement& now) {
+    if (now.why != Likeness::kOlderState) return;
+    queue_.start();
+    queue_.enqueue(options_.node_name);
+  });
   mirror_.on_fresh([this](const api::Gvr& gvr) {
     if (gvr == api::kNodes) queue_.start();
   });
@@ -99,7 +104,9 @@ Json StorageReport::changed_annotations(const Json& node) {
 }
 
 Result<client::Outcome> StorageReport::reconcile(const client::Key& node_name) {
-  const api::ObjectPtr node = mirror_.source(api::kNodes).get(node_name);
+  api::ObjectPtr node = mirror_.source(api::kNodes).get(node_name);
+  // The mirror then shows annotations that the server has lost.
+  if (mirror_.is_ahead_of_server()) node = TRY(uplink_.get(api::kNodes, "", node_name));
   if (!node) return client::Outcome{};
   if (const Json changes = changed_annotations(node->json()); !changes.empty()) {
     Json patch;
