@@ -119,11 +119,14 @@ Result<Health> ApplicationPass::hold_install_hook(const Release::Item& item) {
   TRY(account_.keep_edited_values(object));
   // An earlier version has not applied changes of the manifest. Only a sync that a user asks for makes up for that.
   const bool writes = asked_ && repairs;
-  object["metadata"]["annotations"][kHookRun] = writes ? mark : annotation_in(live, kHookRun);
+  object["metadata"]["annotations"][kHookRun] = mark;
   const Result<Json> tried = account_.apply(std::move(object), current_->secretive, /*dry_run=*/!writes);
   if (!tried && !tried.error().is(Reason::kInvalid)) return tried.error();
   if (!tried) return Health{Health::kDegraded, "it cannot be updated; revert the change: " + tried.error().message};
-  if (writes || differing_fields(live, *tried, true).empty()) memory_.valid_hooks[item.id.key()] = state;
+  Json marked = live;
+  for (const char* key : {kHookRun, kApplicationMark})
+    marked["metadata"]["annotations"][key] = annotation_in(*tried, key);
+  if (writes || differing_fields(marked, *tried, true).empty()) memory_.valid_hooks[item.id.key()] = state;
   else note_difference(drift_, item.id, "Changed");
   return Health();
 }
