@@ -256,6 +256,12 @@ struct VolumeNode {
   }
 
   const Disk& disk;
+  const agent::AgentOptions options = [this] {
+    agent::AgentOptions made;
+    made.node_name = "n";
+    made.data_dir = disk.path("storage");
+    return made;
+  }();
   Nobody server;
   Executor executor{1, kClock};
   std::unique_ptr<agent::MirrorStore> file = *agent::MirrorStore::open(disk.path("volumes.db"), executor);
@@ -265,8 +271,9 @@ struct VolumeNode {
   agent::DrivenVolumes driven{{disk.path("mounts"), state, events, executor, nullptr, nullptr}};
   agent::VolumeCopies copies{disk.path("copies"), disk.path("snapshots"), disk.path("synchronous"), driven};
   agent::DataGuard guard{"n", mirror, state, events, server, executor};
-  agent::MountGuard mounts{"n", mirror, events, server, executor};
-  agent::LocalVolumes volumes{"n", mirror, state, events, copies, guard, mounts};
+  agent::MountGuard mounts{options, mirror, events, server, executor};
+  agent::LocalFencing fencing{options, driven};
+  agent::LocalVolumes volumes{options, mirror, state, events, copies, guard, mounts, fencing};
 };
 
 // Write number n goes into volume n / kWritesPerVolume; the one before is erased once it is acknowledged.
@@ -283,7 +290,7 @@ Status write_volumes(const Disk& disk, Slot* slots, std::mt19937&) {
       slots->kept = number;
       if (!first || volume == 0) continue;
       TRY(node.volumes.tear_down(node.use(volume - 1), true));
-      TRY(node.volumes.erase(node.path(volume - 1)));
+      TRY(node.volumes.erase(node.use(volume - 1).volume, node.path(volume - 1)));
       ::rmdir(node.use(volume - 1).directory.c_str());
     }
   }
