@@ -118,9 +118,10 @@ Status GroupCopy::take_snapshots(const Keys& busy) {
 
 Status GroupCopy::read_snapshots(const Keys& busy) {
   for (const std::string& key : busy) {
-    const os::Fd root = TRY(backup::open_snapshot(parts_.snapshots.use(key, parts_.clock.mono())));
+    const Result<os::Fd> root = backup::open_snapshot(parts_.snapshots.use(key, parts_.clock.mono()));
+    if (!root) return root.error();
     volumes_.at(key).about["frozenMs"] = frozen_for_ / milliseconds(1);
-    TRY(read(key, root.get()));
+    TRY(read(key, root->get()));
     if (unreadable_.contains(key)) parts_.snapshots.remove(key);
     else parts_.snapshots.use(key, parts_.clock.mono());
   }

@@ -41,6 +41,8 @@ Status check_peer_copies(Cluster& cluster, const BackupOptions& options, const J
   const auto volume =
       cluster.ask("GET", "/api/v1/persistentvolumes/" + url_encode(json::str(claim, {"spec", "volumeName"})));
   if (volume && json::str(*volume, {"metadata", "annotations", api::estate::kReplicated}) != "true") return {};
+  const auto host = cluster.ask("GET", "/api/v1/nodes/" + url_encode(node));
+  if (host && json::str(*host, {"metadata", "annotations", api::estate::kEnabled}).empty()) return {};
   // Only a mount shows a loss. Unlike the holder of a restore, this one does not make the node create the volume again.
   Holder probe(cluster, json::str(claim, {"metadata", "namespace"}), {name_of(claim)}, options.tell);
   TRY(probe.make(placement_on(node)));
