@@ -126,6 +126,7 @@ comes("the printed commands delete the old volumes", lambda: not any(map(os.path
 
 print("a replicated volume is lost, and no pod has noticed")
 s.kubectl("annotate", "pv", before, "skerry.io/replicated=true")
+s.kubectl("annotate", "nodes", "--all", "skerry.io/swap=1")  # As `skerry replace enable` does, which needs a second node.
 s.delete(PODS + "local")
 image = volume()["spec"]["local"]["path"] + ".img"
 os.remove(image)
