@@ -52,12 +52,14 @@ class ApplicationPass {
 
     std::string rendered_for;  // digest of the Source's state and the inputs; what came of them:
     std::string rendered, revision, render_error;
-    std::string new_apis;                       // new_apis_of() the latest release, as far as they have been considered
-    std::vector<ObjectId> objects_of_new_apis;  // that Argo CD would render now, and the release lacks
-    std::string new_apis_error;                 // why that is unknown
-    std::string new_apis_revision;              // at which such an object was last missing
-    std::set<std::string> missing_submodules;   // of those files
-    bool lacks_site_values = false;             // the cause of render_error
+    struct {
+      std::string names;              // new_apis_of() the latest release, as far as they have been considered
+      std::vector<ObjectId> objects;  // that Argo CD would render now, and the release lacks
+      std::string error;              // why that is unknown
+      std::string revision;           // at which such an object was last missing
+    } new_apis;
+    std::set<std::string> missing_submodules;  // of those files
+    bool lacks_site_values = false;            // the cause of render_error
     // The namespaces and names of the Sources that files_of_clone() has read.
     std::set<std::pair<std::string, std::string>> clones;
     MonoTime render_again{};
@@ -166,8 +168,10 @@ class ApplicationPass {
   Result<Health> run_hook(Json object, const std::string& step, bool secretive, bool failed);
   bool must_delete_earlier_hook(const Json& object, const Json& live);
   Result<Health> update_install_hook(const Release::Item& item);
-  void observe_install_hook(const Release::Item& item);
-  Result<Health> hold_install_hook(const Release::Item& item);
+  void observe_lasting_hook(const Release::Item& item);
+  void observe_earlier_hooks(const std::vector<ReleaseStep>& steps);
+  Result<Json> apply_lasting_hook(const Release::Item& item, const Json& live, bool dry_run);
+  Result<Health> hold_lasting_hook(const Release::Item& item);
   std::string manifest_mark(const Release::Item& item) const;
   Health run_hook_of_step(const Release::Item& item, size_t step);
   void start_hooks_beside(const std::vector<ReleaseStep>& steps);

@@ -6,6 +6,7 @@
 #include "delivery/gitops/applications/prune.h"
 #include "delivery/gitops/applications/rehearsal.h"
 #include "delivery/gitops/restore/install_hooks.h"
+#include "delivery/gitops/restore/saved_release.h"
 #include "delivery/render/flux_options.h"
 #include "delivery/render/objects.h"
 
@@ -14,6 +15,10 @@ namespace {
 
 constexpr char kHookRun[] = "skerry.io/run";  // on a hook: for which step of which run it was made
 constexpr char kManifestMark[] = "/manifest/";
+
+bool is_exempt_from_updates(const Release::Item& item, const Json& live) {
+  return !live.is_null() && (render::is_only_created(item.object()) || is_reconcile_disabled(live));
+}
 
 }  // namespace
 
@@ -65,9 +70,16 @@ std::string ApplicationPass::manifest_mark(const Release::Item& item) const {
   return self_.uid + kManifestMark + shared_.releases.digest(item.text);
 }
 
-// Writes it if its manifest has changed. Values that were edited in the cluster stay, such as a rotated password.
-Result<Health> ApplicationPass::update_install_hook(const Release::Item& item) {
+// Values that were edited in the cluster stay, such as a rotated password.
+Result<Json> ApplicationPass::apply_lasting_hook(const Release::Item& item, const Json& live, bool dry_run) {
   Json object = item.object();
+  if (!live.is_null()) TRY(account_.keep_edited_values(object));
+  object["metadata"]["annotations"][kHookRun] = manifest_mark(item);
+  return account_.apply(std::move(object), current_->secretive, dry_run);
+}
+
+// Writes it if its manifest has changed.
+Result<Health> ApplicationPass::update_install_hook(const Release::Item& item) {
   const Json live = TRY(account_.get(item.id));
   const std::string prefix = self_.uid + kManifestMark, written = annotation_in(live, kHookRun);
   const std::string wanted = manifest_mark(item);
@@ -76,12 +88,9 @@ Result<Health> ApplicationPass::update_install_hook(const Release::Item& item) {
       written.starts_with(prefix)
           ? written == wanted
           : healthy == nullptr || std::ranges::count(healthy->items, item.text, &Release::Item::text) > 0;
-  if (is_unchanged || (!live.is_null() && (render::is_only_created(object) || is_reconcile_disabled(live))))
-    return Health();
+  if (is_unchanged || is_exempt_from_updates(item, live)) return Health();
   TRY(account_.check_claim(live));
-  if (!live.is_null()) TRY(account_.keep_edited_values(object));
-  object["metadata"]["annotations"][kHookRun] = wanted;
-  const Result<Json> applied = account_.apply(std::move(object), current_->secretive);
+  const Result<Json> applied = apply_lasting_hook(item, live, /*dry_run=*/false);
   if (applied) return Health();
   if (live.is_null() || !applied.error().is(Reason::kInvalid)) return applied.error();
   TRY(account_.try_to_create(item.object(), current_->secretive));
@@ -93,34 +102,41 @@ Result<Health> ApplicationPass::update_install_hook(const Release::Item& item) {
   return Health();
 }
 
-// Reports an install hook that is missing or cannot be updated to its manifest. It does not fail the release.
-void ApplicationPass::observe_install_hook(const Release::Item& item) {
-  if (!is_updated_install_hook(item, record_.occasion_of_hooks(), rules_named(record_.tool))) return;
-  const Result<Health> health = hold_install_hook(item);
+// Reports a hook that is missing or cannot be updated to its manifest. It does not fail the release.
+void ApplicationPass::observe_lasting_hook(const Release::Item& item) {
+  if (record_.occasion == "delete" || !is_lasting_hook(item, rules_named(record_.tool))) return;
+  const Result<Health> health = hold_lasting_hook(item);
   if (health && health->state == Health::kHealthy) return;
   note_difference(drift_, item.id, health && health->state == Health::kMissing ? "Missing" : "Changed");
   observe_uncounted(item.id, health ? *health : trouble(health.error()));
 }
 
-Result<Health> ApplicationPass::hold_install_hook(const Release::Item& item) {
+// For those that the installation has created, and that have no step in this run.
+void ApplicationPass::observe_earlier_hooks(const std::vector<ReleaseStep>& steps) {
+  for (const Release::Item& item : current_->items) {
+    const auto runs_it = [&](const ReleaseStep& step) { return std::ranges::count(step.items, &item) > 0; };
+    if (is_hook_of(item, "install") && is_passive(item.id) && std::ranges::none_of(steps, runs_it))
+      observe_lasting_hook(item);
+  }
+}
+
+Result<Health> ApplicationPass::hold_lasting_hook(const Release::Item& item) {
   const std::string mark = manifest_mark(item);
   const bool repairs = repairs_drift() && !findings_.suspended;
   const Json live = TRY(account_.get(item.id));
   const std::string state = mark + json::str(live, {"metadata", "resourceVersion"});
   if (annotation_in(live, kHookRun) == mark || memory_.valid_hooks[item.id.key()] == state) return Health();
-  Json object = item.object();
   if (live.is_null()) {
     if (!repairs) return Health{Health::kMissing, "it does not exist"};
-    object["metadata"]["annotations"][kHookRun] = mark;
-    TRY(account_.apply(std::move(object), current_->secretive));
+    TRY(apply_lasting_hook(item, live, /*dry_run=*/false));
     return Health();
   }
-  if (render::is_only_created(object) || is_reconcile_disabled(live) || !account_.check_claim(live)) return Health();
-  TRY(account_.keep_edited_values(object));
+  if (!is_updated_install_hook(item, "upgrade", rules_named(record_.tool)) || is_exempt_from_updates(item, live) ||
+      !account_.check_claim(live))
+    return Health();
   // An earlier version has not applied changes of the manifest. Only a sync that a user asks for makes up for that.
   const bool writes = asked_ && repairs;
-  object["metadata"]["annotations"][kHookRun] = mark;
-  const Result<Json> tried = account_.apply(std::move(object), current_->secretive, /*dry_run=*/!writes);
+  const Result<Json> tried = apply_lasting_hook(item, live, /*dry_run=*/!writes);
   if (!tried && !tried.error().is(Reason::kInvalid)) return tried.error();
   if (!tried) return Health{Health::kDegraded, "it cannot be updated; revert the change: " + tried.error().message};
   Json marked = live;
@@ -134,7 +150,7 @@ Result<Health> ApplicationPass::hold_install_hook(const Release::Item& item) {
 Health ApplicationPass::run_hook_of_step(const Release::Item& item, size_t step) {
   if (is_updated_install_hook(item, record_.occasion_of_hooks(), rules_named(record_.tool))) {
     const Result<Health> updated = update_install_hook(item);
-    if (updated && updated->state == Health::kHealthy) observe_install_hook(item);
+    if (updated && updated->state == Health::kHealthy) observe_lasting_hook(item);
     return observe(item.id, updated ? *updated : trouble(updated.error()));
   }
   Json object = hook_object(item, record_.run);

@@ -68,9 +68,9 @@ std::optional<Release> ApplicationPass::newest_release() {
   if (release) inputs->recipe.known_manifests = release->files;
   const std::string state = tree::digest_of(digest + revision + inputs->text() + json::dump(inputs->recipe.owner));
   const std::string apis = release ? new_apis_of(*release) : "";
-  const bool has_same_apis = std::exchange(memory_.new_apis, apis) == apis;
+  const bool has_same_apis = std::exchange(memory_.new_apis.names, apis) == apis;
   const bool known = state == memory_.rendered_for && request_.empty() && has_same_apis;
-  const bool holds = memory_.render_error.empty() && memory_.new_apis_error.empty()
+  const bool holds = memory_.render_error.empty() && memory_.new_apis.error.empty()
                          ? release && memory_.rendered == record_.latest
                          : now_ < memory_.render_again;
   if (!known) memory_.renders.reset();
@@ -82,7 +82,7 @@ std::optional<Release> ApplicationPass::newest_release() {
     if (memory_.revision != revision) again_in(seconds(1));
     memory_.rendered = record_.latest;
     memory_.render_error = release ? "" : release.error().message;
-    if (!release || !memory_.new_apis_error.empty()) memory_.render_again = now_ + memory_.renders.next();
+    if (!release || !memory_.new_apis.error.empty()) memory_.render_again = now_ + memory_.renders.next();
   }
   status_["revision"] = intent_.revision = memory_.revision;
   if (release && memory_.render_error.empty()) return std::move(*release);
@@ -94,8 +94,8 @@ std::optional<Release> ApplicationPass::newest_release() {
 
 Result<Release> ApplicationPass::render(const Inputs& inputs, Result<Release> last) {
   memory_.lacks_site_values = false;
-  memory_.objects_of_new_apis.clear();
-  memory_.new_apis_error.clear();
+  memory_.new_apis.objects.clear();
+  memory_.new_apis.error.clear();
   const source::Snapshot snapshot = TRY(files_of_application(shared_.sources, self_.ns, spec_));
   memory_.revision = snapshot.revision;
   memory_.missing_submodules = tree::missing_submodules(snapshot.tree);
@@ -111,10 +111,10 @@ Result<Release> ApplicationPass::render_files(const Inputs& inputs, const tree::
     return shared_.releases.digest(self_.uid + inputs.text(files, release.files));
   };
   const bool takes_new_apis =
-      !memory_.new_apis.empty() && (request_.starts_with(kSyncRender) || request_.starts_with(kSyncOperation));
+      !memory_.new_apis.names.empty() && (request_.starts_with(kSyncRender) || request_.starts_with(kSyncOperation));
   const bool is_forced = rules_.name == "HelmRelease" && request_.starts_with(kSyncOperation);
   // As in Argo CD, the next commit syncs an Application that lacks objects.
-  const std::string lacks_since = std::exchange(memory_.new_apis_revision, "");
+  const std::string lacks_since = std::exchange(memory_.new_apis.revision, "");
   const bool is_due = !lacks_since.empty() && lacks_since != memory_.revision && !hub_rolls_back();
   // Not at every sync: a chart that uses the time or its revision would be upgraded, hooks and all.
   const bool afresh =
@@ -124,7 +124,7 @@ Result<Release> ApplicationPass::render_files(const Inputs& inputs, const tree::
   // An earlier version of Skerry has not kept what Helm's record needs.
   const bool lacks_description =
       unchanged && last->helm.name.empty() && last->has_chart_files() && !last->kustomizes_charts;
-  if (unchanged && !lacks_description && memory_.new_apis.empty()) return last;
+  if (unchanged && !lacks_description && memory_.new_apis.names.empty()) return last;
   render::Cluster cluster;
   cluster.release_revision =
       static_cast<int>(next_helm_revision(inputs.recipe.target_namespace, inputs.recipe.release_name));
@@ -172,8 +172,8 @@ Result<Release> ApplicationPass::check_new_apis(const Inputs& inputs, const tree
   const bool is_same = release && manifests_of(*release) == manifests_of(last);
   if (!is_same) notes.insert(notes.begin(), new_apis_note());
   if (!is_same && rules_.name == "ArgoCD") {
-    if (release) memory_.objects_of_new_apis = added_objects(last, *release);
-    else memory_.new_apis_error = release.error().message;
+    if (release) memory_.new_apis.objects = added_objects(last, *release);
+    else memory_.new_apis.error = release.error().message;
   }
   show_notes(notes);
   if (!is_same) return last;
@@ -183,25 +183,25 @@ Result<Release> ApplicationPass::check_new_apis(const Inputs& inputs, const tree
 }
 
 std::string ApplicationPass::new_apis_note() const {
-  return "the chart was rendered before " + shortened(memory_.new_apis, kLongestNote / 3) +
+  return "the chart was rendered before " + shortened(memory_.new_apis.names, kLongestNote / 3) +
          " existed; to render it again: skerry gitops sync " + api::make_key(self_.ns, self_.name);
 }
 
 void ApplicationPass::observe_objects_of_new_apis() {
   if (!latest_) return;
-  if (new_apis_of(*latest_) != memory_.new_apis) {
+  if (new_apis_of(*latest_) != memory_.new_apis.names) {
     again_in(milliseconds(1));
     if (rules_.name == "ArgoCD")
       observe_uncounted(ObjectId::of(application_), {Health::kProgressing, "its chart is being checked for new APIs"});
-  } else if (!memory_.new_apis_error.empty()) {
+  } else if (!memory_.new_apis.error.empty()) {
     again_in(memory_.render_again - now_);
     observe_uncounted(ObjectId::of(application_),
-                      {Health::kUnknown, "its chart fails to render with the new APIs: " + memory_.new_apis_error});
+                      {Health::kUnknown, "its chart fails to render with the new APIs: " + memory_.new_apis.error});
   }
-  memory_.new_apis_revision.clear();
-  for (const ObjectId& id : memory_.objects_of_new_apis) {
+  memory_.new_apis.revision.clear();
+  for (const ObjectId& id : memory_.new_apis.objects) {
     if (!account_.get(id).value_or(Json()).is_null()) continue;
-    memory_.new_apis_revision = memory_.revision;
+    memory_.new_apis.revision = memory_.revision;
     note_difference(drift_, id, "Missing");
     observe_uncounted(id, {Health::kMissing, "it does not exist, because " + new_apis_note()});
   }

@@ -259,15 +259,20 @@ bool runs_to_completion(const ObjectId& hook) {
   return hook.is("batch", "Job") || hook.is("", "Pod") || hook.is("argoproj.io", "Workflow");
 }
 
-bool is_updated_install_hook(const Release::Item& item, const std::string& occasion, const ToolRules& rules) {
-  if (!rules.updates_install_hooks || (occasion != "upgrade" && occasion != "rollback")) return false;
-  const auto is_at = [&](const std::string& event) {
-    return has_moment(item, "pre-" + event) || has_moment(item, "post-" + event);
-  };
-  if (!is_at("install") || is_at("upgrade") || is_at(occasion) || runs_to_completion(item.id)) return false;
+bool is_lasting_hook(const Release::Item& item, const ToolRules& rules) {
+  if (!rules.updates_install_hooks || item.hooks.empty() || runs_to_completion(item.id)) return false;
   const Json hook = item.object();
-  return !hook_is_removed(hook, true, rules) && !hook_is_removed(hook, false, rules) &&
-         json::str(hook, {"metadata", "generateName"}).empty();
+  return !hook_is_removed(hook, true, rules) && json::str(hook, {"metadata", "generateName"}).empty();
+}
+
+bool is_hook_of(const Release::Item& item, const std::string& event) {
+  return has_moment(item, "pre-" + event) || has_moment(item, "post-" + event);
+}
+
+bool is_updated_install_hook(const Release::Item& item, const std::string& occasion, const ToolRules& rules) {
+  if (occasion != "upgrade" && occasion != "rollback") return false;
+  return is_hook_of(item, "install") && !is_hook_of(item, "upgrade") && !is_hook_of(item, occasion) &&
+         is_lasting_hook(item, rules) && !hook_is_removed(item.object(), false, rules);
 }
 
 bool hook_is_replaced(const Json& hook, const ToolRules& rules) {

@@ -59,8 +59,11 @@ std::vector<ReleaseStep> steps_of(const Release& release, const std::string& occ
 bool has_moment(const Release::Item& item, std::string_view moment);
 bool is_ordinary_job(const Release::Item& item);
 bool runs_to_completion(const ObjectId& hook);
-// Whether it is an install hook that runs nothing and stays, such as a ConfigMap, and this occasion updates it in
-// place. Flux knows no hooks in a Kustomization, so users expect a change of such an object to arrive.
+bool is_hook_of(const Release::Item& item, const std::string& event);  // before or after it
+// Whether it is a hook of a Kustomization that runs nothing and stays, such as a ConfigMap. Flux knows no hooks there,
+// so users expect such an object to exist and its changes to arrive.
+bool is_lasting_hook(const Release::Item& item, const ToolRules& rules);
+// Whether it is such an install hook, and this occasion updates it in place.
 bool is_updated_install_hook(const Release::Item& item, const std::string& occasion, const ToolRules& rules);
 // Whether its delete policy asks to remove the hook of an earlier run. That is the default.
 bool hook_is_replaced(const Json& hook, const ToolRules& rules);

@@ -56,7 +56,7 @@ def forced(host):
 
 def vendored(value, fixed):
     return [config_map("vendored", value, {HOOK: "pre-install"}), config_map("seeded", "1", {HOOK: "pre-install", "version": value}),
-            config_map("fixed", fixed, {HOOK: "pre-install"}) | {"immutable": True}]
+            config_map("fixed", fixed, {HOOK: "pre-install"}) | {"immutable": True}, config_map("each", "1", {HOOK: "pre-install,pre-upgrade"})]
 
 
 def ignoring(value):
@@ -73,6 +73,9 @@ runs = finish_pods(s)
 create("GitRepository", "work", url=git.url(), ref={"branch": "main"})
 create("Kustomization", "plain", sourceRef=SOURCE, path="plain", prune=True, wait=True, targetNamespace="default")
 s.becomes("and applied", "Synced", name="ks.default.plain")
+for name in "vendored", "each":
+    s.must("DELETE", CORE + "configmaps/" + name)
+s.until("hooks that are deleted after the installation are created again", lambda: s.value("vendored") == s.value("each") == "1")
 edit("seeded", value="edited")
 KEPT = (forced("b"), labeled(config_map("once", "2"), "ssa", "IfNotPresent"), deployment("till", replicas=0))
 for fixed, reason, health in ("2", "Drifted", "Degraded"), ("1", "Synced", "Healthy"):
