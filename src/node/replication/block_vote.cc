@@ -57,4 +57,14 @@ std::optional<std::string_view> choose_block(std::span<const BlockVersion> versi
   return best->bytes;
 }
 
+std::optional<std::string_view> outvoted_block(std::span<const BlockVersion> versions, std::string_view chosen) {
+  std::optional<std::string_view> outvoted;
+  bool is_unproven = false;
+  for (const BlockVersion& version : versions) {
+    if (version.bytes == chosen) is_unproven |= version.state == BlockState::kUnproven;
+    else if (version.state == BlockState::kGood) outvoted = version.bytes;
+  }
+  return is_unproven ? outvoted : std::nullopt;
+}
+
 }  // namespace skerry::replication

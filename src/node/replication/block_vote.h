@@ -27,5 +27,7 @@ struct BlockVersion {
 // The first version is the primary's, and `checksum` is what it has stored for it. Returns nothing if all versions are
 // damaged, or if copies that should be equal differ and nothing shows which is right.
 std::optional<std::string_view> choose_block(std::span<const BlockVersion> versions, uint32_t checksum);
+// The good version that has lost against blocks that were accepted without proof. It has to be saved.
+std::optional<std::string_view> outvoted_block(std::span<const BlockVersion> versions, std::string_view chosen);
 
 }  // namespace skerry::replication

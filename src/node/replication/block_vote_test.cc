@@ -40,5 +40,14 @@ TEST_CASE("block vote: checksums and majorities decide, and nothing else overwri
   }
 }
 
+TEST_CASE("block vote: a good block that unproven ones outvote is saved") {
+  using enum BlockState;
+  std::vector<BlockVersion> versions{{"x", kUnproven}, {"x", kUnproven}, {"a", kGood, Currency::kFlushed}};
+  REQUIRE(choose_block(versions, 0).value_or("none") == "x");
+  CHECK(outvoted_block(versions, "x").value_or("none") == "a");
+  versions[0].state = versions[1].state = kGood;
+  CHECK(!outvoted_block(versions, "x"));
+}
+
 }  // namespace
 }  // namespace skerry::replication

@@ -264,12 +264,22 @@ void FileDisk::evict(uint64_t offset, uint64_t length) {
 }
 
 Status FileDisk::keep_block(uint64_t offset, std::string_view block) {
-  const std::string path = replaced_blocks_file(directory_);
-  const bool is_new = !os::exists(path);
-  const os::Fd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC | O_DSYNC, 0600));
-  if (const int error = file ? write_fully(file.get(), block, offset) : errno)
-    return errno_error("write " + path, error);
-  return is_new ? os::sync_directory(directory_) : Status();
+  const std::string directory = replaced_blocks_directory(directory_);
+  TRY(os::make_dirs(directory, 0700));
+  for (int number = 1;; ++number) {
+    const std::string path = directory + "/" + std::to_string(number) + ".img";
+    const os::Fd file(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_DSYNC, 0600));
+    std::string earlier(block.size(), '\0');
+    if (!file || ::pread(file.get(), earlier.data(), earlier.size(), static_cast<off_t>(offset)) < 0)
+      return errno_error("read " + path, errno);
+    if (earlier != block && !is_all_zeros(earlier)) continue;
+    if (::lseek(file.get(), 0, SEEK_END) <= 0) {
+      TRY(os::sync_directory(directory));
+      TRY(os::sync_directory(directory_));
+    }
+    const int error = write_fully(file.get(), block, offset);
+    return error == 0 ? Status() : errno_error("write " + path, error);
+  }
 }
 
 Status FileDisk::grow(uint64_t size) {

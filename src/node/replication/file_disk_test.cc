@@ -131,5 +131,15 @@ TEST_CASE("file disk: deleted checksums and shortened stamps are written back") 
   CHECK(checksum == 7);
 }
 
+TEST_CASE("file disk: a saved block never replaces an earlier one") {
+  const CopyOnDisk copy;
+  const FileDisk::Opened opened = copy.open();
+  const std::string first(kBlockBytes, 'a'), second(kBlockBytes, 'b');
+  for (const std::string& block : {first, first, second}) REQUIRE(opened.disk->keep_block(0, block));
+  REQUIRE(opened.disk->keep_block(kBlockBytes, second));
+  CHECK(os::read_file(copy.directory / "replaced/1.img").value_or("") == first + second);
+  CHECK(os::read_file(copy.directory / "replaced/2.img").value_or("") == second);
+}
+
 }  // namespace
 }  // namespace skerry::replication

@@ -14,7 +14,8 @@ Status set_copy_aside(const std::string& directory, WallTime now);
 // The paths of the copies that had this directory.
 std::vector<std::string> copies_set_aside(const std::string& directory);
 
-// The sparse file in which a copy keeps single blocks that were overwritten without proof, each at its offset.
-inline std::string replaced_blocks_file(const std::string& directory) { return directory + "/replaced.img"; }
+// Where a copy keeps single blocks that were overwritten without proof. Each is at its offset in the first of the
+// sparse files 1.img, 2.img and so on that had no other block there.
+inline std::string replaced_blocks_directory(const std::string& directory) { return directory + "/replaced"; }
 
 }  // namespace skerry::replication

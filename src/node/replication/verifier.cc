@@ -110,6 +110,8 @@ Result<Verifier::Repairs> Verifier::finish() {
     if (!chosen) {
       undecided |= 1U << i;
     } else if (std::ranges::any_of(versions, is_wrong)) {
+      if (const std::optional<std::string_view> outvoted = outvoted_block(versions, *chosen))
+        TRY(copy_.keep_block(own.offset + i * kBlockBytes, *outvoted));
       repairs[own.offset + i * kBlockBytes] = *chosen;
       // Differences that unflushed writes can explain are no sign of a failing disk.
       if (std::ranges::count(versions, Currency::kFlushed, &BlockVersion::currency) == 0 || is_damaged(own.states[i]))

@@ -125,7 +125,7 @@ Result<client::Outcome> SynchronousCopies::reconcile(const client::Key& key) {
   if (polls) compared_.lock()->erase(key);
   const Status done = sync(key);
   const bool has_set_aside = !replication::copies_set_aside(directory_of(key)).empty() ||
-                             exists(replication::replaced_blocks_file(directory_of(key)));
+                             exists(replication::replaced_blocks_directory(directory_of(key)));
   auto retries = retries_.lock();
   if (done) {
     retries->erase(key);
@@ -204,8 +204,8 @@ api::replication::Report SynchronousCopies::report_for(const Json& volume,
   api::replication::Report report = state != nullptr ? state->report : api::replication::Report();
   const std::string directory = directory_of(json::str(volume, {"metadata", "name"}));
   report.set_aside = replication::copies_set_aside(directory);
-  if (std::string file = replication::replaced_blocks_file(directory); exists(file))
-    report.replaced_blocks = std::move(file);
+  if (std::string saved = replication::replaced_blocks_directory(directory); exists(saved))
+    report.replaced_blocks = std::move(saved);
   if (state != nullptr) report.restored = api::replication::restore_of(volume);
   if (state != nullptr && !report.restored.empty()) report.record = state->record;
   return report;
@@ -251,7 +251,7 @@ Status SynchronousCopies::remove_copy(const Json& volume, Record record, bool is
   if (is_deleted) TRY(swaps.check_deletion(volume));
   TRY(processes_.end(name));
   const bool may_be_unique =
-      (!is_checked && record.lineage > 1) || exists(replication::replaced_blocks_file(directory));
+      (!is_checked && record.lineage > 1) || exists(replication::replaced_blocks_directory(directory));
   if (exists(directory) && may_be_unique && !is_deleted) {
     TRY(replication::set_copy_aside(directory, parts_.work.clock().now()));
   } else if (exists(directory)) {
