@@ -169,7 +169,8 @@ class ApplicationPass {
   bool must_delete_earlier_hook(const Json& object, const Json& live);
   Result<Health> update_install_hook(const Release::Item& item);
   void observe_lasting_hook(const Release::Item& item);
-  void observe_earlier_hooks(const std::vector<ReleaseStep>& steps);
+  bool updates_in_place(const Release::Item& hook) const;
+  void observe_other_hooks(const std::vector<ReleaseStep>& steps);
   Result<Json> apply_lasting_hook(const Release::Item& item, const Json& live, bool dry_run);
   Result<Health> hold_lasting_hook(const Release::Item& item);
   std::string manifest_mark(const Release::Item& item) const;

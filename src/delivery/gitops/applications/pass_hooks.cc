@@ -1,6 +1,7 @@
 // Hooks: running them, removing them, and Argo CD's hooks that run after a failure.
 #include <algorithm>
 
+#include "delivery/gitops/applications/blockers.h"
 #include "delivery/gitops/applications/difference.h"
 #include "delivery/gitops/applications/pass.h"
 #include "delivery/gitops/applications/prune.h"
@@ -57,6 +58,9 @@ Result<Health> ApplicationPass::run_hook(Json object, const std::string& step, b
 // Helm fails until somebody deletes a Job that has failed or cannot be updated. An unattended site has nobody to do so.
 bool ApplicationPass::must_delete_earlier_hook(const Json& object, const Json& live) {
   if (is_being_deleted(live)) return true;
+  const std::string mark = annotation_in(live, kHookRun);
+  // Another Application shares it, and would create it again at once.
+  if (mark.find(kManifestMark) != std::string::npos && !mark.starts_with(self_.uid)) return false;
   if (!runs_to_completion(ObjectId::of(live))) return hook_is_replaced(object, rules_) && !is_kept(live);
   if (rules_.reruns_completed_hooks || hook_is_replaced(object, rules_) || hook_is_removed(object, true, rules_))
     return true;
@@ -104,31 +108,41 @@ Result<Health> ApplicationPass::update_install_hook(const Release::Item& item) {
 
 // Reports a hook that is missing or cannot be updated to its manifest. It does not fail the release.
 void ApplicationPass::observe_lasting_hook(const Release::Item& item) {
-  if (record_.occasion == "delete" || !is_lasting_hook(item, rules_named(record_.tool))) return;
   const Result<Health> health = hold_lasting_hook(item);
   if (health && health->state == Health::kHealthy) return;
   note_difference(drift_, item.id, health && health->state == Health::kMissing ? "Missing" : "Changed");
   observe_uncounted(item.id, health ? *health : trouble(health.error()));
 }
 
-// For those that the installation has created, and that have no step in this run.
-void ApplicationPass::observe_earlier_hooks(const std::vector<ReleaseStep>& steps) {
+// After the last step, because a step may delete such a hook in order to replace it.
+void ApplicationPass::observe_other_hooks(const std::vector<ReleaseStep>& steps) {
+  if (record_.occasion == "delete") return;
   for (const Release::Item& item : current_->items) {
+    if (!is_lasting_hook(item, rules_named(record_.tool)) || updates_in_place(item)) continue;
     const auto runs_it = [&](const ReleaseStep& step) { return std::ranges::count(step.items, &item) > 0; };
-    if (is_hook_of(item, "install") && is_passive(item.id) && std::ranges::none_of(steps, runs_it))
+    if ((is_hook_of(item, "install") && is_passive(item.id)) || std::ranges::any_of(steps, runs_it))
       observe_lasting_hook(item);
   }
+}
+
+bool ApplicationPass::updates_in_place(const Release::Item& hook) const {
+  return is_updated_install_hook(hook, record_.occasion_of_hooks(), rules_named(record_.tool));
 }
 
 Result<Health> ApplicationPass::hold_lasting_hook(const Release::Item& item) {
   const std::string mark = manifest_mark(item);
   const bool repairs = repairs_drift() && !findings_.suspended;
   const Json live = TRY(account_.get(item.id));
+  // Creating a custom resource again could repeat an action, such as a restore.
+  const bool must_exist = is_passive(item.id) || is_long_running_workload(item.id);
+  if (live.is_null() && !must_exist) return Health();
+  if (is_being_deleted(live) && must_exist) return Health{Health::kProgressing, "it is being deleted"};
   const std::string state = mark + json::str(live, {"metadata", "resourceVersion"});
   if (annotation_in(live, kHookRun) == mark || memory_.valid_hooks[item.id.key()] == state) return Health();
   if (live.is_null()) {
     if (!repairs) return Health{Health::kMissing, "it does not exist"};
     TRY(apply_lasting_hook(item, live, /*dry_run=*/false));
+    tell(false, "DriftRepaired", item.id.text() + " is being recreated");
     return Health();
   }
   if (!is_updated_install_hook(item, "upgrade", rules_named(record_.tool)) || is_exempt_from_updates(item, live) ||
@@ -148,7 +162,7 @@ Result<Health> ApplicationPass::hold_lasting_hook(const Release::Item& item) {
 }
 
 Health ApplicationPass::run_hook_of_step(const Release::Item& item, size_t step) {
-  if (is_updated_install_hook(item, record_.occasion_of_hooks(), rules_named(record_.tool))) {
+  if (updates_in_place(item)) {
     const Result<Health> updated = update_install_hook(item);
     if (updated && updated->state == Health::kHealthy) observe_lasting_hook(item);
     return observe(item.id, updated ? *updated : trouble(updated.error()));

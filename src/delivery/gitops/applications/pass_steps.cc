@@ -63,7 +63,8 @@ Status ApplicationPass::walk() {
     if (i != record_.step || findings_.suspended) {
       if (steps[i].kind == ReleaseStep::kWave)
         for (const Release::Item* item : steps[i].items) hold(*item, i < record_.step);
-      if (steps[i].kind == ReleaseStep::kHook && i < record_.step) observe_lasting_hook(*steps[i].items[0]);
+      if (steps[i].kind == ReleaseStep::kHook && i < record_.step && updates_in_place(*steps[i].items[0]))
+        observe_lasting_hook(*steps[i].items[0]);
       continue;
     }
     Health health = TRY(take_step(steps));
@@ -88,7 +89,7 @@ Status ApplicationPass::walk() {
   }
   record_.complete(*current_);
   status_["healthyRevision"] = json::str(status_, "appliedRevision");
-  observe_earlier_hooks(steps);
+  observe_other_hooks(steps);
   observe_named_objects();
   if (!findings_.suspended) findings_.waits_for = prune();
   observe_undone_children();

@@ -56,7 +56,7 @@ def forced(host):
 
 def vendored(value, fixed):
     return [config_map("vendored", value, {HOOK: "pre-install"}), config_map("seeded", "1", {HOOK: "pre-install", "version": value}),
-            config_map("fixed", fixed, {HOOK: "pre-install"}) | {"immutable": True}, config_map("each", "1", {HOOK: "pre-install,pre-upgrade"})]
+            config_map("fixed", fixed, {HOOK: "pre-install"}) | {"immutable": True}, config_map("each", "1", {HOOK: "pre-install,post-install,pre-upgrade"})]
 
 
 def ignoring(value):
