@@ -41,8 +41,12 @@ std::optional<Cause> backup_cause(const Json& schedule) {
   if (json::boolean(status, "stale"))
     return warning("BackupStale",
                    "is stale, and " + (last.empty() ? "has never succeeded" : "last succeeded at " + last));
-  if (status.contains("backups") && backups.empty() && status.contains("lastScheduleTime"))
+  if (status.contains("backups") && backups.empty() &&
+      (status.contains("lastScheduleTime") || status.contains("lostBackup")))
     return warning("BackupStale", "has no backups left");
+  if (status.contains("lostBackup")) return warning("BackupMissing", "has lost its newest or its last verified backup");
+  if (const std::string why = json::str(status, "deferred"); !why.empty())
+    return cause_about(schedule, "BackupSchedule", Severity::kWarning, "BackupDeferred", "waits for the uplink", why);
   if (!json::str(status, "verificationError").empty()) return warning("BackupNotVerified", "has an unverified backup");
   if (auto cause = left_out_cause(schedule)) return cause;
   if (damaged.empty()) return std::nullopt;

@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "kube/api/autonomy.h"
+#include "kube/api/node_backup_faults.h"
 #include "kube/health/cluster.h"
 #include "kube/health/jobs.h"
 #include "kube/health/storage.h"
@@ -60,6 +61,22 @@ TEST_CASE("causes: nodes and servers") {
                     Json::array({object("status: {addresses: [{address: '::2'}]}")}));
   REQUIRE(down.size() == 1);
   CHECK(down[0].message().starts_with("Server x is down"));
+}
+
+TEST_CASE("causes: node backups, also of a node that was downgraded") {
+  Json node = object("status: {conditions: [{type: Ready, status: 'True'}]}");
+  const auto with = [&](const char* key, const std::string& value) {
+    node["metadata"]["annotations"][key] = value;
+    return reasons_of(node_causes(node));
+  };
+  CHECK(with("skerry.io/swap", "1") == "NodeBackupFailed");
+  CHECK(with("skerry.io/estate", "kept by a").empty());
+  Json report = yaml("faults: {NodeBackupNotVerified: slow}");
+  report["state"] = api::estate::state_digest("kept by a");
+  CHECK(with(api::estate::kFaults, json::dump(report)) == "NodeBackupNotVerified");
+  CHECK(with("skerry.io/estate", "kept by a, b").empty());
+  CHECK(with("skerry.io/estate", "behind since noon: no peer") == "NodeBackupFailed");
+  CHECK(with("skerry.io/swap", "").empty());
 }
 
 TEST_CASE("causes: backups, upgrades and certificates") {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <set>
 
+#include "kube/api/estate.h"
+#include "kube/api/node_backup_faults.h"
 #include "kube/api/object.h"
 #include "kube/api/pod.h"
 #include "kube/api/servers.h"
@@ -18,6 +20,37 @@ std::string server_name(const std::string& address, const Json& nodes) {
     for (const Json& entry : json::list_of(json::find(node, "status"), "addresses"))
       if (json::str(entry, "address") == address) return json::str(node, {"metadata", "name"});
   return address;
+}
+
+// Messages by reason.
+Json node_backup_faults(const Json& node) {
+  const Json& annotations = json::find(node, {"metadata", "annotations"});
+  if (json::str(annotations, api::estate::kEnabled).empty()) return Json();
+  const std::string state = json::str(annotations, api::estate::kState);
+  if (state.empty()) return Json{{api::estate::fault::kFailed, "it has not completed its first one"}};
+  const Json report = json::parse_json(json::str(annotations, api::estate::kFaults, "{}")).value_or(Json());
+  if (json::str(report, "state") == api::estate::state_digest(state)) return json::find(report, "faults");
+  return older_nodes::is_backup_behind(state) ? Json{{api::estate::fault::kFailed, state}} : Json();
+}
+
+void add_node_backup_causes(const Json& node, Causes& causes) {
+  namespace fault = api::estate::fault;
+  constexpr struct {
+    const char *reason, *predicate;
+    bool may_be_brief;
+  } kKinds[] = {{fault::kSetAside, "reports a node backup that is set aside", false},
+                {fault::kOnlyCopy, "has lost a replicated volume", true},
+                {fault::kFailed, "has no current node backup", true},
+                {fault::kDamaged, "has a damaged node backup", false},
+                {fault::kNotVerified, "cannot verify its node backup", true},
+                {fault::kDegraded, "has its node backup on too few peers", true}};
+  const Json faults = node_backup_faults(node);
+  for (const auto& kind : kKinds) {
+    if (!faults.contains(kind.reason)) continue;
+    causes.push_back(
+        cause_about(node, "Node", Severity::kWarning, kind.reason, kind.predicate, json::str(faults, kind.reason)));
+    causes.back().may_be_brief = kind.may_be_brief;
+  }
 }
 
 }  // namespace
@@ -60,6 +93,7 @@ Causes node_causes(const Json& node) {
     if (api::condition_is_true(node, type)) add(Severity::kWarning, reason::kNodePressure, "reports " + type, type);
   for (const std::string type : {"ServerEstranged", "UplinkBudgetUsedUp"})
     if (api::condition_is_true(node, type)) add(Severity::kWarning, type, "reports " + type, type);
+  add_node_backup_causes(node, causes);
   return causes;
 }
 

@@ -13,4 +13,7 @@ FailedPull failed_pull(const std::string& image, const std::string& message);
 // `message` is that of the condition HostDegraded.
 std::string pod_network_fault(const std::string& message);
 
+// `state` is the annotation api::estate::kState.
+inline bool is_backup_behind(const std::string& state) { return state.starts_with("behind"); }
+
 }  // namespace skerry::health::older_nodes
