@@ -71,7 +71,24 @@ class VolumeCopies::Copy final : public runtime::Session {
 
   // `finish` runs if the copier succeeds, before the client learns of that.
   void on_success(std::function<Status()> finish) { finish_ = std::move(finish); }
-  const CopierProcess& copier() const { return copier_; }
+
+  // Runs the copier to its end. If a volume makes it fail, the error's details name the claim.
+  Result<Json> take_snapshots(const Json& volumes, milliseconds limit, bool is_for_backup) {
+    const Json order = {{"task", volume_copy::kTakeSnapshot},
+                        {"freezeMs", limit.count()},
+                        {"forBackup", is_for_backup},
+                        {"note", all_.directory_ + "/" + ns_},
+                        {"volumes", volumes}};
+    TRY(start(order));
+    const int code = TRY(wait());
+    const std::string output = TRY(copier_.result(0));
+    if (code == 0) return json::parse_json(output);
+    auto details = std::make_shared<ErrorDetails>();
+    details->name = output;
+    Error error = copier_.result(code).error();
+    error.details = std::move(details);
+    return error;
+  }
 
   int stdin_fd() override { return copier_.in.get(); }
   int stdout_fd() override { return copier_.out.get(); }
@@ -386,13 +403,9 @@ Result<std::unique_ptr<runtime::Session>> VolumeCopies::open(const Json& holder,
 
 Result<Json> VolumeCopies::take_snapshot(const SnapshotOrder& wanted, const std::function<std::vector<Json>()>& pods,
                                          runtime::Runtime& runtime) {
-  Json order = {{"task", volume_copy::kTakeSnapshot}, {"freezeMs", wanted.freeze_limit.count()}};
-  order["note"] = directory_ + "/" + wanted.ns;
-  order["volumes"][0] = {{"path", wanted.path}, {"image", wanted.image}, {"snapshot", wanted.directory}};
+  const Json volume = {{"path", wanted.path}, {"image", wanted.image}, {"snapshot", wanted.directory}};
   Copy copy(*this, wanted.ns, {{wanted.volume_id}, pods, &runtime, wanted.goes_on});
-  TRY(copy.start(order));
-  const std::string said = TRY(copy.copier().result(copy.wait()));
-  return json::parse_json(said);
+  return copy.take_snapshots(Json::array({volume}), wanted.freeze_limit, /*is_for_backup=*/false);
 }
 
 Result<Json> VolumeCopies::take_snapshots(const std::string& ns, Json volumes, milliseconds freeze_limit,
@@ -405,13 +418,8 @@ Result<Json> VolumeCopies::take_snapshots(const std::string& ns, Json volumes, m
     volume["mount"] = mount;
     volume["image"] = mount.empty() ? "" : image_of("", json::str(volume, "localPath"));
   }
-  Json order = {{"task", volume_copy::kTakeSnapshot}, {"freezeMs", freeze_limit.count()}, {"forBackup", true}};
-  order["note"] = directory_ + "/" + ns;
-  order["volumes"] = std::move(volumes);
   Copy copy(*this, ns, {ids, pods, &runtime, goes_on});
-  TRY(copy.start(order));
-  const std::string said = TRY(copy.copier().result(copy.wait()));
-  return json::parse_json(said);
+  return copy.take_snapshots(volumes, freeze_limit, /*is_for_backup=*/true);
 }
 
 }  // namespace skerry::agent

@@ -1,5 +1,6 @@
 #include "node/volumes/uses.h"
 
+#include "kube/api/pod_mounts.h"
 #include "kube/api/replication.h"
 #include "kube/api/storage.h"
 #include "kube/api/volume_copy.h"
@@ -53,14 +54,6 @@ Status check_volume_mode(const Json& pod, const VolumeUse& use) {
   return {};
 }
 
-bool has_writable_mount(const Json& pod, const std::string& volume) {
-  for (const char* list : {"initContainers", "containers", "ephemeralContainers"})
-    for (const Json& container : json::list_of(json::find(pod, "spec"), list))
-      for (const Json& mount : json::list_of(container, "volumeMounts"))
-        if (json::str(mount, "name") == volume && !json::boolean(mount, "readOnly")) return true;
-  return false;
-}
-
 }  // namespace
 
 Result<VolumeUse> use_of(const Json& pod, const Json& volume, const Lookup& lookup) {
@@ -78,7 +71,7 @@ Result<VolumeUse> use_of(const Json& pod, const Json& volume, const Lookup& look
     source = json::find(record, {"volume", "spec", kind});
     if (api::replication::is_synchronous(record["volume"])) kind = kSynchronousKind;
   }
-  if (kind == "local" && !has_writable_mount(pod, name)) record["pod"]["onlyReads"] = true;
+  if (kind == "local" && !api::has_writable_mount(json::find(pod, "spec"), name)) record["pod"]["onlyReads"] = true;
   record["kind"] = kind;
   record["source"] = std::move(source);
   VolumeUse use = use_from(record);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "kube/api/pod.h"
+#include "kube/api/pod_mounts.h"
 #include "kube/api/volume_recovery.h"
 #include "kube/health/left_out.h"
 #include "ops/backup/namespaces/objects.h"
@@ -23,14 +24,6 @@ const char* why_left_out(const Json& claim) {
   if (api::volume_data::needs_fresh_volume(claim) || lacks_data(claim)) return "its volume was unavailable";
   if (is_block_claim(claim)) return "it is a raw block volume";
   return "its volume was not provisioned by a built-in class";
-}
-
-bool is_mounted_writable(const Json& spec, const std::string& volume) {
-  for (const char* list : {"initContainers", "containers"})
-    for (const Json& container : json::list_of(spec, list))
-      for (const Json& mount : json::list_of(container, "volumeMounts"))
-        if (json::str(mount, "name") == volume && !json::boolean(mount, "readOnly")) return true;
-  return false;
 }
 
 bool can_hold_data(const Json& source) {
@@ -57,7 +50,7 @@ void add_unclaimed_volumes(const Json& object, std::vector<LeftOutClaim>& left_o
   for (const Json& volume : json::list_of(spec, "volumes"))
     for (const std::string kind : {"hostPath", "nfs", "iscsi"}) {
       const std::string name = json::str(volume, "name"), entry = unclaimed_entry(kind, json::find(volume, kind));
-      if (can_hold_data(json::find(volume, kind)) && is_mounted_writable(spec, name) &&
+      if (can_hold_data(json::find(volume, kind)) && api::has_writable_mount(spec, name) &&
           std::ranges::count(left_out, entry, &LeftOutClaim::name) == 0)
         left_out.push_back({entry, "pod " + printable(name_of(object)) + " mounts it without a claim"});
     }

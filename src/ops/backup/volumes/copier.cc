@@ -100,7 +100,11 @@ Result<int64_t> end_freeze(Frozen& frozen, MonoTime began) {
 
 Error error_of_claim(const Json& volume, const Error& error) {
   const std::string claim = json::str(volume, "claim");
-  return internal_error((claim.empty() ? "" : "claim " + claim + ": ") + error.message);
+  Error named = internal_error((claim.empty() ? "" : "claim " + claim + ": ") + error.message);
+  auto details = std::make_shared<ErrorDetails>();
+  details->name = claim;
+  named.details = std::move(details);
+  return named;
 }
 
 void warn_of_left_out(const Json& volume, int count) {
@@ -325,7 +329,12 @@ Status run_task(const Json& order, Frozen& frozen) {
   const std::string task = json::str(order, "task");
   if (task == api::volume_copy::kSave) return save_volumes(order, frozen);
   if (task == api::volume_copy::kSaveSnapshots) return save_snapshots(order, frozen);
-  if (task == api::volume_copy::kTakeSnapshot) return take_snapshot(order, frozen);
+  if (task == api::volume_copy::kTakeSnapshot) {
+    Status taken = take_snapshot(order, frozen);
+    // If a volume is the cause, the output is the name of its claim.
+    if (!taken && taken.error().details) (void)os::write_all(STDOUT_FILENO, taken.error().details->name);
+    return taken;
+  }
   if (task == api::volume_copy::kFill)
     return fill_from_snapshot(json::str(order, "snapshot"), json::str(order, "path"));
   return restore_volume(order);
