@@ -64,6 +64,9 @@ spec:
               lastVerifiedTime: {type: string, format: date-time}
               verificationError: {type: string, description: Why the last verification could not be completed.}
               damagedBackups: {type: array, items: {type: string}, description: The backups that have failed verification.}
+              missingBackups: {type: array, items: {type: string}, description: The backups that are gone although the schedule has not pruned them.}
+              lostBackup: {type: string, description: "The newest or last verified backup, if it is gone and no new one has been verified."}
+              deferred: {type: string, description: Why a backup that is due waits for the uplink.}
               claimsLeftOut: {type: array, items: {type: string}, description: The claims whose data the last backup does not contain.}
               restoredFrom: {type: string, description: The backup that the schedule restored last.}
               handledRestore: {type: string, description: The value of the annotation skerry.io/restore that has been carried out.}

@@ -25,27 +25,33 @@
 namespace skerry::app {
 namespace {
 
-// The node's account. It is saved here too, because a server may have no node.
+// Backups get what the node's other traffic leaves of the budget. They have their own account, so that they never stop
+// image pulls, upgrades or remote access.
 class BackupAllowance final : public UplinkAllowance::Keeper {
  public:
   BackupAllowance(const Options& options, const Layout& layout, const Clock& clock)
-      : account_(open_uplink_account(uplink_terms(options).value_or(agent::UplinkTerms()), layout, clock, nullptr)) {
+      : node_(open_uplink_account(uplink_terms(options).value_or(agent::UplinkTerms()), layout, clock, nullptr)),
+        backups_(node_->terms(), layout.agent_dir() + "/uplink-use-backups", clock, nullptr) {
     (void)os::make_dirs(layout.agent_dir(), 0700);  // keep() reports a failure.
   }
-  ~BackupAllowance() override { account_->keep(/*now=*/true); }
+  ~BackupAllowance() override { backups_.keep(/*now=*/true); }
 
   std::optional<UplinkWait> wait() override {
-    std::optional<UplinkWait> wait = account_->wait();
+    if (const auto& budget = node_->terms().budget; budget && node_->used() + backups_.used() >= budget->bytes)
+      return UplinkWait{"UplinkBudgetUsedUp", "the node's uplink-budget of " + budget->text + " is used up",
+                        seconds(60)};
+    std::optional<UplinkWait> wait = node_->wait();
     if (wait) wait->message = wait->message.substr(0, wait->message.find(';'));  // The rest is advice for pods.
     return wait;
   }
   void count(uint64_t bytes) override {
-    account_->count(bytes);
-    account_->keep();
+    backups_.count(bytes);
+    backups_.keep();
   }
 
  private:
-  const std::shared_ptr<agent::UplinkAccount> account_;
+  const std::shared_ptr<agent::UplinkAccount> node_;
+  agent::UplinkAccount backups_;
 };
 
 // Empty if this server has no settings of a site.

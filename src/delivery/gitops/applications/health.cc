@@ -157,8 +157,13 @@ Health upgrade_plan_health(const Json& o) {
 }
 
 Health backup_schedule_health(const Json& o) {
+  // A lost backup makes the schedule unready, but is no reason to hold back or roll back a release.
+  const std::string state = json::str(o, {"status", "state"});
+  if (json::find(o, "status").contains("lostBackup") && json::boolean(o, {"status", "checked"}) &&
+      state != "Restoring" && state != "Invalid")
+    return {};
   Health health = conventional_health(o);
-  health.has_no_timeout = json::str(o, {"status", "state"}) == "Restoring";
+  health.has_no_timeout = state == "Restoring";
   return health;
 }
 

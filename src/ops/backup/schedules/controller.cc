@@ -19,6 +19,7 @@ constexpr size_t kNamespacesAtOnce = 2;
 constexpr seconds kFirstBackupRetry{2}, kLongestBackupRetry{1800};
 // Timers are monotonic, but schedules follow the wall clock, which may be set meanwhile.
 constexpr seconds kLongestScheduleWait{60};
+constexpr seconds kMeteredListingInterval = std::chrono::days(1);
 constexpr seconds kScheduledHolderPatience{120};
 
 milliseconds schedule_wait(std::chrono::nanoseconds wait) {
@@ -57,6 +58,12 @@ bool is_urgent_schedule(const Json& object) {
 
 bool asks_for_refresh(const Json& object) {
   return json::find(object, {"metadata", "annotations"}).contains(kRefreshRequest);
+}
+
+// Waiting for the off-peak window is normal, until it makes the schedule skip a backup.
+bool is_deferred(const UplinkWait& wait, Schedule schedule, const std::string& seed, WallTime now) {
+  schedule.last_run = schedule.due(seed, now).value_or(now);
+  return wait.reason == "UplinkBudgetUsedUp" || schedule.due(seed, now).value_or(now) < now;
 }
 
 // It changes when a user has done something that is worth an immediate attempt.
@@ -145,6 +152,7 @@ class ScheduleController final : public client::AddOn, client::Reconciler {
         staleness_(context, settings_),
         queue_("backups", *this, context.executor, kNamespacesAtOnce) {
     context.caches.of(schedules_gvr()).add_handler([this](const api::ObjectPtr& before, const api::ObjectPtr& after) {
+      if (!after) listed_.lock()->erase(before->key());
       if (!after) retries_.lock()->erase(before->key());
       else if (intent_of(before) != intent_of(after) || asks_for_refresh(after->json()))
         queue_.enqueue(after->meta().ns);
@@ -186,6 +194,7 @@ class ScheduleController final : public client::AddOn, client::Reconciler {
   Result<client::Outcome> reconcile(const client::Key& ns) override;
   Result<milliseconds> attend(const api::ObjectPtr& stored);
   Status attempt(const api::ObjectPtr& stored, const Schedule& schedule, ScheduleStatus& status, bool is_due);
+  milliseconds time_to_listing(const std::string& key, const Schedule& schedule);
   Result<std::string> folder();
 
   client::AddOnContext& context_;
@@ -194,7 +203,8 @@ class ScheduleController final : public client::AddOn, client::Reconciler {
       settings_.is_metered ? settings_.open_allowance(context_.clock) : UplinkAllowance();
   std::atomic<bool> stopping_{false};
   Guarded<std::set<Repository*>> open_repositories_;
-  Guarded<std::map<std::string, Retry>> retries_;  // by the key of a schedule whose last attempt failed
+  Guarded<std::map<std::string, Retry>> retries_;    // by the key of a schedule whose last attempt failed
+  Guarded<std::map<std::string, MonoTime>> listed_;  // When each schedule last listed its backups.
   client::EventRecorder events_;
   StalenessWatch staleness_;
   client::Controller queue_;
@@ -247,8 +257,10 @@ Result<milliseconds> ScheduleController::attend(const api::ObjectPtr& stored) {
   bool is_due = due && *due <= context_.clock.now();
   const bool is_idle =
       status.text("state") == schedule_state::kScheduled || status.text("state") == schedule_state::kSuspended;
+  status.set("deferred", "");
   // A restore does not wait for the uplink, and neither does the check whether one is needed.
   if (const auto wait = is_due && !is_urgent_schedule(object) ? allowance_.wait() : std::nullopt) {
+    if (is_deferred(*wait, *schedule, stored->meta().uid, context_.clock.now())) status.set("deferred", wait->message);
     const bool has_request = asks_for_refresh(object) || request != status.text("handledRestore");
     if (!has_request && status.has_checked() && (is_idle || status.text("state") == schedule_state::kRetrying)) {
       const std::string more = status.shortcomings();
@@ -256,6 +268,7 @@ Result<milliseconds> ScheduleController::attend(const api::ObjectPtr& stored) {
       if (is_idle)
         TRY(status.publish(schedule_state::kScheduled,
                            "the backup waits, because " + wait->message + (more.empty() ? "" : "; " + more)));
+      else TRY(status.publish(schedule_state::kRetrying, status.text("message")));
       return wait->ask_again;
     }
     is_due = !has_request && status.text("state") == schedule_state::kRestoreRequired;
@@ -267,7 +280,10 @@ Result<milliseconds> ScheduleController::attend(const api::ObjectPtr& stored) {
                               std::move(patch)));
   }
   if (request != status.text("handledRestore")) TRY(mark_swap_request(context_.client, stored->meta(), request, true));
-  const bool needs_bucket = asks_for_refresh(object) || is_due || !is_idle || request != status.text("handledRestore");
+  const bool needs_bucket = asks_for_refresh(object) || is_due || !is_idle ||
+                            request != status.text("handledRestore") ||
+                            time_to_listing(stored->key(), *schedule).count() <= 0;
+  if (needs_bucket) (*listed_.lock())[stored->key()] = context_.clock.mono();
   if (needs_bucket && !attempt(stored, *schedule, status, is_due)) {
     retry.delay = std::clamp(2 * retry.delay, kFirstBackupRetry, kLongestBackupRetry);
     retry.due = context_.clock.mono() + retry.delay;
@@ -281,7 +297,17 @@ Result<milliseconds> ScheduleController::attend(const api::ObjectPtr& stored) {
   TRY(status.publish(schedule->is_suspended ? schedule_state::kSuspended : schedule_state::kScheduled,
                      status.shortcomings()));
   TRY(mark_swap_request(context_.client, stored->meta(), request, false));
-  return due ? schedule_wait(*due - context_.clock.now()) : milliseconds(kLongestScheduleWait);
+  return std::min(schedule_wait(time_to_listing(stored->key(), *schedule)),
+                  due ? schedule_wait(*due - context_.clock.now()) : milliseconds(kLongestScheduleWait));
+}
+
+// An idle schedule lists its backups, to notice if they vanish.
+milliseconds ScheduleController::time_to_listing(const std::string& key, const Schedule& schedule) {
+  if (schedule.is_suspended || allowance_.wait()) return kLongestScheduleWait;
+  const MonoTime now = context_.clock.mono();
+  const MonoTime last = listed_.lock()->try_emplace(key, now).first->second;
+  return std::chrono::ceil<milliseconds>(last - now +
+                                         (settings_.is_metered ? kMeteredListingInterval : schedule.stale_after));
 }
 
 Result<std::string> ScheduleController::folder() {

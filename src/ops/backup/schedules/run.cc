@@ -44,6 +44,9 @@ void ScheduleStatus::set_list(const char* key, const std::vector<std::string>& i
 
 std::string ScheduleStatus::shortcomings() const {
   std::vector<std::string> parts;
+  if (const std::string lost = text("lostBackup"); !lost.empty())
+    parts.push_back(lost + " is gone, and no backup has been verified since");
+  else if (!list("missingBackups").empty()) parts.emplace_back("the backups in status.missingBackups are gone");
   if (const std::string error = text("verificationError"); !error.empty())
     parts.push_back("cannot verify the newest backup: " + error);
   if (const size_t count = list("damagedBackups").size(); count > 0)
@@ -93,7 +96,8 @@ Status ScheduleStatus::publish(const char* state, const std::string& message) {
   set("state", state);
   set("message", printable(message.substr(0, kLongestScheduleMessage)));
   const bool is_invalid = text("state") == schedule_state::kInvalid;
-  const bool is_ready = has_checked() && !is_invalid && text("state") != schedule_state::kRestoring;
+  const bool is_ready =
+      has_checked() && !is_invalid && text("state") != schedule_state::kRestoring && text("lostBackup").empty();
   Json conditions = Json::array();
   conditions.push_back(condition("Ready", is_ready));
   if (is_invalid) conditions.push_back(condition("Stalled", true));
@@ -112,6 +116,7 @@ Status ScheduleStatus::publish(const char* state, const std::string& message) {
 Status ScheduleRun::run(const Schedule& schedule, const std::string& request, bool is_due) {
   if (const Status loaded = backups_.load(status_.list("damagedBackups")); !loaded)
     return fail(schedule_state::kRetrying, "cannot list the backups: " + loaded.error().message);
+  if (is_due) expire_missing(schedule);
   report_vanished();
   status_.set_backups(backups_.stored(), name_);
   if (!request.empty()) TRY(handle_request(request));
@@ -121,10 +126,36 @@ Status ScheduleRun::run(const Schedule& schedule, const std::string& request, bo
 }
 
 void ScheduleRun::report_vanished() {
-  std::vector<std::string> vanished = status_.list("backups");
-  for (const StoredBackup& backup : backups_.stored()) std::erase(vanished, backup.name());
+  const std::string verified = status_.text("lastVerifiedBackup");
+  const std::vector<std::string> listed = status_.list("backups");
+  std::vector<std::string> vanished = listed, missing = status_.list("missingBackups");
+  if (!verified.empty() && std::ranges::count(listed, verified) == 0) vanished.push_back(verified);
+  for (const StoredBackup& backup : backups_.stored()) {
+    std::erase(vanished, backup.name());
+    std::erase(missing, backup.name());
+  }
+  for (const std::string& name : vanished) {
+    const auto backup = StoredBackup::parse(name);
+    if (name != verified && name != listed.front() &&
+        !(backup && format_rfc3339(backup->taken) == status_.text("lastSuccessTime")))
+      continue;
+    status_.set("lostBackup", name);
+    break;
+  }
+  const int64_t unlisted = status_.number("backupCount") - std::ssize(vanished) -
+                           std::ranges::count(backups_.stored(), name_, &StoredBackup::schedule);
+  if (unlisted > 0) vanished.push_back(std::to_string(unlisted) + " older");
   if (!vanished.empty())
     record_("Warning", "BackupWarning", "Backups that the schedule has not pruned are gone: " + join(vanished, ", "));
+  missing.insert(missing.begin(), vanished.begin(), vanished.end());
+  missing.resize(std::min(missing.size(), 2 * kListedBackups));
+  status_.set_list("missingBackups", missing);
+}
+
+// They are listed until the schedule has as many backups as it retains.
+void ScheduleRun::expire_missing(const Schedule& schedule) {
+  if (status_.text("lostBackup").empty() && status_.number("backupCount") >= static_cast<int64_t>(schedule.keep.count))
+    status_.set_list("missingBackups", {});
 }
 
 Status ScheduleRun::handle_request(const std::string& request) {
@@ -209,7 +240,7 @@ Status ScheduleRun::back_up(const Schedule& schedule) {
   const std::string previous_run = status_.text("lastScheduleTime");
   status_.set("lastScheduleTime", format_rfc3339(backups_.stored().back().taken));
   status_.set_list("claimsLeftOut", saved->claims_left_out);
-  if (!status_.text("verificationError").empty() ||
+  if (!status_.text("verificationError").empty() || !status_.text("lostBackup").empty() ||
       plan(schedule).is_due(schedule.verify_interval, backups_.pack_bytes()))
     verify();
   if (backups_.stored().back().is_damaged) {
@@ -218,6 +249,7 @@ Status ScheduleRun::back_up(const Schedule& schedule) {
     return fail(schedule_state::kRetrying,
                 "the backup failed verification, and the damaged data will be uploaded again");
   }
+  if (status_.text("lastVerifiedBackup") == backups_.stored().back().name()) status_.set("lostBackup", "");
   record_("Normal", "BackupSaved", "Saved " + saved->summary);
   prune(schedule);
   return {};

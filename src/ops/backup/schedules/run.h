@@ -26,6 +26,7 @@ class ScheduleStatus {
   // Ready is false, which holds back the rest of its Application.
   bool has_checked() const { return json::boolean(fields_, "checked"); }
   std::string text(const char* key) const { return json::str(fields_, key); }
+  int64_t number(const char* key) const { return json::integer(fields_, key); }
   // An empty text removes the field.
   void set(const char* key, const std::string& text);
   std::vector<std::string> list(const char* key) const { return json::strings(json::find(fields_, key)); }
@@ -56,6 +57,7 @@ class ScheduleRun {
 
  private:
   void report_vanished();
+  void expire_missing(const Schedule& schedule);
   Status handle_request(const std::string& request);
   Status restore_if_blank();
   Status restore(const StoredBackup& backup, Replacement how);

@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 """A scheduled backup stops when the uplink budget is used up, and later continues where it stopped."""
+import re
 import time
 from pathlib import Path
 
 from e2e.storage.volumes.disks import Machine, comes, of_claim, until
-from lib import check, done, temp_dir
+from lib import SKERRY, check, done, sh, temp_dir
 from s3_server import S3
 
 SCHEDULES = "/apis/skerry.io/v1/namespaces/default/backupschedules"
@@ -37,8 +38,12 @@ until("schedules are served", lambda: s.admin("GET", SCHEDULES)[0] == 200)
 s.must("POST", SCHEDULES, {"apiVersion": "skerry.io/v1", "kind": "BackupSchedule", "metadata": {"name": "nightly"}, "spec": {"schedule": "@every 1s"}})
 comes("the backup waits", lambda: "the backup waits, because the node's uplink-budget" in str(status()))
 check(len(packs()) == 2 and not status().get("lastSuccessTime"), "it has stopped after the pack that used the budget up, and does not count")
-check(int(Path(s.dir, "data/agent/uplink-use").read_text().split()[2]) >= 12_000_000, "the usage is saved")
+check(int(Path(s.dir, "data/agent/uplink-use-backups").read_text().split()[2]) >= 12_000_000, "the usage is saved")
 check(status()["state"] == "Scheduled" and not s.told("nightly", "BackupFailed", "uplink-budget"), "a pause is no failure")
+check("BackupDeferred" in sh(SKERRY, "status", "-o", "json", "--timeout", "30s", *s.own, check=False).stdout, "but is reported before it is stale")
+node = s.must("GET", "/api/v1/nodes")["items"][0]["metadata"]["name"]
+used = re.findall(r"^skerry_uplink_used_bytes (\S+)", s.kubectl("get", "--raw", f"/api/v1/nodes/{node}/proxy/metrics"), re.M)
+check(float(used[0]) < 1_000_000, "image pulls still have their budget")
 set_budget("20MB")
 comes("it continues, and waits again", lambda: "uplink-budget of 20MB" in str(status()) and len(packs()) == 3)
 sent = packs()
@@ -55,4 +60,5 @@ until("the next backup waits", lambda: "the backup waits" in status().get("messa
 last = status()["lastSuccessTime"]
 s.kubectl("annotate", "backupschedule", "nightly", "skerry.io/urgent=true")
 comes("an urgent schedule does not", lambda: status()["lastSuccessTime"] != last)
+check("deferred" not in status(), "and is no longer reported")
 done()

@@ -176,11 +176,21 @@ s.patch("/api/v1/namespaces/copy/configmaps/held", {"metadata": {"finalizers": N
 until("it is gone", lambda: s.gone("/api/v1/namespaces/copy"))
 backup("restore", chosen)
 comes("a schedule accepts the older backup that it was restored with", lambda: status().get("state") == "Scheduled")
-next_backup()
 for index in list(repository.rglob("copy_*.tar.sealed")):
     index.unlink()
 check(f"{chosen}: is gone" in backup("verify"), "the command reports backups that have vanished")
 comes("and so does the schedule", lambda: "has no backups left" in health())
+oldest = next_backup(verifyInterval="24h")["backups"][0]
+for position in 0, 1:  # The newest backup, and the verified one before it.
+    name = next_backup()["backups"][position]
+    next(repository.rglob(name + ".tar.sealed")).unlink()
+    s.patch(NIGHTLY, {"spec": {"staleAfter": "1s"}})
+    comes("an idle schedule notices that its newest or verified backup is gone", lambda name=name: status().get("lostBackup") == name)
+    check(status()["conditions"][0]["status"] == "False" and "BackupMissing" in health(), "it is neither ready nor healthy")
+    after = next_backup(staleAfter="1h")
+    check(after["lastVerifiedBackup"] == after["backups"][0] and after["conditions"][0]["status"] == "True", "until a new one is verified")
+next(repository.rglob(oldest + ".tar.sealed")).unlink()
+check(oldest in next_backup()["missingBackups"] and "BackupMissing" not in health(), "an older one is only listed")
 
 
 def install():
