@@ -117,9 +117,11 @@ refuses("a wrong code is refused", "does not belong to", "--replace", "till", "-
 open(site.shelf(third) + "/head", "wb").write(old_head)
 for path, data in old_chunks.items():
     open(path, "wb").write(data)
+# Only earlier releases read a volume's first object, the version notice, so forging it would go unnoticed.
+notice = site.copied(till, "data")[:22]
 shared = [os.path.basename(path) for path in chunks(peer) if os.path.join(site.shelf(third), "chunks", os.path.basename(path)) in old_chunks
-          and os.path.getsize(path) > 1000]  # Only earlier releases read the version notice.
-for keeper, name in zip([peer, third] * len(shared), shared, strict=False):  # A restore need not read every chunk.
+          and not path.endswith(notice)]
+for keeper, name in zip([peer, third] * len(shared), shared, strict=False):
     with open(site.shelf(keeper) + "/chunks/" + name, "r+b") as chunk:
         chunk.write(b"forged")
 heir = site.blank("--replace-code", site.code.lower(), offline=True)
