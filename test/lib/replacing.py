@@ -85,6 +85,11 @@ def write_replicated_volume(server: Machine, node: Machine) -> str:
     return rows
 
 
+def backup_causes(server: Machine) -> set[str]:
+    """The faults of node backups that `skerry status` reports, without the prefix of their reasons."""
+    return set(re.findall('"NodeBackup([A-Za-z]+)"', server.skerry("status", "-o", "json").stdout))
+
+
 def _unique_backup_remedy(node: Machine, start: str) -> list[str]:
     found = node.lan.until("a peer's backup is kept and reported", lambda: re.findall(f"`({start} [^`]+)`", ledger(node).get("state", "")))
     return str(found[0]).split()

@@ -162,7 +162,32 @@ TEST_CASE("estate: a keeper hears the newest deed alone, within its room, and ke
   CHECK(commit(1, "") == "Conflict");
   CHECK(ask(a, "forget", Json::object(), id) == "");  // as if played again: it stays
   CHECK(ask(visitor, "get", {{"id", id}}) == "chunk");
-  CHECK(hello(site.holder("a", 2), "10.0.0.4", 1) == "");
+  const auto is_kept_until_discarded = [&](int number) {
+    return keeper.set_aside("").size() == 1 && os::exists(dir + "/kept/a/chunks/" + id) &&
+           keeper.set_aside(std::to_string(number)).empty();
+  };
+  SUBCASE("an earlier release restarts without its data") {
+    REQUIRE(os::write_file_atomic(dir + "/kept/a/chunks/" + id, std::string(kLargestChunk, 'x')));
+    CHECK(hello(a, "10.0.0.2", 6) == "");
+    CHECK(commit(7, "") == "");
+    CHECK(commit(8, "") == "");
+    CHECK(is_kept_until_discarded(2));
+    CHECK(commit(9, "") == "");
+    CHECK(ask(a, "list", Json::object()) == "");
+  }
+  SUBCASE("a node is downgraded while a backup is set aside") {
+    Json head = {{"serial", 3}, {"run", "x"}};
+    head["aside"][0]["serial"] = 1;
+    CHECK(ask(a, "commit", {{"head", a.state(head)}}, id) == "");
+    CHECK(commit(4, "") == "");
+    CHECK(is_kept_until_discarded(1));
+  }
+  const Holder heir = site.holder("a", 2);
+  CHECK(hello(heir, "10.0.0.4", 1) == "");
+  SUBCASE("a replacement of an earlier release has not seen this peer's backup") {
+    CHECK(ask(heir, "commit", {{"head", heir.state({{"serial", 5}})}}) == "");
+    CHECK(is_kept_until_discarded(2));
+  }
   CHECK(hello(a, "10.0.0.2", 99) == "Gone");
   CHECK(commit(3, "") == "Gone");
   CHECK(moved == "10.0.0.4");

@@ -30,6 +30,8 @@ GroupCopy::Keys GroupCopy::outdated() const {
 }
 
 void GroupCopy::stamp(Volume& volume) const {
+  raise_copy_number(volume.root.get(), parts_.clock.now().time_since_epoch() / milliseconds(1));
+  volume.about["copyNumber"] = copy_number(volume.root.get());
   ::syncfs(volume.root.get());  // From now on, a write to a mapped file changes its time.
   volume.about["stamp"] = stamp_of_files(volume.root.get());
   volume.about["time"] = format_rfc3339(parts_.clock.now());
@@ -108,7 +110,7 @@ Status GroupCopy::take_snapshots(const Keys& busy) {
   if (!taken) {
     // If a volume is the cause, the next attempt reads it directly, and finds out whether it is unreadable.
     for (const std::string& key : busy)
-      if (taken.error().message.find("claim " + json::str(volumes_.at(key).about, "claim") + ":") != std::string::npos)
+      if (taken.error().details && taken.error().details->name == json::str(volumes_.at(key).about, "claim"))
         parts_.snapshots.remove(key);
     return taken.error();
   }

@@ -150,12 +150,14 @@ class Restorer {
   Status write_ledger(const Statement& head, const Json& manifest) {
     const int64_t serial = json::integer(head.says, "serial");
     Json ledger;
-    for (const char* key : {"unique", "discarded"}) ledger[key] = json::object_or_empty(json::find(manifest, key));
+    for (const char* key : {"unique", "discarded", "pins"})
+      ledger[key] = json::object_or_empty(json::find(manifest, key));
     ledger["parts"] = portable_volumes(json::find(manifest, "parts"), maker_.secret);
     for (const auto& [key, copy] : earlier_copies_) ledger["parts"][key] = copy;
     if (earlier_copies_.empty()) {
       for (const char* key : {"lineage", "cleared"}) ledger[key] = json::object_or_empty(json::find(manifest, key));
       extend_lineage(ledger["lineage"], run_of(head), serial);
+      ledger["pins"][std::to_string(serial)] = Json::object();
       ledger["source"] = generation_of(head.deed, serial);
     } else {
       for (const Neighbour& peer : keepers_)
@@ -256,7 +258,9 @@ Result<Inheritance> take_over(Caller& caller, const Succession& plan, const std:
     epoch = std::max(epoch, head->deed.epoch);
     keepers.push_back(keeper);
     const auto is_chosen = [&](const Json& says) { return options.peer == keeper.name + ":" + backup_number(says); };
-    for (const Json& entry : json::list_of(head->says, "aside")) {
+    Json entries = json::list_of(head->says, "aside");
+    for (const Json& entry : json::list_of(given->says, "aside")) entries.push_back(entry);  // See peer_guard.h.
+    for (const Json& entry : entries) {
       const Statement aside = head_of_entry(entry);
       if (!aside.deed.is_by(recovery)) continue;
       if (is_chosen(entry)) chosen.push_back(aside);

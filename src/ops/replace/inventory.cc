@@ -101,7 +101,8 @@ void Inventory::recall_volumes(const Json& before) {
     if (!is_volume_key(part.key())) continue;
     const std::string path = path_of_volume_key(part.key());
     if (parts_.state.get(prefix + path)) continue;
-    if (!os::exists(path) && !os::exists(path + ".img") && !(has_lost_notes && is_packed(part.value()))) continue;
+    const bool had_empty_note = is_packed(part.value()) || part.value().contains("completeOn");
+    if (!os::exists(path) && !os::exists(path + ".img") && !(has_lost_notes && had_empty_note)) continue;
     Json note;
     for (const char* field : {"id", "namespace", "claim", "bytes"}) note[field] = json::find(part.value(), field);
     parts_.state.put(prefix + path, json::dump(note));
@@ -115,15 +116,17 @@ void Inventory::look_at_volumes() {
   for (auto& part : now_.items()) {
     if (!part.key().starts_with(kVolumeKey)) continue;
     const std::string path = part.key().substr(kVolumeKey.size());
-    auto& [of_disk, of_files] = resting_[path];
+    auto& [of_disk, of_files, number] = resting_[path];
     if (of_disk.empty() || of_disk != resting_stamp(path)) {
       auto root = open_volume(path, parts_.volumes.mount_directory);
       of_files = root ? stamp_of_files(root->get()) : root.error().is(Reason::kNotFound) ? "" : kUnreadableStamp;
+      number = root ? copy_number(root->get()) : 0;
       const bool rested = root && !resting_stamp(path).empty();
       if (root) root->reset();  // which writes to a disk file
       of_disk = rested ? resting_stamp(path) : "";
     }
     part.value()["stamp"] = of_files;
+    part.value()["copyNumber"] = number;
   }
   for (auto at = resting_.begin(); at != resting_.end();)
     at = now_.contains(std::string(kVolumeKey) + at->first) ? std::next(at) : resting_.erase(at);
@@ -188,8 +191,10 @@ Status Inventory::copy_volumes(Deposit& deposit, const std::string& ns, const Ho
   Status copied = copy.run(volumes, parts);
   frozen_for_ = copy.frozen_for();
   if (copied)  // Otherwise they are all tried again together.
-    for (const auto& [key, why] : copy.unreadable())
+    for (const auto& [key, why] : copy.unreadable()) {
+      now_[key]["stamp"] = kUnreadableStamp;
       fail_volume(key, why, parts_.clock.mono() - began + holding.every());
+    }
   if (copied || !copied.error().is(Reason::kRequestEntityTooLarge) || !changes_format || keeps_format) return copied;
   for (const auto& volume : volumes.items())
     if (volume.value().contains("triedRoom")) parts[volume.key()]["triedRoom"] = room;
@@ -291,6 +296,14 @@ std::string Inventory::copied_volumes(const Json& parts) const {
   }
   std::ranges::sort(digests);
   return join(digests, ",");
+}
+
+std::vector<std::string> Inventory::lost_claims(const Json& parts) const {
+  std::vector<std::string> claims;
+  for (const auto& part : now_.items())
+    if (is_volume_key(part.key()) && parts.contains(part.key()) && json::str(part.value(), "stamp").empty())
+      claims.push_back(claim_of_part(part.value()));
+  return claims;
 }
 
 std::string Inventory::trouble() const {

@@ -49,11 +49,17 @@ class Inventory {
   std::string trouble() const;
   // Those volumes among the parts of a manifest whose last copy has not failed, as in api::estate::kCopiedVolumes.
   std::string copied_volumes(const Json& parts) const;
+  // The claims among those parts whose data is missing here.
+  std::vector<std::string> lost_claims(const Json& parts) const;
 
  private:
   struct Rest {  // of a volume, a namespace's volumes or the layers, after a copy that froze pods or failed
     MonoTime until{};
     std::string trouble;
+  };
+  struct Observed {
+    std::string disk_stamp, files_stamp;
+    int64_t copy_number = 0;
   };
   void look_at_files();
   void look_at_images();
@@ -70,11 +76,11 @@ class Inventory {
   bool rests(const std::string& group) const;
 
   const Parts parts_;
-  Json now_ = Json::object();   // by key: stamp, group; of volumes the note too
-  std::string files_, images_;  // rows
-  std::string looked_;          // what the state's stamp and the layers were worked out from
-  std::map<std::string, std::pair<std::string, std::string>> resting_;  // by path: stamps of disk file, of its files
-  std::map<std::string, Rest> rests_;                                   // by group or key
+  Json now_ = Json::object();                // by key: stamp, group; of volumes the note too
+  std::string files_, images_;               // rows
+  std::string looked_;                       // what the state's stamp and the layers were worked out from
+  std::map<std::string, Observed> resting_;  // by path
+  std::map<std::string, Rest> rests_;        // by group or key
   SnapshotCache snapshots_;
   std::chrono::nanoseconds frozen_for_{};
 };

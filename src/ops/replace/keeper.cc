@@ -1,6 +1,7 @@
 #include "ops/replace/keeper.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "lib/base/disk_info.h"
 #include "lib/base/ip_families.h"
@@ -16,6 +17,10 @@ namespace {
 constexpr uint64_t kReservePercent = 10, kVitalReservePercent = 7, kRoomForVital = 32 << 20;
 
 Deed noted_deed(const Json& note) { return Deed::parse(json::str(note, "deed")).value_or(Deed()); }
+
+int64_t serial_of_generation(const std::string& generation) {
+  return parse_int(generation.substr(generation.find('/') + 1)).value_or(0);
+}
 
 }  // namespace
 
@@ -53,7 +58,7 @@ Keeper::Member& Keeper::member(const std::string& name) {
   const std::string dir = parts_.dir + "/kept/" + name;
   Json note = read_note(dir + "/note.json");
   if (!holding_.honours(noted_deed(note))) note = Json::object();  // of a code that counts no more
-  return members_.emplace(name, Member{std::move(note), Shelf(dir)}).first->second;
+  return members_.emplace(name, Member{std::move(note), Shelf(dir), PeerGuard(dir)}).first->second;
 }
 
 std::string Keeper::who(const std::string& nonce) {
@@ -78,12 +83,26 @@ Result<Keeper::Member*> Keeper::admit(const Deed& deed) {
   return &known;
 }
 
+Status Keeper::note_restart(const Statement& hello, Member& from) const {
+  const auto head = Statement::read(from.shelf.head().value_or(""));
+  if (!head) return {};
+  if (!from.bytes_at_restart) from.bytes_at_restart = from.guard.bytes_of(from.shelf.list());
+  // A replacement has not seen this generation, or the host has an older backup of this node than it was given.
+  const bool is_suspect =
+      hello.deed.follows(noted_deed(from.note))
+          ? hello.deed.key != head->deed.key && holding_.honours(head->deed) && !from.was_offered_to_heir
+          : serial_of_generation(json::str(hello.says, "kept")) < serial_of_generation(from.kept);
+  return is_suspect ? from.guard.suspect(*head) : Status();
+}
+
 Status Keeper::take_in(const Statement& hello, Member& from) {
   const std::string address = json::str(hello.says, "address"), &name = hello.deed.name;
   if (hello.deed.epoch == 0 || !parse_per_family<IpAddress>(address)) return Error(Reason::kBadRequest, "no hello");
   const int64_t serial = json::integer(hello.says, "serial");
   const bool is_heir = hello.deed.follows(noted_deed(from.note));
   if (!is_heir && serial < json::integer(from.note, "serial")) return {};  // somebody plays an old one again
+  if (std::exchange(from.hello_serial, serial) != serial && !json::boolean(hello.says, "guarded"))
+    if (const Status noted = note_restart(hello, from); !noted) LOG_WARN("estate", noted.error().message);
   Json note = from.note;
   note["deed"] = hello.deed.text();
   note["address"] = address;
@@ -113,6 +132,7 @@ Status Keeper::meet(const Statement& hello) {
 
 Json Keeper::hello_locked(Member& to) {
   Json says = whereabouts_;
+  says["guarded"] = true;  // See peer_guard.h.
   if (const auto head = Statement::read(to.shelf.head().value_or("")))
     says["kept"] = generation_of(head->deed, json::integer(head->says, "serial"));
   return says;
@@ -130,7 +150,24 @@ void Keeper::lose(const std::string& name) {
 
 void Keeper::has_given(const std::string& name, std::string generation) {
   const std::lock_guard held(mutex_);
-  member(name).kept = std::move(generation);
+  Member& one = member(name);
+  if (one.kept != generation) one.has_committed_unguarded = false;
+  one.kept = std::move(generation);
+}
+
+bool Keeper::needs_new_generation(const std::string& name) {
+  const std::lock_guard held(mutex_);
+  return member(name).has_committed_unguarded;
+}
+
+Json Keeper::set_aside(const std::string& discarded) {
+  const std::lock_guard held(mutex_);
+  Json entries = Json::array();
+  for (const auto& [name, one] : members_) {
+    if (const auto number = parse_int(discarded)) one.guard.discard(*number);
+    for (const Json& entry : one.guard.entries()) entries.push_back(entry);
+  }
+  return entries;
 }
 
 Keeper::Seen Keeper::seen(const std::string& name) {
@@ -144,7 +181,11 @@ Keeper::Seen Keeper::seen(const std::string& name) {
 
 Result<std::string> Keeper::serve(const Statement& asked, Member& from, Json& says) {
   const std::string op = json::str(asked.says, "op"), id = json::str(asked.says, "id");
-  if (op == "head") return from.shelf.head();
+  if (op == "head") {
+    if (asked.deed.epoch == 0) from.was_offered_to_heir = true;
+    says["aside"] = from.guard.entries();
+    return from.shelf.head();
+  }
   if (op == "get") return from.shelf.get(id);
   if (op == "hello") {
     if (whereabouts_.is_null()) return Error(Reason::kServiceUnavailable, "this node is starting");
@@ -167,14 +208,24 @@ Result<std::string> Keeper::serve(const Statement& asked, Member& from, Json& sa
   }
   if (op != "commit")
     return Error(Reason::kNotImplemented, "this node's version of Skerry does not support the request");
+  TRY(commit(asked, from));
+  return std::string();
+}
+
+Status Keeper::commit(const Statement& asked, Member& from) {
   const std::string text = json::str(asked.says, "head");
   const Statement head = TRY(Statement::read(text));
   const auto before = Statement::read(from.shelf.head().value_or(""));
   if (before && before->deed.key == head.deed.key &&
       json::integer(before->says, "serial") >= json::integer(head.says, "serial"))
     return Error(Reason::kConflict, "the backup peer has a newer generation of the backup");
-  TRY(from.shelf.commit(text, asked.payload));
-  return std::string();
+  if (before && is_unguarded(head)) TRY(from.guard.examine(*before, asked.payload, from.bytes_at_restart));
+  const std::string retained = TRY(from.guard.retained_ids());
+  TRY(from.shelf.commit(text, retained + asked.payload));
+  from.bytes_at_restart.reset();
+  from.was_offered_to_heir = false;
+  from.has_committed_unguarded = is_unguarded(head);
+  return {};
 }
 
 Result<std::string> Keeper::answer(std::string_view question) {

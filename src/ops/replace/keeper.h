@@ -10,6 +10,7 @@
 
 #include "lib/base/thread.h"
 #include "ops/replace/holding.h"
+#include "ops/replace/peer_guard.h"
 #include "ops/replace/shelf.h"
 
 namespace skerry::estate {
@@ -47,16 +48,27 @@ class Keeper {
     std::string kept;  // the generation of this box's estate that it has
   };
   Seen seen(const std::string& member);
+  // Whether the member has committed an unguarded generation since it was given one. It then needs another, so that
+  // its greeting shows if its disk is rolled back to before that commit.
+  bool needs_new_generation(const std::string& member);
+  // The entries of the generations that this peer has set aside, after it has dropped the one with that number.
+  Json set_aside(const std::string& discarded);
 
  private:
   struct Member {
     Json note;  // deed, serial, address, port, listed
     Shelf shelf;
+    PeerGuard guard;
     bool answers = false;
     std::string kept{};
+    int64_t hello_serial = 0;  // It changes when the member restarts.
+    std::optional<uint64_t> bytes_at_restart{};
+    bool has_committed_unguarded = false, was_offered_to_heir = false;
   };
   Member& member(const std::string& name);
   Result<Member*> admit(const Deed& deed);
+  Status note_restart(const Statement& hello, Member& from) const;
+  static Status commit(const Statement& asked, Member& from);
   Status take_in(const Statement& hello, Member& from);
   Json hello_locked(Member& to);
   Result<std::string> serve(const Statement& asked, Member& from, Json& says);

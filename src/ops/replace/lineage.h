@@ -13,6 +13,8 @@
 
 namespace skerry::estate {
 
+inline constexpr size_t kMostSetAside = 16;  // They have to fit into a head.
+
 std::string run_of(const Statement& head);
 // The oldest runs are forgotten. Their generations then count as unique.
 void extend_lineage(Json& lineage, const std::string& run, int64_t serial);
@@ -23,6 +25,7 @@ bool is_superseded(const Statement& head, const Json& lineage, const Json& parts
 
 // A head lists in `aside` the generations that its peer keeps beside it. An entry has the fields of that generation's
 // head, its `deed`, and `list` (Deposit::set_aside). It is a `fallback` if it is kept only for an incomplete volume.
+// It is `pinned` if it is kept although it is in the lineage (pins.h).
 Json aside_entry(const Statement& head);
 Statement head_of_entry(const Json& entry);
 std::string backup_number(const Json& head_or_entry);

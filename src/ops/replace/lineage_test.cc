@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+#include "ops/replace/pins.h"
+
 namespace skerry::estate {
 namespace {
 
@@ -24,6 +26,26 @@ TEST_CASE("node backup: only ancestors and generations with the same volumes are
   for (int run = 100; run < 400; ++run) extend_lineage(lineage, std::to_string(run), run);
   CHECK(!superseded({{"serial", 10}}));
   CHECK(superseded({{"serial", 200}, {"run", "200"}}));
+}
+
+TEST_CASE("node backup: a lost volume pins one generation, until the same host has copied it again") {
+  Json before, local, pins = Json::object();
+  before["volume/data"] = before["volume/wal"] = {{"namespace", "shop"}, {"stamp", "packs:1"}};
+  before["volume/other"] = {{"namespace", "office"}, {"stamp", "packs:1"}};
+  local["volume/wal"]["stamp"] = "1";
+  Json after = before;
+  after["volume/other"]["stamp"] = "packs:2";
+  CHECK(volumes_left_behind(pins, local, before, after, "host").empty());
+  after["volume/wal"]["stamp"] = "packs:2";
+  CHECK(volumes_left_behind(pins, local, before, after, "host") == std::vector<std::string>{"volume/data"});
+  pins["7"]["volume/data"] = {{"host", "host"}, {"stamp", "packs:1"}};
+  CHECK(volumes_left_behind(pins, local, before, after, "host").empty());
+  release_pins(pins, local, after, "host");
+  after["volume/data"]["stamp"] = "packs:2";
+  release_pins(pins, local, after, "replacement");
+  CHECK(!pins["7"].empty());
+  release_pins(pins, local, after, "host");
+  CHECK(pins["7"].empty());
 }
 
 }  // namespace

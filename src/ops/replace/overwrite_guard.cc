@@ -5,31 +5,32 @@
 #include "lib/base/strings.h"
 #include "ops/replace/keeper.h"
 #include "ops/replace/lineage.h"
+#include "ops/replace/pins.h"
 
 namespace skerry::estate {
 namespace {
-
-constexpr size_t kMostSetAside = 16;  // They have to fit into a head.
 
 std::string generation_of_head(const Statement& head) {
   return generation_of(head.deed, json::integer(head.says, "serial"));
 }
 
-std::string describe_unique_backup(const std::string& peer, const Statement& head, const Holding& holding) {
-  const std::string number = backup_number(head.says);
-  return "backup " + number + " on " + peer + ", made at " + json::str(head.says, "time") +
-         ", may have data that this host lacks, and is kept. To go back to it, " +
-         (holding.honours(head.deed) ? "" : "enable the previous recovery code again and ") +
-         "reinstall this host with `--replace " + holding.name() + " --replace-from " + peer + ":" + number +
-         "`. To discard it, run `kubectl annotate --overwrite node " + holding.name() + " " + kDiscardBackup + "=" +
-         number + "`";
-}
-
 }  // namespace
+
+std::string describe_unique_backup(const std::string& peer, const Json& entry, const Holding& holding) {
+  const Deed deed = head_of_entry(entry).deed;
+  const std::string number = backup_number(entry), host = peer == holding.name() ? "node " + deed.name : "this host";
+  return "backup " + number + " on " + peer + ", made at " + json::str(entry, "time") + ", may have data that " + host +
+         " lacks, and is kept. To go back to it, " +
+         (holding.honours(deed) ? "" : "enable the previous recovery code again and ") + "reinstall " + host +
+         (peer == holding.name() ? " in this version" : "") + " with `--replace " + deed.name + " --replace-from " +
+         peer + ":" + number + "`. To discard it, run `kubectl annotate --overwrite node " + holding.name() + " " +
+         kDiscardBackup + "=" + number + "`";
+}
 
 OverwriteGuard::OverwriteGuard(Caller& caller, const Holding& holding, Json& ledger, const std::string& discarded)
     : caller_(caller), holding_(holding), ledger_(ledger) {
   if (parse_int(discarded)) ledger_["discarded"][discarded] = true;
+  if (!ledger_["pins"].is_object()) ledger_["pins"] = Json::object();
   const Json unique = std::exchange(ledger_["unique"], Json::object());
   for (const auto& member : holding.members().items()) note_unique(member.key(), json::list_of(unique, member.key()));
   // They differ if an earlier release has made the last generation.
@@ -49,11 +50,34 @@ bool OverwriteGuard::is_cleared(const std::string& peer, const std::string& gene
 
 void OverwriteGuard::note_unique(const std::string& peer, const Json& entries) {
   ledger_["unique"].erase(peer);
-  for (const Json& entry : entries)
-    if (entry.is_object() && !entry.contains("fallback") &&
-        !json::find(ledger_, "discarded").contains(backup_number(entry)) &&
-        !is_superseded(head_of_entry(entry), json::find(ledger_, "lineage"), Json()))
+  for (const Json& entry : entries) {
+    const std::string number = backup_number(entry);
+    if (!entry.is_object() || entry.contains("fallback") || json::find(ledger_, "discarded").contains(number)) continue;
+    const bool is_pinned = entry.contains("pinned") && json::find(ledger_, {"pins", number}) != Json::object();
+    if (is_pinned || !is_superseded(head_of_entry(entry), json::find(ledger_, "lineage"), Json()))
       ledger_["unique"][peer].push_back(entry);
+  }
+}
+
+// Pins the last generation. After a power cut, a peer can have a later one than the ledger.
+void OverwriteGuard::pin(const std::string& key, const Json& release) {
+  const std::string source = json::str(ledger_, "source");
+  const int64_t serial = parse_int(source.substr(source.find('/') + 1)).value_or(0);
+  std::vector<std::string> numbers{std::to_string(serial)};
+  for (const auto& [peer, head] : heads_)
+    if (head && json::integer(head->says, "serial") > serial) numbers.push_back(backup_number(head->says));
+  for (const std::string& number : numbers)  // A pin that only a person may release stays so.
+    if (release.empty() || !ledger_["pins"][number].contains(key)) ledger_["pins"][number][key] = release;
+}
+
+bool OverwriteGuard::update_pins(const Json& local) {
+  release_pins(ledger_["pins"], local, json::find(ledger_, "parts"), holding_.holder.deed.salt);
+  const std::vector<std::string> keys = volumes_rolled_back(local, json::find(ledger_, "parts"));
+  for (const std::string& key : keys) {
+    pin(key, Json::object());
+    ledger_["parts"][key].erase("copyNumber");
+  }
+  return !keys.empty();
 }
 
 // A damaged head does not take the generations that were set aside with it.
@@ -115,7 +139,10 @@ Json OverwriteGuard::base_parts() const {
   return parts;
 }
 
-void OverwriteGuard::preserve(Deposit& deposit, Json& parts) {
+void OverwriteGuard::preserve(Deposit& deposit, const Json& local, Json& parts) {
+  const std::string& host = holding_.holder.deed.salt;
+  for (const std::string& key : volumes_left_behind(ledger_["pins"], local, base_parts(), parts, host))
+    pin(key, {{"host", host}, {"stamp", json::str(parts, {key, "stamp"})}});
   for (const Neighbour& peer : deposit.keepers())
     if (const Status kept = preserve_on(peer, deposit, parts); !kept) deposit.drop(peer.name, kept.error());
 }
@@ -123,6 +150,13 @@ void OverwriteGuard::preserve(Deposit& deposit, Json& parts) {
 Status OverwriteGuard::preserve_on(const Neighbour& peer, Deposit& deposit, Json& parts) {
   const std::optional<Statement>& head = heads_.at(peer.name);
   Json entries = json::list_of(ledger_["unique"], peer.name);
+  const auto is_head = [&](const Json& entry) { return backup_number(entry) == backup_number(head->says); };
+  if (head && !json::find(ledger_, {"pins", backup_number(head->says)}).empty() &&
+      std::none_of(entries.begin(), entries.end(), is_head)) {
+    entries.emplace_back(aside_entry(*head))["pinned"] = true;
+    note_unique(peer.name, entries);
+    entries = json::list_of(ledger_["unique"], peer.name);
+  }
   const auto is_lacking = [&](const Json& part) {
     return part.contains("incomplete") && !deposit.has_all_of(peer.name, part);
   };
@@ -158,7 +192,7 @@ Status OverwriteGuard::keep_earlier_copies_on(const Neighbour& peer, const Depos
 std::string unique_backup_message(const Json& ledger, const Holding& holding) {
   for (const auto& member : holding.members().items())
     if (const Json& entries = json::list_of(json::find(ledger, "unique"), member.key()); !entries.empty())
-      return describe_unique_backup(member.key(), head_of_entry(entries.back()), holding);
+      return describe_unique_backup(member.key(), entries.back(), holding);
   return "";
 }
 

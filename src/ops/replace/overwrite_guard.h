@@ -9,6 +9,7 @@
 //   cleared    by peer, a generation that may be overwritten
 //   unique     by peer, the entries of those that may not
 //   discarded  the numbers of those that a person has given up
+//   pins       see pins.h
 #pragma once
 
 #include <map>
@@ -33,11 +34,14 @@ class OverwriteGuard {
   // The parts that the next generation builds on. If the ledger is out of date, they are those of the generation that
   // is set aside, so that only changes are sent.
   Json base_parts() const;
+  // Call it before volumes are copied. If it returns true, save the ledger first, because a copy erases the evidence.
+  bool update_pins(const Json& local);
   // Call it before the commit, when all keepers have been examined. It sets unique generations aside, and adds to each
   // incomplete volume in `parts` the older, complete copies that the new generation would delete.
-  void preserve(Deposit& deposit, Json& parts);
+  void preserve(Deposit& deposit, const Json& local, Json& parts);
 
  private:
+  void pin(const std::string& key, const Json& release);
   void note_unique(const std::string& peer, const Json& entries);
   Result<Json> surviving_entries(const Neighbour& peer);
   Status preserve_on(const Neighbour& peer, Deposit& deposit, Json& parts);
@@ -53,5 +57,7 @@ class OverwriteGuard {
 
 // What a person has to decide, or nothing.
 std::string unique_backup_message(const Json& ledger, const Holding& holding);
+// The same for one entry (lineage.h), which is of this node's backup, or of one that this node is the `peer` of.
+std::string describe_unique_backup(const std::string& peer, const Json& entry, const Holding& holding);
 
 }  // namespace skerry::estate

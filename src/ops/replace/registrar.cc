@@ -4,6 +4,7 @@
 
 #include "kube/api/copied_volumes.h"
 #include "kube/api/estate.h"
+#include "kube/api/node_backup_faults.h"
 #include "kube/auth/pki.h"
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
@@ -26,7 +27,7 @@ Status annotate_node(client::Client& client, const std::string& node, const Json
   Json patch;
   patch["metadata"]["annotations"][api::estate::kEnabled] = id;
   if (id.is_null())
-    for (const char* key : {api::estate::kState, api::estate::kCopiedVolumes})
+    for (const char* key : {api::estate::kState, api::estate::kCopiedVolumes, api::estate::kFaults})
       patch["metadata"]["annotations"][key] = nullptr;
   return TRY(client.patch(api::kNodes, "", node, api::PatchType::kMerge, std::move(patch))), Status();
 }

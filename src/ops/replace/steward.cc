@@ -5,6 +5,7 @@
 
 #include "kube/api/copied_volumes.h"
 #include "kube/api/estate.h"
+#include "kube/api/node_backup_faults.h"
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
@@ -14,7 +15,10 @@
 namespace skerry::estate {
 namespace {
 
-constexpr size_t kKeepers = 2;
+namespace fault = api::estate::fault;
+
+constexpr size_t kKeepers = 2, kMostNamedClaims = 3;
+constexpr int kIntervalsToReword = 10;
 constexpr int kIntervalsWhenFull = 50;  // Added to the pause, because each attempt fills the peer's flash again.
 constexpr seconds kGreetAgain{10}, kGreetAtRest{3600}, kToAnswerHello{5}, kAskServerAgain{5};
 
@@ -165,7 +169,9 @@ void Steward::run() {
                                      !is_recent(looked, parts_.clock.mono(), seconds(1));
       if (waits_for_keepers || !is_recent(looked, parts_.clock.mono(), holding.every())) {
         verify(*now, holding);
-        tell(deposit(*now, holding), holding);
+        const Status deposited = deposit(*now, holding);
+        record_state(find_faults(deposited, *now, holding), deposited, holding);
+        tell();
         looked = parts_.clock.mono();
       }
     }
@@ -255,13 +261,14 @@ Json Steward::next_head(const Deposit& deposit, const Json& parts) {
 }
 
 void Steward::verify(Keeper& keeper, const Holding& holding) {
+  unverified_.clear();
   for (const std::string& name : json::strings(json::find(ledger_, "keepers"))) {
     const Keeper::Seen seen = keeper.seen(name);
     if (!seen.answers || seen.kept != json::str(ledger_, "generation") || own_serial(seen.kept, holding) == 0) continue;
     const Result<bool> damaged =
         verifier_.step(*caller_, holding, {name, seen.url}, json::find(ledger_, "parts"), parts_.clock.mono());
-    if (!damaged && damaged.error().is(Reason::kServerTimeout)) continue;  // A slow peer still gets backups.
-    if (!damaged) keeper.lose(name);  // The next greeting shows which generation it has.
+    if (!damaged && damaged.error().is(Reason::kServerTimeout)) unverified_.push_back(name);  // It still gets backups.
+    else if (!damaged) keeper.lose(name);  // The next greeting shows which generation it has.
     else if (*damaged) needs_repair_ = true;
   }
 }
@@ -293,6 +300,10 @@ Status Steward::greet(Keeper& keeper, const Holding& holding, const Neighbour& m
 void Steward::greet(Keeper& keeper, const Holding& holding) {
   const MonoTime now = parts_.clock.mono();
   if (greeted_all_ == MonoTime{} || json::str(ledger_, "address") != parts_.agent.node_ip()) {
+    for (const std::string& name :
+         json::strings(json::find(ledger_, "keepers")))  // Their greetings are compared to it.
+      if (holding.members().contains(name) && !keeper.seen(name).answers)
+        keeper.has_given(name, json::str(ledger_, "generation"));
     keeper.set_whereabouts(next_whereabouts());
     (void)save_ledger();
     greeted_all_ = greeted_some_ = {};
@@ -332,6 +343,7 @@ Status Steward::deposit(Keeper& keeper, const Holding& holding) {
     if (seen.answers && (guard.protects(member.key()) || !guard.is_cleared(member.key(), seen.kept)))
       (void)examine_peer(keeper, guard, {member.key(), seen.url});
   }
+  if (guard.update_pins(inventory_.local())) (void)save_ledger();
   // Those that have it already; then those whose names follow this one's, so that each keeps about as many.
   std::vector<std::string> names = json::strings(json::find(ledger_, "keepers"));
   for (const bool behind : {true, false})
@@ -349,7 +361,9 @@ Status Steward::deposit(Keeper& keeper, const Holding& holding) {
     if (seen.answers && (!is_recent(failed_[name], parts_.clock.mono(), 10 * holding.every()) || names.size() <= 2))
       keepers.push_back({name, seen.url});
   }
-  if (!differs && !needs_repair_ && !have_it.empty() && have_it.size() >= keepers.size()) {
+  const bool is_wanted =
+      std::ranges::any_of(keepers, [&](const Neighbour& peer) { return keeper.needs_new_generation(peer.name); });
+  if (!differs && !is_wanted && !needs_repair_ && !have_it.empty() && have_it.size() >= keepers.size()) {
     std::ranges::sort(have_it);
     ledger_["keepers"] = have_it;
     return {};
@@ -364,9 +378,9 @@ Status Steward::deposit(Keeper& keeper, const Holding& holding) {
     TRY(deposit.send());  // fails without a keeper
     manifest["parts"] = TRY(inventory_.copy_into(deposit, guard.base_parts(), holding));
     manifest["trouble"] = inventory_.trouble();
-    guard.preserve(deposit, manifest["parts"]);
+    guard.preserve(deposit, inventory_.local(), manifest["parts"]);
     head = next_head(deposit, manifest["parts"]);
-    for (const char* key : {"lineage", "cleared", "unique", "discarded"})
+    for (const char* key : {"lineage", "cleared", "unique", "discarded", "pins"})
       manifest[key] = json::object_or_empty(json::find(ledger_, key));
     return deposit.commit(manifest, head);
   }();
@@ -387,46 +401,84 @@ Status Steward::deposit(Keeper& keeper, const Holding& holding) {
   return save_ledger();
 }
 
-// All nodes mirror the annotation, so it has no time that changes with each generation.
-void Steward::tell(const Status& deposited, const Holding& holding) {
+// Messages by reason (kube/api/node_backup_faults.h).
+Json Steward::find_faults(const Status& deposited, Keeper& keeper, const Holding& holding) {
+  Json faults = Json::object();
+  const auto add = [&](const char* reason, const std::string& message) {
+    if (!message.empty()) faults.emplace(reason, message);
+  };
+  const std::vector<std::string> keepers = json::strings(json::find(ledger_, "keepers"));
+  add(fault::kFailed, deposited ? inventory_.trouble() : deposited.error().message);
+  if (deposited) add(fault::kDamaged, verifier_.trouble(keepers));
+  add(fault::kSetAside, unique_backup_message(ledger_, holding));
+  if (const Json entries = keeper.set_aside(own_annotation(kDiscardBackup)); !entries.empty())
+    add(fault::kSetAside, describe_unique_backup(parts_.node_name, entries.back(), holding));
+  if (!unverified_.empty())
+    add(fault::kNotVerified, "it cannot be read back in time from " + join(unverified_, " and "));
+  if (deposited && keepers.size() < std::min(kKeepers, holding.members().size() - 1))
+    add(fault::kDegraded, "only " + join(keepers, ", ") + " has it, because other peers are unreachable or full");
+  std::vector<std::string> lost = inventory_.lost_claims(json::find(ledger_, "parts"));
+  lost.resize(std::min(lost.size(), kMostNamedClaims));
+  if (!lost.empty()) add(fault::kOnlyCopy, "only its backup peers have a volume of claim " + join(lost, ", "));
+  return faults;
+}
+
+// All nodes mirror the state, so it has no time that changes with each generation.
+void Steward::record_state(const Json& faults, const Status& deposited, const Holding& holding) {
   if (std::lock_guard held(mutex_); stopped_) return;
-  const std::string decision = unique_backup_message(ledger_, holding);
-  std::vector<std::string> troubles{
-      deposited ? verifier_.trouble(json::strings(json::find(ledger_, "keepers"))) : deposited.error().message,
-      deposited ? inventory_.trouble() : ""};
+  const std::string decision = json::str(faults, fault::kSetAside);
+  std::vector<std::string> troubles{json::str(faults, fault::kDamaged), json::str(faults, fault::kFailed)};
   std::erase(troubles, "");
   const std::string trouble = join(troubles, "; ");
-  const std::string before = json::str(ledger_, "state");
+  const Json before = json::find(ledger_, "faults");
   std::string state = "kept by " + join(json::strings(json::find(ledger_, "keepers")), ", ");
   if (!trouble.empty()) {
-    if (!before.starts_with("behind")) ledger_["since"] = format_rfc3339(parts_.clock.now());
+    if (!before.contains(fault::kFailed) && !before.contains(fault::kDamaged))
+      ledger_["since"] = format_rfc3339(parts_.clock.now());
     state = "behind since " + json::str(ledger_, "since") + ": " + trouble;
   }
   // After a comma, because servers split the list of peers at commas.
-  const std::string suffix = decision.empty() ? "" : ", and " + decision;
-  state += suffix;
-  // An error's words may be others each time.
-  const bool same_trouble = !trouble.empty() &&
-                            before.find("Z: " + trouble.substr(0, deposited ? 120 : 20)) != std::string::npos &&
-                            before.substr(std::min(before.size(), before.find(", and backup "))) == suffix;
-  if (state != before && !same_trouble) {
-    ledger_["state"] = state;
-    (void)save_ledger();
-    LOG_INFO("estate", "this node's backup is " << state);
-    if (!decision.empty()) parts_.agent.node_event({"Warning", "EstateBehind", decision});
-    if (!trouble.empty() && ledger_.contains("generation"))
-      parts_.agent.node_event({"Warning", "EstateBehind", trouble});
-  }
+  if (!decision.empty()) state += ", and " + decision;
+  if (state == json::str(ledger_, "state") && faults == before) return;
+
+  // An error can have other words each time, so a failure is identified by its reason, or by the volumes that it
+  // spares.
+  Json causes = faults;
+  if (faults.contains(fault::kFailed))
+    causes[fault::kFailed] = deposited ? inventory_.copied_volumes(json::find(ledger_, "parts"))
+                                       : std::string(reason_name(deposited.error().reason));
+  if (faults.contains(fault::kFailed) && causes == recorded_causes_ &&
+      is_recent(recorded_, parts_.clock.mono(), kIntervalsToReword * holding.every()))
+    return;
+  recorded_causes_ = std::move(causes);
+  recorded_ = parts_.clock.mono();
+  const bool has_new_state = state != json::str(ledger_, "state");
+  ledger_["state"] = state;
+  ledger_["faults"] = faults;
+  (void)save_ledger();
+  if (!has_new_state) return;
+  LOG_INFO("estate", "this node's backup is " << state);
+  if (!decision.empty()) parts_.agent.node_event({"Warning", "EstateBehind", decision});
+  if (!trouble.empty() && ledger_.contains("generation")) parts_.agent.node_event({"Warning", "EstateBehind", trouble});
+}
+
+void Steward::tell() {
+  if (std::lock_guard held(mutex_); stopped_) return;
   Json patch;
   Json& annotations = patch["metadata"]["annotations"];
   annotations[api::estate::kState] = json::str(ledger_, "state");
+  const Json report = {{"state", api::estate::state_digest(json::str(ledger_, "state"))},
+                       {"faults", json::find(ledger_, "faults")}};
+  annotations[api::estate::kFaults] = report["faults"].empty() ? Json() : Json(json::dump(report));
   // Until this host has made a backup, the peers have the volumes that the annotation lists.
   annotations[api::estate::kCopiedVolumes] = ledger_.contains("parts") ? inventory_.copied_volumes(ledger_["parts"])
                                                                        : own_annotation(api::estate::kCopiedVolumes);
   const api::ObjectPtr node = parts_.agent.source(api::kNodes).get(parts_.node_name);
   const Json shown = node ? json::find(node->json(), {"metadata", "annotations"}) : Json();
   const auto is_shown = [&](const char* key) { return json::find(shown, key) == annotations[key]; };
-  if ((is_shown(api::estate::kState) && is_shown(api::estate::kCopiedVolumes)) || !parts_.in_touch()) return;
+  if ((is_shown(api::estate::kState) && is_shown(api::estate::kCopiedVolumes) && is_shown(api::estate::kFaults)) ||
+      !parts_.in_touch())
+    return;
   if (patch == told_patch_ && is_recent(told_, parts_.clock.mono(), seconds(60))) return;
   told_ = parts_.clock.mono();
   told_patch_ = patch;

@@ -59,7 +59,9 @@ class Steward {
   void verify(Keeper& keeper, const Holding& holding);
   Json next_whereabouts();
   Status save_ledger();
-  void tell(const Status& deposited, const Holding& holding);
+  Json find_faults(const Status& deposited, Keeper& keeper, const Holding& holding);
+  void record_state(const Json& faults, const Status& deposited, const Holding& holding);
+  void tell();
   std::string listed_address(const std::string& node);
   std::string own_annotation(const char* key);
 
@@ -70,10 +72,11 @@ class Steward {
   Inventory inventory_;
   Verifier verifier_;
   bool needs_repair_ = false;
-  Json ledger_;  // serial, address; generation, time, keepers, parts; state; and see overwrite_guard.h
+  Json ledger_;  // serial, address; generation, time, keepers, parts; state, faults; and see overwrite_guard.h
   std::string run_, peers_of_run_;  // See lineage.h.
-  MonoTime greeted_all_{}, greeted_some_{}, told_{};
-  Json told_patch_;
+  MonoTime greeted_all_{}, greeted_some_{}, told_{}, recorded_{};
+  Json told_patch_, recorded_causes_;
+  std::vector<std::string> unverified_;     // Peers that were too slow at the last verification.
   std::map<std::string, MonoTime> failed_;  // keepers that had to be left out of a deposit
 
   mutable Mutex mutex_;  // guards all below

@@ -2,7 +2,9 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <sys/xattr.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <filesystem>
 
@@ -21,6 +23,7 @@ namespace {
 
 // Deeper than a volume can be packed. Each level keeps a descriptor and its whole path, and a tenant makes the levels.
 constexpr int kDeepestStamped = 201;
+constexpr const char* kCopyNumberAttribute = "trusted.skerry.copy";
 
 os::Fd open_folder(const std::string& path) { return os::Fd(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)); }
 
@@ -72,6 +75,17 @@ Result<os::Fd> open_volume(const std::string& path, const std::string& scratch) 
   if ((mark == agent::DataMark::kHasFiles || mark == agent::DataMark::kNone) && TRY(agent::is_empty_volume(root.get())))
     return Error(Reason::kNotFound, "its files are gone");
   return root;
+}
+
+int64_t copy_number(int root) {
+  char digits[18];
+  const ssize_t size = ::fgetxattr(root, kCopyNumberAttribute, digits, sizeof digits);
+  return size > 0 ? parse_int(std::string_view(digits, static_cast<size_t>(size))).value_or(0) : 0;
+}
+
+void raise_copy_number(int root, int64_t at_least) {
+  const std::string digits = std::to_string(std::max(copy_number(root) + 1, at_least));
+  (void)::fsetxattr(root, kCopyNumberAttribute, digits.data(), digits.size(), 0);  // A read-only volume is copied too.
 }
 
 bool may_be_empty(int root) {

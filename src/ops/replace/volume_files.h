@@ -19,6 +19,11 @@ std::string resting_stamp(const std::string& path);
 // mapped files count from the last sync of the file system on.
 std::string stamp_of_files(int root);
 
+// An extended attribute of the volume's root that increases before each copy, and is rolled back with the files.
+// It is 0 for a volume that has not been copied, or cannot store it.
+int64_t copy_number(int root);
+void raise_copy_number(int root, int64_t at_least);
+
 // Whether pods may start on the volume when it is empty (node/volumes/data_marks.h).
 bool may_be_empty(int root);
 

@@ -5,7 +5,7 @@ from pathlib import Path
 
 from compatibility.machines import CURRENT, restart, skerry, use
 from lib import Lan, check, done, own_mounts, sh
-from lib.replacing import ledger, run_in, unique_backup_flags, wait_for_copy, wipe, write_replicated_volume
+from lib.replacing import backup_causes, discard_unique_backup, ledger, run_in, unique_backup_flags, wait_for_copy, wipe, write_replicated_volume
 
 LAST = os.environ["LAST"]
 own_mounts()
@@ -72,4 +72,26 @@ for spare_mb, converts in ((6, False), (60, True)):
     restart(till, CURRENT)
     write("upgraded")
     check(is_packed() == converts, f"backups continue after an upgrade with {spare_mb} MB to spare")
+
+print("a node of the last release returns from a disk image, and its peer is current")
+restart(server, CURRENT)
+restart(till, LAST)
+write("imaged")
+till.lose_power()
+sh("cp", "-a", till.data, till.dir + "/image")
+given = ledger(server)["generation"]
+till.start()
+write("unique")
+lan.until("the peer gives it a newer backup of its own", lambda: ledger(server)["generation"] != given)
+check(not Path(server.data, "agent/estate/kept/till/aside").exists(), "restarts set nothing aside")
+wipe(till)
+os.rename(till.dir + "/image", till.data)
+restart(server, CURRENT)
+till.start()
+flags = unique_backup_flags(server)
+write("diverged")
+lan.until("skerry status reports it", lambda: "SetAside" in backup_causes(server))
+replace(CURRENT, *flags)
+has("the peer has kept the backup", "unique")
+discard_unique_backup(server, server)
 done()

@@ -8,7 +8,7 @@ import shutil
 from pathlib import Path
 
 from lib import Lan, check, done, own_mounts, sh
-from lib.replacing import CLAIM, PODS, discard_unique_backup, ledger, run_in, start_pod, unique_backup_flags, wipe
+from lib.replacing import CLAIM, PODS, backup_causes, discard_unique_backup, ledger, run_in, start_pod, unique_backup_flags, wipe
 
 BUSY_MB = int(os.environ.get("BUSY_MB", "20"))
 own_mounts()
@@ -44,11 +44,15 @@ def replace(*flags, **options):
     till.run("agent", "--server", server.url, "--replace-code", code, *(flags or ("--replace", "till")), **options)
 
 
-def lose_logs_and_right():
+def lose_logs():
     till.lose_power()
-    right.stop()
     shutil.rmtree(part("logs")["path"], ignore_errors=True)
     Path(part("logs")["path"] + ".img").unlink(missing_ok=True)
+
+
+def lose_logs_and_right():
+    lose_logs()
+    right.stop()
     left.start()
     till.start()
     lan.until("it is reported", lambda: reports("no complete copy of claim default/logs"))
@@ -84,6 +88,7 @@ replace()
 first, last = map(int, run("data", f"for at in 0 {BUSY_MB - 1}; do dd if=table bs=1M skip=$at count=1 | head -n 1; done"))
 check(first - last in (0, 1) and last > 0, f"both ends of its file are of one moment: {first}, {last}")
 check(run("logs", "cat row") == ["first"], "the unreadable volume has its last good copy")
+discard_unique_backup(server, till)  # The last one in which both volumes were of one moment.
 
 print("a peer has no room for a copy that the other has")
 right.stop()
@@ -92,11 +97,22 @@ sh("mount", "-t", "tmpfs", "-o", "size=2m", "small", shelf)
 right.start()
 lan.until("it is tried", lambda: os.path.exists(shelf + "/chunks"))
 write("data", "beside", left)
+lan.until("a backup on one peer is reported", lambda: "Degraded" in backup_causes(server))
 right.stop()
 sh("umount", shelf)
 right.start()
 run("data", "rm table")
 lan.until("the smaller volume is copied", lambda: part("data")["size"] < 1 << 20 and reports("kept by left, right"))
+
+print("a volume is lost, and the other one changes")
+lose_logs()
+till.start()
+write("data", "ahead", left, right)
+lan.until("skerry status reports it", lambda: {"OnlyCopy", "SetAside"} <= backup_causes(server))
+replace(*unique_backup_flags(till))
+check(run("data", "cat row") + run("logs", "cat row") == ["beside", "first"], "the peers have kept both volumes as of one moment")
+discard_unique_backup(server, till)
+write("data", "beside", left, right)
 
 print("the peer with the newest backup is away during a replacement")
 left.stop()
@@ -121,6 +137,9 @@ left.stop()
 write("logs", "lost", right)
 lose_logs_and_right()
 write("data", "last", left)
+if ledger(till)["unique"]:  # That peer has got a backup before the restarted pod changed its volume.
+    discard_unique_backup(server, till)
+    write("data", "last", left)
 replace(wait=False)
 lan.until("the replacement waits for that peer", lambda: "older copy or none with `--replace-from left`" in till.tail(4000))
 replace("--replace", "till", "--replace-from", "left")

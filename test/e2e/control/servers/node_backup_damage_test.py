@@ -6,7 +6,7 @@ import shutil
 from pathlib import Path
 
 from lib import Lan, check, done, own_mounts, sh
-from lib.replacing import PODS, discard_unique_backup, ledger, run_in, unique_backup_flags, wait_for_copy, wipe, write_replicated_volume
+from lib.replacing import PODS, backup_causes, discard_unique_backup, ledger, run_in, unique_backup_flags, wait_for_copy, wipe, write_replicated_volume
 
 own_mounts()
 lan = Lan()
@@ -84,9 +84,29 @@ discard_unique_backup(server, till)
 wait_for_copy(till)
 
 roll_back_disk("unwanted")
+lan.until("skerry status reports the backup that is set aside", lambda: backup_causes(server) == {"SetAside"})
 discard_unique_backup(server, till)
 wait_for_copy(till)
 check('"aside":[]' in (shelf / "head").read_text(), "the peer no longer keeps a discarded backup")
+lan.until("and nothing is reported", lambda: not backup_causes(server))
+
+storage = os.path.dirname(volume()[0])
+till.lose_power()
+sh("cp", "-a", storage, till.dir + "/volumes")
+till.start()
+lan.until("the pod writes a row", lambda: run_in(till, "db", "echo later | tee /data/rows; sync"))
+wait_for_copy(till)
+till.lose_power()
+shutil.rmtree(storage)
+os.rename(till.dir + "/volumes", storage)
+till.start()
+flags = unique_backup_flags(till)
+wipe(till)
+till.run("agent", "--server", server.url, *flags, "--replace-code", code)
+lan.until("the backup survives a rollback of only the volume", lambda: run_in(till, "db", "cat /data/rows") == "later")
+discard_unique_backup(server, till)
+wait_for_copy(till)
+check('"aside":[]' in (shelf / "head").read_text(), "a backup that was restored is no longer set aside")
 
 chunk = volume()[1]
 enable("--code-file", till.dir + "/code", "--max-size", "5Mi")
@@ -96,6 +116,7 @@ lan.until("a volume that is too large is not copied", lambda: reports("exceeds t
 flip_bit(chunk)
 lan.until("its old copy is found damaged", lambda: reports("the backup on server is damaged"))
 check(chunk.exists(), "and is not deleted")
+lan.until("skerry status reports both faults", lambda: backup_causes(server) == {"Failed", "Damaged"})
 
 till.lose_power()
 path, chunk = volume()

@@ -1,0 +1,43 @@
+// PeerGuard: sets generations aside for a node of release 7a9bd3d9 or earlier, which has no OverwriteGuard.
+//
+// A peer cannot read a backup, so it goes by this evidence that a commit would delete unique data:
+//   - the keeper has called suspect();
+//   - the node has restarted, and its backup shrinks by a quarter and by a megabyte;
+//   - the head lists generations that the node had set aside before it was downgraded.
+//
+// In the shelf's directory, aside/<number>.json is an entry (lineage.h), and aside/<number>.ids lists its objects.
+// One call at a time.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "ops/replace/deed.h"
+
+namespace skerry::estate {
+
+inline bool is_unguarded(const Statement& head) { return !head.says.contains("run"); }
+
+class PeerGuard {
+ public:
+  explicit PeerGuard(std::string shelf_directory) : dir_(std::move(shelf_directory)) {}
+
+  // Records that the node's data may not descend from the generation `head`.
+  Status suspect(const Statement& head) const;
+  // Call it before an unguarded generation with the objects `ids` replaces `before`. For the first one after
+  // a restart, `bytes_at_restart` is the size of all objects at that time.
+  Status examine(const Statement& before, std::string_view ids, std::optional<uint64_t> bytes_at_restart) const;
+  // The objects that each commit has to keep.
+  Result<std::string> retained_ids() const;
+  uint64_t bytes_of(std::string_view ids) const;
+  Json entries() const;
+  void discard(int64_t number) const;
+
+ private:
+  Status set_aside(const Json& entry) const;
+
+  std::string dir_;
+};
+
+}  // namespace skerry::estate
