@@ -15,6 +15,7 @@
 #include <cerrno>
 #include <filesystem>
 
+#include "lib/base/log.h"
 #include "lib/base/thread.h"
 #include "lib/os/loop_device.h"
 #include "lib/os/tools.h"
@@ -40,18 +41,24 @@ struct DiskHead {
   bool xfs = false;
   int64_t ext4_bytes = 0;
   bool ext4_damaged = false;
+  bool has_idle_orphan_file = false;  // It has the feature, and was unmounted cleanly.
 };
 
 Result<DiskHead> read_disk_head(const std::string& file) {
   // In words of 32 bits; ext4's superblock begins at byte 1024.
-  constexpr size_t kBlocks = 257, kMagicAndState = 270;
+  constexpr size_t kBlocks = 257, kMagicAndState = 270, kCompatible = 279, kIncompatible = 280,
+                   kReadOnlyCompatible = 281;
   constexpr uint32_t kXfsMagic = 0x58465342, kHasErrors = 2 << 16;
+  constexpr uint32_t kOrphanFile = 0x1000, kNeedsRecovery = 0x4, kOrphansPresent = 0x10000;
   uint32_t words[512];
   const os::Fd fd(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
   if (!fd || ::read(fd.get(), words, sizeof words) != sizeof words) return internal_error(file + " cannot be read");
   if (be32toh(words[0]) == kXfsMagic) return DiskHead{.xfs = true};
   return DiskHead{.ext4_bytes = int64_t{le32toh(words[kBlocks])} * os::kLoopBlockBytes,
-                  .ext4_damaged = (le32toh(words[kMagicAndState]) & kHasErrors) != 0};
+                  .ext4_damaged = (le32toh(words[kMagicAndState]) & kHasErrors) != 0,
+                  .has_idle_orphan_file = (le32toh(words[kCompatible]) & kOrphanFile) != 0 &&
+                                          (le32toh(words[kIncompatible]) & kNeedsRecovery) == 0 &&
+                                          (le32toh(words[kReadOnlyCompatible]) & kOrphansPresent) == 0};
 }
 
 // Its size afterwards, which is on the disk before a file system counts on it.
@@ -82,6 +89,14 @@ Status format_xfs(const std::string& file) {
       command.insert(command.end(), {section, std::string(feature) + "0"});
   command.push_back(file);
   return os::run_tool(command);
+}
+
+// Earlier releases let mkfs choose this feature, with which Linux before 5.15 cannot mount a volume after a failover.
+// tune2fs frees one inode without user data and writes the superblock last, so the next mount repeats an interrupted
+// run. Before e2fsprogs 1.47, it fails without a change.
+void remove_orphan_file(const std::string& file) {
+  if (const Status removed = os::run_tool({"tune2fs", "-O", "^orphan_file", file}); !removed)
+    LOG_WARN("volumes", "cannot remove the feature orphan_file from " << file << ": " << removed.error().message);
 }
 
 // A file about the ext4 that has the directory, below /sys or /proc. Empty for other file systems.
@@ -153,6 +168,7 @@ bool grows_offline(const std::string& file, int64_t bytes) {
 Status mount_disk_file(const std::string& file, int64_t bytes, const VolumeUse& use) {
   if (is_mount_point(use.directory)) return {};
   const DiskHead head = TRY(read_disk_head(file));
+  if (head.has_idle_orphan_file && !head.ext4_damaged && !TRY(os::find_loop_device(file))) remove_orphan_file(file);
   const bool grows_now = grows_offline(file, bytes);
   if ((grows_now || head.ext4_damaged) && !TRY(os::find_loop_device(file))) {
     TRY(check_ext(file, true));
