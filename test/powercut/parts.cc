@@ -272,7 +272,7 @@ struct VolumeNode {
   agent::VolumeCopies copies{disk.path("copies"), disk.path("snapshots"), disk.path("synchronous"), driven};
   agent::DataGuard guard{"n", mirror, state, events, server, executor};
   agent::MountGuard mounts{options, mirror, events, server, executor};
-  agent::LocalFencing fencing{options, driven};
+  agent::VolumeFencing fencing{options, driven};
   agent::LocalVolumes volumes{options, mirror, state, events, copies, guard, mounts, fencing};
 };
 

@@ -19,8 +19,7 @@ def _unavailable(shop: Shop, message: str) -> None:
         for machine in [*(shop.blank - {shop.orders.host}), shop.orders.host]:
             actions.replace(shop, machine)
     elif (restores or "`kubectl" not in message) and shop.in_backup and re.search("backup restore|restore a backup", message):
-        confirmation = re.findall("--discard-peer-copies", message)
-        if not shop.succeeds(shop.backup("restore", shop.backup_name, *confirmation)):
+        if not shop.succeeds(shop.backup("restore", shop.backup_name)):
             shop.fail("remedy", "an intact backup cannot be restored after: " + message)
         shop.promised = set(shop.in_backup)
     else:
@@ -30,6 +29,19 @@ def _unavailable(shop: Shop, message: str) -> None:
         shop.orders.owed -= shop.on_disks(shop.nodes) - shop.on_disks(spared)
         shop.on_peers = set()
         actions.run_printed(shop, message)
+
+
+def _superseded(shop: Shop, message: str) -> None:
+    """The first command chooses the newer volume. The older one is retained, with any orders that it has taken since."""
+    actions.run_printed(shop, message)
+
+
+def _missing(shop: Shop, message: str) -> None:
+    """The pod's node soon reports the same loss, with the command that accepts it."""
+    shop.wait(lambda: "DataUnavailable" in shop.conditions() or "VolumeMissing" not in shop.conditions())
+    conditions = shop.conditions()
+    if "VolumeMissing" in conditions:
+        _unavailable(shop, conditions.get("DataUnavailable", message))
 
 
 def _file_system_failed(shop: Shop, message: str) -> None:
@@ -54,7 +66,8 @@ def _set_aside(shop: Shop, message: str) -> None:
         shop.sync(machine)
 
 
-_REMEDIES = {"DataUnavailable": _unavailable, "FileSystemFailed": _file_system_failed, "CopySetAside": _set_aside, "DataDamaged": _damaged}
+_REMEDIES = {"VolumeSuperseded": _superseded, "DataUnavailable": _unavailable, "VolumeMissing": _missing,
+             "FileSystemFailed": _file_system_failed, "CopySetAside": _set_aside, "DataDamaged": _damaged}
 
 
 def _follow(shop: Shop, kind: str, message: str) -> None:
@@ -83,7 +96,9 @@ def follow_at_once(shop: Shop, _machine: Machine) -> None:
     for machine in shop.lan.machines:
         shop.free_disk(machine)
     shop.wait(lambda: shop.orders.write() or "DataUnavailable" in shop.conditions(), 15)
-    if (message := shop.conditions().get("DataUnavailable")) and (shop.is_synchronous or shop.orders.host.alive()):
+    if message := shop.conditions().get("VolumeSuperseded"):
+        _follow(shop, "VolumeSuperseded", message)
+    elif (message := shop.conditions().get("DataUnavailable")) and (shop.is_synchronous or shop.orders.host.alive()):
         _follow(shop, "DataUnavailable", message)
 
 

@@ -272,7 +272,6 @@ class BackupCommand {
     const auto cluster = TRY(connect());
     backup::BackupOptions chosen = settings(options_.text("namespace"));
     chosen.keep_intact = options_.flag("keep-intact");
-    chosen.discards_peer_copies = options_.flag("discard-peer-copies");
     const std::string told = TRY(backup::restore_backup(*cluster, chosen, std::move(tar)));
     std::printf("restored %s\n", told.c_str());
     return {};
@@ -323,8 +322,6 @@ std::vector<Option> backup_options() {
       {"namespace", 'n', kString, "", "Backups", "Namespace to restore into (default: the original one)", "NAME"});
   out.push_back({"keep-intact", 0, kBool, "false", "Backups",
                  "When restoring, skip volumes that contain files or are used by a pod"});
-  out.push_back({"discard-peer-copies", 0, kBool, "false", "Backups",
-                 "Restore a lost replicated volume, although that replaces its copies on other nodes"});
   out.push_back({"incremental", 0, kBool, "true", "Backups",
                  "Upload only what the previous backup lacks; with --incremental=false a backup is one object"});
   out.push_back({"verify", 0, kBool, "true", "Backups",

@@ -3,6 +3,7 @@
 #include <charconv>
 
 #include "kube/api/node_network.h"
+#include "kube/api/volume_generation.h"
 #include "lib/crypto/sha256.h"
 
 namespace skerry::api {
@@ -24,6 +25,8 @@ Json node_outline(Json node) {
   for (const char* key : {kNetworkBackend, kWireGuardKey})
     if (const Json& value = json::find(node, {"metadata", "annotations", key}); !value.is_null())
       annotations[key] = value;
+  for (const auto& [key, value] : json::object_or_empty(json::find(node, {"metadata", "annotations"})).items())
+    if (key.starts_with(volume_generation::kSaved)) annotations[key] = value;
   if (!annotations.is_null()) node["metadata"]["annotations"] = std::move(annotations);
   else if (json::find(node, "metadata").is_object()) node["metadata"].erase("annotations");
   if (json::find(node, {"spec", "taints"}).is_array()) {

@@ -14,6 +14,19 @@ int64_t parse_generation(const std::string& text) {
 
 }  // namespace
 
+std::optional<SavedVolume> SavedVolume::parse(const std::string& name, std::string_view text) {
+  const auto fields = split(text, '/');
+  if (!is_dns_subdomain(name) || fields.size() < 2 || fields.size() > 3 ||
+      !std::ranges::all_of(fields, [](const auto& field) { return is_dns_subdomain(field); }))
+    return std::nullopt;
+  return SavedVolume{name, std::string(fields[0]), parse_generation(std::string(fields[1])),
+                     fields.size() == 3 ? std::string(fields[2]) : ""};
+}
+
+std::string SavedVolume::text() const {
+  return claim_uid + "/" + std::to_string(generation) + (node.empty() ? "" : "/" + node);
+}
+
 int64_t generation_of(const Json& volume) {
   return parse_generation(json::str(volume, {"metadata", "annotations", kGeneration}));
 }
@@ -28,9 +41,8 @@ std::vector<SavedVolume> saved_on(const Json& node) {
   const Json& annotations = json::object_or_empty(json::find(node, {"metadata", "annotations"}));
   for (const auto& [key, unused] : annotations.items()) {
     if (!key.starts_with(kSaved)) continue;
-    const std::string value = json::str(annotations, key);
-    if (const size_t slash = value.find('/'); slash != std::string::npos)
-      saved.push_back({key.substr(kSaved.size()), value.substr(0, slash), parse_generation(value.substr(slash + 1))});
+    if (const auto one = SavedVolume::parse(key.substr(kSaved.size()), json::str(annotations, key)))
+      saved.push_back(*one);
   }
   return saved;
 }

@@ -1,8 +1,10 @@
 // How a swap of volumes (volume_recovery.h) outlives a restore of the datastore. The fresh volume gets a generation,
-// and its nodes save its PersistentVolume beside the data. A claim waits while a node has a later generation for it.
+// which its nodes and those of the old volume record beside the data. A claim waits while a node knows of a later
+// generation for it.
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -13,11 +15,11 @@ namespace skerry::api::volume_generation {
 
 // An annotation of a PersistentVolume. Without it, the generation is zero.
 inline constexpr const char* kGeneration = "skerry.io/volume-generation";
-// An annotation of a Node: "<prefix><volume name>" has the value "<claim UID>/<generation>".
+// An annotation of a superseded PersistentVolume, "<volume name>/<node>". It gives the claim that volume instead.
+inline constexpr const char* kUseVolume = "skerry.io/use-volume";
+// An annotation of a Node: "<prefix><volume name>" has the value SavedVolume::text().
 inline constexpr std::string_view kSaved = "swapped-volume.skerry.io/";
-// Below a node's storage directory. It has a file "<volume name>.json" for each saved PersistentVolume.
-inline constexpr const char* kDirectory = "/swapped/";
-// It precedes the claim's UID in a saved claimRef, so that the volume stays Released until the server swaps it in.
+// It precedes the claim's UID in a claimRef, so that the volume stays Released until the server swaps it in.
 inline constexpr std::string_view kReturnsTo = "returns-to-";
 // A condition of a claim, and its reason.
 inline constexpr const char* kSuperseded = "VolumeSuperseded";
@@ -25,6 +27,11 @@ inline constexpr const char* kSuperseded = "VolumeSuperseded";
 struct SavedVolume {
   std::string name, claim_uid;
   int64_t generation = 0;
+  std::string node{};  // The node that has the volume, if that is not the one that reports it.
+
+  // "<claim UID>/<generation>[/<node>]". Names that are not valid in Kubernetes are rejected.
+  static std::optional<SavedVolume> parse(const std::string& name, std::string_view text);
+  std::string text() const;
   bool operator==(const SavedVolume&) const = default;
 };
 

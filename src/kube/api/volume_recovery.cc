@@ -5,12 +5,14 @@
 #include "kube/api/replication_reports.h"
 #include "kube/api/volume_data.h"
 #include "kube/api/volume_generation.h"
+#include "kube/api/volume_inventory.h"
 
 namespace skerry::api::volume_data {
 
 const Json& unavailability(const Json& claim) {
   if (const Json& newer = find_condition(claim, volume_generation::kSuperseded); !newer.is_null()) return newer;
   const Json &data = find_condition(claim, kUnavailable), &file_system = find_condition(claim, kFileSystemFailed);
+  if (data.is_null() && file_system.is_null()) return find_condition(claim, volume_inventory::kMissing);
   const std::string reason = json::str(data, "reason");
   const bool says_less = reason.empty() || reason == kBeingRestored || reason == kRestoreIncomplete;
   return says_less && !file_system.is_null() ? file_system : data;
@@ -27,6 +29,7 @@ bool needs_fresh_volume(const Json& claim) {
   if (json::str(claim, {"status", "phase"}) == "Lost") return true;
   const std::string reason = json::str(unavailability(claim), "reason");
   if (reason == volume_generation::kSuperseded) return false;
+  if (volume_inventory::may_be_on_peers(claim)) return true;
   // Nothing is left of such a local-path volume, so its node creates it again.
   if (reason == kLost) return !json::find(claim, {"metadata", "annotations"}).contains(local_path::kData);
   if (reason == kNodeMissing || reason == kMountFailed) return true;

@@ -62,6 +62,12 @@ bool has_lost_files(const EmptyVolume& volume) {
   }
 }
 
+EmptyVolume empty_volume_at_rest(DataMark mark, const std::string& note) {
+  return {.mark = mark,
+          .state = note == kNoteWritten ? VolumeState::kWritten : VolumeState::kCreated,
+          .was_marked = note == kNoteMarked};
+}
+
 DataGuard::DataGuard(std::string node_name, Mirror& mirror, NodeState& state, client::EventRecorder& events,
                      client::Client& uplink, Executor& uplink_work)
     : node_name_(std::move(node_name)),
@@ -206,13 +212,11 @@ Error DataGuard::lost(const VolumeUse& use, const std::string& path, const std::
   const Json claim = newest(api::kPersistentVolumeClaims, use.claim);
   const WallTime since = begin_refusal(claim, path, volume_data::kLost);
   const bool is_replicated = json::str(use.volume, {"metadata", "annotations", api::estate::kReplicated}) == "true";
-  const std::string restore = is_replicated ? "skerry backup restore --discard-peer-copies" : "skerry backup restore";
-  const char* copies = is_replicated
-                           ? " Other nodes may have a copy (`skerry replace status` on that node), which a restore or "
-                             "accepting the loss deletes"
-                           : "";
+  const char* copies = is_replicated ? " Other nodes may have a copy (`skerry replace status` on that node), which "
+                                       "accepting the loss deletes"
+                                     : "";
   return refuse(claim, volume_data::kLost, since,
-                "its data is gone. Put it back, run `" + restore + "`, or accept the loss: " +
+                "its data is gone. Put it back, run `skerry backup restore`, or accept the loss: " +
                     acceptance_command(claim, since) + ". On node " + node_name_ + ", " + path + " " + cause + copies);
 }
 

@@ -31,6 +31,8 @@ struct EmptyVolume {
   bool in_use = false;      // A pod has had it since the last check.
 };
 bool has_lost_files(const EmptyVolume& volume);
+// For a volume that no pod has. `note` is its value of state_keys::kVolumesMade.
+EmptyVolume empty_volume_at_rest(DataMark mark, const std::string& note);
 
 class DataGuard {
  public:

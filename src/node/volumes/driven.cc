@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "kube/api/pod.h"
+#include "kube/api/volume_generation.h"
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
 #include "node/common/files.h"
@@ -176,7 +178,10 @@ Status DrivenVolumes::advance(const Id& id) {
   const Entry entry = entries_.at(id);
   l.unlock();
   if (entry.aim == Aim::kTearDown) return tear_down(id, entry);
-  if (entry.path && entry.again_at && *entry.again_at <= parts_.work.clock().mono()) TRY(set_up_again(id, entry));
+  // try_again() may come before want() has brought the changed claim, and so does not suffice for this condition.
+  const bool is_superseded = api::condition_is_true(entry.use->claim, api::volume_generation::kSuperseded);
+  if (entry.path && entry.again_at && (is_superseded || *entry.again_at <= parts_.work.clock().mono()))
+    TRY(set_up_again(id, entry));
   const Result<std::string> path = entry.path ? entry.path : set_up(id, entry);
   Status done = path ? Status() : path.error();
   // Before a pod starts with it: it may have ended for lack of room. It starts also if this fails.

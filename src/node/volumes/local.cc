@@ -123,7 +123,7 @@ bool was_directory_replaced(const std::string& directory, const VolumeUse& use) 
 Result<ReadyVolume> LocalVolumes::set_up(const VolumeUse& use) {
   const std::string path = local_path_of(use);
   TRY(check_node(use.volume));
-  TRY(SwapRecords(options_).admit(use.volume, use.claim));
+  TRY(fencing_.check_superseded(use));
   if (is_provisioned(use) && !is_block_device(path) && !use.block) return set_up_provisioned(path, use);
   Result<ReadyVolume> ready = set_up_manual(path, use);
   if (use.block) return ready;
@@ -214,6 +214,7 @@ Result<ReadyVolume> LocalVolumes::set_up_provisioned(const std::string& path, co
   if (volume.users.insert(user_of(use)).second) {
     volume.use = use;
     volume.interval = {};
+    report_.refresh();
   }
   volume.interval =
       *has_files ? kDataCheckInterval : std::clamp(2 * volume.interval, kFirstDataCheck, kDataCheckInterval);
@@ -290,6 +291,7 @@ Status LocalVolumes::tear_down(const VolumeUse& use, bool last) {
   if (!is_provisioned(use) || is_block_device(path)) return last ? unmount_volume(path, use) : Status();
   const bool intact = is_mount_point(use.directory) && is_mounted_from(path, use).value_or(true);
   if (intact) (void)guard_.check_files(use, path, use.directory, true);
+  report_.refresh();
   bool unused = true;
   if (auto in_use = in_use_.lock(); in_use->contains(path)) {
     in_use->at(path).users.erase(user_of(use));

@@ -18,15 +18,17 @@
 #include "node/volumes/copies.h"
 #include "node/volumes/data_guard.h"
 #include "node/volumes/driver.h"
-#include "node/volumes/local_fencing.h"
 #include "node/volumes/mount_guard.h"
+#include "node/volumes/storage_report.h"
+#include "node/volumes/volume_fencing.h"
 
 namespace skerry::agent {
 
 class LocalVolumes final : public VolumeDriver {
  public:
   LocalVolumes(const AgentOptions& options, Mirror& mirror, NodeState& state, client::EventRecorder& events,
-               const VolumeCopies& copies, DataGuard& guard, MountGuard& mounts, const LocalFencing& fencing)
+               const VolumeCopies& copies, DataGuard& guard, MountGuard& mounts, const VolumeFencing& fencing,
+               StorageReport& report)
       : options_(options),
         node_name_(options.node_name),
         mirror_(mirror),
@@ -35,7 +37,8 @@ class LocalVolumes final : public VolumeDriver {
         copies_(copies),
         guard_(guard),
         mounts_(mounts),
-        fencing_(fencing) {}
+        fencing_(fencing),
+        report_(report) {}
 
   Result<ReadyVolume> set_up(const VolumeUse& use) override;
   Status expand(const VolumeUse& use, int64_t bytes) override;
@@ -75,7 +78,8 @@ class LocalVolumes final : public VolumeDriver {
   const VolumeCopies& copies_;
   DataGuard& guard_;
   MountGuard& mounts_;
-  const LocalFencing& fencing_;
+  const VolumeFencing& fencing_;
+  StorageReport& report_;
   Guarded<std::map<std::string, InUse>> in_use_;  // by path
 };
 

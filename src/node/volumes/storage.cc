@@ -21,13 +21,13 @@ Storage::Storage(const Parts& p)
               volumes_),
       guard_(p.options.node_name, p.mirror, p.state, p.events, p.uplink, p.uplink_work),
       mounts_(p.options, p.mirror, p.events, p.uplink, p.uplink_work),
-      report_(p.options, p.uplink, p.mirror, p.uplink_work),
+      report_(p.options, p.uplink, p.mirror, p.state, p.uplink_work),
       fencing_(p.options, volumes_),
-      local_(p.options, p.mirror, p.state, p.events, copies_, guard_, mounts_, fencing_),
+      local_(p.options, p.mirror, p.state, p.events, copies_, guard_, mounts_, fencing_, report_),
       iscsi_(volumes_, p.mirror, p.state),
       synchronous_copies_({p.options, p.uplink, p.mirror, volumes_, work_}),
       monitor_(p.options, p.mirror, p.events, volumes_, work_),
-      synchronous_({p.options, synchronous_copies_, volumes_, mounts_, report_, monitor_, p.uplink_work.clock()}),
+      synchronous_({p.options, synchronous_copies_, fencing_, mounts_, report_, monitor_, p.uplink_work.clock()}),
       reclaim_({p.options.node_name, p.uplink, p.mirror, p.events, volumes_, local_, work_}),
       snapshots_({p.options.node_name, p.uplink, p.mirror, copies_, work_, p.pods, p.runtime}) {
   volumes_.add_driver("local", local_);

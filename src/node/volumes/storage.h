@@ -47,7 +47,7 @@ class Storage {
   DataGuard guard_;
   MountGuard mounts_;
   StorageReport report_;
-  LocalFencing fencing_;
+  VolumeFencing fencing_;
   LocalVolumes local_;
   NfsVolumes nfs_;
   IscsiVolumes iscsi_;

@@ -7,9 +7,11 @@
 #include "kube/api/snapshot_inventory.h"
 #include "kube/client/server_away.h"
 #include "lib/base/disk_info.h"
+#include "lib/base/log.h"
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
 #include "node/volumes/directories.h"
+#include "node/volumes/local_inventory.h"
 #include "node/volumes/swap_records.h"
 
 namespace skerry::agent {
@@ -37,12 +39,21 @@ std::string snapshot_inventory(const std::string& directory) {
   return ids.size() > kMostListed ? api::volume_snapshot::kTooManyToList : join(ids, ",");
 }
 
+// Only those that the node has itself. It may be null.
+std::vector<api::volume_generation::SavedVolume> swapped_volumes_of(const api::ObjectPtr& node) {
+  if (!node || !node->contains(api::volume_generation::kSaved)) return {};
+  auto volumes = api::volume_generation::saved_on(node->json());
+  std::erase_if(volumes, [](const auto& saved) { return !saved.node.empty(); });
+  for (auto& saved : volumes) saved.node = node->meta().name;
+  return volumes;
+}
+
 Json changed_swap_annotations(const Json& node, const SwapRecords& records) {
   const std::string prefix(api::volume_generation::kSaved);
   Json changes = Json::object();
   for (const auto& shown : api::volume_generation::saved_on(node)) changes[prefix + shown.name] = nullptr;
   for (const auto& saved : records.list()) {
-    const std::string key = prefix + saved.name, value = saved.claim_uid + "/" + std::to_string(saved.generation);
+    const std::string key = prefix + saved.name, value = saved.text();
     if (json::str(node, {"metadata", "annotations", key}) == value) changes.erase(key);
     else changes[key] = value;
   }
@@ -51,14 +62,17 @@ Json changed_swap_annotations(const Json& node, const SwapRecords& records) {
 
 }  // namespace
 
-StorageReport::StorageReport(const AgentOptions& options, client::Client& uplink, Mirror& mirror, Executor& uplink_work)
+StorageReport::StorageReport(const AgentOptions& options, client::Client& uplink, Mirror& mirror, NodeState& state,
+                             Executor& uplink_work)
     : options_(options),
       uplink_(uplink),
       mirror_(mirror),
+      state_(state),
       clock_(uplink_work.clock()),
       queue_("storage-report", *this, uplink_work) {
-  mirror_.source(api::kNodes).add_handler([this](const api::ObjectPtr&, const api::ObjectPtr& node) {
-    if (node && node->meta().name == options_.node_name) queue_.enqueue(options_.node_name);
+  mirror_.source(api::kNodes).add_handler([this](const api::ObjectPtr& before, const api::ObjectPtr& node) {
+    if (node && (node->meta().name == options_.node_name || swapped_volumes_of(node) != swapped_volumes_of(before)))
+      refresh();
   });
   mirror_.on_estrangement([this](const Estrangement& now) {
     if (now.why != Likeness::kOlderState) return;
@@ -79,8 +93,24 @@ void StorageReport::has_mounted(const std::string& volume) {
   if (failures_.lock()->erase(volume) > 0) queue_.enqueue(options_.node_name);
 }
 
+Json StorageReport::changed_volume_annotations(const Json& node) {
+  const LocalInventory inventory(storage_directory_of(options_), state_);
+  const SwapRecords swaps(options_);
+  std::vector<api::volume_generation::SavedVolume> elsewhere;
+  for (const api::ObjectPtr& other : mirror_.copies(api::kNodes))
+    for (const auto& saved : swapped_volumes_of(other))
+      if (saved.node != options_.node_name) elsewhere.push_back(saved);
+  const Status saved = swaps.save_successors(elsewhere, [&](const std::string& claim_uid) {
+    return inventory.has_volume_of(claim_uid) || os::exists(synchronous_directory_of(options_) + "/pvc-" + claim_uid);
+  });
+  if (!saved) LOG_WARN("volumes", "cannot record that a volume was replaced: " << saved.error().message);
+  Json changes = changed_swap_annotations(node, swaps);
+  changes.update(inventory.changed_annotations(node));
+  return changes;
+}
+
 Json StorageReport::changed_annotations(const Json& node) {
-  Json changes = changed_swap_annotations(node, SwapRecords(options_));
+  Json changes = changed_volume_annotations(node);
   if (json::str(node, {"metadata", "annotations", node_storage::kReportsCopies}) != options_.runtime_version)
     changes[node_storage::kReportsCopies] = options_.runtime_version;
   const auto disk = disk_of_nearest_directory(storage_directory_of(options_));

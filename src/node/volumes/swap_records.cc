@@ -1,7 +1,8 @@
 #include "node/volumes/swap_records.h"
 
+#include <algorithm>
+
 #include "kube/api/pod.h"
-#include "kube/api/replication_reports.h"
 #include "kube/api/volume_recovery.h"
 #include "lib/os/files.h"
 #include "node/common/files.h"
@@ -13,44 +14,36 @@ namespace {
 namespace volume_generation = api::volume_generation;
 using volume_generation::generation_of;
 using volume_generation::returns_to;
+using volume_generation::SavedVolume;
 
-Json read_saved_volume(const std::string& file) {
-  return json::parse_json(os::read_file(file).value_or(std::string())).value_or(Json());
-}
+constexpr std::string_view kSwapRecordSuffix = ".record";
 
+std::string swapped_name(const Json& volume) { return json::str(volume, {"metadata", "name"}); }
 std::string bound_claim_uid(const Json& volume) { return json::str(volume, {"spec", "claimRef", "uid"}); }
-
-// What `kubectl apply` needs to bring the volume back.
-Json returning_manifest(const Json& volume) {
-  Json manifest = {{"apiVersion", "v1"}, {"kind", "PersistentVolume"}, {"spec", json::find(volume, "spec")}};
-  for (const char* key : {"name", "labels", "annotations", "finalizers"})
-    if (const Json& value = json::find(volume, {"metadata", key}); !value.is_null()) manifest["metadata"][key] = value;
-  Json& annotations = manifest["metadata"]["annotations"];
-  for (const char* key :
-       {api::volume_data::kReplacedBy, api::replication::kReports, "kubectl.kubernetes.io/last-applied-configuration"})
-    annotations.erase(key);
-  // Its record may be out of date by then, like one in a snapshot.
-  if (api::replication::is_synchronous(volume))
-    annotations[api::replication::kRestored] = std::to_string(generation_of(volume));
-  manifest["spec"]["persistentVolumeReclaimPolicy"] = "Retain";
-  manifest["spec"]["claimRef"]["uid"] = std::string(volume_generation::kReturnsTo) + bound_claim_uid(volume);
-  return manifest;
-}
 
 }  // namespace
 
-SwapRecords::SwapRecords(const AgentOptions& options)
-    : directory_(storage_directory_of(options) + volume_generation::kDirectory) {}
+SwapRecords::SwapRecords(const AgentOptions& options) : directory_(storage_directory_of(options) + "/swapped/") {}
 
-std::string SwapRecords::file_of(const Json& volume) const {
-  return directory_ + json::str(volume, {"metadata", "name"}) + ".json";
+std::string SwapRecords::file_of(const std::string& volume) const {
+  return directory_ + volume + std::string(kSwapRecordSuffix);
 }
 
-std::vector<volume_generation::SavedVolume> SwapRecords::list() const {
-  std::vector<volume_generation::SavedVolume> saved;
+std::optional<SavedVolume> SwapRecords::read(const std::string& volume) const {
+  return SavedVolume::parse(volume, os::read_file(file_of(volume)).value_or(std::string()));
+}
+
+Status SwapRecords::write(const SavedVolume& saved) const {
+  TRY(os::make_dirs(directory_, 0700));
+  TRY(os::write_file_atomic(file_of(saved.name), saved.text(), 0600));
+  return os::sync_directory(directory_ + "..");
+}
+
+std::vector<SavedVolume> SwapRecords::list() const {
+  std::vector<SavedVolume> saved;
   for (const std::string& name : list_directory(directory_))
-    if (const Json volume = read_saved_volume(directory_ + name); file_of(volume) == directory_ + name)
-      saved.push_back({json::str(volume, {"metadata", "name"}), returns_to(volume), generation_of(volume)});
+    if (name.ends_with(kSwapRecordSuffix))
+      if (const auto one = read(name.substr(0, name.size() - kSwapRecordSuffix.size()))) saved.push_back(*one);
   return saved;
 }
 
@@ -59,13 +52,33 @@ Status SwapRecords::save(const Json& volume) const {
   const bool is_released = claim.empty() || !returns_to(volume).empty() ||
                            claim == json::str(volume, {"metadata", "annotations", api::volume_data::kReplacedBy});
   if (generation_of(volume) == 0 || is_released) return {};
-  const Json before = read_saved_volume(file_of(volume)), manifest = returning_manifest(volume);
-  if (before == manifest || generation_of(before) > generation_of(volume)) return {};
-  TRY(os::make_dirs(directory_, 0700));
-  const Status written = os::write_file_atomic(file_of(volume), json::dump(manifest), 0600);
-  // A full disk must not stop the pods of a volume whose swap is recorded.
-  if (generation_of(before) == generation_of(volume)) return {};
-  return written ? os::sync_directory(directory_ + "..") : written;
+  const SavedVolume saved{swapped_name(volume), claim, generation_of(volume)};
+  const auto before = read(saved.name);
+  return before && (*before == saved || before->generation > saved.generation) ? Status() : write(saved);
+}
+
+Status SwapRecords::save_successors(const std::vector<SavedVolume>& elsewhere,
+                                    const std::function<bool(const std::string&)>& has_volume_of) const {
+  std::vector<SavedVolume> known = list();
+  const auto is_needed = [&](const SavedVolume& successor) {
+    bool has_older = has_volume_of(successor.claim_uid);
+    for (const SavedVolume& other : known) {
+      if (other.name == successor.name && other.node.empty()) return false;
+      if (&other == &successor || other.claim_uid != successor.claim_uid) continue;
+      if (other.generation >= successor.generation) return false;
+      has_older = has_older || other.node.empty();
+    }
+    return has_older;
+  };
+  for (const SavedVolume& successor : elsewhere) {
+    if (!is_needed(successor)) continue;
+    TRY(write(successor));
+    std::erase_if(known, [&](const SavedVolume& other) { return other.name == successor.name; });
+    known.push_back(successor);
+  }
+  for (const SavedVolume& saved : known)
+    if (!saved.node.empty() && !is_needed(saved)) TRY(os::remove_file(file_of(saved.name)));
+  return {};
 }
 
 Status SwapRecords::admit(const Json& volume, const Json& claim) const {
@@ -80,21 +93,22 @@ Status SwapRecords::admit(const Json& volume, const Json& claim) const {
 }
 
 Status SwapRecords::check_owner(const Json& volume) const {
-  const Json saved = read_saved_volume(file_of(volume));
-  const std::string staging = api::volume_data::staging_claim_name(returns_to(saved));
-  if (saved.is_null() || json::str(volume, {"spec", "claimRef", "name"}) != staging) return {};
-  return Error(Reason::kGone, "claim " + json::str(saved, {"spec", "claimRef", "name"}) +
-                                  " had this volume before the datastore was restored, as " + file_of(volume) +
+  const auto saved = read(swapped_name(volume));
+  if (!saved ||
+      json::str(volume, {"spec", "claimRef", "name"}) != api::volume_data::staging_claim_name(saved->claim_uid))
+    return {};
+  return Error(Reason::kGone, "the claim with the UID " + saved->claim_uid +
+                                  " had this volume before the datastore was restored, as " + file_of(saved->name) +
                                   " shows");
 }
 
 Status SwapRecords::check_deletion(const Json& volume) const {
   // A synchronous volume's record still orders the deletion after the volume has returned.
-  if (exists(file_of(volume)) && !api::local_path::is_to_be_deleted(volume))
+  if (exists(file_of(swapped_name(volume))) && !api::local_path::is_to_be_deleted(volume))
     return Error(Reason::kConflict, "the volume is retained");
   return check_owner(volume);
 }
 
-Status SwapRecords::forget(const Json& volume) const { return os::remove_file(file_of(volume)); }
+Status SwapRecords::forget(const Json& volume) const { return os::remove_file(file_of(swapped_name(volume))); }
 
 }  // namespace skerry::agent

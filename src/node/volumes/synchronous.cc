@@ -19,7 +19,6 @@
 #include "node/common/files.h"
 #include "node/volumes/disk_file.h"
 #include "node/volumes/filling.h"
-#include "node/volumes/swap_records.h"
 #include "node/volumes/uses.h"
 
 namespace skerry::agent {
@@ -110,12 +109,12 @@ Result<ProcessState> SynchronousVolumes::attach(const VolumeUse& use) {
 
 Result<ReadyVolume> SynchronousVolumes::set_up(const VolumeUse& use) {
   if (use.block) return Error(Reason::kInvalid, "synchronous volumes do not support volumeMode Block");
-  TRY(SwapRecords(parts_.options).admit(use.volume, use.claim));
+  TRY(parts_.fencing.check_superseded(use));
   TRY(detach_if_faulty(use));
   const bool is_live = TRY(is_mounted_from_device(use));
   const bool is_dead = !is_live && is_mount_point(use.directory);
   if (is_dead) {
-    fence(use);
+    parts_.fencing.kill_pods(use);
     shut_down_file_system(use.directory);
   }
   const Result<ProcessState> state = attach(use);
@@ -133,8 +132,10 @@ Result<ReadyVolume> SynchronousVolumes::set_up(const VolumeUse& use) {
     return Error(Reason::kServiceUnavailable, "the server has not yet recorded that the volume has a file system");
   }
   if (!is_live) {
+    parts_.report.refresh();
     const Status mounted = mount(use, *state);
-    if (is_dead) fence(use);  // A container may have been starting, on the old file system or on none.
+    if (is_dead)
+      parts_.fencing.kill_pods(use);  // A container may have been starting, on the old file system or on none.
     if (!mounted) return Error(Reason::kGone, mounted.error().message);
   }
   parts_.mounts.report_mounted(use);
@@ -143,18 +144,13 @@ Result<ReadyVolume> SynchronousVolumes::set_up(const VolumeUse& use) {
   return ReadyVolume{use.directory, true, kRecheckInterval};
 }
 
-void SynchronousVolumes::fence(const VolumeUse& use) const {
-  parts_.volumes.fence(use);
-  parts_.copies.kill_pods_of(synchronous_name(use));
-}
-
 // A file system may live on in other mount namespaces. Only detaching ensures that it writes nothing during its repair.
 Status SynchronousVolumes::detach_if_faulty(const VolumeUse& use) const {
   const std::string fault = is_mount_point(use.directory) ? file_system_fault(use) : "";
   // The errors of a file system whose device was fenced say nothing about the volume.
   if (fault.empty() || !refresh_device_file(use) || !TRY(os::find_loop_device(device_file_of(use)))) return {};
   parts_.mounts.report_fault(use, fault, "The node stops its pods to check it");
-  fence(use);
+  parts_.fencing.kill_pods(use);
   (void)sync_file_system(use.directory);
   shut_down_file_system(use.directory);
   TRY(parts_.copies.processes().send(synchronous_name(use), {.detach = true}, CopyProcesses::IfAbsent::kNotFound));

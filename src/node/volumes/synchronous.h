@@ -13,6 +13,7 @@
 #include "node/volumes/storage_report.h"
 #include "node/volumes/synchronous_copies.h"
 #include "node/volumes/synchronous_monitor.h"
+#include "node/volumes/volume_fencing.h"
 
 namespace skerry::agent {
 
@@ -27,7 +28,7 @@ class SynchronousVolumes final : public VolumeDriver {
   struct Parts {
     const AgentOptions& options;
     SynchronousCopies& copies;
-    DrivenVolumes& volumes;
+    const VolumeFencing& fencing;
     MountGuard& mounts;
     StorageReport& report;
     const SynchronousMonitor& monitor;
@@ -42,7 +43,6 @@ class SynchronousVolumes final : public VolumeDriver {
  private:
   Result<replication::ProcessState> attach(const VolumeUse& use);
   Status make_file_system(const VolumeUse& use, const replication::ProcessState& state);
-  void fence(const VolumeUse& use) const;
   Status detach_if_faulty(const VolumeUse& use) const;
   Status mount(const VolumeUse& use, const replication::ProcessState& state) const;
   Error report_failure(const VolumeUse& use, const Error& cause) const;

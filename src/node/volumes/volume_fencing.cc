@@ -1,4 +1,4 @@
-#include "node/volumes/local_fencing.h"
+#include "node/volumes/volume_fencing.h"
 
 #include <unistd.h>
 
@@ -10,31 +10,45 @@
 #include "lib/os/loop_device.h"
 #include "node/common/files.h"
 #include "node/replication/pod_killer.h"
+#include "node/volumes/swap_records.h"
 #include "node/volumes/uses.h"
 
 namespace skerry::agent {
 
-std::vector<VolumeUse> LocalFencing::uses_of(const VolumeUse& use) const {
+std::vector<VolumeUse> VolumeFencing::uses_of(const VolumeUse& use) const {
   std::vector<VolumeUse> uses = volumes_.uses(use.kind);
   std::erase_if(uses, [&](const VolumeUse& other) { return other.directory != use.directory; });
   return uses;
 }
 
-bool LocalFencing::can_recover(const std::string& file, const VolumeUse& use) const {
+bool VolumeFencing::can_recover(const std::string& file, const VolumeUse& use) const {
   constexpr uint64_t kSpaceForCheck = 64 << 20;
   const auto disk = disk_info(file);
   return disk && disk->available >= std::min(kSpaceForCheck, disk->total / 20) && ::access(file.c_str(), W_OK) == 0 &&
          std::ranges::none_of(uses_of(use), is_for_backup);
 }
 
-void LocalFencing::kill_pods(const VolumeUse& use) const {
+void VolumeFencing::kill_pods(const VolumeUse& use) const {
   volumes_.fence(use);
   std::vector<std::string> pods;
   for (const VolumeUse& user : uses_of(use)) pods.push_back(user.pod_uid);
-  if (const auto cgroups = os::Cgroups::detect(options_.root_cgroup)) replication::kill_pods(*cgroups, pods);
+  kill_containers(pods);
 }
 
-Status LocalFencing::release(const std::string& file, const VolumeUse& use) const {
+void VolumeFencing::kill_containers(const std::vector<std::string>& pod_uids) const {
+  if (const auto cgroups = os::Cgroups::detect(options_.root_cgroup)) replication::kill_pods(*cgroups, pod_uids);
+}
+
+Status VolumeFencing::check_superseded(const VolumeUse& use) const {
+  Status admitted = SwapRecords(options_).admit(use.volume, use.claim);
+  if (admitted || !admitted.error().is(Reason::kGone)) return admitted;
+  if (volumes_.path_of(use.pod_uid, use.name)) volumes_.fence(use);
+  // At each attempt, because a container may have been starting, or may have outlived the agent.
+  kill_containers({use.pod_uid});
+  return admitted;
+}
+
+Status VolumeFencing::release(const std::string& file, const VolumeUse& use) const {
   constexpr milliseconds kExitTimeout{2000}, kExitPoll{50};
   kill_pods(use);
   for (const VolumeUse& user : uses_of(use))

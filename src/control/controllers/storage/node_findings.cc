@@ -1,16 +1,16 @@
 #include "control/controllers/storage/node_findings.h"
 
 #include <algorithm>
-#include <cctype>
-#include <map>
 
 #include "control/controllers/object_util.h"
+#include "kube/api/estate.h"
 #include "kube/api/local_path.h"
 #include "kube/api/node_storage.h"
 #include "kube/api/pod.h"
 #include "kube/api/storage.h"
 #include "kube/api/volume_data.h"
 #include "kube/api/volume_generation.h"
+#include "kube/api/volume_inventory.h"
 #include "kube/api/volume_recovery.h"
 
 namespace skerry::controllers {
@@ -18,13 +18,16 @@ namespace {
 
 namespace volume_generation = api::volume_generation;
 
-// A node's text must not add anything to a command.
-std::string storage_directory_for_command(const api::Object& node) {
-  const std::string root = annotation(node.json(), api::local_path::kRoot);
-  const auto is_plain = [](unsigned char c) {
-    return std::isalnum(c) != 0 || c == '/' || c == '.' || c == '-' || c == '_';
-  };
-  return root.starts_with('/') && std::ranges::all_of(root, is_plain) ? root : "STORAGE_DIRECTORY";
+bool is_missing_from_inventory(const Json& volume, const Json& node) {
+  namespace inventory = api::volume_inventory;
+  if (!api::node_storage::reports_copies(node)) return false;
+  const std::string id = inventory::id_of(json::str(volume, {"metadata", "name"}));
+  const auto lists = [&](const char* key) { return annotation(node, key).find(id) != std::string::npos; };
+  if (lists(inventory::kAbsent)) return true;
+  // A later volume may just not be reported yet.
+  return !lists(inventory::kPresent) && api::volume_data::state_of_volume(volume) > api::volume_data::State::kNew &&
+         time_s(volume, {"metadata", "creationTimestamp"}).value_or(0) <
+             time_s(node, {"metadata", "annotations", inventory::kSince}).value_or(0);
 }
 
 }  // namespace
@@ -39,21 +42,35 @@ std::vector<std::string> claims_saved_on(const api::Object& node) {
 
 std::string describe_newer_volume(const Json& volume, const std::vector<api::ObjectPtr>& nodes) {
   std::vector<volume_generation::SavedVolume> saved;
-  std::map<std::string, api::ObjectPtr> holders;
+  std::vector<volume_generation::SavedVolume> second_hand;
   for (const api::ObjectPtr& node : nodes)
     for (const auto& one : volume_generation::saved_on(node->json())) {
-      saved.push_back(one);
-      if (api::ObjectPtr& holder = holders[one.name]; !holder || node->key() < holder->key()) holder = node;
+      if (one.node.empty()) saved.push_back({one.name, one.claim_uid, one.generation, node->key()});
+      else second_hand.push_back(one);
     }
+  // The first of equals is chosen, and the message must not depend on the order of `nodes`.
+  for (auto* list : {&saved, &second_hand}) std::ranges::sort(*list, {}, &volume_generation::SavedVolume::node);
+  saved.insert(saved.end(), second_hand.begin(), second_hand.end());
   const auto* newer = volume_generation::successor_of(volume, saved);
   if (newer == nullptr) return "";
-  const api::Object& node = *holders.at(newer->name);
-  return "the datastore has forgotten that a newer volume replaced this one. To use it, take its file from node " +
-         node.key() + " and run `kubectl apply -f " + storage_directory_for_command(node) +
-         volume_generation::kDirectory + newer->name +
-         ".json`. To continue with the older data, run `kubectl annotate --overwrite pv " +
-         json::str(volume, {"metadata", "name"}) + " " + volume_generation::kGeneration + "=" +
+  const std::string annotate = "`kubectl annotate --overwrite pv " + json::str(volume, {"metadata", "name"}) + " ";
+  return "the datastore has forgotten that a newer volume on node " + newer->node +
+         " replaced this one. To use it, run " + annotate + volume_generation::kUseVolume + "=" + newer->name + "/" +
+         newer->node + "`. To continue with the older data, run " + annotate + volume_generation::kGeneration + "=" +
          std::to_string(newer->generation + 1) + "`";
+}
+
+std::string missing_volume_reason(const Json& claim, const Json& volume, const Json& node, bool has_running_pod) {
+  namespace inventory = api::volume_inventory;
+  if (node.is_null()) return "";
+  // During a restore, the node reports that instead of the loss.
+  if (api::volume_data::awaits_swap(claim) && inventory::may_be_on_peers(claim)) return inventory::kPeerCopyPossible;
+  const bool is_lost =
+      json::str(api::find_condition(claim, api::volume_data::kUnavailable), "reason") == api::volume_data::kLost;
+  if (!is_lost && (has_running_pod || !is_missing_from_inventory(volume, node))) return "";
+  const bool has_peers =
+      annotation(volume, api::estate::kReplicated) == "true" && !annotation(node, api::estate::kEnabled).empty();
+  return has_peers ? inventory::kPeerCopyPossible : inventory::kNoPeerCopy;
 }
 
 bool is_fault_outdated(const Json& claim, const Json& volume, const std::vector<api::ObjectPtr>& pods,

@@ -13,6 +13,8 @@ namespace skerry::controllers {
 std::vector<std::string> claims_saved_on(const api::Object& node);
 // The message of the condition VolumeSuperseded for the claim of `volume`, or an empty string.
 std::string describe_newer_volume(const Json& volume, const std::vector<api::ObjectPtr>& nodes);
+// The reason of the condition VolumeMissing for the claim of a local-path `volume`, or an empty string.
+std::string missing_volume_reason(const Json& claim, const Json& volume, const Json& node, bool has_running_pod);
 // Whether the claim works again, although no node is going to clear its condition FileSystemFailed.
 bool is_fault_outdated(const Json& claim, const Json& volume, const std::vector<api::ObjectPtr>& pods,
                        const std::function<api::ObjectPtr(const std::string&)>& node_named);

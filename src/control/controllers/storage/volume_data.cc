@@ -9,6 +9,7 @@
 #include "kube/api/pod.h"
 #include "kube/api/volume_data.h"
 #include "kube/api/volume_generation.h"
+#include "kube/api/volume_inventory.h"
 #include "kube/api/volume_recovery.h"
 
 namespace skerry::controllers {
@@ -68,11 +69,24 @@ void show_missing_node(const Json& claim, const std::string& node, Json& conditi
     remove_condition(conditions, volume_data::kUnavailable);
 }
 
+void show_missing_volume(const Json& volume, const std::string& reason, Json& conditions, const std::string& now) {
+  if (reason.empty()) {
+    remove_condition(conditions, api::volume_inventory::kMissing);
+    return;
+  }
+  std::string message =
+      "its data is gone. Put it back, run `skerry backup restore`, or delete the claim. It was on node " +
+      api::local_path::node_of(volume) + " at " + json::str(volume, {"spec", "local", "path"});
+  if (reason == api::volume_inventory::kPeerCopyPossible)
+    message += ". Other nodes may have a copy (`skerry replace status` on that node), which is deleted with the claim";
+  set_condition(conditions, api::volume_inventory::kMissing, "True", reason, message, now);
+}
+
 }  // namespace
 
 bool may_lack_data(const api::ObjectPtr& claim) {
   return claim && (claim->contains(volume_data::kUnavailable) || claim->contains(volume_data::kFileSystemFailed) ||
-                   claim->contains(kSuperseded));
+                   claim->contains(kSuperseded) || claim->contains(api::volume_inventory::kMissing));
 }
 
 void show_unavailable_data(Json& status, const std::vector<api::ObjectPtr>& pods, client::Cache& claims,
@@ -151,8 +165,10 @@ Result<Outcome> VolumeDataController::reconcile(const Key& key) {
   const api::ObjectPtr bound = claim.phase == "Bound" ? cache(api::kPersistentVolumes).get(claim.volume) : nullptr;
   const Json volume = bound && api::storage::Volume(bound).is_for(claim) ? bound->json() : Json();
   const std::string newer = describe_newer_volume(volume, cache(api::kNodes).by_index(kBySavedClaim, claim.meta().uid));
-  if (newer.empty()) remove_condition(conditions, kSuperseded);
-  else set_condition(conditions, kSuperseded, "True", kSuperseded, newer, now_text());
+  // A node may see the claim change before it sees that the older volume is released, and would start a pod on that.
+  const bool is_being_released = claim.phase == "Bound" && volume.is_null();
+  if (!newer.empty()) set_condition(conditions, kSuperseded, "True", kSuperseded, newer, now_text());
+  else if (!is_being_released) remove_condition(conditions, kSuperseded);
   if (is_fault_outdated(value, volume, cache(api::kPods).by_index(api::storage::kByClaim, key),
                         [this](const std::string& name) { return cache(api::kNodes).get(name); }))
     remove_condition(conditions, volume_data::kFileSystemFailed);
@@ -161,7 +177,13 @@ Result<Outcome> VolumeDataController::reconcile(const Key& key) {
     TRY(record_state(claim, volume));
     remove_condition(conditions, volume_data::kInitialized);
     const std::string node = api::local_path::node_of(volume);
-    show_missing_node(value, cache(api::kNodes).get(node) ? "" : node, conditions, now_text());
+    const api::ObjectPtr host = cache(api::kNodes).get(node);
+    show_missing_node(value, host ? "" : node, conditions, now_text());
+    const bool is_used =
+        std::ranges::any_of(cache(api::kPods).by_index(api::storage::kByClaim, key),
+                            [&](const api::ObjectPtr& pod) { return runs_with_claim(pod, claim.meta().name); });
+    show_missing_volume(volume, missing_volume_reason(value, volume, host ? host->json() : Json(), is_used), conditions,
+                        now_text());
   }
   if (json::array_or_empty(conditions) == before) return Outcome{};
   if (conditions.empty()) value["status"].erase("conditions");

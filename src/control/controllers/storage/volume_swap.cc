@@ -3,12 +3,14 @@
 #include <algorithm>
 
 #include "control/controllers/object_util.h"
+#include "control/controllers/storage/returning_volume.h"
 #include "kube/api/estate.h"
 #include "kube/api/local_path.h"
 #include "kube/api/pod.h"
 #include "kube/api/volume_data.h"
 #include "kube/api/volume_generation.h"
 #include "kube/api/volume_recovery.h"
+#include "lib/base/strings.h"
 
 namespace skerry::controllers {
 namespace {
@@ -45,12 +47,14 @@ Status delete_exactly(client::Client& client, const api::Gvr& gvr, const api::Me
 
 VolumeSwap::VolumeSwap(Context& context)
     : Part(context, "volume-swap"), events_(context.client, context.executor, "volume-swap") {
+  cache(api::kNodes);
   client::Cache& claims = cache(api::kPersistentVolumeClaims);
   claims.add_index(kStagingByTarget, target_of_staging);
   client::Cache& volumes = cache(api::kPersistentVolumes);
   volumes.add_index(kReturningByTarget, target_of_returning);
   volumes.add_handler([this](auto&, auto& after) {
-    if (after && after->contains(volume_generation::kReturnsTo)) queue_.enqueue(after->key());
+    if (after && (after->contains(volume_generation::kReturnsTo) || after->contains(volume_generation::kUseVolume)))
+      queue_.enqueue(after->key());
   });
   claims.add_handler([this, &claims, &volumes](auto&, auto& after) {
     if (!after) return;
@@ -120,9 +124,50 @@ Status VolumeSwap::bind_fresh_volume(const Claim& claim, const Claim& staging) {
   return rebind(claim, std::move(value), fresh.object->json());
 }
 
-// Only somebody who may create PersistentVolumes can ask for this.
+// Only somebody who may change PersistentVolumes can set kUseVolume.
+Status VolumeSwap::handle_request(const api::storage::Volume& old) {
+  Json value = old.object->json();
+  if (const api::ObjectPtr object = cache(api::kPersistentVolumeClaims).get(old.claim);
+      object && object->meta().uid == old.claim_uid) {
+    if (const Status prepared = prepare_return(Claim(object), value); !prepared) {
+      events_.record(client::reference_to(api::kPersistentVolumeClaims, "PersistentVolumeClaim", *object), "Warning",
+                     "FailedBinding", "Cannot use the newer volume: " + prepared.error().message);
+      return internal_error(prepared.error().message);  // It is retried also if a Node or class is not found.
+    }
+  }
+  value["metadata"]["annotations"].erase(volume_generation::kUseVolume);
+  TRY(client().update(api::kPersistentVolumes, "", std::move(value)));
+  return {};
+}
+
+Status VolumeSwap::prepare_return(const Claim& claim, const Json& old) {
+  const std::string request = annotation(old, volume_generation::kUseVolume);
+  const size_t slash = request.find('/');
+  const std::string name = request.substr(0, slash), host = slash == std::string::npos ? "" : request.substr(slash + 1);
+  if (!is_dns_subdomain(name) || !is_dns_subdomain(host) || name == claim.volume)
+    return Error(Reason::kInvalid,
+                 std::string(volume_generation::kUseVolume) + " must name another volume, as VOLUME/NODE");
+  const auto known = client().get(api::kPersistentVolumes, "", name);
+  if (!known && !known.error().is(Reason::kNotFound)) return known.error();
+  Json volume;
+  if (known) {
+    volume = TRY(returning_volume((*known)->json(), claim.object->json()));
+  } else {
+    const api::ObjectPtr node = TRY(client().get(api::kNodes, "", host));
+    const api::ObjectPtr of_class = TRY(client().get(api::storage::kClasses, "", claim.terms.storage_class));
+    volume = TRY(rebuilt_volume(name, claim.object->json(), of_class->json(), node->json(), clock().now()));
+  }
+  if (annotation(old, api::estate::kReplicated) == "true")
+    volume["metadata"]["annotations"][api::estate::kReplicated] = "true";
+  if (known) TRY(client().update(api::kPersistentVolumes, "", std::move(volume)));
+  else TRY(client().create(api::kPersistentVolumes, "", std::move(volume)));
+  return {};
+}
+
 Status VolumeSwap::return_volume(const std::string& name) {
-  Json volume = TRY(client().get(api::kPersistentVolumes, "", name))->json();
+  const api::ObjectPtr object = TRY(client().get(api::kPersistentVolumes, "", name));
+  Json volume = object->json();
+  if (!annotation(volume, volume_generation::kUseVolume).empty()) return handle_request(api::storage::Volume(object));
   const std::string uid = volume_generation::returns_to(volume);
   if (uid.empty()) return {};
   const std::string ns = json::str(volume, {"spec", "claimRef", "namespace"});
@@ -155,6 +200,11 @@ int64_t VolumeSwap::next_generation(const Json& volume) {
   for (const api::ObjectPtr& other : cache(api::kPersistentVolumes).all())
     if (other->contains(volume_generation::kGeneration))
       highest = std::max(highest, volume_generation::generation_of(other->json()));
+  // The clock may be behind the one that gave a returning volume its generation.
+  for (const api::ObjectPtr& node : cache(api::kNodes).all())
+    if (node->contains(volume_generation::kSaved))
+      for (const auto& saved : volume_generation::saved_on(node->json()))
+        if (saved.claim_uid == volume_generation::returns_to(volume)) highest = std::max(highest, saved.generation);
   return highest + 1;
 }
 

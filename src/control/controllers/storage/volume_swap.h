@@ -17,7 +17,7 @@
 
 namespace skerry::controllers {
 
-// Keys are staging claims, and returning volumes, which have no namespace.
+// Keys are staging claims, and superseded or returning volumes, which have no namespace.
 class VolumeSwap final : public Part {
  public:
   explicit VolumeSwap(Context& context);
@@ -28,6 +28,8 @@ class VolumeSwap final : public Part {
   Status advance(const Key& key);
   Status release_old_volume(const Claim& claim, const Claim& staging);
   Status bind_fresh_volume(const Claim& claim, const Claim& staging);
+  Status handle_request(const api::storage::Volume& old);
+  Status prepare_return(const Claim& claim, const Json& old);
   Status return_volume(const std::string& name);
   Status rebind(const Claim& claim, Json value, Json volume);
   int64_t next_generation(const Json& volume);

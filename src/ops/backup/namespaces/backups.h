@@ -41,8 +41,7 @@ struct BackupOptions {
   // Restoring: gets backup.json to record what the namespace lacks of it. The last call counts. May be null.
   std::function<Status(const Json& contents)> review{};
   HookPolicy hooks = HookPolicy::kSkip;
-  bool shows_hook_output = false;     // Not in a schedule's status, which users without the right to exec can read.
-  bool discards_peer_copies = false;  // Restoring: a lost `replicated` volume may be filled (restore_checks.h).
+  bool shows_hook_output = false;  // Not in a schedule's status, which users without the right to exec can read.
 };
 
 struct CreatedBackup {

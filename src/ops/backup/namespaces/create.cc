@@ -16,6 +16,7 @@
 #include "ops/backup/namespaces/files.h"
 #include "ops/backup/namespaces/hooks.h"
 #include "ops/backup/namespaces/objects.h"
+#include "ops/backup/namespaces/restore_checks.h"
 
 namespace skerry::backup {
 namespace {
@@ -108,8 +109,9 @@ ClaimsByNode claims_to_copy(const Json& objects, const NodesOfClaims& in_use, bo
   ClaimsByNode claims;
   for (const Json* claim : worth_restoring(objects)) {
     if (kind_of(*claim) != "PersistentVolumeClaim" || json::str(*claim, {"status", "phase"}) != "Bound") continue;
-    if (is_block_claim(*claim) || (skips_lost && (lacks_data(*claim) || api::volume_data::needs_fresh_volume(*claim))))
-      continue;
+    const bool is_lost =
+        (lacks_data(*claim) && !awaits_last_backup(*claim)) || api::volume_data::needs_fresh_volume(*claim);
+    if (is_block_claim(*claim) || (skips_lost && is_lost)) continue;
     const std::string name = name_of(*claim);
     std::string node = node_of_claim(*claim);
     if (is_synchronous_claim(*claim)) node = in_use.contains(name) ? in_use.at(name) : kAnyNode + name;

@@ -6,8 +6,10 @@
 #include "kube/api/local_path.h"
 #include "kube/api/replication.h"
 #include "kube/api/volume_data.h"
+#include "kube/api/volume_inventory.h"
 #include "kube/api/volume_recovery.h"
 #include "lib/base/strings.h"
+#include "lib/base/thread.h"
 #include "ops/backup/namespaces/objects.h"
 #include "store/snapshots/s3.h"
 
@@ -31,28 +33,40 @@ Status check_fresh_volume(Cluster& cluster, const Json& claim) {
   return check_storage_class(cluster, claim);
 }
 
-bool mentions_peer_copies(const std::string& message) {
-  return message.find("Other nodes may have a copy") != std::string::npos;
-}
-
-Status check_peer_copies(Cluster& cluster, const BackupOptions& options, const Json& claim) {
-  const std::string node = node_of_claim(claim);
-  if (node.empty() || options.discards_peer_copies) return {};
+Result<Json> probe_replicated(Cluster& cluster, const BackupOptions& options, const Json& claim) {
+  namespace volume_data = api::volume_data;
+  const std::string node = node_of_claim(claim), ns = json::str(claim, {"metadata", "namespace"});
+  if (node.empty() || volume_data::is_being_restored(claim) || !volume_data::check_state_is_known(claim) ||
+      (volume_data::needs_fresh_volume(claim) && !api::volume_inventory::may_be_on_peers(claim)))
+    return claim;
   const auto volume =
       cluster.ask("GET", "/api/v1/persistentvolumes/" + url_encode(json::str(claim, {"spec", "volumeName"})));
-  if (volume && json::str(*volume, {"metadata", "annotations", api::estate::kReplicated}) != "true") return {};
+  if (volume && json::str(*volume, {"metadata", "annotations", api::estate::kReplicated}) != "true") return claim;
   const auto host = cluster.ask("GET", "/api/v1/nodes/" + url_encode(node));
-  if (host && json::str(*host, {"metadata", "annotations", api::estate::kEnabled}).empty()) return {};
+  if (host && json::str(*host, {"metadata", "annotations", api::estate::kEnabled}).empty()) return claim;
   // Only a mount shows a loss. Unlike the holder of a restore, this one does not make the node create the volume again.
-  Holder probe(cluster, json::str(claim, {"metadata", "namespace"}), {name_of(claim)}, options.tell);
+  Holder probe(cluster, ns, {name_of(claim)}, options.tell);
   TRY(probe.make(placement_on(node)));
-  Status mounted = probe.await(cluster.clock().mono() + options.patience);
-  if (mounted || mounted.error().message.find(api::volume_data::kAcceptLoss) == std::string::npos) return mounted;
-  if (!volume && !mentions_peer_copies(mounted.error().message)) return {};
-  return Error(Reason::kConflict,
-               "other nodes may have a newer copy of claim " + name_of(claim) +
-                   ", which this restore would replace. Check with `skerry replace status` on node " + printable(node) +
-                   ". To restore anyway, add --discard-peer-copies");
+  const MonoTime end = cluster.clock().mono() + options.patience;
+  const Status mounted = probe.await(end);
+  for (;; sleep_for(milliseconds(50))) {
+    Json current = TRY(cluster.ask("GET", core_path(ns, "/persistentvolumeclaims/" + name_of(claim))));
+    const bool is_missing = api::condition_is_true(current, api::volume_inventory::kMissing);
+    const std::string reason = json::str(volume_data::unavailability(current), "reason");
+    if (mounted ? !is_missing : is_missing || (!reason.empty() && reason != volume_data::kLost)) return current;
+    if (cluster.clock().mono() >= end)
+      return mounted ? Error(Reason::kTimeout, "the status of claim " + name_of(claim) + " is not up to date")
+                     : mounted.error();
+  }
+}
+
+bool awaits_last_backup(const Json& claim) {
+  namespace volume_data = api::volume_data;
+  const std::string reason = json::str(volume_data::unavailability(claim), "reason");
+  return json::str(claim, {"metadata", "annotations", volume_data::kRestoring})
+             .ends_with(volume_data::preserving_mark(claim, kLastBackupSuffix)) &&
+         !volume_data::needs_fresh_volume(claim) && !api::condition_is_true(claim, api::volume_inventory::kMissing) &&
+         (reason.empty() || reason == volume_data::kBeingRestored || reason == volume_data::kRestoreIncomplete);
 }
 
 const Json* partly_swapped_claim(const Json& claims) {

@@ -12,10 +12,13 @@ Status check_storage_class(Cluster& cluster, const Json& claim);
 // Also fails if the claim, which is bound, asks for a volume that no class provisions.
 Status check_fresh_volume(Cluster& cluster, const Json& claim);
 
-// Whether a node's message says that a volume is lost, and that its backup peers may still have it.
-bool mentions_peer_copies(const std::string& message);
-// Fails if the claim's volume is replicated and lacks its data, because filling it would replace the peers' copies.
-Status check_peer_copies(Cluster& cluster, const BackupOptions& options, const Json& claim);
+// Returns the claim. If it may be replicated, its conditions then show whether its volume is lost right now.
+Result<Json> probe_replicated(Cluster& cluster, const BackupOptions& options, const Json& claim);
+
+// It ends the ID in the preserving mark of a claim whose pods are stopped for a last backup, before it is overwritten.
+inline constexpr const char* kLastBackupSuffix = ":saving";
+// Whether the claim has that mark, and no fault.
+bool awaits_last_backup(const Json& claim);
 
 // Of a namespace's claims, one that has given up its volume while another still awaits its swap, or null.
 // Releasing the other one would leave volumes of two different times.

@@ -3,6 +3,7 @@
 #include "kube/api/pod.h"
 #include "kube/api/storage.h"
 #include "kube/api/volume_data.h"
+#include "kube/api/volume_inventory.h"
 #include "kube/api/volume_recovery.h"
 #include "lib/base/strings.h"
 #include "lib/base/thread.h"
@@ -57,6 +58,9 @@ Status StagingClaim::swap() {
   if (!ended || json::str(swapped, {"spec", "volumeName"}) != json::str(filled, {"spec", "volumeName"}))
     return Error(Reason::kTimeout,
                  "the server has not given claim " + claim + " its restored volume: are all servers upgraded?");
+  if (api::volume_inventory::may_be_on_peers(claim_))
+    options_.tell("the lost volume " + old +
+                  " is retained with its copies on other nodes, which may be newer than this backup");
   if (json::str(claim_, {"status", "phase"}) == "Bound")
     options_.tell("claim " + claim +
                   " has a new volume. To delete what is left of the old one, run `kubectl patch pv " + old +

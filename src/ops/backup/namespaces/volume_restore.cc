@@ -113,7 +113,8 @@ Result<Json> VolumeRestore::read_claim(const std::string& name, const Json& pods
 
 Status VolumeRestore::prepare(Target& target, const Json& pods, const CreateClaim& create) {
   if (!is_dns_subdomain(target.name)) return Error(Reason::kInvalid, "a volume has no claim");
-  const Json claim = TRY(read_claim(target.name, pods));
+  Json claim = TRY(read_claim(target.name, pods));
+  if (user_of_claim(pods, target.name, claim).empty()) claim = TRY(probe_replicated(cluster_, options_, claim));
   const bool is_unusable = volume_data::needs_fresh_volume(claim);
   target.preserved = volume_data::awaits_swap(claim);
   if (target.preserved && !is_unusable && options_.replacement == Replacement::kNone) return release_unchanged(claim);
@@ -135,7 +136,7 @@ Status VolumeRestore::prepare(Target& target, const Json& pods, const CreateClai
     TRY(create(target.name));
     target.created = true;
   } else if (!target.unfinished) {
-    TRY(is_unusable ? check_fresh_volume(cluster_, claim) : check_peer_copies(cluster_, options_, claim));
+    if (is_unusable) TRY(check_fresh_volume(cluster_, claim));
     if (!target.restored_before) target.acceptance = acceptance_of_incomplete(claim);
     TRY(annotate(target.name,
                  {{volume_data::kRestoring, is_unusable ? volume_data::preserving_mark(claim, id_) : id_}}));

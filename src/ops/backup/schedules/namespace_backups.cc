@@ -5,6 +5,7 @@
 
 #include "kube/api/pod.h"
 #include "kube/api/volume_data.h"
+#include "kube/api/volume_inventory.h"
 #include "kube/api/volume_recovery.h"
 #include "lib/base/strings.h"
 #include "lib/base/thread.h"
@@ -50,14 +51,22 @@ bool can_be_saved(const Json& claim) {
          !api::volume_data::needs_fresh_volume(claim);
 }
 
-// The value of kRestoring. Only a volume whose data has been saved may be overwritten.
+// The value of kRestoring. A volume is preserved until save_last_writes() has saved it.
 std::string mark_for_replacement(const Json& claim, const std::string& id, Replacement how) {
   const std::string earlier = json::str(claim, {"metadata", "annotations", api::volume_data::kRestoring});
   if (!api::volume_data::preserved_volume(claim).empty()) return earlier;
-  const bool overwrites = how == Replacement::kOverwrite && (can_be_saved(claim) || earlier == id);
-  if (overwrites) return id;
-  return api::volume_data::preserving_mark(claim,
-                                           how == Replacement::kOverwrite ? id + std::string(kOverwriteSuffix) : id);
+  if (how != Replacement::kOverwrite) return api::volume_data::preserving_mark(claim, id);
+  if (earlier == id) return id;
+  return api::volume_data::preserving_mark(
+      claim, id + std::string(kOverwriteSuffix) + (can_be_saved(claim) ? kLastBackupSuffix : ""));
+}
+
+// Whether the server has yet to react to the end of a restore, or to say whether peers may have a lost volume.
+bool has_outdated_status(const Json& claim) {
+  const std::string reason = json::str(api::find_condition(claim, api::volume_data::kUnavailable), "reason");
+  if (reason == api::volume_data::kBeingRestored) return !api::volume_data::is_being_restored(claim);
+  return reason == api::volume_data::kLost && !node_of_claim(claim).empty() &&
+         !api::condition_is_true(claim, api::volume_inventory::kMissing);
 }
 
 // Fails if overwriting would destroy data that cannot be saved first.
@@ -67,9 +76,6 @@ Status check_overwrite(const Json& claim) {
   if (api::volume_data::awaits_swap(claim) && mark.find(kOverwriteSuffix) == std::string::npos)
     return Error(Reason::kConflict, "claim " + name_of(claim) +
                                         " cannot be overwritten until the earlier restore is finished or given up");
-  if (mentions_peer_copies(json::str(api::volume_data::unavailability(claim), "message")))
-    return Error(Reason::kConflict, "other nodes may have a newer copy of claim " + name_of(claim) +
-                                        ", which only a request without " + std::string(kOverwriteSuffix) + " keeps");
   return {};
 }
 
@@ -163,6 +169,9 @@ Result<CreatedBackup> NamespaceBackups::back_up(const std::string& schedule, boo
   BackupOptions options = options_;
   options.holder_annotations[kHolderSchedule] = schedule;
   options.skips_lost_volumes = is_replaced;
+  // Nodes give a marked claim only to the holder of a restore.
+  if (is_replaced && std::ranges::any_of(claims, awaits_last_backup))
+    options.holder_annotations[api::volume_data::kRestoring] = "";
   // A broken application, whose hooks fail, must not prevent its own restore.
   if (is_replaced) options.hooks = HookPolicy::kSkip;
   CreatedBackup created = TRY(create_backup(cluster_, options, [&](const BackupTar& tar) -> Status {
@@ -207,10 +216,29 @@ Status NamespaceBackups::save_present_data(const std::string& schedule, const Js
     const std::string name = name_of(*claim);
     if (std::ranges::count(saved.claims_left_out, name) == 0) continue;
     const Json current = TRY(cluster_.ask("GET", core_path(options_.ns, "/persistentvolumeclaims/" + name)));
-    if (can_be_saved(*claim) || can_be_saved(current))
+    if (can_be_saved(*claim) || awaits_last_backup(*claim) || can_be_saved(current))
       return Error(Reason::kConflict, "claim " + name + " changed its state during the backup of the present data");
   }
   return stored_.back().is_damaged ? internal_error("the backup of the present data failed verification") : Status();
+}
+
+// Saves what the pods wrote until they stopped. Only then may the restore `id` overwrite these claims.
+Status NamespaceBackups::save_last_writes(const std::string& schedule, const std::vector<std::string>& names,
+                                          const std::string& id) {
+  const Json listed = TRY(list("persistentvolumeclaims"));
+  Json claims = Json::array();
+  for (const Json* claim : worth_restoring(listed))
+    if (awaits_last_backup(*claim) && std::ranges::count(names, name_of(*claim)) > 0) claims.push_back(*claim);
+  if (claims.empty()) return {};
+  TRY(save_present_data(schedule, claims));
+  for (const Json& claim : claims) {
+    const std::string path = core_path(options_.ns, "/persistentvolumeclaims/" + name_of(claim));
+    const Json current = TRY(cluster_.ask("GET", path));
+    if (!awaits_last_backup(current))
+      return Error(Reason::kConflict, "claim " + name_of(claim) + " changed its state during its last backup");
+    (void)TRY(cluster_.ask("PATCH", path, annotation_patch(api::volume_data::kRestoring, id)));
+  }
+  return {};
 }
 
 Status NamespaceBackups::prune(const StoredBackups& expired) {
@@ -323,10 +351,7 @@ Result<Json> NamespaceBackups::replaceable_claims(const StoredBackup& backup, co
   for (const Json& claim : listed) {
     if (std::ranges::count(in_backup, name_of(claim)) == 0) continue;
     TRY(api::volume_data::check_state_is_known(claim));
-    // Its data is back, but the condition would still keep it out of the backup.
-    if (!api::volume_data::is_being_restored(claim) &&
-        json::str(api::find_condition(claim, api::volume_data::kUnavailable), "reason") ==
-            api::volume_data::kBeingRestored)
+    if (has_outdated_status(claim))
       return Error(Reason::kConflict, "the status of claim " + name_of(claim) + " is not yet up to date");
     if (how == Replacement::kOverwrite) TRY(check_overwrite(claim));
     claims.push_back(claim);
@@ -357,6 +382,7 @@ Result<std::string> NamespaceBackups::replace(const StoredBackup& backup, const 
                            annotation_patch(api::volume_data::kRestoring, mark)));
   }
   TRY(delete_users_of(present));
+  if (how == Replacement::kOverwrite) TRY(save_last_writes(schedule, present, short_digest(backup.name())));
   return restore_with(backup, how);
 }
 
@@ -374,7 +400,7 @@ Status NamespaceBackups::delete_users_of(const std::vector<std::string>& claims)
         continue;
       const std::string uid = json::str(pod, {"metadata", "uid"});
       users.insert(uid);
-      if (waits_for_data(pod) && !api::is_pod_deleting(pod)) continue;
+      if (waits_for_data(pod) && !has_running_container(pod) && !api::is_pod_deleting(pod)) continue;
       blocking = name_of(pod);
       if (!api::is_pod_deleting(pod) && (!earlier || earlier->contains(uid) || has_running_container(pod)))
         TRY(unless_not_found(cluster_.ask("DELETE", core_path(options_.ns, "/pods/" + blocking))));

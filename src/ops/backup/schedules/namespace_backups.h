@@ -66,6 +66,7 @@ class NamespaceBackups {
   Status exclude_installations(const StoredBackup& backup);
   Status delete_users_of(const std::vector<std::string>& claims);
   Status save_present_data(const std::string& schedule, const Json& claims);
+  Status save_last_writes(const std::string& schedule, const std::vector<std::string>& names, const std::string& id);
   Status delete_abandoned_holders();
 
   client::AddOnContext& context_;

@@ -74,4 +74,18 @@ for use_newer, _ in remedies:
 until("the claims change", lambda: all(volume(name) == new[name] and s.must("GET", CLAIMS + name)["status"]["phase"] == "Bound" for name in NAMES))
 check(rows("newer") == {"new"} and not any(map(warning, NAMES)), "the other brings the newer data back, even after that")
 check({s.must("GET", VOLUMES + name)["spec"]["persistentVolumeReclaimPolicy"] for name in old} == {"Retain"}, "and retains the older")
+
+print("another node has newer volumes, and connects while the pods run")
+start_pods()
+for name in NAMES:
+    s.run(name, "true")
+reports = {f"swapped-volume.skerry.io/pvc-{name}": s.must("GET", CLAIMS + name)["metadata"]["uid"] + "/9000000000" for name in NAMES}
+s.must("POST", "/api/v1/nodes", {"metadata": {"name": "other", "annotations": reports}})
+for name in NAMES:
+    s.until(f"pod {name} is stopped", lambda name=name: "running" not in s.must("GET", PODS + name)["status"]["containerStatuses"][0]["state"])
+until("this node knows of them", lambda: set(reports) <= set(s.must("GET", "/api/v1/nodes/" + s.name)["metadata"]["annotations"]))
+s.stop()
+sh(SKERRY, "snapshot", "restore", "before", "--config", "/dev/null", *s.own)
+s.start()
+s.until("the claims wait after a restore although that node is off", lambda: all("on node other" in warning(name) for name in NAMES))
 done()

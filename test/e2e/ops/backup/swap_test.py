@@ -71,6 +71,23 @@ monday, = until("a backup is made", lambda: status().get("backups"))
 for name in NAMES:
     s.run(name, "echo tuesday >/v/rows; sync -f /v")
 
+print("a volume that no pod uses disappears")
+s.delete(PODS + "local")
+os.rename(path + ".img", s.dir + "/away")
+s.kubectl("label", "nodes", "--all", "check=now")  # A change of its Node saves the minute until the next check.
+comes("its claim reports that", lambda: "VolumeMissing" in str(s.must("GET", CLAIMS + "local")["status"]))
+check("its data is gone" in sh(SKERRY, "status", "--timeout", "30s", *s.own, check=False).stdout, "and so does skerry status")
+os.rename(s.dir + "/away", path + ".img")
+s.kubectl("label", "nodes", "--all", "check-")
+comes("until it is put back", lambda: "VolumeMissing" not in str(s.must("GET", CLAIMS + "local")["status"]))
+
+print("a volume has a feature that an earlier release allowed")
+has_feature = sh("tune2fs", "-O", "orphan_file", path + ".img", check=False).returncode == 0  # It needs e2fsprogs 1.47.
+s.pod("local", of_claim("local"))
+check(s.run("local", "cat /v/rows") == "tuesday", "it keeps its data")
+if has_feature:
+    check("orphan_file" not in sh("dumpe2fs", "-h", path + ".img").stdout, "and loses the feature")
+
 print("data returns while its claim says that it is lost")
 s.delete(PODS + "local")
 os.rename(path + ".img", s.dir + "/away")
@@ -117,22 +134,30 @@ request(monday)
 remedy = until("retained volumes count against the quota", lambda: re.search(r"retained.*restore=(\S+)", status().get("message", "")))[1]
 check(s.run("local", "cat /v/rows") == "thursday", "the pods keep running")
 before = volume()["metadata"]["name"]
+s.delete(*(PODS + name for name in NAMES))
+for name in NAMES:
+    s.pod(name, of_claim(name), script="trap 'echo last >/v/rows; exit' TERM; touch /v/begun; sleep 9999 & wait")
+    until("the pod runs", lambda name=name: s.run(name, "ls /v/begun") == "/v/begun")
 restore(remedy)
 check(rows("friday") == {"monday"} and volume()["metadata"]["name"] == before, "the printed request overwrites the volumes")
+restore(max(name for name in status()["backups"] if name.endswith("_replaced")) + ":overwrite")
+check(rows("friday") == {"last"}, "after it has saved what the pods wrote as they stopped")
 for event in s.must("GET", "/api/v1/namespaces/default/events")["items"]:
     for printed in re.findall("`kubectl (patch pv .*)`", event["message"]):
         s.kubectl(*shlex.split(printed))
 comes("the printed commands delete the old volumes", lambda: not any(map(os.path.exists, images)))
 
 print("a replicated volume is lost, and no pod has noticed")
+s.kubectl("delete", "quota", "storage")
 s.kubectl("annotate", "pv", before, "skerry.io/replicated=true")
 s.kubectl("annotate", "nodes", "--all", "skerry.io/swap=1")  # As `skerry replace enable` does, which needs a second node.
 s.delete(PODS + "local")
 image = volume()["spec"]["local"]["path"] + ".img"
 os.remove(image)
-check("add --discard-peer-copies" in command() and not os.path.exists(image), "the command does not create it again")
-until("the loss is reported", lambda: "DataLost" in str(s.must("GET", CLAIMS + "local")["status"]))
-check(" 1 volumes in" in command("--discard-peer-copies") and s.run("local", "cat /v/rows") == "monday", "until that is confirmed")
+said = command()
+check(" 1 volumes in" in said and s.run("local", "cat /v/rows") == "monday", "the command restores it: " + said)
+check(before + " is retained" in said and s.must("GET", VOLUMES + before)["spec"]["persistentVolumeReclaimPolicy"] == "Retain" and not os.path.exists(image),
+      "into a fresh volume, so that the peers keep their copies of the lost one")
 
 print("a class is missing")
 s.kubectl("delete", "storageclass", "synchronous")

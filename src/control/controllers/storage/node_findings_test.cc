@@ -1,0 +1,43 @@
+#include "control/controllers/storage/node_findings.h"
+
+#include <doctest/doctest.h>
+
+#include "control/controllers/storage/local_path_plan.h"
+#include "control/controllers/storage/returning_volume.h"
+#include "kube/api/volume_data.h"
+#include "kube/api/volume_generation.h"
+
+using namespace skerry;
+using namespace skerry::controllers;
+
+TEST_CASE("node findings: a volume that a reinstalled node does not list is missing, but a later one is not") {
+  Json node = Json::parse(R"({"status":{"nodeInfo":{"containerRuntimeVersion":"2"}},"metadata":{"annotations":{
+      "skerry.io/reports-copies":"2","skerry.io/volumes-present":"aaaaaaaa",
+      "skerry.io/volumes-since":"2026-02-01T00:00:00Z"}}})");
+  const auto reason = [&](const char* name, const char* created, const char* state = "skerry.io/volume-created") {
+    Json volume;
+    volume["metadata"] = {{"name", name}, {"creationTimestamp", created}};
+    volume["metadata"]["annotations"][state] = "true";
+    return missing_volume_reason(Json(), volume, node, false);
+  };
+  const char* earlier = "2026-01-01T00:00:00Z";
+  CHECK(reason("pvc-bbbbbbbb-1", earlier) == "NoPeerCopy");
+  CHECK(reason("pvc-aaaaaaaa-1", earlier).empty());
+  CHECK(reason("pvc-bbbbbbbb-1", "2026-03-01T00:00:00Z").empty());
+  CHECK(reason("pvc-bbbbbbbb-1", earlier, "skerry.io/volume-tracked").empty());
+  node["status"]["nodeInfo"]["containerRuntimeVersion"] = "1";
+  CHECK(reason("pvc-bbbbbbbb-1", earlier).empty());
+}
+
+TEST_CASE("node findings: a node's report chooses no path, no command and no volume of another claim") {
+  const Json node = Json::parse(R"({"metadata":{"name":"n","annotations":{"skerry.io/local-path":"/s"}}})");
+  Json claim = Json::parse(R"({"metadata":{"namespace":"a","name":"b","uid":"1"}})");
+  const auto rebuilt = [&](const char* name) { return rebuilt_volume(name, claim, local_path_class(), node, {}); };
+  const Json volume = rebuilt("pvc-2").value_or(Json());
+  CHECK(json::str(volume, {"spec", "local", "path"}) == "/s/pvc-2_a_restore-1");
+  CHECK(api::volume_data::state_of_volume(volume) == api::volume_data::State::kCreated);
+  CHECK(!rebuilt("pvc-2/../other"));
+  CHECK(!api::volume_generation::SavedVolume::parse("pvc-2", "1/5/n --all"));
+  claim["metadata"]["namespace"] = "other";
+  CHECK(!returning_volume(volume, claim));
+}
