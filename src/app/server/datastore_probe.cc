@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "kube/health/cluster.h"
+#include "store/store/epochs.h"
 
 namespace skerry::app {
 
@@ -44,6 +45,7 @@ Status DatastoreProbe::probe_disk() {
 }
 
 Status DatastoreProbe::probe_store() {
+  if (disk_) TRY(store::epochs_of(store_));  // Nodes get no updates while these are unreadable. Etcd has none.
   store::Transaction transaction;
   transaction.keeps_going = true;
   store::Operation& put = transaction.operations.emplace_back();

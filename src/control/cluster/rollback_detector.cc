@@ -53,10 +53,12 @@ Result<std::string> stored_cluster_uid(store::Store& store) {
 Result<api::epoch_check::Answer> RollbackDetector::check(std::string_view node, std::string_view question) {
   TRY(store_.barrier());
   const int64_t revision = store_.revision();  // Read first, so that it is not of a later epoch.
-  const store::Epochs epochs = store::epochs_of(store_).value_or(store::Epochs());
+  const store::Epochs epochs = TRY(store::epochs_of(store_));
   api::epoch_check::Answer answer;
   if (epochs.empty()) return answer;
   const store::Epoch& current = epochs.back();
+  // Only leaders of earlier versions have served since a restore.
+  if (raft_cluster_ != 0 && static_cast<uint64_t>(current.origin) != raft_cluster_) return answer;
   answer.epoch = std::to_string(current.id) + "." + std::to_string(current.start) + "." + std::to_string(revision);
 
   auto terms = split(question, ',');

@@ -12,7 +12,9 @@ namespace skerry::app {
 
 class RollbackDetector {
  public:
-  RollbackDetector(store::Store& store, const Clock& clock) : store_(store), clock_(clock) {}
+  // `raft_cluster` is 0 on a single server.
+  RollbackDetector(store::Store& store, const Clock& clock, uint64_t raft_cluster = 0)
+      : store_(store), clock_(clock), raft_cluster_(raft_cluster) {}
 
   // Thread-safe. It reports a loss only after the volumes are marked. `question` follows the first kSelector. Further
   // terms with that selector name the node's cluster and, if the node knows of a loss, the epoch in which it was found.
@@ -21,6 +23,7 @@ class RollbackDetector {
  private:
   store::Store& store_;
   const Clock& clock_;
+  const uint64_t raft_cluster_;
   Mutex one_hold_at_a_time_;
 };
 

@@ -5,6 +5,8 @@
 #include "kube/api/replication_reports.h"
 #include "store/replicated/testing.h"
 #include "store/store/epochs.h"
+#include "store/store/snapshots.h"
+#include "store/store/sqlite_store_impl.h"
 
 namespace skerry::app {
 namespace {
@@ -67,6 +69,40 @@ TEST_CASE("rollback detector: a known loss ends only with a restore or the retur
   CHECK_FALSE(s.lacks("till", "7.0.2.2,seen!=A,seen!=6"));
   s.put(store::kEpochsKey, "7.0.0 8.3.2000000");
   CHECK_FALSE(s.lacks("till", "7.0.2.2,seen!=A,seen!=7"));
+}
+
+TEST_CASE("rollback detector: unreadable epochs confirm nothing") {
+  RolledBackStore s;
+  auto db = store::Database::open(s.options_of(1).store.path, SQLITE_OPEN_READWRITE);
+  REQUIRE(replica::testing::eventually(
+      [&] { return db->run("UPDATE log SET value='damaged' WHERE key='/skerry/epochs'").has_value(); }));
+  CHECK_FALSE(RollbackDetector(s[1], s.clock).check("till", "5.0.2.2,seen!=A"));
+}
+
+TEST_CASE("rollback detector: epochs from before an earlier version's restore prove no loss") {
+  RolledBackStore s;
+  s.put(store::kEpochsKey, "7.0.0.41");
+  for (const uint64_t cluster : {42U, 41U})
+    CHECK(RollbackDetector(s[1], s.clock, cluster).check("till", "5.0.2.2,seen!=A").value().lacks_writes ==
+          (cluster == 41));
+}
+
+TEST_CASE("rollback detector: a restore is no loss, even if the next server recorded no epoch") {
+  RolledBackStore s;
+  const std::string snapshot = s.folder.path + "/snapshot";
+  store::SqliteOptions file;
+  file.path = s.folder.path + "/restored";
+  REQUIRE(s[1].snapshot(snapshot));
+  REQUIRE(store::restore_snapshot(snapshot, file.path));
+  const auto restored = store::open_sqlite_store(file, s.clock).value();
+  store::Transaction write;
+  write.operations.push_back({store::Operation::Kind::kPut, "/later", make_bytes("x")});
+  REQUIRE(restored->commit(std::move(write)));
+  REQUIRE(store::begin_epoch(*restored, file.path));
+  CHECK_FALSE(RollbackDetector(*restored, s.clock).check("till", "5.90000.90002.90002,seen!=A").value().lacks_writes);
+
+  s.put(store::kEpochsKey, "7.0.0.41 8.2000000.2000000.41");  // As many revisions without a restore.
+  CHECK(s.lacks("till", "5.90000.90002.90002,seen!=A"));
 }
 
 }  // namespace

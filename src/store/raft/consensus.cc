@@ -93,7 +93,6 @@ void Consensus::absorb(uint64_t now, const std::vector<LogEntry>& entries, uint6
   assert(view_.last == log_.last());
   committed_ = std::max(committed_, view_.commit);
   log_.note_committed(committed_);
-  if (before.role == LIBRAFT_LEADER && !is_leader()) log_.note_led_term(before.term);
   const bool elected = is_leader() && before.role != LIBRAFT_LEADER;
   if (view_.role != before.role || view_.term != before.term || view_.leader != before.leader) role_changed(now);
 

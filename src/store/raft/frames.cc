@@ -77,8 +77,7 @@ std::string encode_frame(const LogBatch& batch, FrameSpot spot, uint64_t previou
     places.push_back({spot.offset + frame.size() - data.size(), spot.segment, static_cast<uint32_t>(data.size()),
                       checksum_of(data)});
   }
-  if (batch.committed != 0 || batch.led_term != 0) pack_number(frame, batch.committed);
-  if (batch.led_term != 0) pack_number(frame, batch.led_term);
+  if (batch.committed != 0) pack_number(frame, batch.committed);
   put_fixed(frame.data(), spot.salt, 8);
   put_fixed(frame.data() + 8, frame.size() - kFrameHeader, 4);
   put_fixed(frame.data() + 12, checksum_of(std::string_view(frame).substr(kFrameHeader)), 4);
@@ -111,9 +110,8 @@ Result<Replayed> replay_frames(std::string_view file, uint32_t segment, uint64_t
       places.push_back({static_cast<uint64_t>(data.data() - file.data()), segment, static_cast<uint32_t>(data.size()),
                         checksum_of(data)});
     }
-    Unpacker notes(in);  // Each is 0 if the frame ends before it.
+    Unpacker notes(in);  // It is 0 if the frame ends before it.
     batch.committed = notes.number();
-    batch.led_term = notes.number();
     if (!in.ok() || (!batch.head && (replayed.bytes == 0 || batch.discards)) || !log.replay(batch, places))
       return damaged_at(replayed.bytes);
     if (replayed.bytes == 0) replayed.previous_bytes = previous_bytes;

@@ -117,9 +117,7 @@ uint64_t Log::known_committed() const { return std::max(base(), std::min(committ
 
 void Log::note_committed(uint64_t index) { committed_ = std::max(committed_, index); }
 
-bool Log::has_unstored_notes() const {
-  return std::min(committed_, stored_) > std::max(committed_stored_, base()) || led_term_ != led_term_stored_;
-}
+bool Log::has_unstored_notes() const { return std::min(committed_, stored_) > std::max(committed_stored_, base()); }
 
 LogBatch Log::begin_write() {
   LogBatch batch;
@@ -130,7 +128,6 @@ LogBatch Log::begin_write() {
   for (uint64_t index = batch.first; index <= writing_; ++index)
     batch.entries.push_back({at(index).term, at(index).type, at(index).data});
   batch.committed = std::min(committed_, writing_);
-  batch.led_term = led_term_;
   promises_writing_ = promises_;
   return batch;
 }
@@ -139,7 +136,6 @@ void Log::written(const LogBatch& batch, const std::vector<LogPlace>& places) {
   // What was replaced meanwhile has moved `writing_` back, a reset both marks to the base.
   for (; stored_ < writing_; ++stored_) slots_[stored_ - before_].place = places[stored_ + 1 - batch.first];
   committed_stored_ = batch.committed;
-  led_term_stored_ = batch.led_term;
   promises_stored_ = promises_writing_;
   if (batch.discards && batch.head->base == head_.base) discards_ = false;
 }
@@ -149,7 +145,6 @@ void Log::write_failed(const LogBatch& batch) { head_changed_ |= batch.head.has_
 bool Log::replay(const LogBatch& batch, const std::vector<LogPlace>& places) {
   note_committed(batch.committed);
   committed_stored_ = committed_;
-  led_term_stored_ = led_term_ = std::max(led_term_, batch.led_term);
   if (batch.discards) drop_from(1), before_ = 0;
   if (batch.head) {
     head_ = *batch.head;

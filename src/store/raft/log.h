@@ -39,7 +39,6 @@ struct LogBatch {
   uint64_t first = 0;      // `entries` begin here, and replace all from here on
   std::vector<LogEntry> entries;
   uint64_t committed = 0;  // see Log::known_committed(); earlier versions do not write it
-  uint64_t led_term = 0;   // see Log::led_term(); likewise
 };
 
 class Log {
@@ -74,10 +73,7 @@ class Log {
   // The last entry that is known to be committed.
   uint64_t known_committed() const;
   void note_committed(uint64_t index);
-  // The last term whose lead this member gave up. It acknowledged no entry of it beyond known_committed().
-  uint64_t led_term() const { return led_term_; }
-  void note_led_term(uint64_t term) { led_term_ = term; }
-  // Whether the disk lacks one of these two. They are stored with the next write, but wants_write() ignores them.
+  // Whether the disk lacks that index. It is stored with the next write, but wants_write() ignores it.
   bool has_unstored_notes() const;
 
   void set_vote(uint64_t term, MemberId vote);
@@ -111,7 +107,7 @@ class Log {
   std::vector<std::pair<uint64_t, Members>> changes_;  // entries of the type kMembers
 
   uint64_t stored_ = 0, writing_ = 0, replaced_at_ = 0;
-  uint64_t committed_ = 0, committed_stored_ = 0, led_term_ = 0, led_term_stored_ = 0;
+  uint64_t committed_ = 0, committed_stored_ = 0;
   uint64_t forgotten_ = 0;  // no data are held up to here
   uint64_t promises_ = 0, promises_writing_ = 0, promises_stored_ = 0;
   bool head_changed_ = false, discards_ = false;

@@ -67,7 +67,6 @@ RunningNode::~RunningNode() {
   for (Worker& worker : workers_) worker.wake.notify_one();
   for (Worker& worker : workers_) worker.thread.join();
   consensus_.stand_in().close();
-  if (consensus_.is_leader()) log_.note_led_term(consensus_.term());
   // With a frame behind it, damage to the last entries cannot be taken for a torn write.
   if (syncs_ > 0 && log_trouble_.empty()) (void)files_->write(log_.begin_write());
 }
@@ -259,6 +258,7 @@ NodeStatus RunningNode::status() const {
   status.diverged = consensus_.diverged();
   status.removed = removed_;
   status.trouble = !log_trouble_.empty() ? log_trouble_ : machine_trouble_;
+  if (status.trouble.empty()) status.trouble = discard_trouble_;
   status.syncs = syncs_;
   status.log_bytes = files_->bytes();
   return status;

@@ -44,7 +44,6 @@ struct Discard {
   uint64_t first = 0;            // of those that are replaced; 0 with a snapshot
   std::string snapshot;
   uint64_t committed = 0;  // A snapshot must include the entries up to here.
-  uint64_t led_term = 0;   // This member led in that term, and acknowledged none of its uncommitted entries.
 };
 
 class StateMachine {
@@ -58,7 +57,8 @@ class StateMachine {
   // returns. By the same thread. The file may be moved away. After an error the state is as before.
   virtual Status install_snapshot(const std::string& path, uint64_t index) = 0;
   // Before anything is replaced, by the same thread. False: the leader lacks committed writes, and is refused.
-  virtual bool prepare_discard(const Discard&) { return true; }
+  // After an error nothing is replaced, and the call is repeated later.
+  virtual Result<bool> prepare_discard(const Discard&) { return true; }
 
   // These two by the thread "raft-files", while apply() goes on.
   // Brings what was applied to the disk, and says up to which index. The log is cut behind that, every few megabytes.

@@ -1,7 +1,6 @@
 // The thread "raft-apply", which gives entries and snapshots to the state machine.
 #include <algorithm>
 
-#include "lib/base/log.h"
 #include "lib/os/files.h"
 #include "store/raft/running_node.h"
 
@@ -9,6 +8,7 @@ namespace skerry::raft {
 namespace {
 
 constexpr uint64_t kApplyBytes = 1 << 20;
+constexpr int kDiscardRetryElections = 10;  // An attempt may copy the whole state.
 
 std::vector<Entry> for_machine(uint64_t first, std::vector<LogEntry> loaded) {
   std::vector<Entry> entries;
@@ -30,7 +30,8 @@ uint64_t RunningNode::appliable() const {
 }
 
 uint64_t RunningNode::apply_due() {
-  if (transfers_.arrived() || consensus_.pending_discard() != 0) return 0;
+  if (transfers_.arrived()) return 0;
+  if (consensus_.pending_discard() != 0) return discard_again_at_;
   return applied_ < appliable() ? apply_again_at_ : kNever;
 }
 
@@ -53,34 +54,48 @@ void RunningNode::apply() {
   apply_again_at_ = outcome ? 0 : now_ + kRetryMs;
   if (!outcome) return;
   applied_ = last;
+  if (log_.term_at(last) == consensus_.term()) discard_trouble_.clear();  // This leader replaces nothing.
   applied_more_.notify_all();
 }
 
-bool RunningNode::prepare_discard(Discard discard) {
+Result<std::vector<Entry>> RunningNode::load_unapplied() {
+  if (applied_ < log_.base() || applied_ >= log_.last()) return std::vector<Entry>();
+  const uint64_t first = applied_ + 1;
+  std::vector<LogEntry> loaded = TRY(load(first, log_.last()));
+  return for_machine(first, std::move(loaded));
+}
+
+Status RunningNode::prepare_discard(Discard discard) {
   const EntryId last{log_.last(), log_.term_at(log_.last())};
-  discard.led_term = log_.led_term();
-  for (uint64_t index = applied_ + 1; index > log_.base() && index <= std::min(last.index, log_.last()); ++index) {
-    if (auto loaded = load(index, index)) discard.unapplied.push_back(for_machine(index, std::move(*loaded))[0]);
-    else
-      LOG_WARN("raft", "cannot keep entry " << index << ", which the leader may replace: " << loaded.error().message);
+  Result<bool> allowed = false;
+  if (auto unapplied = load_unapplied()) {
+    discard.unapplied = std::move(*unapplied);
+    unlocked([&] { allowed = machine_.prepare_discard(discard); });
+  } else {
+    allowed = unapplied.error();
   }
-  bool allowed = false;
-  unlocked([&] { allowed = machine_.prepare_discard(discard); });
-  if (!allowed) consensus_.set_diverged();
-  consensus_.allow_discard(last);
-  return allowed;
+  note_trouble(discard_trouble_, allowed ? Status() : allowed.error(), "saving the writes that the leader replaces");
+  consensus_.allow_discard(allowed ? last : EntryId());
+  if (!allowed) {
+    discard_again_at_ = now_ + static_cast<uint64_t>(kDiscardRetryElections * options_.election.count());
+    return allowed.error();
+  }
+  if (*allowed) return {};
+  consensus_.set_diverged();
+  return Error(Reason::kConflict, "it lacks writes that this member has committed");
 }
 
 void RunningNode::install(const Transfers::Arrived& snapshot) {
   // Else the state machine has it, or the log will bring it.
   const bool needed = snapshot.index > std::max(applied_, consensus_.committed());
   Status outcome;
-  const bool refused =
-      needed && !prepare_discard({{}, 0, snapshot.path, std::min(log_.known_committed(), snapshot.index)});
+  if (needed) outcome = prepare_discard({{}, 0, snapshot.path, std::min(log_.known_committed(), snapshot.index)});
   unlocked([&] {
-    if (refused) outcome = Error(Reason::kConflict, "it lacks writes that this member has committed");
-    else if (needed) outcome = machine_.install_snapshot(snapshot.path, snapshot.index);
-    else if (const auto durable = machine_.make_durable(); !durable) outcome = durable.error();
+    if (!needed) {
+      if (const auto durable = machine_.make_durable(); !durable) outcome = durable.error();
+    } else if (outcome) {
+      outcome = machine_.install_snapshot(snapshot.path, snapshot.index);
+    }
     (void)os::remove_file(snapshot.path);
   });
   if (outcome) {

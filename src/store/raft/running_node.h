@@ -77,7 +77,8 @@ class RunningNode final : public Node {
   uint64_t appliable() const;
   uint64_t apply_due();
   void apply();
-  bool prepare_discard(Discard discard);
+  Result<std::vector<Entry>> load_unapplied();
+  Status prepare_discard(Discard discard);
   void install(const Transfers::Arrived& snapshot);
   uint64_t files_due();
   void tend_files();
@@ -109,6 +110,8 @@ class RunningNode final : public Node {
 
   uint64_t applied_, durable_ = 0, syncs_ = 0;
   std::string log_trouble_, machine_trouble_, files_trouble_;
+  std::string discard_trouble_;  // It does not make the member unfit, because that would get no further snapshot.
+  uint64_t discard_again_at_ = 0;
   uint64_t writing_since_ = kNever, applying_since_ = kNever;
   uint64_t written_at_ = 0, write_again_at_ = 0, apply_again_at_ = 0, files_again_at_ = 0;
   uint64_t unreadable_ = 0;  // up to here the log is cut as soon as it can be: who needs that gets a snapshot

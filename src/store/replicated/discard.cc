@@ -9,7 +9,6 @@
 #include "store/replicated/message.h"
 #include "store/store/epochs.h"
 #include "store/store/reseal_set_aside.h"
-#include "store/store/snapshot_edits.h"
 #include "store/store/snapshots.h"
 
 namespace skerry::replica {
@@ -26,8 +25,9 @@ struct DiscardVerdict {
 
 std::string discard_draft(const Options& options) { return options.store.path + ".discard"; }
 
-Message message_in(const raft::Entry& entry) {
-  return entry.data ? decode(*entry.data).value_or(Message()) : Message();
+Result<Message> message_in(const raft::Entry& entry) {
+  if (!entry.data) return Message();
+  return decode(*entry.data);
 }
 
 std::string unconfirmed_write_note(const std::string& file) {
@@ -40,7 +40,7 @@ std::string unconfirmed_write_note(const std::string& file) {
          "; otherwise delete the file";
 }
 
-void list_writes(const store::Decided& step, bool was_refused, DiscardVerdict& verdict) {
+void list_writes(const store::Decided& step, DiscardVerdict& verdict) {
   for (size_t i = 0; i < step.transaction.operations.size(); ++i) {
     const store::Operation& operation = step.transaction.operations[i];
     verdict.unconfirmed_keys.push_back(operation.key);
@@ -50,30 +50,33 @@ void list_writes(const store::Decided& step, bool was_refused, DiscardVerdict& v
       verdict.write_list += kPlainWrite + operation.key + " " + *operation.value + "\n";
     } else {
       verdict.write_list += "encrypted " + operation.key + " " + base64_encode(*step.written[i]) + "\n";
-      verdict.needs_store |= !was_refused;
+      verdict.needs_store = true;  // A key rotation rewrites stores, but not the list.
     }
   }
 }
 
-DiscardVerdict judge_discard(const Options& options, store::Copy& copy, const raft::Discard& discard) {
+Result<DiscardVerdict> judge_discard(const Options& options, store::Copy& copy, const raft::Discard& discard) {
   DiscardVerdict verdict;
-  store::Epochs own = store::epochs_of(copy).value_or(store::Epochs()), leaders;
-  if (!discard.snapshot.empty()) leaders = store::epochs_in_file(discard.snapshot).value_or(store::Epochs());
-  verdict.last_write = store::kept_revisions(options.store.path).value_or(store::KeptRevisions()).newest;
+  store::Epochs own, leaders;
+  if (!discard.snapshot.empty()) {
+    leaders = TRY(store::epochs_in_file(discard.snapshot));
+    own = TRY(store::epochs_of(copy));
+    verdict.last_write = TRY(store::last_complete_write(options.store.path));
+  }
   const auto snapshot_lacks_it = [&] {
     return !own.empty() &&
            store::contradicts(leaders, {own.back().id, own.back().start, verdict.last_write, verdict.last_write});
   };
   verdict.lacks_committed = snapshot_lacks_it();
   for (const raft::Entry& entry : discard.unapplied) {
-    const Message message = message_in(entry);
+    const Message message = TRY(message_in(entry));
     for (const store::Value& value : message.values)
       if (value.key == store::kEpochsKey) own = store::parse_epochs(*value.value);
     if (message.steps.empty()) continue;
     verdict.last_write = message.steps.back().revision;
     if (discard.snapshot.empty() ? entry.index < discard.first : !snapshot_lacks_it()) continue;
     verdict.lacks_committed |= entry.index <= discard.committed;
-    for (const store::Decided& step : message.steps) list_writes(step, entry.term == discard.led_term, verdict);
+    for (const store::Decided& step : message.steps) list_writes(step, verdict);
   }
   return verdict;
 }
@@ -81,9 +84,11 @@ DiscardVerdict judge_discard(const Options& options, store::Copy& copy, const ra
 Status apply_to_draft(const store::SqliteOptions& draft, const std::vector<raft::Entry>& entries) {
   const SystemClock clock;
   const auto copy = TRY(store::open_copy(draft, clock));
-  for (const raft::Entry& entry : entries)
-    if (Message message = message_in(entry); !message.steps.empty() && entry.index > copy->applied().index)
+  for (const raft::Entry& entry : entries) {
+    Message message = TRY(message_in(entry));
+    if (!message.steps.empty() && entry.index > copy->applied().index)
       TRY(copy->apply(message.steps, entry.term, entry.index));
+  }
   return {};
 }
 
@@ -106,28 +111,31 @@ Status save_with_entries(const Options& options, store::Copy& copy, const std::v
 
 }  // namespace
 
-bool keep_discarded_writes(const Options& options, store::Copy& copy, const raft::Discard& discard) {
+Result<bool> keep_discarded_writes(const Options& options, store::Copy& copy, const raft::Discard& discard) {
   if (copy.applied().index == 0) return true;
-  const DiscardVerdict verdict = judge_discard(options, copy, discard);
+  const DiscardVerdict verdict = TRY(judge_discard(options, copy, discard));
   if (verdict.lacks_committed) return false;
   if (options.replaced_store.empty()) return true;
   const std::string unconfirmed = options.store.path + store::kUnconfirmedSuffix + std::to_string(verdict.last_write);
-  const auto report = [&](const std::string& file, const Status& saved) {
-    if (!saved)
-      LOG_WARN("store", "cannot keep the data that the leader replaces in " << file << ": " << saved.error().message);
-    else if (file == options.replaced_store) LOG_INFO("store", "the data that the leader replaces stays in " << file);
-    else LOG_WARN("store", unconfirmed_write_note(file));
-  };
-  if (!verdict.write_list.empty()) {
-    LOG_WARN("store", "the leader lacks this server's unconfirmed writes to " << join(verdict.unconfirmed_keys, ", "));
-    const std::string file = unconfirmed + kWriteListEnding;
-    report(file, os::write_file_atomic(file, verdict.write_list, 0600));
-  }
   // A snapshot may lack writes without showing it, because leaders of earlier versions record no epochs.
   if (verdict.needs_store || !discard.snapshot.empty()) {
     const std::string file = verdict.needs_store ? unconfirmed : options.replaced_store;
-    report(file, save_with_entries(options, copy, discard.unapplied, file));
+    const Status saved = save_with_entries(options, copy, discard.unapplied, file);
     remove_discard_draft(options);
+    if (verdict.needs_store) {
+      TRY(Status(saved));
+      LOG_WARN("store", unconfirmed_write_note(file));
+    } else if (saved) {
+      LOG_INFO("store", "the data that the leader replaces stays in " << file);
+    } else {
+      LOG_WARN("store", "cannot keep the data that the leader replaces in " << file << ": " << saved.error().message);
+    }
+  }
+  if (!verdict.write_list.empty()) {
+    const std::string file = unconfirmed + kWriteListEnding;
+    TRY(os::write_file_atomic(file, verdict.write_list, 0600));
+    LOG_WARN("store", "the leader lacks this server's unconfirmed writes to " << join(verdict.unconfirmed_keys, ", "));
+    LOG_WARN("store", unconfirmed_write_note(file));
   }
   return true;
 }

@@ -11,8 +11,9 @@ namespace skerry::replica {
 
 // Returns false, and changes nothing, if the leader's snapshot lacks committed writes. Other writes that it lacks are
 // listed in a small text file. The member takes no entries meanwhile, so the whole store is copied only before a
-// snapshot (to Options::replaced_store), or for encrypted values that this member may have acknowledged.
-bool keep_discarded_writes(const Options& options, store::Copy& copy, const raft::Discard& discard);
+// snapshot (to Options::replaced_store), or for encrypted values. It is an error if the histories cannot be
+// compared, or such writes cannot be saved.
+Result<bool> keep_discarded_writes(const Options& options, store::Copy& copy, const raft::Discard& discard);
 // Removes what an interrupted call has left.
 void remove_discard_draft(const Options& options);
 

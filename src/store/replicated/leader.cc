@@ -138,11 +138,9 @@ Status Leader::flush(Kind kind, MonoTime now) {
     std::vector<store::Value> values = parts_.copy.heartbeats(0);
     // As part of the takeover, the epoch is there before this leader answers anybody.
     if (kind == Kind::kTakeover && parts_.options.records_epochs) {
-      // A member may stop between the parts of the takeover, with a heartbeat as its last write.
-      int64_t last_write = term_.ahead.last_write;
-      for (const store::Value& value : values) last_write = std::max(last_write, value.revision);
       if (const auto earlier = store::epochs_of(parts_.copy)) {
-        std::string epochs = store::with_new_epoch(*earlier, last_write, form.revision);
+        const auto origin = static_cast<int64_t>(parts_.node.identity().cluster);
+        std::string epochs = store::with_new_epoch(*earlier, term_.ahead.last_write, form.revision, origin);
         values.push_back({store::kEpochsKey, ++form.revision, make_bytes(std::move(epochs))});
       }
     }

@@ -108,7 +108,7 @@ class MemberStore final : public ReplicatedStore, private raft::StateMachine {
  private:
   Status apply(std::span<const raft::Entry> entries) override { return after_change(applier_.apply(entries)); }
   Status install_snapshot(const std::string& path, uint64_t) override { return after_change(applier_.install(path)); }
-  bool prepare_discard(const raft::Discard& discard) override {
+  Result<bool> prepare_discard(const raft::Discard& discard) override {
     const std::lock_guard lock(replaced_mutex_);
     return keep_discarded_writes(options_, *copy_, discard);
   }

@@ -24,14 +24,12 @@ std::vector<int64_t> dotted_numbers(std::string_view text) {
 
 }  // namespace
 
-bool Epoch::follows_restore() const { return start - last_write >= kRestoreJump; }
-
 Epochs parse_epochs(std::string_view text) {
   Epochs epochs;
   for (const std::string_view item : split(text, ' ')) {
     const std::vector<int64_t> numbers = dotted_numbers(item);
     if (numbers.size() < 3) return {};
-    epochs.push_back({numbers[0], numbers[1], numbers[2]});
+    epochs.push_back({numbers[0], numbers[1], numbers[2], numbers.size() > 3 ? numbers[3] : 0});
   }
   return epochs;
 }
@@ -42,12 +40,13 @@ std::optional<Observation> parse_observation(std::string_view text) {
   return Observation{numbers[0], numbers[1], numbers[2], numbers[3]};
 }
 
-std::string with_new_epoch(Epochs epochs, int64_t last_write, int64_t start) {
+std::string with_new_epoch(Epochs epochs, int64_t last_write, int64_t start, int64_t origin) {
   if (epochs.size() >= kMostEpochs) epochs.erase(epochs.begin());
-  epochs.push_back({static_cast<int64_t>(SystemRandom().below(kEpochIds)), last_write, start});
+  epochs.push_back({static_cast<int64_t>(SystemRandom().below(kEpochIds)), last_write, start, origin});
   std::string text;
   for (const Epoch& epoch : epochs)
-    text += std::to_string(epoch.id) + "." + std::to_string(epoch.last_write) + "." + std::to_string(epoch.start) + " ";
+    text += std::to_string(epoch.id) + "." + std::to_string(epoch.last_write) + "." + std::to_string(epoch.start) +
+            "." + std::to_string(epoch.origin) + " ";
   text.pop_back();
   return text;
 }
@@ -62,9 +61,17 @@ bool contradicts(const Epochs& epochs, const Observation& seen) {
 }
 
 bool was_restored_since(const Epochs& epochs, const Observation& seen) {
-  return std::ranges::any_of(epochs, [&](const Epoch& epoch) {
-    return epoch.follows_restore() && epoch.start > std::max({seen.epoch_start, seen.revision, seen.last_write});
-  });
+  const int64_t newest_seen = std::max({seen.epoch_start, seen.revision, seen.last_write});
+  Epoch previous;
+  for (const Epoch& epoch : epochs) {
+    if (epoch.start - epoch.last_write >= kRestoreJump && epoch.start > newest_seen) return true;
+    // The restored store was written to before this epoch began, for example by an earlier version.
+    if (epoch.origin != previous.origin && epoch.last_write - previous.start >= kRestoreJump &&
+        epoch.last_write > newest_seen)
+      return true;
+    previous = epoch;
+  }
+  return false;
 }
 
 bool is_still_lost(const Epochs& epochs, const Observation& seen, int64_t lacking_id) {
@@ -88,15 +95,23 @@ Result<Epochs> epochs_in_file(const std::string& path) {
   return parse_epochs(*value);
 }
 
+Result<int64_t> last_complete_write(const std::string& path) {
+  auto db = TRY(Database::open(path, SQLITE_OPEN_READONLY));
+  return revision_of(
+      TRY(db.number("SELECT ifnull((SELECT value FROM meta WHERE name='before_flush'), (SELECT max(id) FROM log))")));
+}
+
 Status begin_epoch(Store& store, const std::string& path) {
   const int64_t last_write = TRY(kept_revisions(path)).newest, start = store.revision();
   // A server that keeps failing to start must not push all other epochs out of the list.
   if (const Result<Value> stored = store.get(kEpochsKey); stored && stored->revision == start) return {};
   const Epochs epochs = TRY(epochs_of(store));
+  auto db = TRY(Database::open(path, SQLITE_OPEN_READONLY));
+  const int64_t origin = TRY(db.number("SELECT value FROM meta WHERE name='bound'"));
   Transaction transaction;
   transaction.deletes = true;  // A full store accepts it too.
   transaction.operations.push_back(
-      {Operation::Kind::kPut, kEpochsKey, make_bytes(with_new_epoch(epochs, last_write, start))});
+      {Operation::Kind::kPut, kEpochsKey, make_bytes(with_new_epoch(epochs, last_write, start, origin))});
   TRY(store.commit(std::move(transaction)));
   return {};
 }

@@ -213,6 +213,9 @@ Result<bool> SqliteStore::apply_flush(const std::vector<Value>& values, bool las
   std::lock_guard turn(turn_);
   std::unique_lock lock(apply_mutex_);
   TRY(write_as_copy({to.term, to.index, last ? to.beat : position_.beat}, [&]() -> Status {
+    // For last_complete_write().
+    TRY(writer_.run(last ? "DELETE FROM meta WHERE name='before_flush'"
+                         : "INSERT OR IGNORE INTO meta SELECT 'before_flush', ifnull(max(id), 0) FROM log"));
     for (const Value& value : values) TRY(insert_heartbeat(value.key, value.revision, *value.value));
     return last ? set_meta("bound", to.beat) : Status();
   }));
