@@ -26,9 +26,11 @@
 #include "control/cluster/snapshots.h"
 #include "embedded/version.h"
 #include "kube/api/node.h"
+#include "lib/base/bind_error.h"
 #include "lib/base/guarded.h"
 #include "lib/base/log.h"
 #include "lib/base/shutdown.h"
+#include "lib/base/strings.h"
 #include "lib/base/thread.h"
 #include "lib/os/files.h"
 #include "lib/os/privileges.h"
@@ -192,11 +194,10 @@ Status ServerProcess::begin_to_serve() {
     api_address_.note_majority(reached);
   });
   // The error of a failed bind does not name the setting.
-  if (!opened && opened.error().message.find(options_.text("bind-address")) != std::string::npos)
-    for (const std::string& stale : stale_address_settings(options_, layout_))
-      if (stale.starts_with("bind-address"))
-        return Error(opened.error().reason,
-                     "cannot listen: " + stale + ". Change or remove the setting, and restart Skerry");
+  if (!opened && is_address_unavailable(opened.error(), options_.text("bind-address")))
+    if (const auto stale = stale_address_settings(options_, layout_); !stale.empty())
+      return Error(opened.error().reason,
+                   "cannot listen: " + join(stale, "; ") + ". Change or remove the setting, and restart Skerry");
   if (!opened) return opened.error();
   std::unique_ptr<ControlPlaneProcess> started = std::move(*opened);
   if (with_node_) take_identity(TRY(started->node_identity(name_, identity_, clock_)));

@@ -10,6 +10,7 @@
 #include <cstring>
 #include <future>
 
+#include "lib/base/bind_error.h"
 #include "lib/base/log.h"
 #include "lib/http/server_connection.h"
 #include "lib/http/workers.h"
@@ -68,7 +69,7 @@ Result<int> listen_tcp(const std::string& address, uint16_t port) {
   setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one);
   if (storage.ss_family == AF_INET6) setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &zero, sizeof zero);
   if (::bind(fd, reinterpret_cast<sockaddr*>(&storage), size) != 0 || ::listen(fd, 1024) != 0) {
-    Error error = errno_error("listen on " + address + ":" + std::to_string(port), errno);
+    Error error = bind_error("listen on " + address + ":" + std::to_string(port), errno, address);
     ::close(fd);
     return error;
   }

@@ -9,6 +9,7 @@
 #include <list>
 #include <utility>
 
+#include "lib/base/bind_error.h"
 #include "lib/base/log.h"
 #include "lib/base/thread.h"
 #include "lib/os/socket_address.h"
@@ -495,7 +496,7 @@ Result<os::Fd> listen_for_peers(const std::string& address, uint16_t port) {
   if (fd && !ip->is_v4()) (void)::setsockopt(fd.get(), IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off);
   if (!fd || ::bind(fd.get(), at.get(), at.size()) != 0 || ::listen(fd.get(), 128) != 0) {
     const int error = errno;
-    return errno_error("peer-port: listening on " + endpoint_text({*ip, port}), error);
+    return bind_error("peer-port: listening on " + endpoint_text({*ip, port}), error, address);
   }
   return fd;
 }

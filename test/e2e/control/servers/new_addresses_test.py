@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
 """Servers, a witness and an agent get other addresses all at once, and recover without help."""
+from pathlib import Path
+
 from lib import SKERRY, Lan, check, done, sh
 from lib.replacing import NODES, addresses
 
@@ -66,6 +68,7 @@ for server, setting in SETTINGS.items():
     report = f"{setting} is {server.argv[-1]}, but this machine has {server.host}"
     status = ("status", "-o", "json", "--timeout", "1s", "--run-dir", server.dir + "/run")
     lan.until("the status says: " + report, lambda s=server, argv=status, text=report: text in s.skerry(*argv).stdout)
+lan.until("the error of the failed bind names the setting", lambda: "cannot listen: bind-address is" in Path(c.log).read_text())
 for server in SETTINGS:
     server.argv[-1] = server.host
 power_cut({server: server.host for server in SETTINGS})
