@@ -41,7 +41,7 @@ gitops::Guest use_registries_file(const Options& options) {
 }  // namespace
 
 std::vector<AddOnRow> add_on_table(const Options& options, const Layout& layout,
-                                   const std::function<Json()>& probe_datastore) {
+                                   const std::function<Json()>& probe_datastore, const departure::Probes& probes) {
   std::vector<AddOnRow> rows;
 
   // Sources and Applications.
@@ -137,7 +137,9 @@ std::vector<AddOnRow> add_on_table(const Options& options, const Layout& layout,
   rows.push_back({.name = "rollouts", .kinds = rollouts::delivery_kinds(), .make = rollouts::make_delivery});
 
   // Upgrades of the whole cluster.
-  rows.push_back({.name = "upgrades", .kinds = {upgrade::plans_gvr()}, .make = upgrade::make_planner});
+  rows.push_back({.name = "upgrades", .kinds = {upgrade::plans_gvr()}, .make = [probes](auto& context) {
+                    return upgrade::make_planner(context, probes);
+                  }});
 
   // Scheduled backups.
   rows.push_back(backup_schedules_row(options, layout));

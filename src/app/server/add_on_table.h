@@ -10,6 +10,7 @@
 #include "kube/api/gvr.h"
 #include "kube/client/add_on.h"
 #include "kube/client/api_route.h"
+#include "kube/departure/probes.h"
 #include "kube/layout/layout.h"
 
 namespace skerry::app {
@@ -42,6 +43,7 @@ struct AddOnRow {
 
 // Disabled ones too. It only makes rows: the settings are checked with it. The rows outlive both arguments.
 std::vector<AddOnRow> add_on_table(const Options& options, const Layout& layout,
-                                   const std::function<Json()>& probe_datastore = {});
+                                   const std::function<Json()>& probe_datastore = {},
+                                   const departure::Probes& probes = {});
 
 }  // namespace skerry::app

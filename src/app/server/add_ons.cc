@@ -27,9 +27,9 @@ bool serves_version(const api::Object& definition, const std::string& version) {
 }  // namespace
 
 std::vector<AddOnRow> enabled_add_ons(const Options& options, const Layout& layout,
-                                      const std::function<Json()>& probe_datastore) {
+                                      const std::function<Json()>& probe_datastore, const departure::Probes& probes) {
   if (options.flag("disable-controller-manager")) return {};
-  auto rows = add_on_table(options, layout, probe_datastore);
+  auto rows = add_on_table(options, layout, probe_datastore, probes);
   std::erase_if(rows, [&](auto& row) { return std::ranges::count(options.list("disable"), row.name) > 0; });
   return rows;
 }

@@ -26,7 +26,8 @@ struct AddOnOptions {
 };
 // Those that the settings leave on.
 std::vector<AddOnRow> enabled_add_ons(const Options& options, const Layout& layout,
-                                      const std::function<Json()>& probe_datastore = {});
+                                      const std::function<Json()>& probe_datastore = {},
+                                      const departure::Probes& probes = {});
 
 class AddOns final : public ClusterWork::AllAddOns, client::Reconciler {
  public:

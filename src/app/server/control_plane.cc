@@ -25,6 +25,7 @@
 #include "control/apiserver/defaults.h"
 #include "control/apiserver/node_names.h"
 #include "control/apiserver/usage/measurements.h"
+#include "control/apiserver/usage/node_inquiry.h"
 #include "control/cluster/among_servers.h"
 #include "control/cluster/cluster_identity.h"
 #include "control/cluster/etcd_datastore.h"
@@ -240,9 +241,10 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
     control.members = [membership] { return membership->carry_out({{"action", "probe"}}).value_or(Json()); };
   p->control_plane_ =
       TRY(apiserver::ControlPlane::create(control, *p->registry_, p->catalog_, *p->pki_, *p->executor_, clock, random));
+  const uint64_t raft_cluster = p->membership_ ? p->membership_->node().identity().cluster : 0;
   if (kind != StoreKind::kEtcd)
     p->control_plane_->pipeline().set_epoch_check(
-        std::bind_front(&RollbackDetector::check, std::make_shared<RollbackDetector>(*p->store_, clock)));
+        std::bind_front(&RollbackDetector::check, std::make_shared<RollbackDetector>(*p->store_, clock, raft_cluster)));
   p->control_plane_->start();
   if (alone) TRY(p->control_plane_->lead());  // before anybody asks
   if (alone && !options.flag("disable-agent"))
@@ -281,7 +283,11 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   server.commands[health::kDatastorePath] = [&process = *p](const Json&) -> Result<Json> {
     return process.check_datastore(true);
   };
-  AddOnOptions add_ons{enabled_add_ons(options, layout, [&process = *p] { return process.check_datastore(false); }),
+  const auto inquiry =
+      std::make_shared<apiserver::NodeInquiry>(*p->registry_, p->control_plane_->pipeline().tunnels(), *p->pki_, clock);
+  const departure::Probes probes{control.members, std::bind_front(&apiserver::NodeInquiry::responds, inquiry)};
+  AddOnOptions add_ons{enabled_add_ons(
+                           options, layout, [&process = *p] { return process.check_datastore(false); }, probes),
                        layout.server_dir(),
                        {*p->registry_, p->control_plane_->pipeline().tunnels(), random}};
   for (AddOnRow& row : add_ons.rows) {

@@ -25,7 +25,7 @@ bool is_being_drained(const Json& node) {
 
 class DrainProtection final : public Plugin {
  public:
-  DrainProtection(Reader reader, DrainProbes probes, const Clock& clock)
+  DrainProtection(Reader reader, departure::Probes probes, const Clock& clock)
       : reader_(std::move(reader)), probes_(std::move(probes)), clock_(clock) {}
 
   std::string_view name() const override { return "DrainProtection"; }
@@ -112,7 +112,7 @@ class DrainProtection final : public Plugin {
   }
 
   const Reader reader_;
-  const DrainProbes probes_;
+  const departure::Probes probes_;
   const Clock& clock_;
   Guarded<Evidence> evidence_;
   Guarded<std::map<NodeVersion, departure::Node>> parsed_nodes_;
@@ -120,7 +120,7 @@ class DrainProtection final : public Plugin {
 
 }  // namespace
 
-std::unique_ptr<Plugin> make_drain_protection(Reader reader, DrainProbes probes, const Clock& clock) {
+std::unique_ptr<Plugin> make_drain_protection(Reader reader, departure::Probes probes, const Clock& clock) {
   return std::make_unique<DrainProtection>(std::move(reader), std::move(probes), clock);
 }
 

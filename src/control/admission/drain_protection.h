@@ -4,19 +4,13 @@
 // a warning, because a drain that finds no pod evicts nothing.
 #pragma once
 
-#include <functional>
 #include <memory>
 
 #include "control/admission/plugin.h"
+#include "kube/departure/probes.h"
 
 namespace skerry::admission {
 
-// Both functions block until they have evidence that is newer than the call.
-struct DrainProbes {
-  std::function<Json()> members;  // Returns the list of `skerry member list`. It is empty without Raft.
-  std::function<bool(const std::string& node)> responds;
-};
-
-std::unique_ptr<Plugin> make_drain_protection(Reader reader, DrainProbes probes, const Clock& clock);
+std::unique_ptr<Plugin> make_drain_protection(Reader reader, departure::Probes probes, const Clock& clock);
 
 }  // namespace skerry::admission

@@ -120,11 +120,18 @@ class Checker {
     }
   }
 
+  bool fails_probe(const Node& server) {
+    if (!cluster_.responds || std::ranges::count_if(cluster_.nodes, &Node::server) == 1) return false;
+    const auto voter = std::ranges::find(cluster_.voters, server.name, &Voter::name);
+    return voter != cluster_.voters.end() ? !voter->reachable : !is_available(server.name);
+  }
+
   // Servers are upgraded first, and a trial fails if it loses its server.
   void check_servers_are_ready() {
     for (const Node& node : cluster_.nodes)
-      if (node.server && !node.ready && node.name != machine_)
-        verdict_.refusals.push_back(node.name + " is not Ready. Bring that server back first.");
+      if (node.server && node.name != machine_ && (!node.ready || fails_probe(node)))
+        verdict_.refusals.push_back(node.name + (node.ready ? " does not respond" : " is not Ready") +
+                                    ". Bring that server back first.");
   }
 
   void check_addresses() {

@@ -43,7 +43,8 @@ PlannedNode planned_node(const Json& node) {
   return planned;
 }
 
-Steps plan_steps(const Goal& goal, std::vector<PlannedNode> nodes, std::vector<departure::Volume> volumes) {
+Steps plan_steps(const Goal& goal, std::vector<PlannedNode> nodes, std::vector<departure::Volume> volumes,
+                 const departure::Probes& probes) {
   std::ranges::sort(nodes, {},
                     [](const PlannedNode& node) { return std::pair<bool, std::string_view>(!node.server, node.name); });
   const std::string version = bare_version(goal.version);
@@ -85,6 +86,14 @@ Steps plan_steps(const Goal& goal, std::vector<PlannedNode> nodes, std::vector<d
   const auto can_begin = [&](const PlannedNode* node) {
     return node->ready && fetched(node) && node->server == left.front()->server;
   };
+  std::map<std::string, bool> responses;
+  if (probes.responds && std::ranges::any_of(left, can_begin)) {
+    if (probes.members) cluster.voters = departure::voters_in(probes.members());
+    cluster.responds = [&](const std::string& node) {
+      if (!responses.contains(node)) responses[node] = probes.responds(node);
+      return responses[node];
+    };
+  }
   auto next = std::ranges::find_if(left, [&](const PlannedNode* node) {
     return can_begin(node) && departure::check(cluster, node->name, departure::Action::kUpgrade).allows();
   });

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "kube/departure/cluster.h"
+#include "kube/departure/probes.h"
 #include "ops/upgrade/orders.h"
 
 namespace skerry::upgrade {
@@ -38,6 +39,8 @@ struct Steps {
 };
 
 inline constexpr size_t kFetchAtOnce = 3;
-Steps plan_steps(const Goal& goal, std::vector<PlannedNode> nodes, std::vector<departure::Volume> volumes = {});
+// Calls the probes only when a node is about to begin.
+Steps plan_steps(const Goal& goal, std::vector<PlannedNode> nodes, std::vector<departure::Volume> volumes = {},
+                 const departure::Probes& probes = {});
 
 }  // namespace skerry::upgrade

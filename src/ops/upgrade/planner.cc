@@ -16,9 +16,10 @@ constexpr seconds kRecheckDeparture{10};  // Volumes are not watched.
 
 class Planner final : public client::AddOn, client::Reconciler {
  public:
-  explicit Planner(client::AddOnContext& context)
+  Planner(client::AddOnContext& context, departure::Probes probes)
       : client_(context.client),
         clock_(context.clock),
+        probes_(std::move(probes)),
         plans_(context.caches.of(plans_gvr())),
         nodes_(context.caches.of(api::kNodes)),
         controller_("upgrades", *this, context.executor) {
@@ -68,7 +69,7 @@ class Planner final : public client::AddOn, client::Reconciler {
     // An upgrade leaves copies running, so one that never catches up must not block it forever.
     const bool waits_for_copies = refusal_.empty() || clock_.mono() - refused_since_ < kWaitForCopies;
     if (object && waits_for_copies) volumes = TRY(client_.list(api::kPersistentVolumes));
-    Steps steps = plan_steps(goal, std::move(nodes), departure::volumes_in(volumes.items));
+    Steps steps = plan_steps(goal, std::move(nodes), departure::volumes_in(volumes.items), probes_);
     if (const std::string refusal = steps.is_refused ? steps.message : ""; refusal != refusal_) {
       refusal_ = refusal;
       refused_since_ = clock_.mono();
@@ -93,6 +94,7 @@ class Planner final : public client::AddOn, client::Reconciler {
 
   client::Client& client_;
   const Clock& clock_;
+  const departure::Probes probes_;
   client::Cache& plans_;
   client::Cache& nodes_;
   std::string refusal_;
@@ -102,8 +104,8 @@ class Planner final : public client::AddOn, client::Reconciler {
 
 }  // namespace
 
-Result<std::unique_ptr<client::AddOn>> make_planner(client::AddOnContext& context) {
-  return std::unique_ptr<client::AddOn>(std::make_unique<Planner>(context));
+Result<std::unique_ptr<client::AddOn>> make_planner(client::AddOnContext& context, const departure::Probes& probes) {
+  return std::unique_ptr<client::AddOn>(std::make_unique<Planner>(context, probes));
 }
 
 }  // namespace skerry::upgrade

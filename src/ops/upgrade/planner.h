@@ -5,11 +5,12 @@
 
 #include "kube/api/gvr.h"
 #include "kube/client/add_on.h"
+#include "kube/departure/probes.h"
 
 namespace skerry::upgrade {
 
 inline api::Gvr plans_gvr() { return {"skerry.io", "v1", "upgradeplans"}; }
 
-Result<std::unique_ptr<client::AddOn>> make_planner(client::AddOnContext& context);
+Result<std::unique_ptr<client::AddOn>> make_planner(client::AddOnContext& context, const departure::Probes& probes);
 
 }  // namespace skerry::upgrade

@@ -111,5 +111,23 @@ TEST_CASE("annotations are read as they were written") {
     CHECK(report_in(patch_for(report)) == report);
 }
 
+TEST_CASE("a plan waits for a dead member, although all Nodes are Ready") {
+  std::vector<PlannedNode> servers;
+  for (const char* name : {"a", "b"})
+    servers.push_back({name, true, true, true, "0.7.0", {"v0.8.0", "id", false}, {"id", "Fetched", ""}});
+  servers[1] = {"b", true, true, true, "0.8.0"};
+  for (const std::string dead : {"", "b", "witness"}) {
+    departure::Probes probes{.responds = [&](const std::string& node) { return node != dead; }};
+    CHECK(plan_steps({"v0.8.0", "id"}, servers, {}, probes).orders.empty() == (dead == "b"));  // As with etcd.
+    probes.members = [&] {
+      Json list;
+      for (const char* name : {"a", "b", "witness"})
+        list["members"].push_back(Json{{"name", name}, {"state", name == dead ? "silent" : "heard"}});
+      return list;
+    };
+    CHECK(plan_steps({"v0.8.0", "id"}, servers, {}, probes).orders.empty() == !dead.empty());
+  }
+}
+
 }  // namespace
 }  // namespace skerry::upgrade
