@@ -165,7 +165,8 @@ Status Registrar::check_takeover(const Deed& deed) {
   if (!node) {
     // Anybody can get here, so only a name that is still reserved is worth reading the volumes.
     if (!client_.get(api::kSecrets, kSwapNamespace, auth::claim_secret(deed.name))) return unknown;
-    return check_deleted_node_replaceable(client_, deed.name);
+    TRY(check_deleted_node_replaceable(client_, deed.name));
+    return unknown;  // The key to verify the request was deleted with the Node, so it can only be refused.
   }
   const std::string seed = TRY(stored_seed(client_, deed.name));
   if (seed.empty() || !deed.is_by(recovery_key(seed))) return unknown;

@@ -97,6 +97,7 @@ server.kubectl(*lan.until("the claim offers to give up the data", loss_command)[
 lan.until("it continues from the stale copy", lambda: synchronous.in_sync(server, "data") == {"office"})
 second.start()
 lan.until("then the replacement is not refused", lambda: "this host has replaced the node" in Path(second.log).read_text())
+check("keep the old host's disk" in Path(second.log).read_text(), "but the server does not approve a request that it cannot verify")
 
 note = Path(second.data, "agent/volumes/note")
 note.parent.mkdir()
