@@ -13,6 +13,7 @@
 #include "control/cluster/datastore.h"
 #include "control/cluster/member_files.h"
 #include "control/cluster/membership.h"
+#include "kube/departure/datastore.h"
 #include "lib/base/strings.h"
 #include "lib/os/fd.h"
 #include "lib/os/files.h"
@@ -82,6 +83,11 @@ Status check_own_departure(const Options& options, departure::Action action, boo
     return Error(Reason::kConflict, verdict.why_not());
   for (const std::string& refusal : verdict.refusals) std::cerr << "Warning: " << refusal << "\n";
   return {};
+}
+
+DatastoreEvidence gather_datastore_evidence(const Options& options) {
+  const Layout layout = layout_of(options);
+  return {node_name(options), is_member(layout) && departure::has_current_peer(probe_own_members(options))};
 }
 
 }  // namespace skerry::app

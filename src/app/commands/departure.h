@@ -1,6 +1,7 @@
 // The check of kube/departure/check.h for the commands that act on this host.
 #pragma once
 
+#include "app/commands/last_datastore.h"
 #include "app/config/options.h"
 #include "kube/departure/check.h"
 
@@ -9,5 +10,7 @@ namespace skerry::app {
 // Asks the Skerry that runs here, and finds no risk if none does. A refusal is an error only at a terminal and without
 // `force`. Otherwise it is printed as a warning, because scripts that tear down a whole cluster must get through.
 Status check_own_departure(const Options& options, departure::Action action, bool force);
+
+DatastoreEvidence gather_datastore_evidence(const Options& options);
 
 }  // namespace skerry::app

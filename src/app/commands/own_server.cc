@@ -1,9 +1,16 @@
 #include "app/commands/own_server.h"
 
 #include "app/config/layout_settings.h"
+#include "app/config/module_settings.h"
+#include "app/config/settings.h"
+#include "control/cluster/datastore.h"
 #include "kube/api/request.h"
 #include "kube/auth/certificates.h"
+#include "kube/kubeconfig/client_config.h"
+#include "lib/base/strings.h"
+#include "lib/http/certificate_dates.h"
 #include "lib/http/client.h"
+#include "node/join/server_search.h"
 
 namespace skerry::app {
 
@@ -19,6 +26,27 @@ Result<client::RemoteOptions> own_server(const Options& options, const Layout& l
   remote.tls.cert_pem = TRY(auth::read_secret_file(tls + "client-admin.crt"));
   remote.tls.key_pem = TRY(auth::read_secret_file(tls + "client-admin.key"));
   remote.user_agent = "skerry";
+  return remote;
+}
+
+Result<client::RemoteOptions> way_to_server(const Options& options, const Layout& layout, const std::string& command) {
+  const auto identity = kept_identity(layout.agent_dir() + "/identity.json");
+  if (command == "agent" || (command.empty() && identity && !is_member(layout))) {
+    if (!identity) return Error(Reason::kServiceUnavailable, "this machine has not joined a server yet");
+    http::disregard_dates_under(identity->server_ca_pem);
+    client::RemoteOptions remote;
+    remote.server = options.text("server");
+    while (ends_with(remote.server, "/")) remote.server.pop_back();
+    remote.tls = ServerSearch(enrollment_options(options), layout).tls(*identity);
+    return remote;
+  }
+  kubeconfig::Overrides overrides;
+  overrides.kubeconfig = kubeconfig_file(options);
+  auto config = TRY(kubeconfig::ClientConfig(overrides, kubeconfig::Environment::of_process()).rest_config());
+  client::RemoteOptions remote;
+  remote.server = config.server;
+  remote.tls = config.tls;
+  remote.bearer_token = config.bearer_token;
   return remote;
 }
 

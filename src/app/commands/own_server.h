@@ -9,6 +9,8 @@ namespace skerry::app {
 
 // NotFound where no server has run.
 Result<client::RemoteOptions> own_server(const Options& options, const Layout& layout);
+// With the administrator's credentials on a server, and the node's on an agent. `command` is empty if it is unknown.
+Result<client::RemoteOptions> way_to_server(const Options& options, const Layout& layout, const std::string& command);
 // One of its commands (apiserver::ServerOptions): GET where `body` is null, else POST.
 Result<Json> ask_own_server(const Options& options, const std::string& path, const Json& body);
 

@@ -22,11 +22,9 @@
 #include "delivery/fleet/site/live_status.h"
 #include "kube/api/servers.h"
 #include "kube/client/remote_client.h"
-#include "kube/kubeconfig/client_config.h"
 #include "lib/base/clock.h"
 #include "lib/base/strings.h"
 #include "lib/base/thread.h"
-#include "lib/http/certificate_dates.h"
 #include "lib/os/files.h"
 #include "lib/os/process.h"
 #include "node/join/server_search.h"
@@ -97,27 +95,6 @@ Result<Asked> ask(const Args& args) {
 pid_t pid_in(const std::string& path) {
   auto text = os::read_file(path, 64);
   return text ? static_cast<pid_t>(parse_int(trim(*text)).value_or(0)) : 0;
-}
-
-Result<client::RemoteOptions> way_to_server(const Options& options, const Layout& layout, const std::string& command) {
-  const auto identity = kept_identity(layout.agent_dir() + "/identity.json");
-  if (command == "agent" || (command.empty() && identity && !is_member(layout))) {
-    if (!identity) return Error(Reason::kServiceUnavailable, "this machine has not joined a server yet");
-    http::disregard_dates_under(identity->server_ca_pem);
-    client::RemoteOptions remote;
-    remote.server = options.text("server");
-    while (ends_with(remote.server, "/")) remote.server.pop_back();
-    remote.tls = ServerSearch(enrollment_options(options), layout).tls(*identity);
-    return remote;
-  }
-  kubeconfig::Overrides overrides;
-  overrides.kubeconfig = kubeconfig_file(options);
-  auto config = TRY(kubeconfig::ClientConfig(overrides, kubeconfig::Environment::of_process()).rest_config());
-  client::RemoteOptions remote;
-  remote.server = config.server;
-  remote.tls = config.tls;
-  remote.bearer_token = config.bearer_token;
-  return remote;
 }
 
 // All that its mirror knows of.

@@ -29,6 +29,13 @@ std::vector<RetainedData> find_retained_data(const Salvaged& settings) {
   const Path backups = estate_dir(settings.layout) + "/kept";
   for (const std::string& node : subdirectories_with(backups, "head"))
     found.push_back({backups / node, "a backup of node " + node + ", which may be its last"});
+  for (const std::string& name : os::list_directory(settings.layout.data_dir).value_or(std::vector<std::string>()))
+    if (name.starts_with(kUninstalledServer))
+      found.push_back(
+          {Path(settings.layout.data_dir) / name,
+           kLastDatastore +
+               (". To bring this server back, put the directory in the place of " + settings.layout.server_dir()) +
+               " before you install again; otherwise delete it"});
   return found;
 }
 

@@ -1,4 +1,4 @@
-// The data that `skerry uninstall` never deletes, because it may be the last copy of a volume.
+// The data that `skerry uninstall` never deletes, because it may be the last copy of a volume or a datastore.
 #pragma once
 
 #include <filesystem>
@@ -8,6 +8,10 @@
 #include "app/config/salvage.h"
 
 namespace skerry::app {
+
+inline constexpr char kUninstalledServer[] = "server-uninstalled";  // in the data directory
+inline constexpr char kLastDatastore[] =
+    "the keys and what may be the last current datastore of a cluster with other machines";
 
 struct RetainedData {
   std::filesystem::path directory;  // It exists.

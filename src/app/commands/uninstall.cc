@@ -278,7 +278,13 @@ void remove_witness(const Service& service, Removal& remove, Complaints& complai
   remove_service(service, remove, complaints);
 }
 
-int uninstall(const Targets& found, const Witnesses& witnesses) {
+Status load_target_options(Options& options, const Target& target, const Args& args) {
+  options.forgive_files();
+  return target.services.empty() ? options.load(args, process_environment())
+                                 : options.load(target.services[0].args, target.services[0].environment);
+}
+
+int uninstall(const Targets& found, const Args& args, const Witnesses& witnesses) {
   Complaints complaints;
   Removal remove(complaints);
   std::set<std::string> kubeconfigs;  // of servers; on an agent, the user has put it there
@@ -286,15 +292,21 @@ int uninstall(const Targets& found, const Witnesses& witnesses) {
     if (!target.settings.complaint.empty())
       std::cerr << "skerry uninstall: " << target.settings.complaint
                 << "; continuing with the settings that are readable\n";
+    Options options(all_options());
+    const bool has_options = load_target_options(options, target, args).has_value();
+    const auto evidence =
+        has_options ? gather_datastore_evidence(options) : DatastoreEvidence{target.settings.node_name};
     take_down(target, complaints);
+    if (has_options) (void)report_uninstalled(options);  // Otherwise its server only keeps more than it has to.
     const Layout& layout = target.settings.layout;
     if (os::exists(layout.server_dir()) || std::ranges::count(target.services, "server", &Service::command) > 0)
       kubeconfigs.insert(target.settings.kubeconfig);
     remove.empty_folder(layout.data_dir + "/storage", false);
-    for (const RetainedData& data : find_retained_data(target.settings)) remove.retain(data);
     if (is_member(layout) && check_not_removed(layout))
       std::cout << "this server is a member: if its cluster has others, run `skerry member remove NAME` on one of them"
                 << std::endl;
+    if (const auto in_place = keep_last_datastore(layout, evidence)) remove.retain(*in_place);
+    for (const RetainedData& data : find_retained_data(target.settings)) remove.retain(data);
     remove.entries(layout.data_dir, kDataEntries);
     remove.entries(layout.run_dir, kRunEntries);
     remove_logs(target.settings.log_dir, found.others, remove);
@@ -342,11 +354,8 @@ int uninstall(const Targets& found, const Witnesses& witnesses) {
 Status check_departures(const Targets& found, const Args& args, bool force) {
   for (const Target& target : found.targets) {
     Options options(all_options());
-    options.forgive_files();
-    const Status loaded = target.services.empty()
-                              ? options.load(args, process_environment())
-                              : options.load(target.services[0].args, target.services[0].environment);
-    if (loaded) TRY(check_own_departure(options, departure::Action::kUninstall, force));
+    if (load_target_options(options, target, args))
+      TRY(check_own_departure(options, departure::Action::kUninstall, force));
   }
   return {};
 }
@@ -377,7 +386,7 @@ int run_uninstall(const Args& all_args) {
               << join(args, " ") << "`\n";
     return 1;
   }
-  return uninstall(*found, witnesses);
+  return uninstall(*found, args, witnesses);
 }
 
 }  // namespace skerry::app

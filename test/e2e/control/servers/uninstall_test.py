@@ -1,0 +1,41 @@
+#!/usr/bin/env python3
+"""A scripted uninstall keeps a datastore only while other machines depend on it (docs/operate/maintenance.md)."""
+import shutil
+from pathlib import Path
+
+from lib import SKERRY, Lan, check, done, own_mounts, sh
+from lib.replacing import MAPS
+from lib.rollback import show_to_node
+
+
+def keeps_datastore(machine):
+    said = sh(*machine.inside, SKERRY, "uninstall", *machine.own, "--config", "/dev/null", "--node-name", machine.name,
+              "--log-dir", machine.dir + "/log", "--write-kubeconfig", machine.kubeconfig).stdout
+    machine.kill()
+    kept = Path(machine.data, "server-uninstalled")
+    check(not Path(machine.data, "server/state.db").exists() and kept.exists() == (f"kept {kept}:" in said), machine.name + " is uninstalled")
+    return (kept / "state.db").exists()
+
+
+own_mounts()
+lan = Lan()
+server = lan.machine("server").run("server")
+till = lan.agent(server, name="till")
+lan.until("the agent is ready", lambda: server.is_ready(till) and server.write("order"))
+notes = Path(server.data, "server/static/notes")
+notes.parent.mkdir(exist_ok=True)
+notes.touch()
+server.kill()
+check(keeps_datastore(server) and notes.exists(), "an agent's only server keeps its datastore, and the user's files stay in place")
+shutil.rmtree(server.data + "/server")
+shutil.move(server.data + "/server-uninstalled", server.data + "/server")
+server.start()
+check(server.ask("GET", MAPS + "/order")[0] == 200, "the directory brings the cluster back")
+show_to_node(server, "afterwards", till)
+check(not keeps_datastore(till) and not keeps_datastore(server), "nothing stays if the agent is uninstalled first")
+
+first, second = lan.servers(2)
+lan.until("two servers work", lambda: second.write("order"))
+check(not keeps_datastore(first), "a datastore that another server has is deleted")
+check(keeps_datastore(second), "but not while that server does not answer")
+done()
