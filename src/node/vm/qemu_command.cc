@@ -120,7 +120,8 @@ Arguments machine_arguments(const Settings& s) {
   Arguments a = {"-nodefaults", "-no-user-config"};
   add(a, "-sandbox", "on,obsolete=deny,elevateprivileges=deny,spawn=deny,resourcecontrol=deny");
   add(a, "-machine", is_arm ? "virt,gic-version=max" : s.board == Board::kPc ? "pc" : "q35");
-  add(a, "-accel", has_kvm ? "kvm" : "tcg,tb-size=32");
+  // With a thread for each CPU, QEMU can run code that the guest has since patched, which crashes Linux.
+  add(a, "-accel", has_kvm ? "kvm" : "tcg,thread=single,tb-size=32");
   add(a, "-cpu", has_kvm ? "host" : is_arm ? "cortex-a72" : "max");
   // Desktop editions of Windows use only one or two sockets.
   add(a, "-smp", std::to_string(s.cpus) + ",sockets=1,cores=" + std::to_string(s.cpus));

@@ -78,6 +78,9 @@ nic = json.loads(guests.run(address, "cat /cidata/network-config"))["ethernets"]
 check(nic["match"] == {"macaddress": "52:54:00:aa:bb:01"} and "cluster.local" in nic["nameservers"]["search"],
       "its network-config names the search domains, which Debian does not take from DHCP")
 check(guests.run(address, "nproc") == "2", "it has as many CPUs as the limit")
+PATCHING = """(while :; do usleep 1; done) >/dev/null 2>&1 &
+    for i in $(seq 300); do echo $((i % 2)) >/proc/sys/kernel/sched_schedstats; done; kill $!; echo survived"""
+check(guests.fetch(address, "/cgi-bin/run", PATCHING, timeout=guests.BOOT_SECONDS) == "survived", "its kernel can patch code that the other CPU runs")
 memory_mb = int(re.search(r"Memory: \d+K/(\d+)K", guests.run(address, "dmesg | grep Memory:"))[1]) / 1024
 check(316 < memory_mb <= 320, f"it has as much memory as the limit: {memory_mb:.0f} MiB")
 
@@ -148,7 +151,7 @@ guests.mount(batch, "/cloud-init", "seed", configMap={"name": "batch"})["spec"][
 server.must("POST", JOBS, {"metadata": {"name": "batch"}, "spec": {"backoffLimit": 0, "template": batch}})
 server.until("the container restarts after the guest has powered off", lambda: container()["restartCount"] == 1)
 check(container()["lastState"]["terminated"]["exitCode"] == 0, "it had exited with 0")
-check(guests.wait_for_boot(address, 1), "the guest starts from the image's disk again")
+check(guests.wait_for_boot(address, 1), f"the guest starts from the image's disk again: {server.kubectl('logs', 'till')[-300:]!r}")
 poll(lambda: server.must("GET", JOBS + "/batch")["status"].get("conditions"), guests.BOOT_SECONDS)
 console = server.kubectl("logs", "job/batch")
 check(server.must("GET", JOBS + "/batch")["status"].get("succeeded") == 1, "a Job completes when its guest powers off")
