@@ -79,6 +79,11 @@ Status check_overwrite(const Json& claim) {
   return {};
 }
 
+// Without a grace period, a pod leaves the API while its containers can still write.
+const char* graceful_deletion_query(const Json& pod) {
+  return json::integer(pod, {"spec", "terminationGracePeriodSeconds"}, 1) == 0 ? "?gracePeriodSeconds=2" : "";
+}
+
 bool is_releasable(const Json& claim) {
   return api::volume_data::awaits_swap(claim) && json::str(claim, {"status", "phase"}) == "Bound";
 }
@@ -403,7 +408,8 @@ Status NamespaceBackups::delete_users_of(const std::vector<std::string>& claims)
       if (waits_for_data(pod) && !has_running_container(pod) && !api::is_pod_deleting(pod)) continue;
       blocking = name_of(pod);
       if (!api::is_pod_deleting(pod) && (!earlier || earlier->contains(uid) || has_running_container(pod)))
-        TRY(unless_not_found(cluster_.ask("DELETE", core_path(options_.ns, "/pods/" + blocking))));
+        TRY(unless_not_found(
+            cluster_.ask("DELETE", core_path(options_.ns, "/pods/" + blocking + graceful_deletion_query(pod)))));
     }
     if (blocking.empty()) return {};
     if (!earlier) earlier = std::move(users);

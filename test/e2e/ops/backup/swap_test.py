@@ -136,12 +136,12 @@ check(s.run("local", "cat /v/rows") == "thursday", "the pods keep running")
 before = volume()["metadata"]["name"]
 s.delete(*(PODS + name for name in NAMES))
 for name in NAMES:
-    s.pod(name, of_claim(name), script="trap 'echo last >/v/rows; exit' TERM; touch /v/begun; sleep 9999 & wait")
+    s.pod(name, of_claim(name), script="trap 'echo last >/v/rows; exit' TERM; touch /v/begun; sleep 9999 & wait", terminationGracePeriodSeconds=0)
     until("the pod runs", lambda name=name: s.run(name, "ls /v/begun") == "/v/begun")
 restore(remedy)
 check(rows("friday") == {"monday"} and volume()["metadata"]["name"] == before, "the printed request overwrites the volumes")
 restore(max(name for name in status()["backups"] if name.endswith("_replaced")) + ":overwrite")
-check(rows("friday") == {"last"}, "after it has saved what the pods wrote as they stopped")
+check((found := rows("friday")) == {"last"}, f"after it has saved what the pods wrote as they stopped: {found}")
 for event in s.must("GET", "/api/v1/namespaces/default/events")["items"]:
     for printed in re.findall("`kubectl (patch pv .*)`", event["message"]):
         s.kubectl(*shlex.split(printed))
