@@ -8,9 +8,9 @@ from lib.replacing import MAPS
 from lib.rollback import show_to_node
 
 
-def keeps_datastore(machine):
+def keeps_datastore(machine, *settings):
     said = sh(*machine.inside, SKERRY, "uninstall", *machine.own, "--config", "/dev/null", "--node-name", machine.name,
-              "--log-dir", machine.dir + "/log", "--write-kubeconfig", machine.kubeconfig).stdout
+              "--log-dir", machine.dir + "/log", "--write-kubeconfig", machine.kubeconfig, *settings).stdout
     machine.kill()
     kept = Path(machine.data, "server-uninstalled")
     check(not Path(machine.data, "server/state.db").exists() and kept.exists() == (f"kept {kept}:" in said), machine.name + " is uninstalled")
@@ -32,7 +32,7 @@ shutil.move(server.data + "/server-uninstalled", server.data + "/server")
 server.start()
 check(server.ask("GET", MAPS + "/order")[0] == 200, "the directory brings the cluster back")
 show_to_node(server, "afterwards", till)
-check(not keeps_datastore(till) and not keeps_datastore(server), "nothing stays if the agent is uninstalled first")
+check(not keeps_datastore(till, "--server", server.url) and not keeps_datastore(server), "nothing stays if the agent is uninstalled first")
 
 first, second = lan.servers(2)
 lan.until("two servers work", lambda: second.write("order"))
