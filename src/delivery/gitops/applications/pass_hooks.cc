@@ -17,6 +17,11 @@ namespace {
 constexpr char kHookRun[] = "skerry.io/run";  // on a hook: for which step of which run it was made
 constexpr char kManifestMark[] = "/manifest/";
 
+bool is_of_kubernetes_group(const ObjectId& id) {
+  const std::string_view group = api::split_api_version(id.api_version).first;
+  return group.find('.') == std::string_view::npos || (group.ends_with(".k8s.io") && !id.kind.ends_with("Snapshot"));
+}
+
 bool is_exempt_from_updates(const Release::Item& item, const Json& live) {
   return !live.is_null() && (render::is_only_created(item.object()) || is_reconcile_disabled(live));
 }
@@ -58,15 +63,19 @@ Result<Health> ApplicationPass::run_hook(Json object, const std::string& step, b
 // Helm fails until somebody deletes a Job that has failed or cannot be updated. An unattended site has nobody to do so.
 bool ApplicationPass::must_delete_earlier_hook(const Json& object, const Json& live) {
   if (is_being_deleted(live)) return true;
-  const std::string mark = annotation_in(live, kHookRun);
-  // Another Application shares it, and would create it again at once.
-  if (mark.find(kManifestMark) != std::string::npos && !mark.starts_with(self_.uid)) return false;
-  if (!runs_to_completion(ObjectId::of(live))) return hook_is_replaced(object, rules_) && !is_kept(live);
+  const auto is_immutable = [&] {
+    const Result<Json> updated = account_.apply(object, /*secretive=*/true, /*dry_run=*/true);
+    return !updated && updated.error().is(Reason::kInvalid);
+  };
+  if (!runs_to_completion(ObjectId::of(live))) {
+    // Another Application that has written it would create it again at once.
+    const std::string mark = annotation_in(live, kHookRun);
+    const bool is_shared = mark.find(kManifestMark) != std::string::npos && !mark.starts_with(self_.uid);
+    return hook_is_replaced(object, rules_) && !is_kept(live) && (!is_shared || is_immutable());
+  }
   if (rules_.reruns_completed_hooks || hook_is_replaced(object, rules_) || hook_is_removed(object, true, rules_))
     return true;
-  if (health_of_hook(live).state != Health::kHealthy) return true;
-  const Result<Json> updated = account_.apply(object, /*secretive=*/true, /*dry_run=*/true);
-  return !updated && updated.error().is(Reason::kInvalid);
+  return health_of_hook(live).state != Health::kHealthy || is_immutable();
 }
 
 // The value of kHookRun on an install hook that was updated to this manifest.
@@ -134,7 +143,7 @@ Result<Health> ApplicationPass::hold_lasting_hook(const Release::Item& item) {
   const bool repairs = repairs_drift() && !findings_.suspended;
   const Json live = TRY(account_.get(item.id));
   // Creating a custom resource again could repeat an action, such as a restore.
-  const bool must_exist = is_passive(item.id) || is_long_running_workload(item.id);
+  const bool must_exist = is_of_kubernetes_group(item.id) || is_long_running_workload(item.id);
   if (live.is_null() && !must_exist) return Health();
   if (is_being_deleted(live) && must_exist) return Health{Health::kProgressing, "it is being deleted"};
   const std::string state = mark + json::str(live, {"metadata", "resourceVersion"});
