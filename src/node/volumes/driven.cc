@@ -116,20 +116,20 @@ void DrivenVolumes::try_again(const std::string& pod_uid) {
 
 void DrivenVolumes::fence(const VolumeUse& use) {
   std::vector<std::shared_ptr<const VolumeUse>> withdrawn;
+  std::vector<std::string> stopped_pods;
   std::unique_lock l(mutex_);
   for (auto& [id, entry] : entries_) {
     if (entry.use->directory != use.directory) continue;
     entry.fenced = true;
+    if (entry.noted) withdrawn.push_back(entry.use);  // An earlier run of the agent may have published it.
     if (!entry.path) continue;
     entry.path = Error(Reason::kGone, "the volume was fenced on this node");
-    withdrawn.push_back(entry.use);
+    stopped_pods.push_back(id.first);
     enqueue(entry);
   }
   l.unlock();
-  for (const auto& other : withdrawn) {
-    parts_.wake(other->pod_uid);
-    parts_.kubelet_paths.withdraw(*other);
-  }
+  for (const std::string& uid : stopped_pods) parts_.wake(uid);
+  for (const auto& other : withdrawn) parts_.kubelet_paths.withdraw(*other);
 }
 
 bool DrivenVolumes::take_fenced(const std::string& pod_uid) {

@@ -42,6 +42,15 @@ os.remove(disk + "/filler")
 comes("with free space, it recovers by itself", lambda: s.run("db", "echo >/v/log && sync /v/log && cat /v/order") == "sold")
 comes("and the condition ends", lambda: not fault("db"))
 
+print("Skerry restarts during that fault")
+fill_disk()
+s.run("db", "for i in $(seq 4 30); do mkdir /v/$i && sync -f /v; done")
+comes("the file system fails again", lambda: "free space" in fault("db"))
+s.stop()
+os.remove(disk + "/filler")
+s.start()
+comes("it recovers as well", lambda: not fault("db") and s.run("db", "echo >/v/log && sync /v/log && cat /v/order") == "sold")
+
 print("a repair has no room for its copy")
 s.delete(PODS + "db")
 for command in "unlink /data/spare", "set_super_value state 2":
