@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "lib/os/files.h"
+#include "node/volumes/copy_number.h"
 
 namespace skerry::agent {
 namespace {
@@ -30,6 +31,12 @@ os::Fd open_root_at(int parent, const char* name) {
   os::Fd root(::openat(parent, name, kVolumeRootFlags));
   if (!root && errno == EPERM) root.reset(::openat(parent, name, kVolumeRootFlags & ~O_NOATIME));
   return root;
+}
+
+// Without a number, the volume would look like an image from before its first node backup.
+void mark_as_replaced(int root) {
+  const std::string number = std::to_string(kNoCopyNumber);
+  (void)::fsetxattr(root, kCopyNumberAttribute, number.data(), number.size(), XATTR_CREATE);
 }
 
 }  // namespace
@@ -61,6 +68,7 @@ DataMark data_mark(int root) {
 }
 
 Status set_data_mark(int root, DataMark mark) {
+  if (mark == DataMark::kAccepted) mark_as_replaced(root);
   for (const auto& [known, name] : kDataMarkNames)
     if (known == mark &&
         (::fsetxattr(root, kDataMarkAttribute, name.data(), name.size(), 0) != 0 || ::fsync(root) != 0))
@@ -70,6 +78,7 @@ Status set_data_mark(int root, DataMark mark) {
 
 Status mark_restored(int root, DataMark if_empty) {
   const bool empty = TRY(is_empty_volume(root));
+  mark_as_replaced(root);
   // A volume that cannot be marked is not checked for being empty (DataGuard).
   (void)set_data_mark(root, empty ? if_empty : DataMark::kHasFiles);
   return {};

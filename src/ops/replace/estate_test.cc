@@ -168,12 +168,27 @@ TEST_CASE("estate: a keeper hears the newest deed alone, within its room, and ke
   };
   SUBCASE("an earlier release restarts without its data") {
     REQUIRE(os::write_file_atomic(dir + "/kept/a/chunks/" + id, std::string(kLargestChunk, 'x')));
+    CHECK(commit(3, id) == "");
     CHECK(hello(a, "10.0.0.2", 6) == "");
     CHECK(commit(7, "") == "");
     CHECK(commit(8, "") == "");
-    CHECK(is_kept_until_discarded(2));
+    CHECK(is_kept_until_discarded(3));
     CHECK(commit(9, "") == "");
     CHECK(ask(a, "list", Json::object()) == "");
+  }
+  SUBCASE("a smaller backup is not suspect") {
+    REQUIRE(os::write_file_atomic(dir + "/kept/a/chunks/" + id, std::string(kLargestChunk, 'x')));
+    int serial = 5;
+    SUBCASE("if only the peer has restarted") { CHECK(commit(6, id) == ""); }
+    SUBCASE("if the peer was upgraded") {
+      CHECK(commit(6, id) == "");
+      CHECK(os::remove_file(dir + "/kept/a/commit.json"));
+    }
+    SUBCASE("if the rest was never committed") { serial = 7; }
+    keeper.set_holding(holding);  // It forgets what is not on the disk.
+    CHECK(hello(a, "10.0.0.2", serial) == "");
+    CHECK(commit(8, "") == "");
+    CHECK(keeper.set_aside("").empty());
   }
   SUBCASE("a node is downgraded while a backup is set aside") {
     Json head = {{"serial", 3}, {"run", "x"}};

@@ -13,6 +13,8 @@
 #include "lib/os/files.h"
 #include "node/common/files.h"
 #include "node/sync/mirror_store.h"
+#include "node/volumes/copy_number.h"
+#include "node/volumes/data_marks.h"
 #include "ops/replace/rows.h"
 #include "ops/replace/volume_files.h"
 
@@ -116,17 +118,20 @@ void Inventory::look_at_volumes() {
   for (auto& part : now_.items()) {
     if (!part.key().starts_with(kVolumeKey)) continue;
     const std::string path = part.key().substr(kVolumeKey.size());
+    const bool is_filling = agent::restore_stage(path) == agent::RestoreStage::kFilling;
     auto& [of_disk, of_files, number] = resting_[path];
     if (of_disk.empty() || of_disk != resting_stamp(path)) {
       auto root = open_volume(path, parts_.volumes.mount_directory);
       of_files = root ? stamp_of_files(root->get()) : root.error().is(Reason::kNotFound) ? "" : kUnreadableStamp;
-      number = root ? copy_number(root->get()) : 0;
+      number = root ? copy_number(root->get()) : agent::kNoCopyNumber;
       const bool rested = root && !resting_stamp(path).empty();
       if (root) root->reset();  // which writes to a disk file
       of_disk = rested ? resting_stamp(path) : "";
     }
     part.value()["stamp"] = of_files;
     part.value()["copyNumber"] = number;
+    if (is_filling && of_files.empty()) part.value()["restoring"] = true;
+    else part.value().erase("restoring");
   }
   for (auto at = resting_.begin(); at != resting_.end();)
     at = now_.contains(std::string(kVolumeKey) + at->first) ? std::next(at) : resting_.erase(at);
@@ -301,7 +306,7 @@ std::string Inventory::copied_volumes(const Json& parts) const {
 std::vector<std::string> Inventory::lost_claims(const Json& parts) const {
   std::vector<std::string> claims;
   for (const auto& part : now_.items())
-    if (is_volume_key(part.key()) && parts.contains(part.key()) && json::str(part.value(), "stamp").empty())
+    if (is_volume_key(part.key()) && parts.contains(part.key()) && json::str(part.value(), "stamp").empty() && !part.value().contains("restoring"))
       claims.push_back(claim_of_part(part.value()));
   return claims;
 }

@@ -40,7 +40,7 @@ class Inventory {
   // Reads names and times, and writes nothing. Is anything other than in those parts of a manifest, and to be copied
   // now?
   bool differs_from(const Json& before, const Holding& holding);
-  // After that. What is here, by key. A volume whose data is missing has an empty stamp.
+  // After that. What is here, by key. A volume whose data is missing has an empty stamp, and may be `restoring`.
   const Json& local() const { return now_; }
   void remove_snapshots() { snapshots_.trim(Json::object(), {}); }
   // After that. The parts of the next manifest.

@@ -86,7 +86,14 @@ Result<Keeper::Member*> Keeper::admit(const Deed& deed) {
 Status Keeper::note_restart(const Statement& hello, Member& from) const {
   const auto head = Statement::read(from.shelf.head().value_or(""));
   if (!head) return {};
-  if (!from.bytes_at_restart) from.bytes_at_restart = from.guard.bytes_of(from.shelf.list());
+  // It may be only this peer that has restarted. Without a note, the serials tell: greetings and heads share a counter.
+  const int64_t serial = json::integer(hello.says, "serial"), committed = json::integer(head->says, "serial");
+  const Json last = read_note(commit_note_path(hello.deed));
+  if (json::integer(last, "head") == committed && json::integer(last, "hello") != 0) {
+    if (serial != json::integer(last, "hello")) from.bytes_at_restart = static_cast<uint64_t>(json::integer(last, "bytes"));
+  } else if (!from.bytes_at_restart && (from.hello_serial != 0 || serial > committed || hello.deed.key != head->deed.key)) {
+    from.bytes_at_restart = from.guard.bytes_of(from.shelf.list());
+  }
   // A replacement has not seen this generation, or the host has an older backup of this node than it was given.
   const bool is_suspect =
       hello.deed.follows(noted_deed(from.note))
@@ -101,8 +108,9 @@ Status Keeper::take_in(const Statement& hello, Member& from) {
   const int64_t serial = json::integer(hello.says, "serial");
   const bool is_heir = hello.deed.follows(noted_deed(from.note));
   if (!is_heir && serial < json::integer(from.note, "serial")) return {};  // somebody plays an old one again
-  if (std::exchange(from.hello_serial, serial) != serial && !json::boolean(hello.says, "guarded"))
+  if (from.hello_serial != serial && !json::boolean(hello.says, "guarded"))
     if (const Status noted = note_restart(hello, from); !noted) LOG_WARN("estate", noted.error().message);
+  from.hello_serial = serial;
   Json note = from.note;
   note["deed"] = hello.deed.text();
   note["address"] = address;
@@ -176,7 +184,7 @@ Keeper::Seen Keeper::seen(const std::string& name) {
   const std::string listed = parts_.listed_address(name);
   const bool own_word = one.note.contains("address") && (one.answers || listed == json::str(one.note, "listed"));
   const int64_t port = json::integer(one.note, "port", json::integer(holding_.members(), {name, "port"}));
-  return {url_of(own_word ? json::str(one.note, "address") : listed, port), one.answers, one.kept};
+  return {url_of(own_word ? json::str(one.note, "address") : listed, port), one.answers, one.kept, one.hello_serial};
 }
 
 Result<std::string> Keeper::serve(const Statement& asked, Member& from, Json& says) {
@@ -212,7 +220,7 @@ Result<std::string> Keeper::serve(const Statement& asked, Member& from, Json& sa
   return std::string();
 }
 
-Status Keeper::commit(const Statement& asked, Member& from) {
+Status Keeper::commit(const Statement& asked, Member& from) const {
   const std::string text = json::str(asked.says, "head");
   const Statement head = TRY(Statement::read(text));
   const auto before = Statement::read(from.shelf.head().value_or(""));
@@ -225,6 +233,9 @@ Status Keeper::commit(const Statement& asked, Member& from) {
   from.bytes_at_restart.reset();
   from.was_offered_to_heir = false;
   from.has_committed_unguarded = is_unguarded(head);
+  if (is_unguarded(head))
+    (void)write_note(commit_note_path(asked.deed), {{"head", json::integer(head.says, "serial")}, {"hello", from.hello_serial},
+     {"bytes", static_cast<int64_t>(from.guard.bytes_of(from.shelf.list()))}});
   return {};
 }
 

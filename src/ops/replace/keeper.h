@@ -46,6 +46,7 @@ class Keeper {
     std::string url;
     bool answers = false;
     std::string kept;  // the generation of this box's estate that it has
+    int64_t hello_serial = 0;
   };
   Seen seen(const std::string& member);
   // Whether the member has committed an unguarded generation since it was given one. It then needs another, so that
@@ -68,7 +69,8 @@ class Keeper {
   Member& member(const std::string& name);
   Result<Member*> admit(const Deed& deed);
   Status note_restart(const Statement& hello, Member& from) const;
-  static Status commit(const Statement& asked, Member& from);
+  Status commit(const Statement& asked, Member& from) const;
+  std::string commit_note_path(const Deed& deed) const { return parts_.dir + "/kept/" + deed.name + "/commit.json"; }
   Status take_in(const Statement& hello, Member& from);
   Json hello_locked(Member& to);
   Result<std::string> serve(const Statement& asked, Member& from, Json& says);

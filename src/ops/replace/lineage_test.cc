@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include "node/volumes/copy_number.h"
 #include "ops/replace/pins.h"
 
 namespace skerry::estate {
@@ -46,6 +47,40 @@ TEST_CASE("node backup: a lost volume pins one generation, until the same host h
   CHECK(!pins["7"].empty());
   release_pins(pins, local, after, "host");
   CHECK(pins["7"].empty());
+}
+
+TEST_CASE("node backup: an older generation inherits the pins that are open") {
+  Json pins;
+  pins["7"]["volume/data"] = Json::object();
+  inherit_pins(pins, 8, Json::object());
+  inherit_pins(pins, 5, {{"7", true}});
+  CHECK(pins.size() == 1);
+  inherit_pins(pins, 6, Json::object());
+  CHECK(pins["6"].contains("volume/data"));
+}
+
+TEST_CASE("node backup: a volume without a number is rolled back, unless it was replaced on purpose") {
+  const auto is_rolled_back = [](int64_t here, int64_t copied) {
+    Json local, parts;
+    local["volume/data"]["copyNumber"] = here;
+    parts["volume/data"]["copyNumber"] = copied;
+    return !volumes_rolled_back(local, parts).empty();
+  };
+  CHECK(is_rolled_back(0, 5));
+  CHECK(is_rolled_back(4, 5));
+  CHECK(!is_rolled_back(0, 0));
+  CHECK(!is_rolled_back(agent::kNoCopyNumber, 5));
+}
+
+TEST_CASE("node backup: a running restore needs no decision, unless the volume was also rolled back") {
+  Json volumes, local;
+  volumes["volume/data"]["host"] = "host";
+  CHECK(!awaits_only_restores(volumes, local, "host"));
+  local["volume/data"]["restoring"] = true;
+  CHECK(awaits_only_restores(volumes, local, "host"));
+  CHECK(!awaits_only_restores(Json(), local, "host"));
+  volumes["volume/data"] = Json::object();
+  CHECK(!awaits_only_restores(volumes, local, "host"));
 }
 
 }  // namespace

@@ -151,6 +151,8 @@ Status OverwriteGuard::preserve_on(const Neighbour& peer, Deposit& deposit, Json
   const std::optional<Statement>& head = heads_.at(peer.name);
   Json entries = json::list_of(ledger_["unique"], peer.name);
   const auto is_head = [&](const Json& entry) { return backup_number(entry) == backup_number(head->says); };
+  const Json discarded = json::object_or_empty(json::find(ledger_, "discarded"));
+  if (head) inherit_pins(ledger_["pins"], json::integer(head->says, "serial"), discarded);
   if (head && !json::find(ledger_, {"pins", backup_number(head->says)}).empty() &&
       std::none_of(entries.begin(), entries.end(), is_head)) {
     entries.emplace_back(aside_entry(*head))["pinned"] = true;
@@ -189,10 +191,18 @@ Status OverwriteGuard::keep_earlier_copies_on(const Neighbour& peer, const Depos
   return {};
 }
 
-std::string unique_backup_message(const Json& ledger, const Holding& holding) {
-  for (const auto& member : holding.members().items())
-    if (const Json& entries = json::list_of(json::find(ledger, "unique"), member.key()); !entries.empty())
-      return describe_unique_backup(member.key(), entries.back(), holding);
+std::string unique_backup_message(const Json& ledger, const Json& local, const Holding& holding) {
+  const std::string& host = holding.holder.deed.salt;
+  Json pins = json::object_or_empty(json::find(ledger, "pins"));
+  release_pins(pins, local, json::find(ledger, "parts"), host);  // The ledger follows only with the next attempt.
+  for (const auto& member : holding.members().items()) {
+    std::string message;
+    for (const Json& entry : json::list_of(json::find(ledger, "unique"), member.key()))
+      if (!awaits_only_restores(json::find(pins, backup_number(entry)), local, host) ||
+          !is_superseded(head_of_entry(entry), json::find(ledger, "lineage"), Json()))
+        message = describe_unique_backup(member.key(), entry, holding);
+    if (!message.empty()) return message;
+  }
   return "";
 }
 

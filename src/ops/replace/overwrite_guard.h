@@ -56,7 +56,7 @@ class OverwriteGuard {
 };
 
 // What a person has to decide, or nothing.
-std::string unique_backup_message(const Json& ledger, const Holding& holding);
+std::string unique_backup_message(const Json& ledger, const Json& local, const Holding& holding);
 // The same for one entry (lineage.h), which is of this node's backup, or of one that this node is the `peer` of.
 std::string describe_unique_backup(const std::string& peer, const Json& entry, const Holding& holding);
 

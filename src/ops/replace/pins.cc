@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <set>
 
+#include "lib/base/strings.h"
+#include "node/volumes/copy_number.h"
 #include "ops/replace/packed_volume.h"
 
 namespace skerry::estate {
@@ -37,9 +39,26 @@ std::vector<std::string> volumes_rolled_back(const Json& local, const Json& part
   std::vector<std::string> keys;
   for (const auto& volume : json::object_or_empty(local).items()) {
     const int64_t number = json::integer(volume.value(), "copyNumber");
-    if (number > 0 && number < json::integer(parts, {volume.key(), "copyNumber"})) keys.push_back(volume.key());
+    if (number != agent::kNoCopyNumber && number < json::integer(parts, {volume.key(), "copyNumber"})) keys.push_back(volume.key());
   }
   return keys;
+}
+
+void inherit_pins(Json& pins, int64_t serial, const Json& discarded) {
+  const std::string number = std::to_string(serial);
+  Json volumes = json::object_or_empty(json::find(pins, number));
+  for (const auto& later : json::object_or_empty(pins).items()) {
+    if (parse_int(later.key()).value_or(0) <= serial || discarded.contains(later.key())) continue;
+    for (const auto& pin : json::object_or_empty(later.value()).items())
+      if (pin.value().empty() || !volumes.contains(pin.key())) volumes[pin.key()] = pin.value();
+  }
+  if (!volumes.empty()) pins[number] = std::move(volumes);
+}
+
+bool awaits_only_restores(const Json& volumes, const Json& local, const std::string& host) {
+  for (const auto& pin : json::object_or_empty(volumes).items())
+    if (json::str(pin.value(), "host") != host || !json::find(local, pin.key()).contains("restoring")) return false;
+  return volumes.is_object();
 }
 
 void release_pins(Json& pins, const Json& local, const Json& parts, const std::string& host) {

@@ -19,6 +19,11 @@ std::vector<std::string> volumes_left_behind(const Json& pins, const Json& local
                                              const std::string& host);
 // The volumes that are older than their copies (volume_files.h).
 std::vector<std::string> volumes_rolled_back(const Json& local, const Json& parts);
+// A peer that was away has an older generation than the pinned one, and may be the only peer left. This gives its
+// generation the pins of all later ones, except those whose numbers are keys of `discarded`.
+void inherit_pins(Json& pins, int64_t serial, const Json& discarded);
+// Whether all that holds a generation, whose pins are `volumes`, is restores that are running on this host.
+bool awaits_only_restores(const Json& volumes, const Json& local, const std::string& host);
 // `parts` have been committed.
 void release_pins(Json& pins, const Json& local, const Json& parts, const std::string& host);
 

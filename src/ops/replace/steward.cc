@@ -11,6 +11,7 @@
 #include "lib/os/files.h"
 #include "node/agent/other_nodes.h"
 #include "ops/replace/lineage.h"
+#include "ops/replace/watchdog.h"
 
 namespace skerry::estate {
 namespace {
@@ -21,6 +22,8 @@ constexpr size_t kKeepers = 2, kMostNamedClaims = 3;
 constexpr int kIntervalsToReword = 10;
 constexpr int kIntervalsWhenFull = 50;  // Added to the pause, because each attempt fills the peer's flash again.
 constexpr seconds kGreetAgain{10}, kGreetAtRest{3600}, kToAnswerHello{5}, kAskServerAgain{5};
+constexpr Watchdog::Limits kStallLimits{.blocked = seconds(180), .attempt = seconds(3600)};
+constexpr const char* kStallMessage = "it is blocked or very slow: check the node's disks";
 
 // True if one of them names a box that has taken this one's place, which is noted then.
 bool hears_of_heir(const std::vector<Statement>& answers, const Holding& holding, const std::string& dir) {
@@ -150,13 +153,44 @@ std::string Steward::own_annotation(const char* key) {
   return node ? json::str(node->json(), {"metadata", "annotations", key}) : "";
 }
 
+// A peer that has restarted is tried again at once, unless it was full, which dates its failure ahead.
+bool Steward::note_peer_restarts(Keeper& keeper, const Holding& holding) {
+  bool has_any = false;
+  for (const auto& member : holding.members().items()) {
+    const std::string& name = member.key();
+    if (name == parts_.node_name) continue;
+    const Keeper::Seen seen = keeper.seen(name);
+    if (!seen.answers || std::exchange(hello_serials_[name], seen.hello_serial) == seen.hello_serial) continue;
+    if (failed_[name] <= parts_.clock.mono()) failed_.erase(name);
+    has_any = true;
+  }
+  return has_any;
+}
+
+// It runs on the watchdog's thread, and so does not use the ledger. The next tell() replaces the report.
+void Steward::report_stall() {
+  const std::string shown = own_annotation(api::estate::kState);
+  if (!is_enabled() || !parts_.in_touch() || shown.ends_with(kStallMessage)) return;
+  const std::string state = "behind since " + format_rfc3339(parts_.clock.now()) + ": " + kStallMessage;
+  const Json before = json::parse_json(own_annotation(api::estate::kFaults)).value_or(Json());
+  Json report = {{"state", api::estate::state_digest(state)}, {"faults", json::object_or_empty(json::find(before, "faults"))}};
+  report["faults"][fault::kFailed] = kStallMessage;
+  Json patch;
+  patch["metadata"]["annotations"][api::estate::kState] = state;
+  patch["metadata"]["annotations"][api::estate::kFaults] = json::dump(report);
+  (void)parts_.uplink.patch(api::kNodes, "", parts_.node_name, api::PatchType::kMerge, std::move(patch));
+}
+
 void Steward::run() {
+  Watchdog watchdog(kStallLimits, [this] { report_stall(); });
+  watchdog.begin_attempt();
   ledger_ = json::object_or_empty(json::parse_json(os::read_file(dir_ + "/ledger.json").value_or("")).value_or(Json()));
   MonoTime looked{};
   std::string complaint;
   for (std::unique_lock held(mutex_); !stopped_;) {
     const bool woken = std::exchange(woken_, false);
     held.unlock();
+    watchdog.begin_attempt();
     const Status followed = follow_server();
     if (!followed && std::exchange(complaint, followed.error().message) != followed.error().message)
       LOG_WARN("estate", "cannot load the node replacement configuration: " << complaint);
@@ -167,14 +201,18 @@ void Steward::run() {
       greet(*now, holding);
       const bool waits_for_keepers = woken && json::find(ledger_, "keepers").size() < kKeepers &&
                                      !is_recent(looked, parts_.clock.mono(), seconds(1));
-      if (waits_for_keepers || !is_recent(looked, parts_.clock.mono(), holding.every())) {
+      const bool may_recover = note_peer_restarts(*now, holding) && !json::find(ledger_, "faults").empty();
+      if (may_recover || waits_for_keepers || !is_recent(looked, parts_.clock.mono(), holding.every())) {
         verify(*now, holding);
         const Status deposited = deposit(*now, holding);
         record_state(find_faults(deposited, *now, holding), deposited, holding);
         tell();
         looked = parts_.clock.mono();
+      } else if (own_annotation(api::estate::kState).ends_with(kStallMessage)) {
+        tell();
       }
     }
+    watchdog.end_attempt();
     held.lock();
     changed_.wait_for(held, pause, [this] { return woken_ || stopped_; });
   }
@@ -410,7 +448,7 @@ Json Steward::find_faults(const Status& deposited, Keeper& keeper, const Holding
   const std::vector<std::string> keepers = json::strings(json::find(ledger_, "keepers"));
   add(fault::kFailed, deposited ? inventory_.trouble() : deposited.error().message);
   if (deposited) add(fault::kDamaged, verifier_.trouble(keepers));
-  add(fault::kSetAside, unique_backup_message(ledger_, holding));
+  add(fault::kSetAside, unique_backup_message(ledger_, inventory_.local(), holding));
   if (const Json entries = keeper.set_aside(own_annotation(kDiscardBackup)); !entries.empty())
     add(fault::kSetAside, describe_unique_backup(parts_.node_name, entries.back(), holding));
   if (!unverified_.empty())

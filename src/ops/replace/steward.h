@@ -62,6 +62,8 @@ class Steward {
   Json find_faults(const Status& deposited, Keeper& keeper, const Holding& holding);
   void record_state(const Json& faults, const Status& deposited, const Holding& holding);
   void tell();
+  void report_stall();
+  bool note_peer_restarts(Keeper& keeper, const Holding& holding);
   std::string listed_address(const std::string& node);
   std::string own_annotation(const char* key);
 
@@ -78,6 +80,7 @@ class Steward {
   Json told_patch_, recorded_causes_;
   std::vector<std::string> unverified_;     // Peers that were too slow at the last verification.
   std::map<std::string, MonoTime> failed_;  // keepers that had to be left out of a deposit
+  std::map<std::string, int64_t> hello_serials_;
 
   mutable Mutex mutex_;  // guards all below
   ConditionVariable changed_;

@@ -14,6 +14,7 @@
 #include "lib/crypto/sha256.h"
 #include "lib/os/project_quota.h"
 #include "node/common/files.h"
+#include "node/volumes/copy_number.h"
 #include "node/volumes/data_marks.h"
 #include "node/volumes/disk_file.h"
 #include "ops/backup/volumes/files.h"
@@ -23,7 +24,6 @@ namespace {
 
 // Deeper than a volume can be packed. Each level keeps a descriptor and its whole path, and a tenant makes the levels.
 constexpr int kDeepestStamped = 201;
-constexpr const char* kCopyNumberAttribute = "trusted.skerry.copy";
 
 os::Fd open_folder(const std::string& path) { return os::Fd(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)); }
 
@@ -79,13 +79,15 @@ Result<os::Fd> open_volume(const std::string& path, const std::string& scratch) 
 
 int64_t copy_number(int root) {
   char digits[18];
-  const ssize_t size = ::fgetxattr(root, kCopyNumberAttribute, digits, sizeof digits);
+  const ssize_t size = ::fgetxattr(root, agent::kCopyNumberAttribute, digits, sizeof digits);
+  if (size < 0 && errno != ENODATA) return agent::kNoCopyNumber;
   return size > 0 ? parse_int(std::string_view(digits, static_cast<size_t>(size))).value_or(0) : 0;
 }
 
 void raise_copy_number(int root, int64_t at_least) {
   const std::string digits = std::to_string(std::max(copy_number(root) + 1, at_least));
-  (void)::fsetxattr(root, kCopyNumberAttribute, digits.data(), digits.size(), 0);  // A read-only volume is copied too.
+  // A read-only volume is copied too.
+  (void)::fsetxattr(root, agent::kCopyNumberAttribute, digits.data(), digits.size(), 0);
 }
 
 bool may_be_empty(int root) {

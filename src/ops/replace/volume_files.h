@@ -20,7 +20,7 @@ std::string resting_stamp(const std::string& path);
 std::string stamp_of_files(int root);
 
 // An extended attribute of the volume's root that increases before each copy, and is rolled back with the files.
-// It is 0 for a volume that has not been copied, or cannot store it.
+// It is 0 for a volume that has not been copied, but see agent::kNoCopyNumber.
 int64_t copy_number(int root);
 void raise_copy_number(int root, int64_t at_least);
 

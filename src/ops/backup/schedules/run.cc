@@ -134,6 +134,15 @@ void ScheduleRun::report_vanished() {
     std::erase(vanished, backup.name());
     std::erase(missing, backup.name());
   }
+  // A repository that was only unmounted has its backups again.
+  if (const auto found = std::ranges::find(backups_.stored(), status_.text("lostBackup"), &StoredBackup::name);
+      found != backups_.stored().end() && !found->is_damaged) {
+    const auto newer = std::ranges::find_if(missing, [&](const std::string& name) {
+      const auto backup = StoredBackup::parse(name);
+      return backup && backup->taken > found->taken;
+    });
+    status_.set("lostBackup", newer == missing.end() ? "" : *newer);
+  }
   for (const std::string& name : vanished) {
     const auto backup = StoredBackup::parse(name);
     if (name != verified && name != listed.front() &&

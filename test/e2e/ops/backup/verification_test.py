@@ -191,6 +191,14 @@ for position in 0, 1:  # The newest backup, and the verified one before it.
     check(after["lastVerifiedBackup"] == after["backups"][0] and after["conditions"][0]["status"] == "True", "until a new one is verified")
 next(repository.rglob(oldest + ".tar.sealed")).unlink()
 check(oldest in next_backup()["missingBackups"] and "BackupMissing" not in health(), "an older one is only listed")
+index = next(repository.rglob(status()["backups"][0] + ".tar.sealed"))
+content = index.read_bytes()
+index.unlink()
+s.patch(NIGHTLY, {"spec": {"staleAfter": "1s"}})
+comes("the newest backup is away", lambda: "lostBackup" in status())
+index.write_bytes(content)
+comes("the schedule is ready when it returns", lambda: "lostBackup" not in status() and status()["conditions"][0]["status"] == "True")
+s.patch(NIGHTLY, {"spec": {"staleAfter": "1h"}})
 
 
 def install():
