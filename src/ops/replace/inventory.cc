@@ -306,7 +306,8 @@ std::string Inventory::copied_volumes(const Json& parts) const {
 std::vector<std::string> Inventory::lost_claims(const Json& parts) const {
   std::vector<std::string> claims;
   for (const auto& part : now_.items())
-    if (is_volume_key(part.key()) && parts.contains(part.key()) && json::str(part.value(), "stamp").empty() && !part.value().contains("restoring"))
+    if (is_volume_key(part.key()) && parts.contains(part.key()) && json::str(part.value(), "stamp").empty() &&
+        !part.value().contains("restoring"))
       claims.push_back(claim_of_part(part.value()));
   return claims;
 }

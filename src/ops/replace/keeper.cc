@@ -90,8 +90,10 @@ Status Keeper::note_restart(const Statement& hello, Member& from) const {
   const int64_t serial = json::integer(hello.says, "serial"), committed = json::integer(head->says, "serial");
   const Json last = read_note(commit_note_path(hello.deed));
   if (json::integer(last, "head") == committed && json::integer(last, "hello") != 0) {
-    if (serial != json::integer(last, "hello")) from.bytes_at_restart = static_cast<uint64_t>(json::integer(last, "bytes"));
-  } else if (!from.bytes_at_restart && (from.hello_serial != 0 || serial > committed || hello.deed.key != head->deed.key)) {
+    if (serial != json::integer(last, "hello"))
+      from.bytes_at_restart = static_cast<uint64_t>(json::integer(last, "bytes"));
+  } else if (!from.bytes_at_restart &&
+             (from.hello_serial != 0 || serial > committed || hello.deed.key != head->deed.key)) {
     from.bytes_at_restart = from.guard.bytes_of(from.shelf.list());
   }
   // A replacement has not seen this generation, or the host has an older backup of this node than it was given.
@@ -234,8 +236,10 @@ Status Keeper::commit(const Statement& asked, Member& from) const {
   from.was_offered_to_heir = false;
   from.has_committed_unguarded = is_unguarded(head);
   if (is_unguarded(head))
-    (void)write_note(commit_note_path(asked.deed), {{"head", json::integer(head.says, "serial")}, {"hello", from.hello_serial},
-     {"bytes", static_cast<int64_t>(from.guard.bytes_of(from.shelf.list()))}});
+    (void)write_note(commit_note_path(asked.deed),
+                     {{"head", json::integer(head.says, "serial")},
+                      {"hello", from.hello_serial},
+                      {"bytes", static_cast<int64_t>(from.guard.bytes_of(from.shelf.list()))}});
   return {};
 }
 

@@ -39,7 +39,8 @@ std::vector<std::string> volumes_rolled_back(const Json& local, const Json& part
   std::vector<std::string> keys;
   for (const auto& volume : json::object_or_empty(local).items()) {
     const int64_t number = json::integer(volume.value(), "copyNumber");
-    if (number != agent::kNoCopyNumber && number < json::integer(parts, {volume.key(), "copyNumber"})) keys.push_back(volume.key());
+    if (number != agent::kNoCopyNumber && number < json::integer(parts, {volume.key(), "copyNumber"}))
+      keys.push_back(volume.key());
   }
   return keys;
 }

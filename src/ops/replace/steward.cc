@@ -173,7 +173,8 @@ void Steward::report_stall() {
   if (!is_enabled() || !parts_.in_touch() || shown.ends_with(kStallMessage)) return;
   const std::string state = "behind since " + format_rfc3339(parts_.clock.now()) + ": " + kStallMessage;
   const Json before = json::parse_json(own_annotation(api::estate::kFaults)).value_or(Json());
-  Json report = {{"state", api::estate::state_digest(state)}, {"faults", json::object_or_empty(json::find(before, "faults"))}};
+  Json report = {{"state", api::estate::state_digest(state)},
+                 {"faults", json::object_or_empty(json::find(before, "faults"))}};
   report["faults"][fault::kFailed] = kStallMessage;
   Json patch;
   patch["metadata"]["annotations"][api::estate::kState] = state;
