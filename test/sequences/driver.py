@@ -45,6 +45,7 @@ def _run_round(shop: Shop, steps: list[str]) -> None:
         checks.health(shop)
         remedies.recover(shop)
     while shop.postponed:
+        shop.require("health", "no node reports disk pressure", lambda: not shop.has_disk_pressure())
         if not shop.postponed.pop()():
             shop.fail("remedy", "the action fails although all faults have ended")
         remedies.recover(shop)

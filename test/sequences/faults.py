@@ -74,8 +74,9 @@ def flipped_bit(shop: Shop, machine: Machine) -> None:
 def full_disk(shop: Shop, machine: Machine) -> None:
     ballast = Path(machine.data, "ballast")
     if machine not in shop.blank and not ballast.exists():
-        sh("fallocate", "-l", "1G", str(ballast), check=False)  # It fails, and keeps all that it got.
-        if shutil.disk_usage(machine.data).free > 1 << 20:
+        filled = sh("fallocate", "-l", "1G", str(ballast), check=False)  # It fails, and keeps all that it got.
+        # The node may release its reserve at once.
+        if filled.returncode == 0 or shutil.disk_usage(machine.data).free > 48 << 20:
             shop.fail("set-up", "the disk is not full")
 
 

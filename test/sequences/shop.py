@@ -129,6 +129,10 @@ class Shop:
                 and all(node.alive() and server.is_ready(node) for node in self.nodes)
                 and (len(self.servers) == 1 or sum(bool({"voter", "leader"} & set(map(str.lower, row))) for row in server.members()) == 3))
 
+    def has_disk_pressure(self) -> bool:
+        return any(one["type"] == "DiskPressure" and one["status"] == "True"
+                   for node in self.get("/api/v1/nodes").get("items", []) for one in node["status"]["conditions"])
+
     def command(self, *argv: str) -> subprocess.CompletedProcess[str]:
         return subprocess.run(["timeout", "150", *argv], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
 
