@@ -203,7 +203,8 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
              fits.error().message << ". Continuing with the remaining data because --accept-data-loss is set");
   }
   if (alone)
-    if (const Status begun = store::begin_epoch(*p->store_, state_file(layout)); !begun)
+    if (const Status begun = store::begin_epoch(*p->store_, state_file(layout), options.flag("accept-data-loss"));
+        !begun)
       LOG_WARN("server", "cannot record this start in the datastore: " << begun.error().message);
   TRY(mark_restored_volumes(layout, *p->store_, clock));
   pki_options.tls_sans = options.list("tls-san");

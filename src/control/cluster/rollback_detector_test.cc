@@ -105,5 +105,26 @@ TEST_CASE("rollback detector: a restore is no loss, even if the next server reco
   CHECK(s.lacks("till", "5.90000.90002.90002,seen!=A"));
 }
 
+TEST_CASE("rollback detector: accepting the loss replaces unreadable epochs") {
+  for (const bool is_member : {false, true}) {
+    RolledBackStore s;
+    s.stop(1);
+    const store::SqliteOptions file = s.options_of(1).store;
+    REQUIRE(store::Database::open(file.path, SQLITE_OPEN_READWRITE)
+                ->run("UPDATE log SET value='damaged' WHERE key='/skerry/epochs'"));
+    if (is_member) {
+      s.options.records_epochs = s.options.store.accept_loss = true;
+      s.start(1);
+      REQUIRE(replica::testing::eventually([&] { return store::epochs_of(s[1]).has_value(); }));
+      CHECK(s.lacks("till", "5.0.2.2,seen!=A"));
+    } else {
+      const auto single = store::open_sqlite_store(file, s.clock).value();
+      CHECK_FALSE(store::begin_epoch(*single, file.path));
+      REQUIRE(store::begin_epoch(*single, file.path, true));
+      CHECK(store::epochs_of(*single).value().size() == 1);
+    }
+  }
+}
+
 }  // namespace
 }  // namespace skerry::app

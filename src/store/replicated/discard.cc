@@ -5,6 +5,7 @@
 #include "lib/base/disk_info.h"
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
+#include "lib/os/checked_file.h"
 #include "lib/os/files.h"
 #include "store/replicated/message.h"
 #include "store/store/epochs.h"
@@ -14,7 +15,7 @@
 namespace skerry::replica {
 namespace {
 
-constexpr char kWriteListEnding[] = ".writes", kPlainWrite[] = "put ";
+constexpr char kWriteListEnding[] = ".writes", kPlainWrite[] = "put ", kListedKeys[] = "keys ";
 
 struct DiscardVerdict {
   bool lacks_committed = false, needs_store = false;
@@ -109,11 +110,19 @@ Status save_with_entries(const Options& options, store::Copy& copy, const std::v
   return {};
 }
 
+// The line of the list that keeps its encrypted values readable after a key rotation. Empty if the user has the keys.
+Result<std::string> encryption_keys_line(const std::string& store_path) {
+  const std::string file = store_path.substr(0, store_path.rfind('/') + 1) + "encryption-config.json";
+  if (!os::exists(file)) return std::string();
+  const std::string keys = TRY(os::read_checked(file));
+  return kListedKeys + base64_encode(keys) + "\n";
+}
+
 }  // namespace
 
 Result<bool> keep_discarded_writes(const Options& options, store::Copy& copy, const raft::Discard& discard) {
   if (copy.applied().index == 0) return true;
-  const DiscardVerdict verdict = TRY(judge_discard(options, copy, discard));
+  DiscardVerdict verdict = TRY(judge_discard(options, copy, discard));
   if (verdict.lacks_committed) return false;
   if (options.replaced_store.empty()) return true;
   const std::string unconfirmed = options.store.path + store::kUnconfirmedSuffix + std::to_string(verdict.last_write);
@@ -122,13 +131,13 @@ Result<bool> keep_discarded_writes(const Options& options, store::Copy& copy, co
     const std::string file = verdict.needs_store ? unconfirmed : options.replaced_store;
     const Status saved = save_with_entries(options, copy, discard.unapplied, file);
     remove_discard_draft(options);
-    if (verdict.needs_store) {
-      TRY(Status(saved));
+    if (saved && verdict.needs_store) {
       LOG_WARN("store", unconfirmed_write_note(file));
     } else if (saved) {
       LOG_INFO("store", "the data that the leader replaces stays in " << file);
     } else {
       LOG_WARN("store", "cannot keep the data that the leader replaces in " << file << ": " << saved.error().message);
+      if (verdict.needs_store) verdict.write_list.insert(0, TRY(encryption_keys_line(options.store.path)));
     }
   }
   if (!verdict.write_list.empty()) {
@@ -155,9 +164,10 @@ std::vector<std::string> unconfirmed_write_notes(const std::string& path) {
 bool lists_plaintext_writes(const std::string& file, const store::Cipher& cipher) {
   if (!file.ends_with(kWriteListEnding)) return false;
   const auto text = os::read_file(file);
-  return !text || std::ranges::any_of(cipher.prefixes(), [&](const std::string& prefix) {
-    return text->find(kPlainWrite + prefix) != std::string::npos;
-  });
+  return !text || text->starts_with(kListedKeys) ||
+         std::ranges::any_of(cipher.prefixes(), [&](const std::string& prefix) {
+           return text->find(kPlainWrite + prefix) != std::string::npos;
+         });
 }
 
 }  // namespace skerry::replica

@@ -4,6 +4,7 @@
 
 #include <fstream>
 
+#include "lib/os/checked_file.h"
 #include "lib/os/files.h"
 #include "store/raft/log_files.h"
 #include "store/replicated/message.h"
@@ -181,6 +182,19 @@ TEST_CASE("discard: a member that stopped within a takeover accepts a snapshot o
   CHECK(keep_discarded_writes(own, *copy, discard).value());
   REQUIRE(copy->apply_flush({}, true, {2, 5, 51}));
   CHECK_FALSE(keep_discarded_writes(own, *copy, discard).value());
+}
+
+TEST_CASE("discard: a member that cannot copy its store lists the encryption keys and catches up") {
+  ImagedCluster c;
+  c.leave_uncommitted_write(true);
+  c.continue_without_first(c.stored_log(c.first).head().term, false);
+  const std::string path = c.options_of(c.first).store.path;
+  const std::string copy = path + "-unconfirmed." + std::to_string(store::kept_revisions(path).value().newest + 1);
+  std::filesystem::create_directories(copy + "/obstacle");
+  REQUIRE(os::write_checked(c.home(c.first) + "/encryption-config.json", "{}\n", 0600));
+  c.start(c.first);
+  REQUIRE(eventually([&] { return c[c.first].get("/other").has_value(); }));
+  CHECK(os::read_file(copy + ".writes").value_or("") == "keys e30K\nencrypted /unique eQ==\n");
 }
 
 }  // namespace

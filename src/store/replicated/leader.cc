@@ -138,9 +138,11 @@ Status Leader::flush(Kind kind, MonoTime now) {
     std::vector<store::Value> values = parts_.copy.heartbeats(0);
     // As part of the takeover, the epoch is there before this leader answers anybody.
     if (kind == Kind::kTakeover && parts_.options.records_epochs) {
-      if (const auto earlier = store::epochs_of(parts_.copy)) {
+      const auto earlier = store::epochs_of(parts_.copy);
+      if (earlier || (parts_.options.store.accept_loss && parts_.node.members().size() == 1)) {
         const auto origin = static_cast<int64_t>(parts_.node.identity().cluster);
-        std::string epochs = store::with_new_epoch(*earlier, term_.ahead.last_write, form.revision, origin);
+        std::string epochs =
+            store::with_new_epoch(earlier.value_or(store::Epochs()), term_.ahead.last_write, form.revision, origin);
         values.push_back({store::kEpochsKey, ++form.revision, make_bytes(std::move(epochs))});
       }
     }

@@ -62,7 +62,8 @@ bool contradicts(const Epochs& epochs, const Observation& seen) {
 
 bool was_restored_since(const Epochs& epochs, const Observation& seen) {
   const int64_t newest_seen = std::max({seen.epoch_start, seen.revision, seen.last_write});
-  Epoch previous;
+  // What came before a full list is unknown. A shorter one may follow the restore of a snapshot without epochs.
+  Epoch previous = epochs.size() < kMostEpochs ? Epoch() : epochs.front();
   for (const Epoch& epoch : epochs) {
     if (epoch.start - epoch.last_write >= kRestoreJump && epoch.start > newest_seen) return true;
     // The restored store was written to before this epoch began, for example by an earlier version.
@@ -101,17 +102,18 @@ Result<int64_t> last_complete_write(const std::string& path) {
       TRY(db.number("SELECT ifnull((SELECT value FROM meta WHERE name='before_flush'), (SELECT max(id) FROM log))")));
 }
 
-Status begin_epoch(Store& store, const std::string& path) {
+Status begin_epoch(Store& store, const std::string& path, bool accept_loss) {
   const int64_t last_write = TRY(kept_revisions(path)).newest, start = store.revision();
   // A server that keeps failing to start must not push all other epochs out of the list.
   if (const Result<Value> stored = store.get(kEpochsKey); stored && stored->revision == start) return {};
-  const Epochs epochs = TRY(epochs_of(store));
+  const Result<Epochs> epochs = epochs_of(store);
+  if (!epochs && !accept_loss) return epochs.error();
   auto db = TRY(Database::open(path, SQLITE_OPEN_READONLY));
   const int64_t origin = TRY(db.number("SELECT value FROM meta WHERE name='bound'"));
   Transaction transaction;
   transaction.deletes = true;  // A full store accepts it too.
-  transaction.operations.push_back(
-      {Operation::Kind::kPut, kEpochsKey, make_bytes(with_new_epoch(epochs, last_write, start, origin))});
+  transaction.operations.push_back({Operation::Kind::kPut, kEpochsKey,
+                                    make_bytes(with_new_epoch(epochs.value_or(Epochs()), last_write, start, origin))});
   TRY(store.commit(std::move(transaction)));
   return {};
 }

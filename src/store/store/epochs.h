@@ -52,7 +52,7 @@ Result<Epochs> epochs_of(Store& store);
 Result<Epochs> epochs_in_file(const std::string& path);
 // The newest revision in a member's store, without the heartbeats of a flush of which it has only the first parts.
 Result<int64_t> last_complete_write(const std::string& path);
-// For a single server's store at `path`, before its first write.
-Status begin_epoch(Store& store, const std::string& path);
+// For a single server's store at `path`, before its first write. `accept_loss` replaces an unreadable list.
+Status begin_epoch(Store& store, const std::string& path, bool accept_loss = false);
 
 }  // namespace skerry::store

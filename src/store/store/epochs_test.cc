@@ -32,5 +32,13 @@ TEST_CASE("epochs: one that has dropped out of the list proves nothing") {
   CHECK(contradicts(epochs, {7, 150, 150, 150}));
 }
 
+TEST_CASE("epochs: dropping the oldest ones does not look like a restore") {
+  Epochs epochs = parse_epochs("7.0.0.41");
+  for (int64_t start = 65'536; start < 20'000'000; start += 65'536)
+    epochs = parse_epochs(with_new_epoch(epochs, start, start, 41));
+  CHECK_FALSE(was_restored_since(epochs, {5, 0, 2, 2}));
+  CHECK(was_restored_since(parse_epochs("8.2000000.2000000.41"), {5, 0, 2, 2}));
+}
+
 }  // namespace
 }  // namespace skerry::store
