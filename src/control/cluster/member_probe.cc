@@ -4,9 +4,12 @@
 #include <optional>
 #include <string>
 
+#include "control/cluster/roll_call.h"
 #include "lib/base/thread.h"
+#include "lib/json/json.h"
 #include "store/raft/witness/errands.h"
 #include "store/raft/witness/place.h"
+#include "store/raft_transport/wire.h"
 
 namespace skerry::app {
 namespace {
@@ -47,6 +50,17 @@ std::set<raft::MemberId> probe_members(const raft::NodeStatus& status, const pee
       alive.insert(member.id);
   }
   return alive;
+}
+
+std::set<raft::MemberId> without_heartbeat(std::set<raft::MemberId> servers, store::Store& store, int64_t revision,
+                                           const Clock& clock, milliseconds patience) {
+  for (const MonoTime deadline = clock.mono() + patience;; sleep_for(kProbePollInterval)) {
+    const store::Page page = store.read(KnownServer::kPrefix).value_or(store::Page());
+    for (const store::Value& heartbeat : page.values)
+      if (heartbeat.value && heartbeat.revision > revision)
+        servers.erase(peers::parse_id(json::str(json::parse_json(*heartbeat.value).value_or(Json()), "member")));
+    if (servers.empty() || clock.mono() >= deadline) return servers;
+  }
 }
 
 }  // namespace skerry::app

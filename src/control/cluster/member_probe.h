@@ -6,6 +6,7 @@
 #include "lib/base/clock.h"
 #include "store/raft/node.h"
 #include "store/raft_transport/tls_transport.h"
+#include "store/store/store.h"
 
 namespace skerry::app {
 
@@ -13,5 +14,9 @@ namespace skerry::app {
 // about three if a member has just died.
 std::set<raft::MemberId> probe_members(const raft::NodeStatus& status, const peers::TlsTransport& transport,
                                        const Clock& clock);
+
+// Waits for each of `servers` to write a heartbeat (presence.h) after `revision`. Returns those that did not in time.
+std::set<raft::MemberId> without_heartbeat(std::set<raft::MemberId> servers, store::Store& store, int64_t revision,
+                                           const Clock& clock, milliseconds patience);
 
 }  // namespace skerry::app

@@ -18,6 +18,7 @@ namespace skerry::app {
 namespace {
 
 constexpr milliseconds kLookAtMembers{500}, kToChangeMembers{20'000}, kToTellOfItself{2000}, kToHandOver{2000};
+constexpr milliseconds kToWriteHeartbeat{4000};
 
 bool is_among(const std::vector<raft::MemberId>& ids, raft::MemberId id) { return std::ranges::count(ids, id) > 0; }
 
@@ -182,7 +183,15 @@ Json Membership::list() const {
 }
 
 Json Membership::probe() const {
-  const std::set<raft::MemberId> alive = probe_members(node().status(), *member_.transport, clock_);
+  const int64_t revision = member_.store->revision();
+  std::set<raft::MemberId> alive = probe_members(node().status(), *member_.transport, clock_), voters;
+  for (const raft::Member& member : node().members())
+    if (member.kind == raft::Kind::kVoter && member.id != node().identity().id && alive.contains(member.id))
+      voters.insert(member.id);
+  // A voter that cannot follow the leader still greets. Only a server that follows it sees the others' heartbeats.
+  if (health() && node().leadership().leader != 0)
+    for (const raft::MemberId id : without_heartbeat(voters, *member_.store, revision, clock_, kToWriteHeartbeat))
+      alive.erase(id);
   Json out = list();
   for (Json& row : out["members"])
     if (std::ranges::count(alive, json::str(row, "id"), peers::id_text) == 0) row["state"] = "silent";

@@ -1,0 +1,28 @@
+#include "control/cluster/member_probe.h"
+
+#include <doctest/doctest.h>
+
+#include "control/cluster/roll_call.h"
+#include "store/raft_transport/wire.h"
+#include "store/replicated/testing.h"
+
+namespace skerry::app {
+namespace {
+
+TEST_CASE("member probe: only a new heartbeat shows that a server serves") {
+  replica::testing::Cluster c;
+  c.found(1);
+  store::Store& datastore = c[c.leader()];
+  const auto beat = [&](uint16_t id) {
+    const KnownServer server{"server", "192.0.2.1", id, peers::id_text(id)};
+    store::Transaction write;
+    write.operations.push_back({store::Operation::Kind::kPut, server.key(), make_bytes(server.value())});
+    return datastore.commit(std::move(write)).value();
+  };
+  const int64_t revision = beat(2);
+  beat(3);
+  CHECK(without_heartbeat({2, 3, 4}, datastore, revision, c.clock, milliseconds(0)) == std::set<raft::MemberId>{2, 4});
+}
+
+}  // namespace
+}  // namespace skerry::app
