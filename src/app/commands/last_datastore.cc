@@ -26,12 +26,13 @@ bool may_have_other_servers(const Layout& layout) {
   });
 }
 
-bool may_have_agents(const Layout& layout, const DatastoreEvidence& evidence) {
+bool may_have_agents_or_sites(const Layout& layout, const DatastoreEvidence& evidence) {
   const std::string prefix = "/registry/nodes/";
   bool found = false;
   const Status read = store::read_store(state_file(layout), [&](std::string_view key, int64_t, std::string_view value) {
     if (key.starts_with(prefix) && key != prefix + evidence.node_name)
       found |= departure::is_installed_agent(json::parse_json(value).value_or(Json()));
+    found |= key.starts_with("/registry/sites.skerry.io/");
     return Status();
   });
   return found || !read;
@@ -42,10 +43,9 @@ bool is_last_datastore(const Layout& layout, const DatastoreEvidence& evidence) 
   if (is_member(layout)) {
     const MemberNote note = read_member_note(layout).value_or(MemberNote());
     if (note.stage == MemberNote::Stage::kRemoved) return note.about == kDiverged;
-    if (evidence.has_current_peer) return false;
-    if (may_have_other_servers(layout)) return true;
+    if (may_have_other_servers(layout)) return !evidence.has_current_peer;
   }
-  return may_have_agents(layout, evidence);
+  return may_have_agents_or_sites(layout, evidence);
 }
 
 }  // namespace

@@ -18,9 +18,12 @@ std::string last_heartbeat(const Json& node) {
 
 bool has_current_peer(const Json& members) {
   const auto& rows = json::list_of(members, "members");
-  return std::any_of(rows.begin(), rows.end(), [](const Json& member) {
+  std::string own_name;
+  for (const Json& member : rows)
+    if (json::str(member, "state") == "self") own_name = json::str(member, "name");
+  return std::any_of(rows.begin(), rows.end(), [&](const Json& member) {
     const std::string role = json::str(member, "role");
-    return json::str(member, "state") == "heard" &&
+    return json::str(member, "state") == "heard" && json::str(member, "name") < own_name &&
            (role == "leader" || (role == "voter" && json::integer(member, "behind", -1) == 0));
   });
 }

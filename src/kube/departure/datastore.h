@@ -5,7 +5,8 @@
 
 namespace skerry::departure {
 
-// Whether the probed member list shows another server with all committed writes.
+// Whether the probed member list shows another server with all committed writes. Only one whose name sorts before
+// this server's counts, so that servers which are uninstalled at the same time do not rely on each other.
 bool has_current_peer(const Json& members);
 
 // The merge patch with which an agent records on its Node that it was uninstalled. Its next report voids that.

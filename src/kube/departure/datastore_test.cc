@@ -6,13 +6,15 @@ namespace skerry::departure {
 namespace {
 
 TEST_CASE("departure: only a live server with all writes can stand in for a datastore") {
-  const auto is_current = [](const char* role, const char* state, const Json& behind = {}) {
+  const auto is_current = [](const char* role, const char* state, const Json& behind = {}, const char* name = "a") {
     Json list;
-    list["members"].push_back(Json{{"role", role}, {"state", state}, {"behind", behind}});
+    list["members"].push_back(Json{{"name", name}, {"role", role}, {"state", state}, {"behind", behind}});
+    list["members"].push_back(Json{{"name", "b"}, {"state", "self"}});
     return has_current_peer(list);
   };
   CHECK(is_current("leader", "heard"));
   CHECK(is_current("voter", "heard", 0));
+  CHECK_FALSE(is_current("leader", "heard", 0, "c"));
   CHECK_FALSE(is_current("leader", "self", 0));
   CHECK_FALSE(is_current("voter", "silent", 0));
   CHECK_FALSE(is_current("voter", "heard", 3));

@@ -53,6 +53,10 @@ step "remove"
 out=$(on shop skerry-uninstall.sh 2>&1) || fail "uninstall of the site: $out"
 on shop test -x /usr/bin/skerry -a -x /usr/share/skerry/install.sh || fail "uninstall removed the package's files"
 out=$(on hub skerry-hub-uninstall.sh 2>&1) || fail "uninstall of the hub: $out"
+says "kept /var/lib/skerry/server-uninstalled" # The hub still has the Site.
+on hub test -s /var/lib/skerry/server-uninstalled/state.db || fail "the datastore of a hub with a Site is gone"
+on hub rm -r /var/lib/skerry/server-uninstalled
+on hub rmdir /var/lib/skerry
 [ "$(on hub systemctl is-active skerry-witness)" = active ] || fail "the witness went with the hub"
 out=$(on hub skerry-witness-uninstall.sh 2>&1) || fail "uninstall of the witness: $out"
 for name in hub shop; do

@@ -34,8 +34,9 @@ check(server.ask("GET", MAPS + "/order")[0] == 200, "the directory brings the cl
 show_to_node(server, "afterwards", till)
 check(not keeps_datastore(till, "--server", server.url) and not keeps_datastore(server), "nothing stays if the agent is uninstalled first")
 
-first, second = lan.servers(2)
-lan.until("two servers work", lambda: second.write("order"))
-check(not keeps_datastore(first), "a datastore that another server has is deleted")
-check(keeps_datastore(second), "but not while that server does not answer")
+first, second, third = sorted(lan.servers(3), key=lambda machine: machine.name)
+lan.until("three servers work", lambda: all(machine.write("order-" + machine.name) for machine in (first, second, third)))
+check(not keeps_datastore(third), "a datastore that another server has is deleted")
+check(keeps_datastore(first), "but not by the first server by name, on which the others rely")
+check(keeps_datastore(second), "nor while that server does not answer")
 done()
