@@ -2,7 +2,10 @@
 
 #include <algorithm>
 
+#include "kube/api/local_path.h"
+#include "kube/api/replication.h"
 #include "lib/base/strings.h"
+#include "lib/crypto/primitives.h"
 
 namespace skerry::api::volume_generation {
 namespace {
@@ -19,12 +22,31 @@ std::optional<SavedVolume> SavedVolume::parse(const std::string& name, std::stri
   if (!is_dns_subdomain(name) || fields.size() < 2 || fields.size() > 3 ||
       !std::ranges::all_of(fields, [](const auto& field) { return is_dns_subdomain(field); }))
     return std::nullopt;
-  return SavedVolume{name, std::string(fields[0]), parse_generation(std::string(fields[1])),
-                     fields.size() == 3 ? std::string(fields[2]) : ""};
+  const auto parts = split(fields[1], '.');
+  if (parts.size() > 2 || (parts.size() == 2 && !is_dns_label(parts[1]))) return std::nullopt;
+  return SavedVolume{name, std::string(fields[0]), parse_generation(std::string(parts[0])),
+                     fields.size() == 3 ? std::string(fields[2]) : "", parts.size() == 2 ? std::string(parts[1]) : ""};
 }
 
 std::string SavedVolume::text() const {
-  return claim_uid + "/" + std::to_string(generation) + (node.empty() ? "" : "/" + node);
+  return claim_uid + "/" + std::to_string(generation) + (proof.empty() ? "" : "." + proof) +
+         (node.empty() ? "" : "/" + node);
+}
+
+std::string origin_of(const Json& volume) {
+  const std::string origin = json::str(volume, {"metadata", "annotations", kOrigin});
+  return origin.empty() ? json::str(volume, {"metadata", "uid"}) : origin;
+}
+
+std::string proof_for(const Json& volume, const SavedVolume& saved, const std::string& node) {
+  constexpr size_t kProofBytes = 16;
+  const std::string report = saved.name + "/" + saved.claim_uid + "/" + std::to_string(saved.generation) + "/" + node;
+  return hex_encode(crypt::hmac_sha256(origin_of(volume), report).substr(0, kProofBytes));
+}
+
+bool is_stored_on(const Json& volume, const std::string& node) {
+  const auto record = replication::record_of(volume);
+  return record ? record->find(node) != nullptr : local_path::node_of(volume) == node;
 }
 
 int64_t generation_of(const Json& volume) {

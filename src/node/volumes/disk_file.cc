@@ -168,7 +168,9 @@ bool grows_offline(const std::string& file, int64_t bytes) {
 Status mount_disk_file(const std::string& file, int64_t bytes, const VolumeUse& use) {
   if (is_mount_point(use.directory)) return {};
   const DiskHead head = TRY(read_disk_head(file));
-  if (head.has_idle_orphan_file && !head.ext4_damaged && !TRY(os::find_loop_device(file))) remove_orphan_file(file);
+  if (use.kind == kSynchronousKind && head.has_idle_orphan_file && !head.ext4_damaged &&
+      !TRY(os::find_loop_device(file)))
+    remove_orphan_file(file);
   const bool grows_now = grows_offline(file, bytes);
   if ((grows_now || head.ext4_damaged) && !TRY(os::find_loop_device(file))) {
     TRY(check_ext(file, true));

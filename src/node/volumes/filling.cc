@@ -5,6 +5,7 @@
 
 #include <cerrno>
 
+#include "kube/api/saving_holder.h"
 #include "kube/api/volume_copy.h"
 #include "kube/api/volume_data.h"
 #include "kube/api/volume_snapshot.h"
@@ -67,7 +68,8 @@ Status set_confirmed_restore_stage(const std::string& path, const std::string& r
 
 Status check_restore_finished(const VolumeUse& use) {
   if (is_for_restore(use)) return {};
-  if (api::volume_data::is_being_restored(use.claim) || restore_stage_in(use.directory) == RestoreStage::kFilling)
+  if ((api::volume_data::is_being_restored(use.claim) && !use.pod.contains(api::volume_copy::kSavesOnly)) ||
+      restore_stage_in(use.directory) == RestoreStage::kFilling)
     return Error(Reason::kGone,
                  "claim " + json::str(use.claim, {"metadata", "name"}) +
                      ": its restore has not finished. If `skerry backup restore` has exited, run it again");

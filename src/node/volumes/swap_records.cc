@@ -21,9 +21,14 @@ constexpr std::string_view kSwapRecordSuffix = ".record";
 std::string swapped_name(const Json& volume) { return json::str(volume, {"metadata", "name"}); }
 std::string bound_claim_uid(const Json& volume) { return json::str(volume, {"spec", "claimRef", "uid"}); }
 
+bool is_trusted_record(const Json& volume, const SavedVolume& saved) {
+  return saved.node.empty() || saved.proof == volume_generation::proof_for(volume, saved, saved.node);
+}
+
 }  // namespace
 
-SwapRecords::SwapRecords(const AgentOptions& options) : directory_(storage_directory_of(options) + "/swapped/") {}
+SwapRecords::SwapRecords(const AgentOptions& options)
+    : directory_(storage_directory_of(options) + "/swapped/"), node_name_(options.node_name) {}
 
 std::string SwapRecords::file_of(const std::string& volume) const {
   return directory_ + volume + std::string(kSwapRecordSuffix);
@@ -52,9 +57,11 @@ Status SwapRecords::save(const Json& volume) const {
   const bool is_released = claim.empty() || !returns_to(volume).empty() ||
                            claim == json::str(volume, {"metadata", "annotations", api::volume_data::kReplacedBy});
   if (generation_of(volume) == 0 || is_released) return {};
-  const SavedVolume saved{swapped_name(volume), claim, generation_of(volume)};
+  SavedVolume saved{swapped_name(volume), claim, generation_of(volume)};
+  saved.proof = volume_generation::proof_for(volume, saved, node_name_);
   const auto before = read(saved.name);
-  return before && (*before == saved || before->generation > saved.generation) ? Status() : write(saved);
+  if (!before || !is_trusted_record(volume, *before)) return write(saved);
+  return *before == saved || before->generation > saved.generation ? Status() : write(saved);
 }
 
 Status SwapRecords::save_successors(const std::vector<SavedVolume>& elsewhere,
@@ -65,7 +72,9 @@ Status SwapRecords::save_successors(const std::vector<SavedVolume>& elsewhere,
     for (const SavedVolume& other : known) {
       if (other.name == successor.name && other.node.empty()) return false;
       if (&other == &successor || other.claim_uid != successor.claim_uid) continue;
-      if (other.generation >= successor.generation) return false;
+      // One node's report, which may be false, does not displace that of another.
+      const bool is_comparable = other.node.empty() || other.node == successor.node || other.name == successor.name;
+      if (is_comparable && other.generation >= successor.generation) return false;
       has_older = has_older || other.node.empty();
     }
     return has_older;
@@ -84,7 +93,8 @@ Status SwapRecords::save_successors(const std::vector<SavedVolume>& elsewhere,
 Status SwapRecords::admit(const Json& volume, const Json& claim) const {
   if (const Json& shown = api::find_condition(claim, volume_generation::kSuperseded); !shown.is_null())
     return Error(Reason::kGone, json::str(shown, "message"));
-  const auto saved = list();
+  auto saved = list();
+  std::erase_if(saved, [&](const SavedVolume& one) { return !is_trusted_record(volume, one); });
   if (const auto* newer = volume_generation::successor_of(volume, saved))
     return Error(Reason::kGone, "the newer volume " + newer->name + " has replaced it. Follow the claim's condition " +
                                     volume_generation::kSuperseded + ", or create the pod again if it has none");
@@ -94,7 +104,7 @@ Status SwapRecords::admit(const Json& volume, const Json& claim) const {
 
 Status SwapRecords::check_owner(const Json& volume) const {
   const auto saved = read(swapped_name(volume));
-  if (!saved ||
+  if (!saved || !is_trusted_record(volume, *saved) ||
       json::str(volume, {"spec", "claimRef", "name"}) != api::volume_data::staging_claim_name(saved->claim_uid))
     return {};
   return Error(Reason::kGone, "the claim with the UID " + saved->claim_uid +

@@ -21,6 +21,7 @@ class SwapRecords {
   Status save(const Json& volume) const;
   // Records the volumes of other nodes that have replaced one of this node, for as long as it has a volume of that
   // claim. Pods then wait even if those nodes are off after a restore of the datastore.
+  // A proof can only be checked against a PersistentVolume, so that happens when a record is used.
   Status save_successors(const std::vector<api::volume_generation::SavedVolume>& elsewhere,
                          const std::function<bool(const std::string& claim_uid)>& has_volume_of) const;
   // Before a pod gets the volume. Gone if the datastore has forgotten a swap of it. Otherwise it saves the volume.
@@ -36,7 +37,7 @@ class SwapRecords {
   std::optional<api::volume_generation::SavedVolume> read(const std::string& volume) const;
   Status write(const api::volume_generation::SavedVolume& saved) const;
 
-  const std::string directory_;
+  const std::string directory_, node_name_;
 };
 
 }  // namespace skerry::agent

@@ -2,6 +2,7 @@
 
 #include "kube/api/pod_mounts.h"
 #include "kube/api/replication.h"
+#include "kube/api/saving_holder.h"
 #include "kube/api/storage.h"
 #include "kube/api/volume_copy.h"
 #include "kube/api/volume_data.h"
@@ -24,6 +25,8 @@ Json pod_for_drivers(const Json& pod) {
   for (const char* key : {"serviceAccountName", "securityContext"}) part["spec"][key] = json::find(pod, {"spec", key});
   if (!holding_container(pod)) return part;
   part["holder"] = true;
+  if (json::find(pod, {"metadata", "annotations"}).contains(api::volume_copy::kSavesOnly))
+    part[api::volume_copy::kSavesOnly] = true;
   if (json::find(pod, {"metadata", "annotations"}).contains(api::volume_data::kRestoring)) part["restores"] = true;
   return part;
 }

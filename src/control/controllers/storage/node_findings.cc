@@ -40,17 +40,28 @@ std::vector<std::string> claims_saved_on(const api::Object& node) {
   return claims;
 }
 
-std::string describe_newer_volume(const Json& volume, const std::vector<api::ObjectPtr>& nodes) {
+std::vector<volume_generation::SavedVolume> trusted_reports(const Json& volume,
+                                                            const std::vector<api::ObjectPtr>& nodes) {
   std::vector<volume_generation::SavedVolume> saved;
   std::vector<volume_generation::SavedVolume> second_hand;
-  for (const api::ObjectPtr& node : nodes)
-    for (const auto& one : volume_generation::saved_on(node->json())) {
-      if (one.node.empty()) saved.push_back({one.name, one.claim_uid, one.generation, node->key()});
-      else second_hand.push_back(one);
+  for (const api::ObjectPtr& node : nodes) {
+    if (volume.is_null() || !node->contains(volume_generation::kSaved)) continue;
+    for (auto one : volume_generation::saved_on(node->json())) {
+      const bool is_first_hand = one.node.empty();
+      if (is_first_hand) one.node = node->key();
+      if (one.proof == volume_generation::proof_for(volume, one, one.node) ||
+          (is_first_hand && volume_generation::is_stored_on(volume, one.node)))
+        (is_first_hand ? saved : second_hand).push_back(std::move(one));
     }
+  }
   // The first of equals is chosen, and the message must not depend on the order of `nodes`.
   for (auto* list : {&saved, &second_hand}) std::ranges::sort(*list, {}, &volume_generation::SavedVolume::node);
   saved.insert(saved.end(), second_hand.begin(), second_hand.end());
+  return saved;
+}
+
+std::string describe_newer_volume(const Json& volume, const std::vector<api::ObjectPtr>& nodes) {
+  const auto saved = trusted_reports(volume, nodes);
   const auto* newer = volume_generation::successor_of(volume, saved);
   if (newer == nullptr) return "";
   const std::string annotate = "`kubectl annotate --overwrite pv " + json::str(volume, {"metadata", "name"}) + " ";

@@ -6,11 +6,15 @@
 #include <vector>
 
 #include "kube/api/object.h"
+#include "kube/api/volume_generation.h"
 
 namespace skerry::controllers {
 
 // The UIDs of the claims for which the node has saved a volume (kube/api/volume_generation.h).
 std::vector<std::string> claims_saved_on(const api::Object& node);
+// The reports that have a proof for `volume`, or are first-hand from a node that stores it. Each names a node.
+std::vector<api::volume_generation::SavedVolume> trusted_reports(const Json& volume,
+                                                                 const std::vector<api::ObjectPtr>& nodes);
 // The message of the condition VolumeSuperseded for the claim of `volume`, or an empty string.
 std::string describe_newer_volume(const Json& volume, const std::vector<api::ObjectPtr>& nodes);
 // The reason of the condition VolumeMissing for the claim of a local-path `volume`, or an empty string.

@@ -3,7 +3,9 @@
 #include <doctest/doctest.h>
 
 #include "control/controllers/storage/local_path_plan.h"
+#include "control/controllers/storage/restored_record.h"
 #include "control/controllers/storage/returning_volume.h"
+#include "control/controllers/storage/synchronous_volume.h"
 #include "kube/api/volume_data.h"
 #include "kube/api/volume_generation.h"
 
@@ -32,7 +34,7 @@ TEST_CASE("node findings: a volume that a reinstalled node does not list is miss
 TEST_CASE("node findings: a node's report chooses no path, no command and no volume of another claim") {
   const Json node = Json::parse(R"({"metadata":{"name":"n","annotations":{"skerry.io/local-path":"/s"}}})");
   Json claim = Json::parse(R"({"metadata":{"namespace":"a","name":"b","uid":"1"}})");
-  const auto rebuilt = [&](const char* name) { return rebuilt_volume(name, claim, local_path_class(), node, {}); };
+  const auto rebuilt = [&](const char* name) { return rebuilt_volume(name, claim, local_path_class(), node, {}, {}); };
   const Json volume = rebuilt("pvc-2").value_or(Json());
   CHECK(json::str(volume, {"spec", "local", "path"}) == "/s/pvc-2_a_restore-1");
   CHECK(api::volume_data::state_of_volume(volume) == api::volume_data::State::kCreated);
@@ -40,4 +42,14 @@ TEST_CASE("node findings: a node's report chooses no path, no command and no vol
   CHECK(!api::volume_generation::SavedVolume::parse("pvc-2", "1/5/n --all"));
   claim["metadata"]["namespace"] = "other";
   CHECK(!returning_volume(volume, claim));
+}
+
+TEST_CASE("node findings: a rebuilt synchronous volume asks each node that has it") {
+  const Json node = Json::parse(R"({"metadata":{"name":"a"}})");
+  const Json claim = Json::parse(R"({"metadata":{"namespace":"n","name":"c","uid":"1"}})");
+  const std::vector<api::volume_generation::SavedVolume> reports{
+      {"pvc-2", "1", 5, "a"}, {"pvc-2", "1", 5, "b"}, {"pvc-2", "1", 5, "b"}, {"pvc-3", "1", 4, "c"}};
+  const Json volume = rebuilt_volume("pvc-2", claim, synchronous_class(), node, reports, {}).value_or(Json());
+  const auto record = api::replication::record_of(volume).value_or(api::replication::Record());
+  CHECK(awaited_copies(volume, record) == std::vector<std::string>{"a", "b"});
 }

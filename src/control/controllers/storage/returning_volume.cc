@@ -12,7 +12,7 @@
 namespace skerry::controllers {
 
 Result<Json> rebuilt_volume(const std::string& name, const Json& claim, const Json& storage_class, const Json& node,
-                            WallTime now) {
+                            const std::vector<api::volume_generation::SavedVolume>& reports, WallTime now) {
   constexpr std::string_view kPrefix = "pvc-";
   if (!name.starts_with(kPrefix) || !is_dns_label(name))
     return Error(Reason::kInvalid, in_quotes(name) + " is not the name of a provisioned volume");
@@ -27,8 +27,13 @@ Result<Json> rebuilt_volume(const std::string& name, const Json& claim, const Js
     volume["metadata"]["annotations"][state_annotation(api::volume_data::State::kCreated)] = "true";
   } else if (provisioner == api::replication::kDriver) {
     volume = TRY(synchronous_volume(origin, storage_class, host, {}, {}));
-    // The copy answers with the true record, as after any restore of the datastore (restored_record.h).
-    api::replication::set_record(volume, {.version = 1, .formatted = true, .copies = {{.node = host}}});
+    // The copies answer with the true record, as after any restore of the datastore (restored_record.h).
+    api::replication::Record record{.version = 1, .formatted = true, .copies = {{.node = host}}};
+    for (const auto& saved : reports)
+      if (saved.name == name && record.find(saved.node) == nullptr &&
+          record.copies.size() < api::replication::kMostCopiesInRecord)
+        record.copies.push_back({.node = saved.node});
+    api::replication::set_record(volume, record);
     volume["metadata"]["annotations"][api::replication::kRestored] =
         std::to_string(now.time_since_epoch() / seconds(1));
   } else {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "control/controllers/object_util.h"
+#include "control/controllers/storage/node_findings.h"
 #include "control/controllers/storage/returning_volume.h"
 #include "kube/api/estate.h"
 #include "kube/api/local_path.h"
@@ -98,10 +99,11 @@ Status VolumeSwap::release_old_volume(const Claim& claim, const Claim& staging) 
   const bool releases = is_staging_filled(staging);
   value["metadata"]["annotations"][volume_data::kReplacedBy] = staging.meta().uid;
   Json patch;
+  patch["metadata"]["annotations"][volume_generation::kOrigin] = volume_generation::origin_of(value);
   if (old.reclaim_policy == "Retain") patch["spec"]["persistentVolumeReclaimPolicy"] = "Retain";
   if (annotation(value, api::estate::kReplicated) == "true")
     patch["metadata"]["annotations"][api::estate::kReplicated] = "true";
-  if (releases && !patch.is_null())
+  if (releases)
     TRY(client().patch(api::kPersistentVolumes, "", staging.volume, api::PatchType::kMerge, std::move(patch)));
   if (releases) {
     value["spec"]["persistentVolumeReclaimPolicy"] = "Retain";
@@ -155,8 +157,10 @@ Status VolumeSwap::prepare_return(const Claim& claim, const Json& old) {
   } else {
     const api::ObjectPtr node = TRY(client().get(api::kNodes, "", host));
     const api::ObjectPtr of_class = TRY(client().get(api::storage::kClasses, "", claim.terms.storage_class));
-    volume = TRY(rebuilt_volume(name, claim.object->json(), of_class->json(), node->json(), clock().now()));
+    volume = TRY(rebuilt_volume(name, claim.object->json(), of_class->json(), node->json(),
+                                trusted_reports(old, cache(api::kNodes).all()), clock().now()));
   }
+  volume["metadata"]["annotations"][volume_generation::kOrigin] = volume_generation::origin_of(old);
   if (annotation(old, api::estate::kReplicated) == "true")
     volume["metadata"]["annotations"][api::estate::kReplicated] = "true";
   if (known) TRY(client().update(api::kPersistentVolumes, "", std::move(volume)));
@@ -201,10 +205,8 @@ int64_t VolumeSwap::next_generation(const Json& volume) {
     if (other->contains(volume_generation::kGeneration))
       highest = std::max(highest, volume_generation::generation_of(other->json()));
   // The clock may be behind the one that gave a returning volume its generation.
-  for (const api::ObjectPtr& node : cache(api::kNodes).all())
-    if (node->contains(volume_generation::kSaved))
-      for (const auto& saved : volume_generation::saved_on(node->json()))
-        if (saved.claim_uid == volume_generation::returns_to(volume)) highest = std::max(highest, saved.generation);
+  for (const auto& saved : trusted_reports(volume, cache(api::kNodes).all()))
+    if (saved.claim_uid == volume_generation::returns_to(volume)) highest = std::max(highest, saved.generation);
   return highest + 1;
 }
 

@@ -4,7 +4,9 @@
 
 #include "kube/api/estate.h"
 #include "kube/api/local_path.h"
+#include "kube/api/node_storage.h"
 #include "kube/api/replication.h"
+#include "kube/api/saving_holder.h"
 #include "kube/api/volume_data.h"
 #include "kube/api/volume_inventory.h"
 #include "kube/api/volume_recovery.h"
@@ -49,15 +51,39 @@ Result<Json> probe_replicated(Cluster& cluster, const BackupOptions& options, co
   TRY(probe.make(placement_on(node)));
   const MonoTime end = cluster.clock().mono() + options.patience;
   const Status mounted = probe.await(end);
-  for (;; sleep_for(milliseconds(50))) {
+  // A server that can swap volumes answers a node's report of a loss at once.
+  constexpr seconds kServerReaction{5};
+  for (MonoTime lost_since = cluster.clock().mono();; sleep_for(milliseconds(50))) {
     Json current = TRY(cluster.ask("GET", core_path(ns, "/persistentvolumeclaims/" + name_of(claim))));
     const bool is_missing = api::condition_is_true(current, api::volume_inventory::kMissing);
     const std::string reason = json::str(volume_data::unavailability(current), "reason");
     if (mounted ? !is_missing : is_missing || (!reason.empty() && reason != volume_data::kLost)) return current;
+    if (mounted || reason != volume_data::kLost) lost_since = cluster.clock().mono();
+    if (cluster.clock().mono() - lost_since >= kServerReaction)
+      return Error(Reason::kServiceUnavailable,
+                   "the data of claim " + name_of(claim) +
+                       " is lost, and the server does not offer a fresh volume. A restore in place could overwrite "
+                       "newer copies on other nodes. Upgrade the servers, or restore into another namespace with -n");
     if (cluster.clock().mono() >= end)
       return mounted ? Error(Reason::kTimeout, "the status of claim " + name_of(claim) + " is not up to date")
                      : mounted.error();
   }
+}
+
+Result<bool> has_lost_volume_returned(Cluster& cluster, const BackupOptions& options, const Json& claim) {
+  const std::string node = node_of_claim(claim), ns = json::str(claim, {"metadata", "namespace"});
+  if (node.empty() || !api::volume_inventory::may_be_on_peers(claim) || !api::volume_data::check_state_is_known(claim))
+    return false;
+  if (const auto host = cluster.ask("GET", "/api/v1/nodes/" + url_encode(node));
+      host && !api::node_storage::reports_copies(*host))
+    return Error(Reason::kServiceUnavailable, "upgrade node " + node +
+                                                  ", which cannot check whether the data of claim " + name_of(claim) +
+                                                  " has returned since the interrupted restore");
+  Holder probe(cluster, ns, {name_of(claim)}, options.tell);
+  TRY(probe.make(placement_on(node), {{api::volume_copy::kSavesOnly, "true"}}));
+  const Status mounted = probe.await(cluster.clock().mono() + options.patience);
+  if (!mounted && !mounted.error().is(Reason::kTimeout)) return mounted.error();
+  return static_cast<bool>(mounted);
 }
 
 bool awaits_last_backup(const Json& claim) {

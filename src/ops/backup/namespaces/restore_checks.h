@@ -14,6 +14,8 @@ Status check_fresh_volume(Cluster& cluster, const Json& claim);
 
 // Returns the claim. If it may be replicated, its conditions then show whether its volume is lost right now.
 Result<Json> probe_replicated(Cluster& cluster, const BackupOptions& options, const Json& claim);
+// Whether the replicated volume that an interrupted restore found lost is back. Its claim does not show that.
+Result<bool> has_lost_volume_returned(Cluster& cluster, const BackupOptions& options, const Json& claim);
 
 // It ends the ID in the preserving mark of a claim whose pods are stopped for a last backup, before it is overwritten.
 inline constexpr const char* kLastBackupSuffix = ":saving";

@@ -117,7 +117,9 @@ Status VolumeRestore::prepare(Target& target, const Json& pods, const CreateClai
   if (user_of_claim(pods, target.name, claim).empty()) claim = TRY(probe_replicated(cluster_, options_, claim));
   const bool is_unusable = volume_data::needs_fresh_volume(claim);
   target.preserved = volume_data::awaits_swap(claim);
-  if (target.preserved && !is_unusable && options_.replacement == Replacement::kNone) return release_unchanged(claim);
+  if (target.preserved && options_.replacement == Replacement::kNone &&
+      (!is_unusable || TRY(has_lost_volume_returned(cluster_, options_, claim))))
+    return release_unchanged(claim);
   if (const Status known = volume_data::check_state_is_known(claim); !known)
     return Error(known.error().reason, printable(known.error().message));
   target.node = node_of_claim(claim);
@@ -153,6 +155,7 @@ Status VolumeRestore::release_unchanged(const Json& claim) {
     return Error(Reason::kServiceUnavailable, "another restore has already replaced the volume of claim " +
                                                   name_of(*swapped) +
                                                   ", and must finish first: see the namespace's BackupSchedule");
+  TRY(StagingClaim(cluster_, options_, claim, id_).remove());
   TRY(annotate(name_of(claim), {{volume_data::kRestoring, nullptr}}));
   return Error(Reason::kServiceUnavailable,
                "the volume of claim " + name_of(claim) + " has recovered, and is unchanged");

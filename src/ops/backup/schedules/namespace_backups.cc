@@ -3,8 +3,11 @@
 #include <algorithm>
 #include <set>
 
+#include "kube/api/node_storage.h"
 #include "kube/api/pod.h"
+#include "kube/api/saving_holder.h"
 #include "kube/api/volume_data.h"
+#include "kube/api/volume_generation.h"
 #include "kube/api/volume_inventory.h"
 #include "kube/api/volume_recovery.h"
 #include "lib/base/strings.h"
@@ -77,6 +80,18 @@ Status check_overwrite(const Json& claim) {
     return Error(Reason::kConflict, "claim " + name_of(claim) +
                                         " cannot be overwritten until the earlier restore is finished or given up");
   return {};
+}
+
+// Release 7a9bd3d9 gives a marked claim only to the holder of a restore, for which it creates a lost volume empty.
+Status check_last_backup(Cluster& cluster, const Json& claim) {
+  if (!can_be_saved(claim) && !awaits_last_backup(claim)) return {};
+  const Json volume = TRY(cluster.ask("GET", "/api/v1/persistentvolumes/" + json::str(claim, {"spec", "volumeName"})));
+  return cluster.for_each("/api/v1/nodes", [&](const Json& node) -> Status {
+    if (api::node_storage::reports_copies(node) || !api::volume_generation::is_stored_on(volume, name_of(node)))
+      return {};
+    return Error(Reason::kConflict,
+                 "claim " + name_of(claim) + " cannot be overwritten until node " + name_of(node) + " is upgraded");
+  });
 }
 
 // Without a grace period, a pod leaves the API while its containers can still write.
@@ -174,9 +189,8 @@ Result<CreatedBackup> NamespaceBackups::back_up(const std::string& schedule, boo
   BackupOptions options = options_;
   options.holder_annotations[kHolderSchedule] = schedule;
   options.skips_lost_volumes = is_replaced;
-  // Nodes give a marked claim only to the holder of a restore.
   if (is_replaced && std::ranges::any_of(claims, awaits_last_backup))
-    options.holder_annotations[api::volume_data::kRestoring] = "";
+    options.holder_annotations[api::volume_copy::kSavesOnly] = "true";
   // A broken application, whose hooks fail, must not prevent its own restore.
   if (is_replaced) options.hooks = HookPolicy::kSkip;
   CreatedBackup created = TRY(create_backup(cluster_, options, [&](const BackupTar& tar) -> Status {
@@ -358,7 +372,10 @@ Result<Json> NamespaceBackups::replaceable_claims(const StoredBackup& backup, co
     TRY(api::volume_data::check_state_is_known(claim));
     if (has_outdated_status(claim))
       return Error(Reason::kConflict, "the status of claim " + name_of(claim) + " is not yet up to date");
-    if (how == Replacement::kOverwrite) TRY(check_overwrite(claim));
+    if (how == Replacement::kOverwrite) {
+      TRY(check_overwrite(claim));
+      TRY(check_last_backup(cluster_, claim));
+    }
     claims.push_back(claim);
   }
   TRY(check_capacity(backup, claims, saved, how));

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """A datastore snapshot from before a swap of volumes does not silently put pods back on the old ones."""
+import hmac
 import re
 import shlex
 
@@ -23,6 +24,17 @@ def volume(claim):
 
 def warning(claim):
     return next((c["message"] for c in s.must("GET", CLAIMS + claim)["status"].get("conditions", []) if c["type"] == "VolumeSuperseded"), "")
+
+
+def report(node, generation, key_of):
+    """Registers a node that reports a newer volume for each claim, and waits until this node has recorded that."""
+    reports = {}
+    for name in NAMES:
+        text = f"{s.must('GET', CLAIMS + name)['metadata']['uid']}/{generation}"
+        proof = hmac.new(key_of(name).encode(), f"pvc-{node}-{name}/{text}/{node}".encode(), "sha256").hexdigest()[:32]
+        reports[f"swapped-volume.skerry.io/pvc-{node}-{name}"] = f"{text}.{proof}"
+    s.must("POST", "/api/v1/nodes", {"metadata": {"name": node, "annotations": reports}})
+    until("this node knows of them", lambda: set(reports) <= set(s.must("GET", "/api/v1/nodes/" + s.name)["metadata"]["annotations"]))
 
 
 def start_pods():
@@ -75,15 +87,16 @@ until("the claims change", lambda: all(volume(name) == new[name] and s.must("GET
 check(rows("newer") == {"new"} and not any(map(warning, NAMES)), "the other brings the newer data back, even after that")
 check({s.must("GET", VOLUMES + name)["spec"]["persistentVolumeReclaimPolicy"] for name in old} == {"Retain"}, "and retains the older")
 
+report("stranger", 9900000000, lambda name: s.must("GET", CLAIMS + name)["metadata"]["uid"])
+check(rows("newer") == {"newer"} and not any(map(warning, NAMES)), "a node that could never read the volumes stops no pod")
+
 print("another node has newer volumes, and connects while the pods run")
 start_pods()
 for name in NAMES:
     s.run(name, "true")
-reports = {f"swapped-volume.skerry.io/pvc-{name}": s.must("GET", CLAIMS + name)["metadata"]["uid"] + "/9000000000" for name in NAMES}
-s.must("POST", "/api/v1/nodes", {"metadata": {"name": "other", "annotations": reports}})
+report("other", 9000000000, lambda name: s.must("GET", VOLUMES + volume(name))["metadata"]["annotations"]["skerry.io/volume-origin"])
 for name in NAMES:
     s.until(f"pod {name} is stopped", lambda name=name: "running" not in s.must("GET", PODS + name)["status"]["containerStatuses"][0]["state"])
-until("this node knows of them", lambda: set(reports) <= set(s.must("GET", "/api/v1/nodes/" + s.name)["metadata"]["annotations"]))
 s.stop()
 sh(SKERRY, "snapshot", "restore", "before", "--config", "/dev/null", *s.own)
 s.start()

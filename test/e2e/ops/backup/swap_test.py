@@ -86,7 +86,7 @@ has_feature = sh("tune2fs", "-O", "orphan_file", path + ".img", check=False).ret
 s.pod("local", of_claim("local"))
 check(s.run("local", "cat /v/rows") == "tuesday", "it keeps its data")
 if has_feature:
-    check("orphan_file" not in sh("dumpe2fs", "-h", path + ".img").stdout, "and loses the feature")
+    check("orphan_file" in sh("dumpe2fs", "-h", path + ".img").stdout, "and the feature, because a sole copy is not rewritten")
 
 print("data returns while its claim says that it is lost")
 s.delete(PODS + "local")
@@ -147,17 +147,41 @@ for event in s.must("GET", "/api/v1/namespaces/default/events")["items"]:
         s.kubectl(*shlex.split(printed))
 comes("the printed commands delete the old volumes", lambda: not any(map(os.path.exists, images)))
 
-print("a replicated volume is lost, and no pod has noticed")
+print("a volume disappears before the last backup of another")
 s.kubectl("delete", "quota", "storage")
+s.claim("later", "16Mi")
+s.pod("later", of_claim("later"), terminationGracePeriodSeconds=1)
+s.run("later", "echo kept >/v/rows; sync -f /v")
+s.delete(*(PODS + name for name in (*NAMES, "later")))
+for name in NAMES:  # The marks of an attempt that has made its first backup.
+    s.kubectl("annotate", "pvc", name, "skerry.io/restoring=1:overwrite:saving/" + volume(name)["metadata"]["name"])
+image = volume("later")["spec"]["local"]["path"] + ".img"
+os.remove(image)
+restore(monday + ":overwrite")
+check(not os.path.exists(image) and "VolumeMissing" in str(s.must("GET", CLAIMS + "later")["status"]), "it is reported, and is not created empty")
+check(rows("friday") == {"monday"}, "the others are restored")
+
+print("a replicated volume returns after an interrupted restore")
 s.kubectl("annotate", "pv", before, "skerry.io/replicated=true")
 s.kubectl("annotate", "nodes", "--all", "skerry.io/swap=1")  # As `skerry replace enable` does, which needs a second node.
 s.delete(PODS + "local")
 image = volume()["spec"]["local"]["path"] + ".img"
+os.rename(image, s.dir + "/away")
+s.kubectl("label", "nodes", "--all", "check=now")
+until("the loss is reported", lambda: "PeerCopyPossible" in str(s.must("GET", CLAIMS + "local")["status"]))
+s.kubectl("annotate", "pvc", "local", "skerry.io/restoring=1/" + before)
+os.rename(s.dir + "/away", image)
+check("has recovered, and is unchanged" in (said := command()), "the command finds it: " + said)
+s.kubectl("label", "nodes", "--all", "check-")
+check(rows("friday") == {"friday"} and volume()["metadata"]["name"] == before, "and pods get its data")
+
+print("a replicated volume is lost, and no pod has noticed")
+s.delete(PODS + "local")
 os.remove(image)
 said = command()
 check(" 1 volumes in" in said and s.run("local", "cat /v/rows") == "monday", "the command restores it: " + said)
 check(before + " is retained" in said and s.must("GET", VOLUMES + before)["spec"]["persistentVolumeReclaimPolicy"] == "Retain" and not os.path.exists(image),
-      "into a fresh volume, so that the peers keep their copies of the lost one")
+      "into a fresh volume, while the lost one is retained and is not created again")
 
 print("a class is missing")
 s.kubectl("delete", "storageclass", "synchronous")
