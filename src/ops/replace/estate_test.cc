@@ -6,6 +6,7 @@
 
 #include "lib/os/files.h"
 #include "ops/replace/chunks.h"
+#include "ops/replace/disabling.h"
 #include "ops/replace/heir.h"
 #include "ops/replace/keeper.h"
 #include "ops/replace/rows.h"
@@ -122,6 +123,12 @@ TEST_CASE("estate: which node a blank machine becomes") {
   }
 }
 
+TEST_CASE("estate: only a later order deletes the backups of peers") {
+  const Json configuration = {{"id", "second"}, {"revision", 20}};
+  for (const char* mark : {"second/5", "third/30", "/21"}) CHECK(disables(mark, configuration));
+  for (const char* mark : {"", "first/10", "/20"}) CHECK(!disables(mark, configuration));
+}
+
 TEST_CASE("estate: a keeper hears the newest deed alone, within its room, and keeps whole generations") {
   TestSite site;
   const std::string dir = std::filesystem::temp_directory_path() / ("skerry-keeper-" + std::to_string(::getpid()));
@@ -189,6 +196,14 @@ TEST_CASE("estate: a keeper hears the newest deed alone, within its room, and ke
     CHECK(hello(a, "10.0.0.2", serial) == "");
     CHECK(commit(8, "") == "");
     CHECK(keeper.set_aside("").empty());
+  }
+  SUBCASE("a configuration lacks a member") {
+    for (const int revision : {-1, 1}) {
+      holding.value["members"].erase("a");
+      holding.value["revision"] = revision;
+      keeper.set_holding(holding);
+      CHECK(os::exists(dir + "/kept/a") == (revision < 0));
+    }
   }
   SUBCASE("a node is downgraded while a backup is set aside") {
     Json head = {{"serial", 3}, {"run", "x"}};

@@ -35,12 +35,15 @@ Holding Keeper::holding() const {
 
 void Keeper::set_holding(Holding holding) {
   const std::lock_guard held(mutex_);
+  // A restored datastore can bring back a configuration from before a member was added.
+  const bool is_later = holding_.value.contains("members") &&
+                        json::integer(holding.value, "revision") >= json::integer(holding_.value, "revision");
   holding_ = std::move(holding);
   members_.clear();
   const std::string kept = parts_.dir + "/kept/";
   for (const std::string& name : os::list_directory(kept).value_or(std::vector<std::string>())) {
     if (!holding_.members().contains(name)) {
-      (void)os::remove_tree(kept + name);
+      if (is_later) (void)os::remove_tree(kept + name);
       continue;
     }
     const Json& note = member(name).note;

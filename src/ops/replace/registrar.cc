@@ -8,6 +8,7 @@
 #include "kube/auth/pki.h"
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
+#include "ops/replace/disabling.h"
 #include "ops/replace/holding.h"
 #include "ops/replace/replaceable.h"
 
@@ -23,9 +24,10 @@ bool is_within(const std::string& time, WallTime now, std::chrono::hours span) {
   return then && std::chrono::abs(now - *then) < span;
 }
 
-Status annotate_node(client::Client& client, const std::string& node, const Json& id) {
+Status annotate_node(client::Client& client, const std::string& node, const Json& id, const Json& disabled) {
   Json patch;
   patch["metadata"]["annotations"][api::estate::kEnabled] = id;
+  patch["metadata"]["annotations"][kDisabled] = disabled;
   if (id.is_null())
     for (const char* key : {api::estate::kState, api::estate::kCopiedVolumes, api::estate::kFaults})
       patch["metadata"]["annotations"][key] = nullptr;
@@ -62,6 +64,7 @@ Status Registrar::enable(const std::vector<std::string>& nodes, const std::strin
   std::vector<api::ObjectPtr> objects;
   for (const std::string& name : nodes) {
     objects.push_back(TRY(client_.get(api::kNodes, "", name)));
+    site["revision"] = std::max(json::integer(site, "revision"), node_revision(objects.back()->json()));
     Json& member = site["members"][name];
     member["key"] = recovery_key(seed_of(code, name));
     member["port"] =
@@ -94,12 +97,13 @@ Status Registrar::enable(const std::vector<std::string>& nodes, const std::strin
       TRY(one->write(client_));
     }
   }
-  for (const std::string& name : nodes) TRY(annotate_node(client_, name, site["id"]));
+  for (const std::string& name : nodes) TRY(annotate_node(client_, name, site["id"], nullptr));
   return {};
 }
 
 Status Registrar::disable(const std::string& node) {
-  TRY(annotate_node(client_, node, nullptr));
+  const api::ObjectPtr object = TRY(client_.get(api::kNodes, "", node));
+  TRY(annotate_node(client_, node, nullptr, disabling_mark(object->json())));
   for (const std::string& secret : {api::estate::seed_secret(node), api::estate::holding_secret(node)})
     if (Status removed = client_.remove(api::kSecrets, kSwapNamespace, secret);
         !removed && !removed.error().is(Reason::kNotFound))

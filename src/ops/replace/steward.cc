@@ -10,6 +10,7 @@
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
 #include "node/agent/other_nodes.h"
+#include "ops/replace/disabling.h"
 #include "ops/replace/lineage.h"
 #include "ops/replace/watchdog.h"
 
@@ -225,6 +226,7 @@ Status Steward::follow_server() {
   const auto before = keeper();
   if (id == (before ? json::str(before->holding().value, "id") : "")) return {};
   if (id.empty()) {
+    if (!disables(own_annotation(kDisabled), before->holding().value)) return {};
     LOG_INFO("estate", "node replacement is disabled: removing the backups of other nodes");
     if (const std::lock_guard held(mutex_); keeper_) keeper_.reset();
     ledger_ = Json::object();

@@ -139,6 +139,15 @@ generation = ledger(till)["generation"]
 till.start()
 lan.until("they do so after the mirror is lost", lambda: ledger(till)["generation"] != generation)
 check(chunk.exists(), "and the copy is still there")
+server.kubectl("annotate", "node", "server", "skerry.io/swap-")  # As in a mirror or a snapshot from before it was enabled.
+generation = ledger(server)["generation"]
+server.stop()
+shutil.rmtree(Path(till.data, "agent/estate/kept/server"))  # Its next backup is then due.
+server.start()
+lan.until("a peer whose Node is outdated continues", lambda: ledger(server).get("generation", generation) != generation)
+check(chunk.exists(), "and keeps the copy")
 chunk.unlink()
 lan.until("an incomplete copy of a lost volume is reported", lambda: reports("complete copy of claim default/data"))
+server.skerry("replace", "disable", "server").check_returncode()
+lan.until("only disabling the peer deletes its backups", lambda: not shelf.exists())
 done()
