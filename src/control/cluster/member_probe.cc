@@ -9,7 +9,6 @@
 #include "lib/json/json.h"
 #include "store/raft/witness/errands.h"
 #include "store/raft/witness/place.h"
-#include "store/raft_transport/wire.h"
 
 namespace skerry::app {
 namespace {
@@ -56,9 +55,11 @@ std::set<raft::MemberId> without_heartbeat(std::set<raft::MemberId> servers, sto
                                            const Clock& clock, milliseconds patience) {
   for (const MonoTime deadline = clock.mono() + patience;; sleep_for(kProbePollInterval)) {
     const store::Page page = store.read(KnownServer::kPrefix).value_or(store::Page());
-    for (const store::Value& heartbeat : page.values)
-      if (heartbeat.value && heartbeat.revision > revision)
-        servers.erase(peers::parse_id(json::str(json::parse_json(*heartbeat.value).value_or(Json()), "member")));
+    for (const store::Value& heartbeat : page.values) {
+      if (!heartbeat.value || heartbeat.revision <= revision) continue;
+      const std::string member = json::str(json::parse_json(*heartbeat.value).value_or(Json()), "member");
+      std::erase_if(servers, [&](raft::MemberId id) { return std::to_string(id) == member; });
+    }
     if (servers.empty() || clock.mono() >= deadline) return servers;
   }
 }
