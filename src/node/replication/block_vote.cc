@@ -35,10 +35,19 @@ BlockEvidence evidence_for(std::string_view bytes, std::span<const BlockVersion>
   if (!is_good && votes == 1 && versions[0].state == BlockState::kBad && bytes != versions[0].bytes) return {};
   // Zeros are the one content that independent faults have in common.
   const bool has_data = !is_all_zeros(bytes);
-  return {true, votes > 1 && has_data, is_good, !is_unproven, votes > 1, has_data};
+  const bool looks_damaged = !is_good && std::ranges::any_of(versions, [&](const BlockVersion& other) {
+    return other.state == BlockState::kGood && other.currency != Currency::kStale &&
+           differs_in_one_byte(bytes, other.bytes);
+  });
+  return {true, votes > 1 && has_data && !looks_damaged, is_good, !is_unproven, votes > 1, has_data};
 }
 
 }  // namespace
+
+bool differs_in_one_byte(std::string_view one, std::string_view other) {
+  const auto first = static_cast<size_t>(std::ranges::mismatch(one, other).in1 - one.begin());
+  return first < std::min(one.size(), other.size()) && one.substr(first + 1) == other.substr(first + 1);
+}
 
 std::optional<std::string_view> choose_block(std::span<const BlockVersion> versions, uint32_t checksum) {
   const BlockVersion* best = nullptr;

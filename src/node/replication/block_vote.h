@@ -24,6 +24,9 @@ struct BlockVersion {
   bool has_flushed_checksum = false;  // CopyState::flushes_checksums of the primary.
 };
 
+// That is typical of damage, and rare in a write.
+bool differs_in_one_byte(std::string_view one, std::string_view other);
+
 // The first version is the primary's, and `checksum` is what it has stored for it. Returns nothing if all versions are
 // damaged, or if copies that should be equal differ and nothing shows which is right.
 std::optional<std::string_view> choose_block(std::span<const BlockVersion> versions, uint32_t checksum);

@@ -18,6 +18,7 @@ TEST_CASE("block vote: checksums and majorities decide, and nothing else overwri
   } cases[] = {
       {"a bad primary", {{"x", kBad}, {"a", kGood}}, "a", "a"},
       {"two copies with the same damage", {{"a", kGood}, {"x", kBad}, {"x", kBad}}, "a", "a"},
+      {"the same after a crash", {{"xa", kDoubtful}, {"xa", kDoubtful, kFlushed}, {"aa", kGood, kFlushed}}, "aa", "aa"},
       {"all copies with the same damage", {{"x", kBad}, {"x", kBad}}, "a", "none"},
       {"a damaged checksum", {{"a", kBad}, {"a", kGood}}, "x", "a"},
       {"the other block has no checksum, and not that of the primary", {{"x", kBad}, {"old", kUnknown}}, "a", "none"},

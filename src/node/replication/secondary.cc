@@ -4,18 +4,13 @@
 #include <string>
 #include <utility>
 
+#include "node/replication/block_vote.h"
 #include "node/replication/verifier.h"
 
 namespace skerry::replication {
 namespace {
 
 Status require_valid(bool valid) { return valid ? Status() : Error(Reason::kBadRequest, "unexpected message"); }
-
-// That is typical of damage, and rare in a write.
-bool differs_in_one_byte(std::string_view one, std::string_view other) {
-  const auto first = static_cast<size_t>(std::ranges::mismatch(one, other).in1 - one.begin());
-  return first < one.size() && one.substr(first + 1) == other.substr(first + 1);
-}
 
 }  // namespace
 
