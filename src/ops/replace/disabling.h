@@ -20,14 +20,15 @@ inline int64_t node_revision(const Json& node) {
 }
 
 inline std::string disabling_mark(const Json& node) {
-  return json::str(node, {"metadata", "annotations", api::estate::kEnabled}) + "/" +
-         std::to_string(node_revision(node));
+  const Json& annotations = json::find(node, {"metadata", "annotations"});
+  const std::string id = json::str(annotations, api::estate::kEnabled, json::str(annotations, kDisabled));
+  return id.substr(0, id.find('/')) + "/" + std::to_string(node_revision(node));
 }
 
-// The `revision` of a configuration is that of its newest Node just before it was enabled.
+// The `revision` of a configuration is that of its newest Node just before it was enabled. Earlier releases set none.
 inline bool disables(const std::string& mark, const Json& configuration) {
   return mark.starts_with(json::str(configuration, "id") + "/") ||
-         parse_int(mark.substr(mark.find('/') + 1)).value_or(0) > json::integer(configuration, "revision");
+         parse_int(mark.substr(mark.find('/') + 1)).value_or(0) > json::integer(configuration, "revision", INT64_MAX);
 }
 
 }  // namespace skerry::estate

@@ -198,12 +198,14 @@ TEST_CASE("estate: a keeper hears the newest deed alone, within its room, and ke
     CHECK(keeper.set_aside("").empty());
   }
   SUBCASE("a configuration lacks a member") {
-    for (const int revision : {-1, 1}) {
+    for (const int revision : {0, 1}) {
       holding.value["members"].erase("a");
       holding.value["revision"] = revision;
       keeper.set_holding(holding);
-      CHECK(os::exists(dir + "/kept/a") == (revision < 0));
+      CHECK(os::exists(dir + "/kept/a") == (revision == 0));
     }
+    CHECK(os::remove_tree(dir));
+    return;
   }
   SUBCASE("a node is downgraded while a backup is set aside") {
     Json head = {{"serial", 3}, {"run", "x"}};

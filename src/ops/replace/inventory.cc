@@ -308,7 +308,7 @@ std::vector<std::string> Inventory::lost_claims(const Json& parts) const {
   for (const auto& part : now_.items())
     if (is_volume_key(part.key()) && parts.contains(part.key()) && json::str(part.value(), "stamp").empty() &&
         !part.value().contains("restoring"))
-      claims.push_back(claim_of_part(part.value()));
+      claims.push_back(claim_of_part(part.value()) + " (" + part.key().substr(kVolumeKey.size()) + ")");
   return claims;
 }
 

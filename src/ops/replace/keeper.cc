@@ -37,7 +37,7 @@ void Keeper::set_holding(Holding holding) {
   const std::lock_guard held(mutex_);
   // A restored datastore can bring back a configuration from before a member was added.
   const bool is_later = holding_.value.contains("members") &&
-                        json::integer(holding.value, "revision") >= json::integer(holding_.value, "revision");
+                        json::integer(holding.value, "revision") > json::integer(holding_.value, "revision");
   holding_ = std::move(holding);
   members_.clear();
   const std::string kept = parts_.dir + "/kept/";

@@ -39,6 +39,9 @@ TEST_CASE("node backup: a lost volume pins one generation, until the same host h
   CHECK(volumes_left_behind(pins, local, before, after, "host").empty());
   after["volume/wal"]["stamp"] = "packs:2";
   CHECK(volumes_left_behind(pins, local, before, after, "host") == std::vector<std::string>{"volume/data"});
+  Json restored = after;
+  restored["volume/wal"]["claim"] = restored["volume/data"]["claim"] = "data";
+  CHECK(volumes_left_behind(pins, local, before, restored, "host").empty());
   pins["7"]["volume/data"] = {{"host", "host"}, {"stamp", "packs:1"}};
   CHECK(volumes_left_behind(pins, local, before, after, "host").empty());
   release_pins(pins, local, after, "host");

@@ -25,13 +25,18 @@ std::vector<std::string> volumes_left_behind(const Json& pins, const Json& local
     const std::string& key = part.key();
     if (!is_volume_key(key) || !before.contains(key)) continue;
     const auto is_pinned = [&](const Json& volumes) { return json::str(volumes, {key, "host"}) == host; };
-    if (json::str(part.value(), "stamp") != json::str(before, {key, "stamp"}))
-      advanced.insert(json::str(part.value(), "namespace"));
+    if (json::str(part.value(), "stamp") != json::str(before, {key, "stamp"})) advanced.insert(key);
     else if (!is_current_copy(json::find(local, key), part.value()) &&
              std::none_of(pins.begin(), pins.end(), is_pinned))
       keys.push_back(key);
   }
-  std::erase_if(keys, [&](const std::string& key) { return !advanced.contains(json::str(after, {key, "namespace"})); });
+  std::erase_if(keys, [&](const std::string& key) {
+    // The fresh volume that a restore has given to the same claim was never of one moment with it.
+    return std::ranges::none_of(advanced, [&](const std::string& other) {
+      return json::str(after, {other, "namespace"}) == json::str(after, {key, "namespace"}) &&
+             json::str(after, {other, "claim"}, other) != json::str(after, {key, "claim"}, key);
+    });
+  });
   return keys;
 }
 

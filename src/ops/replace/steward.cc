@@ -459,7 +459,10 @@ Json Steward::find_faults(const Status& deposited, Keeper& keeper, const Holding
   if (deposited && keepers.size() < std::min(kKeepers, holding.members().size() - 1))
     add(fault::kDegraded, "only " + join(keepers, ", ") + " has it, because other peers are unreachable or full");
   std::vector<std::string> lost = inventory_.lost_claims(json::find(ledger_, "parts"));
-  lost.resize(std::min(lost.size(), kMostNamedClaims));
+  if (const size_t count = lost.size(); count > kMostNamedClaims) {
+    lost.resize(kMostNamedClaims);
+    lost.push_back("and " + std::to_string(count - kMostNamedClaims) + " more");
+  }
   if (!lost.empty()) add(fault::kOnlyCopy, "only its backup peers have a volume of claim " + join(lost, ", "));
   return faults;
 }
