@@ -157,6 +157,11 @@ Status NamespaceBackups::load(const std::vector<std::string>& damaged) {
   return {};
 }
 
+void NamespaceBackups::note_missing(const std::vector<std::string>& names) {
+  for (const std::string& name : names)
+    if (const auto backup = StoredBackup::parse(name)) highest_missing_ = std::max(highest_missing_, backup->number);
+}
+
 Result<std::string> NamespaceBackups::unavailable_claim() {
   const Json claims = TRY(list("persistentvolumeclaims"));
   for (const Json* claim : worth_restoring(claims)) {
@@ -181,7 +186,7 @@ Result<CreatedBackup> NamespaceBackups::back_up(const std::string& schedule, boo
   const Json claims = TRY(list("persistentvolumeclaims"));
   const StoredBackup backup{.ns = options_.ns,
                             .schedule = schedule,
-                            .number = stored_.empty() ? 1 : stored_.back().number + 1,
+                            .number = std::max(highest_missing_, stored_.empty() ? 0 : stored_.back().number) + 1,
                             .taken = std::chrono::floor<seconds>(cluster_.clock().now()),
                             .origin = origin_,
                             .volumes = digest_of_volumes(claims),

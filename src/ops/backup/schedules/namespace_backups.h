@@ -28,6 +28,8 @@ class NamespaceBackups {
   // Reads the namespace and lists its backups. It comes before all other calls.
   // `damaged` were damaged at the last attempt. Those that have no mark in the repository are verified again.
   Status load(const std::vector<std::string>& damaged);
+  // New backups get higher numbers than these, which are gone but may return.
+  void note_missing(const std::vector<std::string>& names);
   const StoredBackups& stored() const { return stored_; }
   Lineage lineage() const { return lineage_of(stored_, origin_, superseded_); }
   // The first claim whose data is lost or half restored; empty if there is none. Fails while copies are unconfirmed.
@@ -79,6 +81,7 @@ class NamespaceBackups {
   std::string uploaded_;  // By back_up(), which has read it back.
   StoredBackups stored_;
   uint64_t pack_bytes_ = 0;
+  int64_t highest_missing_ = 0;
 };
 
 // The backups in a folder whose names have that prefix, the oldest first.

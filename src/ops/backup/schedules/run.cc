@@ -159,6 +159,7 @@ void ScheduleRun::report_vanished() {
   missing.insert(missing.begin(), vanished.begin(), vanished.end());
   missing.resize(std::min(missing.size(), 2 * kListedBackups));
   status_.set_list("missingBackups", missing);
+  backups_.note_missing(missing);
 }
 
 // They are listed until the schedule has as many backups as it retains.

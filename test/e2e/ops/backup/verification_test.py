@@ -189,6 +189,7 @@ for position in 0, 1:  # The newest backup, and the verified one before it.
     check(status()["conditions"][0]["status"] == "False" and "BackupMissing" in health(), "it is neither ready nor healthy")
     after = next_backup(staleAfter="1h")
     check(after["lastVerifiedBackup"] == after["backups"][0] and after["conditions"][0]["status"] == "True", "until a new one is verified")
+    check(after["backups"][0].split("_")[2] > name.split("_")[2], f"it has a higher number than {name}, which may return")
 next(repository.rglob(oldest + ".tar.sealed")).unlink()
 check(oldest in next_backup()["missingBackups"] and "BackupMissing" not in health(), "an older one is only listed")
 index = next(repository.rglob(status()["backups"][0] + ".tar.sealed"))
