@@ -105,7 +105,8 @@ s.until("the claims wait after a restore although that node is off", lambda: all
 print("a snapshot has a deletion and a restore that were under way")
 s.must("POST", "/api/v1/nodes", {"metadata": {"name": "off"}})
 s.kubectl("annotate", "pvc", "local", "skerry.io/restoring=begun")
-s.must("POST", VOLUMES[:-1], {"metadata": {"name": "pvc-gone", "annotations": {"skerry.io/local-path-node": "off"}}, "spec": s.must("GET", VOLUMES + old[0])["spec"] | {
+s.must("POST", VOLUMES[:-1], {"metadata": {"name": "pvc-gone", "annotations": {"skerry.io/local-path-node": "off", "pv.kubernetes.io/provisioned-by": "rancher.io/local-path"}},
+                              "spec": s.must("GET", VOLUMES + old[0])["spec"] | {
     "local": {"path": "/absent/pvc-gone_default_gone"}, "claimRef": {"namespace": "default", "name": "gone", "uid": "gone"}}})
 until("the volume awaits its node", lambda: s.must("GET", VOLUMES + "pvc-gone")["status"]["phase"] == "Released")
 sh(SKERRY, "snapshot", "save", "busy", "--config", "/dev/null", *s.own)
