@@ -4,8 +4,6 @@
 
 #include "kube/api/local_path.h"
 #include "kube/api/replication_reports.h"
-#include "kube/api/volume_data.h"
-#include "kube/api/volume_recovery.h"
 #include "lib/base/thread.h"
 #include "lib/os/files.h"
 #include "store/snapshots/new_identity.h"
@@ -22,15 +20,6 @@ std::string lost_writes_note(const Layout& layout) { return layout.server_dir() 
 void cancel_volume_deletion(Json& volume) {
   if (!api::local_path::node_of(volume).empty() && api::local_path::is_to_be_deleted(volume))
     volume["spec"]["persistentVolumeReclaimPolicy"] = "Retain";
-}
-
-// The restore may have ended long ago, so a repetition must not clear the volume.
-void preserve_restored_volume(Json& claim) {
-  namespace volume_data = api::volume_data;
-  const std::string id = json::str(claim, {"metadata", "annotations", volume_data::kRestoring});
-  if (!id.empty() && id.find('/') == std::string::npos && !volume_data::is_staging_claim(claim) &&
-      !json::str(claim, {"spec", "volumeName"}).empty())
-    claim["metadata"]["annotations"][volume_data::kRestoring] = volume_data::preserving_mark(claim, id);
 }
 
 }  // namespace
@@ -54,7 +43,6 @@ Status mark_restored_volumes(const Layout& layout, store::Store& store, const Cl
     Status marked = store.barrier();
     if (marked) marked = mark_synchronous_volumes(store, clock);
     if (marked) marked = backup::change_objects(store, "persistentvolumes/", cancel_volume_deletion);
-    if (marked) marked = backup::change_objects(store, "persistentvolumeclaims/", preserve_restored_volume);
     if (marked) break;
     if (clock.mono() > end) return marked;
   }

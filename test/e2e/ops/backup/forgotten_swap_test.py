@@ -102,9 +102,8 @@ sh(SKERRY, "snapshot", "restore", "before", "--config", "/dev/null", *s.own)
 s.start()
 s.until("the claims wait after a restore although that node is off", lambda: all("on node other" in warning(name) for name in NAMES))
 
-print("a snapshot has a deletion and a restore that were under way")
+print("a snapshot has a deletion that was under way")
 s.must("POST", "/api/v1/nodes", {"metadata": {"name": "off"}})
-s.kubectl("annotate", "pvc", "local", "skerry.io/restoring=begun")
 s.must("POST", VOLUMES[:-1], {"metadata": {"name": "pvc-gone", "annotations": {"skerry.io/local-path-node": "off", "pv.kubernetes.io/provisioned-by": "rancher.io/local-path"}},
                               "spec": s.must("GET", VOLUMES + old[0])["spec"] | {
     "local": {"path": "/absent/pvc-gone_default_gone"}, "claimRef": {"namespace": "default", "name": "gone", "uid": "gone"}}})
@@ -114,5 +113,4 @@ s.stop()
 sh(SKERRY, "snapshot", "restore", "busy", "--config", "/dev/null", *s.own)
 s.start()
 check(s.must("GET", VOLUMES + "pvc-gone")["spec"]["persistentVolumeReclaimPolicy"] == "Retain", "the deletion is not repeated")
-check(s.must("GET", CLAIMS + "local")["metadata"]["annotations"]["skerry.io/restoring"] == "begun/" + old[0], "and the other volume is preserved")
 done()
