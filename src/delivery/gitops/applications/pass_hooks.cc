@@ -71,7 +71,8 @@ bool ApplicationPass::must_delete_earlier_hook(const Json& object, const Json& l
     // Another Application that has written it would create it again at once.
     const std::string mark = annotation_in(live, kHookRun);
     const bool is_shared = mark.find(kManifestMark) != std::string::npos && !mark.starts_with(self_.uid);
-    return hook_is_replaced(object, rules_) && !is_kept(live) && (!is_shared || is_immutable());
+    return hook_is_replaced(object, rules_) && !is_kept(live) &&
+           (!is_shared || (is_immutable() && account_.try_to_create(object, /*secretive=*/true)));
   }
   if (rules_.reruns_completed_hooks || hook_is_replaced(object, rules_) || hook_is_removed(object, true, rules_))
     return true;
