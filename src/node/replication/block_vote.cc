@@ -70,6 +70,10 @@ std::optional<std::string_view> outvoted_block(std::span<const BlockVersion> ver
   std::optional<std::string_view> outvoted;
   bool is_unproven = false;
   for (const BlockVersion& version : versions) {
+    const auto agrees = [&](const BlockVersion& other) {
+      return other.bytes == version.bytes && other.currency != Currency::kStale && !is_damaged(other.state);
+    };
+    if (differs_in_one_byte(version.bytes, chosen) && std::ranges::count_if(versions, agrees) > 1) return version.bytes;
     if (version.bytes == chosen) is_unproven |= version.state == BlockState::kUnproven;
     else if (version.state == BlockState::kGood) outvoted = version.bytes;
   }

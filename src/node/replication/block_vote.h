@@ -30,7 +30,8 @@ bool differs_in_one_byte(std::string_view one, std::string_view other);
 // The first version is the primary's, and `checksum` is what it has stored for it. Returns nothing if all versions are
 // damaged, or if copies that should be equal differ and nothing shows which is right.
 std::optional<std::string_view> choose_block(std::span<const BlockVersion> versions, uint32_t checksum);
-// The good version that has lost against blocks that were accepted without proof. It has to be saved.
+// The version to save: a good one that has lost against blocks that were accepted without proof, or a majority that
+// was taken for damage.
 std::optional<std::string_view> outvoted_block(std::span<const BlockVersion> versions, std::string_view chosen);
 
 }  // namespace skerry::replication

@@ -48,6 +48,8 @@ TEST_CASE("block vote: a good block that unproven ones outvote is saved") {
   CHECK(outvoted_block(versions, "x").value_or("none") == "a");
   versions[0].state = versions[1].state = kGood;
   CHECK(!outvoted_block(versions, "x"));
+  versions[0].state = versions[1].state = kDoubtful;
+  CHECK(outvoted_block(versions, "a").value_or("none") == "x");
 }
 
 }  // namespace
