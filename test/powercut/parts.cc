@@ -273,7 +273,8 @@ struct VolumeNode {
   agent::DataGuard guard{"n", mirror, state, events, server, executor};
   agent::MountGuard mounts{options, mirror, events, server, executor};
   agent::VolumeFencing fencing{options, driven};
-  agent::LocalVolumes volumes{options, mirror, state, events, copies, guard, mounts, fencing};
+  agent::StorageReport report{options, server, mirror, state, executor};
+  agent::LocalVolumes volumes{options, mirror, state, events, copies, guard, mounts, fencing, report};
 };
 
 // Write number n goes into volume n / kWritesPerVolume; the one before is erased once it is acknowledged.
