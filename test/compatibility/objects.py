@@ -28,7 +28,7 @@ UPDATED = {
     "v1/configmaps/kube-system/site-status": ["data.link"],
     "v1/endpoints/default/kubernetes": ["subsets.addresses"],
     "v1/events/": ["count", "lastTimestamp"],
-    "v1/nodes/": ["status"],
+    "v1/nodes/": ["status", "metadata.annotations.skerry.io/volumes-present"],
     "v1/persistentvolume": ["status.phase"],
 }
 # Fields that the last release does not have. After a rollback it prunes them, even from objects that it has not written.
