@@ -134,6 +134,7 @@ class ApplicationPass {
   bool repairs_drift() const;
   bool hook_is_running() const;
   bool running_hook_exists();
+  Result<Json> helm_release();
   Result<std::string> actions_without_hooks();
   Result<bool> is_disabled_hook(const std::vector<ReleaseStep>& steps);
   bool replaces_running_hook(const Release& next) const;
@@ -152,7 +153,7 @@ class ApplicationPass {
   void hold(const Release::Item& item, bool reached);
   bool has_relevant_health(const Release::Item& item) const;
   Health health_of_live(const Json& live);
-  Health counted_health(const ObjectId& id, const Health& health);
+  Health counted_health(const ObjectId& id, Health health);
   void observe_named_objects();
   Health trouble(const Error& error);
   Health failed_read(const Error& error);
@@ -184,6 +185,7 @@ class ApplicationPass {
 
   std::set<std::string> job_digests(const Release& release) const;
   void forget_jobs_that_run_again(const Release& next, const std::string& occasion);
+  Status choose_job_rules(const Release& next, const std::string& occasion);
   bool stays_skipped(const Release::Item& job, const std::string& occasion) const;
   std::optional<Health> recorded_job_result(const ObjectId& id) const;
   std::optional<Health> result_of_deleted_job(const Release::Item& item, bool reached);

@@ -227,11 +227,16 @@ bool ApplicationPass::running_hook_exists() {
   return !live || !live->is_null();
 }
 
+// Null unless the Application was generated from a HelmRelease.
+Result<Json> ApplicationPass::helm_release() {
+  if (rules_.name != "HelmRelease") return Json();
+  return account_.neighbour(parents_.definition_of(application_));
+}
+
 // It reads the HelmRelease, because one that is being deleted is not translated again.
 Result<std::string> ApplicationPass::actions_without_hooks() {
   std::string actions;
-  if (rules_.name != "HelmRelease") return actions;
-  const Json release = TRY(account_.neighbour(parents_.definition_of(application_)));
+  const Json release = TRY(helm_release());
   for (const char* action : {"install", "upgrade", "rollback", "uninstall"})
     if (json::boolean(release, {"spec", action, "disableHooks"})) actions.append("/").append(action);
   return actions;

@@ -1,4 +1,6 @@
 // Keeps the results of Jobs in the record, and decides when a deleted Job runs again.
+#include <algorithm>
+
 #include "delivery/gitops/applications/pass.h"
 #include "delivery/gitops/restore/saved_release.h"
 #include "lib/base/log.h"
@@ -36,6 +38,25 @@ void ApplicationPass::forget_jobs_that_run_again(const Release& next, const std:
              (occasion == "install" && record_.jobs.is_skipped(digest)))
       record_.jobs.forget(digest);
   }
+}
+
+// Before a run of `next` begins. Argo CD runs a Job with Force and Replace at every sync. One that is still running is
+// not cut short.
+Status ApplicationPass::choose_job_rules(const Release& next, const std::string& occasion) {
+  const Json release = TRY(helm_release());
+  std::vector<std::string> replaced;
+  for (const Release::Item& item : next.items) {
+    if (rules_.name != "ArgoCD" || occasion != "upgrade" || !is_ordinary_job(item)) continue;
+    const Json job = item.object();
+    if (!has_sync_option(job, "Force=true") || !has_sync_option(job, "Replace=true")) continue;
+    const Json live = TRY(account_.get(item.id));
+    if (account_.owns(live) && result_of_job(live) && account_.may_replace(job, live))
+      replaced.push_back(json::str(live, {"metadata", "uid"}));
+  }
+  record_.replaced_jobs = std::move(replaced);
+  const std::string action = occasion == "restore" ? "install" : occasion;
+  record_.skips_wait_for_jobs = json::boolean(release, {"spec", action, "disableWaitForJobs"});
+  return {};
 }
 
 // Had it run here, a Job without a TTL would still exist, and only another pod template would run it again.
@@ -84,6 +105,13 @@ std::optional<Health> ApplicationPass::result_of_deleted_job(const Release::Item
 Result<Comparison> ApplicationPass::compare_item(const Release::Item& item, bool mend) {
   if (!item.id.is("batch", "Job")) return account_.compare(item, current_->secretive, mend);
   const std::string digest = shared_.releases.digest(item.text);
+  if (!record_.replaced_jobs.empty()) {
+    Comparison earlier{.verdict = Comparison::kToReplace, .live = TRY(account_.get(item.id))};
+    if (std::ranges::count(record_.replaced_jobs, json::str(earlier.live, {"metadata", "uid"})) > 0) {
+      if (mend) TRY(account_.remove(earlier.live));
+      return earlier;
+    }
+  }
   // A finished Job may have been deleted since result_of_deleted_job() looked.
   Result<Comparison> compared = account_.compare(item, current_->secretive, mend, !record_.jobs.find(digest));
   if (!compared && compared.error().is(Reason::kInvalid)) {

@@ -339,9 +339,11 @@ Health ApplicationPass::health_of_live(const Json& live) {
 }
 
 // Whatever waitFor says, other objects cannot be applied before a Namespace or CRD is there, or before a BackupSchedule
-// has restored their volumes.
-Health ApplicationPass::counted_health(const ObjectId& id, const Health& health) {
-  if (!spec_.contains("waitFor") || id.is_foundation() || id.is("skerry.io", "BackupSchedule")) return health;
+// has restored their volumes. With disableWaitForJobs, a Job may run for any time.
+Health ApplicationPass::counted_health(const ObjectId& id, Health health) {
+  if (record_.skips_wait_for_jobs && id.is("batch", "Job"))
+    health.has_no_timeout = health.state == Health::kProgressing && health.reason.empty();
+  else if (!spec_.contains("waitFor") || id.is_foundation() || id.is("skerry.io", "BackupSchedule")) return health;
   if (rules_.reports_health_beyond_wait_for && health.state > Health::kPaused) observe_uncounted(id, health);
   return {};
 }

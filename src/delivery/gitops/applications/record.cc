@@ -62,6 +62,8 @@ Record Record::from_status(const Json& status) {
   record.step = static_cast<size_t>(json::integer(progress, "step"));
   record.catches_up = json::boolean(progress, "catchesUp");
   record.retries_on_resume = json::boolean(progress, "retriesOnResume");
+  record.skips_wait_for_jobs = json::boolean(progress, "skipsWaitForJobs");
+  record.replaced_jobs = json::strings(json::find(progress, "replacedJobs"));
   record.failed_run = json::integer(progress, "failedRun");
   record.retries = json::integer(progress, "retries") & 0x3fffffff;
   record.applied = json::strings(json::find(progress, "applied"));
@@ -96,6 +98,8 @@ void Record::to_status(Json& status) const {
   progress["before"] = before;
   if (catches_up) progress["catchesUp"] = true;
   if (retries_on_resume) progress["retriesOnResume"] = true;
+  if (skips_wait_for_jobs) progress["skipsWaitForJobs"] = true;
+  if (!replaced_jobs.empty()) progress["replacedJobs"] = replaced_jobs;
   if (has_unrestored_hook) progress["hasUnrestoredHook"] = true;
   if (!installing.empty()) progress["installing"] = installing;
   if (!rewritten.empty()) progress["rewritten"] = rewritten;

@@ -68,7 +68,9 @@ struct Record {
   // It rolls back to a release that has never succeeded here. That release's migrations may not have run, so its
   // hooks, waves and dependencies count as in an upgrade.
   bool catches_up = false;
-  bool has_unrestored_hook = false;  // a ConfigMap or Secret that the rollback has not been able to write yet
+  bool skips_wait_for_jobs = false;          // Its HelmRelease has disableWaitForJobs for this action.
+  std::vector<std::string> replaced_jobs{};  // UIDs of the finished Jobs that it deletes to run them again
+  bool has_unrestored_hook = false;          // a ConfigMap or Secret that the rollback has not been able to write yet
   int64_t run = 0;
   size_t step = 0;  // those before it are done
   // What a share in pruneLimit is measured against: how many objects there were before any of those began to leave that

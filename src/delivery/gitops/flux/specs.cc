@@ -149,10 +149,11 @@ void add_release_values(Json& out, const FieldPlace& spec, const std::string& ns
 void add_release_actions(Json& out, const FieldPlace& spec) {
   const FieldPlace install = spec["install"], upgrade = spec["upgrade"];
   const std::string both =
-      "timeout strategy remediation disableWait disableHooks disableOpenAPIValidation disableSchemaValidation crds ";
+      "timeout strategy remediation disableWait disableWaitForJobs disableHooks disableOpenAPIValidation "
+      "disableSchemaValidation crds ";
   install.only(both + "createNamespace replace skipCRDs");
   upgrade.only(both + "cleanupOnFail force");
-  spec["rollback"].only("cleanupOnFail disableHooks");
+  spec["rollback"].only("cleanupOnFail disableHooks disableWaitForJobs");
   spec["uninstall"].only("keepHistory deletionPropagation disableHooks");
   if (spec["test"]["enable"].boolean()) spec["test"].ignore("Skerry does not run a chart's tests");
   const auto for_install = timeout_of((install["timeout"] ? install : spec).value());
