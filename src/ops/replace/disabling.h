@@ -25,8 +25,10 @@ inline std::string disabling_mark(const Json& node) {
   return id.substr(0, id.find('/')) + "/" + std::to_string(node_revision(node));
 }
 
-// The `revision` of a configuration is that of its newest Node just before it was enabled. Earlier releases set none.
+// The `revision` of a configuration is that of its newest Node just before it was enabled. Earlier releases set none,
+// and they set no marks either, so a mark without an ID is newer.
 inline bool disables(const std::string& mark, const Json& configuration) {
+  if (mark.starts_with('/') && !configuration.contains("revision")) return true;
   return mark.starts_with(json::str(configuration, "id") + "/") ||
          parse_int(mark.substr(mark.find('/') + 1)).value_or(0) > json::integer(configuration, "revision", INT64_MAX);
 }

@@ -127,6 +127,9 @@ TEST_CASE("estate: only a later order deletes the backups of peers") {
   const Json configuration = {{"id", "second"}, {"revision", 20}};
   for (const char* mark : {"second/5", "third/30", "/21"}) CHECK(disables(mark, configuration));
   for (const char* mark : {"", "first/10", "/20"}) CHECK(!disables(mark, configuration));
+  const Json of_earlier_release = {{"id", "second"}};
+  for (const char* mark : {"second/5", "/21"}) CHECK(disables(mark, of_earlier_release));
+  for (const char* mark : {"", "first/10"}) CHECK(!disables(mark, of_earlier_release));
 }
 
 TEST_CASE("estate: a keeper hears the newest deed alone, within its room, and keeps whole generations") {

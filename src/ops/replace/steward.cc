@@ -24,6 +24,7 @@ constexpr int kIntervalsToReword = 10;
 constexpr int kIntervalsWhenFull = 50;  // Added to the pause, because each attempt fills the peer's flash again.
 constexpr seconds kGreetAgain{10}, kGreetAtRest{3600}, kToAnswerHello{5}, kAskServerAgain{5};
 constexpr Watchdog::Limits kStallLimits{.blocked = seconds(180), .attempt = seconds(3600)};
+constexpr const char* kBehindSince = "behind since ";
 constexpr const char* kStallMessage = "it is blocked or very slow: check the node's disks";
 
 // True if one of them names a box that has taken this one's place, which is noted then.
@@ -172,7 +173,9 @@ bool Steward::note_peer_restarts(Keeper& keeper, const Holding& holding) {
 void Steward::report_stall() {
   const std::string shown = own_annotation(api::estate::kState);
   if (!is_enabled() || !parts_.in_touch() || shown.ends_with(kStallMessage)) return;
-  const std::string state = "behind since " + format_rfc3339(parts_.clock.now()) + ": " + kStallMessage;
+  const std::string since = shown.starts_with(kBehindSince) ? shown.substr(0, shown.find(": "))
+                                                            : kBehindSince + format_rfc3339(parts_.clock.now());
+  const std::string state = since + ": " + kStallMessage;
   const Json before = json::parse_json(own_annotation(api::estate::kFaults)).value_or(Json());
   Json report = {{"state", api::estate::state_digest(state)},
                  {"faults", json::object_or_empty(json::find(before, "faults"))}};
@@ -220,13 +223,28 @@ void Steward::run() {
   }
 }
 
+// The backups continue although the Node has lost its annotation. Without that, the server would report none of their
+// faults, and a restore would not expect the peers to have newer copies.
+Status Steward::annotate_as_enabled(const Holding& holding) {
+  if (!parts_.in_touch()) return {};
+  const Json node = TRY(parts_.uplink.get(api::kNodes, "", parts_.node_name))->json();
+  const Json& annotations = json::find(node, {"metadata", "annotations"});
+  if (annotations.contains(api::estate::kEnabled) || disables(json::str(annotations, kDisabled), holding.value))
+    return {};
+  Json patch;
+  patch["metadata"]["resourceVersion"] = json::find(node, {"metadata", "resourceVersion"});
+  patch["metadata"]["annotations"] = {{api::estate::kEnabled, json::str(holding.value, "id")}, {kDisabled, nullptr}};
+  TRY(parts_.uplink.patch(api::kNodes, "", parts_.node_name, api::PatchType::kMerge, std::move(patch)));
+  return {};
+}
+
 Status Steward::follow_server() {
   if (!parts_.agent.source(api::kNodes).get(parts_.node_name)) return {};
   const std::string id = own_annotation(api::estate::kEnabled);
   const auto before = keeper();
   if (id == (before ? json::str(before->holding().value, "id") : "")) return {};
   if (id.empty()) {
-    if (!disables(own_annotation(kDisabled), before->holding().value)) return {};
+    if (!disables(own_annotation(kDisabled), before->holding().value)) return annotate_as_enabled(before->holding());
     LOG_INFO("estate", "node replacement is disabled: removing the backups of other nodes");
     if (const std::lock_guard held(mutex_); keeper_) keeper_.reset();
     ledger_ = Json::object();
@@ -479,7 +497,7 @@ void Steward::record_state(const Json& faults, const Status& deposited, const Ho
   if (!trouble.empty()) {
     if (!before.contains(fault::kFailed) && !before.contains(fault::kDamaged))
       ledger_["since"] = format_rfc3339(parts_.clock.now());
-    state = "behind since " + json::str(ledger_, "since") + ": " + trouble;
+    state = kBehindSince + json::str(ledger_, "since") + ": " + trouble;
   }
   // After a comma, because servers split the list of peers at commas.
   if (!decision.empty()) state += ", and " + decision;

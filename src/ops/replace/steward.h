@@ -47,6 +47,7 @@ class Steward {
   void make_keeper(Holding holding);
   void wake();
   void run();
+  Status annotate_as_enabled(const Holding& holding);
   Status follow_server();
   void greet(Keeper& keeper, const Holding& holding);
   Status greet(Keeper& keeper, const Holding& holding, const Neighbour& member);

@@ -146,6 +146,7 @@ shutil.rmtree(Path(till.data, "agent/estate/kept/server"))  # Its next backup is
 server.start()
 lan.until("a peer whose Node is outdated continues", lambda: ledger(server).get("generation", generation) != generation)
 check(chunk.exists(), "and keeps the copy")
+lan.until("the server learns of its backups again", lambda: "skerry.io/swap" in server.must("GET", "/api/v1/nodes/server")["metadata"]["annotations"])
 chunk.unlink()
 lan.until("an incomplete copy of a lost volume is reported", lambda: reports("complete copy of claim default/data"))
 server.skerry("replace", "disable", "server").check_returncode()
