@@ -32,13 +32,17 @@ Result<Message> message_in(const raft::Entry& entry) {
 }
 
 std::string unconfirmed_write_note(const std::string& file) {
+  const bool has_keys = file.ends_with(kWriteListEnding) && os::read_file(file).value_or("").starts_with(kListedKeys);
   return file +
          " has writes that were under way in an outage, and that the cluster lacks. "
          "They can have been acknowledged only if a server was put back from a disk image. " +
          (file.ends_with(kWriteListEnding) ? "In that case repeat them"
                                            : "In that case `skerry snapshot restore` accepts the file, but discards "
                                              "all later writes and removes the other servers") +
-         "; otherwise delete the file";
+         "; otherwise delete the file" +
+         (has_keys ? ". It names the encrypted objects, which you have to apply again from their source. It also has "
+                     "the encryption keys, so protect it like a Secret"
+                   : "");
 }
 
 void list_writes(const store::Decided& step, DiscardVerdict& verdict) {

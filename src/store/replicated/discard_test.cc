@@ -195,6 +195,7 @@ TEST_CASE("discard: a member that cannot copy its store lists the encryption key
   c.start(c.first);
   REQUIRE(eventually([&] { return c[c.first].get("/other").has_value(); }));
   CHECK(os::read_file(copy + ".writes").value_or("") == "keys e30K\nencrypted /unique eQ==\n");
+  CHECK(unconfirmed_write_notes(path).back().ends_with("protect it like a Secret"));
 }
 
 }  // namespace
