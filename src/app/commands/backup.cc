@@ -268,10 +268,13 @@ class BackupCommand {
   }
 
   Status restore(const std::string& name) {
-    archive::Source tar = TRY(read(name));
-    const auto cluster = TRY(connect());
     backup::BackupOptions chosen = settings(options_.text("namespace"));
     chosen.keep_intact = options_.flag("keep-intact");
+    chosen.replaces_volumes = options_.flag("replace-volumes");
+    if (chosen.keep_intact && chosen.replaces_volumes)
+      return Error(Reason::kBadRequest, "--keep-intact and --replace-volumes cannot be used together");
+    archive::Source tar = TRY(read(name));
+    const auto cluster = TRY(connect());
     const std::string told = TRY(backup::restore_backup(*cluster, chosen, std::move(tar)));
     std::printf("restored %s\n", told.c_str());
     return {};
@@ -322,6 +325,8 @@ std::vector<Option> backup_options() {
       {"namespace", 'n', kString, "", "Backups", "Namespace to restore into (default: the original one)", "NAME"});
   out.push_back({"keep-intact", 0, kBool, "false", "Backups",
                  "When restoring, skip volumes that contain files or are used by a pod"});
+  out.push_back({"replace-volumes", 0, kBool, "false", "Backups",
+                 "When restoring, give each existing claim a fresh volume, and retain its old one"});
   out.push_back({"incremental", 0, kBool, "true", "Backups",
                  "Upload only what the previous backup lacks; with --incremental=false a backup is one object"});
   out.push_back({"verify", 0, kBool, "true", "Backups",

@@ -4,6 +4,7 @@
 
 #include "kube/api/local_path.h"
 #include "kube/api/replication_reports.h"
+#include "kube/api/restore_request.h"
 #include "lib/base/thread.h"
 #include "lib/os/files.h"
 #include "store/snapshots/new_identity.h"
@@ -20,6 +21,12 @@ std::string lost_writes_note(const Layout& layout) { return layout.server_dir() 
 void cancel_volume_deletion(Json& volume) {
   if (!api::local_path::node_of(volume).empty() && api::local_path::is_to_be_deleted(volume))
     volume["spec"]["persistentVolumeReclaimPolicy"] = "Retain";
+}
+
+// The restore may have ended long ago. Its claims are then still marked, so a repetition would not save them first.
+void cancel_overwrite(Json& schedule) {
+  const std::string request = json::str(schedule, {"metadata", "annotations", api::restore_request::kRestoreRequest});
+  if (request.ends_with(api::restore_request::kOverwriteSuffix)) schedule["status"]["handledRestore"] = request;
 }
 
 }  // namespace
@@ -43,6 +50,7 @@ Status mark_restored_volumes(const Layout& layout, store::Store& store, const Cl
     Status marked = store.barrier();
     if (marked) marked = mark_synchronous_volumes(store, clock);
     if (marked) marked = backup::change_objects(store, "persistentvolumes/", cancel_volume_deletion);
+    if (marked) marked = backup::change_objects(store, "backupschedules.skerry.io/", cancel_overwrite);
     if (marked) break;
     if (clock.mono() > end) return marked;
   }

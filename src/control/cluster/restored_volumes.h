@@ -15,7 +15,7 @@ Status mark_synchronous_volumes(store::Store& store, const Clock& clock, std::st
 // Call before a restore, a cluster reset or an accepted loss takes effect.
 Status note_lost_writes(const Layout& layout);
 // Call before the server serves. It does nothing unless there is such a note, which it then removes.
-// It also retains the local-path volumes whose deletion was under way.
+// It also retains the local-path volumes whose deletion was under way, and cancels restores that overwrite volumes.
 Status mark_restored_volumes(const Layout& layout, store::Store& store, const Clock& clock);
 
 }  // namespace skerry::app

@@ -28,6 +28,7 @@ struct BackupOptions {
   Tell tell;
   std::string scratch_directory{};  // creating: where the objects are kept until they are written
   bool keep_intact = false;         // restoring: a volume that has files or a pod is skipped, and is no error
+  bool replaces_volumes = false;    // restoring: every claim gets a fresh volume, and the old one is retained
   Json holder_annotations{};        // creating
   bool skips_lost_volumes = false;  // creating: a claim that lacks its data is left out, and is no error
   Replacement replacement = Replacement::kNone;

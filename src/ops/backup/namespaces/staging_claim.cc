@@ -34,7 +34,8 @@ Status StagingClaim::create(const std::string& node) {
   if (!created)
     return Error(created.error().reason,
                  "cannot create a fresh volume for claim " + name_of(claim_) + ": " + created.error().message);
-  if (options_.replacement != Replacement::kSwap || json::str(claim_, {"status", "phase"}) != "Bound") return {};
+  const bool may_be_usable = options_.replacement == Replacement::kSwap || options_.replaces_volumes;
+  if (!may_be_usable || json::str(claim_, {"status", "phase"}) != "Bound") return {};
   Json patch;
   patch["metadata"]["annotations"][api::volume_data::kReplacedBy] = json::str(*created, {"metadata", "uid"});
   (void)TRY(cluster_.ask("PATCH", "/api/v1/persistentvolumes/" + url_encode(json::str(claim_, {"spec", "volumeName"})),

@@ -18,11 +18,15 @@ namespace {
 
 namespace volume_data = api::volume_data;
 
-constexpr const char* kKeepIntactHint = ". To restore only the volumes that are lost or empty, add --keep-intact";
+constexpr const char* kKeepIntactHint =
+    ". To restore only the volumes that are lost or empty, add --keep-intact. To give all claims fresh volumes and "
+    "retain the old ones, add --replace-volumes";
 
 std::string claim_path(const std::string& ns, const std::string& claim) {
   return core_path(ns, "/persistentvolumeclaims/" + claim);
 }
+
+bool has_volume(const Json& claim) { return json::str(claim, {"status", "phase"}) == "Bound"; }
 
 // A pod that waits for a claim's data does not stand in the way of restoring it.
 std::string user_of_claim(const Json& pods, const std::string& name, const Json& claim) {
@@ -117,7 +121,8 @@ Status VolumeRestore::prepare(Target& target, const Json& pods, const CreateClai
   if (user_of_claim(pods, target.name, claim).empty()) claim = TRY(probe_replicated(cluster_, options_, claim));
   const bool is_unusable = volume_data::needs_fresh_volume(claim);
   target.preserved = volume_data::awaits_swap(claim);
-  if (target.preserved && options_.replacement == Replacement::kNone &&
+  const bool is_swapped = is_unusable || (options_.replaces_volumes && has_volume(claim));
+  if (target.preserved && options_.replacement == Replacement::kNone && !options_.replaces_volumes &&
       (!is_unusable || TRY(has_lost_volume_returned(cluster_, options_, claim))))
     return release_unchanged(claim);
   if (const Status known = volume_data::check_state_is_known(claim); !known)
@@ -126,22 +131,22 @@ Status VolumeRestore::prepare(Target& target, const Json& pods, const CreateClai
   target.unfinished = volume_data::is_being_restored(claim);
   target.restored_before = json::str(claim, {"metadata", "annotations", volume_data::kRestoredFrom}) == id_;
   if (const std::string user = user_of_claim(pods, target.name, claim); !user.empty()) {
-    const bool intact = !volume_data::is_unavailable(claim) && !is_unusable;
+    const bool intact = !volume_data::is_unavailable(claim) && !is_swapped;
     target.kept = intact && (target.restored_before || options_.keep_intact);
     if (target.kept) return {};
     return Error(Reason::kConflict, "pod " + user + " uses claim " + target.name + " in namespace " + ns_ +
-                                        (is_unusable ? ": scale its workload to zero first"
-                                                     : ": restore into another one, or delete what is there") +
+                                        (is_swapped ? ": scale its workload to zero first"
+                                                    : ": restore into another one, or delete what is there") +
                                         (intact ? kKeepIntactHint : ""));
   }
   if (claim.is_null()) {
     TRY(create(target.name));
     target.created = true;
   } else if (!target.unfinished) {
-    if (is_unusable) TRY(check_fresh_volume(cluster_, claim));
+    if (is_swapped) TRY(check_fresh_volume(cluster_, claim));
     if (!target.restored_before) target.acceptance = acceptance_of_incomplete(claim);
     TRY(annotate(target.name,
-                 {{volume_data::kRestoring, is_unusable ? volume_data::preserving_mark(claim, id_) : id_}}));
+                 {{volume_data::kRestoring, is_swapped ? volume_data::preserving_mark(claim, id_) : id_}}));
     target.annotated = true;
   }
   return claim.is_null() ? Status() : stage(target, claim, pods);
@@ -163,7 +168,8 @@ Status VolumeRestore::release_unchanged(const Json& claim) {
 
 Status VolumeRestore::stage(Target& target, const Json& claim, const Json& pods) {
   const bool is_unusable = volume_data::needs_fresh_volume(claim);
-  const bool is_needed = is_unusable || (target.preserved && options_.replacement == Replacement::kSwap);
+  const bool is_replaced = options_.replaces_volumes && has_volume(claim) && (target.preserved || !target.unfinished);
+  const bool is_needed = is_unusable || is_replaced || (target.preserved && options_.replacement == Replacement::kSwap);
   if (!is_needed && !target.unfinished) return {};
   auto staging = std::make_unique<StagingClaim>(cluster_, options_, claim, id_);
   TRY(staging->remove());

@@ -109,6 +109,15 @@ bool gets_fresh_volume(const Json& claim, Replacement how) {
          (how == Replacement::kSwap && !is_swapped && !json::str(claim, {"spec", "volumeName"}).empty());
 }
 
+std::string overwrite_remedy(const StoredBackup& backup, const Json& claims) {
+  std::vector<std::string> unsaved;
+  for (const Json& claim : claims)
+    if (!can_be_saved(claim) && !awaits_last_backup(claim)) unsaved.push_back(name_of(claim));
+  return ". To overwrite the present ones " +
+         (unsaved.empty() ? "after a last backup" : "and lose what is in " + join(unsaved, ", ")) +
+         ", annotate it with " + kRestoreRequest + "=" + backup.name() + std::string(kOverwriteSuffix);
+}
+
 }  // namespace
 
 Result<StoredBackups> list_stored_backups(Repository& repository, const std::string& folder,
@@ -361,8 +370,7 @@ Status NamespaceBackups::check_capacity(const StoredBackup& backup, const Json& 
         return !api::volume_data::needs_fresh_volume(claim) && check_overwrite(claim) &&
                (is_synchronous_claim(claim) || !node_of_claim(claim).empty());
       }))
-    message += std::string(". To overwrite the present ones after a last backup, annotate it with ") + kRestoreRequest +
-               "=" + backup.name() + std::string(kOverwriteSuffix);
+    message += overwrite_remedy(backup, capacity.swapped);
   return Error(Reason::kForbidden, message);
 }
 

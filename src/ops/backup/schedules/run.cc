@@ -182,8 +182,9 @@ Status ScheduleRun::handle_request(const std::string& request) {
       return fail(schedule_state::kRestoreRequired, std::string("correct or remove the annotation ") + kRestoreRequest +
                                                         ", because this namespace has no backup named " +
                                                         in_quotes(name));
-    // If this fails, it can be given up with that request.
-    if (status_.text("handledRestore") == kNoRestore) status_.set("handledRestore", "");
+    // If this fails, it can be given up with the first request, or be carried out with the second.
+    const std::string handled = status_.text("handledRestore");
+    if (handled == kNoRestore || handled == name + std::string(kOverwriteSuffix)) status_.set("handledRestore", "");
     TRY(restore(*backup, overwrites ? Replacement::kOverwrite : Replacement::kSwap));
   }
   status_.set("handledRestore", request);

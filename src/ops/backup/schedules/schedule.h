@@ -6,6 +6,7 @@
 
 #include "kube/api/cron_schedule.h"
 #include "kube/api/gvr.h"
+#include "kube/api/restore_request.h"
 #include "lib/json/json.h"
 #include "ops/backup/namespaces/hook_policy.h"
 #include "store/snapshots/plan.h"
@@ -16,11 +17,9 @@ inline api::Gvr schedules_gvr() { return {"skerry.io", "v1", "backupschedules"};
 
 // An annotation of a BackupSchedule that makes it list its backups again. The schedule then removes it.
 inline constexpr char kRefreshRequest[] = "skerry.io/refresh-backups";
-// After the name in kRestoreRequest, it allows the restore to overwrite the present volumes.
-inline constexpr std::string_view kOverwriteSuffix = ":overwrite";
-// An annotation of a BackupSchedule: the name of a backup that is to replace the data, or kNoRestore.
-inline constexpr char kRestoreRequest[] = "skerry.io/restore";
-inline constexpr char kNoRestore[] = "none";
+using api::restore_request::kNoRestore;
+using api::restore_request::kOverwriteSuffix;
+using api::restore_request::kRestoreRequest;
 
 struct Schedule {
   api::CronSchedule cron{};

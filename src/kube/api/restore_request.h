@@ -1,0 +1,14 @@
+// How a user asks a BackupSchedule for a restore. status.handledRestore repeats the request once it has been handled.
+#pragma once
+
+#include <string_view>
+
+namespace skerry::api::restore_request {
+
+// An annotation of a BackupSchedule: the name of a backup that is to replace the data, or kNoRestore.
+inline constexpr char kRestoreRequest[] = "skerry.io/restore";
+inline constexpr char kNoRestore[] = "none";
+// After the name, it allows the restore to overwrite the present volumes.
+inline constexpr std::string_view kOverwriteSuffix = ":overwrite";
+
+}  // namespace skerry::api::restore_request
