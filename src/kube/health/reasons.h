@@ -17,6 +17,7 @@ inline constexpr char kNodeNotReady[] = "NodeNotReady", kNodePressure[] = "NodeP
 inline constexpr char kPodNetworkFault[] = "PodNetworkFault", kDatastoreUnavailable[] = "DatastoreUnavailable";
 inline constexpr char kRolloutStopped[] = "RolloutStopped", kFleetFailed[] = "FleetFailed";
 inline constexpr char kNotChecked[] = "NotChecked";
+inline constexpr char kApiAppeared[] = "ApiAppeared";  // A chart lacks the objects for a CRD that came after its sync.
 
 inline bool is_crash(std::string_view reason) { return reason == kCrashLoop || reason == kOomKilled; }
 inline bool is_failed_pull(std::string_view reason) {

@@ -10,6 +10,7 @@
 #include "delivery/gitops/flux/kinds.h"
 #include "delivery/gitops/translate/generated.h"
 #include "kube/api/pod.h"
+#include "kube/health/reasons.h"
 
 namespace skerry::fleet {
 namespace {
@@ -92,6 +93,7 @@ class DescendantWalk {
 
   bool is_catching_up = false, has_children = false, has_skipped = false;
   Waiters waiters;
+  std::vector<std::string> outdated;
 
  private:
   struct Child {
@@ -194,6 +196,12 @@ class DescendantWalk {
     }
     const bool awaits_sync = json::str(api::find_condition(application, "Ready"), "reason") == "SyncRequired";
     if (awaits_sync && json::str(status, "health") == "Healthy") return none();
+    // A rollback would leave the CRD, so this is a cause of the site that does not count against the commit.
+    if (api::condition_is_true(application, "Ready") &&
+        json::str(status, {"progress", "cause"}) == health::reason::kApiAppeared) {
+      if (!json::boolean(application, {"spec", "manual"})) outdated.push_back(api::make_key(meta.ns, meta.name));
+      return none();
+    }
     return found(state_of_application("", application, json::str(status, "revision")));
   }
 
@@ -271,12 +279,23 @@ Status Descendants::retry(const std::string& name) {
   return {};
 }
 
+Status Descendants::render_outdated(WallTime now) {
+  Json patch;
+  patch["metadata"]["annotations"][gitops::kSyncRequested] = gitops::kSyncRender + format_rfc3339(now, 6);
+  for (const std::string& key : std::exchange(outdated_, {})) {
+    const auto [ns, name] = api::split_key(key);
+    TRY(client_.patch(gitops::applications_gvr(), ns, name, api::PatchType::kMerge, patch));
+  }
+  return {};
+}
+
 Status Descendants::add_to(std::vector<InstalledApplication>& applications, const std::string& bundle) {
   const size_t roots = applications.size();
   DescendantWalk walk(client_, sources_, settled_ == bundle);
   TRY(walk.run(applications));
   is_catching_up_ = walk.is_catching_up;
   has_skipped_ = walk.has_skipped;
+  outdated_ = std::move(walk.outdated);
   const auto is_progressing = [](const InstalledApplication& one) { return one.state == kSiteProgressing; };
   if (settled_ == bundle) return {};
   settled_.clear();

@@ -27,8 +27,11 @@ class Descendants {
   Status add_to(std::vector<InstalledApplication>& applications, const std::string& bundle);
   // The last result may change without a change to any Application.
   bool is_catching_up() const { return is_catching_up_; }
-  // The last result leaves out an Application that is suspended or waits for a manual sync.
+  // The last result leaves out an Application that is suspended, waits for a manual sync, or lacks the objects that its
+  // chart would render for a new CRD.
   bool has_skipped() const { return has_skipped_; }
+  // Syncs those of the last kind, unless they are manual.
+  Status render_outdated(WallTime now);
 
  private:
   Status retry(const std::string& name);
@@ -39,6 +42,7 @@ class Descendants {
   std::string confirming_;  // the one of which the last look said so
   std::string reviewed_;    // the one that failures_ is about
   ProvisionalFailures failures_;
+  std::vector<std::string> outdated_;  // keys for render_outdated()
   bool is_catching_up_ = false, has_skipped_ = false;
 };
 

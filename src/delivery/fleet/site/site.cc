@@ -150,8 +150,9 @@ class RunningSite final : public client::AddOn, client::Reconciler {
   // The reconciler's.
   Installer installer_;
   Descendants descendants_;
-  std::string arrived_;   // the taken tree, once it has been healthy
-  std::string finished_;  // likewise, if no Application was skipped
+  std::string arrived_;          // the taken tree, once it has been healthy
+  std::string finished_;         // likewise, if no Application was skipped
+  bool has_new_commit_ = false;  // This process has taken it, and it has not arrived yet.
   std::vector<InstalledApplication> applications_;
   Json delivery_;  // the fields of the report that the last installation has set
   std::optional<int64_t> handled_attempt_;
@@ -249,6 +250,7 @@ Status RunningSite::take(const Order& order, const tree::Tree& whole) {
   if (last.round != order.round || last.returns)
     TRY(former ? store_.set_root(kSettledTree, *former, taken->note) : store_.remove_root(kSettledTree));
   TRY(store_.set_root(kTakenTree, whole, note));
+  has_new_commit_ = !order.returns;
   LOG_INFO("site", "taking " << order.revision);
   return {};
 }
@@ -287,6 +289,8 @@ Result<Json> RunningSite::run_taken() {
   std::stable_partition(applications_.begin(), applications_.end(),
                         [](const InstalledApplication& one) { return !one.message.empty(); });
   if (std::ranges::all_of(applications_, [](const InstalledApplication& one) { return one.state == kSiteHealthy; })) {
+    // As in Argo CD, a commit syncs an Application that lacks objects.
+    if (std::exchange(has_new_commit_, false)) TRY(descendants_.render_outdated(clock_.now()));
     arrived_ = order.tree;
     if (!descendants_.has_skipped()) finished_ = order.tree;
   }
@@ -307,6 +311,7 @@ Status RunningSite::retry_on_request() {
   if (asked < 0 || asked == *handled_attempt_) return {};
   for (InstalledApplication& application : applications_)
     if (application.has_failed()) TRY(installer_.retry(application, clock_.now()));
+  TRY(descendants_.render_outdated(clock_.now()));
   handled_attempt_ = asked;
   return {};
 }

@@ -5,6 +5,7 @@
 #include "delivery/gitops/applications/pass.h"
 #include "delivery/gitops/applications/rehearsal.h"
 #include "delivery/gitops/expansion/withheld_files.h"
+#include "kube/health/reasons.h"
 #include "lib/base/strings.h"
 #include "lib/tree/missing.h"
 
@@ -203,7 +204,8 @@ void ApplicationPass::observe_objects_of_new_apis() {
     if (!account_.get(id).value_or(Json()).is_null()) continue;
     memory_.new_apis.revision = memory_.revision;
     note_difference(drift_, id, "Missing");
-    observe_uncounted(id, {Health::kMissing, "it does not exist, because " + new_apis_note()});
+    observe_uncounted(
+        id, {Health::kMissing, "it does not exist, because " + new_apis_note(), false, health::reason::kApiAppeared});
   }
 }
 
