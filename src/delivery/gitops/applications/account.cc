@@ -49,13 +49,17 @@ bool is_left_alone_by_flux(const Json& wanted, const Json& live) {
   return render::is_only_created(wanted) || is_reconcile_disabled(live);
 }
 
-bool may_be_replaced(const Json& application, const Json& wanted, const Json& live) {
-  const Json& flux = json::find(application, {"spec", "flux"});
+// Argo CD recreates a binding whose role has changed, as `kubectl auth reconcile` does.
+bool may_be_replaced(const Json& spec, bool forces_all, const Json& wanted, const Json& live) {
+  const ObjectId id = ObjectId::of(live);
   const bool forced =
-      json::boolean(flux, "force") ||
-      (!flux.is_null() && render::has_flux_policy(wanted, "kustomize.toolkit.fluxcd.io/force", "enabled"));
-  return (!is_kept(live) || (forced && ObjectId::of(live).is("batch", "Job"))) &&
-         (forced || annotation_in(wanted, "skerry.io/replace") == "true" || has_sync_option(wanted, "Force=true"));
+      forces_all || has_sync_option(wanted, "Force=true") ||
+      (spec.contains("flux") && render::has_flux_policy(wanted, "kustomize.toolkit.fluxcd.io/force", "enabled"));
+  const bool is_binding_of_argo_cd =
+      spec.contains("argoCD") &&
+      (id.is("rbac.authorization.k8s.io", "RoleBinding") || id.is("rbac.authorization.k8s.io", "ClusterRoleBinding"));
+  return (!is_kept(live) || (forced && id.is("batch", "Job"))) &&
+         (forced || is_binding_of_argo_cd || annotation_in(wanted, "skerry.io/replace") == "true");
 }
 
 // The member of the spec whose rollingUpdate has to go for `wanted` to be valid, or null. As a default it is nobody's,
@@ -478,8 +482,12 @@ Result<api::ObjectPtr> Account::send_for_object(api::Request request, Json objec
 }
 
 bool Account::may_replace(const Json& wanted, const Json& live) const {
-  // The annotation that allows it may have come with the change that is rolled back.
-  return may_be_replaced(application_, wanted, live) || (rolls_back_ && may_be_replaced(application_, live, live));
+  const Json& spec = json::find(application_, "spec");
+  // The setting or annotation that allows it may have come with the change that is rolled back.
+  const bool forces_all = json::boolean(spec, {"flux", "force"}) ||
+                          (rolls_back_ && json::boolean(application_, {"status", "progress", "forced"}));
+  return may_be_replaced(spec, forces_all, wanted, live) ||
+         (rolls_back_ && may_be_replaced(spec, forces_all, live, live));
 }
 
 Status Account::try_to_create(Json object, bool secretive) {

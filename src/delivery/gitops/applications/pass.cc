@@ -307,7 +307,13 @@ Status ApplicationPass::begin(const std::string& id, Release release, const std:
   if (occasion != "rollback") keep_secrets_of_former_claims(release);
   forget_jobs_that_run_again(release, record_.catches_up ? "upgrade" : occasion);
   for (const std::string& digest : skipped_jobs) record_.jobs.skip(digest);
+  choose_hooks_to_restore(release, occasion);
+  record_.is_forced = json::boolean(spec_, {"flux", "force"}) || (occasion == "rollback" && record_.is_forced);
+  std::vector<Record::Entry> added_hooks;
+  if (occasion == "rollback") added_hooks = hooks_to_prune(&release);
+  note_created_hooks(release);
   record_.begin(id, release, occasion, changes);
+  std::ranges::move(added_hooks, std::back_inserter(record_.objects));
   // Only its parent undoes a release that was healthy. The newest commit still has it, so the pruning rules apply.
   if (occasion == "rollback" && id != record_.healthy && !hub_rolls_back())
     for (Record::Entry& entry : record_.objects) entry.on_trial = entry.on_trial && !entry.leaving;

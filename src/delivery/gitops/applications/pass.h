@@ -5,7 +5,8 @@
 // pass_intent.cc tells the other Applications what this one wants, pass_helm.cc keeps Helm's release records,
 // pass_jobs.cc keeps the results of Jobs, pass_rollback.cc handles failures, pass_restore.cc continues the
 // release of a backup, pass_settings.cc waits for the parent, pass_undo.cc handles a deletion by a rollback,
-// pass_render.cc renders, pass_identity.cc handles renamed and moved releases.
+// pass_render.cc renders, pass_identity.cc handles renamed and moved releases, pass_lasting_hooks.cc updates and
+// undoes the hooks that stay.
 #pragma once
 
 #include <functional>
@@ -71,7 +72,7 @@ class ApplicationPass {
     MonoTime step_since{};
     std::set<std::string> written;
 
-    // By the key of an install hook: the manifest_mark() and resourceVersion of its last successful dry run.
+    // By the key of a lasting hook: the manifest_mark() and resourceVersion of its last successful dry run.
     std::map<std::string, std::string> valid_hooks;
 
     std::optional<MonoTime> waits_since;  // for other Applications to read their files, before a removal
@@ -168,13 +169,8 @@ class ApplicationPass {
   Json hook_object(const Release::Item& item, int64_t run) const;
   Result<Health> run_hook(Json object, const std::string& step, bool secretive, bool failed);
   bool must_delete_earlier_hook(const Json& object, const Json& live);
-  Result<Health> update_install_hook(const Release::Item& item);
-  void observe_lasting_hook(const Release::Item& item);
-  bool updates_in_place(const Release::Item& hook) const;
-  void observe_other_hooks(const std::vector<ReleaseStep>& steps);
-  Result<Json> apply_lasting_hook(const Release::Item& item, const Json& live, bool dry_run);
-  Result<Health> hold_lasting_hook(const Release::Item& item);
-  std::string manifest_mark(const Release::Item& item) const;
+  bool leaves_existing_hook(const Json& object, const Json& live) const;
+  bool is_hook_of_other_application(const Json& object, const Json& live) const;
   Health run_hook_of_step(const Release::Item& item, size_t step);
   void start_hooks_beside(const std::vector<ReleaseStep>& steps);
   Status clear_hook(const Json& object, bool succeeded);
@@ -182,6 +178,22 @@ class ApplicationPass {
   Status run_failure_hooks();
   bool remove_unstarted_hook();
   void clear_hooks_after_failure(const std::vector<ReleaseStep>& steps);
+
+  bool is_exempt_from_updates(const Json& hook, const Json& live) const;
+  bool updates_in_place(const Release::Item& hook) const;
+  std::string manifest_mark(const Release::Item& item) const;
+  Result<Json> apply_lasting_hook(const Release::Item& item, const Json& live, bool dry_run);
+  bool may_replace_hook(const Release::Item& item, const Json& live, bool is_rerun) const;
+  Result<Health> update_lasting_hook(const Release::Item& item);
+  void observe_lasting_hook(const Release::Item& item);
+  void observe_other_hooks(const std::vector<ReleaseStep>& steps);
+  Result<Health> hold_lasting_hook(const Release::Item& item);
+  void choose_hooks_to_restore(const Release& next, const std::string& occasion);
+  void roll_back_hooks();
+  Status roll_back_hook(const Release::Item& hook);
+  void note_created_hooks(const Release& next);
+  std::vector<Record::Entry> hooks_to_prune(const Release* target);
+  bool has_unfinished_hook();
 
   std::set<std::string> job_digests(const Release& release) const;
   void forget_jobs_that_run_again(const Release& next, const std::string& occasion);
@@ -203,7 +215,6 @@ class ApplicationPass {
   bool hub_rolls_back() const;
   bool parent_rolls_back();
   void roll_back_admission();
-  void roll_back_hook_objects();
   void note_rollback_of(const ObjectId& id, const Result<Comparison>& found);
 
   Json ready_source(const std::string& name);
@@ -283,6 +294,7 @@ class ApplicationPass {
   void observe_undone_children();
   std::string reason_to_keep(const Record::Entry& entry, const Json& live) const;
   Health undo_object(const Record::Entry& entry);
+  void enter_hooks_for_removal();
   Status begin_undo();
   Status undo_objects();
 

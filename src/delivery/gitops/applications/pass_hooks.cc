@@ -1,32 +1,13 @@
 // Hooks: running them, removing them, and Argo CD's hooks that run after a failure.
 #include <algorithm>
 
-#include "delivery/gitops/applications/blockers.h"
-#include "delivery/gitops/applications/difference.h"
 #include "delivery/gitops/applications/pass.h"
 #include "delivery/gitops/applications/prune.h"
-#include "delivery/gitops/applications/rehearsal.h"
 #include "delivery/gitops/restore/install_hooks.h"
 #include "delivery/gitops/restore/saved_release.h"
-#include "delivery/render/flux_options.h"
 #include "delivery/render/objects.h"
 
 namespace skerry::gitops {
-namespace {
-
-constexpr char kHookRun[] = "skerry.io/run";  // on a hook: for which step of which run it was made
-constexpr char kManifestMark[] = "/manifest/";
-
-bool is_of_kubernetes_group(const ObjectId& id) {
-  const std::string_view group = api::split_api_version(id.api_version).first;
-  return group.find('.') == std::string_view::npos || (group.ends_with(".k8s.io") && !id.kind.ends_with("Snapshot"));
-}
-
-bool is_exempt_from_updates(const Release::Item& item, const Json& live) {
-  return !live.is_null() && (render::is_only_created(item.object()) || is_reconcile_disabled(live));
-}
-
-}  // namespace
 
 // A hook with generateName has another name in each run, and the same after a restart.
 Json ApplicationPass::hook_object(const Release::Item& item, int64_t run) const {
@@ -49,7 +30,7 @@ Result<Health> ApplicationPass::run_hook(Json object, const std::string& step, b
     return health.state == Health::kHealthy ? health : with_pod_faults(live, health);
   }
   if (failed) return Health{Health::kDegraded, "it has failed", true};
-  if (!live.is_null() && record_.occasion == "restore" && !runs_to_completion(id)) return Health();
+  if (!live.is_null() && !runs_to_completion(id) && leaves_existing_hook(object, live)) return Health();
   TRY(account_.check_claim(live));
   if (!live.is_null() && must_delete_earlier_hook(object, live)) {
     TRY(account_.remove(live));
@@ -57,7 +38,23 @@ Result<Health> ApplicationPass::run_hook(Json object, const std::string& step, b
   }
   object["metadata"]["annotations"][kHookRun] = run;
   if (live.is_null()) object = with_extended_ttl(std::move(object));
+  else if (is_hook_of_other_application(object, live)) TRY(account_.keep_edited_values(object));
   return health_of_hook(TRY(account_.apply(std::move(object), secretive)));
+}
+
+// For a hook that does not run to completion. After a restore, it may have the data of the former machine.
+bool ApplicationPass::leaves_existing_hook(const Json& object, const Json& live) const {
+  return record_.occasion == "restore" ||
+         (current_ && current_->provenance.contains("restored") && is_install_only_hook(object)) ||
+         is_exempt_from_updates(object, live);
+}
+
+// Such a hook is updated instead of replaced. An Application that updates it in place would create it again at once,
+// and an install hook may have the data of the same release under its former Application.
+bool ApplicationPass::is_hook_of_other_application(const Json& object, const Json& live) const {
+  const std::string mark = annotation_in(live, kHookRun);
+  return !runs_to_completion(ObjectId::of(live)) && !mark.empty() && !mark.starts_with(self_.uid) &&
+         (mark.find(kManifestMark) != std::string::npos || (is_install_only_hook(object) && !account_.owns(live)));
 }
 
 // Helm fails until somebody deletes a Job that has failed or cannot be updated. An unattended site has nobody to do so.
@@ -67,113 +64,18 @@ bool ApplicationPass::must_delete_earlier_hook(const Json& object, const Json& l
     const Result<Json> updated = account_.apply(object, /*secretive=*/true, /*dry_run=*/true);
     return !updated && updated.error().is(Reason::kInvalid);
   };
-  if (!runs_to_completion(ObjectId::of(live))) {
-    // Another Application that has written it would create it again at once.
-    const std::string mark = annotation_in(live, kHookRun);
-    const bool is_shared = mark.find(kManifestMark) != std::string::npos && !mark.starts_with(self_.uid);
+  if (!runs_to_completion(ObjectId::of(live)))
     return hook_is_replaced(object, rules_) && !is_kept(live) &&
-           (!is_shared || (is_immutable() && account_.try_to_create(object, /*secretive=*/true)));
-  }
+           (!is_hook_of_other_application(object, live) ||
+            (is_immutable() && account_.try_to_create(object, /*secretive=*/true)));
   if (rules_.reruns_completed_hooks || hook_is_replaced(object, rules_) || hook_is_removed(object, true, rules_))
     return true;
   return health_of_hook(live).state != Health::kHealthy || is_immutable();
 }
 
-// The value of kHookRun on an install hook that was updated to this manifest.
-std::string ApplicationPass::manifest_mark(const Release::Item& item) const {
-  return self_.uid + kManifestMark + shared_.releases.digest(item.text);
-}
-
-// Values that were edited in the cluster stay, such as a rotated password.
-Result<Json> ApplicationPass::apply_lasting_hook(const Release::Item& item, const Json& live, bool dry_run) {
-  Json object = item.object();
-  if (!live.is_null()) TRY(account_.keep_edited_values(object));
-  object["metadata"]["annotations"][kHookRun] = manifest_mark(item);
-  return account_.apply(std::move(object), current_->secretive, dry_run);
-}
-
-// Writes it if its manifest has changed.
-Result<Health> ApplicationPass::update_install_hook(const Release::Item& item) {
-  const Json live = TRY(account_.get(item.id));
-  const std::string prefix = self_.uid + kManifestMark, written = annotation_in(live, kHookRun);
-  const std::string wanted = manifest_mark(item);
-  const Release* healthy = healthy_release();
-  const bool is_unchanged =
-      written.starts_with(prefix)
-          ? written == wanted
-          : healthy == nullptr || std::ranges::count(healthy->items, item.text, &Release::Item::text) > 0;
-  if (is_unchanged || is_exempt_from_updates(item, live)) return Health();
-  TRY(account_.check_claim(live));
-  const Result<Json> applied = apply_lasting_hook(item, live, /*dry_run=*/false);
-  if (applied) return Health();
-  if (live.is_null() || !applied.error().is(Reason::kInvalid)) return applied.error();
-  TRY(account_.try_to_create(item.object(), current_->secretive));
-  if (account_.may_replace(item.object(), live)) {
-    TRY(account_.remove(live));
-    return Health{Health::kProgressing, "it is being replaced"};
-  }
-  tell(true, "HookNotUpdated", item.id.text() + ": " + applied.error().message);  // A field is immutable.
-  return Health();
-}
-
-// Reports a hook that is missing or cannot be updated to its manifest. It does not fail the release.
-void ApplicationPass::observe_lasting_hook(const Release::Item& item) {
-  const Result<Health> health = hold_lasting_hook(item);
-  if (health && health->state == Health::kHealthy) return;
-  note_difference(drift_, item.id, health && health->state == Health::kMissing ? "Missing" : "Changed");
-  observe_uncounted(item.id, health ? *health : trouble(health.error()));
-}
-
-// After the last step, because a step may delete such a hook in order to replace it.
-void ApplicationPass::observe_other_hooks(const std::vector<ReleaseStep>& steps) {
-  if (record_.occasion == "delete") return;
-  for (const Release::Item& item : current_->items) {
-    if (!is_lasting_hook(item, rules_named(record_.tool)) || updates_in_place(item)) continue;
-    const auto runs_it = [&](const ReleaseStep& step) { return std::ranges::count(step.items, &item) > 0; };
-    if ((is_hook_of(item, "install") && is_passive(item.id)) || std::ranges::any_of(steps, runs_it))
-      observe_lasting_hook(item);
-  }
-}
-
-bool ApplicationPass::updates_in_place(const Release::Item& hook) const {
-  return is_updated_install_hook(hook, record_.occasion_of_hooks(), rules_named(record_.tool));
-}
-
-Result<Health> ApplicationPass::hold_lasting_hook(const Release::Item& item) {
-  const std::string mark = manifest_mark(item);
-  const bool repairs = repairs_drift() && !findings_.suspended;
-  const Json live = TRY(account_.get(item.id));
-  // Creating a custom resource again could repeat an action, such as a restore.
-  const bool must_exist = is_of_kubernetes_group(item.id) || is_long_running_workload(item.id);
-  if (live.is_null() && !must_exist) return Health();
-  if (is_being_deleted(live) && must_exist) return Health{Health::kProgressing, "it is being deleted"};
-  const std::string state = mark + json::str(live, {"metadata", "resourceVersion"});
-  if (annotation_in(live, kHookRun) == mark || memory_.valid_hooks[item.id.key()] == state) return Health();
-  if (live.is_null()) {
-    if (!repairs) return Health{Health::kMissing, "it does not exist"};
-    TRY(apply_lasting_hook(item, live, /*dry_run=*/false));
-    tell(false, "DriftRepaired", item.id.text() + " is being recreated");
-    return Health();
-  }
-  if (!is_updated_install_hook(item, "upgrade", rules_named(record_.tool)) || is_exempt_from_updates(item, live) ||
-      !account_.check_claim(live))
-    return Health();
-  // An earlier version has not applied changes of the manifest. Only a sync that a user asks for makes up for that.
-  const bool writes = asked_ && repairs;
-  const Result<Json> tried = apply_lasting_hook(item, live, /*dry_run=*/!writes);
-  if (!tried && !tried.error().is(Reason::kInvalid)) return tried.error();
-  if (!tried) return Health{Health::kDegraded, "it cannot be updated; revert the change: " + tried.error().message};
-  Json marked = live;
-  for (const char* key : {kHookRun, kApplicationMark})
-    marked["metadata"]["annotations"][key] = annotation_in(*tried, key);
-  if (writes || differing_fields(marked, *tried, true).empty()) memory_.valid_hooks[item.id.key()] = state;
-  else note_difference(drift_, item.id, "Changed");
-  return Health();
-}
-
 Health ApplicationPass::run_hook_of_step(const Release::Item& item, size_t step) {
   if (updates_in_place(item)) {
-    const Result<Health> updated = update_install_hook(item);
+    const Result<Health> updated = update_lasting_hook(item);
     if (updated && updated->state == Health::kHealthy) observe_lasting_hook(item);
     return observe(item.id, updated ? *updated : trouble(updated.error()));
   }
@@ -212,7 +114,7 @@ Status ApplicationPass::clear_hooks(const ReleaseStep& step, bool succeeded) {
 
 // The hook of the current step has failed. After a timeout it may still be running, and need the hooks before it.
 void ApplicationPass::clear_hooks_after_failure(const std::vector<ReleaseStep>& steps) {
-  Status cleared = clear_hooks(steps[record_.step], false);
+  Status cleared = updates_in_place(*steps[record_.step].items[0]) ? Status() : clear_hooks(steps[record_.step], false);
   if (rules_.deletes_earlier_hooks_on_failure && !timed_out_)
     for (size_t i = record_.step; cleared && i > 0 && steps[i - 1].kind == ReleaseStep::kHook; --i)
       cleared = clear_hooks(steps[i - 1], true);
@@ -248,7 +150,7 @@ Result<bool> ApplicationPass::is_disabled_hook(const std::vector<ReleaseStep>& s
   if (record_.occasion == "delete") return now.ends_with("/uninstall");
   const Release::Item& hook = *steps[record_.step].items[0];
   // After a restore, an upgrade runs the install hooks that were chosen.
-  const bool installs = record_.occasion == "upgrade" && runs_only_at_install(hook);
+  const bool installs = record_.occasion == "upgrade" && is_install_only_hook(hook.object()) && !is_passive(hook.id);
   const std::string action = "/" + (installs ? "install" : record_.occasion_of_hooks());
   if (record_.disabled_hooks.find(action) != std::string::npos) return true;
   const bool has_run_hooks = &*std::ranges::find(steps, ReleaseStep::kHook, &ReleaseStep::kind) != &steps[record_.step];

@@ -282,6 +282,7 @@ Status ApplicationPass::dismantle() {
   const auto is_adopted = [](const Record::Entry& entry) { return entry.adopted && !entry.id.is_foundation(); };
   const bool may_have_adopted = record_.tool.empty() || std::ranges::any_of(record_.objects, is_adopted);
   const bool undoes = is_undone_ && (orphans || deletion.orphans || may_have_adopted);
+  if (is_undone_ && record_.occasion != "delete" && record_.occasion != kUndo) enter_hooks_for_removal();
   // Stored first: if the rollback ends during the wait below, this must not become an uninstallation.
   if (undoes) TRY(begin_undo());
   if (!TRY(may_dismantle())) return {};

@@ -109,7 +109,7 @@ Result<Release> ApplicationPass::render_release(const Inputs& inputs, const tree
       else if (!is_of_backup) ask_about_reverted_jobs(shared_.releases, application_, restored, *release);
       std::vector<ObjectId> chosen = rolls_back ? std::vector<ObjectId>() : decide_restored_move(restored, *release);
       std::ranges::copy(chosen_hooks(*release), std::back_inserter(chosen));
-      select_install_hooks(*release, chosen);
+      select_install_hooks(*release, chosen, rules_);
       is_same = false;
     }
   }

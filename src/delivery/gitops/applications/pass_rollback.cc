@@ -118,28 +118,6 @@ void ApplicationPass::roll_back_admission() {
   prune([](const Json& live) { return controls_admission(ObjectId::of(live)); });
 }
 
-// A chart makes a ConfigMap or Secret an upgrade hook so that its migration can use it. Helm's rollback leaves it, and
-// the pods that also use it would get the failed revision's values.
-void ApplicationPass::roll_back_hook_objects() {
-  for (const Release::Item& hook : current_->items) {
-    if (!hook.id.is("", "ConfigMap") && !hook.id.is("", "Secret")) continue;
-    if (!has_moment(hook, "pre-upgrade") && !has_moment(hook, "post-upgrade") && !has_moment(hook, "sync")) continue;
-    if (rules_.runs_rollback_hooks && (has_moment(hook, "pre-rollback") || has_moment(hook, "post-rollback"))) continue;
-    const auto uses_it = [&](const Release::Item& item) {
-      return item.hooks.empty() && item.id.ns == hook.id.ns &&
-             (is_long_running_workload(item.id) || item.id.is("batch", "CronJob")) &&
-             item.text.find('"' + hook.id.name + '"') != std::string::npos;
-    };
-    if (hook_is_removed(hook.object(), true, rules_) || std::ranges::none_of(current_->items, uses_it)) continue;
-    Result<Comparison> found = account_.compare(hook, current_->secretive, /*mend=*/true);
-    if (found && found->verdict == Comparison::kToReplace)
-      found = account_.compare(hook, current_->secretive, /*mend=*/true);
-    if (found) continue;
-    record_.has_unrestored_hook = true;
-    findings_.unrestored.push_back(hook.id.text() + ": " + trouble(found.error()).message);
-  }
-}
-
 // An object that a rollback could not write is tried again in each pass, whatever spec.drift says.
 void ApplicationPass::note_rollback_of(const ObjectId& id, const Result<Comparison>& found) {
   if (!record_.is_rolling_back()) return;

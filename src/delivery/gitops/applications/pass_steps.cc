@@ -58,7 +58,7 @@ Status ApplicationPass::walk() {
   account_.use_release(*current_, record_.occasion, record_.rewritten);
   if (findings_.suspended) memory_.step_since = kWhenItGoesOn;
   else if (record_.is_rolling_back() && record_.step < steps.size()) roll_back_admission();
-  if (!findings_.suspended && std::exchange(record_.has_unrestored_hook, false)) roll_back_hook_objects();
+  if (!findings_.suspended && record_.is_rolling_back()) roll_back_hooks();
   for (size_t i = 0; i < steps.size(); ++i) {
     if (i != record_.step || findings_.suspended) {
       if (steps[i].kind == ReleaseStep::kWave)

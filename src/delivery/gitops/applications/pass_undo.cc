@@ -82,6 +82,14 @@ Health ApplicationPass::undo_object(const Record::Entry& entry) {
   return {Health::kProgressing, entry.id.text() + ": it is being deleted"};
 }
 
+// They go last. A post-delete hook may still need them after that.
+void ApplicationPass::enter_hooks_for_removal() {
+  if (std::ranges::any_of(current_->items, [](const Release::Item& item) { return has_moment(item, "post-delete"); }))
+    return;
+  const auto hooks = hooks_to_prune(nullptr);
+  record_.objects.insert(record_.objects.begin(), hooks.begin(), hooks.end());
+}
+
 Status ApplicationPass::begin_undo() {
   if (std::exchange(record_.occasion, kUndo) == kUndo) return {};
   return report({"Deleting", "Deleting", "its objects are being removed"});

@@ -69,7 +69,9 @@ Record Record::from_status(const Json& status) {
   record.applied = json::strings(json::find(progress, "applied"));
   record.installing = json::strings(json::find(progress, "installing"));
   if (json::find(progress, "rewritten").is_object()) record.rewritten = progress["rewritten"];
-  record.has_unrestored_hook = json::boolean(progress, "hasUnrestoredHook");
+  record.hooks_to_restore = json::strings(json::find(progress, "hooksToRestore"));
+  record.created_hooks = json::strings(json::find(progress, "createdHooks"));
+  record.is_forced = json::boolean(progress, "forced");
   record.jobs = JobResults::from_json(json::find(progress, "jobs"));
   record.failure_step = count_in(progress, "failureStep");
   record.before = static_cast<size_t>(json::integer(progress, "before"));
@@ -100,7 +102,9 @@ void Record::to_status(Json& status) const {
   if (retries_on_resume) progress["retriesOnResume"] = true;
   if (skips_wait_for_jobs) progress["skipsWaitForJobs"] = true;
   if (!replaced_jobs.empty()) progress["replacedJobs"] = replaced_jobs;
-  if (has_unrestored_hook) progress["hasUnrestoredHook"] = true;
+  if (!hooks_to_restore.empty()) progress["hooksToRestore"] = hooks_to_restore;
+  if (!created_hooks.empty()) progress["createdHooks"] = created_hooks;
+  if (is_forced) progress["forced"] = true;
   if (!installing.empty()) progress["installing"] = installing;
   if (!rewritten.empty()) progress["rewritten"] = rewritten;
   if (retries > 0) progress["retries"] = retries;
@@ -195,7 +199,6 @@ void Record::begin(const std::string& id, const Release& release, const std::str
   }
   failed_rollback_hook.clear();
   if (why == "rollback" && id != healthy) rolled_back_to = id;
-  has_unrestored_hook = why == "rollback" && !catches_up;
   current = id;
   occasion = why;
   ++run;

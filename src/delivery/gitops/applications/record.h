@@ -57,6 +57,7 @@ struct Record {
   JobResults jobs{};
   // Keys of the objects that did not exist before an unfinished installation under another release name or namespace.
   std::vector<std::string> installing{};
+  std::vector<std::string> created_hooks{};  // keys of the lasting hooks of `current` that did not exist before
   // By an object's key: the list of ignored paths that this run has to write (ToolRules::ignores_only_drift).
   Json rewritten{};
 
@@ -68,9 +69,10 @@ struct Record {
   // It rolls back to a release that has never succeeded here. That release's migrations may not have run, so its
   // hooks, waves and dependencies count as in an upgrade.
   bool catches_up = false;
-  bool skips_wait_for_jobs = false;          // Its HelmRelease has disableWaitForJobs for this action.
-  std::vector<std::string> replaced_jobs{};  // UIDs of the finished Jobs that it deletes to run them again
-  bool has_unrestored_hook = false;          // a ConfigMap or Secret that the rollback has not been able to write yet
+  bool skips_wait_for_jobs = false;             // Its HelmRelease has disableWaitForJobs for this action.
+  std::vector<std::string> replaced_jobs{};     // UIDs of the finished Jobs that it deletes to run them again
+  std::vector<std::string> hooks_to_restore{};  // keys of the lasting hooks that the rollback has yet to write
+  bool is_forced = false;  // Its Kustomization has `force`, or had that in the run that it rolls back.
   int64_t run = 0;
   size_t step = 0;  // those before it are done
   // What a share in pruneLimit is measured against: how many objects there were before any of those began to leave that

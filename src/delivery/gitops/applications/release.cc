@@ -94,7 +94,8 @@ bool is_hook_of_phase(const Release::Item& item, const std::string& side, const 
   if (occasion != "restore") return has_moment(item, side + occasion);
   const bool was_created = has_moment(item, side + "install") || has_moment(item, side + "upgrade") ||
                            (side == "pre-" && has_moment(item, "sync"));
-  return was_created && !runs_to_completion(item.id) && !hook_is_removed(item.object(), true, rules);
+  return was_created && !runs_to_completion(item.id) && !starts_action(item.id) &&
+         !hook_is_removed(item.object(), true, rules);
 }
 
 // `side` is "pre-" or "post-".
@@ -260,7 +261,7 @@ bool runs_to_completion(const ObjectId& hook) {
 }
 
 bool is_lasting_hook(const Release::Item& item, const ToolRules& rules) {
-  if (!rules.updates_install_hooks || item.hooks.empty() || runs_to_completion(item.id)) return false;
+  if (item.hooks.empty() || runs_to_completion(item.id)) return false;
   const Json hook = item.object();
   return !hook_is_removed(hook, true, rules) && json::str(hook, {"metadata", "generateName"}).empty();
 }
@@ -269,10 +270,33 @@ bool is_hook_of(const Release::Item& item, const std::string& event) {
   return has_moment(item, "pre-" + event) || has_moment(item, "post-" + event);
 }
 
+bool runs_at_install(const Release::Item& item) { return is_hook_of(item, "install") || has_moment(item, "sync"); }
+
+bool runs_at_upgrade(const Release::Item& item) { return is_hook_of(item, "upgrade") || has_moment(item, "sync"); }
+
+bool is_safe_to_recreate(const ObjectId& id) {
+  const std::string_view group = api::split_api_version(id.api_version).first;
+  return group.find('.') == std::string_view::npos || (group.ends_with(".k8s.io") && !starts_action(id)) ||
+         id.is("argoproj.io", "Rollout");
+}
+
+bool starts_action(const ObjectId& id) {
+  if (id.kind.starts_with("Cron") || id.kind.starts_with("Scheduled") || id.kind.starts_with("Scaled")) return false;
+  constexpr std::string_view kEndings[] = {"Job", "Run", "Backup", "Restore", "Snapshot", "Migration", "Session"};
+  return std::ranges::any_of(kEndings, [&](std::string_view ending) { return id.kind.ends_with(ending); });
+}
+
+bool is_updated_in_place(const Release::Item& item, const std::string& occasion, const ToolRules& rules) {
+  if (!rules.updates_install_hooks || occasion == "delete" || occasion == "restore") return false;
+  const bool is_created_once = is_hook_of(item, "install") && !is_hook_of(item, "upgrade") &&
+                               (occasion != "rollback" || !is_hook_of(item, "rollback"));
+  return (is_created_once || is_safe_to_recreate(item.id)) && is_lasting_hook(item, rules);
+}
+
 bool is_updated_install_hook(const Release::Item& item, const std::string& occasion, const ToolRules& rules) {
   if (occasion != "upgrade" && occasion != "rollback") return false;
   return is_hook_of(item, "install") && !is_hook_of(item, "upgrade") && !is_hook_of(item, occasion) &&
-         is_lasting_hook(item, rules) && !hook_is_removed(item.object(), false, rules);
+         is_updated_in_place(item, occasion, rules) && !hook_is_removed(item.object(), false, rules);
 }
 
 bool hook_is_replaced(const Json& hook, const ToolRules& rules) {

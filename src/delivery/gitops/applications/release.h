@@ -9,6 +9,9 @@
 
 namespace skerry::gitops {
 
+// An annotation of a hook: "UID/RUN/STEP" of the Application that created it, or "UID/manifest/DIGEST" after an update.
+inline constexpr char kHookRun[] = "skerry.io/run", kManifestMark[] = "/manifest/";
+
 struct Release {
   struct Item {
     ObjectId id{};
@@ -60,10 +63,18 @@ bool has_moment(const Release::Item& item, std::string_view moment);
 bool is_ordinary_job(const Release::Item& item);
 bool runs_to_completion(const ObjectId& hook);
 bool is_hook_of(const Release::Item& item, const std::string& event);  // before or after it
-// Whether it is a hook of a Kustomization that runs nothing and stays, such as a ConfigMap. Flux knows no hooks there,
-// so users expect such an object to exist and its changes to arrive.
+bool runs_at_install(const Release::Item& item);
+bool runs_at_upgrade(const Release::Item& item);
+// Whether it is a hook that runs nothing and stays, such as a ConfigMap or a database.
 bool is_lasting_hook(const Release::Item& item, const ToolRules& rules);
-// Whether it is such an install hook, and this occasion updates it in place.
+// Whether creating an object of this kind again is known to repeat no action, such as a restore.
+bool is_safe_to_recreate(const ObjectId& id);
+// Whether the kind's name suggests such an action. A replaced site creates the lasting hooks of all other kinds.
+bool starts_action(const ObjectId& id);
+// Whether it is a lasting hook of a Kustomization that its step updates instead of replacing it. Flux knows no hooks
+// there, so users expect such an object to exist, to keep its data, and to get its changes.
+bool is_updated_in_place(const Release::Item& item, const std::string& occasion, const ToolRules& rules);
+// Whether it is such an install hook, and this occasion has a step for it although it is no installation.
 bool is_updated_install_hook(const Release::Item& item, const std::string& occasion, const ToolRules& rules);
 // Whether its delete policy asks to remove the hook of an earlier run. That is the default.
 bool hook_is_replaced(const Json& hook, const ToolRules& rules);

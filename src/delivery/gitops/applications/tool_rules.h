@@ -16,7 +16,7 @@ struct ToolRules {
   bool runs_rollback_hooks = true;
   bool orders_hooks_by_name = false;              // within one weight; otherwise by kind first
   bool deletes_hooks_at_end = false;              // of the whole run; otherwise at the end of their phase
-  bool updates_install_hooks = false;             // see is_updated_install_hook()
+  bool updates_install_hooks = false;             // see is_updated_in_place()
   bool reruns_completed_hooks = true;             // even if their delete policy lacks before-hook-creation
   bool deletes_earlier_hooks_on_failure = false;  // those with hook-succeeded
   enum class FailedDeleteHook { kContinues, kOrphans, kBlocks };

@@ -15,8 +15,10 @@ bool expects_running_release(const Release::Item& item) {
 }
 
 bool is_left_by_install(const Release::Item& item, const ToolRules& rules) {
-  const bool installs = has_moment(item, "pre-install") || has_moment(item, "post-install") || has_moment(item, "sync");
-  return installs && is_passive(item.id) && !hook_is_removed(item.object(), true, rules);
+  const bool may_be_needed =
+      is_passive(item.id) ||
+      (is_long_running_workload(item.id) && is_lasting_hook(item, rules) && is_install_only_hook(item.object()));
+  return runs_at_install(item) && may_be_needed && !hook_is_removed(item.object(), true, rules);
 }
 
 bool uses_claim(const Release::Item& item) {

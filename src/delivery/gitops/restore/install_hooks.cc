@@ -17,7 +17,11 @@ bool has_helm_event(const Release::Item& item, const char* suffix) {
 }
 
 bool is_only_for_install(const Release::Item& item) {
-  return has_helm_event(item, "-install") && !has_helm_event(item, "-upgrade");
+  return !item.hooks.empty() && is_install_only_hook(item.object());
+}
+
+bool runs_only_at_install(const Release::Item& item) {
+  return runs_to_completion(item.id) && is_only_for_install(item);
 }
 
 bool is_allowed_to_repeat(const Release::Item& item) {
@@ -80,8 +84,9 @@ bool would_have_left_trace(const Release& release, const Release::Item& item) {
 
 }  // namespace
 
-bool runs_only_at_install(const Release::Item& item) {
-  return runs_to_completion(item.id) && is_only_for_install(item);
+bool is_install_only_hook(const Json& object) {
+  const std::string events = annotation_in(object, "helm.sh/hook");
+  return events.find("-install") != std::string::npos && events.find("-upgrade") == std::string::npos;
 }
 
 bool needs_comparison_with_upgrade(const Release& release) {
@@ -162,28 +167,27 @@ std::vector<std::string> namespaces_with_claims(const Release& release) {
 }
 
 bool has_upgrade_hook_outside(const Release& release, const std::set<std::string>& restored) {
-  const auto is_upgrade = [](const std::string& moment) { return moment.ends_with("-upgrade") || moment == "sync"; };
   return std::ranges::any_of(release.items, [&](const Release::Item& item) {
-    return runs_to_completion(item.id) && !restored.contains(item.id.ns) &&
-           std::ranges::any_of(item.hooks, is_upgrade) && !is_only_for_install(item);
+    return runs_to_completion(item.id) && !restored.contains(item.id.ns) && runs_at_upgrade(item) &&
+           !is_only_for_install(item);
   });
 }
 
 bool has_recurring_hook(const Release& release) {
-  const auto is_install = [](const std::string& moment) { return moment.ends_with("-install") || moment == "sync"; };
   return std::ranges::any_of(release.items, [&](const Release::Item& item) {
-    return runs_to_completion(item.id) && std::ranges::any_of(item.hooks, is_install) && !is_only_for_install(item);
+    return runs_to_completion(item.id) && runs_at_install(item) && !is_only_for_install(item);
   });
 }
 
-void select_install_hooks(Release& release, const std::vector<ObjectId>& chosen) {
+void select_install_hooks(Release& release, const std::vector<ObjectId>& chosen, const ToolRules& rules) {
   for (Release::Item& item : release.items) {
     if (!is_only_for_install(item)) continue;
     // A chosen hook may need the others of its namespace, such as a ServiceAccount.
     const auto needs_it = [&](const ObjectId& hook) {
       return runs_to_completion(item.id) ? hook.key() == item.id.key() : hook.ns == item.id.ns;
     };
-    if (std::ranges::any_of(chosen, needs_it)) {
+    const bool would_be_left = !is_passive(item.id) && !starts_action(item.id) && is_lasting_hook(item, rules);
+    if (would_be_left || std::ranges::any_of(chosen, needs_it)) {
       if (std::ranges::count(item.hooks, "pre-install") > 0) item.hooks.emplace_back("pre-upgrade");
       if (std::ranges::count(item.hooks, "post-install") > 0) item.hooks.emplace_back("post-upgrade");
     } else if (!is_passive(item.id)) {

@@ -40,11 +40,12 @@ std::vector<std::string> namespaces_with_claims(const Release& release);
 // Whether an upgrade of the release would run a hook outside the restored namespaces.
 bool has_upgrade_hook_outside(const Release& release, const std::set<std::string>& restored);
 
-bool runs_only_at_install(const Release::Item& item);
+bool is_install_only_hook(const Json& object);  // by Helm's annotation
 // Whether it has a hook that both installations and upgrades run, such as one that creates a certificate.
 bool has_recurring_hook(const Release& release);
 
-// Makes an upgrade run no install hook, although Argo CD would, except for the `chosen` ones.
-void select_install_hooks(Release& release, const std::vector<ObjectId>& chosen);
+// Makes an upgrade run no install hook, although Argo CD would, except for the `chosen` ones. It creates the lasting
+// hooks that an installation would have left.
+void select_install_hooks(Release& release, const std::vector<ObjectId>& chosen, const ToolRules& rules);
 
 }  // namespace skerry::gitops

@@ -25,6 +25,16 @@ bool is_application_key(const std::string& key) {
   return is_dns_label(ns) && is_dns_subdomain(name);
 }
 
+// A chart may render an install hook only with .Release.IsInstall, so that an upgraded release cannot create it again.
+bool may_be_missing_from_upgrades(const Json& object, const Json& contents) {
+  const ObjectId id = ObjectId::of(object);
+  if (!is_passive(id) || id.is("", "Secret") || id.is("", "PersistentVolumeClaim") || !is_install_only_hook(object))
+    return false;
+  const std::string application = annotation_in(object, kApplicationMark);
+  const Json& saved = json::find(contents, {"releases", application});
+  return !application.empty() && saved.is_object() && !SavedRelease::from_json(saved).helm_release.empty();
+}
+
 SavedRelease seed_of(const std::string& key, const RestoredRelease& restored, const ReleaseStore& releases) {
   const SavedRelease inherited = restored.merged();
   return {.seed = inherited.seed.empty() ? releases.seed(key) : inherited.seed,
@@ -257,7 +267,8 @@ Result<Json> save_releases(client::AddOnContext& context, const std::string& ns)
 
 bool is_release_state(const Json& object, const Json& contents) {
   const std::string type = json::str(object, "type"), application = annotation_in(object, kApplicationMark);
-  if (!is_restorable_secret(object)) return is_filled_config_map(object, contents);
+  if (!is_restorable_secret(object))
+    return is_filled_config_map(object, contents) || may_be_missing_from_upgrades(object, contents);
   // Nothing restores the objects of a release that only Helm manages, so its records would be untrue.
   if (type.starts_with("helm.sh/")) return json::find(object, {"metadata", "labels"}).contains("skerry.io/writer");
   if (application.empty()) return false;

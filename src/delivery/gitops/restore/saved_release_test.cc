@@ -76,7 +76,7 @@ TEST_CASE("restore: the selection of hooks also holds for a hook with annotation
   const ToolRules& rules = rules_named("HelmRelease");
   release.interpret(rules);
   CHECK(!has_moment(release.items[0], "pre-upgrade"));
-  select_install_hooks(release, {release.items[0].id});
+  select_install_hooks(release, {release.items[0].id}, rules);
   release.provenance["restored"] = "mark";
   Release stored = Release::decode(release.encode()).value();
   stored.interpret(rules);

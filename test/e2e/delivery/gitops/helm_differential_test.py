@@ -28,6 +28,13 @@ def hook_annotations(rng, phases):
             **({"helm.sh/hook-delete-policy": ",".join(policies)} if policies else {})}
 
 
+def hook_value(version, notes):
+    """Unlike Helm's, a rollback writes a hook that both installations and upgrades leave behind, if it has changed."""
+    events = notes["helm.sh/hook"]
+    is_undone = "install" in events and "upgrade" in events and "rollback" not in events and "succeeded" not in notes.get("helm.sh/hook-delete-policy", "")
+    return "constant" if is_undone else str(version)
+
+
 def generate(seed):
     """Yields the action, the objects of the chart, and what is made to fail."""
     rng = random.Random(seed)
@@ -44,7 +51,7 @@ def generate(seed):
         objects = [config_map("version", str(version)), config_map("zz-fixed", str(fault == "immutable"), immutable=True)]
         objects += [config_map(name, rng.choice("12"), notes[name]) for name in "abc" if rng.random() < 0.6]
         objects += rng.choice([[], [deployment("d", rng.choice("xy"), notes["d"])], [job("task", "Failed")]])
-        objects += [job(name, notes=given) if is_job else config_map(name, str(version), given)
+        objects += [job(name, notes=given) if is_job else config_map(name, hook_value(version, given), given)
                     for name, (is_job, given) in hooks.items() if rng.random() < 0.85]
         objects += [job(f"h3-{phase}-{version}", "Failed", hook_annotations(rng, [phase])) for phase in (fault, refuses) if phase in PHASES]
         if fault == "immutable":

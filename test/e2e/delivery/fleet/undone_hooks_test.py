@@ -1,0 +1,67 @@
+#!/usr/bin/env python3
+"""An abort returns the hooks that stay, such as a Role or a database, to the previous commit with each tool, and deletes those that the commit has added."""
+from e2e.delivery.fleet.tools import application, binding, crd, hook, layout, path_of, read
+from e2e.delivery.gitops.applying import config_map, deployment, documents, resource
+from fleet import Hub, Site
+from lib import check, done
+
+TOOLS = ["shop-ks", "shop-hr", "shop-argo", "shop-app"]
+BOTH, AFTER = hook("pre-install,pre-upgrade"), hook("post-install,post-upgrade")
+
+
+def selecting(text):
+    workload = deployment("web", replicas=0)
+    for labels in workload["spec"]["selector"]["matchLabels"], workload["spec"]["template"]["metadata"]["labels"]:
+        labels["text"] = text
+    return workload
+
+
+def files(text):
+    is_bad = text == "bad"
+    objects = [config_map("settings", text, BOTH), config_map("fixed", text, BOTH, immutable=True), deployment("db", text, BOTH, replicas=0), binding("reader", text, BOTH),
+               resource("example.com/v1", "Pool", "pool", AFTER, spec={"text": text}), config_map("promoted", text, None if is_bad else hook("pre-install")),
+               *([binding("added", "admin", AFTER)] if is_bad else [])]
+    found = {name: content for tool in TOOLS for name, content in application(tool, objects, hub.git.url()).items()}
+    found |= application("forced-ks", [selecting(text)], hub.git.url(), force=is_bad) | application("role-argo", [binding("plain", text)], hub.git.url())
+    if is_bad:
+        found |= application("new-hr", [config_map("plain"), binding("added", "admin", BOTH)], hub.git.url())
+    return found
+
+
+def texts():
+    def of(kind, namespace, name, *keys):
+        value = read(oslo, kind, namespace, name)
+        for key in keys:
+            value = value[key] if value else None
+        return value
+    found = {of("Deployment", "forced-ks", "web", "spec", "selector", "matchLabels", "text"), of("RoleBinding", "role-argo", "plain", "roleRef", "name")}
+    for tool in TOOLS:
+        found |= {of("ConfigMap", tool, name, "data", "value") for name in ("settings", "fixed", "promoted")}
+        found |= {of("Deployment", tool, "db", "spec", "template", "spec", "containers", 0, "image"), of("RoleBinding", tool, "reader", "roleRef", "name"),
+                  of("Pool", tool, "pool", "spec", "text")}
+    return found
+
+
+def added():
+    return [namespace for namespace in [*TOOLS, "new-hr"] if read(oslo, "RoleBinding", namespace, "added")]
+
+
+hub = Hub(layout() | {"root/pool.yaml": documents(crd("Pool"))})
+oslo = Site(hub, "oslo", hub.token("oslo"))
+hub.sees("oslo", "Healthy")
+hub.push(files("good"))
+hub.reaches("Complete")
+check(texts() == {"good"}, f"the hooks are installed: {texts()}")
+
+hub.push(files("bad") | layout("1h"))
+hub.until("the next commit changes and adds hooks", lambda: texts() == {"bad"} and len(added()) == 5)
+oslo.patch(path_of("ConfigMap", "shop-hr", "settings") + "?fieldManager=operator", {"data": {"token": "kept"}})
+hub.do("abort")
+hub.until("an abort restores them", lambda: texts() == {"good"})
+hub.until("and deletes the added ones", lambda: not added())
+check(read(oslo, "ConfigMap", "shop-hr", "settings")["data"].get("token") == "kept", "a value that a program has stored stays")
+hub.push(files("good") | layout() | {"root/new-hr.yaml": None})
+hub.reaches("Complete")
+hub.sees("oslo", "Healthy")
+check(texts() == {"good"}, "reverting the commit leaves them so")
+done()
