@@ -3,6 +3,7 @@
 
 That release kept the hub's identity in a file and shared only the key. test/compatibility/last_release runs its executable."""
 import os
+import time
 
 from hubs import SITES, Hubs, menu_at, repository, url_of
 from lib import Lan, check, done
@@ -16,9 +17,16 @@ hubs.sees("shop", "Healthy")
 registered = hubs.get(SITES + "shop")["metadata"]["uid"]
 
 lan.until("the site has shared what it knows of the hub", lambda: "hub-state.json" in first.must("GET", SECRET)["data"])
-secret = first.must("GET", SECRET)
-first.must("PUT", SECRET, secret | {"data": {"key": secret["data"]["key"]}})
-check(list(first.must("GET", SECRET)["data"]) == ["key"], "the Secret has only the key")
+
+
+def has_only_key():
+    """A site that has just registered may still be writing the Secret."""
+    first.patch(SECRET, {"data": dict.fromkeys(set(first.must("GET", SECRET)["data"]) - {"key"})})
+    time.sleep(2)
+    return list(first.must("GET", SECRET)["data"]) == ["key"]
+
+
+lan.until("the Secret has only the key", has_only_key)
 first.stop()
 os.remove(first.argv[first.argv.index("--data-dir") + 1] + "/server/site/hub-state.json")
 first.start()
