@@ -435,6 +435,8 @@ Json ControlPlaneProcess::check_datastore(bool is_requested) const {
   if (membership_ && presence_)
     add_member_faults(result, membership_->node().members(), membership_->node().identity().id, presence_->servers());
   else if (presence_) add_etcd_server_faults(result, presence_->servers(), presence_->missing_servers());
+  if (auto keeper = snapshot_keeper_.lock(); *keeper)
+    for (const auto& [reason, message] : (*keeper)->faults()) result["snapshotFaults"][reason] = message;
   return result;
 }
 
@@ -475,8 +477,9 @@ Status ControlPlaneProcess::keep_snapshots() {
   const auto warn = [this](const char* reason, const std::string& message) {
     snapshot_events_->record({"v1", "Namespace", "", "kube-system", identity(), "", ""}, "Warning", reason, message);
   };
-  snapshot_keeper_ = TRY(snapshots_->keep_taking(*housekeeping_, *store_, warn));
-  server_->add_metrics([this] { return snapshot_keeper_->metrics(); });
+  auto keeper = TRY(snapshots_->keep_taking(*housekeeping_, *store_, warn));
+  server_->add_metrics([running = keeper.get()] { return running->metrics(); });
+  *snapshot_keeper_.lock() = std::move(keeper);
   return {};
 }
 
@@ -622,7 +625,7 @@ ControlPlaneProcess::~ControlPlaneProcess() {
   if (control_plane_) control_plane_->follow();
   if (snapshot_events_) snapshot_events_->stop();
   if (housekeeping_) housekeeping_->stop();
-  snapshot_keeper_.reset();
+  snapshot_keeper_.lock()->reset();
   if (executor_) executor_->stop();
 }
 

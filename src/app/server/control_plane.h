@@ -25,6 +25,7 @@
 #include "kube/layout/layout.h"
 #include "lib/base/clock.h"
 #include "lib/base/executor.h"
+#include "lib/base/guarded.h"
 #include "lib/base/random.h"
 #include "node/join/join.h"
 #include "store/store/store.h"
@@ -112,7 +113,7 @@ class ControlPlaneProcess {
   std::unique_ptr<lan::Responder> lan_;        // may be null
   std::unique_ptr<client::Client> snapshot_client_;
   std::unique_ptr<client::EventRecorder> snapshot_events_;
-  std::unique_ptr<backup::SnapshotKeeper> snapshot_keeper_;
+  Guarded<std::unique_ptr<backup::SnapshotKeeper>> snapshot_keeper_;  // Probes may come before it exists.
   std::unique_ptr<client::Client> own_client_;
   std::unique_ptr<client::Cache> own_node_;
 };

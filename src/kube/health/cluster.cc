@@ -145,6 +145,11 @@ Causes member_causes(const Json& probe) {
   for (const auto& disk : disks.items())
     causes.push_back({Severity::kCritical, "ServerDiskFailing", "Server", "", disk.key(),
                       "The disk of server " + disk.key() + " fails", json::str(disks, disk.key())});
+  for (const auto& [name, summary] :
+       {std::pair("SnapshotFailed", "Snapshots of the datastore fail"),
+        std::pair("SnapshotUploadFailed", "Snapshots of the datastore do not reach the bucket")})
+    if (const std::string fault = json::str(probe, {"snapshotFaults", name}); !fault.empty())
+      causes.push_back({Severity::kWarning, name, "Datastore", "", "", summary, fault});
   return causes;
 }
 

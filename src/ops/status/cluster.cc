@@ -67,9 +67,12 @@ void check_datastore(const Facts& facts, Section& section) {
 // A member whose disk has failed is still reachable, so the member list does not show it as down.
 void check_serving_members(const Facts& facts, Section& section) {
   const bool has_unreachable = std::ranges::count(section.findings, "ServerDown", &Finding::reason) > 0;
-  for (const health::Cause& cause : health::member_causes(facts.datastore.value_or(Json())))
-    if (!has_unreachable || cause.reason != "ServerDown")
+  for (const health::Cause& cause : health::member_causes(facts.datastore.value_or(Json()))) {
+    if (cause.kind == "Datastore")
+      section.add(see_log(facts, cause.reason, cause.summary, cause.detail), state_for(cause));
+    else if (!has_unreachable || cause.reason != "ServerDown")
       section.add(finding_for(cause, "For details, run there", "skerry status"));
+  }
 }
 
 // Returns the nodes that are not ready. The conditions of this machine's own node belong to the section "Machine".

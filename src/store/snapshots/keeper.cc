@@ -10,7 +10,8 @@ namespace {
 
 // Not at once: a machine that starts again and again must not write one each time, and its clock may still be wrong.
 constexpr std::chrono::minutes kFirstSnapshotLook{10}, kSnapshotLook{60};
-constexpr seconds kLongestSendPause{900};
+constexpr seconds kLongestSendPause{900}, kLongestUploadOutage{3600};
+constexpr const char *kSnapshotFailed = "SnapshotFailed", *kSnapshotUploadFailed = "SnapshotUploadFailed";
 
 int64_t unix_seconds(const SnapshotFile* file) {
   return file ? std::chrono::duration_cast<seconds>(file->taken.time_since_epoch()).count() : 0;
@@ -43,6 +44,15 @@ void SnapshotKeeper::look_later(std::chrono::nanoseconds at_most) {
 }
 
 void SnapshotKeeper::look() {
+  if (const Status done = take_and_prune(); done) {
+    faults_.lock()->erase(kSnapshotFailed);
+  } else {
+    failed(here_, kSnapshotFailed, done.error().message);
+    (*faults_.lock())[kSnapshotFailed] = done.error().message;
+  }
+}
+
+Status SnapshotKeeper::take_and_prune() {
   const SnapshotSettings& settings = parts_.settings;
   const WallTime now = clock_.now();
   const std::string cluster = parts_.cluster();
@@ -58,22 +68,31 @@ void SnapshotKeeper::look() {
                        : settings.schedule->next(served_, settings.zone).value_or(WallTime::max()) <= now;
   if (due && parts_.store.role() == store::Role::kLeads && (!newest || newest->revision < revision)) {
     const auto taken = parts_.take(settings.schedule ? "scheduled" : "daily");
-    if (!taken) return failed(here_, "SnapshotFailed", "no snapshot was taken: " + taken.error().message);
+    if (!taken) return Error(taken.error().reason, "no snapshot was taken: " + taken.error().message);
     LOG_INFO("server", "snapshot " << taken->name << " taken");
     here_.newest_s = unix_seconds(&*taken);
     if (parts_.bucket) sender_.post([this] { send(); });
   }
   if (due) served_ = now;
-  if (const Status pruned = parts_.folder.prune(cluster, settings.here); !pruned)
-    failed(here_, "SnapshotFailed", pruned.error().message);
+  return parts_.folder.prune(cluster, settings.here);
 }
 
 void SnapshotKeeper::send() {
   sender_.cancel(retry_);
   if (const Status done = catch_up(); done) {
     pause_ = seconds(0);
+    faults_.lock()->erase(kSnapshotUploadFailed);
   } else {
-    failed(in_bucket_, "SnapshotUploadFailed", "cannot sync snapshots to the bucket: " + done.error().message);
+    const std::string message = "cannot sync snapshots to the bucket: " + done.error().message;
+    failed(in_bucket_, kSnapshotUploadFailed, message);
+    const SnapshotFiles files = parts_.folder.list();
+    const int64_t newest_s = unix_seconds(newest_of(files, parts_.cluster()));
+    if (pause_.count() == 0) {
+      failing_since_ = clock_.mono();
+      newest_at_first_failure_s_ = newest_s;
+    }
+    if (newest_s != newest_at_first_failure_s_ || clock_.mono() - failing_since_ >= kLongestUploadOutage)
+      (*faults_.lock())[kSnapshotUploadFailed] = message;
     pause_ = std::clamp(2 * pause_, seconds(2), kLongestSendPause);
     retry_ = sender_.post_after(pause_, [this] { send(); });
   }
@@ -109,7 +128,7 @@ Status SnapshotKeeper::catch_up() {
       prune_bucket(bucket, parts_.folder, there, superfluous(there, cluster, keep, clock_.now()), newest_sent);
   if (!pruned && !pruned.error().is(Reason::kInvalid)) return pruned;
   // A retry would only download it again. The next snapshot takes its place.
-  if (!pruned) failed(in_bucket_, "SnapshotUploadFailed", pruned.error().message);
+  if (!pruned) failed(in_bucket_, kSnapshotUploadFailed, pruned.error().message);
   return sent;
 }
 

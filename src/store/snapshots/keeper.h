@@ -6,11 +6,13 @@
 #pragma once
 
 #include <atomic>
+#include <map>
 #include <memory>
 #include <optional>
 
 #include "kube/api/cron_schedule.h"
 #include "lib/base/executor.h"
+#include "lib/base/guarded.h"
 #include "store/snapshots/shelves.h"
 #include "store/store/store.h"
 
@@ -38,6 +40,9 @@ class SnapshotKeeper {
   ~SnapshotKeeper();
 
   std::string metrics() const;
+  // By the reason of its event, each failure that has not ended. An upload counts once it has failed for an hour, or
+  // while another snapshot was taken, because a short outage of the uplink is normal.
+  std::map<std::string, std::string> faults() const { return *faults_.lock(); }
 
  private:
   struct Outcomes {
@@ -45,6 +50,7 @@ class SnapshotKeeper {
   };
   void look_later(std::chrono::nanoseconds at_most);
   void look();
+  Status take_and_prune();
   void send();
   Status catch_up();
   void failed(Outcomes& where, const char* reason, const std::string& message);
@@ -52,11 +58,14 @@ class SnapshotKeeper {
   const Parts parts_;
   const Clock& clock_;
   Outcomes here_, in_bucket_;
+  Guarded<std::map<std::string, std::string>> faults_;
   WallTime served_;  // the schedule, up to then; of parts_.executor
 
   // Of sender_.
   Executor::TimerId retry_ = 0;
   seconds pause_{0};
+  MonoTime failing_since_{};
+  int64_t newest_at_first_failure_s_ = 0;
   std::string doubtful_;  // may be in the bucket, but has not come back from there
   Executor sender_;
 };

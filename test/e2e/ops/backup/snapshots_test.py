@@ -61,8 +61,10 @@ s3.forgets = True
 s3.awake.set()
 lan.until("what does not come back as it was sent is told as an event", lambda: "SnapshotUploadFailed" in events() and "cannot be read back" in events())
 check(metric('skerry_snapshot_failures_total{place="bucket"}') > 0 and metric('skerry_snapshot_newest_timestamp_seconds{place="bucket"}') == 0, "and as a metric")
+lan.until("skerry status reports that it lasts", changing(lambda: "SnapshotUploadFailed" in a.skerry("status", "-o", "json").stdout))
 s3.forgets = False
 lan.until("the bucket is caught up with, though its clock is hours ahead", lambda: metric('skerry_snapshot_newest_timestamp_seconds{place="bucket"}') > 0 and sent())
+lan.until("which ends that report", lambda: "SnapshotUploadFailed" not in a.skerry("status", "-o", "json").stdout)
 first = sent()[0]
 lan.until("old ones go, here and there", changing(lambda: first not in sent() + on_disk()))
 lan.until("in the end both have the same two", lambda: sent() == on_disk() and len(sent()) == 2)
