@@ -95,6 +95,12 @@ Status SynchronousProvisioner::expand(const api::storage::Claim& claim) {
   const api::storage::Volume bound(object);
   if (bound.csi_driver != api::replication::kDriver || !bound.is_for(claim)) return {};
   Json volume = object->json(), value = claim.object->json();
+  // Backups recognize the claim by it. One that was bound to a retained volume has never been provisioned.
+  if (annotation(value, api::storage::kProvisioner) != api::replication::kDriver) {
+    value["metadata"]["annotations"][api::storage::kProvisioner] = api::replication::kDriver;
+    TRY(client().update(api::kPersistentVolumeClaims, claim.meta().ns, std::move(value)));
+    return {};
+  }
   Json& status = value["status"];
   if (claim.terms.size <=
       std::max(bound.terms.size, api::Quantity::from_json(json::find(status, {"capacity", "storage"}))))

@@ -38,6 +38,7 @@ Holder::~Holder() {
 
 Status Holder::make(const Json& placement, const Json& annotations) {
   Status refused;
+  std::string first;  // Each kind may be refused for another reason.
   for (const HolderKind kind : {HolderKind{true, false}, {true, true}, {false, false}, {false, true}}) {
     Json pod = holder_pod(claims_, placement, kind);
     if (!annotations.is_null()) pod["metadata"]["annotations"] = annotations;
@@ -46,8 +47,10 @@ Status Holder::make(const Json& placement, const Json& annotations) {
       name_ = name_of(*made);
       return {};
     }
+    if (first.empty()) first = made.error().message;
     refused =
-        Error(made.error().reason, "cannot create the helper pod that accesses the volumes: " + made.error().message);
+        Error(made.error().reason, "cannot create the helper pod that accesses the volumes: " + made.error().message +
+                                       (made.error().message == first ? "" : ". As root and without limits: " + first));
     if (made.error().is(Reason::kServiceUnavailable) || made.error().is(Reason::kTimeout)) break;  // it may be there
   }
   return refused;

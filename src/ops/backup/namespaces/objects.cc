@@ -27,6 +27,9 @@ constexpr std::string_view kMadeByOwners =
 constexpr std::string_view kOfTheMoment =
     "Event Event.events.k8s.io Lease.coordination.k8s.io VolumeSnapshot.snapshot.storage.k8s.io";
 
+constexpr const char *kRequiredTerms = "requiredDuringSchedulingIgnoredDuringExecution",
+                     *kPreferredTerms = "preferredDuringSchedulingIgnoredDuringExecution";
+
 bool is_among(std::string_view words, std::string_view word) { return std::ranges::count(split(words, ' '), word) > 0; }
 
 void erase_keys(Json& object, const char* below, std::string_view keys) {
@@ -51,6 +54,46 @@ bool has_ended(const Json& object) {
   return kind_of(object) == "Job.batch" && std::ranges::any_of(json::list_of(status, "conditions"), [](const Json& c) {
            return is_among("Complete Failed", json::str(c, "type")) && json::str(c, "status") == "True";
          });
+}
+
+// The pods that use the claim. Without one, as when a workload is scaled to zero, the templates that would.
+// Those of a synchronous claim do not count, because it shares its holder with claims that must be on another node.
+std::vector<const Json*> users_of_claim(const Json& objects, const std::string& claim) {
+  std::vector<const Json*> pods, templates;
+  bool is_synchronous = false;
+  for (const Json& object : objects) {
+    const std::string kind = kind_of(object);
+    is_synchronous |= kind == "PersistentVolumeClaim" && name_of(object) == claim && is_synchronous_claim(object);
+    if (kind == "Pod" && !is_holder(object) && uses_claim(object, claim)) pods.push_back(&object);
+    if (!is_among("Deployment.apps StatefulSet.apps CronJob.batch", kind)) continue;
+    const Json& pod = json::find(kind == "CronJob.batch" ? json::find(object, {"spec", "jobTemplate"}) : object,
+                                 {"spec", "template"});
+    const auto makes_it = [&](const Json& pattern) {
+      return claim.substr(0, claim.rfind('-')) == name_of(pattern) + "-" + name_of(object);
+    };
+    if (uses_claim(pod, claim) ||
+        std::ranges::any_of(json::list_of(json::find(object, "spec"), "volumeClaimTemplates"), makes_it))
+      templates.push_back(&pod);
+  }
+  return pods.empty() && !is_synchronous ? templates : pods;
+}
+
+void add_constraints(const Json& spec, Json& placement) {
+  for (const char* key : {"nodeSelector", "tolerations"})
+    if (const Json& value = json::find(spec, key); !value.is_null()) placement[key] = value;
+  // That of a DaemonSet's pod names its node, which another cluster need not have.
+  const Json& required = json::find(spec, {"affinity", "nodeAffinity", kRequiredTerms});
+  if (!required.is_null() && json::dump(required).find("matchFields") == std::string::npos)
+    placement["affinity"]["nodeAffinity"][kRequiredTerms] = required;
+  // The pods to avoid may not be restored yet, so the other holders stand for them. It is only preferred, because the
+  // data must be restored even in a cluster with too few nodes.
+  const Json holders = {{"matchLabels", {{api::volume_copy::kHolder, "true"}}}};
+  for (const Json& term : json::list_of(json::find(spec, {"affinity", "podAntiAffinity"}), kRequiredTerms))
+    for (const Json& selector : {json::find(term, "labelSelector"), holders}) {
+      Json& preferred = placement["affinity"]["podAntiAffinity"][kPreferredTerms].emplace_back();
+      preferred["weight"] = 100;
+      preferred["podAffinityTerm"] = {{"topologyKey", json::str(term, "topologyKey")}, {"labelSelector", selector}};
+    }
 }
 
 }  // namespace
@@ -171,6 +214,15 @@ Json restored(Json object, const std::string& from, const std::string& to) {
   return object;
 }
 
+std::string static_volume_of(const Json& claim, bool is_copy) {
+  const Json& annotations = json::find(claim, {"metadata", "annotations"});
+  const bool is_provisioned = annotations.contains(api::storage::kProvisioner) ||
+                              annotations.contains(api::storage::kOlderProvisioner) ||
+                              annotations.contains(api::local_path::kData);
+  if (is_provisioned || (is_copy && annotations.contains("pv.kubernetes.io/bound-by-controller"))) return "";
+  return json::str(claim, {"spec", "volumeName"});
+}
+
 Json without_node_ports(Json service) {
   if (json::find(service, {"spec", "ports"}).is_array())
     for (Json& port : service["spec"]["ports"])
@@ -179,20 +231,10 @@ Json without_node_ports(Json service) {
 }
 
 Json placement_of(const Json& objects, const std::vector<std::string>& claims, const std::string& node) {
-  constexpr const char* kRequired = "requiredDuringSchedulingIgnoredDuringExecution";
   Json placement;
-  for (const Json& pod : objects) {
-    if (kind_of(pod) != "Pod" || is_holder(pod) ||
-        std::ranges::none_of(claims, [&](auto& claim) { return uses_claim(pod, claim); }))
-      continue;
-    for (const char* key : {"nodeSelector", "tolerations"})
-      if (const Json& value = json::find(pod, {"spec", key}); !value.is_null()) placement[key] = value;
-    // That of a DaemonSet's pod names its node, which another cluster need not have.
-    const Json& required = json::find(pod, {"spec", "affinity", "nodeAffinity", kRequired});
-    if (!required.is_null() && json::dump(required).find("matchFields") == std::string::npos)
-      placement["affinity"]["nodeAffinity"][kRequired] = required;
-  }
-  Json& liking = placement["affinity"]["nodeAffinity"]["preferredDuringSchedulingIgnoredDuringExecution"][0];
+  for (const std::string& claim : claims)
+    for (const Json* pod : users_of_claim(objects, claim)) add_constraints(json::find(*pod, "spec"), placement);
+  Json& liking = placement["affinity"]["nodeAffinity"][kPreferredTerms][0];
   liking =
       *json::parse_json(R"({"weight":100,"preference":{"matchFields":[{"key":"metadata.name","operator":"In"}]}})");
   liking["preference"]["matchFields"][0]["values"][0] = node;

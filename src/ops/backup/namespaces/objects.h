@@ -34,6 +34,9 @@ bool is_worth_restoring(const Json& object, const std::set<std::string>& selecti
 bool is_selecting_service(const Json& object);
 // For namespace `to`, without what its cluster has given it: uid, status, owners, addresses, node, volume.
 Json restored(Json object, const std::string& from, const std::string& to);
+// The PersistentVolume that an administrator has created for a claim, or an empty string. Without its name, the claim
+// could bind to the data of another one. A copy in another namespace keeps only a name that the user has chosen.
+std::string static_volume_of(const Json& claim, bool is_copy);
 Json without_node_ports(Json service);
 
 // Where the pods that use any of these claims may run: nodeSelector, tolerations and affinity of a pod's spec, with a

@@ -47,3 +47,18 @@ TEST_CASE("namespaces: an object is restored without what its cluster had given 
     CHECK(restored(Json::parse(before), "old", "new") == wanted);
   }
 }
+
+TEST_CASE("namespaces: a volume is placed by the workload that has no pod, and away from the pods that it avoids") {
+  const Json objects = Json::parse(R"([{"apiVersion":"apps/v1","kind":"StatefulSet","metadata":{"name":"db"},"spec":{
+    "volumeClaimTemplates":[{"metadata":{"name":"data"}}],"template":{"spec":{"nodeSelector":{"role":"db"},
+    "affinity":{"podAntiAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":[
+      {"topologyKey":"zone","labelSelector":{"matchLabels":{"app":"db"}}}]}}}}}}])");
+  CHECK(!placement_of(objects, {"data-other-0"}, "a").contains("nodeSelector"));
+  const Json placement = placement_of(objects, {"data-db-12"}, "a");
+  CHECK(json::str(placement, {"nodeSelector", "role"}) == "db");
+  CHECK(json::find(placement, {"affinity", "podAntiAffinity"}) ==
+        Json::parse(R"({"preferredDuringSchedulingIgnoredDuringExecution":[
+    {"weight":100,"podAffinityTerm":{"topologyKey":"zone","labelSelector":{"matchLabels":{"app":"db"}}}},
+    {"weight":100,"podAffinityTerm":{"topologyKey":"zone",
+      "labelSelector":{"matchLabels":{"skerry.io/volume-holder":"true"}}}}]})"));
+}

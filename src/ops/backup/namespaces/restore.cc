@@ -188,6 +188,9 @@ class Restorer {
     if (std::ranges::any_of(owners_of(object), is_restored_later) || keeps_field_managers(object))
       annotate(wanted, kRestorePending);
     if (awaits_data) annotate(wanted, api::volume_data::kRestoring);
+    const std::string volume =
+        kind == "PersistentVolumeClaim" && !awaits_data ? static_volume_of(object, from_ != ns_) : "";
+    if (!volume.empty()) wanted["spec"]["volumeName"] = volume;
     auto made = cluster_.ask("POST", path, wanted);
     if (!made && made.error().is(Reason::kInvalid) && kind == "Service" && without_node_ports(wanted) != wanted) {
       made = cluster_.ask("POST", path, without_node_ports(wanted));
@@ -205,7 +208,10 @@ class Restorer {
       ++made_;
       for (const LeftOutClaim& claim : left_out_)
         if (kind == "PersistentVolumeClaim" && claim.name == name_of(object))
-          options_.tell("claim " + name_of(*made) + " is created without data: " + claim.reason);
+          options_.tell("claim " + name_of(*made) + " is created without data: " + claim.reason +
+                        (volume.empty()
+                             ? ""
+                             : ". It is Pending until the PersistentVolume " + printable(volume) + " is available"));
     }
     if (!made) return made.error();
     if (is_pending(*made)) ownerless_.emplace_back(&object, own);

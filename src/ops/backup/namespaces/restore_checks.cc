@@ -5,6 +5,7 @@
 #include "kube/api/estate.h"
 #include "kube/api/local_path.h"
 #include "kube/api/node_storage.h"
+#include "kube/api/quantity.h"
 #include "kube/api/replication.h"
 #include "kube/api/saving_holder.h"
 #include "kube/api/volume_data.h"
@@ -33,6 +34,37 @@ Status check_fresh_volume(Cluster& cluster, const Json& claim) {
   if (json::str(claim, {"spec", "storageClassName"}).empty() || !json::find(claim, {"spec", "selector"}).empty())
     return Error(Reason::kBadRequest, "claim " + name_of(claim) + " has a selector or no StorageClass");
   return check_storage_class(cluster, claim);
+}
+
+Json volumes_with_requests(const Json& contents) {
+  Json volumes = json::list_of(contents, "volumes");
+  for (Json& volume : volumes)
+    for (const Json& object : json::list_of(contents, "objects"))
+      if (volume.is_object() && kind_of(object) == "PersistentVolumeClaim" &&
+          name_of(object) == json::str(volume, "claim"))
+        volume["request"] = json::find(object, {"spec", "resources", "requests", "storage"});
+  return volumes;
+}
+
+Status check_claim_size(const Json& claim, const Json& volumes_with_requests) {
+  constexpr int64_t kMebibyte = 1 << 20;
+  const int64_t size =
+      api::Quantity::from_json(json::find(claim, {"spec", "resources", "requests", "storage"})).value();
+  const int64_t usable = size - size / 4;  // The file system needs some of it.
+  for (const Json& volume : volumes_with_requests) {
+    if (json::str(volume, "claim") != name_of(claim) || json::integer(volume, "bytes") <= usable) continue;
+    const int64_t former = api::Quantity::from_json(json::find(volume, "request")).value();
+    if (former <= size) continue;
+    const std::string cause = "claim " + name_of(claim) + " is smaller than it was in the backup. ";
+    if (json::str(claim, {"status", "phase"}) != "Bound")
+      return Error(Reason::kBadRequest, cause + "It has no volume, so delete it, and the restore creates it");
+    const std::string request = std::to_string(former / kMebibyte + (former % kMebibyte > 0 ? 1 : 0)) + "Mi";
+    return Error(Reason::kBadRequest, cause + "To enlarge it, run `kubectl -n " +
+                                          json::str(claim, {"metadata", "namespace"}) + " patch pvc " + name_of(claim) +
+                                          R"( -p '{"spec":{"resources":{"requests":{"storage":")" + request +
+                                          R"("}}}}'`)");
+  }
+  return {};
 }
 
 Result<Json> probe_replicated(Cluster& cluster, const BackupOptions& options, const Json& claim) {

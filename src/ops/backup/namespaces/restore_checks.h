@@ -12,6 +12,11 @@ Status check_storage_class(Cluster& cluster, const Json& claim);
 // Also fails if the claim, which is bound, asks for a volume that no class provisions.
 Status check_fresh_volume(Cluster& cluster, const Json& claim);
 
+// The `volumes` of a backup.json, each with the `request` of its claim at that time.
+Json volumes_with_requests(const Json& contents);
+// Fails if the claim is smaller than it was in the backup, and the data is unlikely to fit.
+Status check_claim_size(const Json& claim, const Json& volumes_with_requests);
+
 // Returns the claim. If it may be replicated, its conditions then show whether its volume is lost right now.
 Result<Json> probe_replicated(Cluster& cluster, const BackupOptions& options, const Json& claim);
 // Whether the replicated volume that an interrupted restore found lost is back. Its claim does not show that.

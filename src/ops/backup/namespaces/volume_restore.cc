@@ -26,13 +26,13 @@ std::string claim_path(const std::string& ns, const std::string& claim) {
   return core_path(ns, "/persistentvolumeclaims/" + claim);
 }
 
-bool has_volume(const Json& claim) { return json::str(claim, {"status", "phase"}) == "Bound"; }
-
 // A pod that waits for a claim's data does not stand in the way of restoring it.
 std::string user_of_claim(const Json& pods, const std::string& name, const Json& claim) {
   const bool unavailable = lacks_data(claim) || volume_data::needs_fresh_volume(claim);
   for (const Json& pod : pods)
-    if (uses_claim(pod, name) && !is_holder(pod) && (!unavailable || has_running_container(pod))) return name_of(pod);
+    if (uses_claim(pod, name) && !is_holder(pod) && !api::is_pod_terminal(pod) &&
+        (!unavailable || has_running_container(pod)))
+      return name_of(pod);
   return "";
 }
 
@@ -121,7 +121,11 @@ Status VolumeRestore::prepare(Target& target, const Json& pods, const CreateClai
   if (user_of_claim(pods, target.name, claim).empty()) claim = TRY(probe_replicated(cluster_, options_, claim));
   const bool is_unusable = volume_data::needs_fresh_volume(claim);
   target.preserved = volume_data::awaits_swap(claim);
-  const bool is_swapped = is_unusable || (options_.replaces_volumes && has_volume(claim));
+  // An interrupted run may have given the claim its fresh volume already.
+  const bool is_replaced = options_.replaces_volumes && json::str(claim, {"status", "phase"}) == "Bound" &&
+                           (target.preserved || volume_data::preserved_volume(claim).empty());
+  const bool is_swapped =
+      is_unusable || is_replaced || (target.preserved && options_.replacement == Replacement::kSwap);
   if (target.preserved && options_.replacement == Replacement::kNone && !options_.replaces_volumes &&
       (!is_unusable || TRY(has_lost_volume_returned(cluster_, options_, claim))))
     return release_unchanged(claim);
@@ -139,17 +143,19 @@ Status VolumeRestore::prepare(Target& target, const Json& pods, const CreateClai
                                                     : ": restore into another one, or delete what is there") +
                                         (intact ? kKeepIntactHint : ""));
   }
+  if (!claim.is_null() && (is_swapped || lacks_data(claim) || (!options_.keep_intact && !target.restored_before)))
+    TRY(check_claim_size(claim, volumes_with_requests(contents_)));
   if (claim.is_null()) {
     TRY(create(target.name));
     target.created = true;
-  } else if (!target.unfinished) {
+  } else if (!target.unfinished || (is_replaced && !target.preserved)) {
     if (is_swapped) TRY(check_fresh_volume(cluster_, claim));
     if (!target.restored_before) target.acceptance = acceptance_of_incomplete(claim);
     TRY(annotate(target.name,
                  {{volume_data::kRestoring, is_swapped ? volume_data::preserving_mark(claim, id_) : id_}}));
     target.annotated = true;
   }
-  return claim.is_null() ? Status() : stage(target, claim, pods);
+  return claim.is_null() ? Status() : stage(target, claim, pods, is_swapped);
 }
 
 // Always fails, because the claim is not restored.
@@ -166,16 +172,13 @@ Status VolumeRestore::release_unchanged(const Json& claim) {
                "the volume of claim " + name_of(claim) + " has recovered, and is unchanged");
 }
 
-Status VolumeRestore::stage(Target& target, const Json& claim, const Json& pods) {
-  const bool is_unusable = volume_data::needs_fresh_volume(claim);
-  const bool is_replaced = options_.replaces_volumes && has_volume(claim) && (target.preserved || !target.unfinished);
-  const bool is_needed = is_unusable || is_replaced || (target.preserved && options_.replacement == Replacement::kSwap);
+Status VolumeRestore::stage(Target& target, const Json& claim, const Json& pods, bool is_needed) {
   if (!is_needed && !target.unfinished) return {};
   auto staging = std::make_unique<StagingClaim>(cluster_, options_, claim, id_);
   TRY(staging->remove());
   (void)TRY(read_claim(staging->name(), pods));
   if (!is_needed) return {};
-  if (is_unusable) target.node.clear();
+  if (volume_data::needs_fresh_volume(claim)) target.node.clear();
   target.staging = std::move(staging);
   return target.staging->create(target.node);
 }

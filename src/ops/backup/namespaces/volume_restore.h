@@ -48,7 +48,7 @@ class VolumeRestore {
   Result<Json> read_claim(const std::string& name, const Json& pods);
   Status prepare(Target& target, const Json& pods, const CreateClaim& create);
   Status release_unchanged(const Json& claim);
-  Status stage(Target& target, const Json& claim, const Json& pods);
+  Status stage(Target& target, const Json& claim, const Json& pods, bool is_needed);
   Status make_holders(std::list<Holder>& holders);
   Status fill(Target& target, Holder& holder, archive::TarReader& backup);
   Status annotate(const std::string& claim, const Json& annotations);

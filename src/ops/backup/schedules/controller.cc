@@ -178,6 +178,7 @@ class ScheduleController final : public client::AddOn, client::Reconciler {
     std::string intent{};
     seconds delay{0};
     MonoTime due{};
+    std::string awaited_claim{};  // Its recovery ends the delay.
   };
   // A bucket that stop() interrupts.
   struct OpenRepository {
@@ -194,6 +195,8 @@ class ScheduleController final : public client::AddOn, client::Reconciler {
   Result<client::Outcome> reconcile(const client::Key& ns) override;
   Result<milliseconds> attend(const api::ObjectPtr& stored);
   Status attempt(const api::ObjectPtr& stored, const Schedule& schedule, ScheduleStatus& status, bool is_due);
+  milliseconds time_to_retry(const Retry& retry) const;
+  bool has_recovered(const std::string& ns, const std::string& claim) const;
   milliseconds time_to_listing(const std::string& key, const Schedule& schedule);
   Result<std::string> folder();
 
@@ -250,8 +253,9 @@ Result<milliseconds> ScheduleController::attend(const api::ObjectPtr& stored) {
   }
   if (settings_.is_metered && !schedule->verify_interval) schedule->verify_interval = kMeteredVerifyInterval;
   Retry retry = retries_.with([&](auto& all) { return all.contains(stored->key()) ? all.at(stored->key()) : Retry(); });
-  if (retry.intent != intent_of(stored)) retry = {.intent = intent_of(stored)};
-  else if (const MonoTime now = context_.clock.mono(); now < retry.due) return schedule_wait(retry.due - now);
+  if (retry.intent != intent_of(stored) || has_recovered(stored->meta().ns, retry.awaited_claim))
+    retry = {.intent = intent_of(stored)};
+  else if (context_.clock.mono() < retry.due) return time_to_retry(retry);
 
   auto due = schedule->due(stored->meta().uid, context_.clock.now());
   bool is_due = due && *due <= context_.clock.now();
@@ -287,8 +291,9 @@ Result<milliseconds> ScheduleController::attend(const api::ObjectPtr& stored) {
   if (needs_bucket && !attempt(stored, *schedule, status, is_due)) {
     retry.delay = std::clamp(2 * retry.delay, kFirstBackupRetry, kLongestBackupRetry);
     retry.due = context_.clock.mono() + retry.delay;
+    retry.awaited_claim = status.awaited_claim;
     (*retries_.lock())[stored->key()] = retry;
-    return schedule_wait(retry.delay);
+    return time_to_retry(retry);
   }
   retries_.lock()->erase(stored->key());
   schedule->last_run = parse_rfc3339(status.text("lastScheduleTime")).value_or(schedule->last_run);
@@ -299,6 +304,18 @@ Result<milliseconds> ScheduleController::attend(const api::ObjectPtr& stored) {
   TRY(mark_swap_request(context_.client, stored->meta(), request, false));
   return std::min(schedule_wait(time_to_listing(stored->key(), *schedule)),
                   due ? schedule_wait(*due - context_.clock.now()) : milliseconds(kLongestScheduleWait));
+}
+
+milliseconds ScheduleController::time_to_retry(const Retry& retry) const {
+  const milliseconds wait = schedule_wait(retry.due - context_.clock.mono());
+  return retry.awaited_claim.empty() ? wait : std::min<milliseconds>(wait, kFirstBackupRetry);
+}
+
+// Until the next attempt, the status advises a restore, which would by now discard new writes.
+bool ScheduleController::has_recovered(const std::string& ns, const std::string& claim) const {
+  if (claim.empty()) return false;
+  const auto found = context_.client.get(api::kPersistentVolumeClaims, ns, claim);
+  return found ? !holds_back_backups((*found)->json()) : found.error().is(Reason::kNotFound);
 }
 
 // An idle schedule lists its backups, to notice if they vanish.

@@ -40,12 +40,16 @@ Status unless_not_found(const Result<Json>& answer) {
   return answer || answer.error().is(Reason::kNotFound) ? Status() : answer.error();
 }
 
-// A claim that was created again, or whose loss was accepted, has other data under the same name.
+bool has_lost_its_volume(const Json& claim) { return json::str(claim, {"status", "phase"}) == "Lost"; }
+
+// A claim that was created again, or whose loss was accepted, has other data under the same name. One that has lost its
+// PersistentVolume has none.
 std::string digest_of_volumes(const Json& claims) {
   std::string identities;
   for (const Json* claim : worth_restoring(claims))
     identities += json::str(*claim, {"metadata", "uid"}) +
-                  json::str(*claim, {"metadata", "annotations", api::volume_data::kAcceptLoss});
+                  json::str(*claim, {"metadata", "annotations", api::volume_data::kAcceptLoss}) +
+                  (has_lost_its_volume(*claim) ? "lost" : "");
   return short_digest(identities);
 }
 
@@ -171,15 +175,36 @@ void NamespaceBackups::note_missing(const std::vector<std::string>& names) {
     if (const auto backup = StoredBackup::parse(name)) highest_missing_ = std::max(highest_missing_, backup->number);
 }
 
-Result<std::string> NamespaceBackups::unavailable_claim() {
-  const Json claims = TRY(list("persistentvolumeclaims"));
-  for (const Json* claim : worth_restoring(claims)) {
-    // Only a mount shows whether the fault has ended, so the holder tries one.
-    if (api::volume_data::has_file_system_fault(*claim) && !api::volume_data::is_being_restored(*claim)) continue;
-    TRY(api::volume_data::check_state_is_known(*claim));
-    if (lacks_data(*claim)) return name_of(*claim);
+bool holds_back_backups(const Json& claim) {
+  // Only a mount shows whether the fault has ended, so the holder tries one.
+  if (api::volume_data::has_file_system_fault(claim) && !api::volume_data::is_being_restored(claim)) return false;
+  return lacks_data(claim) || has_lost_its_volume(claim);
+}
+
+Result<UnavailableClaim> NamespaceBackups::unavailable_claim(const StoredBackup* backup) {
+  const Json listed = TRY(list("persistentvolumeclaims"));
+  std::vector<const Json*> lacking, intact;
+  for (const Json* claim : worth_restoring(listed)) (holds_back_backups(*claim) ? lacking : intact).push_back(claim);
+  for (const Json* claim : lacking) TRY(api::volume_data::check_state_is_known(*claim));
+  if (lacking.empty() || backup == nullptr) return UnavailableClaim();
+  // A backup that cannot be read may have any of them.
+  const Result<Json> contents = contents_of(*backup);
+  const auto is_saved = [&](const Json* claim) {
+    return !contents || std::ranges::any_of(json::list_of(*contents, "volumes"), [&](const Json& volume) {
+      return json::str(volume, "claim") == name_of(*claim);
+    });
+  };
+  if (const auto saved = std::ranges::find_if(lacking, is_saved); saved != lacking.end()) {
+    UnavailableClaim found{.name = name_of(**saved), .is_in_backup = true};
+    for (const Json* claim : intact)
+      if (is_saved(claim))
+        (api::volume_data::needs_fresh_volume(*claim) ? found.damaged : found.intact).push_back(name_of(*claim));
+    return found;
   }
-  return std::string();
+  // No holder is needed for a claim without a volume, so the others can be saved.
+  const auto blocking = std::ranges::find_if(lacking, [](const Json* claim) { return !has_lost_its_volume(*claim); });
+  if (blocking == lacking.end()) return UnavailableClaim();
+  return UnavailableClaim{.name = name_of(**blocking)};
 }
 
 // A server that dies during a backup leaves its holders behind.
@@ -385,6 +410,7 @@ Result<Json> NamespaceBackups::replaceable_claims(const StoredBackup& backup, co
     TRY(api::volume_data::check_state_is_known(claim));
     if (has_outdated_status(claim))
       return Error(Reason::kConflict, "the status of claim " + name_of(claim) + " is not yet up to date");
+    TRY(check_claim_size(claim, saved));
     if (how == Replacement::kOverwrite) {
       TRY(check_overwrite(claim));
       TRY(check_last_backup(cluster_, claim));
@@ -398,7 +424,7 @@ Result<Json> NamespaceBackups::replaceable_claims(const StoredBackup& backup, co
 Result<std::string> NamespaceBackups::replace(const StoredBackup& backup, const std::string& schedule,
                                               Replacement how) {
   Json saved = TRY(contents_of(backup));
-  saved = json::list_of(saved, "volumes");  // The objects may be large.
+  saved = volumes_with_requests(saved);  // The objects may be large.
   // A refusal is retried until a user acts, so it comes before the download that authenticates the whole backup.
   (void)TRY(replaceable_claims(backup, saved, how));
   {

@@ -12,6 +12,15 @@
 
 namespace skerry::backup {
 
+struct UnavailableClaim {
+  std::string name{};  // Empty if there is none.
+  bool is_in_backup = false;
+  // The other claims of the backup. Any restore replaces the damaged ones.
+  std::vector<std::string> intact{}, damaged{};
+};
+// Whether its data is lost or half restored.
+bool holds_back_backups(const Json& claim);
+
 class NamespaceBackups {
  public:
   // `options` name the namespace, and select what a blank installation restores besides is_site_data().
@@ -32,8 +41,9 @@ class NamespaceBackups {
   void note_missing(const std::vector<std::string>& names);
   const StoredBackups& stored() const { return stored_; }
   Lineage lineage() const { return lineage_of(stored_, origin_, superseded_); }
-  // The first claim whose data is lost or half restored; empty if there is none. Fails while copies are unconfirmed.
-  Result<std::string> unavailable_claim();
+  // The claim that has to be recovered before the next backup, given the one that a user would restore, if any. Fails
+  // while copies are unconfirmed.
+  Result<UnavailableClaim> unavailable_claim(const StoredBackup* backup);
 
   Result<CreatedBackup> back_up(const std::string& schedule, bool is_replaced = false);
   // Verifies the backups of `schedule`, or else the one that back_up() has just made, and sets their is_damaged.

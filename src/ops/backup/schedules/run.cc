@@ -16,6 +16,18 @@ std::string restore_remedy(const StoredBackup& backup) {
   return std::string("annotate it with ") + kRestoreRequest + "=" + backup.name() + " to replace the data";
 }
 
+std::string recovery_remedy(const UnavailableClaim& claim, const StoredBackup& backup) {
+  if (!claim.is_in_backup)
+    return "follow the message in `kubectl -n " + backup.ns + " describe pvc " + claim.name +
+           "`, or delete that claim. It lacks its data, which the last backup does not have";
+  std::string lack = ". Claim " + claim.name + " lacks its data";
+  if (!claim.damaged.empty()) lack += ", and the damaged " + join(claim.damaged, ", ") + " would be replaced too";
+  if (claim.intact.empty()) return restore_remedy(backup) + lack;
+  return "run `skerry backup restore " + backup.name() + " --keep-intact`" + lack +
+         ". That command also creates deleted objects again. To return " + join(claim.intact, ", ") +
+         " to that backup too, " + restore_remedy(backup);
+}
+
 // The newest backup that is not known to be damaged, or else the newest. There must be one.
 StoredBackup best_backup(const StoredBackups& stored) {
   StoredBackups intact = stored;
@@ -237,11 +249,12 @@ Status ScheduleRun::restore(const StoredBackup& backup, Replacement how) {
 }
 
 Status ScheduleRun::back_up(const Schedule& schedule) {
-  const auto claim = backups_.unavailable_claim();
+  std::optional<StoredBackup> best;
+  if (newest_backup(backups_.stored()) != nullptr) best = best_backup(backups_.stored());
+  const auto claim = backups_.unavailable_claim(best ? &*best : nullptr);
   if (!claim) return fail(schedule_state::kRetrying, "the backup failed: " + claim.error().message);
-  if (!claim->empty() && newest_backup(backups_.stored()) != nullptr)
-    return fail(schedule_state::kRestoreRequired,
-                restore_remedy(best_backup(backups_.stored())) + ". Claim " + *claim + " lacks its data");
+  status_.awaited_claim = claim->name;
+  if (best && !claim->name.empty()) return fail(schedule_state::kRestoreRequired, recovery_remedy(*claim, *best));
   if (status_.text("state") != schedule_state::kRetrying) TRY(status_.publish(schedule_state::kBackingUp, ""));
   const auto saved = backups_.back_up(name_);
   // The backup stays due, and the schedule shows what it waits for.

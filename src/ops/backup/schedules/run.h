@@ -38,6 +38,8 @@ class ScheduleStatus {
   // Writes all changes, if there are any.
   Status publish(const char* state, const std::string& message);
 
+  std::string awaited_claim;  // The attempt has failed because this claim lacks its data. It is not stored.
+
  private:
   Json condition(const char* type, bool holds) const;
 

@@ -86,6 +86,8 @@ check(not restored and "scale its workload to zero" in said and volumes() == old
 stop_pods()
 for day, following in ("tuesday", "wednesday"), ("wednesday", "thursday"):
     old = volumes()
+    if day == "wednesday":
+        mark("interrupted")
     restored, said = restore("--replace-volumes")
     check(restored and rows(following) == {"monday"}, f"the data of {day} gives way to the backup: {said}")
     check(rows_in(old) == {day} and {s.must("GET", VOLUMES + name)["spec"]["persistentVolumeReclaimPolicy"] for name in old} == {"Retain"}, "and is retained")
@@ -101,6 +103,8 @@ s.kubectl("delete", "quota", "pods")
 s.until("the restore ends", lambda: status().get("handledRestore") == monday + ":overwrite")
 check(rows("friday") == {"monday"}, "and pods write to the volumes")
 return_to_snapshot()
+request("none")
+s.until("it can be given up", lambda: status().get("handledRestore") == "none")
 restored, said = restore("--keep-intact")
 check(restored and rows("saturday") == {"friday"}, "it is not repeated, and --keep-intact releases the data: " + said)
 
