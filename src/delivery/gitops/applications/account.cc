@@ -50,10 +50,10 @@ bool is_left_alone_by_flux(const Json& wanted, const Json& live) {
 }
 
 // Argo CD recreates a binding whose role has changed, as `kubectl auth reconcile` does.
-bool may_be_replaced(const Json& spec, bool forces_all, const Json& wanted, const Json& live) {
+bool may_be_replaced(const Json& spec, bool is_allowed, const Json& wanted, const Json& live) {
   const ObjectId id = ObjectId::of(live);
   const bool forced =
-      forces_all || has_sync_option(wanted, "Force=true") ||
+      is_allowed || has_sync_option(wanted, "Force=true") ||
       (spec.contains("flux") && render::has_flux_policy(wanted, "kustomize.toolkit.fluxcd.io/force", "enabled"));
   const bool is_binding_of_argo_cd =
       spec.contains("argoCD") &&
@@ -483,11 +483,10 @@ Result<api::ObjectPtr> Account::send_for_object(api::Request request, Json objec
 
 bool Account::may_replace(const Json& wanted, const Json& live) const {
   const Json& spec = json::find(application_, "spec");
-  // The setting or annotation that allows it may have come with the change that is rolled back.
-  const bool forces_all = json::boolean(spec, {"flux", "force"}) ||
-                          (rolls_back_ && json::boolean(application_, {"status", "progress", "forced"}));
-  return may_be_replaced(spec, forces_all, wanted, live) ||
-         (rolls_back_ && may_be_replaced(spec, forces_all, live, live));
+  // The setting or annotation that has allowed it may have come with the change that is rolled back.
+  const Json& replaced = json::list_of(json::find(application_, {"status", "progress"}), "replaced");
+  const bool undoes_replacement = rolls_back_ && std::ranges::count(replaced, Json(ObjectId::of(wanted).key())) > 0;
+  return may_be_replaced(spec, json::boolean(spec, {"flux", "force"}) || undoes_replacement, wanted, live);
 }
 
 Status Account::try_to_create(Json object, bool secretive) {

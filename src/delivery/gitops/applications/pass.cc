@@ -307,11 +307,8 @@ Status ApplicationPass::begin(const std::string& id, Release release, const std:
   if (occasion != "rollback") keep_secrets_of_former_claims(release);
   forget_jobs_that_run_again(release, record_.catches_up ? "upgrade" : occasion);
   for (const std::string& digest : skipped_jobs) record_.jobs.skip(digest);
-  choose_hooks_to_restore(release, occasion);
-  record_.is_forced = json::boolean(spec_, {"flux", "force"}) || (occasion == "rollback" && record_.is_forced);
-  std::vector<Record::Entry> added_hooks;
-  if (occasion == "rollback") added_hooks = hooks_to_prune(&release);
-  note_created_hooks(release);
+  if (occasion != "rollback" && record_.current == record_.healthy) record_.replaced.clear();
+  std::vector<Record::Entry> added_hooks = prepare_lasting_hooks(id, release, occasion);
   record_.begin(id, release, occasion, changes);
   std::ranges::move(added_hooks, std::back_inserter(record_.objects));
   // Only its parent undoes a release that was healthy. The newest commit still has it, so the pruning rules apply.

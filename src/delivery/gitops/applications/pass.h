@@ -5,8 +5,8 @@
 // pass_intent.cc tells the other Applications what this one wants, pass_helm.cc keeps Helm's release records,
 // pass_jobs.cc keeps the results of Jobs, pass_rollback.cc handles failures, pass_restore.cc continues the
 // release of a backup, pass_settings.cc waits for the parent, pass_undo.cc handles a deletion by a rollback,
-// pass_render.cc renders, pass_identity.cc handles renamed and moved releases, pass_lasting_hooks.cc updates and
-// undoes the hooks that stay.
+// pass_render.cc renders, pass_identity.cc handles renamed and moved releases, pass_lasting_hooks.cc updates the
+// hooks that stay, and pass_hook_rollback.cc undoes them.
 #pragma once
 
 #include <functional>
@@ -188,11 +188,16 @@ class ApplicationPass {
   void observe_lasting_hook(const Release::Item& item);
   void observe_other_hooks(const std::vector<ReleaseStep>& steps);
   Result<Health> hold_lasting_hook(const Release::Item& item);
-  void choose_hooks_to_restore(const Release& next, const std::string& occasion);
-  void roll_back_hooks();
-  Status roll_back_hook(const Release::Item& hook);
+
+  std::vector<Record::Entry> prepare_lasting_hooks(const std::string& id, const Release& next,
+                                                   const std::string& occasion);
+  void note_copied_values(const Release& next);
   void note_created_hooks(const Release& next);
-  std::vector<Record::Entry> hooks_to_prune(const Release* target);
+  void choose_hooks_to_restore(const Release& target, const Release& undone);
+  void choose_hooks_to_prune(const Release& target, const Release& undone, bool may_prune,
+                             std::vector<Record::Entry>& entries);
+  void roll_back_hooks();
+  Status roll_back_hook(Release::Item hook);
   bool has_unfinished_hook();
 
   std::set<std::string> job_digests(const Release& release) const;

@@ -1,5 +1,4 @@
-// Hooks that run nothing and stay (is_lasting_hook()): how a Kustomization keeps them up to date, and how a rollback
-// undoes them. Helm's rollback leaves them, but here reverting the commit afterwards is no upgrade that would.
+// How a Kustomization keeps its lasting hooks (is_lasting_hook()) up to date.
 #include <algorithm>
 
 #include "delivery/gitops/applications/blockers.h"
@@ -11,38 +10,6 @@
 #include "delivery/render/flux_options.h"
 
 namespace skerry::gitops {
-namespace {
-
-bool holds_only_values(const ObjectId& id) { return id.is("", "ConfigMap") || id.is("", "Secret"); }
-
-const Release::Item* item_with_id(const Release& release, const ObjectId& id) {
-  const auto found = std::ranges::find(release.items, id.key(), [](const Release::Item& one) { return one.id.key(); });
-  return found == release.items.end() ? nullptr : &*found;
-}
-
-bool is_named_by_workload(const Release& release, const ObjectId& id) {
-  return std::ranges::any_of(release.items, [&](const Release::Item& item) {
-    return item.hooks.empty() && item.id.ns == id.ns &&
-           (is_long_running_workload(item.id) || item.id.is("batch", "CronJob")) &&
-           item.text.find('"' + id.name + '"') != std::string::npos;
-  });
-}
-
-// A ConfigMap or Secret that only upgrades create, and that no workload uses, serves only the hooks of an upgrade.
-bool rollback_restores_hook(const Release::Item& hook, const Release& target, const Release& undone,
-                            const ToolRules& rules) {
-  if (!is_lasting_hook(hook, rules) || starts_action(hook.id) ||
-      (rules.runs_rollback_hooks && is_hook_of(hook, "rollback")) || is_updated_install_hook(hook, "rollback", rules))
-    return false;
-  if (holds_only_values(hook.id) && runs_at_upgrade(hook) && is_named_by_workload(target, hook.id)) return true;
-  const Release::Item* later = item_with_id(undone, hook.id);
-  const bool was_written = later != nullptr && (later->hooks.empty() || runs_at_upgrade(*later) ||
-                                                is_updated_install_hook(*later, "upgrade", rules));
-  return was_written && later->text != hook.text &&
-         (runs_at_install(hook) || (runs_at_upgrade(hook) && !holds_only_values(hook.id)));
-}
-
-}  // namespace
 
 bool ApplicationPass::is_exempt_from_updates(const Json& hook, const Json& live) const {
   return rules_.updates_install_hooks && !live.is_null() &&
@@ -92,6 +59,7 @@ Result<Health> ApplicationPass::update_lasting_hook(const Release::Item& item) {
   TRY(account_.try_to_create(item.object(), current_->secretive));
   if (may_replace_hook(item, live, is_due)) {
     TRY(account_.remove(live));
+    record_.replaced.insert(item.id.key());
     return Health{Health::kProgressing, "it is being replaced"};
   }
   tell(true, "HookNotUpdated", item.id.text() + ": " + applied.error().message);  // A field is immutable.
@@ -152,87 +120,6 @@ Result<Health> ApplicationPass::hold_lasting_hook(const Release::Item& item) {
   if (writes || differing_fields(marked, *tried, true).empty()) memory_.valid_hooks[item.id.key()] = state;
   else note_difference(drift_, item.id, "Changed");
   return Health();
-}
-
-// Before a run of `next` begins. A rollback that is repeated keeps those that it has not restored yet.
-void ApplicationPass::choose_hooks_to_restore(const Release& next, const std::string& occasion) {
-  if (occasion != "rollback" || record_.catches_up || !current_) return record_.hooks_to_restore.clear();
-  std::set<std::string> keys;
-  for (const Release::Item& hook : next.items)
-    if (std::ranges::count(record_.hooks_to_restore, hook.id.key()) > 0 ||
-        rollback_restores_hook(hook, next, *current_, rules_))
-      keys.insert(hook.id.key());
-  record_.hooks_to_restore.assign(keys.begin(), keys.end());
-}
-
-void ApplicationPass::roll_back_hooks() {
-  for (const Release::Item& hook : current_->items) {
-    if (std::ranges::count(record_.hooks_to_restore, hook.id.key()) == 0) continue;
-    if (const Status restored = roll_back_hook(hook)) std::erase(record_.hooks_to_restore, hook.id.key());
-    else findings_.unrestored.push_back(hook.id.text() + ": " + trouble(restored.error()).message);
-  }
-}
-
-Status ApplicationPass::roll_back_hook(const Release::Item& hook) {
-  Json live = TRY(account_.get(hook.id));
-  if ((live.is_null() && !is_safe_to_recreate(hook.id)) || is_exempt_from_updates(hook.object(), live)) return {};
-  TRY(account_.check_claim(live));
-  if (!live.is_null() && !is_being_deleted(live)) {
-    const Result<Json> applied = apply_lasting_hook(hook, live, /*dry_run=*/false);
-    if (applied) return {};
-    if (!applied.error().is(Reason::kInvalid) || !may_replace_hook(hook, live, runs_at_upgrade(hook)))
-      return applied.error();
-    TRY(account_.try_to_create(hook.object(), current_->secretive));
-    TRY(account_.remove(live));
-    live = TRY(account_.get(hook.id));
-  }
-  if (!live.is_null()) return Error(Reason::kConflict, "it is being deleted");
-  TRY(apply_lasting_hook(hook, live, /*dry_run=*/false));
-  return {};
-}
-
-// Before a run of `next` begins. A ConfigMap or Secret stays after a rollback as in Helm, because it has no effect by
-// itself.
-void ApplicationPass::note_created_hooks(const Release& next) {
-  std::vector<std::string> keys;
-  for (const Release::Item& hook : next.items) {
-    if (!is_lasting_hook(hook, rules_) || holds_only_values(hook.id)) continue;
-    const Result<Json> live = account_.get(hook.id);
-    if (std::ranges::count(record_.created_hooks, hook.id.key()) > 0 || (live && live->is_null()))
-      keys.push_back(hook.id.key());
-  }
-  record_.created_hooks = std::move(keys);
-}
-
-// The entries with which a rollback deletes the hooks that the Application has created and that `target` lacks. Without
-// a target, it deletes the Application.
-std::vector<Record::Entry> ApplicationPass::hooks_to_prune(const Release* target) {
-  std::vector<Record::Entry> entries;
-  if (!current_ || record_.created_hooks.empty()) return entries;
-  // The target is rendered as an upgrade, in which a chart may leave out the install hooks that it still relies on.
-  const bool may_hide_hooks = target != nullptr && current_->has_chart_files() && !spec_.contains("argoCD") &&
-                              !rules_.updates_install_hooks &&
-                              (record_.occasion == "install" || record_.occasion == "restore");
-  const bool may_be_needed = has_unfinished_hook();
-  for (const Release::Item& hook : current_->items) {
-    if (std::ranges::count(record_.created_hooks, hook.id.key()) == 0 || record_.find(hook.id) != nullptr ||
-        (target != nullptr && item_with_id(*target, hook.id) != nullptr) ||
-        !account_.owns(account_.get(hook.id).value_or(Json())))
-      continue;
-    if (holds_no_data(hook.id) && !may_be_needed && !may_hide_hooks)
-      entries.push_back({.id = hook.id, .on_trial = true, .leaving = true, .reverted = true});
-    else tell(true, "Kept", "the hook " + hook.id.text() + " stays after the rollback");
-  }
-  return entries;
-}
-
-bool ApplicationPass::has_unfinished_hook() {
-  const std::vector<ReleaseStep> steps = current_steps();
-  if (record_.step >= steps.size() || steps[record_.step].kind != ReleaseStep::kHook) return false;
-  const Result<Json> live = account_.get(ObjectId::of(hook_object(*steps[record_.step].items[0], record_.run)));
-  if (!live || live->is_null() || is_being_deleted(*live)) return !live;
-  const Health health = health_of_hook(*live);
-  return health.state != Health::kHealthy && !health.final;
 }
 
 }  // namespace skerry::gitops

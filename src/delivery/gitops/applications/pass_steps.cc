@@ -225,7 +225,10 @@ ApplicationPass::Applied ApplicationPass::apply_item(const Release::Item& item) 
   note_rollback_of(item.id, found);
   if (found->is_contested) note_contested(item.id, *found);
   if (!found->takeover.empty()) tell(false, "TakenOver", item.id.text() + " " + found->takeover);
-  if (found->verdict == Comparison::kToReplace) return {{Health::kProgressing, "it is being replaced"}};
+  if (found->verdict == Comparison::kToReplace) {
+    record_.replaced.insert(key);
+    return {{Health::kProgressing, "it is being replaced"}};
+  }
   if (mend && record_.rewritten.contains(key)) record_.rewritten.erase(key);
   if (found->live.is_null()) {
     if (json::str(spec_, "drift") != "Repair" && memory_.written.erase(key) > 0) retry_ = true;

@@ -86,7 +86,8 @@ Health ApplicationPass::undo_object(const Record::Entry& entry) {
 void ApplicationPass::enter_hooks_for_removal() {
   if (std::ranges::any_of(current_->items, [](const Release::Item& item) { return has_moment(item, "post-delete"); }))
     return;
-  const auto hooks = hooks_to_prune(nullptr);
+  std::vector<Record::Entry> hooks;
+  choose_hooks_to_prune(Release(), *current_, !has_unfinished_hook(), hooks);
   record_.objects.insert(record_.objects.begin(), hooks.begin(), hooks.end());
 }
 

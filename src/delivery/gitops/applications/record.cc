@@ -71,7 +71,8 @@ Record Record::from_status(const Json& status) {
   if (json::find(progress, "rewritten").is_object()) record.rewritten = progress["rewritten"];
   record.hooks_to_restore = json::strings(json::find(progress, "hooksToRestore"));
   record.created_hooks = json::strings(json::find(progress, "createdHooks"));
-  record.is_forced = json::boolean(progress, "forced");
+  if (json::find(progress, "copiedValues").is_object()) record.copied_values = progress["copiedValues"];
+  for (std::string& key : json::strings(json::find(progress, "replaced"))) record.replaced.insert(std::move(key));
   record.jobs = JobResults::from_json(json::find(progress, "jobs"));
   record.failure_step = count_in(progress, "failureStep");
   record.before = static_cast<size_t>(json::integer(progress, "before"));
@@ -104,7 +105,8 @@ void Record::to_status(Json& status) const {
   if (!replaced_jobs.empty()) progress["replacedJobs"] = replaced_jobs;
   if (!hooks_to_restore.empty()) progress["hooksToRestore"] = hooks_to_restore;
   if (!created_hooks.empty()) progress["createdHooks"] = created_hooks;
-  if (is_forced) progress["forced"] = true;
+  if (!copied_values.empty()) progress["copiedValues"] = copied_values;
+  if (!replaced.empty()) progress["replaced"] = replaced;
   if (!installing.empty()) progress["installing"] = installing;
   if (!rewritten.empty()) progress["rewritten"] = rewritten;
   if (retries > 0) progress["retries"] = retries;

@@ -57,7 +57,10 @@ struct Record {
   JobResults jobs{};
   // Keys of the objects that did not exist before an unfinished installation under another release name or namespace.
   std::vector<std::string> installing{};
-  std::vector<std::string> created_hooks{};  // keys of the lasting hooks of `current` that did not exist before
+  // What a rollback has to know about the runs before it.
+  std::vector<std::string> created_hooks{};  // keys of the lasting hooks that did not exist before
+  Json copied_values{};                      // by a hook's key: the keys of its data that a chart has looked up
+  std::set<std::string> replaced{};          // keys of the objects that were deleted to change an immutable field
   // By an object's key: the list of ignored paths that this run has to write (ToolRules::ignores_only_drift).
   Json rewritten{};
 
@@ -72,7 +75,6 @@ struct Record {
   bool skips_wait_for_jobs = false;             // Its HelmRelease has disableWaitForJobs for this action.
   std::vector<std::string> replaced_jobs{};     // UIDs of the finished Jobs that it deletes to run them again
   std::vector<std::string> hooks_to_restore{};  // keys of the lasting hooks that the rollback has yet to write
-  bool is_forced = false;  // Its Kustomization has `force`, or had that in the run that it rolls back.
   int64_t run = 0;
   size_t step = 0;  // those before it are done
   // What a share in pruneLimit is measured against: how many objects there were before any of those began to leave that

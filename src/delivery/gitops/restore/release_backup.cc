@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "delivery/gitops/applications/prune.h"
 #include "delivery/gitops/applications/record.h"
 #include "delivery/gitops/applications/release_store.h"
 #include "delivery/gitops/applications/siblings.h"
@@ -28,8 +29,8 @@ bool is_application_key(const std::string& key) {
 // A chart may render an install hook only with .Release.IsInstall, so that an upgraded release cannot create it again.
 bool may_be_missing_from_upgrades(const Json& object, const Json& contents) {
   const ObjectId id = ObjectId::of(object);
-  if (!is_passive(id) || id.is("", "Secret") || id.is("", "PersistentVolumeClaim") || !is_install_only_hook(object))
-    return false;
+  const bool is_built_in = is_safe_to_recreate(id) && holds_no_data(id) && !id.is("argoproj.io", "Rollout");
+  if (!is_built_in || runs_to_completion(id) || id.is("", "Secret") || !is_install_only_hook(object)) return false;
   const std::string application = annotation_in(object, kApplicationMark);
   const Json& saved = json::find(contents, {"releases", application});
   return !application.empty() && saved.is_object() && !SavedRelease::from_json(saved).helm_release.empty();

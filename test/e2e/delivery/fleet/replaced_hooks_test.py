@@ -11,7 +11,7 @@ TOOLS = ["shop-ks", "shop-hr", "shop-argo", "shop-app"]
 CLEAN_UP = resource("batch/v1", "CronJob", "clean-up", hook("post-install"), spec={"schedule": "@yearly", "jobTemplate": {"spec": job("any")["spec"]}})
 LEFT = [deployment("db", notes=hook("pre-install"), replicas=0), CLEAN_UP, resource("example.com/v1", "Pool", "pool", hook("post-install"))]
 ACTION = resource("example.com/v1", "PipelineRun", "seed", hook("post-install"))
-ACCOUNT = "{{ if .Release.IsInstall }}\n" + documents(resource("v1", "ServiceAccount", "first", hook("pre-install"))) + "{{ end }}"
+ACCOUNT = "{{ if .Release.IsInstall }}\n" + documents(resource("v1", "ServiceAccount", "first", hook("pre-install")), deployment("first", notes=hook("pre-install"), replicas=0)) + "{{ end }}"
 
 
 def files(text):
@@ -48,5 +48,5 @@ hub.until("the new machine has the newest commit", lambda: all(read(oslo, "Confi
 hub.sees("oslo", "Healthy")
 check(not missing(LEFT), f"it has the workloads and resources of the install hooks: {missing(LEFT)}")
 check(len(missing([ACTION])) == len(TOOLS), "but repeats no action")
-check(read(oslo, "ServiceAccount", "shop-hr", "first"), "a hook that only an installation renders comes from the backup")
+check(all(read(oslo, kind, "shop-hr", "first") for kind in ("ServiceAccount", "Deployment")), "hooks that only an installation renders come from the backup")
 done()
