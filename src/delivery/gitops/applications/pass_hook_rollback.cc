@@ -40,19 +40,6 @@ bool rollback_restores_hook(const Release::Item& hook, const Release& target, co
          (runs_at_install(hook) || (runs_at_upgrade(hook) && !holds_only_values(hook.id)));
 }
 
-// The keys of `data` that a run writes with their live values although the current release has others, as after a
-// chart's `lookup`. `earlier` is the result for the run before.
-std::vector<std::string> copied_keys(const Json& next, const Json& current, const Json& live, const Json& earlier) {
-  std::vector<std::string> keys;
-  for (const auto& entry : json::object_or_empty(json::find(next, "data")).items()) {
-    const Json& value = json::find(live, {"data", entry.key()});
-    if (entry.value() == value &&
-        (value != json::find(current, {"data", entry.key()}) || std::ranges::count(earlier, Json(entry.key())) > 0))
-      keys.push_back(entry.key());
-  }
-  return keys;
-}
-
 }  // namespace
 
 // Before a run of `next` begins. Returns the entries with which a rollback deletes hooks.
@@ -83,17 +70,19 @@ std::vector<Record::Entry> ApplicationPass::prepare_lasting_hooks(const std::str
   return added;
 }
 
+// A value that `next` has in common with the cluster, but not with the current release, comes from the chart's
+// `lookup`.
 void ApplicationPass::note_copied_values(const Release& next) {
-  const Json earlier = std::exchange(record_.copied_values, Json());
   if (!next.looked_up || !current_) return;
   for (const Release::Item& hook : next.items) {
     if (!holds_only_values(hook.id) || !is_lasting_hook(hook, rules_)) continue;
-    const Release::Item* before = item_with_id(*current_, hook.id);
-    const Json object = hook.object();
-    const std::vector<std::string> keys =
-        copied_keys(object, before != nullptr ? before->object() : Json(), account_.get(hook.id).value_or(object),
-                    json::list_of(earlier, hook.id.key()));
-    if (!keys.empty()) record_.copied_values[hook.id.key()] = keys;
+    const Release::Item* current = item_with_id(*current_, hook.id);
+    const Json object = hook.object(), before = current != nullptr ? current->object() : Json();
+    const Json live = account_.get(hook.id).value_or(object);
+    for (const auto& entry : json::object_or_empty(json::find(object, "data")).items())
+      if (entry.value() == json::find(live, {"data", entry.key()}) &&
+          entry.value() != json::find(before, {"data", entry.key()}))
+        record_.copied_values[hook.id.key()][entry.key()] = shared_.releases.digest(json::dump(entry.value()));
   }
 }
 
@@ -145,8 +134,10 @@ Status ApplicationPass::roll_back_hook(Release::Item hook) {
   Json live = TRY(account_.get(hook.id)), object = hook.object();
   if ((live.is_null() && !is_safe_to_recreate(hook.id)) || is_exempt_from_updates(object, live)) return {};
   TRY(account_.check_claim(live));
-  for (const std::string& key : json::strings(json::find(record_.copied_values, hook.id.key())))
-    if (const Json& value = json::find(live, {"data", key}); !value.is_null()) object["data"][key] = value;
+  for (const auto& entry : json::object_or_empty(json::find(live, "data")).items())
+    if (json::str(record_.copied_values, {hook.id.key(), entry.key()}) ==
+        shared_.releases.digest(json::dump(entry.value())))
+      object["data"][entry.key()] = entry.value();
   hook.text = json::dump(object);
   if (!live.is_null() && !is_being_deleted(live)) {
     const Result<Json> applied = apply_lasting_hook(hook, live, /*dry_run=*/false);

@@ -42,11 +42,12 @@ Result<Health> ApplicationPass::run_hook(Json object, const std::string& step, b
   return health_of_hook(TRY(account_.apply(std::move(object), secretive)));
 }
 
-// For a hook that does not run to completion. After a restore, it may have the data of the former machine.
+// For a hook that does not run to completion. After a restore, it may have the data of the former machine. Argo CD
+// replaces an install hook at every sync, so there a restored workload would be out of date.
 bool ApplicationPass::leaves_existing_hook(const Json& object, const Json& live) const {
-  return record_.occasion == "restore" ||
-         (current_ && current_->provenance.contains("restored") && is_install_only_hook(object)) ||
-         is_exempt_from_updates(object, live);
+  const bool is_restored = current_ && current_->provenance.contains("restored") && is_install_only_hook(object) &&
+                           (!spec_.contains("argoCD") || is_passive(ObjectId::of(object)));
+  return record_.occasion == "restore" || is_restored || is_exempt_from_updates(object, live);
 }
 
 // Such a hook is updated instead of replaced. An Application that updates it in place would create it again at once,

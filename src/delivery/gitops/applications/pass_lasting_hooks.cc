@@ -47,10 +47,11 @@ Result<Health> ApplicationPass::update_lasting_hook(const Release::Item& item) {
   if (is_due && is_being_deleted(live)) return Health{Health::kProgressing, "it is being deleted"};
   const std::string written = annotation_in(live, kHookRun);
   const Release* healthy = healthy_release();
+  // Without a healthy release, the machine was replaced, and a hook that exists is as old as the backup.
+  const bool is_as_before =
+      healthy == nullptr ? live.is_null() : std::ranges::count(healthy->items, item.text, &Release::Item::text) > 0;
   const bool is_unchanged =
-      is_due || written.starts_with(self_.uid + kManifestMark)
-          ? written == manifest_mark(item)
-          : healthy == nullptr || std::ranges::count(healthy->items, item.text, &Release::Item::text) > 0;
+      is_due || written.starts_with(self_.uid + kManifestMark) ? written == manifest_mark(item) : is_as_before;
   if (is_unchanged || is_exempt_from_updates(item.object(), live)) return is_due ? health_of_hook(live) : Health();
   TRY(account_.check_claim(live));
   const Result<Json> applied = apply_lasting_hook(item, live, /*dry_run=*/false);

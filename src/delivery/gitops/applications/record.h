@@ -59,7 +59,7 @@ struct Record {
   std::vector<std::string> installing{};
   // What a rollback has to know about the runs before it.
   std::vector<std::string> created_hooks{};  // keys of the lasting hooks that did not exist before
-  Json copied_values{};                      // by a hook's key: the keys of its data that a chart has looked up
+  Json copied_values{};                      // by a hook's key and a key of its data: the digest of a looked-up value
   std::set<std::string> replaced{};          // keys of the objects that were deleted to change an immutable field
   // By an object's key: the list of ignored paths that this run has to write (ToolRules::ignores_only_drift).
   Json rewritten{};

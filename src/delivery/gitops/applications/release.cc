@@ -4,6 +4,7 @@
 #include <map>
 #include <tuple>
 
+#include "kube/api/catalog.h"
 #include "lib/base/strings.h"
 
 namespace skerry::gitops {

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """A replaced site gets what the install hooks of its charts had left, although the charts have changed since the backup."""
 from backups import PASSPHRASE, schedule, status
-from e2e.delivery.fleet.tools import application, crd, hook, layout, placed, read
+from e2e.delivery.fleet.tools import application, crd, hook, layout, path_of, placed, read
 from e2e.delivery.gitops.applying import config_map, deployment, documents, job, resource
 from e2e.ops.backup.s3_server import S3
 from fleet import Hub, Site
@@ -17,7 +17,8 @@ ACCOUNT = "{{ if .Release.IsInstall }}\n" + documents(resource("v1", "ServiceAcc
 def files(text):
     found = {f"root/backup-{tool}.yaml": documents(placed(schedule(schedule="@every 3s"), tool)) for tool in TOOLS}
     for tool in TOOLS:
-        found |= application(tool, [config_map("plain", text), deployment("web", replicas=0), *LEFT, ACTION], hub.git.url(), ACCOUNT if tool == "shop-hr" else "")
+        found |= application(tool, [config_map("plain", text), config_map("filled", text, hook("pre-install")), deployment("web", replicas=0),
+                                    deployment("cache", text, hook("pre-install"), replicas=0), *LEFT, ACTION], hub.git.url(), ACCOUNT if tool == "shop-hr" else "")
     return found
 
 
@@ -36,6 +37,7 @@ hub.sees("oslo", "Healthy")
 hub.push(files("installed"))
 hub.reaches("Complete")
 check(not missing([*LEFT, ACTION]), "the install hooks have run")
+oslo.patch(path_of("ConfigMap", "shop-ks", "filled") + "?fieldManager=operator", {"data": {"token": "stored"}})
 for tool in TOOLS:
     earlier = set(status(oslo, tool).get("backups", []))
     hub.until(tool + " is backed up", lambda tool=tool, earlier=earlier: len(set(status(oslo, tool).get("backups", [])) - earlier) > 1)
@@ -49,4 +51,8 @@ hub.sees("oslo", "Healthy")
 check(not missing(LEFT), f"it has the workloads and resources of the install hooks: {missing(LEFT)}")
 check(len(missing([ACTION])) == len(TOOLS), "but repeats no action")
 check(all(read(oslo, kind, "shop-hr", "first") for kind in ("ServiceAccount", "Deployment")), "hooks that only an installation renders come from the backup")
+images = [read(oslo, "Deployment", tool, "cache")["spec"]["template"]["spec"]["containers"][0]["image"] for tool in ("shop-ks", "shop-argo", "shop-hr")]
+check(images == ["changed", "changed", "installed"], f"each tool has the workload that the former machine would have now: {images}")
+filled = read(oslo, "ConfigMap", "shop-ks", "filled")["data"]
+check(filled == {"value": "changed", "token": "stored"}, f"a Kustomization's hook has its newest manifest and its restored values: {filled}")
 done()

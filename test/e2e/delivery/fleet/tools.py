@@ -36,12 +36,13 @@ def binding(name: str, role: str, notes: Mapping[str, str] | None = None) -> Obj
 def application(namespace: str, objects: Sequence[Object], url: str, template: str = "", name: str = "", **spec: Any) -> dict[str, str]:
     """The namespace ends in the tool: `-ks`, `-hr`, `-argo` or `-app`. All but a Kustomization get a chart, which ends with `template`."""
     tool, name = namespace.rpartition("-")[2], name or namespace
-    version, kind, home, own = {
+    definitions: dict[str, tuple[str, str, str, Object]] = {
         "ks": ("kustomize.toolkit.fluxcd.io/v1", "Kustomization", "flux-system", {"path": namespace, "prune": True, "sourceRef": _SOURCE, "targetNamespace": namespace}),
         "hr": ("helm.toolkit.fluxcd.io/v2", "HelmRelease", namespace, {"chart": {"spec": {"chart": namespace, "reconcileStrategy": "Revision", "sourceRef": _SOURCE}}}),
         "argo": ("argoproj.io/v1alpha1", "Application", "argocd", {"source": {"repoURL": url, "path": namespace}, "syncPolicy": {"automated": {"prune": True}},
                                                                    "destination": {"name": "in-cluster", "namespace": namespace}}),
-        "app": ("skerry.io/v1", "Application", "kube-system", {"source": "gitops", "path": namespace, "targetNamespace": namespace})}[tool]
+        "app": ("skerry.io/v1", "Application", "kube-system", {"source": "gitops", "path": namespace, "targetNamespace": namespace})}
+    version, kind, home, own = definitions[tool]
     definition = placed(resource(version, kind, name, spec={**own, **spec}), home)
     root = {f"root/{namespace}.yaml": documents(resource("v1", "Namespace", namespace), definition)}
     if tool == "ks":
