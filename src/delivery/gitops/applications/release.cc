@@ -291,7 +291,7 @@ bool is_updated_in_place(const Release::Item& item, const std::string& occasion,
   if (!rules.updates_install_hooks || occasion == "delete" || occasion == "restore") return false;
   const bool is_created_once = is_hook_of(item, "install") && !is_hook_of(item, "upgrade") &&
                                (occasion != "rollback" || !is_hook_of(item, "rollback"));
-  return (is_created_once || is_safe_to_recreate(item.id)) && is_lasting_hook(item, rules);
+  return (is_created_once || !starts_action(item.id)) && is_lasting_hook(item, rules);
 }
 
 bool is_updated_install_hook(const Release::Item& item, const std::string& occasion, const ToolRules& rules) {
