@@ -41,8 +41,9 @@ def put_with_owners(name, data, owners):
 
 s.call("GET", LOW + "pods/p/made-up")
 s.call("GET", LOW + "pods/p/status")
-metrics = s.admin("GET", "/metrics", raw=True)[1]
-check(b"made-up" not in metrics and b'subresource="status"' in metrics, "what a stranger makes up is not kept for /metrics")
+# The server counts a request after it has sent the answer.
+counted = poll(lambda: b'subresource="status"' in s.admin("GET", "/metrics", raw=True)[1])
+check(counted and b"made-up" not in s.admin("GET", "/metrics", raw=True)[1], "what a stranger makes up is not kept for /metrics")
 
 ROLES = "/apis/rbac.authorization.k8s.io/v1/namespaces/low/roles"
 words = ["w%d" % i for i in range(200)]
