@@ -50,7 +50,8 @@ class Account {
 
   Result<Json> get(const ObjectId& id);  // null if there is none, or no such kind
   // Gives `wanted` the live value of each field that somebody other than an Application has written.
-  Status keep_edited_values(Json& wanted);
+  // `or_unknown`: also of each field whose writer is not known, as after a restore from an earlier version's backup.
+  Status keep_edited_values(Json& wanted, bool or_unknown = false);
   Result<Json> lookup(const ObjectId& id, size_t most_weight);  // as a chart asks; wakes nobody
   // Without a namespace if its kind has none. An object that was rendered before its CRD existed has got one.
   ObjectId canonical(ObjectId id) const;
