@@ -24,8 +24,9 @@ def start_site(name, executable):
 
 lan = Lan()
 s3, git, remote = S3(IP, temp_dir()), GitServer(temp_dir(), IP), GitServer(temp_dir(), IP)
-remote.commit({"till/all.yaml": documents(manifest("v1", "ConfigMap", "plain"),
-                                          manifest("v1", "Secret", "once", "pre-install") | {"stringData": {"password": "initial"}},
+PASSWORD = manifest("v1", "Secret", "once", "pre-install") | {"stringData": {"password": "initial"}}
+PASSWORD["metadata"]["annotations"]["helm.sh/hook-delete-policy"] = "before-hook-creation,hook-failed"
+remote.commit({"till/all.yaml": documents(manifest("v1", "ConfigMap", "plain"), PASSWORD,
                                           manifest("v1", "ConfigMap", "once", "pre-install") | {"data": {"id": "unset"}})})
 git.commit({"fleet.yaml": json.dumps({"applications": [{"name": "root", "path": "root", "targetNamespace": "shop"}]}),
             "root/all.yaml": documents(
@@ -45,4 +46,9 @@ skerry(hub, "hub", "reset", "oslo")
 new = start_site("new", CURRENT)
 restored = [new.must("GET", path)["data"] for path in (SECRET, MAP)]
 check(restored == edited, f"a Kustomization's install hooks keep the values that a program wrote: {restored}")
+
+KUSTOMIZATION = "/apis/kustomize.toolkit.fluxcd.io/v1/namespaces/shop/kustomizations/till"
+new.patch(KUSTOMIZATION, {"metadata": {"annotations": {"reconcile.fluxcd.io/requestedAt": "now"}}})
+lan.until("a requested sync is handled", lambda: new.must("GET", KUSTOMIZATION)["status"].get("lastHandledReconcileAt") == "now")
+check(new.must("GET", SECRET)["data"] == edited[0], "it keeps the password too")
 done()

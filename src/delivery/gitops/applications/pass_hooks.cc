@@ -38,7 +38,8 @@ Result<Health> ApplicationPass::run_hook(Json object, const std::string& step, b
   }
   object["metadata"]["annotations"][kHookRun] = run;
   if (live.is_null()) object = with_extended_ttl(std::move(object));
-  else if (is_hook_of_other_application(object, live)) TRY(account_.keep_edited_values(object));
+  else if (is_hook_of_other_application(object, live))
+    TRY(account_.keep_edited_values(object, /*or_unknown=*/is_install_only_hook(object)));
   return health_of_hook(TRY(account_.apply(std::move(object), secretive)));
 }
 
