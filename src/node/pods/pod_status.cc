@@ -178,6 +178,9 @@ class StatusMaker {
       c["lastState"] = {{"terminated", l}};
     if (last->state == ContainerState::kRunning) {
       c["state"] = {{"running", {{"startedAt", format_rfc3339(last->started_at)}}}};
+      // An earlier version has reported a slightly later time than the shim's.
+      if (json::str(before, "containerID") == container_id(*last) && json::find(before, "state").contains("running"))
+        c["state"] = json::find(before, "state");
       if (ephemeral) return c;
       auto probe = in_.seen.probes.find(last->id);
       const bool hooked = in_.seen.hook_running.contains(last->id);

@@ -124,8 +124,8 @@ Result<std::string> LocalRuntime::create_container(const std::string& sandbox_id
   return id;
 }
 
-Status LocalRuntime::start_in_shim(const SandboxInfo& sandbox, const ContainerInfo& info,
-                                   const std::function<void()>& hold) {
+Result<WallTime> LocalRuntime::start_in_shim(const SandboxInfo& sandbox, const ContainerInfo& info,
+                                             const std::function<void()>& hold) {
   const ContainerConfig& config = info.config;
   std::string log;
   if (!config.log_path.empty() && !sandbox.config.log_directory.empty()) {
@@ -157,13 +157,14 @@ Status LocalRuntime::start_in_shim(const SandboxInfo& sandbox, const ContainerIn
   // Only now: what crun itself took before is not the container's.
   Status done = cgroups_.set_limits(group, container_limits(with_memory_overhead(config.resources, config)));
   if (done && hold) hold();
-  if (done)
-    if (auto started = shim.request(ShimOp::kStart, {info.id}); !started) done = started.error();
-  if (!done) {
+  const Result<ShimMessage> started = done ? shim.request(ShimOp::kStart, {info.id}) : done.error();
+  if (!started) {
     (void)shim.request(ShimOp::kKill, {info.id, std::to_string(SIGKILL)});
     (void)wait_ended(info.id, std::chrono::seconds(5));  // its exit file is then replaced by ours
+    return started.error();
   }
-  return done;
+  const int64_t started_ns = started->fields.empty() ? 0 : parse_int(started->fields[0]).value_or(0);
+  return started_ns == 0 ? clock_.now() : from_ns(started_ns);
 }
 
 // Until then, a hook or a probe would run in the launcher's empty root.
@@ -189,7 +190,7 @@ Status LocalRuntime::start_container(const std::string& id, const std::function<
   }
   // The OCI runtime notices a missing program, but cannot say why, and never sees that of a raw container.
   const bool is_raw = info.config.form == ContainerForm::kRawProgram;
-  Status started = is_raw && !missing_program.empty() ? Error() : start_in_shim(sandbox, info, hold);
+  Result<WallTime> started = is_raw && !missing_program.empty() ? Error() : start_in_shim(sandbox, info, hold);
   if (!started && !missing_program.empty()) started = Error(Reason::kInvalid, missing_program);
   if (started && is_raw) wait_for_raw_launcher(id);
   std::lock_guard lock(mutex_);
@@ -197,7 +198,7 @@ Status LocalRuntime::start_container(const std::string& id, const std::function<
   if (started) {
     if (c->info.state == ContainerState::kCreated) {
       c->info.state = ContainerState::kRunning;
-      c->info.started_at = clock_.now();
+      c->info.started_at = *started;
     }
     return {};
   }
@@ -209,7 +210,7 @@ Status LocalRuntime::start_container(const std::string& id, const std::function<
   c->info.message = started.error().message;
   std::string record = "128 " + std::to_string(now) + " " + std::to_string(now) + " 0 StartError\n" + c->info.message;
   write_exit_record(container_data(id), record);
-  return started;
+  return started.error();
 }
 
 bool LocalRuntime::wait_ended(const std::string& id, std::chrono::milliseconds timeout) {

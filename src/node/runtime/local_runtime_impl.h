@@ -138,7 +138,9 @@ class LocalRuntime : public Runtime {
   std::string raw_process_path(const std::string& id) const { return bundle(id) + "/process.json"; }
   void wait_for_raw_launcher(const std::string& id);
   Result<int> dial_guest(const SandboxInfo& sandbox, uint16_t port);
-  Status start_in_shim(const SandboxInfo& sandbox, const ContainerInfo& info, const std::function<void()>& hold);
+  // Returns the start time that the shim has recorded.
+  Result<WallTime> start_in_shim(const SandboxInfo& sandbox, const ContainerInfo& info,
+                                 const std::function<void()>& hold);
   void ended_locked(Container& container, int code, bool oom, int64_t started_ns, int64_t finished_ns);
   bool wait_ended(const std::string& id, std::chrono::milliseconds timeout);
   void tidy_container(const ContainerInfo& info, const SandboxConfig& sandbox);
