@@ -4,7 +4,6 @@
 
 #include "kube/api/estate.h"
 #include "kube/api/pod.h"
-#include "kube/api/saving_holder.h"
 #include "kube/api/volume_recovery.h"
 #include "node/common/files.h"
 #include "node/volumes/filling.h"
@@ -85,7 +84,7 @@ Status DataGuard::check_restore(const VolumeUse& use, const std::string& path) {
   if (is_being_restored(claim) && volume_data::has_file_system_fault(claim))
     return Error(Reason::kGone, "a restore is replacing the volume of claim " + json::str(claim, {"metadata", "name"}));
   const RestoreStage stage = restore_stage(path);
-  if ((is_being_restored(claim) && !use.pod.contains(api::volume_copy::kSavesOnly)) ||
+  if (waits_for_restore(use, claim) ||
       (stage == RestoreStage::kFilling && !is_accepted(use, volume_data::kRestoreIncomplete))) {
     const WallTime since = begin_refusal(claim, path, volume_data::kRestoreIncomplete);
     return refuse(claim, volume_data::kRestoreIncomplete, since,

@@ -66,10 +66,13 @@ Status set_confirmed_restore_stage(const std::string& path, const std::string& r
   return set_restore_stage(path, stage);
 }
 
+bool waits_for_restore(const VolumeUse& use, const Json& claim) {
+  return api::volume_data::is_being_restored(claim) && !use.pod.contains(api::volume_copy::kSavesOnly);
+}
+
 Status check_restore_finished(const VolumeUse& use) {
   if (is_for_restore(use)) return {};
-  if ((api::volume_data::is_being_restored(use.claim) && !use.pod.contains(api::volume_copy::kSavesOnly)) ||
-      restore_stage_in(use.directory) == RestoreStage::kFilling)
+  if (waits_for_restore(use, use.claim) || restore_stage_in(use.directory) == RestoreStage::kFilling)
     return Error(Reason::kGone,
                  "claim " + json::str(use.claim, {"metadata", "name"}) +
                      ": its restore has not finished. If `skerry backup restore` has exited, run it again");

@@ -20,6 +20,8 @@ Status set_restore_stage_in(const std::string& root, RestoreStage stage);  // Du
 // since then has the stage kNone.
 RestoreStage confirmed_restore_stage(const std::string& path, const std::string& root);
 Status set_confirmed_restore_stage(const std::string& path, const std::string& root, RestoreStage stage);
+// Whether a restore has marked the claim, and the pod is not the one that saves its present data.
+bool waits_for_restore(const VolumeUse& use, const Json& claim);
 // For a synchronous volume, mounted on the use's directory, before a pod gets it. Gone while its restore has not
 // finished.
 Status check_restore_finished(const VolumeUse& use);
