@@ -88,6 +88,10 @@ def read_settled(server: Server) -> Objects:
     def settled() -> bool:
         time.sleep(0.5)
         readings.append(read_all(server))
+        # A node reports a volume's state with this condition, and the server then moves it to the volume.
+        if any(condition["type"] == "Initialized" for key, item in readings[-1].items() if key.startswith("v1/persistentvolumeclaims/")
+               for condition in item["status"].get("conditions", [])):
+            return False
         return readings[-2].keys() == readings[-1].keys() and not differences(readings[-2], readings[-1])
 
     if not poll(settled):
