@@ -1,16 +1,20 @@
 #!/usr/bin/env python3
-"""A site of the last release ($LAST) is replaced. Its backups do not say who wrote the values of an install hook."""
+"""A site of the last release ($LAST) is replaced. Its backups do not say who wrote the values of a hook or a Secret."""
+import base64
 import json
 import os
 
-from compatibility.machines import CURRENT, skerry, start_hub
+from compatibility.machines import CURRENT, kubectl, skerry, start_hub
 from e2e.delivery.fleet.releases import APPLICATIONS, await_backup, documents, manifest
 from e2e.delivery.gitops.git_server import GitServer
 from e2e.ops.backup.s3_server import S3
 from lib import IP, Lan, check, done, temp_dir
 
 LAST = os.environ["LAST"]
-SECRET, MAP = "/api/v1/namespaces/shop/secrets/once", "/api/v1/namespaces/shop/configmaps/once"
+SECRETS, MAP = "/api/v1/namespaces/shop/secrets/", "/api/v1/namespaces/shop/configmaps/once"
+GAPS = "/api/v1/namespaces/kube-system/configmaps/site-not-restored"
+KUSTOMIZATION = "/apis/kustomize.toolkit.fluxcd.io/v1/namespaces/shop/kustomizations/till"
+BOTH = "pre-install,pre-upgrade"
 
 
 def start_site(name, executable):
@@ -22,33 +26,60 @@ def start_site(name, executable):
     return site
 
 
+def secret(name, hook, text="first"):
+    return manifest("v1", "Secret", name, hook) | {"stringData": {"password": "initial", "text": text}}
+
+
+def commit_hooks(text):
+    once = secret("once", "pre-install")
+    once["metadata"]["annotations"]["helm.sh/hook-delete-policy"] = "before-hook-creation,hook-failed"
+    remote.commit({"till/all.yaml": documents(manifest("v1", "ConfigMap", "plain"), once, secret("always", BOTH, text), secret("unedited", BOTH, text),
+                                              manifest("v1", "ConfigMap", "once", "pre-install") | {"data": {"id": "unset", "text": text}})})
+
+
+def value(name, key="password"):
+    return base64.b64decode(new.ask("GET", SECRETS + name)[1].get("data", {}).get(key, "")).decode()
+
+
+def request_sync(path):
+    new.patch(path, {"metadata": {"annotations": {"reconcile.fluxcd.io/requestedAt": "now"}}})
+    lan.until("a requested sync is handled", lambda: new.must("GET", path)["status"].get("lastHandledReconcileAt") == "now")
+
+
 lan = Lan()
 s3, git, remote = S3(IP, temp_dir()), GitServer(temp_dir(), IP), GitServer(temp_dir(), IP)
-PASSWORD = manifest("v1", "Secret", "once", "pre-install") | {"stringData": {"password": "initial"}}
-PASSWORD["metadata"]["annotations"]["helm.sh/hook-delete-policy"] = "before-hook-creation,hook-failed"
-remote.commit({"till/all.yaml": documents(manifest("v1", "ConfigMap", "plain"), PASSWORD,
-                                          manifest("v1", "ConfigMap", "once", "pre-install") | {"data": {"id": "unset"}})})
+commit_hooks("first")
 git.commit({"fleet.yaml": json.dumps({"applications": [{"name": "root", "path": "root", "targetNamespace": "shop"}]}),
             "root/all.yaml": documents(
+                secret("recreated", BOTH),
                 manifest("skerry.io/v1", "BackupSchedule", "nightly", schedule="@every 2s"),
                 manifest("source.toolkit.fluxcd.io/v1", "GitRepository", "till", url=remote.url(), interval="24h", ref={"branch": "main"}),
                 manifest("kustomize.toolkit.fluxcd.io/v1", "Kustomization", "till", path="till", interval="24h", prune=True,
                          targetNamespace="shop", sourceRef={"kind": "GitRepository", "name": "till"}))})
 hub = start_hub(lan, LAST, git.url())
 old = start_site("old", LAST)
-old.patch(SECRET + "?fieldManager=operator", {"stringData": {"password": "rotated"}})
+for name in "once", "always", "recreated":
+    old.patch(f"{SECRETS}{name}?fieldManager=operator", {"stringData": {"password": "rotated"}})
 old.patch(MAP + "?fieldManager=operator", {"data": {"id": "7"}})
-edited = [old.must("GET", path)["data"] for path in (SECRET, MAP)]
 await_backup(old, lan.until)
 old.stop()
 skerry(hub, "hub", "reset", "oslo")
 
 new = start_site("new", CURRENT)
-restored = [new.must("GET", path)["data"] for path in (SECRET, MAP)]
-check(restored == edited, f"a Kustomization's install hooks keep the values that a program wrote: {restored}")
+check([value("once"), value("always"), new.must("GET", MAP)["data"]["id"]] == ["rotated", "rotated", "7"],
+      "a Kustomization's hooks keep the values that a program wrote")
+gaps = {gap.removeprefix("in namespace shop, ") for gap in new.must("GET", GAPS)["data"].values()}
+check(gaps == {"Git has replaced restored values in the Secret: recreated",
+               *("restored values differ from Git and stay in the " + one for one in ("Secret: once", "Secret: always", "ConfigMap: once"))},
+      f"each conflict with Git is reported: {gaps}")
+kubectl(new, "-n", "kube-system", "delete", "configmap", "site-not-restored")
 
-KUSTOMIZATION = "/apis/kustomize.toolkit.fluxcd.io/v1/namespaces/shop/kustomizations/till"
-new.patch(KUSTOMIZATION, {"metadata": {"annotations": {"reconcile.fluxcd.io/requestedAt": "now"}}})
-lan.until("a requested sync is handled", lambda: new.must("GET", KUSTOMIZATION)["status"].get("lastHandledReconcileAt") == "now")
-check(new.must("GET", SECRET)["data"] == edited[0], "it keeps the password too")
+request_sync(KUSTOMIZATION)
+commit_hooks("second")
+request_sync("/apis/source.toolkit.fluxcd.io/v1/namespaces/shop/gitrepositories/till")
+lan.until("a commit changes the values that nobody had edited",
+          lambda: {value("always", "text"), value("unedited", "text"), new.must("GET", MAP)["data"]["text"]} == {"second"})
+check([value("once"), value("always")] == ["rotated"] * 2 and new.ask("GET", GAPS)[0] == 404, "the accepted values stay, and are not reported again")
+new.must("DELETE", SECRETS + "always")
+lan.until("a deleted hook returns with the values of Git", lambda: value("always") == "initial")
 done()

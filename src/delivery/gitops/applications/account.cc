@@ -192,13 +192,12 @@ Result<api::ObjectPtr> Account::read(const ObjectId& id) {
 
 Result<Json> Account::get(const ObjectId& id) { return value_if_there(read(id)); }
 
-Status Account::keep_edited_values(Json& wanted, bool or_unknown) {
+Status Account::keep_edited_values(Json& wanted) {
   const api::ObjectPtr live = TRY(read(ObjectId::of(wanted)));
   const api::ManagedEntries owners = api::read_managed(live->managed_fields());
   std::vector<std::string> managers;
   for (const api::ManagedEntry& entry : owners)  // Helm, Flux and Argo CD have only applied earlier manifests.
-    if (entry.manager.name.starts_with("kubectl") || !has_replaced_manager({entry}) ||
-        (or_unknown && entry.manager.name == "before-first-apply"))
+    if (entry.manager.name.starts_with("kubectl") || !has_replaced_manager({entry}))
       managers.push_back(entry.manager.name);
   leave_to_managers(wanted, owners, live->json(), managers);
   wanted["metadata"]["resourceVersion"] = json::str(live->json(), {"metadata", "resourceVersion"});

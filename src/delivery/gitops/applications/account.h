@@ -48,10 +48,10 @@ class Account {
   // Names the release whose items are compared from here on. `rewritten` is that of its Record.
   void use_release(const Release& release, const std::string& occasion, Json rewritten);
 
-  Result<Json> get(const ObjectId& id);  // null if there is none, or no such kind
+  Result<Json> get(const ObjectId& id);             // null if there is none, or no such kind
+  Result<api::ObjectPtr> read(const ObjectId& id);  // with its field managers
   // Gives `wanted` the live value of each field that somebody other than an Application has written.
-  // `or_unknown`: also of each field whose writer is not known, as after a restore from an earlier version's backup.
-  Status keep_edited_values(Json& wanted, bool or_unknown = false);
+  Status keep_edited_values(Json& wanted);
   Result<Json> lookup(const ObjectId& id, size_t most_weight);  // as a chart asks; wakes nobody
   // Without a namespace if its kind has none. An object that was rendered before its CRD existed has got one.
   ObjectId canonical(ObjectId id) const;
@@ -72,6 +72,7 @@ class Account {
   // Conflict if it has got another owner or a guard against pruning since `live` was read.
   // `is_undone`: by a rollback. A HelmChart then outlives its Application, which finds its parent through it.
   Status remove(const Json& live, bool is_undone = false);
+  Result<Json> set_owners(const Json& live, api::ManagedEntries owners, bool secretive);
   Status set_job_ttl(const Json& live, int64_t ttl_seconds);
   Status ensure_namespace(const std::string& name);
 
@@ -82,11 +83,9 @@ class Account {
     std::string remark{};
   };
   api::ResourcePtr row_of(const ObjectId& id) const;
-  Result<api::ObjectPtr> read(const ObjectId& id);
   Trial try_to_apply(const Json& live, const api::ManagedEntries& owners, const Json& wanted, const Json& rules,
                      bool secretive);
   Result<Json> try_with_owners(const Json& live, const api::ManagedEntries& owners, Json wanted, bool secretive);
-  Result<Json> set_owners(const Json& live, api::ManagedEntries owners, bool secretive);
   // `object` is the body, unless the request has one.
   Result<Json> send(api::Request request, Json object, bool secretive);
   Result<api::ObjectPtr> send_for_object(api::Request request, Json object, bool secretive);

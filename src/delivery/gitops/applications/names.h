@@ -30,6 +30,7 @@ struct ObjectId {
   Json entry() const;
 
   bool is(std::string_view group, std::string_view of_kind) const;
+  bool holds_only_values() const { return is("", "ConfigMap") || is("", "Secret"); }
   // A Namespace or a CustomResourceDefinition: others need it to exist.
   bool is_foundation() const;
   std::string key() const;   // the same in all versions

@@ -298,8 +298,9 @@ bool ApplicationPass::dependencies_are_ready() {
 
 Status ApplicationPass::begin(const std::string& id, Release release, const std::string& occasion,
                               const ChangedObjects& changes, const std::set<std::string>& skipped_jobs) {
-  record_.disabled_hooks = TRY(actions_without_hooks());
-  TRY(choose_job_rules(release, occasion));
+  const Json definition = TRY(helm_release());
+  record_.disabled_hooks = actions_without_hooks(definition);
+  TRY(choose_job_rules(release, occasion, definition));
   if (current_ && !current_->helm.is_same(release.helm)) remove_helm_records(*current_);
   release.interpret(rules_);
   note_change_of_identity(release, occasion);

@@ -136,7 +136,7 @@ class ApplicationPass {
   bool hook_is_running() const;
   bool running_hook_exists();
   Result<Json> helm_release();
-  Result<std::string> actions_without_hooks();
+  static std::string actions_without_hooks(const Json& helm_release);
   Result<bool> is_disabled_hook(const std::vector<ReleaseStep>& steps);
   bool replaces_running_hook(const Release& next) const;
   bool waits_for_health(const std::vector<ReleaseStep>& steps) const;
@@ -182,6 +182,8 @@ class ApplicationPass {
   bool is_exempt_from_updates(const Json& hook, const Json& live) const;
   bool updates_in_place(const Release::Item& hook) const;
   std::string manifest_mark(const Release::Item& item) const;
+  Status keep_restored_values(const Json& hook);
+  Status compare_with_restored_values();
   Result<Json> apply_lasting_hook(const Release::Item& item, const Json& live, bool dry_run);
   bool may_replace_hook(const Release::Item& item, const Json& live, bool is_rerun) const;
   Result<Health> update_lasting_hook(const Release::Item& item);
@@ -192,6 +194,7 @@ class ApplicationPass {
   std::vector<Record::Entry> prepare_lasting_hooks(const std::string& id, const Release& next,
                                                    const std::string& occasion);
   void note_copied_values(const Release& next);
+  void forget_copied_values(const Release& next);
   void note_created_hooks(const Release& next);
   void choose_hooks_to_restore(const Release& target, const Release& undone);
   void choose_hooks_to_prune(const Release& target, const Release& undone, bool may_prune,
@@ -202,7 +205,7 @@ class ApplicationPass {
 
   std::set<std::string> job_digests(const Release& release) const;
   void forget_jobs_that_run_again(const Release& next, const std::string& occasion);
-  Status choose_job_rules(const Release& next, const std::string& occasion);
+  Status choose_job_rules(const Release& next, const std::string& occasion, const Json& helm_release);
   bool stays_skipped(const Release::Item& job, const std::string& occasion) const;
   std::optional<Health> recorded_job_result(const ObjectId& id) const;
   std::optional<Health> result_of_deleted_job(const Release::Item& item, bool reached);

@@ -11,8 +11,6 @@ namespace {
 
 constexpr ptrdiff_t kMostCreatedHooks = 100;
 
-bool holds_only_values(const ObjectId& id) { return id.is("", "ConfigMap") || id.is("", "Secret"); }
-
 const Release::Item* item_with_id(const Release& release, const ObjectId& id) {
   const auto found = std::ranges::find(release.items, id.key(), [](const Release::Item& one) { return one.id.key(); });
   return found == release.items.end() ? nullptr : &*found;
@@ -32,12 +30,12 @@ bool rollback_restores_hook(const Release::Item& hook, const Release& target, co
   if (!is_lasting_hook(hook, rules) || starts_action(hook.id) ||
       (rules.runs_rollback_hooks && is_hook_of(hook, "rollback")) || is_updated_install_hook(hook, "rollback", rules))
     return false;
-  if (holds_only_values(hook.id) && runs_at_upgrade(hook) && is_named_by_workload(target, hook.id)) return true;
+  if (hook.id.holds_only_values() && runs_at_upgrade(hook) && is_named_by_workload(target, hook.id)) return true;
   const Release::Item* later = item_with_id(undone, hook.id);
   const bool was_written = later != nullptr && (later->hooks.empty() || runs_at_upgrade(*later) ||
                                                 is_updated_install_hook(*later, "upgrade", rules));
   return was_written && later->text != hook.text &&
-         (runs_at_install(hook) || (runs_at_upgrade(hook) && !holds_only_values(hook.id)));
+         (runs_at_install(hook) || (runs_at_upgrade(hook) && !hook.id.holds_only_values()));
 }
 
 }  // namespace
@@ -48,6 +46,7 @@ std::vector<Record::Entry> ApplicationPass::prepare_lasting_hooks(const std::str
   std::vector<Record::Entry> added;
   if (occasion != "rollback" || record_.catches_up) record_.hooks_to_restore.clear();
   if (occasion != "rollback") note_copied_values(next);
+  forget_copied_values(next);
   if (occasion == "rollback" && current_) {
     const auto target = std::ranges::find(record_.applied, id);
     // A target that is rendered afresh is an upgrade, in which a chart may leave out hooks that it still relies on.
@@ -75,7 +74,7 @@ std::vector<Record::Entry> ApplicationPass::prepare_lasting_hooks(const std::str
 void ApplicationPass::note_copied_values(const Release& next) {
   if (!next.looked_up || !current_) return;
   for (const Release::Item& hook : next.items) {
-    if (!holds_only_values(hook.id) || !is_lasting_hook(hook, rules_)) continue;
+    if (!hook.id.holds_only_values() || !is_lasting_hook(hook, rules_)) continue;
     const Release::Item* current = item_with_id(*current_, hook.id);
     const Json object = hook.object(), before = current != nullptr ? current->object() : Json();
     const Json live = account_.get(hook.id).value_or(object);
@@ -86,11 +85,28 @@ void ApplicationPass::note_copied_values(const Release& next) {
   }
 }
 
+// Keeps those of the hooks that a stored release has, because a rollback may return to it.
+void ApplicationPass::forget_copied_values(const Release& next) {
+  Json kept;
+  const auto keep_hooks_of = [&](const Release& release) {
+    for (const Release::Item& item : release.items)
+      if (const Json& values = json::find(record_.copied_values, item.id.key()); !values.is_null())
+        kept[item.id.key()] = values;
+  };
+  keep_hooks_of(next);
+  std::vector<std::string> stored = record_.applied;
+  stored.insert(stored.end(), {record_.current, record_.healthy});
+  for (const std::string& id : stored)
+    if (kept.size() < record_.copied_values.size())
+      keep_hooks_of(shared_.releases.load(self_.uid, id).value_or(Release()));
+  record_.copied_values = std::move(kept);
+}
+
 // A ConfigMap or Secret stays after a rollback as in Helm, because it has no effect by itself.
 void ApplicationPass::note_created_hooks(const Release& next) {
   std::vector<std::string>& keys = record_.created_hooks;
   for (const Release::Item& hook : next.items) {
-    if (!is_lasting_hook(hook, rules_) || holds_only_values(hook.id)) continue;
+    if (!is_lasting_hook(hook, rules_) || hook.id.holds_only_values()) continue;
     const Result<Json> live = account_.get(hook.id);
     const bool is_missing = live && live->is_null();
     if (is_missing || !current_ || item_with_id(*current_, hook.id) == nullptr) std::erase(keys, hook.id.key());

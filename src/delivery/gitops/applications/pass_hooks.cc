@@ -37,9 +37,12 @@ Result<Health> ApplicationPass::run_hook(Json object, const std::string& step, b
     return Health{Health::kProgressing, "the hook of an earlier run is being deleted"};
   }
   object["metadata"]["annotations"][kHookRun] = run;
-  if (live.is_null()) object = with_extended_ttl(std::move(object));
-  else if (is_hook_of_other_application(object, live))
-    TRY(account_.keep_edited_values(object, /*or_unknown=*/is_install_only_hook(object)));
+  if (live.is_null()) {
+    object = with_extended_ttl(std::move(object));
+  } else if (is_hook_of_other_application(object, live)) {
+    TRY(keep_restored_values(object));
+    TRY(account_.keep_edited_values(object));
+  }
   return health_of_hook(TRY(account_.apply(std::move(object), secretive)));
 }
 
@@ -138,17 +141,16 @@ Result<Json> ApplicationPass::helm_release() {
 }
 
 // It reads the HelmRelease, because one that is being deleted is not translated again.
-Result<std::string> ApplicationPass::actions_without_hooks() {
+std::string ApplicationPass::actions_without_hooks(const Json& helm_release) {
   std::string actions;
-  const Json release = TRY(helm_release());
   for (const char* action : {"install", "upgrade", "rollback", "uninstall"})
-    if (json::boolean(release, {"spec", action, "disableHooks"})) actions.append("/").append(action);
+    if (json::boolean(helm_release, {"spec", action, "disableHooks"})) actions.append("/").append(action);
   return actions;
 }
 
 // For the current step. A later commit enables no hook of this run, and disables them only before the first.
 Result<bool> ApplicationPass::is_disabled_hook(const std::vector<ReleaseStep>& steps) {
-  const std::string now = TRY(actions_without_hooks());
+  const std::string now = actions_without_hooks(TRY(helm_release()));
   if (record_.occasion == "delete") return now.ends_with("/uninstall");
   const Release::Item& hook = *steps[record_.step].items[0];
   // After a restore, an upgrade runs the install hooks that were chosen.

@@ -42,8 +42,7 @@ void ApplicationPass::forget_jobs_that_run_again(const Release& next, const std:
 
 // Before a run of `next` begins. Argo CD runs a Job with Force and Replace at every sync. One that is still running is
 // not cut short.
-Status ApplicationPass::choose_job_rules(const Release& next, const std::string& occasion) {
-  const Json release = TRY(helm_release());
+Status ApplicationPass::choose_job_rules(const Release& next, const std::string& occasion, const Json& helm_release) {
   std::vector<std::string> replaced;
   for (const Release::Item& item : next.items) {
     if (rules_.name != "ArgoCD" || occasion != "upgrade" || !is_ordinary_job(item)) continue;
@@ -55,7 +54,7 @@ Status ApplicationPass::choose_job_rules(const Release& next, const std::string&
   }
   record_.replaced_jobs = std::move(replaced);
   const std::string action = occasion == "restore" ? "install" : occasion;
-  record_.skips_wait_for_jobs = json::boolean(release, {"spec", action, "disableWaitForJobs"});
+  record_.skips_wait_for_jobs = json::boolean(helm_release, {"spec", action, "disableWaitForJobs"});
   return {};
 }
 

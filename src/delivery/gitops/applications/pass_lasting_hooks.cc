@@ -6,7 +6,6 @@
 #include "delivery/gitops/applications/pass.h"
 #include "delivery/gitops/applications/prune.h"
 #include "delivery/gitops/applications/rehearsal.h"
-#include "delivery/gitops/restore/install_hooks.h"
 #include "delivery/gitops/restore/saved_release.h"
 #include "delivery/render/flux_options.h"
 
@@ -29,7 +28,8 @@ std::string ApplicationPass::manifest_mark(const Release::Item& item) const {
 // Values that were edited in the cluster stay, such as a rotated password.
 Result<Json> ApplicationPass::apply_lasting_hook(const Release::Item& item, const Json& live, bool dry_run) {
   Json object = item.object();
-  if (!live.is_null()) TRY(account_.keep_edited_values(object, /*or_unknown=*/is_install_only_hook(object)));
+  if (!live.is_null() && !dry_run) TRY(keep_restored_values(object));
+  if (!live.is_null()) TRY(account_.keep_edited_values(object));
   object["metadata"]["annotations"][kHookRun] = manifest_mark(item);
   return account_.apply(std::move(object), current_->secretive, dry_run);
 }

@@ -210,8 +210,7 @@ Result<Health> ApplicationPass::continue_restored_release() {
     again_in(milliseconds(1));
     return rendering;
   }
-  // Drift repair would have replaced them on the former machine too.
-  if (json::str(spec_, "drift") != "Repair") TRY(note_overwritten_keys(shared_.context.client, account_, *current_));
+  TRY(compare_with_restored_values());
   if (!is_restored) return Health();
 
   if (const std::string question = json::str(current_->provenance, "question"); !question.empty()) {

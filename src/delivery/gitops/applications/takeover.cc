@@ -14,11 +14,12 @@ constexpr const char* kDeletionGuards[] = {
     "/metadata/annotations/argocd.argoproj.io~1sync-options", "/metadata/*/kustomize.toolkit.fluxcd.io~1prune"};
 // Of `kubectl rollout restart`. Removing it would restart the pods again.
 constexpr char kRestartAnnotation[] = "/spec/template/metadata/annotations/kubectl.kubernetes.io~1restartedAt";
+constexpr char kRestoredValuesManager[] = "skerry-restored";
 
 bool is_replaced_manager(const api::ManagedEntry& entry) {
   const std::string& name = entry.manager.name;
   return entry.manager.subresource.empty() &&
-         (name.starts_with("kubectl") || name == "helm" || name == "before-first-apply" ||
+         (name.starts_with("kubectl") || name == "helm" || name == api::kBeforeFirstApply ||
           name == "kustomize-controller" || name == "helm-controller" || name == "argocd-controller");
 }
 
@@ -193,6 +194,37 @@ void leave_to_managers(Json& wanted, const api::ManagedEntries& entries, const J
   for (const api::ManagedEntry& entry : entries)
     if (entry.manager.name != kFieldManager && std::ranges::count(managers, entry.manager.name) > 0)
       copy_owned_values(wanted, live, fields_of_entry(entry));
+}
+
+std::optional<Attribution> attribute_unknown_values(api::ManagedEntries entries, const Json& wanted, const Json& live) {
+  const auto named = [&](std::string_view name) {
+    return std::ranges::find_if(entries, [&](const api::ManagedEntry& entry) { return entry.manager.name == name; });
+  };
+  const auto unknown = named(api::kBeforeFirstApply);
+  if (unknown == entries.end()) return std::nullopt;
+  const Json owned = json::parse_json(unknown->fields).value_or(Json());
+  Json decided, differing;
+  for (const std::string part : {"data", "binaryData"})
+    for (const auto& item : json::object_or_empty(json::find(wanted, part)).items()) {
+      if (!json::find(owned, "f:" + part).contains("f:" + item.key())) continue;
+      decided["f:" + part]["f:" + item.key()] = Json::object();
+      if (item.value() != json::find(live, {part, item.key()}))
+        differing["f:" + part]["f:" + item.key()] = Json::object();
+    }
+  if (decided.is_null()) return std::nullopt;
+  api::FieldSet rest = fields_of_entry(*unknown);
+  rest.subtract(api::FieldSet::parse(decided).value_or(api::FieldSet()));
+  unknown->fields = rest.encode();
+  if (rest.empty()) entries.erase(unknown);
+  const auto give = [&](const api::FieldManager& manager, const Json& fields) {
+    if (named(manager.name) == entries.end()) entries.push_back({manager, "", "{}"});
+    api::FieldSet all = fields_of_entry(*named(manager.name));
+    all.unite(api::FieldSet::parse(fields).value_or(api::FieldSet()));
+    named(manager.name)->fields = all.encode();
+  };
+  give({kFieldManager, "v1", "", true}, decided);
+  if (!differing.is_null()) give({kRestoredValuesManager, "v1", "", false}, differing);
+  return Attribution{std::move(entries), !differing.is_null()};
 }
 
 Json without_applied_fields(Json live, const api::ManagedEntries& entries) {

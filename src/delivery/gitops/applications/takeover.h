@@ -42,6 +42,15 @@ void drop_filled_placeholders(Json& wanted, const api::ManagedEntries& entries);
 void leave_to_managers(Json& wanted, const api::ManagedEntries& entries, const Json& live,
                        const std::vector<std::string>& managers);
 
+struct Attribution {
+  api::ManagedEntries entries;
+  bool has_edits = false;
+};
+
+// For a ConfigMap or Secret from a backup without field managers. A value that equals that of `wanted` belongs to the
+// Application from now on, and one that differs counts as an edit. Nothing if `wanted` has no key of an unknown writer.
+std::optional<Attribution> attribute_unknown_values(api::ManagedEntries entries, const Json& wanted, const Json& live);
+
 // The fields of `live` that no Application has applied, with each list as one field. Null if none has applied it.
 Json without_applied_fields(Json live, const api::ManagedEntries& entries);
 

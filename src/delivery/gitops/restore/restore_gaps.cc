@@ -16,11 +16,15 @@ namespace {
 constexpr size_t kMostNamesInGap = 20;
 
 // Null if there are no names, which removes what an earlier restore has noted.
-Json gap_clause(const std::string& ns, const char* what, std::vector<std::string> names) {
+Json gap_clause(const std::string& ns, const std::string& what, std::vector<std::string> names) {
   if (names.empty()) return nullptr;
   const char* more = names.size() > kMostNamesInGap ? " and more" : "";
   names.resize(std::min(names.size(), kMostNamesInGap));
   return "in namespace " + ns + ", " + what + ": " + join(names, ", ") + more;
+}
+
+std::string key_of_object_gap(const ObjectId& id) {
+  return id.ns + "." + to_lower(id.kind) + "." + tree::digest_of(id.name).substr(0, 12);
 }
 
 // The claim of an ephemeral volume belongs to its pod.
@@ -118,21 +122,30 @@ Status note_lost_keys(client::Client& client, const std::string& ns, std::vector
   return merge_into_site_map(client, health::kNotRestoredMap, gaps);
 }
 
-Status note_overwritten_keys(client::Client& client, Account& account, const Release& release) {
+Status note_overwritten_keys(client::Client& client, Account& account, const std::vector<const Release::Item*>& items) {
   const FormerSite former = TRY(FormerSite::read(client));
   Json gaps;
-  for (const Release::Item& item : release.items) {
-    if (!item.hooks.empty() || !item.id.is("", "ConfigMap") || !former.namespaces.contains(item.id.ns)) continue;
-    const auto live = client.get(api::kConfigMaps, item.id.ns, item.id.name);
+  for (const Release::Item* item : items) {
+    const ObjectId& id = item->id;
+    if (!former.namespaces.contains(id.ns)) continue;
+    const auto live = client.get(id.is("", "Secret") ? api::kSecrets : api::kConfigMaps, id.ns, id.name);
     if (!live && !live.error().is(Reason::kNotFound)) return live.error();
-    if (!live || !overwrites_keys_of_others(item.object(), (*live)->json_to_show())) continue;
-    // The write may succeed although this dry run fails.
-    if (const Result<Comparison> found = account.compare(item, release.secretive, /*mend=*/false);
-        found && found->verdict == Comparison::kSame)
-      continue;
-    gaps[item.id.ns + ".configmap." + tree::digest_of(item.id.name).substr(0, 12)] =
-        gap_clause(item.id.ns, "Git has replaced restored values in the ConfigMap", {item.id.name});
+    if (!live || !overwrites_keys_of_others(item->object(), (*live)->json_to_show())) continue;
+    if (item->hooks.empty()) {
+      // The write may succeed although this dry run fails.
+      const Result<Comparison> found = account.compare(*item, /*secretive=*/true, /*mend=*/false);
+      if (found && found->verdict == Comparison::kSame) continue;
+    }
+    gaps[key_of_object_gap(id)] = gap_clause(id.ns, "Git has replaced restored values in the " + id.kind, {id.name});
   }
+  return merge_into_site_map(client, health::kNotRestoredMap, gaps);
+}
+
+Status note_kept_values(client::Client& client, const ObjectId& hook) {
+  if (!TRY(FormerSite::read(client)).namespaces.contains(hook.ns)) return {};
+  Json gaps;
+  gaps[key_of_object_gap(hook)] =
+      gap_clause(hook.ns, "restored values differ from Git and stay in the " + hook.kind, {hook.name});
   return merge_into_site_map(client, health::kNotRestoredMap, gaps);
 }
 

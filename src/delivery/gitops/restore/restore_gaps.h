@@ -22,8 +22,10 @@ Status note_lost_claims(client::Client& client, const std::vector<std::string>& 
 Status inherit_lost_claims(client::Client& client, const std::vector<std::string>& without_backups,
                            const std::vector<std::string>& with_backups, bool has_unlisted);
 Status note_lost_keys(client::Client& client, const std::string& ns, std::vector<std::string> config_maps);
-// Before the first apply of a release: the restored values that programs wrote and that its ConfigMaps will replace.
-Status note_overwritten_keys(client::Client& client, Account& account, const Release& release);
+// Notes the restored values that programs wrote, and that applying these ConfigMaps and Secrets will replace.
+Status note_overwritten_keys(client::Client& client, Account& account, const std::vector<const Release::Item*>& items);
+// Notes that a hook has restored values instead of those of its manifest.
+Status note_kept_values(client::Client& client, const ObjectId& hook);
 // Compares the namespace with a backup.json. With `is_foreign`, another cluster has made the backup.
 Status note_restore_gaps(client::Client& client, const std::string& ns, const Json& contents, bool is_foreign);
 

@@ -105,7 +105,7 @@ std::set<std::string> keys_of_other_managers(const Json& secret, bool or_unknown
   std::set<std::string> keys;
   for (const Json& entry : json::list_of(json::find(secret, "metadata"), "managedFields")) {
     const std::string manager = json::str(entry, "manager");
-    if (manager == kFieldManager || (manager == "before-first-apply" && !or_unknown)) continue;
+    if (manager == kFieldManager || (manager == api::kBeforeFirstApply && !or_unknown)) continue;
     for (const char* part : {"f:data", "f:binaryData"})
       for (const auto& item : json::object_or_empty(json::find(entry, {"fieldsV1", part})).items())
         if (item.key().starts_with("f:")) keys.insert(item.key().substr(2));
@@ -118,6 +118,7 @@ bool is_filled_config_map(const Json& object, const Json& contents) {
 }
 
 bool overwrites_keys_of_others(const Json& manifest, const Json& live) {
+  if (ObjectId::of(live).is("", "Secret") && !may_belong_to_data(live)) return false;
   for (const std::string& key : keys_of_other_managers(live, /*or_unknown=*/true))
     for (const char* part : {"data", "binaryData"})
       if (const Json& value = json::find(manifest, {part, key});

@@ -11,7 +11,6 @@
 namespace skerry::api {
 namespace {
 
-constexpr std::string_view kBeforeFirstApply = "before-first-apply";
 constexpr std::string_view kLastApplied = "kubectl.kubernetes.io/last-applied-configuration";
 // Who applies under this name goes on with what he applied on the client's side.
 constexpr std::string_view kKubectl = "kubectl";

@@ -13,6 +13,9 @@
 
 namespace skerry::api {
 
+// The manager of fields whose writer is not known.
+inline constexpr char kBeforeFirstApply[] = "before-first-apply";
+
 // Who writes, and how. Fields have the names of the version in which they were written.
 struct FieldManager {
   std::string name;

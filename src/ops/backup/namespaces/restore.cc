@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <map>
 
+#include "kube/api/apply/managed_fields.h"
 #include "kube/api/volume_data.h"
 #include "lib/base/strings.h"
 #include "lib/base/thread.h"
@@ -22,7 +23,7 @@ Json field_managers_of(const Json& object) {
   const auto entry = [](const char* manager, const char* operation) {
     return Json{{"manager", manager}, {"operation", operation}, {"apiVersion", "v1"}, {"fieldsType", "FieldsV1"}};
   };
-  Json own = entry("skerry-gitops", "Apply"), unknown = entry("before-first-apply", "Update");
+  Json own = entry("skerry-gitops", "Apply"), unknown = entry(api::kBeforeFirstApply, "Update");
   own["fieldsV1"]["f:metadata"]["f:annotations"]["f:skerry.io/application"] = Json::object();
   unknown["fieldsV1"] = Json::object();
   if (kind_of(object) == "Secret") unknown["fieldsV1"]["f:type"] = Json::object();

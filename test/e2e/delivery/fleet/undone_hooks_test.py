@@ -87,4 +87,16 @@ hub.push(files("good") | layout() | {"root/new-hr.yaml": None})
 hub.reaches("Complete")
 hub.sees("oslo", "Healthy")
 check(texts() == {"good"}, "reverting the commit leaves them so")
+
+
+def remembered():
+    return oslo.must("GET", APPS + "hr.lookup-hr.lookup-hr")["status"]["progress"].get("copiedValues")
+
+
+check(remembered(), "the looked-up value is remembered while a release has its hook")
+for text in "abcdef":
+    hub.push(application("lookup-hr", [config_map("other", text)], hub.git.url()))
+    hub.until("a commit without the hook arrives", lambda text=text: (read(oslo, "ConfigMap", "lookup-hr", "other") or {}).get("data") == {"value": text})
+    hub.reaches("Complete")
+check(not remembered(), "and forgotten when none has")
 done()
