@@ -17,6 +17,8 @@ inline constexpr const char* kFree = "skerry.io/storage-free";
 // "<prefix><volume name>" says why the node has recently failed to mount a synchronous volume. This is not in the
 // volume's record, because the copy still receives every write, and because the cause may be common to all copies.
 inline constexpr std::string_view kCannotMount = "cannot-mount.skerry.io/";
+// The directory of a copy that was set aside, and that no claim reports because its volume has left the node.
+inline constexpr const char* kOrphanedCopy = "skerry.io/copy-set-aside";
 
 // The containerRuntimeVersion of a node that reports the state of its copies (replication_reports.h), file systems and
 // snapshots. After a rollback, the two differ.

@@ -5,6 +5,7 @@
 
 #include "kube/api/estate.h"
 #include "kube/api/node_backup_faults.h"
+#include "kube/api/node_storage.h"
 #include "kube/api/object.h"
 #include "kube/api/pod.h"
 #include "kube/api/servers.h"
@@ -94,6 +95,12 @@ Causes node_causes(const Json& node) {
   for (const std::string type : {"ServerEstranged", "UplinkBudgetUsedUp"})
     if (api::condition_is_true(node, type)) add(Severity::kWarning, type, "reports " + type, type);
   add_node_backup_causes(node, causes);
+  if (const std::string path = json::str(node, {"metadata", "annotations", api::node_storage::kOrphanedCopy});
+      !path.empty() && api::node_storage::reports_copies(node))
+    causes.push_back(cause_about(
+        node, "Node", Severity::kWarning, reason::kCopySetAside,
+        "has set aside a copy of a volume that it no longer holds",
+        "save what you need from its data.img, and then delete " + api::node_storage::printable_cause(path)));
   return causes;
 }
 
@@ -146,8 +153,8 @@ Causes member_causes(const Json& probe) {
     causes.push_back({Severity::kCritical, "ServerDiskFailing", "Server", "", disk.key(),
                       "The disk of server " + disk.key() + " fails", json::str(disks, disk.key())});
   for (const auto& [name, summary] :
-       {std::pair("SnapshotFailed", "Snapshots of the datastore fail"),
-        std::pair("SnapshotUploadFailed", "Snapshots of the datastore do not reach the bucket")})
+       {std::pair(reason::kSnapshotFailed, "Snapshots of the datastore fail"),
+        std::pair(reason::kSnapshotUploadFailed, "Snapshots of the datastore do not reach the bucket")})
     if (const std::string fault = json::str(probe, {"snapshotFaults", name}); !fault.empty())
       causes.push_back({Severity::kWarning, name, "Datastore", "", "", summary, fault});
   return causes;

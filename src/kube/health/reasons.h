@@ -16,6 +16,8 @@ inline constexpr char kVolumeUnavailable[] = "VolumeUnavailable", kUpgradeStoppe
 inline constexpr char kNodeNotReady[] = "NodeNotReady", kNodePressure[] = "NodePressure";
 inline constexpr char kPodNetworkFault[] = "PodNetworkFault", kDatastoreUnavailable[] = "DatastoreUnavailable";
 inline constexpr char kRolloutStopped[] = "RolloutStopped", kFleetFailed[] = "FleetFailed";
+inline constexpr char kSnapshotFailed[] = "SnapshotFailed", kSnapshotUploadFailed[] = "SnapshotUploadFailed";
+inline constexpr char kCopySetAside[] = "VolumeCopySetAside";
 inline constexpr char kNotChecked[] = "NotChecked";
 inline constexpr char kApiAppeared[] = "ApiAppeared";  // A chart lacks the objects for a CRD that came after its sync.
 

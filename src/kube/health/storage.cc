@@ -89,7 +89,7 @@ std::optional<Cause> claim_cause(const Json& claim) {
   if (api::condition_is_true(claim, replication::kLastCopy))
     return about(Severity::kWarning, "VolumeLastCopy", replication::kLastCopy, "it runs on its last copy. " + copies);
   if (api::condition_is_true(claim, replication::kCopySetAside))
-    return about(Severity::kWarning, "VolumeCopySetAside", replication::kCopySetAside,
+    return about(Severity::kWarning, reason::kCopySetAside, replication::kCopySetAside,
                  field(replication::kCopySetAside, "message") + ". " + copies);
   if (api::condition_is_true(claim, replication::kDegraded))
     return about(

@@ -29,7 +29,14 @@ std::vector<std::string> copies_set_aside(const std::string& directory) {
   std::vector<std::string> paths;
   for (const std::string& name : os::list_directory(root).value_or(std::vector<std::string>()))
     if (name.starts_with(set_aside_prefix_of(directory))) paths.push_back(root + name);
+  return paths;
+}
 
+std::map<std::string, std::string> volumes_set_aside(const std::string& root) {
+  const std::string aside = set_aside_root_of(root + "/");
+  std::map<std::string, std::string> paths;
+  for (const std::string& name : os::list_directory(aside).value_or(std::vector<std::string>()))
+    paths[name.substr(0, name.find('_'))] = aside + name;
   return paths;
 }
 

@@ -237,8 +237,8 @@ Status grow_disk_file(const std::string& file, int64_t bytes, const VolumeUse& u
   if (head.ext4_bytes >= bytes) return {};
   if (!head.xfs && !mounted_ext4_grows())
     return Error(Reason::kForbidden,
-                 "without CAP_SYS_RESOURCE this node cannot grow ext4 while it is in use: resize2fs does it when its "
-                 "pods have been deleted and the next one starts");
+                 "without CAP_SYS_RESOURCE this node cannot grow ext4 while it is in use: scale its workload to zero "
+                 "and up again, and resize2fs does it when the next pod starts");
   const int64_t size = TRY(lengthen_disk(file, bytes));
   const os::LoopDevice device = TRY(os::loop_device_for(file));
   TRY(os::refresh_size(device));

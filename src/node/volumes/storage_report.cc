@@ -10,6 +10,7 @@
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
+#include "node/replication/set_aside.h"
 #include "node/volumes/directories.h"
 #include "node/volumes/local_inventory.h"
 #include "node/volumes/swap_records.h"
@@ -37,6 +38,14 @@ std::string snapshot_inventory(const std::string& directory) {
         (os::exists(path + "/files") || os::exists(path + "/disk.img")))
       ids.push_back(node_storage::printable_cause(api::volume_snapshot::inventory_id(name)));
   return ids.size() > kMostListed ? api::volume_snapshot::kTooManyToList : join(ids, ",");
+}
+
+// Null if there is none.
+Json orphaned_copy_on(const Json& node, const std::string& root) {
+  for (const auto& [volume, path] : replication::volumes_set_aside(root))
+    if (!json::find(node, {"metadata", "annotations"}).contains(std::string(api::replication::kHasCopy) + volume))
+      return node_storage::printable_cause(path);
+  return nullptr;
 }
 
 // Only those that the node has itself. It may be null.
@@ -106,6 +115,9 @@ Json StorageReport::changed_volume_annotations(const Json& node) {
   if (!saved) LOG_WARN("volumes", "cannot record that a volume was replaced: " << saved.error().message);
   Json changes = changed_swap_annotations(node, swaps);
   changes.update(inventory.changed_annotations(node));
+  if (const Json orphan = orphaned_copy_on(node, synchronous_directory_of(options_));
+      orphan != json::find(node, {"metadata", "annotations", node_storage::kOrphanedCopy}))
+    changes[node_storage::kOrphanedCopy] = orphan;
   return changes;
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kube/health/reasons.h"
 #include "lib/base/log.h"
 #include "lib/os/files.h"
 
@@ -11,7 +12,7 @@ namespace {
 // Not at once: a machine that starts again and again must not write one each time, and its clock may still be wrong.
 constexpr std::chrono::minutes kFirstSnapshotLook{10}, kSnapshotLook{60};
 constexpr seconds kLongestSendPause{900}, kLongestUploadOutage{3600};
-constexpr const char *kSnapshotFailed = "SnapshotFailed", *kSnapshotUploadFailed = "SnapshotUploadFailed";
+using health::reason::kSnapshotFailed, health::reason::kSnapshotUploadFailed;
 
 int64_t unix_seconds(const SnapshotFile* file) {
   return file ? std::chrono::duration_cast<seconds>(file->taken.time_since_epoch()).count() : 0;

@@ -153,7 +153,7 @@ boot(newer)
 directory = re.search(r"delete (\S+) on node " + newer.name, until("the newer copy is set aside", lambda: condition("CopySetAside")))[1]
 whole()
 check(glob.glob(os.path.dirname(directory) + "/*") == [directory] and place_of("tuesday", directory + "/data.img"), "it keeps the later write")
-shutil.rmtree(directory)
+set_aside = shutil.move(directory, temp_dir())
 until("the warning ends when it is deleted", lambda: condition("CopySetAside") == "")
 
 # ---- A block is damaged in a power cut, and its copy starts alone.
@@ -172,4 +172,12 @@ sh("dd", f"if={saved}/1.img", "of=" + copy, "bs=4096", "conv=sparse,notrunc")
 check(place_of("balance=4000", copy) == place_of("###ance=4000", image(primary)), "the manual's command puts it back")
 shutil.rmtree(saved)
 until("the condition ends when the directory is deleted", lambda: condition("BlocksReplaced") == "")
+
+# ---- A copy that was set aside outlives its volume.
+shutil.move(set_aside, directory)
+api.kubectl("delete", "backupschedules,statefulsets,pvc", "--all", "--wait=false")
+report = "no longer holds: save what you need from its data.img, and then delete " + directory
+until("its node reports it", lambda: report in api.skerry("status", "-o", "json").stdout)
+shutil.rmtree(directory)
+until("until it is deleted", lambda: "VolumeCopySetAside" not in api.skerry("status", "-o", "json").stdout)
 done()
