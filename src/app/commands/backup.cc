@@ -92,10 +92,10 @@ class BackupCommand {
   }
 
   Status open() {
-    if (!(repository_ = TRY(open_repository(options_, clock_))))
+    if (!(repository_ = TRY(open_repository(options_, clock_, [this] { return api_config(); }))))
       return Error(Reason::kBadRequest,
                    "no backup file or bucket: give the path of a file (which must exist to be read), or configure a "
-                   "bucket with --s3 or a directory with --backup-dir");
+                   "bucket with --s3, a directory with --backup-dir or a node with --backup-peer");
     return {};
   }
 
@@ -113,16 +113,20 @@ class BackupCommand {
     return backup::open_downloaded_backup(std::move(file), name);
   }
 
-  Result<std::unique_ptr<backup::Cluster>> connect() const {
+  Result<kubeconfig::RestConfig> api_config() const {
     kubeconfig::ClientConfig config({.kubeconfig = options_.text("kubeconfig"), .context = options_.text("context")},
                                     kubeconfig::Environment::of_process());
+    return config.rest_config();
+  }
+
+  Result<std::unique_ptr<backup::Cluster>> connect() const {
     // The first signal lets it take its pods away; the second does not wait for that.
     for (const int number : {SIGINT, SIGTERM})
       std::signal(number, [](int signal) {
         backup_interrupted = true;
         std::signal(signal, SIG_DFL);
       });
-    return std::make_unique<backup::Cluster>(TRY(config.rest_config()), clock_, backup_interrupted);
+    return std::make_unique<backup::Cluster>(TRY(api_config()), clock_, backup_interrupted);
   }
 
   backup::BackupOptions settings(const std::string& ns) const {

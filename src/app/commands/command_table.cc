@@ -289,9 +289,9 @@ std::vector<Command> workload_commands() {
                   {"verify", "[FILE|NAME]", "Read one backup or all, and make the next backup replace damaged data"},
                   {"delete", "NAME", "Delete a backup from the bucket"}},
         .notes = "You can restore into another namespace or cluster. A backup file contains the namespace's Secrets "
-                 "and is not encrypted. All S3 flags of `skerry server` apply. With --backup-dir, a directory takes "
-                 "the place of the bucket.",
-        .settings = "config backup-dir s3 s3-endpoint s3-bucket s3-passphrase"}},
+                 "and is not encrypted. All S3 flags of `skerry server` apply. With --backup-dir or --backup-peer, "
+                 "a directory or a node takes the place of the bucket.",
+        .settings = "config backup-dir backup-peer s3 s3-endpoint s3-bucket s3-passphrase"}},
       {"vm",
        kHeading,
        run_vm,

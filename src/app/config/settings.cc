@@ -255,6 +255,8 @@ Status check_settings(const Options& options) {
     if (auto parsed = auth::JoinToken::parse(token); !parsed) return bad_setting("token", parsed.error().message);
   if (options.has("https-listen-port")) TRY(check_server(options));
   if (options.has("s3")) {
+    if (const std::string peer = options.text("backup-peer"); !peer.empty() && !is_dns_subdomain(peer))
+      return bad_setting("backup-peer", in_quotes(peer) + " is not the name of one node");
     (void)TRY(snapshot_settings(options));
     (void)TRY(open_bucket(options, SystemClock()));
   }

@@ -10,6 +10,7 @@
 #include "lib/http/outbound.h"
 #include "lib/os/files.h"
 #include "lib/os/user_file.h"
+#include "ops/backup/peers/peer_repository.h"
 #include "store/snapshots/directory.h"
 #include "store/snapshots/sealing.h"
 
@@ -92,9 +93,12 @@ Result<std::unique_ptr<backup::Bucket>> open_bucket(const Options& options, cons
   return std::make_unique<backup::Bucket>(std::move(bucket), clock);
 }
 
-Result<std::unique_ptr<backup::Repository>> open_repository(const Options& options, const Clock& clock) {
+Result<std::unique_ptr<backup::Repository>> open_repository(
+    const Options& options, const Clock& clock, const std::function<Result<kubeconfig::RestConfig>()>& api) {
   std::unique_ptr<backup::Repository> repository;
-  if (const std::string directory = options.text("backup-dir"); directory.empty())
+  if (const std::string peer = options.text("backup-peer"); !peer.empty())
+    repository = std::make_unique<backup::PeerRepository>(TRY(api()), clock, peer, bucket_passphrases(options));
+  else if (const std::string directory = options.text("backup-dir"); directory.empty())
     repository = TRY(open_bucket(options, clock));
   else repository = std::make_unique<backup::DirectoryRepository>(directory, bucket_passphrases(options));
   return repository;
@@ -102,7 +106,7 @@ Result<std::unique_ptr<backup::Repository>> open_repository(const Options& optio
 
 bool is_repository_metered(const Options& options) {
   const auto is_set = [&](const char* name) { return options.has(name) && !options.text(name).empty(); };
-  return !is_set("backup-dir") && (is_set("uplink-budget") || is_set("uplink-hours"));
+  return !is_set("backup-dir") && !is_set("backup-peer") && (is_set("uplink-budget") || is_set("uplink-hours"));
 }
 
 Result<archive::Source> open_backup_file(const std::string& path, const Options& options) {

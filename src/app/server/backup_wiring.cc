@@ -70,16 +70,6 @@ Result<std::string> site_name_for_backups(const Options& options, client::Client
   return is_dns_label(name) ? name : "";
 }
 
-Result<std::unique_ptr<backup::Repository>> open_repository_for_schedules(const Options& options, const Clock& clock) {
-  if (!options.flag("s3") && options.text("backup-dir").empty())
-    return Error(Reason::kBadRequest,
-                 "the server has no bucket: set s3 and the other s3-* settings, or backup-dir, and restart it");
-  // The default passphrase is the server's token, which would be lost with the machine.
-  if (options.text("s3-passphrase").empty())
-    return Error(Reason::kBadRequest, "the server has no s3-passphrase: set it, and restart the server");
-  return open_repository(options, clock);
-}
-
 // The audit log shows the impersonated name.
 Result<kubeconfig::RestConfig> own_api_for_backups(const Options& options, const Layout& layout) {
   const client::RemoteOptions own = TRY(own_server(options, layout));
@@ -89,9 +79,22 @@ Result<kubeconfig::RestConfig> own_api_for_backups(const Options& options, const
                                 .user_agent = "skerry-backups"};
 }
 
+Result<std::unique_ptr<backup::Repository>> open_repository_for_schedules(const Options& options, const Layout& layout,
+                                                                          const Clock& clock) {
+  if (!options.flag("s3") && options.text("backup-dir").empty() && options.text("backup-peer").empty())
+    return Error(
+        Reason::kBadRequest,
+        "the server has no bucket: set s3 and the other s3-* settings, backup-dir or backup-peer, and restart it");
+  // The default passphrase is the server's token, which would be lost with the machine.
+  if (options.text("s3-passphrase").empty())
+    return Error(Reason::kBadRequest, "the server has no s3-passphrase: set it, and restart the server");
+  return open_repository(options, clock, [&] { return own_api_for_backups(options, layout); });
+}
+
 backup::ScheduleSettings schedule_settings_of(const Options& options, const Layout& layout) {
   const auto own = std::make_shared<const Options>(options);
-  return {.open_repository = [own](const Clock& clock) { return open_repository_for_schedules(*own, clock); },
+  return {.open_repository =
+              [own, layout](const Clock& clock) { return open_repository_for_schedules(*own, layout, clock); },
           .own_api = [own, layout] { return own_api_for_backups(*own, layout); },
           .site_name = [own](client::Client& client) { return site_name_for_backups(*own, client); },
           .save_releases = gitops::save_releases,

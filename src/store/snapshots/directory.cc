@@ -122,20 +122,35 @@ Status DirectoryRepository::fill(int file, const std::string& name, const archiv
   return ::fsync(file) == 0 ? Status() : failure("write", name);
 }
 
-Status DirectoryRepository::write(const std::string& name, archive::Source bytes) {
-  const Result<os::Fd> parent = open_parent(name, IfMissing::kCreate);
-  if (!parent) return parent.error();
+Status DirectoryRepository::write_draft(const std::string& draft, uint64_t offset, const archive::Source& bytes) {
   const Result<os::Fd> drafts = open_parent(kDraftDirectory, IfMissing::kCreate);
   if (!drafts) return drafts.error();
+  const int flags = O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC | (offset == 0 ? O_CREAT | O_EXCL : 0);
+  const os::Fd file(::openat(drafts->get(), draft.c_str(), flags, 0600));
+  if (!file || ::lseek(file.get(), static_cast<off_t>(offset), SEEK_SET) < 0)
+    return failure("create", kDraftDirectory + draft);
+  if (offset == 0) remove_abandoned_drafts(*drafts, file);
+  return fill(file.get(), kDraftDirectory + draft, bytes);
+}
+
+Status DirectoryRepository::publish_draft(const std::string& draft, const std::string& name) {
+  const Result<os::Fd> parent = open_parent(name, IfMissing::kCreate);
+  if (!parent) return parent.error();
+  const Result<os::Fd> drafts = open_parent(kDraftDirectory);
+  if (!drafts) return drafts.error();
+  const bool is_renamed = ::renameat(drafts->get(), draft.c_str(), parent->get(), file_name_of(name).c_str()) == 0;
+  return is_renamed && sync_entries(*parent) ? Status() : failure("write", name);
+}
+
+Status DirectoryRepository::discard_draft(const std::string& draft) {
+  return DirectoryRepository(root_, {}).remove(kDraftDirectory + draft);  // This one may have been stopped.
+}
+
+Status DirectoryRepository::write(const std::string& name, archive::Source bytes) {
   const std::string draft = SystemRandom().uuid();
-  const os::Fd file(::openat(drafts->get(), draft.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
-  if (!file) return failure("create", name);
-  remove_abandoned_drafts(*drafts, file);
-  Status written = fill(file.get(), name, bytes);
-  if (written && (::renameat(drafts->get(), draft.c_str(), parent->get(), file_name_of(name).c_str()) != 0 ||
-                  !sync_entries(*parent)))
-    written = failure("write", name);
-  if (!written) ::unlinkat(drafts->get(), draft.c_str(), 0);
+  Status written = write_draft(draft, 0, bytes);
+  if (written) written = publish_draft(draft, name);
+  if (!written) (void)discard_draft(draft);
   return written;
 }
 

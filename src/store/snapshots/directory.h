@@ -22,6 +22,11 @@ class DirectoryRepository final : public Repository {
   Status remove(const std::string& name) override;
   void stop() override { stopped_ = true; }
 
+  // An object can also be written in parts, to a draft whose name is a DNS label. Each part is durable on return.
+  Status write_draft(const std::string& draft, uint64_t offset, const archive::Source& bytes);
+  Status publish_draft(const std::string& draft, const std::string& name);
+  Status discard_draft(const std::string& draft);
+
  private:
   enum class IfMissing { kFail, kCreate };
   Status write(const std::string& name, archive::Source bytes) override;

@@ -1,4 +1,4 @@
-// Repository: a place that keeps named objects for backups, such as a bucket or a directory.
+// Repository: a place that keeps named objects for backups, which is a bucket, a directory or a LAN peer.
 //
 // An implementation only moves bytes. Compression, encryption (sealing.h) and reading back are done here, so it never
 // sees plain text or a passphrase. It needs no locks and no renaming, but an object must appear whole or not at all.
@@ -47,7 +47,7 @@ class Repository {
   }
   std::optional<UplinkWait> upload_pause() const { return pauses_ ? allowance_.wait() : std::nullopt; }
 
-  // "bucket" or "directory", for messages.
+  // Such as "bucket", for messages.
   virtual std::string kind() const = 0;
   // All objects whose names have the prefix, at any depth.
   virtual Result<std::vector<Entry>> list(const std::string& prefix) = 0;

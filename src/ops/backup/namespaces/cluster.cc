@@ -40,19 +40,24 @@ Cluster::Cluster(const kubeconfig::RestConfig& config, const Clock& clock, const
 Status Cluster::goes_on() const { return interrupted_ ? Error(Reason::kUnknown, "interrupted") : Status(); }
 
 Result<Json> Cluster::ask(const std::string& method, const std::string& path, const Json& body) {
-  return json::parse_json(TRY(send(method, path, body, kMaxAnswerBytes)));
+  const char* type = method == "PATCH" ? "application/merge-patch+json" : "application/json";
+  return json::parse_json(TRY(send(method, path, kMaxAnswerBytes, body.is_null() ? nullptr : type, json::dump(body))));
 }
 
-Result<std::string> Cluster::send(const std::string& method, const std::string& path, const Json& body,
-                                  size_t max_bytes) {
+Result<std::string> Cluster::post_bytes(const std::string& path, std::string body) {
+  return send("POST", path, kMaxAnswerBytes, "application/octet-stream", std::move(body));
+}
+
+Result<std::string> Cluster::send(const std::string& method, const std::string& path, size_t max_bytes,
+                                  const char* content_type, std::string body) {
   if (method != "DELETE") TRY(goes_on());
   const kubeconfig::Access access = TRY(credentials_.access());
   if (std::exchange(tls_generation_, access.generation) != access.generation) client_.set_tls(access.tls);
   http::ClientRequest request{.method = method, .url = config_.server + path, .headers = access.headers};
   request.max_body_bytes = max_bytes;
-  if (!body.is_null()) {
-    request.headers.set("Content-Type", method == "PATCH" ? "application/merge-patch+json" : "application/json");
-    request.body = make_bytes(json::dump(body));
+  if (content_type != nullptr) {
+    request.headers.set("Content-Type", content_type);
+    request.body = make_bytes(std::move(body));
   }
   http::ClientResponse answer = TRY(client_.send(request));
   if (answer.status / 100 != 2) return api_refusal(answer.status, answer.body);
@@ -72,7 +77,7 @@ Status Cluster::for_each(const std::string& path, const std::function<Status(Jso
   std::string next;
   for (size_t limit = kFirstPageItems;;) {
     const std::string query = "?limit=" + std::to_string(limit) + (next.empty() ? "" : "&continue=" + url_encode(next));
-    const auto text = send("GET", path + query, Json(), limit > 1 ? kMaxPageBytes : kMaxAnswerBytes);
+    const auto text = send("GET", path + query, limit > 1 ? kMaxPageBytes : kMaxAnswerBytes);
     if (!text && text.error().is(Reason::kRequestEntityTooLarge) && limit > 1) {
       limit = (limit + 7) / 8;
       continue;

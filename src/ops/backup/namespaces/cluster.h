@@ -19,6 +19,9 @@ class Cluster {
 
   // Answers other than 2xx are errors. PATCH is a merge patch.
   Result<Json> ask(const std::string& method, const std::string& path, const Json& body = Json());
+  Result<std::string> post_bytes(const std::string& path, std::string body);
+  // From any thread. The running request fails, and so do all later ones.
+  void abort_requests() { client_.stop(); }
   // All pages; the items have kind and apiVersion.
   Result<Json> list(const std::string& path);
   // The same, one item at a time. No more than a few megabytes of them are in memory.
@@ -41,7 +44,8 @@ class Cluster {
   const Clock& clock() const { return clock_; }
 
  private:
-  Result<std::string> send(const std::string& method, const std::string& path, const Json& body, size_t max_bytes);
+  Result<std::string> send(const std::string& method, const std::string& path, size_t max_bytes,
+                           const char* content_type = nullptr, std::string body = "");
 
   const kubeconfig::RestConfig config_;
   const Clock& clock_;
