@@ -46,7 +46,7 @@ def create_backup(shop: Shop) -> bool:
     before, orders = set(shop.bucket.names(".tar.sealed")), shop.orders.read() & shop.orders.owed
     if not shop.ready_server() or not shop.succeeds(shop.backup("create", "default", "--timeout", "30s")):
         return False
-    shop.backup_name = Path(max(set(shop.bucket.names(".tar.sealed")) - before)).name.removesuffix(".tar.sealed")
+    shop.backup_name = Path(max(name for name in set(shop.bucket.names(".tar.sealed")) - before if "backups/" in name)).name.removesuffix(".tar.sealed")
     shop.in_backup = orders
     return True
 

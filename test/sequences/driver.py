@@ -4,7 +4,7 @@ from typing import NoReturn
 
 from lib import done, own_mounts, replacing, synchronous
 
-from sequences import actions, checks, faults, generator, remedies
+from sequences import actions, checks, faults, generator, remedies, schedules
 from sequences.shop import Shop
 
 STEPS = {**faults.STEPS, **actions.STEPS, "remedy": remedies.follow_at_once}
@@ -64,8 +64,13 @@ def run(text: str) -> NoReturn:
     remedies.recover(shop)
     if not actions.create_backup(shop):
         shop.fail("set-up", "the first backup fails")
+    if shop.has_schedule:
+        schedules.create(shop)
+        schedules.await_backup(shop)
     for steps in shop.sequence.rounds:
         _run_round(shop, steps)
+        if shop.has_schedule:
+            schedules.await_backup(shop)
     shop.note("the sequence has passed")
     done()
 

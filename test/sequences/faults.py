@@ -68,7 +68,8 @@ def flipped_bit(shop: Shop, machine: Machine) -> None:
                     os.pwrite(file.fileno(), bytes([ord("O") ^ 1]), offsets[order])
                     os.fsync(file.fileno())
                 shop.flipped.add((machine, order))
-                shop.on_peers.discard(order)  # Only synchronous volumes have checksums, so the next node backup takes the flip for a write.
+                shop.in_schedule.discard(order)
+                shop.on_peers.discard(order)  # Only synchronous volumes have checksums, so the next backup takes the flip for a write.
 
 
 def full_disk(shop: Shop, machine: Machine) -> None:
@@ -86,7 +87,7 @@ def damaged_bucket(shop: Shop, _machine: Machine) -> None:
         data = bytearray(objects[name])
         data[len(data) // 2] = (data[len(data) // 2] + 1) % 256
         objects[name] = bytes(data)
-        shop.in_backup = set()
+        shop.in_backup, shop.in_schedule = set(), set()
     if shop.in_backup:
         shop.fail("set-up", f"the bucket has no pack to damage: {list(objects)}")
 

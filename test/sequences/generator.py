@@ -3,6 +3,7 @@ import random
 from dataclasses import dataclass
 
 CLASSES = ("synchronous", "replicated", "synchronous", "local-path")
+PREFERENCES = ("restore", "restore", "accept", "accept", "schedule")
 ROLES = ("first", "second", "third")
 FAULTS = {"stale-machine": 4, "lost-disk": 2, "lost-storage": 2, "flipped-bit": 3, "emptied-image": 2, "emptied-key": 1, "full-disk": 2, "damaged-bucket": 1}
 ACTIONS = ("restore-snapshot", "restore-backup", "back-up", "replace", "drain", "upgrade", "roll-back", "remedy")
@@ -12,7 +13,7 @@ ACTIONS = ("restore-snapshot", "restore-backup", "back-up", "replace", "drain", 
 class Sequence:
     storage_class: str
     topology: str  # "servers" or "agents"
-    preference: str  # "restore" or "accept", for messages that offer both.
+    preference: str  # "restore", "schedule" or "accept", for messages that offer both.
     rounds: list[list[str]]  # Each step is NAME:ROLE.
 
     def __str__(self) -> str:
@@ -27,7 +28,7 @@ def parse(text: str) -> Sequence:
 def generate(seed: int) -> Sequence:
     chance = random.Random(seed)
     storage_class, topology = CLASSES[seed % len(CLASSES)], chance.choice(("servers", "servers", "agents"))
-    return Sequence(storage_class, topology, chance.choice(("restore", "accept")), [_round(chance, storage_class) for _ in range(2)])
+    return Sequence(storage_class, topology, chance.choice(PREFERENCES), [_round(chance, storage_class) for _ in range(2)])
 
 
 def _round(chance: random.Random, storage_class: str) -> list[str]:

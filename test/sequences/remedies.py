@@ -6,7 +6,7 @@ from pathlib import Path
 
 from lib import Machine, check
 
-from sequences import actions, checks
+from sequences import actions, checks, schedules
 from sequences.orders import offsets_in
 from sequences.shop import PATIENCE_S, Shop
 
@@ -18,6 +18,8 @@ def _unavailable(shop: Shop, message: str) -> None:
     if restores and "Other nodes may have a copy" in message and shop.on_peers:
         for machine in [*(shop.blank - {shop.orders.host}), shop.orders.host]:
             actions.replace(shop, machine)
+    elif shop.in_schedule and re.search("backup restore|restore a backup", message):
+        schedules.restore_as_advised(shop)
     elif (restores or "`kubectl" not in message) and shop.in_backup and re.search("backup restore|restore a backup", message):
         if not shop.succeeds(shop.backup("restore", shop.backup_name)):
             shop.fail("remedy", "an intact backup cannot be restored after: " + message)

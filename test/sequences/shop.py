@@ -16,6 +16,7 @@ from sequences.orders import CLAIM, Orders, offsets_in, stateful_set
 
 _T = TypeVar("_T")
 PATIENCE_S = float(os.environ.get("PATIENCE", "120"))
+_PASSPHRASE = ("--s3-passphrase", "the passphrase of the shop")
 _RESTART_S = 5  # As in the systemd unit.
 
 
@@ -23,6 +24,7 @@ class Shop:
     def __init__(self, sequence: Sequence) -> None:
         self.sequence, self.began = sequence, time.monotonic()
         self.is_synchronous = sequence.storage_class == "synchronous"
+        self.has_schedule = sequence.preference == "schedule"
         self.lan, self.dir = Lan(), temp_dir()
         self.bucket = S3(IP, self.dir)
         self.nodes = [self.lan.machine(f"box-{letter}") for letter in "abc"]
@@ -38,6 +40,7 @@ class Shop:
         self.trial_volumes: list[str] = []
         self.backup_name = ""
         self.in_backup: set[str] = set()  # Empty if the newest backup is damaged.
+        self.in_schedule: set[str] = set()  # Likewise, for the backups of the schedule.
         self.on_peers: set[str] = set()
         self.promised: set[str] = set()  # Orders that a remedy of this round must bring back.
         self.postponed: list[Callable[[], bool]] = []  # Actions that failed during a fault, and must succeed after it.
@@ -61,6 +64,8 @@ class Shop:
 
     def configure(self, machine: Machine, *flags: str) -> None:
         flags += ("--eviction-pressure-transition-period", "5s")  # The default is longer than the test waits.
+        if self.has_schedule and machine in self.servers:
+            flags += (*self.bucket.flags, *_PASSPHRASE)
         machine.set_up("server" if machine in self.servers else "agent", *flags, node=machine in self.nodes, executable=self.executables[machine])
 
     def boot(self, machine: Machine) -> None:
@@ -146,7 +151,7 @@ class Shop:
     def backup(self, *argv: str) -> subprocess.CompletedProcess[str]:
         server = self.server()
         return self.command(*server.inside, SKERRY, "backup", *argv, "--config", "/dev/null", "--kubeconfig", server.kubeconfig,
-                            *self.bucket.flags, "--s3-passphrase", "the passphrase of the shop")
+                            *self.bucket.flags, *_PASSPHRASE)
 
     def get(self, path: str) -> Any:
         """Empty without a quorum, because answers may then be stale."""
