@@ -26,7 +26,11 @@ void cancel_volume_deletion(Json& volume) {
 // The restore may have ended long ago. Its claims are then still marked, so a repetition would not save them first.
 void cancel_overwrite(Json& schedule) {
   const std::string request = json::str(schedule, {"metadata", "annotations", api::restore_request::kRestoreRequest});
-  if (request.ends_with(api::restore_request::kOverwriteSuffix)) schedule["status"]["handledRestore"] = request;
+  if (!request.ends_with(api::restore_request::kOverwriteSuffix) ||
+      json::str(schedule, {"status", "handledRestore"}) == request)
+    return;
+  schedule["status"]["handledRestore"] = request;
+  schedule["metadata"]["annotations"][api::restore_request::kCancelledRequest] = request;
 }
 
 }  // namespace

@@ -23,32 +23,57 @@ Result<std::string> Verifier::find_damage(const std::string& name) {
 }
 
 Status Verifier::check_backup(const std::string& name) {
+  TRY(check_allowance());
   const archive::Source stored = TRY(store_.repository_.get(store_.index_key(name)));
   archive::Portions text([&] { return stored(); });
   if (TRY(text.take(kIndexMark.size())) != kIndexMark) {
-    if (name != just_uploaded_) (void)TRY(archive::drain(stored));
+    if (name != just_uploaded_) downloaded_bytes_ += TRY(archive::drain(stored));
     return {};
   }
   ChunkIndex index = TRY(ChunkIndex::decode(text));
   if (const Status repaired = store_.repair_references(name, index); !repaired)
     warn_("cannot repair the list of the packs that " + name + " needs: " + repaired.error().message);
-  return check_packs(std::move(index));
+  std::string none;
+  return resumes_ && name == just_uploaded_ ? check_resumably(std::move(index)) : check_packs(std::move(index), none);
 }
 
-// It continues after a damaged pack, so that one more backup replaces all of them.
-Status Verifier::check_packs(ChunkIndex index) {
+Status Verifier::check_allowance() const {
+  const auto pause = downloaded_bytes_ < kLongDownloadBytes ? std::nullopt : store_.repository_.upload_pause();
+  return pause ? Error(Reason::kTooManyRequests, "it continues later, because " + pause->message) : Status();
+}
+
+Status Verifier::check_resumably(ChunkIndex index) {
+  constexpr uint64_t kLongestPackName = 1024;
+  const std::string key = store_.chunks_ + "verified-up-to";
+  const Result<std::string> stored = store_.repository_.get_range(key, 0, kLongestPackName);
+  std::string last_checked = stored && !backup_of_pack(*stored).empty() ? *stored : "";
+  Status checked = check_packs(std::move(index), last_checked);
+  if (!checked && checked.error().is(Reason::kTooManyRequests)) TRY(store_.repository_.put_as_is(key, last_checked));
+  if (checked && (stored || !stored.error().is(Reason::kNotFound))) TRY(store_.repository_.remove(key));
+  return checked;
+}
+
+// Checks those after `last_checked` in the order of their names. It continues after a damaged pack, so that one more
+// backup replaces all of them.
+Status Verifier::check_packs(ChunkIndex index, std::string& last_checked) {
   std::erase_if(index.chunks, [&](const ChunkIndex::Chunk& chunk) {
     return std::ranges::binary_search(intact_[index.packs[chunk.pack].name], chunk.offset);
   });
   std::ranges::sort(index.chunks, {},
                     [](const ChunkIndex::Chunk& chunk) { return std::pair(chunk.pack, chunk.offset); });
   index.chunks.erase(std::unique(index.chunks.begin(), index.chunks.end()), index.chunks.end());
-  Status result;
+  std::map<std::string, std::span<const ChunkIndex::Chunk>> by_pack;
   for (auto first = index.chunks.begin(), end = first; first != index.chunks.end(); first = end) {
     end = std::ranges::upper_bound(index.chunks, first->pack, {}, &ChunkIndex::Chunk::pack);
-    const ChunkIndex::Pack& pack = index.packs[first->pack];
-    if (backup_of_pack(pack.name) == just_uploaded_) continue;
-    Status checked = check_pack(pack, {first, end});
+    const std::string& name = index.packs[first->pack].name;
+    if (backup_of_pack(name) != just_uploaded_ && name > last_checked) by_pack[name] = {first, end};
+  }
+  Status result;
+  for (const auto& [name, chunks] : by_pack) {
+    const ChunkIndex::Pack& pack = index.packs[chunks.front().pack];
+    Status checked = check_allowance();
+    if (checked) checked = check_pack(pack, chunks);
+    if (checked) last_checked = name;
     if (checked) continue;
     if (!checked.error().is(Reason::kInvalid)) return result ? checked : result;
     mark(pack.name, checked.error());
@@ -63,6 +88,7 @@ Status Verifier::check_pack(const ChunkIndex::Pack& pack, std::span<const ChunkI
                                                   chunks.back().offset + chunks.back().bytes - offset);
   if (!range)
     return range.error().is(Reason::kNotFound) ? Error(Reason::kInvalid, pack.name + " is missing") : range.error();
+  downloaded_bytes_ += range->size();
   std::vector<uint32_t>& intact = intact_[pack.name];
   Status result;
   for (const ChunkIndex::Chunk& chunk : chunks) {

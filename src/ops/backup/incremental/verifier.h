@@ -13,6 +13,9 @@
 
 namespace skerry::backup {
 
+// A verification may download this much although the uplink allowance has ended.
+inline constexpr uint64_t kLongDownloadBytes = 16 << 20;
+
 class Verifier {
  public:
   // `warn` reports what could not be written, for example with read-only keys.
@@ -21,19 +24,26 @@ class Verifier {
 
   // The backup has just been uploaded and read back, so only what it shares with earlier ones has to be read.
   void skip_upload_of(const std::string& name) { just_uploaded_ = name; }
+  // Its verification continues where that of the previous upload was paused. Of the packs before that, it can need only
+  // chunks that the previous one needed.
+  void resume_paused() { resumes_ = true; }
   // Returns why the backup cannot be restored, or an empty text if it can. After an error, that is unknown.
-  // NotFound means that there is no such backup.
+  // NotFound means that there is no such backup, and TooManyRequests that Repository::upload_pause() has stopped it.
   Result<std::string> find_damage(const std::string& name);
 
  private:
   Status check_backup(const std::string& name);
-  Status check_packs(ChunkIndex index);
+  Status check_resumably(ChunkIndex index);
+  Status check_packs(ChunkIndex index, std::string& last_checked);
+  Status check_allowance() const;
   Status check_pack(const ChunkIndex::Pack& pack, std::span<const ChunkIndex::Chunk> chunks);
   void mark(const std::string& backup_or_pack, const Error& damage);
 
   BackupStore store_;
   const std::function<void(const std::string&)> warn_;
   std::string just_uploaded_;
+  bool resumes_ = false;
+  uint64_t downloaded_bytes_ = 0;
   std::map<std::string, std::vector<uint32_t>> intact_;  // By pack, the sorted offsets of the chunks that have passed.
 };
 

@@ -205,6 +205,9 @@ Result<CreatedBackup> create_backup(Cluster& cluster, const BackupOptions& optio
       volume["claim"] = holder.claims()[i], volume["node"] = holder.node(), volume["bytes"] = sizes[i];
       volumes.emplace_back("volumes/" + holder.claims()[i] + ".tar", holder.next_tar(sizes[i]));
       bytes += sizes[i];
+      for (const Json& claim : objects.claims)
+        if (name_of(claim) == holder.claims()[i] && sizes[i] > requested_bytes(claim))
+          options.tell("claim " + name_of(claim) + " has more data than it requests, so a restore needs a larger one");
     }
   }
 

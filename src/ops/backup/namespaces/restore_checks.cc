@@ -14,9 +14,24 @@
 #include "lib/base/strings.h"
 #include "lib/base/thread.h"
 #include "ops/backup/namespaces/objects.h"
+#include "ops/backup/namespaces/swap_capacity.h"
 #include "store/snapshots/s3.h"
 
 namespace skerry::backup {
+namespace {
+
+std::string enlarging_command(const Json& claim, int64_t bytes) {
+  constexpr int64_t kMebibyte = 1 << 20;
+  return "`kubectl -n " + json::str(claim, {"metadata", "namespace"}) + " patch pvc " + name_of(claim) +
+         R"( -p '{"spec":{"resources":{"requests":{"storage":")" +
+         std::to_string(bytes / kMebibyte + (bytes % kMebibyte > 0 ? 1 : 0)) + R"(Mi"}}}}'`)";
+}
+
+}  // namespace
+
+int64_t requested_bytes(const Json& claim) {
+  return api::Quantity::from_json(json::find(claim, {"spec", "resources", "requests", "storage"})).value();
+}
 
 Status check_storage_class(Cluster& cluster, const Json& claim) {
   const std::string name = json::str(claim, {"spec", "storageClassName"});
@@ -47,9 +62,7 @@ Json volumes_with_requests(const Json& contents) {
 }
 
 Status check_claim_size(const Json& claim, const Json& volumes_with_requests) {
-  constexpr int64_t kMebibyte = 1 << 20;
-  const int64_t size =
-      api::Quantity::from_json(json::find(claim, {"spec", "resources", "requests", "storage"})).value();
+  const int64_t size = requested_bytes(claim);
   const int64_t usable = size - size / 4;  // The file system needs some of it.
   for (const Json& volume : volumes_with_requests) {
     if (json::str(volume, "claim") != name_of(claim) || json::integer(volume, "bytes") <= usable) continue;
@@ -58,13 +71,31 @@ Status check_claim_size(const Json& claim, const Json& volumes_with_requests) {
     const std::string cause = "claim " + name_of(claim) + " is smaller than it was in the backup. ";
     if (json::str(claim, {"status", "phase"}) != "Bound")
       return Error(Reason::kBadRequest, cause + "It has no volume, so delete it, and the restore creates it");
-    const std::string request = std::to_string(former / kMebibyte + (former % kMebibyte > 0 ? 1 : 0)) + "Mi";
-    return Error(Reason::kBadRequest, cause + "To enlarge it, run `kubectl -n " +
-                                          json::str(claim, {"metadata", "namespace"}) + " patch pvc " + name_of(claim) +
-                                          R"( -p '{"spec":{"resources":{"requests":{"storage":")" + request +
-                                          R"("}}}}'`)");
+    return Error(Reason::kBadRequest, cause + "To enlarge it, run " + enlarging_command(claim, former));
   }
   return {};
+}
+
+std::string advice_to_enlarge(const Json& claim, int64_t saved_bytes) {
+  const int64_t size = requested_bytes(claim), larger = std::min(std::max(size, saved_bytes), INT64_MAX / 2);
+  if (saved_bytes <= size / 2 || json::str(claim, {"status", "phase"}) != "Bound") return "";
+  return ". If the data does not fit, run " + enlarging_command(claim, larger + larger / 2) + " and restore again";
+}
+
+Result<std::string> shortage_for_swap(Cluster& cluster, const std::string& ns, Json swapped, Json saved) {
+  SwapCapacity capacity{.swapped = std::move(swapped), .saved = std::move(saved)};
+  capacity.claims = TRY(cluster.list(core_path(ns, "/persistentvolumeclaims")));
+  capacity.quotas = TRY(cluster.list(core_path(ns, "/resourcequotas")));
+  capacity.nodes = TRY(cluster.list("/api/v1/nodes"));
+  TRY(cluster.for_each("/api/v1/persistentvolumes", [&](Json volume) {
+    if (json::find(volume, {"metadata", "annotations"}).contains(api::volume_data::kReplacedBy) &&
+        json::str(volume, {"status", "phase"}) == "Released" &&
+        json::str(volume, {"spec", "claimRef", "namespace"}) == ns)
+      capacity.retained.push_back(std::move(volume));
+    return Status();
+  }));
+  const std::string shortage = capacity.shortage();
+  return shortage.empty() ? "" : "fresh volumes do not fit, because " + shortage;
 }
 
 Result<Json> probe_replicated(Cluster& cluster, const BackupOptions& options, const Json& claim) {

@@ -36,6 +36,12 @@ std::string user_of_claim(const Json& pods, const std::string& name, const Json&
   return "";
 }
 
+// An interrupted run may have given the claim its fresh volume already.
+bool has_volume_to_replace(const Json& claim) {
+  return json::str(claim, {"status", "phase"}) == "Bound" &&
+         (volume_data::awaits_swap(claim) || volume_data::preserved_volume(claim).empty());
+}
+
 std::string acceptance_of_incomplete(const Json& claim) {
   const Json& condition = volume_data::unavailability(claim);
   const std::string message = json::str(condition, "message");
@@ -65,9 +71,12 @@ Status VolumeRestore::run(archive::TarReader& backup, const CreateClaim& create)
 
 Status VolumeRestore::restore(archive::TarReader& backup, const CreateClaim& create) {
   const Json& volumes = json::list_of(contents_, "volumes");
+  if (options_.replaces_volumes) TRY(check_room_for_replacements());
   const Json pods = volumes.empty() ? Json() : TRY(cluster_.list(core_path(ns_, "/pods")));
   for (const Json& volume : volumes) {
-    targets_.push_back({.name = json::str(volume, "claim"), .saved_on = json::str(volume, "node")});
+    targets_.push_back({.name = json::str(volume, "claim"),
+                        .saved_on = json::str(volume, "node"),
+                        .saved_bytes = json::integer(volume, "bytes")});
     TRY(prepare(targets_.back(), pods, create));
   }
   std::list<Holder> holders;
@@ -90,6 +99,21 @@ Status VolumeRestore::restore(archive::TarReader& backup, const CreateClaim& cre
     TRY(annotate(target.name, annotations));
     target.created = target.annotated = target.unfinished = false;  // Pods may have it from here on.
   }
+  return {};
+}
+
+Status VolumeRestore::check_room_for_replacements() {
+  const Json& volumes = json::list_of(contents_, "volumes");
+  Json swapped;
+  TRY(cluster_.for_each(core_path(ns_, "/persistentvolumeclaims"), [&](const Json& claim) {
+    const auto is_saved = [&](const Json& volume) { return json::str(volume, "claim") == name_of(claim); };
+    if (has_volume_to_replace(claim) && std::ranges::any_of(volumes, is_saved)) swapped.push_back(claim);
+    return Status();
+  }));
+  const Result<std::string> shortage = shortage_for_swap(cluster_, ns_, std::move(swapped), volumes);
+  if (shortage) return shortage->empty() ? Status() : Error(Reason::kForbidden, *shortage);
+  if (!shortage.error().is(Reason::kForbidden)) return shortage.error();
+  options_.tell("cannot check whether fresh volumes fit: " + shortage.error().message);
   return {};
 }
 
@@ -121,9 +145,7 @@ Status VolumeRestore::prepare(Target& target, const Json& pods, const CreateClai
   if (user_of_claim(pods, target.name, claim).empty()) claim = TRY(probe_replicated(cluster_, options_, claim));
   const bool is_unusable = volume_data::needs_fresh_volume(claim);
   target.preserved = volume_data::awaits_swap(claim);
-  // An interrupted run may have given the claim its fresh volume already.
-  const bool is_replaced = options_.replaces_volumes && json::str(claim, {"status", "phase"}) == "Bound" &&
-                           (target.preserved || volume_data::preserved_volume(claim).empty());
+  const bool is_replaced = options_.replaces_volumes && has_volume_to_replace(claim);
   const bool is_swapped =
       is_unusable || is_replaced || (target.preserved && options_.replacement == Replacement::kSwap);
   if (target.preserved && options_.replacement == Replacement::kNone && !options_.replaces_volumes &&
@@ -214,8 +236,20 @@ Status VolumeRestore::make_holders(std::list<Holder>& holders) {
 
 Status VolumeRestore::fill(Target& target, Holder& holder, archive::TarReader& backup) {
   int64_t offset = 0;
-  Status filled = holder.restore(target.filled_claim(), [&] { return backup.data(offset); });
+  bool is_readable = true;
+  Status filled = holder.restore(target.filled_claim(), [&] {
+    Result<std::string_view> piece = backup.data(offset);
+    is_readable = piece.has_value();
+    return piece;
+  });
   target.written = filled || filled.error().message.find(volume_data::kNotEmpty) == std::string::npos;
+  // A volume can be larger than its claim: a directory has no limit, and a datastore snapshot forgets an expansion.
+  if (!filled && target.written && is_readable) {
+    const Json claim = cluster_.ask("GET", claim_path(ns_, target.name)).value_or(Json());
+    const std::string advice = advice_to_enlarge(claim, target.saved_bytes);
+    filled.error().message += advice;
+    if (!advice.empty() && std::exchange(target.created, false)) target.unfinished = true;
+  }
   if (!target.written && !target.acceptance.empty())
     return Error(Reason::kConflict, "claim " + target.name +
                                         " has files, but the .restoring file beside its volume marks them as "

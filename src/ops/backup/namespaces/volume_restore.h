@@ -25,7 +25,8 @@ class VolumeRestore {
   VolumeRestore(Cluster& cluster, const BackupOptions& options, std::string ns, const Json& contents, std::string id)
       : cluster_(cluster), options_(options), ns_(std::move(ns)), contents_(contents), id_(std::move(id)) {}
 
-  // Reads `backup` to its end. After a failure, the claims that this run created are deleted.
+  // Reads `backup` to its end. After a failure, the claims that this run created are deleted, except one that
+  // may have to be enlarged.
   Status run(archive::TarReader& backup, const CreateClaim& create);
   size_t filled() const;
   size_t kept() const;                       // Volumes that an earlier run restored from this backup.
@@ -34,17 +35,19 @@ class VolumeRestore {
  private:
   struct Target {
     std::string name{}, saved_on{};  // The claim, and its node when the backup was taken.
-    std::string node{};              // Its node in this cluster, if it is bound.
-    std::string acceptance{};        // The command that releases it, if only its node knows of an unfinished restore.
-    bool unfinished = false;         // An earlier restore into it did not finish.
-    bool preserved = false;          // Its files must not be deleted.
-    bool restored_before = false;    // A restore of this backup into it has finished.
+    int64_t saved_bytes = 0;
+    std::string node{};            // Its node in this cluster, if it is bound.
+    std::string acceptance{};      // The command that releases it, if only its node knows of an unfinished restore.
+    bool unfinished = false;       // An earlier restore into it did not finish.
+    bool preserved = false;        // Its files must not be deleted.
+    bool restored_before = false;  // A restore of this backup into it has finished.
     bool created = false, annotated = false, written = false, kept = false;  // By this run.
     std::unique_ptr<StagingClaim> staging{};                                 // Null if the claim keeps its volume.
     const std::string& filled_claim() const { return staging ? staging->name() : name; }
     bool skipped() const { return kept && !restored_before; }
   };
   Status restore(archive::TarReader& backup, const CreateClaim& create);
+  Status check_room_for_replacements();
   Result<Json> read_claim(const std::string& name, const Json& pods);
   Status prepare(Target& target, const Json& pods, const CreateClaim& create);
   Status release_unchanged(const Json& claim);

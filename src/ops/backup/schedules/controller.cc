@@ -81,6 +81,13 @@ Status patch_schedule_status(client::Client& client, const api::Meta& schedule, 
   return {};
 }
 
+Status remove_schedule_annotation(client::Client& client, const api::Meta& schedule, const char* key) {
+  Json patch;
+  patch["metadata"]["annotations"][key] = nullptr;
+  TRY(client.patch(schedules_gvr(), schedule.ns, schedule.name, api::PatchType::kMerge, std::move(patch)));
+  return {};
+}
+
 // From now on, the schedule reports on the namespace. A failure only leaves a warning that a user can accept.
 void unlist_discovered_namespace(client::Client& client, const std::string& ns) {
   Json patch;
@@ -245,6 +252,12 @@ Result<milliseconds> ScheduleController::attend(const api::ObjectPtr& stored) {
   if (is_inherited)
     events_.record(client::reference_to(schedules_gvr(), "BackupSchedule", *stored), "Warning", "BackupWarning",
                    std::string(kRestoreRequest) + " is ignored, because the schedule was created with it");
+  if (json::find(object, {"metadata", "annotations"}).contains(api::restore_request::kCancelledRequest)) {
+    events_.record(client::reference_to(schedules_gvr(), "BackupSchedule", *stored), "Warning", "BackupWarning",
+                   "The request to overwrite the volumes is cancelled, because the datastore was restored and the "
+                   "volumes may have newer data");
+    TRY(remove_schedule_annotation(context_.client, stored->meta(), api::restore_request::kCancelledRequest));
+  }
   auto schedule = Schedule::parse(object);
   if (!schedule) {
     status.set("nextScheduleTime", "");
@@ -277,12 +290,7 @@ Result<milliseconds> ScheduleController::attend(const api::ObjectPtr& stored) {
     }
     is_due = !has_request && status.text("state") == schedule_state::kRestoreRequired;
   }
-  if (asks_for_refresh(object)) {
-    Json patch;
-    patch["metadata"]["annotations"][kRefreshRequest] = nullptr;
-    TRY(context_.client.patch(schedules_gvr(), stored->meta().ns, stored->meta().name, api::PatchType::kMerge,
-                              std::move(patch)));
-  }
+  if (asks_for_refresh(object)) TRY(remove_schedule_annotation(context_.client, stored->meta(), kRefreshRequest));
   if (request != status.text("handledRestore")) TRY(mark_swap_request(context_.client, stored->meta(), request, true));
   const bool needs_bucket = asks_for_refresh(object) || is_due || !is_idle ||
                             request != status.text("handledRestore") ||

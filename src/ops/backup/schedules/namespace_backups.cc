@@ -16,7 +16,6 @@
 #include "ops/backup/namespaces/objects.h"
 #include "ops/backup/namespaces/restore_checks.h"
 #include "ops/backup/namespaces/staging_claim.h"
-#include "ops/backup/schedules/swap_capacity.h"
 
 namespace skerry::backup {
 namespace {
@@ -247,6 +246,7 @@ Result<CreatedBackup> NamespaceBackups::back_up(const std::string& schedule, boo
 Status NamespaceBackups::verify(const std::string& schedule) {
   Verifier verifier(store(), options_.tell);
   if (!uploaded_.empty()) verifier.skip_upload_of(uploaded_);
+  if (!schedule.empty()) verifier.resume_paused();
   bool is_newest = true;
   for (auto backup = stored_.rbegin(); backup != stored_.rend(); ++backup) {
     if (backup->name() != uploaded_ && backup->schedule != schedule) continue;
@@ -371,31 +371,20 @@ Result<bool> NamespaceBackups::has_restored_other_than(const StoredBackup& backu
 
 Status NamespaceBackups::check_capacity(const StoredBackup& backup, const Json& claims, const Json& saved,
                                         Replacement how) {
-  SwapCapacity capacity;
+  Json swapped;
   for (const Json& claim : claims)
-    if (gets_fresh_volume(claim, how)) capacity.swapped.push_back(claim);
-  if (capacity.swapped.empty()) return {};
-  capacity.saved = saved;
-  capacity.claims = TRY(list("persistentvolumeclaims"));
-  capacity.quotas = TRY(list("resourcequotas"));
-  capacity.nodes = TRY(cluster_.list("/api/v1/nodes"));
-  TRY(cluster_.for_each("/api/v1/persistentvolumes", [&](Json volume) {
-    if (has_annotation(volume, api::volume_data::kReplacedBy) && json::str(volume, {"status", "phase"}) == "Released" &&
-        json::str(volume, {"spec", "claimRef", "namespace"}) == options_.ns)
-      capacity.retained.push_back(std::move(volume));
-    return Status();
-  }));
-  std::string message = capacity.shortage();
-  if (!message.empty()) message = "fresh volumes do not fit, because " + message;
-  for (const Json& claim : capacity.swapped)
+    if (gets_fresh_volume(claim, how)) swapped.push_back(claim);
+  if (swapped.empty()) return {};
+  std::string message = TRY(shortage_for_swap(cluster_, options_.ns, swapped, saved));
+  for (const Json& claim : swapped)
     if (const Status possible = check_fresh_volume(cluster_, claim); !possible)
       message = "no fresh volume can be created, because " + possible.error().message;
   if (message.empty()) return {};
-  if (std::ranges::all_of(capacity.swapped, [](const Json& claim) {
+  if (std::ranges::all_of(swapped, [](const Json& claim) {
         return !api::volume_data::needs_fresh_volume(claim) && check_overwrite(claim) &&
                (is_synchronous_claim(claim) || !node_of_claim(claim).empty());
       }))
-    message += overwrite_remedy(backup, capacity.swapped);
+    message += overwrite_remedy(backup, swapped);
   return Error(Reason::kForbidden, message);
 }
 

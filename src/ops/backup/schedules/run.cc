@@ -4,13 +4,13 @@
 
 #include "kube/health/left_out.h"
 #include "lib/base/strings.h"
+#include "ops/backup/incremental/verifier.h"
 #include "store/snapshots/s3.h"
 
 namespace skerry::backup {
 namespace {
 
 constexpr size_t kListedBackups = 10, kLongestScheduleMessage = 1000;
-constexpr uint64_t kLongDownloadBytes = 16 << 20;
 
 std::string restore_remedy(const StoredBackup& backup) {
   return std::string("annotate it with ") + kRestoreRequest + "=" + backup.name() + " to replace the data";

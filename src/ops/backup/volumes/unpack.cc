@@ -38,7 +38,7 @@ class Unpacker {
 
   Status charge(int64_t bytes) {
     if ((taken_ += bytes) <= rules_.most_bytes) return {};
-    return Error(Reason::kRequestEntityTooLarge, "the data exceeds the claim's size: create a larger claim first");
+    return Error(Reason::kRequestEntityTooLarge, "the data exceeds the claim's size");
   }
 
   // Step by step, so that a link is never one of them.

@@ -61,4 +61,24 @@ last = status()["lastSuccessTime"]
 s.kubectl("annotate", "backupschedule", "nightly", "skerry.io/urgent=true")
 comes("an urgent schedule does not", lambda: status()["lastSuccessTime"] != last)
 check("deferred" not in status(), "and is no longer reported")
+
+
+def used_by_backups():
+    s.stop()
+    used = int(Path(s.dir, "data/agent/uplink-use-backups").read_text().split()[2])
+    s.start()
+    return used
+
+
+s.run("reader", "head -c 10000000 /dev/urandom >/v/more")
+until("more data is uploaded", lambda: sum(packs().values()) > 29_000_000)
+s.patch(NIGHTLY, {"metadata": {"annotations": {"skerry.io/urgent": None}}, "spec": {"verifyInterval": "0s"}})
+until("the schedule waits again", lambda: "the backup waits" in status().get("message", ""))
+verified, before = status()["lastVerifiedBackup"], used_by_backups()
+set_budget(f"{before // 1_000_000 + 8}MB")
+comes("a verification stops with the budget", lambda: "it continues later" in status().get("verificationError", ""))
+paused = used_by_backups()
+check(paused - before < 25_000_000 and status()["lastVerifiedBackup"] == verified, f"it has not read all data, and does not count: {paused - before}")
+set_budget(f"{paused // 1_000_000 + 8}MB")
+comes("it continues where it stopped", lambda: status()["lastVerifiedBackup"] != verified)
 done()

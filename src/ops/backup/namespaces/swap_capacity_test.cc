@@ -1,4 +1,4 @@
-#include "ops/backup/schedules/swap_capacity.h"
+#include "ops/backup/namespaces/swap_capacity.h"
 
 #include <doctest/doctest.h>
 
