@@ -27,7 +27,7 @@ def start_site(name, executable):
 
 
 def secret(name, hook, text="first"):
-    return manifest("v1", "Secret", name, hook) | {"stringData": {"password": "initial", "text": text}}
+    return manifest("v1", "Secret", name, hook) | {"stringData": {"password": "initial", "text": text}, "data": {"wrapped": "YWJj\nZGVm\n"}}
 
 
 def commit_hooks(text):
@@ -51,7 +51,7 @@ s3, git, remote = S3(IP, temp_dir()), GitServer(temp_dir(), IP), GitServer(temp_
 commit_hooks("first")
 git.commit({"fleet.yaml": json.dumps({"applications": [{"name": "root", "path": "root", "targetNamespace": "shop"}]}),
             "root/all.yaml": documents(
-                secret("recreated", BOTH),
+                secret("recreated", BOTH), secret("extended", BOTH),
                 manifest("skerry.io/v1", "BackupSchedule", "nightly", schedule="@every 2s"),
                 manifest("source.toolkit.fluxcd.io/v1", "GitRepository", "till", url=remote.url(), interval="24h", ref={"branch": "main"}),
                 manifest("kustomize.toolkit.fluxcd.io/v1", "Kustomization", "till", path="till", interval="24h", prune=True,
@@ -60,6 +60,7 @@ hub = start_hub(lan, LAST, git.url())
 old = start_site("old", LAST)
 for name in "once", "always", "recreated":
     old.patch(f"{SECRETS}{name}?fieldManager=operator", {"stringData": {"password": "rotated"}})
+old.patch(SECRETS + "extended?fieldManager=operator", {"stringData": {"token": "issued"}})
 old.patch(MAP + "?fieldManager=operator", {"data": {"id": "7"}})
 await_backup(old, lan.until)
 old.stop()
@@ -69,7 +70,7 @@ new = start_site("new", CURRENT)
 check([value("once"), value("always"), new.must("GET", MAP)["data"]["id"]] == ["rotated", "rotated", "7"],
       "a Kustomization's hooks keep the values that a program wrote")
 gaps = {gap.removeprefix("in namespace shop, ") for gap in new.must("GET", GAPS)["data"].values()}
-check(gaps == {"Git has replaced restored values in the Secret: recreated",
+check(gaps == {*("Git has replaced restored values in the Secret: " + name for name in ("recreated", "extended")),
                *("restored values differ from Git and stay in the " + one for one in ("Secret: once", "Secret: always", "ConfigMap: once"))},
       f"each conflict with Git is reported: {gaps}")
 kubectl(new, "-n", "kube-system", "delete", "configmap", "site-not-restored")

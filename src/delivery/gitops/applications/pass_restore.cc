@@ -210,13 +210,13 @@ Result<Health> ApplicationPass::continue_restored_release() {
     again_in(milliseconds(1));
     return rendering;
   }
-  TRY(compare_with_restored_values());
-  if (!is_restored) return Health();
-
-  if (const std::string question = json::str(current_->provenance, "question"); !question.empty()) {
+  if (const std::string question = json::str(current_->provenance, "question"); is_restored && !question.empty()) {
     hinder("RestoreUndecided", question, /*fault=*/false);
     return waiting_for_restore(question);
   }
+  TRY(compare_with_restored_values());
+  if (!is_restored) return Health();
+
   if (json::boolean(current_->provenance, "wasApplied")) record_.rolled_back_to = record_.current;
   if (json::boolean(current_->provenance, "jobsHaveRun"))
     TRY(record_jobs_as_completed(shared_.context.client, restored, *current_));

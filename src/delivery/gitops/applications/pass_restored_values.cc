@@ -4,6 +4,7 @@
 #include "delivery/gitops/applications/pass.h"
 #include "delivery/gitops/applications/takeover.h"
 #include "delivery/gitops/restore/restore_gaps.h"
+#include "delivery/gitops/restore/restored_secrets.h"
 
 namespace skerry::gitops {
 
@@ -14,7 +15,7 @@ Status ApplicationPass::keep_restored_values(const Json& hook) {
   if (!id.holds_only_values()) return {};
   const Result<api::ObjectPtr> stored = account_.read(id);
   const Json live = TRY(value_if_there(stored));
-  if (live.is_null() || !account_.check_claim(live)) return {};
+  if (live.is_null() || !has_values_to_preserve(live) || !account_.check_claim(live)) return {};
   auto attribution = attribute_unknown_values(api::read_managed((*stored)->managed_fields()), hook, live);
   if (!attribution) return {};
   if (attribution->has_edits) {
@@ -44,7 +45,7 @@ Status ApplicationPass::compare_with_restored_values() {
              !is_hook_of_other_application(hook, live))
       written.push_back(&item);
   }
-  return note_overwritten_keys(shared_.context.client, account_, written);
+  return note_overwritten_keys(shared_.context.client, account_, rules_, written);
 }
 
 }  // namespace skerry::gitops

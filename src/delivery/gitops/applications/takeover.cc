@@ -196,6 +196,13 @@ void leave_to_managers(Json& wanted, const api::ManagedEntries& entries, const J
       copy_owned_values(wanted, live, fields_of_entry(entry));
 }
 
+bool has_same_value(const Json& wanted, const Json& live, const std::string& part, const std::string& key) {
+  std::string value = json::str(wanted, {part, key});
+  if (part == "binaryData" || json::str(wanted, "kind") == "Secret")
+    std::erase_if(value, [](char c) { return c == '\n' || c == '\r'; });
+  return value == json::str(live, {part, key});
+}
+
 std::optional<Attribution> attribute_unknown_values(api::ManagedEntries entries, const Json& wanted, const Json& live) {
   const auto named = [&](std::string_view name) {
     return std::ranges::find_if(entries, [&](const api::ManagedEntry& entry) { return entry.manager.name == name; });
@@ -208,8 +215,7 @@ std::optional<Attribution> attribute_unknown_values(api::ManagedEntries entries,
     for (const auto& item : json::object_or_empty(json::find(wanted, part)).items()) {
       if (!json::find(owned, "f:" + part).contains("f:" + item.key())) continue;
       decided["f:" + part]["f:" + item.key()] = Json::object();
-      if (item.value() != json::find(live, {part, item.key()}))
-        differing["f:" + part]["f:" + item.key()] = Json::object();
+      if (!has_same_value(wanted, live, part, item.key())) differing["f:" + part]["f:" + item.key()] = Json::object();
     }
   if (decided.is_null()) return std::nullopt;
   api::FieldSet rest = fields_of_entry(*unknown);

@@ -42,6 +42,9 @@ void drop_filled_placeholders(Json& wanted, const api::ManagedEntries& entries);
 void leave_to_managers(Json& wanted, const api::ManagedEntries& entries, const Json& live,
                        const std::vector<std::string>& managers);
 
+// For two ConfigMaps or Secrets. `part` is "data" or "binaryData". A manifest may have line breaks in base64.
+bool has_same_value(const Json& wanted, const Json& live, const std::string& part, const std::string& key);
+
 struct Attribution {
   api::ManagedEntries entries;
   bool has_edits = false;

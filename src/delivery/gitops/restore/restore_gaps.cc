@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "delivery/gitops/applications/prune.h"
 #include "delivery/gitops/restore/former_site.h"
 #include "delivery/gitops/restore/restored_secrets.h"
 #include "delivery/gitops/restore/site_maps.h"
@@ -122,7 +123,8 @@ Status note_lost_keys(client::Client& client, const std::string& ns, std::vector
   return merge_into_site_map(client, health::kNotRestoredMap, gaps);
 }
 
-Status note_overwritten_keys(client::Client& client, Account& account, const std::vector<const Release::Item*>& items) {
+Status note_overwritten_keys(client::Client& client, Account& account, const ToolRules& rules,
+                             const std::vector<const Release::Item*>& items) {
   const FormerSite former = TRY(FormerSite::read(client));
   Json gaps;
   for (const Release::Item* item : items) {
@@ -130,7 +132,10 @@ Status note_overwritten_keys(client::Client& client, Account& account, const std
     if (!former.namespaces.contains(id.ns)) continue;
     const auto live = client.get(id.is("", "Secret") ? api::kSecrets : api::kConfigMaps, id.ns, id.name);
     if (!live && !live.error().is(Reason::kNotFound)) return live.error();
-    if (!live || !overwrites_keys_of_others(item->object(), (*live)->json_to_show())) continue;
+    if (!live) continue;
+    const Json manifest = item->object(), present = (*live)->json_to_show();
+    const bool is_recreated = !item->hooks.empty() && hook_is_replaced(manifest, rules) && !is_kept(present);
+    if (!overwrites_keys_of_others(manifest, present, is_recreated)) continue;
     if (item->hooks.empty()) {
       // The write may succeed although this dry run fails.
       const Result<Comparison> found = account.compare(*item, /*secretive=*/true, /*mend=*/false);

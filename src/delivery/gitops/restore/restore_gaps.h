@@ -23,7 +23,8 @@ Status inherit_lost_claims(client::Client& client, const std::vector<std::string
                            const std::vector<std::string>& with_backups, bool has_unlisted);
 Status note_lost_keys(client::Client& client, const std::string& ns, std::vector<std::string> config_maps);
 // Notes the restored values that programs wrote, and that applying these ConfigMaps and Secrets will replace.
-Status note_overwritten_keys(client::Client& client, Account& account, const std::vector<const Release::Item*>& items);
+Status note_overwritten_keys(client::Client& client, Account& account, const ToolRules& rules,
+                             const std::vector<const Release::Item*>& items);
 // Notes that a hook has restored values instead of those of its manifest.
 Status note_kept_values(client::Client& client, const ObjectId& hook);
 // Compares the namespace with a backup.json. With `is_foreign`, another cluster has made the backup.

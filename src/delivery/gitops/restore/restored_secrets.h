@@ -22,8 +22,11 @@ std::set<std::string> keys_of_other_managers(const Json& secret, bool or_unknown
 // Whether it is an Application's ConfigMap in that backup.json that may have such keys. Those in kube-system describe
 // the former installation.
 bool is_filled_config_map(const Json& object, const Json& contents);
-// Whether applying the manifest would replace the value of such a key.
-bool overwrites_keys_of_others(const Json& manifest, const Json& live);
+// False for a Secret that is renewed without any change to the data, such as a certificate.
+bool has_values_to_preserve(const Json& live);
+// Whether applying the manifest would replace the value of such a key. An object that `is_recreated` also loses the
+// keys that the manifest lacks.
+bool overwrites_keys_of_others(const Json& manifest, const Json& live, bool is_recreated);
 // Adds such keys of a backup.json where the Application has created the ConfigMap before the restore. A key that has
 // been written again stays as it is, and so does kube-system. Returns the ConfigMaps that still lack such values.
 std::vector<std::string> refill_config_maps(client::Client& client, const std::string& ns, const Json& contents);
