@@ -79,7 +79,7 @@ check(not passed and second + ": cannot be restored" in said, "the command finds
 lan.until("the schedule shows it", lambda: status().get("damagedBackups") == [second])
 good = back_up("the next backup replaces the damaged data")
 
-in_pod(server, "head -c 26000000 /dev/urandom >/v/video")
+in_pod(server, "head -c 14000000 /dev/urandom >/v/video")
 sh("fallocate", "-l", "16m", disk + "/other")
 fails_with("keeps 10% of its disk free")
 in_pod(server, "rm /v/video")

@@ -153,7 +153,8 @@ boot(newer)
 directory = re.search(r"delete (\S+) on node " + newer.name, until("the newer copy is set aside", lambda: condition("CopySetAside")))[1]
 whole()
 check(glob.glob(os.path.dirname(directory) + "/*") == [directory] and place_of("tuesday", directory + "/data.img"), "it keeps the later write")
-set_aside = shutil.move(directory, temp_dir())
+set_aside = shutil.move(directory, newer.data)
+sh("sync", "-f", newer.data)
 until("the warning ends when it is deleted", lambda: condition("CopySetAside") == "")
 
 # ---- A block is damaged in a power cut, and its copy starts alone.
