@@ -5,8 +5,10 @@
 
 namespace skerry::agent {
 
+// It is about the time of the last copy, in milliseconds. If the volume was restored or its loss accepted since then, it
+// is the negated time of that.
 inline constexpr const char* kCopyNumberAttribute = "trusted.skerry.copy";
-// The volume was restored or its loss accepted, and it has not been copied since. Or its number cannot be read.
+// The number cannot be read.
 inline constexpr int64_t kNoCopyNumber = -1;
 
 }  // namespace skerry::agent

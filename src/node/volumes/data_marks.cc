@@ -10,6 +10,7 @@
 #include <string_view>
 #include <utility>
 
+#include "lib/base/clock.h"
 #include "lib/os/files.h"
 #include "node/volumes/copy_number.h"
 
@@ -35,7 +36,7 @@ os::Fd open_root_at(int parent, const char* name) {
 
 // Without a number, the volume would look like an image from before its first node backup.
 void mark_as_replaced(int root) {
-  const std::string number = std::to_string(kNoCopyNumber);
+  const std::string number = std::to_string(-(SystemClock().now().time_since_epoch() / milliseconds(1)));
   (void)::fsetxattr(root, kCopyNumberAttribute, number.data(), number.size(), XATTR_CREATE);
 }
 

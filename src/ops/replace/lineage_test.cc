@@ -72,6 +72,8 @@ TEST_CASE("node backup: a volume without a number is rolled back, unless it was 
   CHECK(is_rolled_back(0, 5));
   CHECK(is_rolled_back(4, 5));
   CHECK(!is_rolled_back(0, 0));
+  CHECK(is_rolled_back(-4, 5));  // An image from between a restore and the next copy.
+  CHECK(!is_rolled_back(-6, 5));
   CHECK(!is_rolled_back(agent::kNoCopyNumber, 5));
 }
 

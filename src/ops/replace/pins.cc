@@ -1,6 +1,7 @@
 #include "ops/replace/pins.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <set>
 
 #include "lib/base/strings.h"
@@ -44,7 +45,7 @@ std::vector<std::string> volumes_rolled_back(const Json& local, const Json& part
   std::vector<std::string> keys;
   for (const auto& volume : json::object_or_empty(local).items()) {
     const int64_t number = json::integer(volume.value(), "copyNumber");
-    if (number != agent::kNoCopyNumber && number < json::integer(parts, {volume.key(), "copyNumber"}))
+    if (number != agent::kNoCopyNumber && std::abs(number) < json::integer(parts, {volume.key(), "copyNumber"}))
       keys.push_back(volume.key());
   }
   return keys;

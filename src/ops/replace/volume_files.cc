@@ -85,7 +85,7 @@ int64_t copy_number(int root) {
 }
 
 void raise_copy_number(int root, int64_t at_least) {
-  const std::string digits = std::to_string(std::max(copy_number(root) + 1, at_least));
+  const std::string digits = std::to_string(std::max(std::abs(copy_number(root)) + 1, at_least));
   // A read-only volume is copied too.
   (void)::fsetxattr(root, agent::kCopyNumberAttribute, digits.data(), digits.size(), 0);
 }
