@@ -61,6 +61,7 @@ old = start_site("old", LAST)
 for name in "once", "always", "recreated":
     old.patch(f"{SECRETS}{name}?fieldManager=operator", {"stringData": {"password": "rotated"}})
 old.patch(SECRETS + "extended?fieldManager=operator", {"stringData": {"token": "issued"}})
+old.patch(SECRETS + "always?fieldManager=operator", {"stringData": {"text": "edited"}})
 old.patch(MAP + "?fieldManager=operator", {"data": {"id": "7"}})
 await_backup(old, lan.until)
 old.stop()
@@ -71,14 +72,14 @@ check([value("once"), value("always"), new.must("GET", MAP)["data"]["id"]] == ["
       "a Kustomization's hooks keep the values that a program wrote")
 gaps = {gap.removeprefix("in namespace shop, ") for gap in new.must("GET", GAPS)["data"].values()}
 check(gaps == {*("Git has replaced restored values in the Secret: " + name for name in ("recreated", "extended")),
-               *("restored values differ from Git and stay in the " + one for one in ("Secret: once", "Secret: always", "ConfigMap: once"))},
+               *("restored values differ from Git, and stay until you delete the " + one for one in ("Secret: once", "Secret: always", "ConfigMap: once"))},
       f"each conflict with Git is reported: {gaps}")
 kubectl(new, "-n", "kube-system", "delete", "configmap", "site-not-restored")
 
 request_sync(KUSTOMIZATION)
 commit_hooks("second")
 request_sync("/apis/source.toolkit.fluxcd.io/v1/namespaces/shop/gitrepositories/till")
-lan.until("a commit changes the values that nobody had edited",
+lan.until("a commit changes the values that nobody had edited, and those of an upgrade hook",
           lambda: {value("always", "text"), value("unedited", "text"), new.must("GET", MAP)["data"]["text"]} == {"second"})
 check([value("once"), value("always")] == ["rotated"] * 2 and new.ask("GET", GAPS)[0] == 404, "the accepted values stay, and are not reported again")
 new.must("DELETE", SECRETS + "always")

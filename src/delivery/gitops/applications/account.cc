@@ -192,13 +192,21 @@ Result<api::ObjectPtr> Account::read(const ObjectId& id) {
 
 Result<Json> Account::get(const ObjectId& id) { return value_if_there(read(id)); }
 
-Status Account::keep_edited_values(Json& wanted) {
+Status Account::keep_edited_values(Json& wanted, const Json& before) {
   const api::ObjectPtr live = TRY(read(ObjectId::of(wanted)));
   const api::ManagedEntries owners = api::read_managed(live->managed_fields());
   std::vector<std::string> managers;
   for (const api::ManagedEntry& entry : owners)  // Helm, Flux and Argo CD have only applied earlier manifests.
     if (entry.manager.name.starts_with("kubectl") || !has_replaced_manager({entry}))
       managers.push_back(entry.manager.name);
+  if (std::erase(managers, kRestoredValuesManager) > 0) {
+    const Json manifest = wanted;
+    leave_to_managers(wanted, owners, live->json(), {kRestoredValuesManager});
+    for (const char* part : {"data", "binaryData"})
+      for (const auto& item : json::object_or_empty(json::find(manifest, part)).items())
+        if (const Json& earlier = json::find(before, {part, item.key()}); !earlier.is_null() && earlier != item.value())
+          wanted[part][item.key()] = item.value();
+  }
   leave_to_managers(wanted, owners, live->json(), managers);
   wanted["metadata"]["resourceVersion"] = json::str(live->json(), {"metadata", "resourceVersion"});
   return {};

@@ -51,7 +51,8 @@ class Account {
   Result<Json> get(const ObjectId& id);             // null if there is none, or no such kind
   Result<api::ObjectPtr> read(const ObjectId& id);  // with its field managers
   // Gives `wanted` the live value of each field that somebody other than an Application has written.
-  Status keep_edited_values(Json& wanted);
+  // A value of kRestoredValuesManager gives way if `wanted` changes what the manifest `before` had.
+  Status keep_edited_values(Json& wanted, const Json& before = Json());
   Result<Json> lookup(const ObjectId& id, size_t most_weight);  // as a chart asks; wakes nobody
   // Without a namespace if its kind has none. An object that was rendered before its CRD existed has got one.
   ObjectId canonical(ObjectId id) const;

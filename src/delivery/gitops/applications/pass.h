@@ -182,7 +182,9 @@ class ApplicationPass {
   bool is_exempt_from_updates(const Json& hook, const Json& live) const;
   bool updates_in_place(const Release::Item& hook) const;
   std::string manifest_mark(const Release::Item& item) const;
-  Status keep_restored_values(const Json& hook);
+  Status keep_restored_values(const Json& manifest);
+  bool restores_edits(const Release::Item& item) const;
+  Result<Comparison> compare_keeping_edits(Release::Item item, bool mend);
   Status compare_with_restored_values();
   Result<Json> apply_lasting_hook(const Release::Item& item, const Json& live, bool dry_run);
   bool may_replace_hook(const Release::Item& item, const Json& live, bool is_rerun) const;

@@ -96,9 +96,12 @@ void ApplicationPass::forget_copied_values(const Release& next) {
   keep_hooks_of(next);
   std::vector<std::string> stored = record_.applied;
   stored.insert(stored.end(), {record_.current, record_.healthy});
-  for (const std::string& id : stored)
-    if (kept.size() < record_.copied_values.size())
-      keep_hooks_of(shared_.releases.load(self_.uid, id).value_or(Release()));
+  for (const std::string& id : stored) {
+    if (kept.size() == record_.copied_values.size()) return;
+    const Result<Release> release = shared_.releases.load(self_.uid, id);
+    if (release) keep_hooks_of(*release);
+    else if (!release.error().is(Reason::kNotFound)) return;
+  }
   record_.copied_values = std::move(kept);
 }
 

@@ -6,6 +6,7 @@
 #include "delivery/gitops/applications/pass.h"
 #include "delivery/gitops/applications/prune.h"
 #include "delivery/gitops/applications/rehearsal.h"
+#include "delivery/gitops/restore/install_hooks.h"
 #include "delivery/gitops/restore/saved_release.h"
 #include "delivery/render/flux_options.h"
 
@@ -29,7 +30,11 @@ std::string ApplicationPass::manifest_mark(const Release::Item& item) const {
 Result<Json> ApplicationPass::apply_lasting_hook(const Release::Item& item, const Json& live, bool dry_run) {
   Json object = item.object();
   if (!live.is_null() && !dry_run) TRY(keep_restored_values(object));
-  if (!live.is_null()) TRY(account_.keep_edited_values(object));
+  Json before;
+  if (const Release* healthy = healthy_release(); healthy != nullptr && !is_install_only_hook(object))
+    for (const Release::Item& earlier : healthy->items)
+      if (earlier.id.key() == item.id.key()) before = earlier.object();
+  if (!live.is_null()) TRY(account_.keep_edited_values(object, before));
   object["metadata"]["annotations"][kHookRun] = manifest_mark(item);
   return account_.apply(std::move(object), current_->secretive, dry_run);
 }

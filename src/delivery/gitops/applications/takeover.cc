@@ -14,7 +14,6 @@ constexpr const char* kDeletionGuards[] = {
     "/metadata/annotations/argocd.argoproj.io~1sync-options", "/metadata/*/kustomize.toolkit.fluxcd.io~1prune"};
 // Of `kubectl rollout restart`. Removing it would restart the pods again.
 constexpr char kRestartAnnotation[] = "/spec/template/metadata/annotations/kubectl.kubernetes.io~1restartedAt";
-constexpr char kRestoredValuesManager[] = "skerry-restored";
 
 bool is_replaced_manager(const api::ManagedEntry& entry) {
   const std::string& name = entry.manager.name;

@@ -13,6 +13,8 @@ namespace skerry::gitops {
 
 // One name for all Applications, so that an object which moves to another one loses the fields that it has no more.
 inline constexpr char kFieldManager[] = "skerry-gitops";
+// It owns the restored values of an unknown writer that differed from the manifest.
+inline constexpr char kRestoredValuesManager[] = "skerry-restored";
 
 // Whether kubectl, Helm or another GitOps controller owns fields. Controllers that work on the object do not count.
 bool has_replaced_manager(const api::ManagedEntries& entries);

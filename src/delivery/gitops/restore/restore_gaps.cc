@@ -30,11 +30,13 @@ std::string key_of_object_gap(const ObjectId& id) {
 
 // The claim of an ephemeral volume belongs to its pod.
 bool is_claim_with_data(const Json& claim) {
-  return json::str(claim, {"status", "phase"}) == "Bound" && !is_being_deleted(claim) &&
+  const std::string phase = json::str(claim, {"status", "phase"});
+  return (phase == "Bound" || phase == "Lost") &&
          std::ranges::none_of(json::list_of(json::find(claim, "metadata"), "ownerReferences"),
                               [](const Json& owner) { return json::str(owner, "kind") == "Pod"; });
 }
 
+// That includes a claim that was being deleted, because its pod may have gone on using it.
 std::vector<std::string> claims_without_volumes(const Json& contents) {
   std::vector<std::string> names;
   for (const Json& object : json::list_of(contents, "objects"))
@@ -90,7 +92,8 @@ std::set<std::string> namespaces_without_backups(const std::vector<api::ObjectPt
                                                  const std::vector<api::ObjectPtr>& schedules) {
   std::set<std::string> found;
   for (const api::ObjectPtr& claim : claims)
-    if (!found.contains(claim->meta().ns) && is_claim_with_data(claim->json())) found.insert(claim->meta().ns);
+    if (!found.contains(claim->meta().ns) && !claim->meta().deleting && is_claim_with_data(claim->json()))
+      found.insert(claim->meta().ns);
   for (const api::ObjectPtr& schedule : schedules)
     if (!json::str(schedule->json(), {"status", "lastSuccessTime"}).empty()) found.erase(schedule->meta().ns);
   return found;
@@ -150,7 +153,7 @@ Status note_kept_values(client::Client& client, const ObjectId& hook) {
   if (!TRY(FormerSite::read(client)).namespaces.contains(hook.ns)) return {};
   Json gaps;
   gaps[key_of_object_gap(hook)] =
-      gap_clause(hook.ns, "restored values differ from Git and stay in the " + hook.kind, {hook.name});
+      gap_clause(hook.ns, "restored values differ from Git, and stay until you delete the " + hook.kind, {hook.name});
   return merge_into_site_map(client, health::kNotRestoredMap, gaps);
 }
 

@@ -117,12 +117,8 @@ bool is_filled_config_map(const Json& object, const Json& contents) {
   return !keys_of_programs(object, contents).empty() && ObjectId::of(object).ns != kAdministratorsNamespace;
 }
 
-bool has_values_to_preserve(const Json& live) {
-  return !ObjectId::of(live).is("", "Secret") || may_belong_to_data(live);
-}
-
 bool overwrites_keys_of_others(const Json& manifest, const Json& live, bool is_recreated) {
-  if (!has_values_to_preserve(live)) return false;
+  if (ObjectId::of(live).is("", "Secret") && !may_belong_to_data(live)) return false;
   for (const std::string& key : keys_of_other_managers(live, /*or_unknown=*/true))
     for (const char* part : {"data", "binaryData"})
       if ((is_recreated || json::find(manifest, part).contains(key)) && !has_same_value(manifest, live, part, key))

@@ -22,8 +22,6 @@ std::set<std::string> keys_of_other_managers(const Json& secret, bool or_unknown
 // Whether it is an Application's ConfigMap in that backup.json that may have such keys. Those in kube-system describe
 // the former installation.
 bool is_filled_config_map(const Json& object, const Json& contents);
-// False for a Secret that is renewed without any change to the data, such as a certificate.
-bool has_values_to_preserve(const Json& live);
 // Whether applying the manifest would replace the value of such a key. An object that `is_recreated` also loses the
 // keys that the manifest lacks.
 bool overwrites_keys_of_others(const Json& manifest, const Json& live, bool is_recreated);
