@@ -14,7 +14,9 @@
 #include "kube/auth/tokens.h"
 #include "lib/base/duration.h"
 #include "lib/base/strings.h"
+#include "lib/http/client.h"
 #include "lib/os/files.h"
+#include "ops/replace/group_change.h"
 #include "ops/replace/holding.h"
 #include "ops/replace/name_transfer.h"
 #include "ops/replace/registrar.h"
@@ -22,6 +24,21 @@
 
 namespace skerry::app {
 namespace {
+
+Status check_backup_group(const Options& options, client::Client& client, const estate::GroupChange& change) {
+  if (options.flag("force")) return {};
+  const client::RemoteOptions server = TRY(own_server(options, layout_of(options)));
+  http::ClientOptions settings;
+  settings.tls = server.tls;
+  http::Client http(settings);
+  return estate::check_group_change(client, change, [&](const std::string& node) {
+    http::ClientRequest request;
+    request.url = server.server + "/api/v1/nodes/" + url_encode(node) + "/proxy/healthz";
+    request.timeout = seconds(10);
+    const auto response = http.send(request);
+    return response && response->status == 200;
+  });
+}
 
 Status enable_swapping(const Options& options, client::Client& client, estate::Registrar& registrar,
                        const Args& nodes) {
@@ -34,6 +51,7 @@ Status enable_swapping(const Options& options, client::Client& client, estate::R
   SystemRandom random;
   const std::string file = options.text("code-file");
   const std::string code = file.empty() ? estate::make_code(random) : TRY(estate::parse_code(TRY(os::read_file(file))));
+  TRY(check_backup_group(options, client, {nodes, code}));
   TRY(registrar.enable(nodes, code, settings));
   std::printf("%s\n", code.c_str());
   std::fprintf(stderr,
@@ -132,6 +150,7 @@ Status execute_swap(const Options& options) {
     std::printf("the host that shows %s may replace %s within an hour\n", word.c_str(), words[0].c_str());
     return {};
   }
+  TRY(check_backup_group(options, client, {words}));
   for (const std::string& node : words) TRY(registrar.disable(node));
   return {};
 }
@@ -149,6 +168,8 @@ std::vector<Option> swap_options() {
                  "room"});
   out.push_back({"code-file", 0, OptionType::kString, "", "Swapping",
                  "File with the current recovery code, to keep it when you change nodes or settings", "FILE"});
+  out.push_back({"force", 0, OptionType::kBool, "false", "Swapping",
+                 "Enable or disable nodes even if that gives up the only copy of another node's volumes"});
   return out;
 }
 

@@ -16,7 +16,8 @@ inline std::string state_digest(std::string_view state) { return volume_digest(s
 namespace fault {
 inline constexpr char kFailed[] = "NodeBackupFailed", kDamaged[] = "NodeBackupDamaged",
                       kNotVerified[] = "NodeBackupNotVerified", kDegraded[] = "NodeBackupDegraded",
-                      kSetAside[] = "NodeBackupSetAside", kOnlyCopy[] = "NodeBackupOnlyCopy";
+                      kSetAside[] = "NodeBackupSetAside", kOnlyCopy[] = "NodeBackupOnlyCopy",
+                      kOldCode[] = "NodeBackupOldCode";
 }  // namespace fault
 
 }  // namespace skerry::api::estate

@@ -43,6 +43,7 @@ void add_node_backup_causes(const Json& node, Causes& causes) {
                 {fault::kOnlyCopy, "has lost a replicated volume", true},
                 {fault::kFailed, "has no current node backup", true},
                 {fault::kDamaged, "has a damaged node backup", false},
+                {fault::kOldCode, "has an earlier recovery code again", false},
                 {fault::kNotVerified, "cannot verify its node backup", true},
                 {fault::kDegraded, "has its node backup on too few peers", true}};
   const Json faults = node_backup_faults(node);

@@ -45,6 +45,11 @@ Result<std::string> stored_seed(client::Client& client, const std::string& node)
   return base64_decode(json::str(record.value, "seed")).value_or("");
 }
 
+Result<Json> stored_members(client::Client& client, const std::string& node) {
+  const SecretRecord handed = TRY(SecretRecord::read(client, api::estate::holding_secret(node), kHoldingKey));
+  return json::object_or_empty(json::find(handed.value, "members"));
+}
+
 // Neither a recovery code nor an approval transfers the name of a server. That takes the server token.
 Result<SecretRecord> Registrar::record_of(const std::string& node) {
   if (is_dns_subdomain(node)) {

@@ -24,6 +24,8 @@ struct SiteSettings {
 bool is_server_node(const api::Object& node);
 // The key of this node's backups, or empty if the cluster does not have it.
 Result<std::string> stored_seed(client::Client& client, const std::string& node);
+// The members of the backup group for which the node was last enabled, by name.
+Result<Json> stored_members(client::Client& client, const std::string& node);
 
 class Registrar {
  public:

@@ -262,6 +262,8 @@ Status Steward::follow_server() {
     Holding own{value, {}};
     own.set(before->holding().holder);
     if (own.honours(own.holder.deed)) value = own.value;
+    else if (json::integer(value, "revision") < json::integer(before->holding().value, "revision"))
+      value["hasOldCode"] = true;
   }
   const Holding holding = TRY(Holding::from(std::move(value)));
   if (!before && !ledger_.contains("generation") && !own_annotation(api::estate::kCopiedVolumes).empty()) {
@@ -472,6 +474,8 @@ Json Steward::find_faults(const Status& deposited, Keeper& keeper, const Holding
   add(fault::kSetAside, unique_backup_message(ledger_, inventory_.local(), holding));
   if (const Json entries = keeper.set_aside(own_annotation(kDiscardBackup)); !entries.empty())
     add(fault::kSetAside, describe_unique_backup(parts_.node_name, entries.back(), holding));
+  if (json::boolean(holding.value, "hasOldCode"))
+    add(fault::kOldCode, "the datastore was restored. Run `skerry replace enable` again");
   if (!unverified_.empty())
     add(fault::kNotVerified, "it cannot be read back in time from " + join(unverified_, " and "));
   if (deposited && keepers.size() < std::min(kKeepers, holding.members().size() - 1))

@@ -17,9 +17,11 @@ namespace {
 // unreachable, its whole site may be offline and still be copying.
 bool has_lost_its_peers(const api::ObjectPtr& node, std::string_view state, const FindNode& find_node) {
   constexpr std::string_view kKeptBy = "kept by ";
-  if (!state.starts_with(kKeptBy) || !is_available_peer(node)) return false;
+  if (!state.starts_with(kKeptBy)) return false;
+  const bool is_reachable = is_available_peer(node);
   return std::ranges::none_of(split(state.substr(kKeptBy.size()), ','), [&](std::string_view peer) {
-    return is_available_peer(find_node(std::string(trim(peer))));
+    const api::ObjectPtr found = find_node(std::string(trim(peer)));
+    return is_reachable ? is_available_peer(found) : found && found->contains(in_quotes(api::estate::kEnabled));
   });
 }
 

@@ -1,0 +1,43 @@
+#!/usr/bin/env python3
+"""While a node is dead, no change of its backup group takes away the only copy of its volume."""
+from pathlib import Path
+
+from lib import Lan, check, done, own_mounts
+from lib.replacing import backup_causes, run_in, wait_for_copy, wipe, write_replicated_volume
+
+own_mounts()
+lan = Lan()
+server = lan.machine("server").run("server", node=True)
+till, office = lan.agent(server, "--node-label", "role=db", name="till"), lan.agent(server, name="office")
+lan.until("all nodes are ready", lambda: all(map(server.is_ready, [server, till, office])))
+ALL = ("enable", "server", "till", "office", "--every", "200ms")
+code = Path(server.dir, "code")
+server.skerry("replace", *ALL).check_returncode()
+write_replicated_volume(server, till)
+server.skerry("snapshot", "save", "first-code").check_returncode()
+code.write_text(server.skerry("replace", *ALL).stdout)
+configuration = server.must("GET", "/api/v1/nodes/till")["metadata"]["annotations"]["skerry.io/swap"]
+lan.until("a node has the second code", lambda: configuration in Path(till.data, "agent/estate/holding.json").read_text())
+server.stop()
+server.skerry("snapshot", "restore", "first-code").check_returncode()
+server.start()
+lan.until("a snapshot that brings the first code back is reported", lambda: "OldCode" in backup_causes(server))
+lan.until("the remedy is accepted", lambda: server.skerry("replace", *ALL, "--code-file", str(code)).returncode == 0)
+lan.until("and ends the report", lambda: not backup_causes(server))
+lan.until("the pod writes a row", lambda: run_in(till, "db", "echo monday | tee /data/rows; sync"))
+wait_for_copy(till)
+wipe(till)
+
+for argv in ("enable", "server", "office", "--code-file", str(code)), ("disable", "office", "server"), ALL:
+    ended = server.skerry("replace", *argv)
+    check(ended.returncode != 0 and "backup of node till may have the only copy" in ended.stderr, f"{argv} is refused: {ended.stderr}")
+check(server.skerry("replace", *ALL, "--code-file", str(code)).returncode == 0, "with that node and the current code, the group can be changed")
+till.run("agent", "--server", server.url, "--replace", "till", "--replace-code-file", str(code))
+lan.until("a replacement has the data", lambda: "monday" in (run_in(till, "db", "cat /data/rows") or ""))
+lan.until("then a peer can be disabled", lambda: server.skerry("replace", "disable", "office").returncode == 0)
+
+wipe(till)
+server.skerry("replace", "disable", "server", "--force").check_returncode()
+lan.until("after --force, the claim says that it has no copy",
+          lambda: "PeersUnavailable" in str(server.must("GET", "/api/v1/namespaces/default/persistentvolumeclaims/data")))
+done()
