@@ -113,7 +113,7 @@ Result<std::unique_ptr<backup::SnapshotKeeper>> Snapshots::keep_taking(Executor&
   auto remote = TRY(options_.snapshots.open_bucket(clock_));
   return std::make_unique<backup::SnapshotKeeper>(backup::SnapshotKeeper::Parts{
       std::move(settings), folder_, std::move(remote), [this] { return cluster(); }, store, executor,
-      [this](const std::string& kind) { return save(kind); }, std::move(warn)});
+      [this](const std::string& kind) { return save(kind); }, std::move(warn), layout_.server_dir()});
 }
 
 }  // namespace skerry::app

@@ -23,7 +23,12 @@ int64_t unix_seconds(const SnapshotFile* file) {
 SnapshotKeeper::SnapshotKeeper(Parts parts)
     : parts_(std::move(parts)), clock_(parts_.executor.clock()), served_(clock_.now()), sender_(1, clock_, "bucket") {
   if (parts_.settings.here.count == 0) return;
-  look_later(kFirstSnapshotLook);
+  constexpr const char* kBeforeRestart = "the last attempt before the server's restart has failed";
+  const bool has_failed = os::exists(note_of(kSnapshotFailed));
+  if (has_failed) set_fault(kSnapshotFailed, kBeforeRestart);
+  if (parts_.bucket && os::exists(note_of(kSnapshotUploadFailed))) set_fault(kSnapshotUploadFailed, kBeforeRestart);
+  if (has_failed) served_ = WallTime();
+  look_later(has_failed ? std::chrono::minutes(1) : kFirstSnapshotLook);
   if (parts_.bucket) sender_.post([this] { send(); });
 }
 
@@ -46,10 +51,10 @@ void SnapshotKeeper::look_later(std::chrono::nanoseconds at_most) {
 
 void SnapshotKeeper::look() {
   if (const Status done = take_and_prune(); done) {
-    faults_.lock()->erase(kSnapshotFailed);
+    set_fault(kSnapshotFailed, "");
   } else {
     failed(here_, kSnapshotFailed, done.error().message);
-    (*faults_.lock())[kSnapshotFailed] = done.error().message;
+    set_fault(kSnapshotFailed, done.error().message);
   }
 }
 
@@ -82,7 +87,6 @@ void SnapshotKeeper::send() {
   sender_.cancel(retry_);
   if (const Status done = catch_up(); done) {
     pause_ = seconds(0);
-    faults_.lock()->erase(kSnapshotUploadFailed);
   } else {
     const std::string message = "cannot sync snapshots to the bucket: " + done.error().message;
     failed(in_bucket_, kSnapshotUploadFailed, message);
@@ -93,7 +97,7 @@ void SnapshotKeeper::send() {
       newest_at_first_failure_s_ = newest_s;
     }
     if (newest_s != newest_at_first_failure_s_ || clock_.mono() - failing_since_ >= kLongestUploadOutage)
-      (*faults_.lock())[kSnapshotUploadFailed] = message;
+      set_fault(kSnapshotUploadFailed, message);
     pause_ = std::clamp(2 * pause_, seconds(2), kLongestSendPause);
     retry_ = sender_.post_after(pause_, [this] { send(); });
   }
@@ -130,7 +134,16 @@ Status SnapshotKeeper::catch_up() {
   if (!pruned && !pruned.error().is(Reason::kInvalid)) return pruned;
   // A retry would only download it again. The next snapshot takes its place.
   if (!pruned) failed(in_bucket_, kSnapshotUploadFailed, pruned.error().message);
+  if (sent) set_fault(kSnapshotUploadFailed, pruned ? "" : pruned.error().message);
   return sent;
+}
+
+void SnapshotKeeper::set_fault(const char* reason, const std::string& message) {
+  if (message.empty()) {
+    if (faults_.lock()->erase(reason) > 0) (void)os::remove_file(note_of(reason));
+  } else if (faults_.lock()->insert_or_assign(reason, message).second) {
+    (void)os::write_file_atomic(note_of(reason), "", 0600);
+  }
 }
 
 void SnapshotKeeper::failed(Outcomes& where, const char* reason, const std::string& message) {

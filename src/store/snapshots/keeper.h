@@ -1,6 +1,6 @@
 // SnapshotKeeper: what a running server does about snapshots by itself. The one that leads takes them when they are
 // due; each sends what its folder has and the bucket lacks. So a bucket that was away is caught up with, also after a
-// restart, and nothing has to be noted down.
+// restart.
 //
 // Threads: takes on the executor given; sends on one of its own, which has no thread without a bucket.
 #pragma once
@@ -35,6 +35,7 @@ class SnapshotKeeper {
     Executor& executor;  // is stopped before this ends
     std::function<Result<SnapshotFile>(const std::string& kind)> take;
     std::function<void(const char* reason, const std::string& message)> warn;
+    std::string notes_directory;  // It has an empty file for each fault, so that a restart does not hide it.
   };
   explicit SnapshotKeeper(Parts parts);
   ~SnapshotKeeper();
@@ -53,6 +54,8 @@ class SnapshotKeeper {
   Status take_and_prune();
   void send();
   Status catch_up();
+  void set_fault(const char* reason, const std::string& message);  // An empty message ends it.
+  std::string note_of(const char* reason) const { return parts_.notes_directory + "/fault-" + reason; }
   void failed(Outcomes& where, const char* reason, const std::string& message);
 
   const Parts parts_;
