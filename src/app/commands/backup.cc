@@ -11,6 +11,7 @@
 #include "app/commands/usage.h"
 #include "app/config/snapshot_settings.h"
 #include "app/server/backup_wiring.h"
+#include "delivery/fleet/site/site.h"
 #include "kube/kubeconfig/client_config.h"
 #include "lib/archive/tar_reader.h"
 #include "lib/base/random.h"
@@ -74,8 +75,23 @@ class BackupCommand {
   }
 
  private:
+  // A server that has joined a site has no hub settings, so only the cluster knows the site's name.
+  const std::string& schedules_folder() const {
+    if (!schedules_folder_.empty()) return schedules_folder_;
+    schedules_folder_ = own_backup_folder(options_);
+    if (!options_.text("site-name").empty() || !options_.text("hub").empty()) return schedules_folder_;
+    const auto api = api_config();
+    if (!api) return schedules_folder_;
+    const auto status = backup::Cluster(*api, clock_, backup_interrupted)
+                            .ask("GET", backup::core_path("kube-system", "/configmaps/") + fleet::kStatusMap);
+    if (const std::string site = status ? json::str(*status, {"data", "site"}) : ""; is_dns_label(site))
+      if (const auto own = repository_->list(schedules_folder_); own && own->empty())
+        schedules_folder_ = backup::folder_of_backups(site, "");
+    return schedules_folder_;
+  }
+
   std::string folder_of(const std::string& name) const {
-    return backup::StoredBackup::parse(name) ? own_backup_folder(options_) : std::string(kBackupsFolder);
+    return backup::StoredBackup::parse(name) ? schedules_folder() : std::string(kBackupsFolder);
   }
 
   std::string backup_in_bucket(const std::string& name) const {
@@ -194,7 +210,7 @@ class BackupCommand {
 
   Result<std::vector<std::string>> stored_names() const {
     std::vector<std::string> names;
-    for (const std::string& folder : {std::string(kBackupsFolder), own_backup_folder(options_)}) {
+    for (const std::string& folder : {std::string(kBackupsFolder), schedules_folder()}) {
       const std::vector<backup::Repository::Entry> entries = TRY(repository_->list(folder));
       for (const auto& [key, bytes] : entries)
         if (key.ends_with(backup::kSealedTar))
@@ -210,8 +226,7 @@ class BackupCommand {
       for (const Json& schedule : (*cluster)->list("/apis/skerry.io/v1/backupschedules").value_or(Json::array())) {
         const Json& status = json::find(schedule, "status");
         // A schedule that is at work may just have pruned some.
-        if (json::str(status, "folder") != own_backup_folder(options_) || json::str(status, "state") == "BackingUp")
-          continue;
+        if (json::str(status, "folder") != schedules_folder() || json::str(status, "state") == "BackingUp") continue;
         for (const std::string& name : json::strings(json::find(status, "backups"))) listed.push_back(name);
       }
     if (listed.empty()) return listed;
@@ -287,7 +302,7 @@ class BackupCommand {
   Status list() {
     TRY(open());
     std::printf("%-60s %10s\n", "NAME", "SIZE");
-    for (const std::string& folder : {std::string(kBackupsFolder), own_backup_folder(options_)}) {
+    for (const std::string& folder : {std::string(kBackupsFolder), schedules_folder()}) {
       const std::vector<backup::Repository::Entry> entries = TRY(repository_->list(folder));
       std::map<std::string, uint64_t> in_packs;
       for (const auto& [name, bytes] : entries)
@@ -317,6 +332,7 @@ class BackupCommand {
 
   const Options& options_;
   SystemClock clock_;
+  mutable std::string schedules_folder_;
   std::unique_ptr<backup::Repository> repository_;
 };
 

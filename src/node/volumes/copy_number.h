@@ -5,8 +5,8 @@
 
 namespace skerry::agent {
 
-// It is about the time of the last copy, in milliseconds. If the volume was restored or its loss accepted since then, it
-// is the negated time of that.
+// It is about the time of the last copy, in milliseconds. If the volume was restored or its loss accepted since then,
+// it is the negated time of that.
 inline constexpr const char* kCopyNumberAttribute = "trusted.skerry.copy";
 // The number cannot be read.
 inline constexpr int64_t kNoCopyNumber = -1;

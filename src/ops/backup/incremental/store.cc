@@ -15,7 +15,7 @@ namespace skerry::backup {
 namespace {
 
 constexpr std::string_view kRefsSuffix = ".refs", kPackSuffix = ".pack", kMarkSuffix = ".damaged",
-                           kSizesSuffix = ".sizes", kPausedSuffix = ".paused";
+                           kSizesSuffix = ".sizes", kPausedSuffix = ".paused", kReturnSuffix = ".returned";
 // Below this, the requests for an incremental backup would cost about as much as they save.
 constexpr int64_t kSmallestChunkedBackup = 256 << 10;
 constexpr size_t kChunkedAtOnce = 256 << 10;
@@ -48,6 +48,8 @@ bool is_unused_file(const std::string& file, const std::vector<std::string>& del
                     const std::set<std::string>& alive, const std::set<std::string>& needed) {
   for (const std::string_view suffix : {kSizesSuffix, kPausedSuffix})
     if (file.ends_with(suffix)) return !alive.contains(file.substr(0, file.size() - suffix.size()));
+  if (file.ends_with(kReturnSuffix))
+    return std::ranges::count(deleted, file.substr(0, file.size() - kReturnSuffix.size())) > 0;
   const std::string subject = file.ends_with(kMarkSuffix) ? subject_of_mark(file) : file;
   if (!subject.ends_with(kPackSuffix)) return std::ranges::count(deleted, subject) > 0;
   return !alive.contains(backup_of_pack(subject)) && !needed.contains(subject);
@@ -129,6 +131,18 @@ std::string BackupStore::mark_key(const std::string& backup_or_pack) const {
   return chunks_ + backup_or_pack + std::string(kMarkSuffix);
 }
 
+Status BackupStore::note_return(const std::string& newest, const std::string& restored) {
+  const std::string key = chunks_ + newest + std::string(kReturnSuffix);
+  if (restored != newest) return repository_.put_as_is(key, restored);
+  return TRY(has_object(key)) ? repository_.remove(key) : Status();
+}
+
+Result<std::string> BackupStore::returned_to(const std::string& newest) {
+  constexpr uint64_t kLongestName = 1024;
+  Result<std::string> name = repository_.get_range(chunks_ + newest + std::string(kReturnSuffix), 0, kLongestName);
+  return !name && name.error().is(Reason::kNotFound) ? std::string() : name;
+}
+
 Result<BackupStore::Survey> BackupStore::survey() {
   const Sizes files = TRY(list_chunks_folder());
   Survey found;
@@ -144,6 +158,27 @@ Result<bool> BackupStore::has_object(const std::string& key) {
   const auto first = repository_.get_range(key, 0, 1);
   if (!first && !first.error().is(Reason::kNotFound)) return first.error();
   return static_cast<bool>(first);
+}
+
+// After a read has failed: whether the object is to blame, and not the connection. A server that finds its own disk
+// damaged, such as MinIO, breaks the transfer off or reports that it is busy.
+bool BackupStore::is_unreadable(const std::string& key) {
+  constexpr uint64_t kReadAtOnce = 5 << 20;
+  if (!repository_.list(key)) return false;
+  for (uint64_t offset = 0;; offset += kReadAtOnce) {
+    const Result<std::string> range = repository_.get_range(key, offset, kReadAtOnce);
+    if (!range) return repository_.list(key).has_value();
+    if (range->size() < kReadAtOnce) return false;
+  }
+}
+
+Result<bool> BackupStore::lacks_packs(const std::string& name) {
+  const Result<ChunkIndex> index = download_index(repository_, index_key(name));
+  if (!index && index.error().is(Reason::kInvalid)) return false;  // It is a tar.
+  if (!index) return index.error();
+  Sizes present = without_damaged(TRY(list_chunks_folder()));
+  return std::ranges::any_of(index->packs,
+                             [&](const ChunkIndex::Pack& pack) { return present[pack.name] < pack.bytes; });
 }
 
 Result<bool> BackupStore::can_remove(const std::string& name) {
@@ -162,7 +197,9 @@ Status BackupStore::repair_references(const std::string& name, const ChunkIndex&
   PackReferences right{.packs = packs_of_others(name, index)};
   const auto stored = read_references(name + std::string(kRefsSuffix), kLargestReferences);
   if (stored && std::ranges::includes(stored->packs, right.packs)) return {};
-  if (!stored && !stored.error().is(Reason::kNotFound) && !stored.error().is(Reason::kInvalid)) return stored.error();
+  if (!stored && !stored.error().is(Reason::kNotFound) && !stored.error().is(Reason::kInvalid) &&
+      !is_unreadable(references_key(name)))
+    return stored.error();
   if (stored) right.sequence = stored->sequence;
   return repository_.put_as_is(references_key(name), right.encoded());
 }
@@ -176,7 +213,8 @@ Result<ChunkIndex> BackupStore::begin(const std::string& name, PackReferences& o
     if (backup_of_references(file).empty()) continue;
     if (const auto references = read_references(file, bytes))
       earlier[references->sequence] = backup_of_references(file);
-    else if (references.error().is(Reason::kServiceUnavailable)) return references.error();
+    else if (references.error().is(Reason::kServiceUnavailable) && !is_unreadable(chunks_ + file))
+      return references.error();
   }
   own.sequence = earlier.empty() ? 1 : earlier.begin()->first + 1;
   own.begun_s = clock_.now().time_since_epoch() / seconds(1);
@@ -186,7 +224,7 @@ Result<ChunkIndex> BackupStore::begin(const std::string& name, PackReferences& o
     // One that is unfinished, damaged or of another passphrase is passed over.
     const std::string key = std::ranges::count(paused_, candidate) > 0 ? paused_key(candidate) : index_key(candidate);
     auto index = download_index(repository_, key);
-    if (!index && index.error().is(Reason::kServiceUnavailable)) return index.error();
+    if (!index && index.error().is(Reason::kServiceUnavailable) && !is_unreadable(key)) return index.error();
     if (!index) continue;
     // Without them, nodes send all their data, but it is still not uploaded again.
     if (auto sizes = repository_.get(sizes_key(candidate))) (void)index->decode_sizes(std::move(*sizes));

@@ -6,6 +6,7 @@
 //   <folder>chunks/<ns>/<backup>.sizes       the plain sizes of its chunks, which only save traffic (transfer.h)
 //   <folder>chunks/<ns>/<backup>.paused      an index of what it had uploaded when the uplink allowance ended
 //   <folder>chunks/<ns>/<name>.damaged       a mark on a backup or pack that has failed verification (verifier.h)
+//   <folder>chunks/<ns>/<backup>.returned    the name of the backup that a user restored while this one was the newest
 //   <folder>chunks/<ns>/verified-up-to       the last pack of a verification that the uplink allowance has paused
 //
 // A backup exists once its index does, which is written last and deleted first. No index refers to another, so any
@@ -47,11 +48,16 @@ class BackupStore {
   // Deletes the backups, and then the packs that no backup needs.
   Status remove(const std::vector<std::string>& names);
 
+  Status note_return(const std::string& newest, const std::string& restored);
+  Result<std::string> returned_to(const std::string& newest);  // Empty if none is noted.
+
   struct Survey {
     uint64_t bytes = 0;             // Of all packs.
     std::set<std::string> damaged;  // The backups and packs that are marked.
   };
   Result<Survey> survey();
+  // Whether a pack that the backup needs is gone, cut short or marked. It reads only the index.
+  Result<bool> lacks_packs(const std::string& name);
 
  private:
   friend class Verifier;
@@ -63,6 +69,7 @@ class BackupStore {
   std::string references_key(const std::string& name) const;
   Result<Sizes> list_chunks_folder();
   Result<bool> has_object(const std::string& key);
+  bool is_unreadable(const std::string& key);
   Result<PackReferences> read_references(const std::string& file, uint64_t bytes);
   Result<ChunkIndex> begin(const std::string& name, PackReferences& own);
   std::string paused_key(const std::string& name) const;

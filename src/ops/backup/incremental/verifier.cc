@@ -68,16 +68,21 @@ Status Verifier::check_packs(ChunkIndex index, std::string& last_checked) {
     const std::string& name = index.packs[first->pack].name;
     if (backup_of_pack(name) != just_uploaded_ && name > last_checked) by_pack[name] = {first, end};
   }
+  constexpr int kMostUnreadablePacks = 8;
   Status result;
   for (const auto& [name, chunks] : by_pack) {
     const ChunkIndex::Pack& pack = index.packs[chunks.front().pack];
     Status checked = check_allowance();
-    if (checked) checked = check_pack(pack, chunks);
+    if (!checked) return result ? checked : result;
+    checked = check_pack(pack, chunks);
     if (checked) last_checked = name;
     if (checked) continue;
-    if (!checked.error().is(Reason::kInvalid)) return result ? checked : result;
-    mark(pack.name, checked.error());
-    result = std::move(checked);
+    const bool is_damaged = checked.error().is(Reason::kInvalid);
+    // On a bad link, every pack would seem unreadable.
+    if (!is_damaged && (++unreadable_packs_ > kMostUnreadablePacks || !store_.is_unreadable(store_.chunks_ + name)))
+      return result ? checked : result;
+    mark(name, checked.error());
+    if (result || is_damaged) result = std::move(checked);
   }
   return result;
 }

@@ -1,7 +1,8 @@
 // Verifier: reads backups of one namespace from their repository, and authenticates every chunk.
 //
 // It marks damaged packs in the repository, so that the next backup uploads their data again, and it marks the backups
-// that need them. It rewrites lost or damaged refs. It never changes or deletes data.
+// that need them. A pack that the repository cannot return is marked too, but its backups may still be intact.
+// It rewrites lost or damaged refs. It never changes or deletes data.
 //
 // A chunk that several backups share is downloaded once. That takes four bytes of memory for each chunk.
 #pragma once
@@ -42,6 +43,7 @@ class Verifier {
   BackupStore store_;
   const std::function<void(const std::string&)> warn_;
   std::string just_uploaded_;
+  int unreadable_packs_ = 0;
   bool resumes_ = false;
   uint64_t downloaded_bytes_ = 0;
   std::map<std::string, std::vector<uint32_t>> intact_;  // By pack, the sorted offsets of the chunks that have passed.

@@ -187,6 +187,10 @@ class ScheduleController final : public client::AddOn, client::Reconciler {
     MonoTime due{};
     std::string awaited_claim{};  // Its recovery ends the delay.
   };
+  struct Listing {
+    MonoTime time{};
+    std::optional<uint64_t> checked_pack_bytes{};
+  };
   // A bucket that stop() interrupts.
   struct OpenRepository {
     OpenRepository(ScheduleController& controller, Repository& opened) : owner(controller), repository(opened) {
@@ -213,8 +217,8 @@ class ScheduleController final : public client::AddOn, client::Reconciler {
       settings_.is_metered ? settings_.open_allowance(context_.clock) : UplinkAllowance();
   std::atomic<bool> stopping_{false};
   Guarded<std::set<Repository*>> open_repositories_;
-  Guarded<std::map<std::string, Retry>> retries_;    // by the key of a schedule whose last attempt failed
-  Guarded<std::map<std::string, MonoTime>> listed_;  // When each schedule last listed its backups.
+  Guarded<std::map<std::string, Retry>> retries_;   // by the key of a schedule whose last attempt failed
+  Guarded<std::map<std::string, Listing>> listed_;  // When each schedule last listed its backups.
   client::EventRecorder events_;
   StalenessWatch staleness_;
   client::Controller queue_;
@@ -295,7 +299,7 @@ Result<milliseconds> ScheduleController::attend(const api::ObjectPtr& stored) {
   const bool needs_bucket = asks_for_refresh(object) || is_due || !is_idle ||
                             request != status.text("handledRestore") ||
                             time_to_listing(stored->key(), *schedule).count() <= 0;
-  if (needs_bucket) (*listed_.lock())[stored->key()] = context_.clock.mono();
+  if (needs_bucket) (*listed_.lock())[stored->key()].time = context_.clock.mono();
   if (needs_bucket && !attempt(stored, *schedule, status, is_due)) {
     retry.delay = std::clamp(2 * retry.delay, kFirstBackupRetry, kLongestBackupRetry);
     retry.due = context_.clock.mono() + retry.delay;
@@ -330,7 +334,7 @@ bool ScheduleController::has_recovered(const std::string& ns, const std::string&
 milliseconds ScheduleController::time_to_listing(const std::string& key, const Schedule& schedule) {
   if (schedule.is_suspended || allowance_.wait()) return kLongestScheduleWait;
   const MonoTime now = context_.clock.mono();
-  const MonoTime last = listed_.lock()->try_emplace(key, now).first->second;
+  const MonoTime last = listed_.lock()->try_emplace(key, Listing{now}).first->second.time;
   return std::chrono::ceil<milliseconds>(last - now +
                                          (settings_.is_metered ? kMeteredListingInterval : schedule.stale_after));
 }
@@ -376,8 +380,11 @@ Status ScheduleController::attempt(const api::ObjectPtr& stored, const Schedule&
   const std::string request = restore_request_of(stored->json());
   if (!is_urgent_schedule(stored->json()))
     (*repository)->set_allowance(allowance_, /*pauses=*/request == status.text("handledRestore"));
-  return ScheduleRun(backups, status, stored->meta().name, record)
-      .run(schedule, request == status.text("handledRestore") ? "" : request, is_due);
+  status.checked_pack_bytes = (*listed_.lock())[stored->key()].checked_pack_bytes;
+  Status done = ScheduleRun(backups, status, stored->meta().name, record)
+                    .run(schedule, request == status.text("handledRestore") ? "" : request, is_due);
+  (*listed_.lock())[stored->key()].checked_pack_bytes = is_due ? std::nullopt : status.checked_pack_bytes;
+  return done;
 }
 
 }  // namespace

@@ -174,6 +174,13 @@ void NamespaceBackups::note_missing(const std::vector<std::string>& names) {
     if (const auto backup = StoredBackup::parse(name)) highest_missing_ = std::max(highest_missing_, backup->number);
 }
 
+Result<StoredBackup> NamespaceBackups::last_state() {
+  const StoredBackup& newest = *newest_backup(stored_);
+  const std::string name = TRY(store().returned_to(newest.name()));
+  const auto restored = std::ranges::find(stored_, name, &StoredBackup::name);
+  return restored == stored_.end() ? newest : *restored;
+}
+
 bool holds_back_backups(const Json& claim) {
   // Only a mount shows whether the fault has ended, so the holder tries one.
   if (api::volume_data::has_file_system_fault(claim) && !api::volume_data::is_being_restored(claim)) return false;
@@ -264,6 +271,18 @@ Status NamespaceBackups::verify(const std::string& schedule) {
     backup->is_damaged = !damage.empty();
   }
   return {};
+}
+
+Result<std::string> NamespaceBackups::find_lost_packs(const std::string& schedule) {
+  Verifier verifier(store(), options_.tell);
+  for (auto backup = stored_.rbegin(); backup != stored_.rend(); ++backup) {
+    if (backup->schedule != schedule || backup->is_damaged) continue;
+    if (!TRY(store().lacks_packs(backup->name()))) break;
+    const Result<std::string> damage = verifier.find_damage(backup->name());
+    if (!damage) return damage.error().message;
+    backup->is_damaged = !damage->empty();
+  }
+  return std::string();
 }
 
 // Fails unless the backup has each of `claims` that had its data before, or has it now.
@@ -433,7 +452,11 @@ Result<std::string> NamespaceBackups::replace(const StoredBackup& backup, const 
   }
   TRY(delete_users_of(present));
   if (how == Replacement::kOverwrite) TRY(save_last_writes(schedule, present, short_digest(backup.name())));
-  return restore_with(backup, how);
+  std::string summary = TRY(restore_with(backup, how));
+  if (const StoredBackup* newest = newest_backup(stored_))
+    if (const Status noted = store().note_return(newest->name(), backup.name()); !noted)
+      options_.tell("until the next backup, a replacement machine may not restore this one: " + noted.error().message);
+  return summary;
 }
 
 // Returns when the only pods with these claims are those that their node has refused the data, or that have no node.

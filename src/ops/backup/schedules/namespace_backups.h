@@ -41,6 +41,8 @@ class NamespaceBackups {
   void note_missing(const std::vector<std::string>& names);
   const StoredBackups& stored() const { return stored_; }
   Lineage lineage() const { return lineage_of(stored_, origin_, superseded_); }
+  // The backup of the last known state: the newest, or the one that a user has restored since. There must be one.
+  Result<StoredBackup> last_state();
   // The claim that has to be recovered before the next backup, given the one that a user would restore, if any. Fails
   // while copies are unconfirmed.
   Result<UnavailableClaim> unavailable_claim(const StoredBackup* backup);
@@ -49,6 +51,9 @@ class NamespaceBackups {
   // Verifies the backups of `schedule`, or else the one that back_up() has just made, and sets their is_damaged.
   // Damage is reported as a warning, and is no error.
   Status verify(const std::string& schedule = "");
+  // Verifies the newest backups of `schedule` as far as they lack packs, which a listing shows.
+  // Returns why one of those cannot be verified, or an empty text.
+  Result<std::string> find_lost_packs(const std::string& schedule);
   uint64_t pack_bytes() const { return pack_bytes_; }  // At the time of load().
   Status prune(const StoredBackups& expired);
   bool is_interrupted() const { return !cluster_.goes_on(); }

@@ -28,8 +28,10 @@ std::string recovery_remedy(const UnavailableClaim& claim, const StoredBackup& b
          " to that backup too, " + restore_remedy(backup);
 }
 
-// The newest backup that is not known to be damaged, or else the newest. There must be one.
-StoredBackup best_backup(const StoredBackups& stored) {
+// That of the last state, unless it is known to be damaged and another is not. There must be one.
+StoredBackup best_backup(NamespaceBackups& backups) {
+  if (const Result<StoredBackup> last = backups.last_state(); last && !last->is_damaged) return *last;
+  const StoredBackups& stored = backups.stored();
   StoredBackups intact = stored;
   std::erase_if(intact, [](const StoredBackup& backup) { return backup.is_damaged || backup.is_replaced; });
   return intact.empty() ? *newest_backup(stored) : intact.back();
@@ -130,6 +132,7 @@ Status ScheduleRun::run(const Schedule& schedule, const std::string& request, bo
     return fail(schedule_state::kRetrying, "cannot list the backups: " + loaded.error().message);
   if (is_due) expire_missing(schedule);
   report_vanished();
+  if (!is_due && status_.has_checked()) report_lost_packs();
   status_.set_backups(backups_.stored(), name_);
   if (!request.empty()) TRY(handle_request(request));
   TRY(restore_if_blank());
@@ -174,6 +177,14 @@ void ScheduleRun::report_vanished() {
   backups_.note_missing(missing);
 }
 
+void ScheduleRun::report_lost_packs() {
+  if (status_.checked_pack_bytes == backups_.pack_bytes()) return;
+  const Result<std::string> error = backups_.find_lost_packs(name_);
+  if (!error || backups_.is_interrupted()) return;
+  status_.checked_pack_bytes = backups_.pack_bytes();
+  if (!error->empty()) status_.set("verificationError", printable(error->substr(0, kLongestScheduleMessage)));
+}
+
 // They are listed until the schedule has as many backups as it retains.
 void ScheduleRun::expire_missing(const Schedule& schedule) {
   if (status_.text("lostBackup").empty() && status_.number("backupCount") >= static_cast<int64_t>(schedule.keep.count))
@@ -206,7 +217,9 @@ Status ScheduleRun::handle_request(const std::string& request) {
 Status ScheduleRun::restore_if_blank() {
   const Lineage lineage = backups_.lineage();
   if (lineage == Lineage::kCurrent) return {};
-  const StoredBackup newest = *newest_backup(backups_.stored());
+  const Result<StoredBackup> last = backups_.last_state();
+  if (!last) return fail(schedule_state::kRetrying, "cannot read the backups: " + last.error().message);
+  const StoredBackup& newest = *last;
   // The schedule has come with `skerry backup restore`, whose user has chosen the data.
   if (lineage == Lineage::kBlank && status_.text("state").empty() &&
       backups_.has_restored_other_than(newest).value_or(false) && backups_.decline_restore()) {
@@ -214,7 +227,7 @@ Status ScheduleRun::restore_if_blank() {
             newest.name() + " is not restored, because the claims were restored from another backup");
     return {};
   }
-  const std::string remedy = restore_remedy(best_backup(backups_.stored()));
+  const std::string remedy = restore_remedy(best_backup(backups_));
   if (lineage == Lineage::kBlank && newest.is_damaged)
     return fail(schedule_state::kRestoreRequired,
                 remedy + ", or with =none to keep it. The newest backup, " + newest.name() + ", is damaged");
@@ -250,7 +263,7 @@ Status ScheduleRun::restore(const StoredBackup& backup, Replacement how) {
 
 Status ScheduleRun::back_up(const Schedule& schedule) {
   std::optional<StoredBackup> best;
-  if (newest_backup(backups_.stored()) != nullptr) best = best_backup(backups_.stored());
+  if (newest_backup(backups_.stored()) != nullptr) best = best_backup(backups_);
   const auto claim = backups_.unavailable_claim(best ? &*best : nullptr);
   if (!claim) return fail(schedule_state::kRetrying, "the backup failed: " + claim.error().message);
   status_.awaited_claim = claim->name;

@@ -39,6 +39,7 @@ class ScheduleStatus {
   Status publish(const char* state, const std::string& message);
 
   std::string awaited_claim;  // The attempt has failed because this claim lacks its data. It is not stored.
+  std::optional<uint64_t> checked_pack_bytes;  // Their size at the last check for lost ones. It is not stored either.
 
  private:
   Json condition(const char* type, bool holds) const;
@@ -59,6 +60,7 @@ class ScheduleRun {
 
  private:
   void report_vanished();
+  void report_lost_packs();
   void expire_missing(const Schedule& schedule);
   Status handle_request(const std::string& request);
   Status restore_if_blank();

@@ -4,6 +4,7 @@ import atexit
 import os
 import socket
 import subprocess
+from pathlib import Path
 
 import botocore.config
 import botocore.exceptions
@@ -76,5 +77,17 @@ check("FAILED" not in backup("verify") and "FAILED" not in backup("delete", firs
 for name in second, whole:
     backup("delete", name)
 check(not keys(), "nothing is left when all are deleted")
+
+for suffix in ".pack", ".tar.sealed", ".refs":
+    name = backup("create", "default").split()[1]
+    # MinIO keeps a small object at the end of its metadata.
+    file = max((path for key in keys(suffix) if name in key for path in Path(home, "data/shops", key).rglob("*") if path.is_file()), key=os.path.getsize)
+    data = bytearray(file.read_bytes())
+    data[-5] ^= 1
+    file.write_bytes(data)
+    if suffix == ".pack":
+        check("FAILED" in backup("verify"), "MinIO does not return a pack that is damaged on its disk")
+    said = backup("create", "default")
+    check("FAILED" not in said and ": intact" in backup("verify", said.split()[1]), f"the next backup does without such a {suffix}")
 check("read back" in skerry("snapshot", "save", "mine") and keys(".sealed"), "a datastore snapshot is uploaded too")
 done()
