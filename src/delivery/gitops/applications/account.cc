@@ -197,7 +197,8 @@ Status Account::keep_edited_values(Json& wanted, const Json& before) {
   const api::ManagedEntries owners = api::read_managed(live->managed_fields());
   std::vector<std::string> managers;
   for (const api::ManagedEntry& entry : owners)  // Helm, Flux and Argo CD have only applied earlier manifests.
-    if (entry.manager.name.starts_with("kubectl") || !has_replaced_manager({entry}))
+    if (entry.manager.name.starts_with("kubectl") || !has_replaced_manager({entry}) ||
+        (entry.manager.name == api::kBeforeFirstApply && ObjectId::of(wanted).holds_only_values()))
       managers.push_back(entry.manager.name);
   if (std::erase(managers, kRestoredValuesManager) > 0) {
     const Json manifest = wanted;

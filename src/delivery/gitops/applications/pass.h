@@ -183,7 +183,7 @@ class ApplicationPass {
   bool updates_in_place(const Release::Item& hook) const;
   std::string manifest_mark(const Release::Item& item) const;
   Status keep_restored_values(const Json& manifest);
-  bool restores_edits(const Release::Item& item) const;
+  bool restores_edits() const;
   Result<Comparison> compare_keeping_edits(Release::Item item, bool mend);
   Status compare_with_restored_values();
   Result<Json> apply_lasting_hook(const Release::Item& item, const Json& live, bool dry_run);

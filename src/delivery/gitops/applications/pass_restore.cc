@@ -136,7 +136,9 @@ Result<bool> ApplicationPass::yields_to_restore() {
         !status_.contains("healthyRevision"))
       begins_again = !TRY(runs_in_doubt(client, restored, *current_)).empty();
   } else if (restored.adopter.empty()) {
-    begins_again = std::ranges::any_of(namespaces, [&](const auto& ns) { return restored.by_namespace.contains(ns); });
+    begins_again = std::ranges::any_of(restored.by_namespace, [&](const auto& saved) {
+      return namespaces.contains(saved.first) || !saved.second.secret_values.empty();
+    });
     restored.adopter = self_.uid;
     if (!begins_again) TRY(restored.write(client));
   }
@@ -267,7 +269,8 @@ Result<bool> ApplicationPass::awaits_install_decision(RestoredRelease& restored)
 
 Status ApplicationPass::adopt_restored_release(RestoredRelease& restored) {
   client::Client& client = shared_.context.client;
-  TRY(restart_with_restored_secrets(client, account_, restored, *current_));
+  TRY(restores_edits() ? restart_users_of_secrets(client, restored)
+                       : restart_with_restored_secrets(client, account_, restored, *current_));
   if (!restored.merged().was_removed) TRY(note_lost_claims(client, namespaces_with_claims(*current_)));
   continue_record(client, record_, restored, *current_);
   TRY(save());

@@ -26,13 +26,12 @@ Status ApplicationPass::keep_restored_values(const Json& manifest) {
 }
 
 // The release is that of the backup, so without drift repair the former machine would still have the edited values.
-bool ApplicationPass::restores_edits(const Release::Item& item) const {
-  return record_.occasion == "restore" && record_.healthy.empty() && json::str(spec_, "drift") != "Repair" &&
-         item.hooks.empty() && item.id.holds_only_values();
+bool ApplicationPass::restores_edits() const {
+  return record_.occasion == "restore" && record_.healthy.empty() && json::str(spec_, "drift") != "Repair";
 }
 
 Result<Comparison> ApplicationPass::compare_keeping_edits(Release::Item item, bool mend) {
-  if (TRY(account_.get(item.id)).is_null()) return compare_item(item, mend);
+  if (!item.id.holds_only_values() || TRY(account_.get(item.id)).is_null()) return compare_item(item, mend);
   const Json manifest = item.object();
   TRY(keep_restored_values(manifest));
   Json object = manifest;
@@ -47,7 +46,7 @@ Status ApplicationPass::compare_with_restored_values() {
   const std::vector<ReleaseStep> steps = current_steps();
   std::vector<const Release::Item*> written;
   for (const Release::Item& item : current_->items) {
-    if (!item.id.holds_only_values() || restores_edits(item)) continue;
+    if (!item.id.holds_only_values() || (item.hooks.empty() && restores_edits())) continue;
     const auto runs_it = [&](const ReleaseStep& step) { return std::ranges::count(step.items, &item) > 0; };
     if (item.hooks.empty()) {
       // Drift repair would have replaced the values on the former machine too, unless it was a hook there.
@@ -56,7 +55,10 @@ Status ApplicationPass::compare_with_restored_values() {
         written.push_back(&item);
       continue;
     }
-    const Json hook = item.object(), live = TRY(account_.get(item.id));
+    const Result<Json> read = account_.get(item.id);
+    // The hook may not run at all, or an earlier step grants the right.
+    if (!read && read.error().is(Reason::kForbidden)) continue;
+    const Json hook = item.object(), live = TRY(Result<Json>(read));
     if (live.is_null() || is_exempt_from_updates(hook, live)) continue;
     if (is_updated_in_place(item, "upgrade", rules_)) TRY(keep_restored_values(hook));
     else if (std::ranges::any_of(steps, runs_it) && !leaves_existing_hook(hook, live) &&

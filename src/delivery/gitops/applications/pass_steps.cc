@@ -213,7 +213,7 @@ ApplicationPass::Applied ApplicationPass::apply_item(const Release::Item& item) 
   const milliseconds pause = again ? memory_.repairs.left(key, now_) : milliseconds(0);
   const bool mend = !again || (pause.count() == 0 && repairs_drift());
   if (pause.count() > 0) again_in(pause);
-  const Result<Comparison> found = restores_edits(item) ? compare_keeping_edits(item, mend) : compare_item(item, mend);
+  const Result<Comparison> found = restores_edits() ? compare_keeping_edits(item, mend) : compare_item(item, mend);
   if (!found) {
     note_unapplied(item.id);
     const bool is_blocked = awaits_service_address(account_, application_, *current_, item, found.error());

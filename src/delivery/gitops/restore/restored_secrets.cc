@@ -23,14 +23,25 @@ Json values_that_differ(const Json& values, const Json& secret) {
 
 Status write_secret_values(client::Client& client, Json secret, const Json& values) {
   const ObjectId id = ObjectId::of(secret);
-  if (!json::boolean(secret, "immutable")) {
-    TRY(client.patch(api::kSecrets, id.ns, id.name, api::PatchType::kMerge, Json{{"data", values}}));
-    return {};
+  api::Request request;
+  request.gvr = api::kSecrets;
+  request.ns = id.ns;
+  // Git may have changed the values of a hook that is updated in place, so they must not pass for edits unreported.
+  if (annotation_in(secret, kHookRun).find(kManifestMark) != std::string::npos)
+    request.options.field_manager = api::kBeforeFirstApply;
+  if (json::boolean(secret, "immutable")) {
+    secret["data"].update(values);
+    for (const char* key : {"uid", "resourceVersion", "creationTimestamp"}) secret["metadata"].erase(key);
+    TRY(client.remove(api::kSecrets, id.ns, id.name));
+    request.verb = api::Verb::kCreate;
+    request.body = std::move(secret);
+  } else {
+    request.verb = api::Verb::kPatch;
+    request.name = id.name;
+    request.patch_type = api::PatchType::kMerge;
+    request.body = Json{{"data", values}};
   }
-  secret["data"].update(values);
-  for (const char* key : {"uid", "resourceVersion", "creationTimestamp"}) secret["metadata"].erase(key);
-  TRY(client.remove(api::kSecrets, id.ns, id.name));
-  TRY(client.create(api::kSecrets, id.ns, std::move(secret)));
+  TRY(client.send(std::move(request)));
   return {};
 }
 

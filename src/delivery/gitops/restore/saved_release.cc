@@ -208,8 +208,9 @@ std::set<std::string> namespaces_with_state(const Release& release) {
   std::set<std::string> namespaces;
   const bool has_chart = release.has_chart_files();
   for (const Release::Item& item : release.items) {
-    // A Secret from Git is no reason to wait, and its Application may create those that the restore needs.
-    if (item.id.ns.empty() || (item.id.is("", "Secret") && !has_chart)) continue;
+    // A Secret from Git is no reason to wait, and its Application may create those that the restore needs. A hook
+    // keeps what programs write into it.
+    if (item.id.ns.empty() || (item.id.is("", "Secret") && !has_chart && item.hooks.empty())) continue;
     if (has_backed_up_state(item.id) || is_operator_kind(item.id)) namespaces.insert(item.id.ns);
   }
   return namespaces;

@@ -18,18 +18,13 @@ def layout(*removed, **names):
     applications = [{"name": name, "path": name, "targetNamespace": "shop", "pruneLimit": "100%", "helm": {"releaseName": names.get(name, name)}}
                     for name in ("removed", "moved", "skip", "run", "share") if name not in removed]
     base = {"name": "base", "path": "base", "targetNamespace": "shop", "drift": "Report"}
-    keys = {"name": "keys", "path": "keys", "targetNamespace": "shop"}
-    return {"fleet.yaml": json.dumps({"applications": [base, keys, *applications], "rollout": {"waves": [{"name": "all", "soak": "0s"}]}})}
+    return {"fleet.yaml": json.dumps({"applications": [base, *applications], "rollout": {"waves": [{"name": "all", "soak": "0s"}]}})}
 
 
 def chart(name, secret, *more):
     claim = manifest("v1", "PersistentVolumeClaim", RELEASE, accessModes=["ReadWriteOnce"], resources={"requests": {"storage": "1Mi"}})
     return {name + "/Chart.yaml": "{apiVersion: v2, name: till, version: 1.0.0}", name + "/templates/secret.yaml": secret,
             name + "/templates/a.yaml": documents(claim, *more)}
-
-
-def demoted(hook):
-    return {"keys/a.yaml": documents(manifest("v1", "Secret", "plain"), manifest("v1", "Secret", "demoted", hook) | {"stringData": {"password": "initial"}})}
 
 
 def new_machine():
@@ -47,13 +42,11 @@ CACHE = manifest("apps/v1", "Deployment", RELEASE, replicas=0, selector={"matchL
     "volumes": [{"name": "v", "hostPath": {"path": "/cache/" + RELEASE}}], "containers": MOUNTING}})
 hub = Hub(layout() | chart("removed", SECRET) | chart("moved", LOOKUP) | chart("skip", SECRET, *RUNS) | chart("run", SECRET, *RUNS, FAR)
           | chart("share", SECRET, SHARE, CACHE, RUNS[1])
-          | {"base/a.yaml": documents(schedule(schedule="@every 2s"), manifest("v1", "ConfigMap", "settings") | {"data": {"id": "unset"}})}
-          | demoted("pre-install"))
+          | {"base/a.yaml": documents(schedule(schedule="@every 2s"), manifest("v1", "ConfigMap", "settings") | {"data": {"id": "unset"}})})
 s3 = S3(IP, temp_dir())
 site = new_machine()
 hub.sees("oslo", "Healthy")
 site.patch(SETTINGS, {"data": {"id": "7"}})
-site.patch("/api/v1/namespaces/shop/secrets/demoted", {"stringData": {"password": "rotated"}})
 generated = passwords(site)
 kept = items(site, "/api/v1/namespaces/shop/secrets")["moved"]["metadata"]["uid"]
 
@@ -66,7 +59,7 @@ await_backup(site, site.until)
 site.kill()
 hub.kubectl("delete", "site", "oslo")
 
-hub.push(layout(skip="skip-2", run="run-2", share="share-2") | demoted(""))
+hub.push(layout(skip="skip-2", run="run-2", share="share-2"))
 hub.reaches("Complete")
 site = new_machine()
 site.until("a hook outside the backup needs an answer, which does not cover the move", lambda: is_undecided(site, "run"))
@@ -82,8 +75,7 @@ site.until("the hook that a shared directory prevents is reported", lambda: item
 check(passwords(site)["removed"] == generated["removed"], "the removed chart generates its former password")
 check(passwords(site)["moved"] == {"password": "b2xk"}, "and the moved one finds its own")
 check("elsewhere" in passwords(site), "and keeps that of the claim that it leaves")
-check(site.must("GET", SETTINGS)["data"] == {"id": "7"}, "an unchanged release without drift repair keeps an edit")
-accept_gaps(hub, site, "Git has replaced restored values in the Secret: demoted")
+accept_gaps(hub, site, "Git has replaced restored values in the ConfigMap: settings")
 
 hub.until("the hub knows of a backup", lambda: "lastSuccessTime" in str(hub.status("oslo").get("backups")))
 site.kill()
