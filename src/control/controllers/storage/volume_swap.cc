@@ -38,6 +38,14 @@ bool is_staging_filled(const api::storage::Claim& staging) {
   return staging.phase == "Bound" && !annotation(staging.object->json(), volume_data::kRestoredFrom).empty();
 }
 
+bool is_reported_on(const std::string& volume, const std::string& host, const std::vector<api::ObjectPtr>& nodes) {
+  return std::ranges::any_of(nodes, [&](const api::ObjectPtr& node) {
+    return std::ranges::any_of(volume_generation::saved_on(node->json()), [&](const auto& saved) {
+      return saved.name == volume && (saved.node.empty() ? node->meta().name : saved.node) == host;
+    });
+  });
+}
+
 Status delete_exactly(client::Client& client, const api::Gvr& gvr, const api::Meta& meta) {
   api::Options same;
   same.precondition_uid = meta.uid;
@@ -155,6 +163,8 @@ Status VolumeSwap::prepare_return(const Claim& claim, const Json& old) {
   if (known) {
     volume = TRY(returning_volume((*known)->json(), claim.object->json()));
   } else {
+    if (!is_reported_on(name, host, cache(api::kNodes).all()))
+      return Error(Reason::kInvalid, "no node reports a volume " + name + " on node " + host);
     const api::ObjectPtr node = TRY(client().get(api::kNodes, "", host));
     const api::ObjectPtr of_class = TRY(client().get(api::storage::kClasses, "", claim.terms.storage_class));
     volume = TRY(rebuilt_volume(name, claim.object->json(), of_class->json(), node->json(),

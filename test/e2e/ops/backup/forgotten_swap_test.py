@@ -78,6 +78,8 @@ for name in NAMES:
     remedies.append(re.findall("`kubectl (.*?)`", until("its claim says why", lambda name=name: warning(name))))
 check("newer volume" in sh(SKERRY, "status", "--timeout", "30s", *s.own, check=False).stdout, "skerry status reports it")
 
+s.kubectl(*shlex.split(remedies[0][0].replace(new[NAMES[0]], new[NAMES[0]][:-1])))
+until("a mistyped volume is refused", lambda: s.told(NAMES[0], "FailedBinding", "no node reports a volume"))
 for _, keep_older in remedies:
     s.kubectl(*shlex.split(keep_older))
 check(rows("old") == {"old"} and not any(map(warning, NAMES)), "one printed command continues with the older data")
