@@ -2,6 +2,7 @@
 import re
 import shlex
 import shutil
+import subprocess
 import time
 from collections.abc import Callable
 from pathlib import Path
@@ -44,7 +45,11 @@ def restore_snapshot(shop: Shop, machine: Machine) -> None:
 
 def create_backup(shop: Shop) -> bool:
     before, orders = set(shop.bucket.names(".tar.sealed")), shop.orders.read() & shop.orders.owed
-    if not shop.ready_server() or not shop.succeeds(shop.backup("create", "default", "--timeout", "30s")):
+
+    def attempt() -> subprocess.CompletedProcess[str] | None:
+        ended = shop.backup("create", "default", "--timeout", "30s")
+        return None if shop.has_schedule and "try again when that is done" in ended.stdout else ended
+    if not shop.ready_server() or not (ended := shop.wait(attempt)) or not shop.succeeds(ended):
         return False
     shop.backup_name = Path(max(name for name in set(shop.bucket.names(".tar.sealed")) - before if "backups/" in name)).name.removesuffix(".tar.sealed")
     shop.in_backup = orders

@@ -45,8 +45,10 @@ Status check_group_change(client::Client& client, const GroupChange& change,
   for (const auto& member : members.items()) {
     const std::string& name = member.key();
     const bool is_named = std::ranges::count(change.nodes, name) > 0;
-    if (is_named &&
-        (change.code.empty() || json::str(member.value(), "key") == recovery_key(seed_of(change.code, name))))
+    // Disabling only that node is how a user gives its backup up.
+    const bool disables = change.code.empty();
+    if (is_named && (disables ? change.nodes.size() == 1
+                              : json::str(member.value(), "key") == recovery_key(seed_of(change.code, name))))
       continue;
     if (!has_replicated_volume(volumes, name)) continue;
     const auto stored = client.get(api::kNodes, "", name);
@@ -54,7 +56,7 @@ Status check_group_change(client::Client& client, const GroupChange& change,
     const Json node = (*stored)->json();
     if (json::str(node, {"metadata", "annotations", api::estate::kEnabled}).empty()) continue;
     // A node that is running carries its backup over to a new code.
-    if ((!is_named && lacks_data_of_its_backup(node)) ||
+    if (((!is_named || disables) && lacks_data_of_its_backup(node)) ||
         json::str(api::find_condition(node, "Ready"), "status") == "Unknown" || !responds(name))
       return endangered_backup(name, change);
   }

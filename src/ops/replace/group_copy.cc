@@ -169,6 +169,9 @@ Status GroupCopy::copy() {
 Status GroupCopy::check_pods_are_whole(const Json& manifest_parts) const {
   for (const auto& [key, why] : unreadable_) {
     const std::string claim = json::str(manifest_parts, {key, "claim"});
+    // A restore has given that claim a fresh volume, and no pod has both.
+    if (std::ranges::any_of(volumes_, [&](const auto& one) { return json::str(one.second.about, "claim") == claim; }))
+      continue;
     for (const auto& [other, volume] : volumes_)
       if (!claim.empty() && parts_.access.share_pod(parts_.ns, claim, json::str(volume.about, "claim")))
         return internal_error("claim " + claim + ": " + why);

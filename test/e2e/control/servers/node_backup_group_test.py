@@ -28,7 +28,7 @@ lan.until("the pod writes a row", lambda: run_in(till, "db", "echo monday | tee 
 wait_for_copy(till)
 wipe(till)
 
-for argv in ("enable", "server", "office", "--code-file", str(code)), ("disable", "office", "server"), ALL:
+for argv in ("enable", "server", "office", "--code-file", str(code)), ("disable", "office", "server"), ("disable", "till", "office"), ALL:
     ended = server.skerry("replace", *argv)
     check(ended.returncode != 0 and "backup of node till may have the only copy" in ended.stderr, f"{argv} is refused: {ended.stderr}")
 check(server.skerry("replace", *ALL, "--code-file", str(code)).returncode == 0, "with that node and the current code, the group can be changed")
