@@ -66,6 +66,7 @@ spec:
               damagedBackups: {type: array, items: {type: string}, description: The backups that have failed verification.}
               missingBackups: {type: array, items: {type: string}, description: The backups that are gone although the schedule has not pruned them.}
               lostBackup: {type: string, description: "The newest or last verified backup, if it is gone and no new one has been verified."}
+              unreachableSince: {type: string, description: Since when the backups cannot be listed.}
               deferred: {type: string, description: Why a backup that is due waits for the uplink.}
               claimsLeftOut: {type: array, items: {type: string}, description: The claims whose data the last backup does not contain.}
               restoredFrom: {type: string, description: The backup that the schedule restored last.}

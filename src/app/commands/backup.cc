@@ -102,6 +102,16 @@ class BackupCommand {
     return {*repository_, clock_, folder_of(name), backup::namespace_of_backup(name)};
   }
 
+  // Their folders by their names. A cluster that replaces a lost one has another ID.
+  std::map<std::string, std::string> backups_of_other_clusters() const {
+    std::map<std::string, std::string> folders;
+    for (const auto& [key, bytes] : repository_->list("clusters/").value_or(std::vector<backup::Repository::Entry>()))
+      if (const size_t at = key.rfind('/') + 1;
+          key.ends_with(backup::kSealedTar) && !key.starts_with(schedules_folder()))
+        folders[key.substr(at, key.size() - at - backup::kSealedTar.size())] = key.substr(0, at);
+    return folders;
+  }
+
   Error no_such_backup(const std::string& name) const {
     return Error(Reason::kNotFound, "there is no backup " + name + " in the " + repository_->kind() +
                                         ". Run `skerry backup list` for the names");
@@ -118,7 +128,11 @@ class BackupCommand {
   Result<archive::Source> read(const std::string& name) {
     if (!is_backup_file(name)) {
       TRY(open());
-      return store_of(name).get(name);
+      Result<archive::Source> own = store_of(name).get(name);
+      if (own || !own.error().is(Reason::kNotFound) || !repository_->list(backup_in_bucket(name))) return own;
+      const std::string folder = backups_of_other_clusters()[name];
+      if (folder.empty()) return no_such_backup(name);
+      return backup::BackupStore(*repository_, clock_, folder, backup::namespace_of_backup(name)).get(name);
     }
     if (is_plain_tar(name))
       return Error(
@@ -295,6 +309,8 @@ class BackupCommand {
     archive::Source tar = TRY(read(name));
     const auto cluster = TRY(connect());
     const std::string told = TRY(backup::restore_backup(*cluster, chosen, std::move(tar)));
+    if (chosen.replaces_volumes && chosen.ns.empty() && !is_backup_file(name))
+      (void)store_of(name).note_return(name, name);  // It undoes a schedule's return to an older one.
     std::printf("restored %s\n", told.c_str());
     return {};
   }
@@ -304,6 +320,9 @@ class BackupCommand {
     std::printf("%-60s %10s\n", "NAME", "SIZE");
     for (const std::string& folder : {std::string(kBackupsFolder), schedules_folder()}) {
       const std::vector<backup::Repository::Entry> entries = TRY(repository_->list(folder));
+      if (entries.empty() && folder.starts_with("clusters/"))
+        for (const auto& [name, other] : backups_of_other_clusters())
+          std::fprintf(stderr, "Another cluster has made %s in %s\n", name.c_str(), other.c_str());
       std::map<std::string, uint64_t> in_packs;
       for (const auto& [name, bytes] : entries)
         in_packs[backup::backup_of_pack(name.substr(name.rfind('/') + 1))] += bytes;

@@ -220,11 +220,14 @@ Result<ChunkIndex> BackupStore::begin(const std::string& name, PackReferences& o
   own.begun_s = clock_.now().time_since_epoch() / seconds(1);
   ChunkIndex base;
   std::string base_key;
+  bool has_passed_unreadable = false;  // Several suggest a bad link, over which all data would be uploaded again.
   for (const auto& [sequence, candidate] : earlier) {
     // One that is unfinished, damaged or of another passphrase is passed over.
     const std::string key = std::ranges::count(paused_, candidate) > 0 ? paused_key(candidate) : index_key(candidate);
     auto index = download_index(repository_, key);
-    if (!index && index.error().is(Reason::kServiceUnavailable) && !is_unreadable(key)) return index.error();
+    if (!index && index.error().is(Reason::kServiceUnavailable) &&
+        (std::exchange(has_passed_unreadable, true) || !is_unreadable(key)))
+      return index.error();
     if (!index) continue;
     // Without them, nodes send all their data, but it is still not uploaded again.
     if (auto sizes = repository_.get(sizes_key(candidate))) (void)index->decode_sizes(std::move(*sizes));

@@ -7,7 +7,7 @@
 //   <folder>chunks/<ns>/<backup>.paused      an index of what it had uploaded when the uplink allowance ended
 //   <folder>chunks/<ns>/<name>.damaged       a mark on a backup or pack that has failed verification (verifier.h)
 //   <folder>chunks/<ns>/<backup>.returned    the name of the backup that a user restored while this one was the newest
-//   <folder>chunks/<ns>/verified-up-to       the last pack of a verification that the uplink allowance has paused
+//   <folder>chunks/<ns>/verified-up-to       the range of packs that is left of a paused verification
 //
 // A backup exists once its index does, which is written last and deleted first. No index refers to another, so any
 // backup can be deleted. A pack is deleted when its own backup has no refs and no other refs name it.

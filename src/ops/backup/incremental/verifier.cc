@@ -1,6 +1,7 @@
 #include "ops/backup/incremental/verifier.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "ops/backup/incremental/packs.h"
 
@@ -23,6 +24,7 @@ Result<std::string> Verifier::find_damage(const std::string& name) {
 }
 
 Status Verifier::check_backup(const std::string& name) {
+  const bool resumes = std::exchange(resumes_, false);
   TRY(check_allowance());
   const archive::Source stored = TRY(store_.repository_.get(store_.index_key(name)));
   archive::Portions text([&] { return stored(); });
@@ -33,8 +35,8 @@ Status Verifier::check_backup(const std::string& name) {
   ChunkIndex index = TRY(ChunkIndex::decode(text));
   if (const Status repaired = store_.repair_references(name, index); !repaired)
     warn_("cannot repair the list of the packs that " + name + " needs: " + repaired.error().message);
-  std::string none;
-  return resumes_ && name == just_uploaded_ ? check_resumably(std::move(index)) : check_packs(std::move(index), none);
+  PackRange all;
+  return resumes ? check_resumably(std::move(index)) : check_packs(std::move(index), all);
 }
 
 Status Verifier::check_allowance() const {
@@ -43,19 +45,23 @@ Status Verifier::check_allowance() const {
 }
 
 Status Verifier::check_resumably(ChunkIndex index) {
-  constexpr uint64_t kLongestPackName = 1024;
+  constexpr uint64_t kLongestRange = 2048;
   const std::string key = store_.chunks_ + "verified-up-to";
-  const Result<std::string> stored = store_.repository_.get_range(key, 0, kLongestPackName);
-  std::string last_checked = stored && !backup_of_pack(*stored).empty() ? *stored : "";
-  Status checked = check_packs(std::move(index), last_checked);
-  if (!checked && checked.error().is(Reason::kTooManyRequests)) TRY(store_.repository_.put_as_is(key, last_checked));
+  const Result<std::string> stored = store_.repository_.get_range(key, 0, kLongestRange);
+  const std::string text = stored.value_or("");
+  PackRange range{text.substr(0, text.find(' ')), text.substr(text.find(' ') + 1)};
+  if (backup_of_pack(range.after).empty() || backup_of_pack(range.last).empty() || range.after >= range.last)
+    range = {};
+  Status checked = check_packs(std::move(index), range);
+  if (!checked && checked.error().is(Reason::kTooManyRequests))
+    TRY(store_.repository_.put_as_is(key, range.after + " " + range.last));
   if (checked && (stored || !stored.error().is(Reason::kNotFound))) TRY(store_.repository_.remove(key));
   return checked;
 }
 
-// Checks those after `last_checked` in the order of their names. It continues after a damaged pack, so that one more
+// Checks them in the order of their names, and narrows the range. It continues after a damaged pack, so that one more
 // backup replaces all of them.
-Status Verifier::check_packs(ChunkIndex index, std::string& last_checked) {
+Status Verifier::check_packs(ChunkIndex index, PackRange& range) {
   std::erase_if(index.chunks, [&](const ChunkIndex::Chunk& chunk) {
     return std::ranges::binary_search(intact_[index.packs[chunk.pack].name], chunk.offset);
   });
@@ -66,8 +72,10 @@ Status Verifier::check_packs(ChunkIndex index, std::string& last_checked) {
   for (auto first = index.chunks.begin(), end = first; first != index.chunks.end(); first = end) {
     end = std::ranges::upper_bound(index.chunks, first->pack, {}, &ChunkIndex::Chunk::pack);
     const std::string& name = index.packs[first->pack].name;
-    if (backup_of_pack(name) != just_uploaded_ && name > last_checked) by_pack[name] = {first, end};
+    if (backup_of_pack(name) != just_uploaded_ && name > range.after && (range.last.empty() || name <= range.last))
+      by_pack[name] = {first, end};
   }
+  if (!by_pack.empty()) range.last = by_pack.rbegin()->first;
   constexpr int kMostUnreadablePacks = 8;
   Status result;
   for (const auto& [name, chunks] : by_pack) {
@@ -75,14 +83,14 @@ Status Verifier::check_packs(ChunkIndex index, std::string& last_checked) {
     Status checked = check_allowance();
     if (!checked) return result ? checked : result;
     checked = check_pack(pack, chunks);
-    if (checked) last_checked = name;
+    if (checked) range.after = name;
     if (checked) continue;
     const bool is_damaged = checked.error().is(Reason::kInvalid);
     // On a bad link, every pack would seem unreadable.
     if (!is_damaged && (++unreadable_packs_ > kMostUnreadablePacks || !store_.is_unreadable(store_.chunks_ + name)))
       return result ? checked : result;
     mark(name, checked.error());
-    if (result || is_damaged) result = std::move(checked);
+    result = Error(Reason::kInvalid, checked.error().message);
   }
   return result;
 }

@@ -1,7 +1,7 @@
 // Verifier: reads backups of one namespace from their repository, and authenticates every chunk.
 //
 // It marks damaged packs in the repository, so that the next backup uploads their data again, and it marks the backups
-// that need them. A pack that the repository cannot return is marked too, but its backups may still be intact.
+// that need them. A pack that the repository cannot return counts as damaged.
 // It rewrites lost or damaged refs. It never changes or deletes data.
 //
 // A chunk that several backups share is downloaded once. That takes four bytes of memory for each chunk.
@@ -25,17 +25,20 @@ class Verifier {
 
   // The backup has just been uploaded and read back, so only what it shares with earlier ones has to be read.
   void skip_upload_of(const std::string& name) { just_uploaded_ = name; }
-  // Its verification continues where that of the previous upload was paused. Of the packs before that, it can need only
-  // chunks that the previous one needed.
+  // The next backup to be verified is the newest, and continues where that of an earlier one was paused. Of the packs
+  // before that, it can need only chunks that the earlier one needed. Later uploads have been read back.
   void resume_paused() { resumes_ = true; }
   // Returns why the backup cannot be restored, or an empty text if it can. After an error, that is unknown.
   // NotFound means that there is no such backup, and TooManyRequests that Repository::upload_pause() has stopped it.
   Result<std::string> find_damage(const std::string& name);
 
  private:
+  struct PackRange {
+    std::string after{}, last{};  // Names. Without `last`, it has no end.
+  };
   Status check_backup(const std::string& name);
   Status check_resumably(ChunkIndex index);
-  Status check_packs(ChunkIndex index, std::string& last_checked);
+  Status check_packs(ChunkIndex index, PackRange& range);
   Status check_allowance() const;
   Status check_pack(const ChunkIndex::Pack& pack, std::span<const ChunkIndex::Chunk> chunks);
   void mark(const std::string& backup_or_pack, const Error& damage);

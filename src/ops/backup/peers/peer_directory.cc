@@ -50,8 +50,12 @@ Result<std::string> run_peer_operation(const std::string& root, const http::Quer
 
 }  // namespace
 
-std::string serve_peer_directory(const std::string& root, const http::Query& query, std::string_view body) {
-  const Result<std::string> result = run_peer_operation(root, query, body);
+std::string PeerDirectory::serve(const http::Query& query, std::string_view body) {
+  constexpr int kMostRunning = 3;  // A disk that hangs must not take all four threads of the kubelet API.
+  const Result<std::string> result = ++running_ <= kMostRunning
+                                         ? run_peer_operation(root_, query, body)
+                                         : Error(Reason::kServiceUnavailable, root_ + " is busy or hangs");
+  --running_;
   return result ? std::string(kPeerSuccess) + *result : json::dump(api::status_json(result.error()));
 }
 

@@ -13,6 +13,7 @@
 // is kPeerSuccess, which the result follows, or a Status object.
 #pragma once
 
+#include <atomic>
 #include <string>
 #include <string_view>
 
@@ -24,7 +25,15 @@ inline constexpr char kPeerDirectoryPath[] = "/backup-directory";
 inline constexpr std::string_view kPeerSuccess = "ok\n";
 inline constexpr size_t kLargestPeerPart = 1 << 20;
 
-// Returns the body of the response. Thread-safe.
-std::string serve_peer_directory(const std::string& root, const http::Query& query, std::string_view body);
+class PeerDirectory {
+ public:
+  explicit PeerDirectory(std::string root) : root_(std::move(root)) {}
+  // Returns the body of the response. Thread-safe.
+  std::string serve(const http::Query& query, std::string_view body);
+
+ private:
+  const std::string root_;
+  std::atomic<int> running_{0};
+};
 
 }  // namespace skerry::backup

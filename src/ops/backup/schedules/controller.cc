@@ -133,6 +133,8 @@ class StalenessWatch final : client::Reconciler {
     const auto schedule = Schedule::parse(object);
     const WallTime now = context_.clock.now();
     auto due = schedule ? schedule->due(stored->meta().uid, now) : std::nullopt;
+    if (const auto since = parse_rfc3339(json::str(object, {"status", "unreachableSince"})); due && since)
+      due = std::min(*due, *since);
     if (due && settings_.is_metered && !is_urgent_schedule(object)) due = settings_.next_off_peak(*due);
     const bool is_stale = due && now >= *due + schedule->stale_after;
     if (is_stale != json::boolean(object, {"status", "stale"})) {

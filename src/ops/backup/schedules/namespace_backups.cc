@@ -178,7 +178,9 @@ Result<StoredBackup> NamespaceBackups::last_state() {
   const StoredBackup& newest = *newest_backup(stored_);
   const std::string name = TRY(store().returned_to(newest.name()));
   const auto restored = std::ranges::find(stored_, name, &StoredBackup::name);
-  return restored == stored_.end() ? newest : *restored;
+  if (name.empty()) return newest;
+  if (restored == stored_.end()) return Error(Reason::kInvalid, "the backup that a user has restored last is missing");
+  return *restored;
 }
 
 bool holds_back_backups(const Json& claim) {
@@ -254,13 +256,14 @@ Status NamespaceBackups::verify(const std::string& schedule) {
   Verifier verifier(store(), options_.tell);
   if (!uploaded_.empty()) verifier.skip_upload_of(uploaded_);
   if (!schedule.empty()) verifier.resume_paused();
-  bool is_newest = true;
+  StoredBackup* newest = nullptr;
+  bool has_damage = false;
   for (auto backup = stored_.rbegin(); backup != stored_.rend(); ++backup) {
     if (backup->name() != uploaded_ && backup->schedule != schedule) continue;
     const auto found = verifier.find_damage(backup->name());
     // An older backup that cannot be read, for example in an archive tier, must not block retention.
-    if (!found && is_newest) return found.error();
-    is_newest = false;
+    if (!found && newest == nullptr) return found.error();
+    if (newest == nullptr) newest = &*backup;
     TRY(cluster_.goes_on());
     if (!found) {
       options_.tell("cannot verify " + backup->name() + ": " + found.error().message);
@@ -269,7 +272,11 @@ Status NamespaceBackups::verify(const std::string& schedule) {
     const std::string& damage = *found;
     if (!damage.empty() && !backup->is_damaged) options_.tell(backup->name() + " failed verification: " + damage);
     backup->is_damaged = !damage.empty();
+    has_damage = has_damage || backup->is_damaged;
   }
+  // The damage may be in a pack that the newest has skipped, because it had passed before a pause.
+  if (has_damage && !newest->is_damaged && TRY(store().lacks_packs(newest->name())))
+    newest->is_damaged = !TRY(verifier.find_damage(newest->name())).empty();
   return {};
 }
 

@@ -128,8 +128,11 @@ Status ScheduleStatus::publish(const char* state, const std::string& message) {
 }
 
 Status ScheduleRun::run(const Schedule& schedule, const std::string& request, bool is_due) {
-  if (const Status loaded = backups_.load(status_.list("damagedBackups")); !loaded)
+  if (const Status loaded = backups_.load(status_.list("damagedBackups")); !loaded) {
+    if (status_.text("unreachableSince").empty()) status_.set("unreachableSince", format_rfc3339(backups_.now()));
     return fail(schedule_state::kRetrying, "cannot list the backups: " + loaded.error().message);
+  }
+  status_.set("unreachableSince", "");
   if (is_due) expire_missing(schedule);
   report_vanished();
   if (!is_due && status_.has_checked()) report_lost_packs();
@@ -218,7 +221,10 @@ Status ScheduleRun::restore_if_blank() {
   const Lineage lineage = backups_.lineage();
   if (lineage == Lineage::kCurrent) return {};
   const Result<StoredBackup> last = backups_.last_state();
-  if (!last) return fail(schedule_state::kRetrying, "cannot read the backups: " + last.error().message);
+  if (!last)
+    return fail(schedule_state::kRestoreRequired,
+                restore_remedy(best_backup(backups_)) +
+                    ". It is unknown which backup has the last state: " + last.error().message);
   const StoredBackup& newest = *last;
   // The schedule has come with `skerry backup restore`, whose user has chosen the data.
   if (lineage == Lineage::kBlank && status_.text("state").empty() &&
@@ -295,7 +301,8 @@ Status ScheduleRun::back_up(const Schedule& schedule) {
 // Backups that only wait for a verification must not keep the repository full.
 void ScheduleRun::free_space(const Schedule& schedule) {
   const VerificationPlan before = plan(schedule);
-  if (before.prunable().size() < before.expired().size() && !before.backups.back().is_damaged) verify();
+  const size_t prunable = status_.text("verificationError").empty() ? before.prunable().size() : 0;
+  if (prunable < before.expired().size() && !before.backups.back().is_damaged) verify();
   prune(schedule);
 }
 

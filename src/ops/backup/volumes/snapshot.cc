@@ -74,7 +74,7 @@ Status SnapshotWriter::prepare() {
 Result<bool> SnapshotWriter::prepare_image() {
   image_ = TRY(open_checked(source_.image, O_RDONLY));
   target_ = TRY(open_checked(directory_ + kSnapshotImage, O_RDWR | O_CREAT));
-  if (::fstat(image_.get(), &image_before_) != 0 || (root_ && ::syncfs(root_.get()) != 0))
+  if (::fstat(image_.get(), &image_before_) != 0 || (root_ && flush_source(root_.get()) != 0))
     return errno_error("flush the volume", errno);
   if (reflink_file(image_.get(), target_.get())) {
     if (root_ && ::ftruncate(target_.get(), 0) != 0) return errno_error("truncate the snapshot", errno);

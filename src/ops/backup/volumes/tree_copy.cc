@@ -136,10 +136,12 @@ Status update_file(int from, int to, const BeforeWrite& before_write) {
   return {};
 }
 
+int flush_source(int root) { return ::syncfs(root) == 0 ? 0 : ::syncfs(root); }
+
 // A write through a mapping changes the ctime only if its page was clean, so all pages are cleaned first.
 Status TreeCopy::prepare(int64_t settled_before) {
   const os::Fd root = reopen_for_reading(source_);
-  TRY(checked_call(root ? ::syncfs(root.get()) : -1, "flush the volume"));
+  TRY(checked_call(root ? flush_source(root.get()) : -1, "flush the volume"));
   return pass(settled_before);
 }
 

@@ -27,6 +27,9 @@ bool reflink_file(int from, int to);
 // Gives `to` the size, the holes and the bytes of `from`, and writes only the blocks that differ.
 Status update_file(int from, int to, const BeforeWrite& before_write);
 
+// Like syncfs(), which also reports a failure of long ago, such as a disk that was full, once.
+int flush_source(int root);
+
 class TreeCopy {
  public:
   // Both directories stay open while it lives.

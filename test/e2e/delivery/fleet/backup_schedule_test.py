@@ -59,7 +59,7 @@ for site in hub.sites:
     hub.until("the hub has the time of the last", lambda site=site: hub.status(site.name)["backups"][0].get("lastSuccessTime") == status(site)["lastSuccessTime"])
 check(status(other)["backupCount"] == 2, "the retention is kept")
 check("data of data from oslo" in backup(oslo, "list", status(oslo)["backups"][0]), "a backup has the volume")
-check("NoSuchKey" in backup(other, "list", status(oslo)["backups"][0]), "the other site does not find it")
+check("there is no backup" in backup(other, "list", status(oslo)["backups"][0]), "the other site does not find it")
 check("shop/nightly" in hub.do("sites", "oslo") and " ago" in hub.do("sites", "-o", "wide"), "the hub shows its age")
 
 s3.forgets = True

@@ -98,12 +98,16 @@ for query in "remove&name=../other", "remove&name=..%00/other", "discard&draft=.
     check(json.loads(refusal)["reason"] == "BadRequest" and Path(disk, "other").exists(), query + " is refused")
 
 office.stop()
+server.patch(NIGHTLY, {"spec": {"staleAfter": "2s"}})
+lan.until("backups that stay unreachable are stale before the next is due", lambda: status().get("stale"))
 fails_with("cannot reach the backup peer office")
 check(status()["backups"] == [good] and "lostBackup" not in status(), "its backups do not count as gone")
 
 server.stop()
 spare = lan.machine("spare").run("server", node=True)
-passed, said = backup(spare, "restore", str(index), "--s3-passphrase", "sesame")
+local = ["--backup-dir", str(directory), "--s3-passphrase", "sesame"]
+check("Another cluster has made " + good in backup(spare, "list", *local)[1], "a new cluster lists those of the lost one")
+passed, said = backup(spare, "restore", good, *local)
 check(passed and in_pod(spare, "sha256sum /v/table") == table, "another cluster restores from the peer's files: " + said)
 sh("umount", "-l", disk)
 done()

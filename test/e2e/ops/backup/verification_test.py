@@ -113,10 +113,11 @@ packs = list(repository.rglob("*.pack"))
 for pack in packs:
     pack.symlink_to(pack.rename(f"{s.dir}/{pack.name}"))  # Skerry does not follow it.
 after = next_backup(verifyInterval=None, retention={"count": 9})
-comes("a backup that cannot be read is reported", lambda: s.told("nightly", "BackupWarning", "cannot verify"))
-check("damagedBackups" not in after, "but does not count as damaged")
+comes("a backup that cannot be read is reported", lambda: s.told("nightly", "BackupWarning", "Too many levels"))
+check(after["damagedBackups"] == after["backups"][1:], "and counts as damaged")
 for pack in packs:
     os.replace(pack.readlink(), pack)
+check("damagedBackups" not in next_backup(), "until it can be read again")
 
 s.must("POST", VOLUMES[:-1], {"metadata": {"name": "disk"}, "spec": {"storageClassName": "manual", "capacity": {"storage": "1Mi"},
                                                                      "accessModes": ["ReadWriteOnce"], "hostPath": {"path": temp_dir()}}})
