@@ -371,8 +371,8 @@
 # Number of scheduled snapshots to keep, in addition to recent pre-upgrade ones; 0 disables both.
 #snapshot-retention: 5
 
-# Existing directory that stores namespace backups instead of the S3 bucket, encrypted with s3-passphrase.
-#backup-dir: ""
+# Node whose backup-dir stores namespace backups instead of the S3 bucket.
+#backup-peer: ""
 
 # Directory for snapshots (default: <data-dir>/server/snapshots).
 #snapshot-dir: ""
@@ -655,6 +655,10 @@
 
 # Directory for new local-path volumes (default: <data-dir>/storage).
 #default-local-storage-path: ""
+
+# Existing directory for encrypted namespace backups: those of this server instead of the S3 bucket, and those of
+# servers whose backup-peer is this node.
+#backup-dir: ""
 
 # Directory of static pod manifests (default: <data-dir>/agent/pod-manifests).
 #pod-manifest-path: ""
