@@ -78,7 +78,7 @@ std::vector<AddOnRow> add_on_table(const Options& options, const Layout& layout,
 
   // The fleet.
   add_fleet(options, gitops_row, guests, probe_datastore);
-  if (options.has("s3") && options.flag("s3") && std::ranges::count(options.list("disable"), "backups") == 0)
+  if (has_backup_repository(options) && std::ranges::count(options.list("disable"), "backups") == 0)
     guests.push_back(discover_backups(options, layout));
 
   gitops_row.make = [guests, dialects](client::AddOnContext& context) {

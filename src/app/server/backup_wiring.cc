@@ -81,7 +81,7 @@ Result<kubeconfig::RestConfig> own_api_for_backups(const Options& options, const
 
 Result<std::unique_ptr<backup::Repository>> open_repository_for_schedules(const Options& options, const Layout& layout,
                                                                           const Clock& clock) {
-  if (!options.flag("s3") && options.text("backup-dir").empty() && options.text("backup-peer").empty())
+  if (!has_backup_repository(options))
     return Error(
         Reason::kBadRequest,
         "the server has no bucket: set s3 and the other s3-* settings, backup-dir or backup-peer, and restart it");
@@ -120,6 +120,11 @@ backup::ScheduleSettings schedule_settings_of(const Options& options, const Layo
 }
 
 }  // namespace
+
+bool has_backup_repository(const Options& options) {
+  return options.has("s3") &&
+         (options.flag("s3") || !options.text("backup-dir").empty() || !options.text("backup-peer").empty());
+}
 
 gitops::Guest discover_backups(const Options& options, const Layout& layout) {
   const backup::ScheduleSettings settings = schedule_settings_of(options, layout);

@@ -6,6 +6,7 @@
 
 namespace skerry::app {
 
+bool has_backup_repository(const Options& options);
 AddOnRow backup_schedules_row(const Options& options, const Layout& layout);
 // Part of the GitOps add-on, so that it begins before the first Application.
 gitops::Guest discover_backups(const Options& options, const Layout& layout);
