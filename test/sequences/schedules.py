@@ -22,7 +22,7 @@ def _status(shop: Shop) -> Any:
 def await_backup(shop: Shop) -> None:
     """Once all faults have ended, the schedule makes a verified backup without help."""
     orders, now = shop.orders.read() & shop.orders.owed, time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
-    if not shop.wait(lambda: _status(shop).get("lastVerifiedBackup", "____").split("_")[3] > now, _PATIENCE_S):
+    if not shop.wait(lambda: str(_status(shop).get("lastVerifiedBackup", "____")).split("_")[3] > now, _PATIENCE_S):
         shop.fail("remedy", f"the schedule makes no verified backup although all faults have ended: {_status(shop)}")
     shop.in_schedule = orders
 
@@ -41,6 +41,7 @@ def restore_as_advised(shop: Shop) -> None:
         return
     shop.note("  remedy of the schedule: " + found[0])
     shop.kubectl("annotate", "--overwrite", "backupschedule", "often", found[1]).check_returncode()
-    if not shop.wait(lambda: _status(shop).get("handledRestore") == found[2], _PATIENCE_S):
+    name = found[2]
+    if not shop.wait(lambda: str(_status(shop).get("handledRestore")) == name, _PATIENCE_S):
         shop.fail("remedy", f"the schedule does not carry out its advice: {_status(shop)}")
     shop.promised = set(shop.in_schedule)

@@ -71,8 +71,8 @@ new = start_site("new", CURRENT)
 check([value("once"), value("always"), new.must("GET", MAP)["data"]["id"]] == ["rotated", "rotated", "7"],
       "a Kustomization's hooks keep the values that a program wrote")
 gaps = {gap.removeprefix("in namespace shop, ") for gap in new.must("GET", GAPS)["data"].values()}
-check(gaps == {*("Git has replaced restored values in the Secret: " + name for name in ("recreated", "extended")),
-               *("restored values differ from Git, and stay until you delete the " + one for one in ("Secret: once", "Secret: always", "ConfigMap: once"))},
+check(gaps == {*("Git has replaced restored values in the Secret " + name for name in ("recreated", "extended")),
+               *("restored values differ from Git, and stay until you delete the " + one for one in ("Secret once", "Secret always", "ConfigMap once"))},
       f"each conflict with Git is reported: {gaps}")
 kubectl(new, "-n", "kube-system", "delete", "configmap", "site-not-restored")
 

@@ -137,13 +137,17 @@ Status restore_release(client::AddOnContext& context, const std::string& ns, con
   }
   const RestoredRelease present = TRY(RestoredRelease::read(context.client, key));
   saved.secret_values = saved.may_generate_secrets ? changed.values : Json();
+  saved.secret_writers = changed.writers;
   if (has_been_healthy(application)) {
     if (!TRY(has_other_passwords(context, saved, present, is_own_backup))) return {};
     saved.has_lost_seed = true;  // Its Secrets in other namespaces must keep their values.
   } else if (const auto earlier = present.by_namespace.find(ns);
              earlier != present.by_namespace.end() && present.adopter.empty() && earlier->second.seed == saved.seed) {
     // The restore is being repeated. The Secrets may have their values already, but the pods are not restarted yet.
-    if (saved.secret_values.empty()) saved.secret_values = earlier->second.secret_values;
+    if (saved.secret_values.empty()) {
+      saved.secret_values = earlier->second.secret_values;
+      saved.secret_writers = earlier->second.secret_writers;
+    }
     saved.has_lost_seed = saved.has_lost_seed || earlier->second.has_lost_seed;
   }
   const RestoredRelease restored{.application = key, .by_namespace = {{ns, saved}}, .restored_at = context.clock.now()};

@@ -17,11 +17,16 @@ namespace {
 constexpr size_t kMostNamesInGap = 20;
 
 // Null if there are no names, which removes what an earlier restore has noted.
-Json gap_clause(const std::string& ns, const std::string& what, std::vector<std::string> names) {
+Json gap_clause(const std::string& ns, const char* what, std::vector<std::string> names) {
   if (names.empty()) return nullptr;
   const char* more = names.size() > kMostNamesInGap ? " and more" : "";
   names.resize(std::min(names.size(), kMostNamesInGap));
   return "in namespace " + ns + ", " + what + ": " + join(names, ", ") + more;
+}
+
+// A colon after "Secret" would make `skerry status` hide the name.
+std::string object_gap_clause(const ObjectId& id, const char* what) {
+  return "in namespace " + id.ns + ", " + what + " the " + id.kind + " " + id.name;
 }
 
 std::string key_of_object_gap(const ObjectId& id) {
@@ -144,7 +149,7 @@ Status note_overwritten_keys(client::Client& client, Account& account, const Too
       const Result<Comparison> found = account.compare(*item, /*secretive=*/true, /*mend=*/false);
       if (found && found->verdict == Comparison::kSame) continue;
     }
-    gaps[key_of_object_gap(id)] = gap_clause(id.ns, "Git has replaced restored values in the " + id.kind, {id.name});
+    gaps[key_of_object_gap(id)] = object_gap_clause(id, "Git has replaced restored values in");
   }
   return merge_into_site_map(client, health::kNotRestoredMap, gaps);
 }
@@ -152,8 +157,7 @@ Status note_overwritten_keys(client::Client& client, Account& account, const Too
 Status note_kept_values(client::Client& client, const ObjectId& hook) {
   if (!TRY(FormerSite::read(client)).namespaces.contains(hook.ns)) return {};
   Json gaps;
-  gaps[key_of_object_gap(hook)] =
-      gap_clause(hook.ns, "restored values differ from Git, and stay until you delete the " + hook.kind, {hook.name});
+  gaps[key_of_object_gap(hook)] = object_gap_clause(hook, "restored values differ from Git, and stay until you delete");
   return merge_into_site_map(client, health::kNotRestoredMap, gaps);
 }
 

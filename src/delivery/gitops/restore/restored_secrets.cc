@@ -1,6 +1,7 @@
 #include "delivery/gitops/restore/restored_secrets.h"
 
 #include <algorithm>
+#include <map>
 
 #include "delivery/gitops/applications/siblings.h"
 #include "delivery/gitops/applications/takeover.h"
@@ -21,27 +22,46 @@ Json values_that_differ(const Json& values, const Json& secret) {
   return differing;
 }
 
-Status write_secret_values(client::Client& client, Json secret, const Json& values) {
+// By key. A backup of an earlier version has no field managers.
+Json writers_of_values(const Json& saved, const Json& values) {
+  const Json& entries = json::list_of(json::find(saved, "metadata"), "managedFields");
+  Json writers;
+  for (const auto& item : values.items()) {
+    if (entries.empty()) writers[item.key()] = api::kBeforeFirstApply;
+    for (const Json& entry : entries)
+      if (const std::string manager = json::str(entry, "manager");
+          manager != kFieldManager && json::find(entry, {"fieldsV1", "f:data"}).contains("f:" + item.key()))
+        writers[item.key()] = manager;
+  }
+  return writers;
+}
+
+// Each value gets its former field manager, so that the Application tells edits from its own values.
+Status write_secret_values(client::Client& client, Json secret, const Json& values, const Json& writers) {
   const ObjectId id = ObjectId::of(secret);
+  std::map<std::string, Json> by_writer;
+  for (const auto& item : values.items()) by_writer[json::str(writers, item.key())][item.key()] = item.value();
   api::Request request;
   request.gvr = api::kSecrets;
   request.ns = id.ns;
-  // Git may have changed the values of a hook that is updated in place, so they must not pass for edits unreported.
-  if (annotation_in(secret, kHookRun).find(kManifestMark) != std::string::npos)
-    request.options.field_manager = api::kBeforeFirstApply;
   if (json::boolean(secret, "immutable")) {
     secret["data"].update(values);
     for (const char* key : {"uid", "resourceVersion", "creationTimestamp"}) secret["metadata"].erase(key);
     TRY(client.remove(api::kSecrets, id.ns, id.name));
     request.verb = api::Verb::kCreate;
+    request.options.field_manager = by_writer.rbegin()->first;  // It can be written only once.
     request.body = std::move(secret);
-  } else {
-    request.verb = api::Verb::kPatch;
-    request.name = id.name;
-    request.patch_type = api::PatchType::kMerge;
-    request.body = Json{{"data", values}};
+    TRY(client.send(std::move(request)));
+    return {};
   }
-  TRY(client.send(std::move(request)));
+  request.verb = api::Verb::kPatch;
+  request.name = id.name;
+  request.patch_type = api::PatchType::kMerge;
+  for (const auto& [writer, data] : by_writer) {
+    request.options.field_manager = writer;
+    request.body = Json{{"data", data}};
+    TRY(client.send(request));
+  }
   return {};
 }
 
@@ -107,6 +127,7 @@ Result<ChangedSecrets> find_changed_secrets(client::Client& client, const std::s
     Json values = values_that_differ(json::find(object, "data"), present);
     if (values.is_null() || api::split_key(owner).first != api::split_key(application).first) continue;
     changed.owner = owner;
+    changed.writers[id.name] = writers_of_values(object, values);
     changed.values[id.name] = std::move(values);
   }
   return changed;
@@ -183,7 +204,7 @@ Status write_restored_secrets(client::Client& client, const RestoredRelease& res
       const Json secret = TRY(value_if_there(client.get(api::kSecrets, ns, item.key())));
       const Json values = values_that_differ(item.value(), secret);
       if (!values.is_null() && annotation_in(secret, kApplicationMark) == restored.application)
-        TRY(write_secret_values(client, secret, values));
+        TRY(write_secret_values(client, secret, values, json::find(saved.secret_writers, item.key())));
     }
   return {};
 }

@@ -11,6 +11,7 @@ namespace skerry::gitops {
 struct ChangedSecrets {
   std::string owner{};  // The Application that has them now, which may have another name.
   Json values{};        // as SavedRelease::secret_values
+  Json writers{};       // as SavedRelease::secret_writers
 };
 
 // Compares the Secrets that the Application has in a backup.json with those of the namespace.

@@ -35,9 +35,10 @@ struct SavedRelease {
 
   // The values of the backup for Secrets that had others at the restore, by name and key, in base64.
   Json secret_values{};
-  bool has_successor = false;                          // An Application with another name has continued it.
-  bool lacks_workloads = false;                        // No backup has them, so those of the new release stand in.
-  bool was_removed = false;                            // It comes from removed_applications.h instead of a backup.
+  Json secret_writers{};         // Likewise, the field manager of each value that the Application may not have written.
+  bool has_successor = false;    // An Application with another name has continued it.
+  bool lacks_workloads = false;  // No backup has them, so those of the new release stand in.
+  bool was_removed = false;      // It comes from removed_applications.h instead of a backup.
   std::optional<std::set<std::string>> directories{};  // directories_of() it, if the backup has them
 
   static SavedRelease from_json(const Json& stored);

@@ -53,7 +53,7 @@ hub.push(chart("demoted"))
 site = replacement(*FLAGS)
 check(password() == "rotated", "an unchanged release without drift repair keeps the edit")
 check(password("hook") == "rotated", "and so does a hook of an application without workloads")
-accept_gaps(hub, site, "Git has replaced restored values in the Secret: demoted")
+accept_gaps(hub, site, "Git has replaced restored values in the Secret demoted")
 
 site.kill()
 site = replacement()

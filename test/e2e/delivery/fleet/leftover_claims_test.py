@@ -75,7 +75,7 @@ site.until("the hook that a shared directory prevents is reported", lambda: item
 check(passwords(site)["removed"] == generated["removed"], "the removed chart generates its former password")
 check(passwords(site)["moved"] == {"password": "b2xk"}, "and the moved one finds its own")
 check("elsewhere" in passwords(site), "and keeps that of the claim that it leaves")
-accept_gaps(hub, site, "Git has replaced restored values in the ConfigMap: settings")
+accept_gaps(hub, site, "Git has replaced restored values in the ConfigMap settings")
 
 hub.until("the hub knows of a backup", lambda: "lastSuccessTime" in str(hub.status("oslo").get("backups")))
 site.kill()

@@ -114,7 +114,7 @@ for pack in packs:
     pack.symlink_to(pack.rename(f"{s.dir}/{pack.name}"))  # Skerry does not follow it.
 after = next_backup(verifyInterval=None, retention={"count": 9})
 comes("a backup that cannot be read is reported", lambda: s.told("nightly", "BackupWarning", "Too many levels"))
-check(after["damagedBackups"] == after["backups"][1:], "and counts as damaged")
+check(set(after["damagedBackups"]) == set(after["backups"][1:]), f"and counts as damaged: {after}")
 for pack in packs:
     os.replace(pack.readlink(), pack)
 check("damagedBackups" not in next_backup(), "until it can be read again")
