@@ -139,7 +139,9 @@ Status BackupStore::note_return(const std::string& newest, const std::string& re
 
 Result<std::string> BackupStore::returned_to(const std::string& newest) {
   constexpr uint64_t kLongestName = 1024;
-  Result<std::string> name = repository_.get_range(chunks_ + newest + std::string(kReturnSuffix), 0, kLongestName);
+  const std::string key = chunks_ + newest + std::string(kReturnSuffix);
+  Result<std::string> name = repository_.get_range(key, 0, kLongestName);
+  if (!name && !name.error().is(Reason::kNotFound) && is_unreadable(key)) name.error().reason = Reason::kInvalid;
   return !name && name.error().is(Reason::kNotFound) ? std::string() : name;
 }
 
@@ -167,7 +169,7 @@ bool BackupStore::is_unreadable(const std::string& key) {
   if (!repository_.list(key)) return false;
   for (uint64_t offset = 0;; offset += kReadAtOnce) {
     const Result<std::string> range = repository_.get_range(key, offset, kReadAtOnce);
-    if (!range) return repository_.list(key).has_value();
+    if (!range) return !range.error().is(Reason::kNotFound) && repository_.list(key).has_value();
     if (range->size() < kReadAtOnce) return false;
   }
 }
@@ -220,14 +222,11 @@ Result<ChunkIndex> BackupStore::begin(const std::string& name, PackReferences& o
   own.begun_s = clock_.now().time_since_epoch() / seconds(1);
   ChunkIndex base;
   std::string base_key;
-  bool has_passed_unreadable = false;  // Several suggest a bad link, over which all data would be uploaded again.
   for (const auto& [sequence, candidate] : earlier) {
     // One that is unfinished, damaged or of another passphrase is passed over.
     const std::string key = std::ranges::count(paused_, candidate) > 0 ? paused_key(candidate) : index_key(candidate);
     auto index = download_index(repository_, key);
-    if (!index && index.error().is(Reason::kServiceUnavailable) &&
-        (std::exchange(has_passed_unreadable, true) || !is_unreadable(key)))
-      return index.error();
+    if (!index && index.error().is(Reason::kServiceUnavailable) && !is_unreadable(key)) return index.error();
     if (!index) continue;
     // Without them, nodes send all their data, but it is still not uploaded again.
     if (auto sizes = repository_.get(sizes_key(candidate))) (void)index->decode_sizes(std::move(*sizes));

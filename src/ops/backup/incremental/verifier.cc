@@ -36,7 +36,7 @@ Status Verifier::check_backup(const std::string& name) {
   if (const Status repaired = store_.repair_references(name, index); !repaired)
     warn_("cannot repair the list of the packs that " + name + " needs: " + repaired.error().message);
   PackRange all;
-  return resumes ? check_resumably(std::move(index)) : check_packs(std::move(index), all);
+  return resumes ? check_resumably(std::move(index)) : check_packs(index, all);
 }
 
 Status Verifier::check_allowance() const {
@@ -52,16 +52,20 @@ Status Verifier::check_resumably(ChunkIndex index) {
   PackRange range{text.substr(0, text.find(' ')), text.substr(text.find(' ') + 1)};
   if (backup_of_pack(range.after).empty() || backup_of_pack(range.last).empty() || range.after >= range.last)
     range = {};
-  Status checked = check_packs(std::move(index), range);
-  if (!checked && checked.error().is(Reason::kTooManyRequests))
-    TRY(store_.repository_.put_as_is(key, range.after + " " + range.last));
+  Status checked = check_packs(index, range);
+  // A repository that is too full to note the pause can be pruned only after this pass.
+  while (!checked && checked.error().is(Reason::kTooManyRequests) &&
+         !store_.repository_.put_as_is(key, range.after + " " + range.last)) {
+    downloaded_bytes_ = 0;
+    checked = check_packs(index, range);
+  }
   if (checked && (stored || !stored.error().is(Reason::kNotFound))) TRY(store_.repository_.remove(key));
   return checked;
 }
 
 // Checks them in the order of their names, and narrows the range. It continues after a damaged pack, so that one more
 // backup replaces all of them.
-Status Verifier::check_packs(ChunkIndex index, PackRange& range) {
+Status Verifier::check_packs(ChunkIndex& index, PackRange& range) {
   std::erase_if(index.chunks, [&](const ChunkIndex::Chunk& chunk) {
     return std::ranges::binary_search(intact_[index.packs[chunk.pack].name], chunk.offset);
   });

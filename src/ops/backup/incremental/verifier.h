@@ -38,7 +38,7 @@ class Verifier {
   };
   Status check_backup(const std::string& name);
   Status check_resumably(ChunkIndex index);
-  Status check_packs(ChunkIndex index, PackRange& range);
+  Status check_packs(ChunkIndex& index, PackRange& range);
   Status check_allowance() const;
   Status check_pack(const ChunkIndex::Pack& pack, std::span<const ChunkIndex::Chunk> chunks);
   void mark(const std::string& backup_or_pack, const Error& damage);

@@ -40,7 +40,8 @@ class BackupDiscovery final : public client::AddOn, client::Reconciler {
     const Result<StoredBackups> backups = list_stored_backups(*repository_, folder_, "");
     if (!backups) {
       LOG_WARN("backup", "cannot look for backups of this site: " << backups.error().message);
-      return client::Outcome{kDiscoveryRetry};
+      delay_ = std::min(2 * delay_, kDiscoveryRetry);  // A backup peer joins only after the server has started.
+      return client::Outcome{delay_};
     }
     Json found = Json::object();
     for (const StoredBackup& backup : *backups) found[backup.ns] = "true";
@@ -63,6 +64,7 @@ class BackupDiscovery final : public client::AddOn, client::Reconciler {
   const std::string folder_;
   const std::function<Status(client::Client&)> start_missed_restores_;
   bool is_done_ = false;  // the reconciler's
+  seconds delay_{1};      // likewise
   client::Controller queue_;
 };
 

@@ -221,6 +221,8 @@ Status ScheduleRun::restore_if_blank() {
   const Lineage lineage = backups_.lineage();
   if (lineage == Lineage::kCurrent) return {};
   const Result<StoredBackup> last = backups_.last_state();
+  if (!last && !last.error().is(Reason::kInvalid))
+    return fail(schedule_state::kRetrying, "cannot read the backups: " + last.error().message);
   if (!last)
     return fail(schedule_state::kRestoreRequired,
                 restore_remedy(best_backup(backups_)) +
