@@ -16,7 +16,9 @@ Result<std::string> Verifier::find_damage(const std::string& name) {
   // It is not marked, because it may be intact.
   if (checked.error().is(Reason::kBadRequest))
     return std::string("it has another s3-passphrase, or its first bytes are damaged");
-  if (!checked.error().is(Reason::kInvalid)) return checked.error();
+  const bool is_damaged = checked.error().is(Reason::kInvalid) || (checked.error().is(Reason::kServiceUnavailable) &&
+                                                                   store_.is_unreadable(store_.index_key(name)));
+  if (!is_damaged) return checked.error();
   if (!store_.has_object(store_.index_key(name)).value_or(true))
     return Error(Reason::kNotFound, name + " was deleted during its verification");
   mark(name, checked.error());

@@ -261,7 +261,7 @@ Status NamespaceBackups::verify(const std::string& schedule) {
   for (auto backup = stored_.rbegin(); backup != stored_.rend(); ++backup) {
     if (backup->name() != uploaded_ && backup->schedule != schedule) continue;
     const auto found = verifier.find_damage(backup->name());
-    // An older backup that cannot be read, for example in an archive tier, must not block retention.
+    // An older backup that cannot be verified now must not block retention.
     if (!found && newest == nullptr) return found.error();
     if (newest == nullptr) newest = &*backup;
     TRY(cluster_.goes_on());

@@ -85,8 +85,8 @@ for suffix in ".pack", ".tar.sealed", ".refs":
     data = bytearray(file.read_bytes())
     data[-5] ^= 1
     file.write_bytes(data)
-    if suffix == ".pack":
-        check("FAILED" in backup("verify"), "MinIO does not return a pack that is damaged on its disk")
+    if suffix != ".refs":
+        check("cannot be restored" in backup("verify", name), f"a {suffix} that is damaged on MinIO's disk counts as damage")
     said = backup("create", "default")
     check("FAILED" not in said and ": intact" in backup("verify", said.split()[1]), f"the next backup does without such a {suffix}")
 check("read back" in skerry("snapshot", "save", "mine") and keys(".sealed"), "a datastore snapshot is uploaded too")
