@@ -172,6 +172,7 @@ class GitopsCommand {
         if (const auto asked = change(gvr, object, patch); !asked && !asked.error().is(Reason::kNotFound))
           return asked.error();
     bool ready = true;
+    MonoTime settled_by = end_;
     for (Json& object : objects) {
       const gitops::ObjectId id = gitops::ObjectId::of(object);
       for (;; ::usleep(kPauseUs)) {
@@ -180,6 +181,11 @@ class GitopsCommand {
         object = TRY(now)->json();
         const bool over = !listens(object) || has_answered(object);
         if (!over && clock_.mono() < end_) continue;
+        // The request for a child makes its parent Progressing for a moment.
+        if (gitops_ready(object, "reason") == "Unhealthy" && json::str(object, {"status", "health"}) == "Progressing") {
+          settled_by = std::min(settled_by, clock_.mono() + seconds(10));
+          if (clock_.mono() < settled_by) continue;
+        }
         ready = ready && over && gitops_ready(object, "status") == "True";
         break;
       }
