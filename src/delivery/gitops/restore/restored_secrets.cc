@@ -39,8 +39,11 @@ Json writers_of_values(const Json& saved, const Json& values) {
 // Each value gets its former field manager, so that the Application tells edits from its own values.
 Status write_secret_values(client::Client& client, Json secret, const Json& values, const Json& writers) {
   const ObjectId id = ObjectId::of(secret);
+  // A hook that is updated in place is not applied again, so a value that Git has changed since must be reported.
+  const char* own =
+      annotation_in(secret, kHookRun).find(kManifestMark) != std::string::npos ? api::kBeforeFirstApply : "";
   std::map<std::string, Json> by_writer;
-  for (const auto& item : values.items()) by_writer[json::str(writers, item.key())][item.key()] = item.value();
+  for (const auto& item : values.items()) by_writer[json::str(writers, item.key(), own)][item.key()] = item.value();
   api::Request request;
   request.gvr = api::kSecrets;
   request.ns = id.ns;
@@ -49,7 +52,8 @@ Status write_secret_values(client::Client& client, Json secret, const Json& valu
     for (const char* key : {"uid", "resourceVersion", "creationTimestamp"}) secret["metadata"].erase(key);
     TRY(client.remove(api::kSecrets, id.ns, id.name));
     request.verb = api::Verb::kCreate;
-    request.options.field_manager = by_writer.rbegin()->first;  // It can be written only once.
+    // It can be written only once.
+    request.options.field_manager = by_writer.size() > 1 ? api::kBeforeFirstApply : by_writer.begin()->first;
     request.body = std::move(secret);
     TRY(client.send(std::move(request)));
     return {};
