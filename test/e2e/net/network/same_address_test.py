@@ -3,12 +3,27 @@
 
 node-2 has its external address on an interface. node-3 is behind NAT, with the VXLAN port forwarded. Neither has a zone.
 """
+import array
+import fcntl
+import struct
+
 from lib import IP, Sites, check, done
 from sites import NODES, PODS
 
 SHARED = "192.168.1.7"
+SIOCETHTOOL, ETHTOOL_STXCSUM = 0x8946, 0x17
+
+
+def complete_checksums(host):
+    """As on a cable. A veth hands unfinished checksums to the router, whose NAT then corrupts that of a VXLAN packet."""
+    request = array.array("I", [ETHTOOL_STXCSUM, 0])
+    with host.socket(IP) as control:
+        fcntl.ioctl(control, SIOCETHTOOL, struct.pack("16sP16x", b"eth0", request.buffer_info()[0]))
+
 
 s = Sites(IP)
+for n in 1, 2, 3:
+    complete_checksums(s.hosts[n])
 s.hosts[2].ip("link add lan0 up type veth peer name lan1", "link set lan1 up", f"addr add {SHARED}/24 dev lan0")
 s.far.ip("addr add 192.168.1.1/24 dev lan")
 s.hosts[3].ip("addr flush dev eth0", f"addr add {SHARED}/24 dev eth0", "route add default via 192.168.1.1")
