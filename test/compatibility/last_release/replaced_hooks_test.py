@@ -52,6 +52,7 @@ commit_hooks("first")
 git.commit({"fleet.yaml": json.dumps({"applications": [{"name": "root", "path": "root", "targetNamespace": "shop"}]}),
             "root/all.yaml": documents(
                 secret("recreated", BOTH), secret("extended", BOTH),
+                secret("ca", BOTH) | {"type": "kubernetes.io/tls", "data": {"tls.crt": "", "tls.key": ""}},
                 manifest("skerry.io/v1", "BackupSchedule", "nightly", schedule="@every 2s"),
                 manifest("source.toolkit.fluxcd.io/v1", "GitRepository", "till", url=remote.url(), interval="24h", ref={"branch": "main"}),
                 manifest("kustomize.toolkit.fluxcd.io/v1", "Kustomization", "till", path="till", interval="24h", prune=True,
@@ -62,6 +63,7 @@ for name in "once", "always", "recreated":
     old.patch(f"{SECRETS}{name}?fieldManager=operator", {"stringData": {"password": "rotated"}})
 old.patch(SECRETS + "extended?fieldManager=operator", {"stringData": {"token": "issued"}})
 old.patch(SECRETS + "always?fieldManager=operator", {"stringData": {"text": "edited"}})
+old.patch(SECRETS + "ca?fieldManager=operator", {"stringData": {"tls.key": "generated"}})
 old.patch(MAP + "?fieldManager=operator", {"data": {"id": "7"}})
 await_backup(old, lan.until)
 old.stop()
@@ -71,7 +73,7 @@ new = start_site("new", CURRENT)
 check([value("once"), value("always"), new.must("GET", MAP)["data"]["id"]] == ["rotated", "rotated", "7"],
       "a Kustomization's hooks keep the values that a program wrote")
 gaps = {gap.removeprefix("in namespace shop, ") for gap in new.must("GET", GAPS)["data"].values()}
-check(gaps == {*("Git has replaced restored values in the Secret " + name for name in ("recreated", "extended")),
+check(gaps == {*("Git has replaced restored values in the Secret " + name for name in ("recreated", "extended", "ca")),
                *("restored values differ from Git, and stay until you delete the " + one for one in ("Secret once", "Secret always", "ConfigMap once"))},
       f"each conflict with Git is reported: {gaps}")
 kubectl(new, "-n", "kube-system", "delete", "configmap", "site-not-restored")

@@ -154,7 +154,6 @@ bool is_filled_config_map(const Json& object, const Json& contents) {
 }
 
 bool overwrites_keys_of_others(const Json& manifest, const Json& live, bool is_recreated) {
-  if (ObjectId::of(live).is("", "Secret") && !may_belong_to_data(live)) return false;
   for (const std::string& key : keys_of_other_managers(live, /*or_unknown=*/true))
     for (const char* part : {"data", "binaryData"})
       if ((is_recreated || json::find(manifest, part).contains(key)) && !has_same_value(manifest, live, part, key))
