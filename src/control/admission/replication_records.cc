@@ -67,6 +67,7 @@ std::string record_refusal(const Json& before, const Json& after, const std::str
     return "the name of a synchronous volume can have at most 63 characters";
   const auto record = replication::record_of(after), old = replication::record_of(before);
   if (!record) return record.error().message;
+  if (node.empty() && old && *record == *old) return "";  // set_restore() changes only its text.
   // An old manifest that is applied again must not declare stale copies to be in sync.
   if (old && record->version <= old->version)
     return "a changed replication record needs a version above " + std::to_string(old->version);

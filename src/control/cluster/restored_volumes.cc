@@ -43,7 +43,7 @@ Status mark_synchronous_volumes(store::Store& store, const Clock& clock, std::st
       const auto record = api::replication::record_of(volume);
       if (!record || record->find(only_on) == nullptr || !api::replication::restore_of(volume).empty()) return;
     }
-    if (api::replication::is_synchronous(volume)) volume["metadata"]["annotations"][api::replication::kRestored] = now;
+    if (api::replication::is_synchronous(volume)) api::replication::set_restore(volume, now);
   };
   return backup::change_objects(store, "persistentvolumes/", mark);
 }

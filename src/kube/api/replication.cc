@@ -4,11 +4,17 @@
 #include <set>
 #include <utility>
 
+#include "kube/api/replication_reports.h"
+
 namespace skerry::api::replication {
 namespace {
 
 // An era of the replication protocol holds the term in its upper 31 bits.
 constexpr int64_t kLargestTerm = (int64_t{1} << 31) - 2, kLargestVersion = int64_t{1} << 53;
+
+// The name of `lineage` in a record that has kRestored. Versions that ignore kRestored cannot read such a record, so
+// they neither promote nor overwrite a copy after a rollback.
+constexpr char kRestoredLineage[] = "restoredLineage";
 
 Error invalid_record(const std::string& why) { return {Reason::kInvalid, "the replication record is invalid: " + why}; }
 
@@ -92,7 +98,8 @@ Result<Record> from_json(const Json& value) {
   Record record;
   TRY(read_record_field(value, "version", record.version, kLargestVersion));
   TRY(read_record_field(value, "term", record.term, kLargestTerm));
-  TRY(read_record_field(value, "lineage", record.lineage, kLargestVersion));
+  TRY(read_record_field(value, value.contains(kRestoredLineage) ? kRestoredLineage : "lineage", record.lineage,
+                        kLargestVersion));
   TRY(read_record_field(value, "primary", record.primary));
   TRY(read_record_field(value, "attached", record.attached));
   TRY(read_record_field(value, "formatted", record.formatted));
@@ -121,7 +128,12 @@ Result<Record> record_of(const Json& volume) {
 }
 
 void set_record(Json& volume, const Record& record) {
-  volume["metadata"]["annotations"][kRecord] = json::dump(to_json(record));
+  Json value = to_json(record);
+  if (!restore_of(volume).empty()) {
+    value.erase("lineage");
+    value[kRestoredLineage] = record.lineage;
+  }
+  volume["metadata"]["annotations"][kRecord] = json::dump(value);
 }
 
 }  // namespace skerry::api::replication

@@ -52,4 +52,11 @@ void set_reports(Json& volume, const Reports& reports) {
   volume["metadata"]["annotations"][kReports] = json::dump(value);
 }
 
+void set_restore(Json& volume, const std::string& time) {
+  Json& annotations = volume["metadata"]["annotations"];
+  annotations[kRestored] = time;
+  if (time.empty()) annotations.erase(kRestored);
+  if (const Result<Record> record = record_of(volume)) set_record(volume, *record);
+}
+
 }  // namespace skerry::api::replication

@@ -54,5 +54,7 @@ Report report_from_json(const Json& value);
 Reports reports_of(const Json& volume);
 void set_reports(Json& volume, const Reports& reports);
 inline std::string restore_of(const Json& volume) { return json::str(volume, {"metadata", "annotations", kRestored}); }
+// Sets kRestored, or removes it if `time` is empty.
+void set_restore(Json& volume, const std::string& time);
 
 }  // namespace skerry::api::replication

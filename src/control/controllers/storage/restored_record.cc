@@ -60,7 +60,7 @@ Json confirm_restored_record(Json volume, replication::Record record, RestoreWai
   }
   const std::vector<std::string> awaited = awaited_copies(volume, record);
   if (!awaited.empty() && wait == RestoreWait::kContinues) return volume;
-  volume["metadata"]["annotations"].erase(replication::kRestored);
+  replication::set_restore(volume, "");
   // A node of an earlier version cannot set its copy aside, so it must still see that the record is older than its own.
   const replication::Reports reports = replication::reports_of(volume);
   const bool skips = std::ranges::all_of(awaited, [&](const std::string& node) { return reports.contains(node); });

@@ -34,8 +34,7 @@ Result<Json> rebuilt_volume(const std::string& name, const Json& claim, const Js
           record.copies.size() < api::replication::kMostCopiesInRecord)
         record.copies.push_back({.node = saved.node});
     api::replication::set_record(volume, record);
-    volume["metadata"]["annotations"][api::replication::kRestored] =
-        std::to_string(now.time_since_epoch() / seconds(1));
+    api::replication::set_restore(volume, std::to_string(now.time_since_epoch() / seconds(1)));
   } else {
     return Error(Reason::kInvalid, "the provisioner of the claim's StorageClass is not built in");
   }
