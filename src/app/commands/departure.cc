@@ -10,6 +10,7 @@
 #include "app/commands/own_server.h"
 #include "app/config/layout_settings.h"
 #include "app/node/lifecycle.h"
+#include "app/node/swapping.h"
 #include "control/cluster/datastore.h"
 #include "control/cluster/member_files.h"
 #include "control/cluster/membership.h"
@@ -18,6 +19,8 @@
 #include "lib/os/fd.h"
 #include "lib/os/files.h"
 #include "lib/os/socket_address.h"
+#include "ops/replace/deed.h"
+#include "ops/replace/shelf.h"
 
 namespace skerry::app {
 namespace {
@@ -39,18 +42,35 @@ Json probe_own_members(const Options& options) {
   return ask_own_server(options, kMembersPath, Json()).value_or(Json());  // An earlier version cannot probe.
 }
 
+bool accepts_connections(const IpAddress& ip, int64_t port) {
+  const os::SocketAddress address(ip, static_cast<uint16_t>(port));
+  const os::Fd socket(::socket(address.family(), SOCK_STREAM | SOCK_CLOEXEC, 0));
+  return socket &&
+         ::setsockopt(socket.get(), SOL_SOCKET, SO_SNDTIMEO, &kCopyConnectTimeout, sizeof kCopyConnectTimeout) == 0 &&
+         ::connect(socket.get(), address.get(), address.size()) == 0;
+}
+
 bool accepts_connections(const api::replication::Copy& copy) {
   const size_t colon = copy.address.rfind(':');
   std::string host = copy.address.substr(0, colon);
   std::erase_if(host, [](char c) { return c == '[' || c == ']'; });
   const auto ip = IpAddress::parse(host);
   const auto port = parse_int(copy.address.substr(colon + 1));
-  if (!ip || !port) return false;
-  const os::SocketAddress address(*ip, static_cast<uint16_t>(*port));
-  const os::Fd socket(::socket(address.family(), SOCK_STREAM | SOCK_CLOEXEC, 0));
-  return socket &&
-         ::setsockopt(socket.get(), SOL_SOCKET, SO_SNDTIMEO, &kCopyConnectTimeout, sizeof kCopyConnectTimeout) == 0 &&
-         ::connect(socket.get(), address.get(), address.size()) == 0;
+  return ip && port && accepts_connections(*ip, *port);
+}
+
+// The mirror does not say where other nodes have their backups, so this host counts as their only peer.
+void add_stored_node_backups(const Layout& layout, const std::string& self, std::vector<departure::Node>& nodes) {
+  for (departure::Node& node : nodes) {
+    const auto head =
+        estate::Statement::read(estate::Shelf(estate_dir(layout) + "/kept/" + node.name).head().value_or(""));
+    // Earlier versions do not list the volumes.
+    if (!head || json::find(head->says, "volumes") == Json::array()) continue;
+    node.backup_peers = {self};
+    node.ready = std::ranges::any_of(node.addresses, [&](const IpAddress& ip) {
+      return accepts_connections(ip, json::integer(head->says, "port"));
+    });
+  }
 }
 
 // The mirror does not say which nodes are down, and its records stay as they are while there is no server.
@@ -73,11 +93,16 @@ departure::Cluster read_own_cluster(const Options& options) {
 
 Status check_own_departure(const Options& options, departure::Action action, bool force) {
   departure::Cluster cluster = read_own_cluster(options);
-  if (action == departure::Action::kUninstall)
+  if (action == departure::Action::kUninstall) {
+    add_stored_node_backups(layout_of(options), node_name(options), cluster.nodes);
     cluster.responds = [&](const std::string& node) { return copies_respond(cluster.volumes, node); };
+  }
   if (cluster.nodes.empty() && os::exists(layout_of(options).data_dir + "/agent/mirror.db"))
     std::cerr << "Warning: This node does not answer, so it was not checked whether the cluster can spare it.\n";
-  const departure::Verdict verdict = departure::check(cluster, node_name(options), action);
+  return enforce_at_terminal(departure::check(cluster, node_name(options), action), force);
+}
+
+Status enforce_at_terminal(const departure::Verdict& verdict, bool force) {
   for (const std::string& warning : verdict.warnings) std::cerr << "Warning: " << warning << "\n";
   if (!verdict.allows() && !force && ::isatty(STDIN_FILENO) != 0 && ::isatty(STDOUT_FILENO) != 0)
     return Error(Reason::kConflict, verdict.why_not());

@@ -16,6 +16,10 @@ std::string listed(const Names& names, const char* separator = ", ") {
   return join(std::vector<std::string>(names.begin(), names.end()), separator);
 }
 
+std::string label_of(const Volume& volume) {
+  return volume.claim.empty() ? "volume " + volume.name : "claim " + volume.claim;
+}
+
 // Nodes do not report their netmasks, so this assumes the usual ones.
 bool is_in_subnet_of(const Node& node, const IpAddress& address) {
   const IpRange subnet(address, address.is_v4() ? 24 : 64);
@@ -47,9 +51,13 @@ class Checker {
   Verdict run() && {
     if (action_ != Action::kReplace && cluster_.nodes.size() <= 1 && cluster_.voters.size() <= 1) return {};
     check_copies();
+    check_unconfirmed_copies();
     if (action_ != Action::kReplace) check_quorum();
     if (action_ == Action::kUpgrade) check_servers_are_ready();
-    if (action_ == Action::kDrain || action_ == Action::kUninstall) check_addresses();
+    if (action_ == Action::kDrain || action_ == Action::kUninstall) {
+      check_node_backups();
+      check_addresses();
+    }
     if (!verdict_.allows() && !unresponsive_.empty())
       verdict_.refusals.push_back("There is no answer from " + listed(unresponsive_) + ".");
     return std::move(verdict_);
@@ -83,8 +91,7 @@ class Checker {
       Names others;
       for (const Copy& copy : volume.record.copies)
         if (is_worth_waiting_for(copy)) others.insert(copy.node);
-      (is_permanent() || !others.empty() ? refused : tolerated)
-          .insert(volume.claim.empty() ? "volume " + volume.name : "claim " + volume.claim);
+      (is_permanent() || !others.empty() ? refused : tolerated).insert(label_of(volume));
       awaited.merge(others);
     }
     const std::string risk = "Node " + machine_ + " has the last in-sync copy of ";
@@ -95,6 +102,34 @@ class Checker {
     verdict_.refusals.push_back(risk + listed(refused) +
                                 (action_ == Action::kReplace ? ". Start it again, and wait until " : ". Wait until ") +
                                 remedy + ".");
+  }
+
+  // Any copy may be the newest, whatever the record says.
+  void check_unconfirmed_copies() {
+    Names labels;
+    for (const Volume& volume : cluster_.volumes)
+      if (volume.is_unconfirmed && (action_ == Action::kUpgrade || volume.record.find(machine_) != nullptr))
+        labels.insert(label_of(volume));
+    if (labels.empty()) return;
+    const std::string state = "The datastore was restored, and the copies of " + listed(labels) + " are not confirmed.";
+    const std::string risk = state + " Node " + machine_ + " may have the newest data.";
+    if (action_ == Action::kUpgrade)
+      verdict_.warnings.push_back(state + " Commit 7a9bd3d9 and earlier versions leave such a volume unavailable.");
+    else if (is_permanent()) verdict_.refusals.push_back(risk + " Start all nodes that have a copy.");
+    else verdict_.warnings.push_back(risk);
+  }
+
+  void check_node_backups() {
+    for (const Node& node : cluster_.nodes) {
+      if (std::ranges::count(node.backup_peers, machine_) == 0 ||
+          std::ranges::any_of(node.backup_peers, [&](const std::string& peer) { return is_available(peer); }) ||
+          is_available(node.name))
+        continue;
+      const std::string risk =
+          "Node " + node.name + " is down, and " + machine_ + " may have the last backup of its replicated volumes.";
+      if (is_permanent()) verdict_.refusals.push_back(risk + " Bring back or replace " + node.name + ".");
+      else verdict_.warnings.push_back(risk);
+    }
   }
 
   void check_quorum() {

@@ -15,6 +15,15 @@ std::string outcomes(const Cluster& cluster) {
   return letters;
 }
 
+TEST_CASE("departure: the last backup peer of a node that is down") {
+  Cluster cluster{.nodes = {{"a"}, {.name = "b", .backup_peers = {"a", "c"}}, {"c", false}}};
+  CHECK(outcomes(cluster) == "----");
+  cluster.nodes[1].ready = false;
+  CHECK(outcomes(cluster) == "-wR-");
+  cluster.nodes[2].ready = true;
+  CHECK(outcomes(cluster) == "----");
+}
+
 TEST_CASE("departure: the last usable copy keeps its machine") {
   Cluster cluster{.nodes = {{"a"}, {"b"}}, .volumes = {{"pv", "shop/data", {}}}};
   api::replication::Record& record = cluster.volumes[0].record;
@@ -40,6 +49,10 @@ TEST_CASE("departure: the last usable copy keeps its machine") {
     SUBCASE("failed") { record.copies[1].problem = "I/O error"; }
     SUBCASE("deleted") { cluster.nodes[1].name = "c"; }
     CHECK(outcomes(cluster) == "wRRR");
+  }
+  SUBCASE("the record is from a restored datastore") {
+    cluster.volumes[0].is_unconfirmed = true;
+    CHECK(outcomes(cluster) == "wwRR");
   }
   SUBCASE("there is no other") {
     record.copies.pop_back();

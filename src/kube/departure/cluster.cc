@@ -2,10 +2,13 @@
 
 #include <utility>
 
+#include "kube/api/copied_volumes.h"
+#include "kube/api/estate.h"
 #include "kube/api/ingress.h"
 #include "kube/api/load_balancer.h"
 #include "kube/api/machine.h"
 #include "kube/api/pod.h"
+#include "kube/api/replication_reports.h"
 
 namespace skerry::departure {
 
@@ -13,11 +16,14 @@ std::vector<Node> nodes_in(const Objects& nodes) {
   std::vector<Node> all;
   for (const api::ObjectPtr& node : nodes) {
     api::Machine machine = api::Machine::of(*node);
+    const Json value = node->json(), &annotations = json::find(value, {"metadata", "annotations"});
     all.push_back({.name = machine.name,
-                   .ready = machine.ready || json::find(node->json(), {"status", "conditions"}).empty(),
+                   .ready = machine.ready || json::find(value, {"status", "conditions"}).empty(),
                    .server = api::find_label(node->meta().labels, "node-role.kubernetes.io/control-plane") != nullptr,
                    .balances = machine.balances,
                    .addresses = std::move(machine.addresses)});
+    if (!json::str(annotations, api::estate::kCopiedVolumes).empty())
+      all.back().backup_peers = api::estate::peers_in_state(json::str(annotations, api::estate::kState));
   }
   return all;
 }
@@ -40,7 +46,7 @@ std::vector<Volume> volumes_in(const Objects& persistent_volumes) {
     const Json& claim = json::find(volume, {"spec", "claimRef"});
     volumes.push_back({object->meta().name,
                        claim.is_object() ? json::str(claim, "namespace") + "/" + json::str(claim, "name") : "",
-                       std::move(*record)});
+                       std::move(*record), !api::replication::restore_of(volume).empty()});
   }
   return volumes;
 }

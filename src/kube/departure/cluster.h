@@ -16,6 +16,7 @@ struct Node {
   bool ready = true, server = false;
   bool balances = true;  // No label excludes it from floating addresses.
   std::vector<IpAddress> addresses{};
+  std::vector<std::string> backup_peers{};  // They store copies of its replicated volumes.
 };
 
 // A server or witness that counts for the quorum.
@@ -29,6 +30,7 @@ struct Volume {
   std::string name;
   std::string claim;  // "namespace/name". If it is empty, messages name the volume.
   api::replication::Record record;
+  bool is_unconfirmed = false;  // The datastore was restored, and the copies have not confirmed the record.
 };
 
 struct FloatingAddress {

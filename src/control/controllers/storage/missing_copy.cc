@@ -16,11 +16,11 @@ namespace {
 // A node looks at idle peers only once an hour, so the server notices their loss first. While the node itself is
 // unreachable, its whole site may be offline and still be copying.
 bool has_lost_its_peers(const api::ObjectPtr& node, std::string_view state, const FindNode& find_node) {
-  constexpr std::string_view kKeptBy = "kept by ";
-  if (!state.starts_with(kKeptBy)) return false;
+  const std::vector<std::string> peers = api::estate::peers_in_state(state);
+  if (peers.empty()) return false;
   const bool is_reachable = is_available_peer(node);
-  return std::ranges::none_of(split(state.substr(kKeptBy.size()), ','), [&](std::string_view peer) {
-    const api::ObjectPtr found = find_node(std::string(trim(peer)));
+  return std::ranges::none_of(peers, [&](const std::string& peer) {
+    const api::ObjectPtr found = find_node(peer);
     return is_reachable ? is_available_peer(found) : found && found->contains(in_quotes(api::estate::kEnabled));
   });
 }
