@@ -104,3 +104,10 @@ def discard_unique_backup(server: Machine, node: Machine) -> None:
     command = _unique_backup_remedy(node, "kubectl")
     server.kubectl(*command[1:])
     node.lan.until("after the printed command, it is no longer reported", lambda: command[-1] not in ledger(node)["state"])
+
+
+def discard_unique_backups(server: Machine, node: Machine) -> None:
+    """A power cut between the commits to two peers leaves each of them with another backup."""
+    discard_unique_backup(server, node)
+    if "discard-backup" in ledger(node)["state"]:
+        discard_unique_backup(server, node)

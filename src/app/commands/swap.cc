@@ -2,6 +2,7 @@
 #include <cstdio>
 
 #include "app/commands/command_line.h"
+#include "app/commands/departure.h"
 #include "app/commands/own_server.h"
 #include "app/commands/usage.h"
 #include "app/config/layout_settings.h"
@@ -26,18 +27,32 @@ namespace skerry::app {
 namespace {
 
 Status check_backup_group(const Options& options, client::Client& client, const estate::GroupChange& change) {
-  if (options.flag("force")) return {};
   const client::RemoteOptions server = TRY(own_server(options, layout_of(options)));
   http::ClientOptions settings;
   settings.tls = server.tls;
   http::Client http(settings);
-  return estate::check_group_change(client, change, [&](const std::string& node) {
+  const auto responds = [&](const std::string& node) {
     http::ClientRequest request;
     request.url = server.server + "/api/v1/nodes/" + url_encode(node) + "/proxy/healthz";
     request.timeout = seconds(10);
     const auto response = http.send(request);
     return response && response->status == 200;
-  });
+  };
+  const std::vector<estate::EndangeredBackup> endangered = TRY(estate::endangered_backups(client, change, responds));
+  if (endangered.empty()) return {};
+  std::vector<std::string> risks;
+  risks.reserve(endangered.size());
+  for (const auto& [node, claims] : endangered)
+    risks.push_back("the backup of node " + node + " may have the only copy of " + claims);
+  const std::string risk = join(risks, "; ") + ", and this gives it up";
+  // Disabling only that node is how a script gives its backup up. The peers keep it until the next `enable`.
+  const bool is_meant = change.code.empty() && endangered.size() == 1 && change.nodes == Args{endangered[0].node};
+  const bool force = options.flag("force");
+  if ((is_meant || force) && enforce_at_terminal({{risk}, {}}, force)) return {};
+  return Error(Reason::kConflict,
+               risk + ". Recover or replace that node first" +
+                   (change.code.empty() ? "" : ", or name it and pass the current code with --code-file") +
+                   ". To continue anyway, add --force");
 }
 
 Status enable_swapping(const Options& options, client::Client& client, estate::Registrar& registrar,

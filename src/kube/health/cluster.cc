@@ -23,17 +23,6 @@ std::string server_name(const std::string& address, const Json& nodes) {
   return address;
 }
 
-// Messages by reason.
-Json node_backup_faults(const Json& node) {
-  const Json& annotations = json::find(node, {"metadata", "annotations"});
-  if (json::str(annotations, api::estate::kEnabled).empty()) return Json();
-  const std::string state = json::str(annotations, api::estate::kState);
-  if (state.empty()) return Json{{api::estate::fault::kFailed, "it has not completed its first one"}};
-  const Json report = json::parse_json(json::str(annotations, api::estate::kFaults, "{}")).value_or(Json());
-  if (json::str(report, "state") == api::estate::state_digest(state)) return json::find(report, "faults");
-  return older_nodes::is_backup_behind(state) ? Json{{api::estate::fault::kFailed, state}} : Json();
-}
-
 void add_node_backup_causes(const Json& node, Causes& causes) {
   namespace fault = api::estate::fault;
   constexpr struct {
@@ -58,6 +47,16 @@ void add_node_backup_causes(const Json& node, Causes& causes) {
 }  // namespace
 
 bool is_unreachable(const Json& node) { return json::str(api::find_condition(node, "Ready"), "status") == "Unknown"; }
+
+Json node_backup_faults(const Json& node) {
+  const Json& annotations = json::find(node, {"metadata", "annotations"});
+  if (json::str(annotations, api::estate::kEnabled).empty()) return Json();
+  const std::string state = json::str(annotations, api::estate::kState);
+  if (state.empty()) return Json{{api::estate::fault::kFailed, "it has not completed its first one"}};
+  const Json report = json::parse_json(json::str(annotations, api::estate::kFaults, "{}")).value_or(Json());
+  if (json::str(report, "state") == api::estate::state_digest(state)) return json::find(report, "faults");
+  return older_nodes::is_backup_behind(state) ? Json{{api::estate::fault::kFailed, state}} : Json();
+}
 
 std::string pod_network_fault(const Json& node) {
   const std::string degraded = json::str(api::find_condition(node, "HostDegraded"), "message");

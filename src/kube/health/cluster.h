@@ -10,6 +10,8 @@ namespace skerry::health {
 
 // What such a node and its pods last reported is stale.
 bool is_unreachable(const Json& node);
+// Messages by reason (kube/api/node_backup_faults.h).
+Json node_backup_faults(const Json& node);
 // What keeps a ready node from setting up a part of its pod network, or "".
 std::string pod_network_fault(const Json& node);
 // The message of the condition HostDegraded, or "" if it lists nothing but that fault.

@@ -1,4 +1,4 @@
-// Refuses a change of a backup group that would take away the only copy of a member's replicated volumes.
+// Finds the members whose replicated volumes would lose their only copy through a change of their backup group.
 #pragma once
 
 #include <functional>
@@ -14,8 +14,13 @@ struct GroupChange {
   std::string code{};  // The recovery code with which they are enabled. Empty if they are disabled.
 };
 
+struct EndangeredBackup {
+  std::string node;
+  std::string claims;  // As a phrase.
+};
+
 // `responds` asks a node's kubelet API, because its Ready condition lags behind a failure.
-Status check_group_change(client::Client& client, const GroupChange& change,
-                          const std::function<bool(const std::string& node)>& responds);
+Result<std::vector<EndangeredBackup>> endangered_backups(client::Client& client, const GroupChange& change,
+                                                         const std::function<bool(const std::string& node)>& responds);
 
 }  // namespace skerry::estate

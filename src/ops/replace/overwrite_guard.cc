@@ -195,15 +195,19 @@ std::string unique_backup_message(const Json& ledger, const Json& local, const H
   const std::string& host = holding.holder.deed.salt;
   Json pins = json::object_or_empty(json::find(ledger, "pins"));
   release_pins(pins, local, json::find(ledger, "parts"), host);  // The ledger follows only with the next attempt.
-  for (const auto& member : holding.members().items()) {
-    std::string message;
+  std::map<int64_t, std::pair<std::string, Json>, std::greater<>> backups;  // The peer and the entry, by number.
+  for (const auto& member : holding.members().items())
     for (const Json& entry : json::list_of(json::find(ledger, "unique"), member.key()))
       if (!awaits_only_restores(json::find(pins, backup_number(entry)), local, host) ||
           !is_superseded(head_of_entry(entry), json::find(ledger, "lineage"), Json()))
-        message = describe_unique_backup(member.key(), entry, holding);
-    if (!message.empty()) return message;
+        backups.try_emplace(json::integer(entry, "serial"), member.key(), entry);
+  std::string message;
+  for (const auto& [number, backup] : backups) {
+    const auto& [peer, entry] = backup;
+    if (message.empty()) message = describe_unique_backup(peer, entry, holding);
+    else message += ". Also kept: " + peer + ":" + std::to_string(number) + " of " + json::str(entry, "time");
   }
-  return "";
+  return message;
 }
 
 }  // namespace skerry::estate

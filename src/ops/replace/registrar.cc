@@ -16,7 +16,7 @@ namespace skerry::estate {
 namespace {
 
 constexpr const char *kSwapNamespace = "kube-system", *kRecordKey = "swap", *kHoldingKey = "holding";
-constexpr size_t kMostAsking = 4;
+constexpr size_t kMostAsking = 4, kMostEarlierDeeds = 8;
 constexpr std::chrono::hours kApprovalLasts{1}, kRequestLasts{24};
 
 bool is_within(const std::string& time, WallTime now, std::chrono::hours span) {
@@ -32,6 +32,20 @@ Status annotate_node(client::Client& client, const std::string& node, const Json
     for (const char* key : {api::estate::kState, api::estate::kCopiedVolumes, api::estate::kFaults})
       patch["metadata"]["annotations"][key] = nullptr;
   return TRY(client.patch(api::kNodes, "", node, api::PatchType::kMerge, std::move(patch))), Status();
+}
+
+// Each new code gives the node a deed of the next epoch. If the node is down meanwhile, its peers never see those, so a
+// replacement continues from one of the "earlier" deeds.
+Result<bool> is_new_replacement(const Deed& shown, const Json& record) {
+  const Deed current = TRY(Deed::parse(json::str(record, "deed")));
+  if (shown.follows(current)) return true;
+  const std::vector<std::string> earlier = json::strings(json::find(record, "earlier"));
+  if (shown.key == current.key || std::ranges::count(earlier, shown.text()) > 0) return false;
+  const std::string key = recovery_key(base64_decode(json::str(record, "seed")).value_or(""));
+  return std::ranges::any_of(earlier, [&](const std::string& text) {
+    const Result<Deed> deed = Deed::parse(text);
+    return deed && deed->is_by(key) && shown.epoch > deed->epoch;
+  });
 }
 
 }  // namespace
@@ -90,7 +104,10 @@ Status Registrar::enable(const std::vector<std::string>& nodes, const std::strin
     Holding holding{site, {}};
     if (!deed.is_by(recovery_key(seed))) {
       holding.set(Holder::make(seed, name, deed.epoch + 1, random_));
-      record.value = Json::object();
+      Json earlier = json::list_of(record.value, "earlier");
+      if (record.value.contains("deed")) earlier.push_back(record.value["deed"]);
+      if (earlier.size() > kMostEarlierDeeds) earlier.erase(0);
+      record.value = {{"earlier", std::move(earlier)}};
       record.value["deed"] = holding.value["deed"];
     } else if (!record.value.contains("swapped")) {  // else the box before the heir may still be watching this Secret
       holding.set(Holder::of(seed, deed));
@@ -197,9 +214,9 @@ Result<Json> Registrar::answer(const Json& question, const GiveName& give_name) 
       json::str(shown.says, "op") != "take" || password.size() < 16)
     return Error(Reason::kUnauthorized, "the server does not accept this identity claim for the node");
   // Once for each deed: whom the administrator locks out later stays out.
-  if (shown.deed.follows(TRY(Deed::parse(json::str(record->value, "deed"))))) {
+  if (TRY(is_new_replacement(shown.deed, record->value))) {
     TRY(give_name(name, password));
-    for (const char* key : {"asking", "approved"}) record->value.erase(key);
+    for (const char* key : {"asking", "approved", "earlier"}) record->value.erase(key);
     record->value["deed"] = shown.deed.text();
     record->value["swapped"] = format_rfc3339(clock_.now());
     TRY(record->write(client_));

@@ -38,7 +38,8 @@ ClaimStep next_for_open_claim(const api::storage::Claim& claim, const AroundClai
                        "no persistent volumes available for this claim and no storage class is set");
   if (!of_class)
     return claim_waits("Warning", "ProvisioningFailed",
-                       "storageclass.storage.k8s.io " + in_quotes(claim.terms.storage_class) + " not found");
+                       "storageclass.storage.k8s.io " + in_quotes(claim.terms.storage_class) + " not found" +
+                           (claim.terms.storage_class == "replicated" ? ". `skerry replace enable` creates it" : ""));
   if (is_in_tree(of_class->provisioner))
     return claim_waits("Warning", "ProvisioningFailed", "no volume plugin matched name: " + of_class->provisioner);
   return {.kind = ClaimStep::kProvision,

@@ -8,7 +8,7 @@ import shutil
 from pathlib import Path
 
 from lib import Lan, check, done, own_mounts, sh
-from lib.replacing import CLAIM, PODS, backup_causes, discard_unique_backup, ledger, run_in, start_pod, unique_backup_flags, wipe
+from lib.replacing import CLAIM, PODS, backup_causes, discard_unique_backups, ledger, run_in, start_pod, unique_backup_flags, wipe
 
 BUSY_MB = int(os.environ.get("BUSY_MB", "20"))
 own_mounts()
@@ -88,7 +88,7 @@ replace()
 first, last = map(int, run("data", f"for at in 0 {BUSY_MB - 1}; do dd if=table bs=1M skip=$at count=1 | head -n 1; done"))
 check(first - last in (0, 1) and last > 0, f"both ends of its file are of one moment: {first}, {last}")
 check(run("logs", "cat row") == ["first"], "the unreadable volume has its last good copy")
-discard_unique_backup(server, till)  # The last one in which both volumes were of one moment.
+discard_unique_backups(server, till)  # The last one in which both volumes were of one moment.
 
 print("a peer has no room for a copy that the other has")
 right.stop()
@@ -111,8 +111,9 @@ write("data", "ahead", left, right)
 lan.until("skerry status reports it", lambda: {"OnlyCopy", "SetAside"} <= backup_causes(server))
 replace(*unique_backup_flags(till))
 check(run("data", "cat row") + run("logs", "cat row") == ["beside", "first"], "the peers have kept both volumes as of one moment")
-discard_unique_backup(server, till)
 write("data", "beside", left, right)
+discard_unique_backups(server, till)
+check(not reports("--replace-from"), "no backup awaits a decision")
 
 print("the peer with the newest backup is away during a replacement")
 left.stop()
@@ -127,10 +128,10 @@ right.start()
 flags = unique_backup_flags(till)
 write("data", "further", left, right)
 replace(*flags)
-check(run("data", "cat row") == ["newest"], "the printed flags restore the backup that was away")
+check((row := run("data", "cat row")) == ["newest"], f"the printed flags restore the backup that was away: {flags}, {row}")
 check(unique_backup_flags(till)[-1].startswith("left:"), "and the other is kept in turn")
-discard_unique_backup(server, till)
 write("logs", "older", left, right)
+discard_unique_backups(server, till)
 
 print("a volume is lost together with the peer that has its last copy")
 left.stop()
@@ -138,7 +139,7 @@ write("logs", "lost", right)
 lose_logs_and_right()
 write("data", "last", left)
 check(unique_backup_flags(till)[-1].startswith("left:"), "the peer that was away sets its backup aside")
-discard_unique_backup(server, till)
+discard_unique_backups(server, till)
 write("data", "last", left)
 replace(wait=False)
 lan.until("the replacement waits for that peer", lambda: "older copy or none with `--replace-from left`" in till.tail(4000))
@@ -146,7 +147,7 @@ replace("--replace", "till", "--replace-from", "left")
 check(run("data", "cat row") + run("logs", "cat row") == ["last", "older"], "the other volume is current, and the lost one has its older copy")
 right.start()
 check(unique_backup_flags(till)[-1].startswith("right:"), "its newer copy is kept when that peer returns")
-discard_unique_backup(server, till)
+discard_unique_backups(server, till)
 
 print("a replacement cannot read the stale peer's generation, and has no copy of a volume to give it")
 write("logs", "stale", left, right)

@@ -2,7 +2,7 @@
 """While a node is dead, no change of its backup group takes away the only copy of its volume."""
 from pathlib import Path
 
-from lib import Lan, check, done, own_mounts
+from lib import SKERRY, Lan, check, done, own_mounts, sh
 from lib.replacing import backup_causes, run_in, wait_for_copy, wipe, write_replicated_volume
 
 own_mounts()
@@ -31,12 +31,22 @@ wipe(till)
 for argv in ("enable", "server", "office", "--code-file", str(code)), ("disable", "office", "server"), ("disable", "till", "office"), ALL:
     ended = server.skerry("replace", *argv)
     check(ended.returncode != 0 and "backup of node till may have the only copy" in ended.stderr, f"{argv} is refused: {ended.stderr}")
+check("only copy of claim default/data" in server.skerry("replace", "disable", "till").stderr, "a script that disables it is told what it gives up")
+server.skerry("replace", *ALL, "--code-file", str(code)).check_returncode()
+for _ in range(2):
+    check("claim default/data" in server.skerry("replace", *ALL, "--force").stderr, "so is one that forces a new code")
+server.skerry("replace", *ALL, "--code-file", str(code), "--force").check_returncode()
 check(server.skerry("replace", *ALL, "--code-file", str(code)).returncode == 0, "with that node and the current code, the group can be changed")
 till.run("agent", "--server", server.url, "--replace", "till", "--replace-code-file", str(code))
 lan.until("a replacement has the data", lambda: "monday" in (run_in(till, "db", "cat /data/rows") or ""))
+lan.until("and the server accepts it", lambda: server.ask("GET", "/api/v1/nodes/till/proxy/healthz")[0] == 200)
 lan.until("then a peer can be disabled", lambda: server.skerry("replace", "disable", "office").returncode == 0)
 
+wait_for_copy(till)
+lan.until("one peer is left", lambda: server.must("GET", "/api/v1/nodes/till")["metadata"]["annotations"]["skerry.io/estate"] == "kept by server")
 wipe(till)
+check("last backup of its replicated volumes" in sh(SKERRY, "kubectl", "--kubeconfig", server.kubeconfig, "cordon", "server").stderr,
+      "cordoning the last peer of a dead node warns")
 server.skerry("replace", "disable", "server", "--force").check_returncode()
 lan.until("after --force, the claim says that it has no copy",
           lambda: "PeersUnavailable" in str(server.must("GET", "/api/v1/namespaces/default/persistentvolumeclaims/data")))
