@@ -11,11 +11,6 @@ namespace {
 
 constexpr ptrdiff_t kMostCreatedHooks = 100;
 
-const Release::Item* item_with_id(const Release& release, const ObjectId& id) {
-  const auto found = std::ranges::find(release.items, id.key(), [](const Release::Item& one) { return one.id.key(); });
-  return found == release.items.end() ? nullptr : &*found;
-}
-
 bool is_named_by_workload(const Release& release, const ObjectId& id) {
   return std::ranges::any_of(release.items, [&](const Release::Item& item) {
     return item.hooks.empty() && item.id.ns == id.ns &&

@@ -32,8 +32,7 @@ Result<Json> ApplicationPass::apply_lasting_hook(const Release::Item& item, cons
   if (!live.is_null() && !dry_run) TRY(keep_restored_values(object));
   Json before;
   if (const Release* healthy = healthy_release(); healthy != nullptr && !is_install_only_hook(object))
-    for (const Release::Item& earlier : healthy->items)
-      if (earlier.id.key() == item.id.key()) before = earlier.object();
+    if (const Release::Item* earlier = item_with_id(*healthy, item.id)) before = earlier->object();
   if (!live.is_null()) TRY(account_.keep_edited_values(object, before));
   object["metadata"]["annotations"][kHookRun] = manifest_mark(item);
   return account_.apply(std::move(object), current_->secretive, dry_run);

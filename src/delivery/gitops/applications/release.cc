@@ -255,6 +255,11 @@ bool has_moment(const Release::Item& item, std::string_view moment) {
   return std::ranges::count(item.hooks, moment) > 0;
 }
 
+const Release::Item* item_with_id(const Release& release, const ObjectId& id) {
+  const auto found = std::ranges::find(release.items, id.key(), [](const Release::Item& one) { return one.id.key(); });
+  return found == release.items.end() ? nullptr : &*found;
+}
+
 bool is_ordinary_job(const Release::Item& item) { return item.hooks.empty() && item.id.is("batch", "Job"); }
 
 bool runs_to_completion(const ObjectId& hook) {

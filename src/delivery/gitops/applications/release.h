@@ -59,6 +59,7 @@ struct ReleaseStep {
 // A restore has only those install and upgrade hooks that run nothing and stay, such as a generated Secret.
 std::vector<ReleaseStep> steps_of(const Release& release, const std::string& occasion, const ToolRules& rules = {});
 
+const Release::Item* item_with_id(const Release& release, const ObjectId& id);  // Null if there is none.
 bool has_moment(const Release::Item& item, std::string_view moment);
 bool is_ordinary_job(const Release::Item& item);
 bool runs_to_completion(const ObjectId& hook);
