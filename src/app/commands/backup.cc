@@ -170,6 +170,9 @@ class BackupCommand {
       return Error(Reason::kBadRequest, "--freeze-limit must be at most 10m");
     if (os::exists(file)) return Error(Reason::kAlreadyExists, file + " already exists. Choose another file name");
     std::string damage = TRY(create_once(ns, file));
+    if (file.empty() && options_.text("s3-passphrase").empty())
+      print_backup_warning(
+          "without s3-passphrase, a restore needs this server's token. Keep a copy on another machine");
     if (damage.empty()) return {};
     print_backup_warning("earlier backups are damaged, so their data is uploaded again: " + damage);
     damage = TRY(create_once(ns, file));

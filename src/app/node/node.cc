@@ -233,14 +233,7 @@ void NodeProcess::create_kubelet_api() {
   neighbours::add_routes(routes, *peers_);
   estate::add_routes(routes, *node_backup_);
   if (const std::string root = options_.text("backup-dir"); !root.empty())
-    routes.add({backup::kPeerDirectoryPath,
-                [directory = std::make_shared<backup::PeerDirectory>(root)](const http::Request& request,
-                                                                            http::ResponseWriter& writer) -> Status {
-                  // The right to read from nodes must not be enough to delete backups.
-                  if (request.method != "POST") return Error(Reason::kMethodNotAllowed, "only POST is allowed");
-                  writer.send(200, "application/octet-stream", directory->serve(request.query(), request.body));
-                  return {};
-                }});
+    routes.add({backup::kPeerDirectoryPath, backup::peer_directory_handler(root)});
   agent::KubeletServerOptions settings{.address = any_address(config_.identity.cluster),
                                        .port = core_->options().kubelet_port,
                                        .tls = kubelet_api_tls(config_.identity),

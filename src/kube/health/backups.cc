@@ -49,6 +49,7 @@ std::optional<Cause> backup_cause(const Json& schedule) {
     return cause_about(schedule, "BackupSchedule", Severity::kWarning, "BackupDeferred", "waits for the uplink", why);
   if (!json::str(status, "verificationError").empty()) return warning("BackupNotVerified", "has an unverified backup");
   if (auto cause = left_out_cause(schedule)) return cause;
+  if (status.contains("pruneError")) return warning("BackupNotPruned", "cannot delete its expired backups");
   if (damaged.empty()) return std::nullopt;
   return cause_about(schedule, "BackupSchedule", Severity::kWarning, "BackupDamaged",
                      "has older backups that failed verification",

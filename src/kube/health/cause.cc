@@ -45,6 +45,7 @@ constexpr std::string_view kReasonsWorstFirst[] = {reason::kDatastoreUnavailable
                                                    "BackupDeferred",
                                                    "BackupNotVerified",
                                                    "BackupIncomplete",
+                                                   "BackupNotPruned",
                                                    "NodeBackupFailed",
                                                    "NodeBackupDamaged",
                                                    "CronJobFailed",

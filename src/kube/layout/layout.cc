@@ -1,7 +1,6 @@
 #include "kube/layout/layout.h"
 
 #include <fcntl.h>
-#include <mntent.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -11,29 +10,17 @@
 
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
+#include "lib/os/fstab.h"
 #include "lib/os/links.h"
 #include "lib/os/mounts.h"
 
 namespace skerry::app {
 namespace {
 
-// Fails if /etc/fstab puts `directory` on a disk that is not mounted. With `nofail`, the boot does not wait for it.
 Status check_disk_is_mounted(const std::string& directory) {
-  const std::unique_ptr<FILE, int (*)(FILE*)> table(::setmntent("/etc/fstab", "re"), ::endmntent);
-  const std::string real = os::real_path(directory) + "/";
-  mntent entry{};
-  char line[4096];
-  while (table && ::getmntent_r(table.get(), &entry, line, sizeof line) != nullptr) {
-    if (entry.mnt_dir[0] != '/') continue;
-    // Other mount points are not looked at: one may belong to a file server that does not answer.
-    const std::string point = absolute_folder(entry.mnt_dir);
-    if (!real.starts_with(point + "/") && !(directory + "/").starts_with(point + "/")) continue;
-    if (!os::is_mount_point(os::real_path(point)))
-      return internal_error("the data directory " + directory + " is on " + point +
-                            ", which /etc/fstab lists but is not mounted. Run `mount " + point +
-                            "`, or remove that line from /etc/fstab to start without the disk");
-  }
-  return {};
+  const Status mounted = os::check_fstab_mounts(directory);
+  return mounted ? mounted
+                 : internal_error("the data directory " + mounted.error().message + " to start without the disk");
 }
 
 }  // namespace

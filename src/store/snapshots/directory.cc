@@ -11,6 +11,7 @@
 #include "lib/base/random.h"
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
+#include "lib/os/fstab.h"
 #include "store/snapshots/s3.h"
 
 namespace skerry::backup {
@@ -61,6 +62,7 @@ Result<os::Fd> DirectoryRepository::open_parent(const std::string& name, IfMissi
   parts.pop_back();
   os::Fd directory(::open(root_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!directory) return failure("open the backup directory", "");
+  TRY(os::check_fstab_mounts(root_));  // After the open, which starts an automount.
   for (const std::string_view view : parts) {
     const std::string part(view);
     if (missing == IfMissing::kCreate) {

@@ -59,4 +59,14 @@ std::string PeerDirectory::serve(const http::Query& query, std::string_view body
   return result ? std::string(kPeerSuccess) + *result : json::dump(api::status_json(result.error()));
 }
 
+std::function<Status(const http::Request&, http::ResponseWriter&)> peer_directory_handler(const std::string& root) {
+  return [directory = std::make_shared<PeerDirectory>(root)](const http::Request& request,
+                                                             http::ResponseWriter& writer) -> Status {
+    // The right to read from nodes must not be enough to delete backups.
+    if (request.method != "POST") return Error(Reason::kMethodNotAllowed, "only POST is allowed");
+    writer.send(200, "application/octet-stream", directory->serve(request.query(), request.body));
+    return {};
+  };
+}
+
 }  // namespace skerry::backup

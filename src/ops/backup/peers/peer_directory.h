@@ -14,10 +14,12 @@
 #pragma once
 
 #include <atomic>
+#include <functional>
 #include <string>
 #include <string_view>
 
 #include "lib/http/headers.h"
+#include "lib/http/server.h"
 
 namespace skerry::backup {
 
@@ -35,5 +37,7 @@ class PeerDirectory {
   const std::string root_;
   std::atomic<int> running_{0};
 };
+
+std::function<Status(const http::Request&, http::ResponseWriter&)> peer_directory_handler(const std::string& root);
 
 }  // namespace skerry::backup

@@ -63,6 +63,8 @@ std::string ScheduleStatus::shortcomings() const {
   else if (!list("missingBackups").empty()) parts.emplace_back("the backups in status.missingBackups are gone");
   if (const std::string error = text("verificationError"); !error.empty())
     parts.push_back("cannot verify the newest backup: " + error);
+  if (const std::string error = text("pruneError"); !error.empty())
+    parts.push_back("cannot delete expired backups: " + error);
   if (const size_t count = list("damagedBackups").size(); count > 0)
     parts.push_back(std::to_string(count) + " of the backups failed verification");
   for (const std::string& claim : list("claimsLeftOut"))
@@ -310,9 +312,12 @@ void ScheduleRun::free_space(const Schedule& schedule) {
 
 void ScheduleRun::prune(const Schedule& schedule) {
   // The next backup prunes again.
-  if (status_.text("verificationError").empty())
-    if (const Status pruned = backups_.prune(plan(schedule).prunable()); !pruned)
-      record_("Warning", "PruneFailed", "Cannot delete an expired backup: " + pruned.error().message);
+  if (status_.text("verificationError").empty()) {
+    const Status pruned = backups_.prune(plan(schedule).prunable());
+    if (!pruned) record_("Warning", "PruneFailed", "Cannot delete an expired backup: " + pruned.error().message);
+    if (!backups_.is_interrupted())
+      status_.set("pruneError", pruned ? "" : printable(pruned.error().message.substr(0, kLongestScheduleMessage)));
+  }
   status_.set_backups(backups_.stored(), name_);
 }
 

@@ -109,6 +109,12 @@ comes("a full repository is verified and pruned", lambda: len(waiting) == 2 and 
 sh("umount", "--lazy", f"{repository}/.unfinished")
 until("the retry succeeds", lambda: status()["state"] == "Scheduled")
 
+expired = str(next(repository.rglob(status()["backups"][-1] + ".tar.sealed")))
+sh("mount", "--bind", expired, expired)
+check("busy" in next_backup(verifyInterval=None)["pruneError"] and "BackupNotPruned" in health(), "a backup that cannot be deleted is reported")
+sh("umount", expired)
+check("pruneError" not in next_backup() and not os.path.exists(expired), "until the next backup has deleted it")
+
 packs = list(repository.rglob("*.pack"))
 for pack in packs:
     pack.symlink_to(pack.rename(f"{s.dir}/{pack.name}"))  # Skerry does not follow it.
@@ -148,6 +154,12 @@ check("FAILED" not in said and "did not finish" in said, "a hook that may fail i
 os.rename(repository, away := f"{repository}.away")
 check("FAILED" in backup("create", "default") and not repository.exists(), "a missing directory is not created")
 os.rename(away, repository)
+sh("mount", "-t", "overlay", "-o", f"lowerdir=/etc,upperdir={temp_dir()},workdir={temp_dir()}", "overlay", "/etc")
+Path("/etc/fstab").write_text(f"{repository} {repository} none bind,nofail 0 0\n")
+check("FAILED" in (said := backup("list")) and "not mounted" in said, "a mount point without its disk is not taken for the repository")
+sh(*said.split("`")[1].split())
+check("FAILED" not in backup("list"), "until it is mounted")
+sh("umount", "--lazy", "/etc", str(repository))
 
 s.delete(PODS + "db")
 s.patch(CLAIMS + "db/status", {"status": {"conditions": [{"type": "FileSystemFailed", "status": "True", "reason": "MountFailed"}]}})
