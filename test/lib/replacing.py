@@ -109,5 +109,5 @@ def discard_unique_backup(server: Machine, node: Machine) -> None:
 def discard_unique_backups(server: Machine, node: Machine) -> None:
     """A power cut between the commits to two peers leaves each of them with another backup."""
     discard_unique_backup(server, node)
-    if "discard-backup" in ledger(node)["state"]:
+    while "discard-backup" in ledger(node)["state"]:
         discard_unique_backup(server, node)

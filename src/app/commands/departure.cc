@@ -61,11 +61,14 @@ bool accepts_connections(const api::replication::Copy& copy) {
 
 // The mirror does not say where other nodes have their backups, so this host counts as their only peer.
 void add_stored_node_backups(const Layout& layout, const std::string& self, std::vector<departure::Node>& nodes) {
-  for (departure::Node& node : nodes) {
-    const auto head =
-        estate::Statement::read(estate::Shelf(estate_dir(layout) + "/kept/" + node.name).head().value_or(""));
+  const std::string directory = estate_dir(layout) + "/kept/";
+  for (const std::string& name : os::list_directory(directory).value_or(std::vector<std::string>())) {
+    const auto head = estate::Statement::read(estate::Shelf(directory + name).head().value_or(""));
     // Earlier versions do not list the volumes.
     if (!head || json::find(head->says, "volumes") == Json::array()) continue;
+    const auto known = std::ranges::find(nodes, name, &departure::Node::name);
+    departure::Node& node =
+        known != nodes.end() ? *known : nodes.emplace_back(departure::Node{.name = name, .balances = false});
     node.backup_peers = {self};
     node.ready = std::ranges::any_of(node.addresses, [&](const IpAddress& ip) {
       return accepts_connections(ip, json::integer(head->says, "port"));
@@ -93,7 +96,7 @@ departure::Cluster read_own_cluster(const Options& options) {
 
 Status check_own_departure(const Options& options, departure::Action action, bool force) {
   departure::Cluster cluster = read_own_cluster(options);
-  if (action == departure::Action::kUninstall) {
+  if (action == departure::Action::kUninstall && !cluster.nodes.empty()) {
     add_stored_node_backups(layout_of(options), node_name(options), cluster.nodes);
     cluster.responds = [&](const std::string& node) { return copies_respond(cluster.volumes, node); };
   }

@@ -1,9 +1,11 @@
 #include "control/cluster/restored_volumes.h"
 
+#include <set>
 #include <string>
 
 #include "kube/api/local_path.h"
 #include "kube/api/replication_reports.h"
+#include "kube/api/replication_status.h"
 #include "kube/api/restore_request.h"
 #include "lib/base/thread.h"
 #include "lib/os/files.h"
@@ -33,19 +35,37 @@ void cancel_overwrite(Json& schedule) {
   schedule["metadata"]["annotations"][api::restore_request::kCancelledRequest] = request;
 }
 
+// The controller of an earlier version would leave the claim as it is, because it cannot read the marked record.
+void report_copies_unconfirmed(Json& claim) {
+  if (!json::find(claim, {"status", "conditions"}).is_array()) return;
+  for (Json& condition : claim["status"]["conditions"]) {
+    if (json::str(condition, "type") != api::replication::kReplicated) continue;
+    condition["status"] = "False";
+    condition["reason"] = api::replication::kUnconfirmed;
+    condition["message"] = "the datastore was restored. If this lasts, upgrade all servers";
+  }
+}
+
 }  // namespace
 
 Status note_lost_writes(const Layout& layout) { return os::write_file_atomic(lost_writes_note(layout), "", 0600); }
 
 Status mark_synchronous_volumes(store::Store& store, const Clock& clock, std::string_view only_on) {
-  const auto mark = [only_on, now = std::to_string(clock.now().time_since_epoch() / seconds(1))](Json& volume) {
+  std::set<std::string> marked;
+  const auto mark = [&marked, only_on,
+                     now = std::to_string(clock.now().time_since_epoch() / seconds(1))](Json& volume) {
     if (!only_on.empty()) {
       const auto record = api::replication::record_of(volume);
       if (!record || record->find(only_on) == nullptr || !api::replication::restore_of(volume).empty()) return;
     }
-    if (api::replication::is_synchronous(volume)) api::replication::set_restore(volume, now);
+    if (!api::replication::is_synchronous(volume)) return;
+    api::replication::set_restore(volume, now);
+    marked.insert(json::str(volume, {"metadata", "name"}));
   };
-  return backup::change_objects(store, "persistentvolumes/", mark);
+  TRY(backup::change_objects(store, "persistentvolumes/", mark));
+  return backup::change_objects(store, "persistentvolumeclaims/", [&](Json& claim) {
+    if (marked.contains(json::str(claim, {"spec", "volumeName"}))) report_copies_unconfirmed(claim);
+  });
 }
 
 Status mark_restored_volumes(const Layout& layout, store::Store& store, const Clock& clock) {

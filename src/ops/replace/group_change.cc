@@ -22,7 +22,7 @@ std::string replicated_claims(const api::List& volumes, const std::string& node)
       claims.push_back(claim.is_object() ? "claim " + json::str(claim, "namespace") + "/" + json::str(claim, "name")
                                          : "volume " + stored->meta().name);
   }
-  return printable(join(claims, ", "));
+  return join(claims, ", ");
 }
 
 bool lacks_data_of_its_backup(const Json& node) {

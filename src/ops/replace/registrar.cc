@@ -34,18 +34,21 @@ Status annotate_node(client::Client& client, const std::string& node, const Json
   return TRY(client.patch(api::kNodes, "", node, api::PatchType::kMerge, std::move(patch))), Status();
 }
 
-// Each new code gives the node a deed of the next epoch. If the node is down meanwhile, its peers never see those, so a
-// replacement continues from one of the "earlier" deeds.
-Result<bool> is_new_replacement(const Deed& shown, const Json& record) {
-  const Deed current = TRY(Deed::parse(json::str(record, "deed")));
-  if (shown.follows(current)) return true;
-  const std::vector<std::string> earlier = json::strings(json::find(record, "earlier"));
-  if (shown.key == current.key || std::ranges::count(earlier, shown.text()) > 0) return false;
+// Those that the node has had since its last replacement. Each new recovery code gives it one of the next epoch.
+Result<std::vector<Deed>> issued_deeds(const Json& record) {
+  std::vector<Deed> deeds;
+  for (const std::string& text : json::strings(json::find(record, "earlier"))) deeds.push_back(TRY(Deed::parse(text)));
+  deeds.push_back(TRY(Deed::parse(json::str(record, "deed"))));
+  return deeds;
+}
+
+// The peers of a node that is down never see its new deeds, so a replacement can continue from an earlier one.
+bool is_new_replacement(const Deed& shown, const std::vector<Deed>& issued, const Json& record) {
+  if (json::find(record, "revoked").contains(shown.salt) || std::ranges::count(issued, shown.key, &Deed::key) > 0)
+    return false;
   const std::string key = recovery_key(base64_decode(json::str(record, "seed")).value_or(""));
-  return std::ranges::any_of(earlier, [&](const std::string& text) {
-    const Result<Deed> deed = Deed::parse(text);
-    return deed && deed->is_by(key) && shown.epoch > deed->epoch;
-  });
+  return shown.follows(issued.back()) ||
+         std::ranges::any_of(issued, [&](const Deed& deed) { return shown.epoch > deed.epoch && deed.is_by(key); });
 }
 
 }  // namespace
@@ -107,7 +110,7 @@ Status Registrar::enable(const std::vector<std::string>& nodes, const std::strin
       Json earlier = json::list_of(record.value, "earlier");
       if (record.value.contains("deed")) earlier.push_back(record.value["deed"]);
       if (earlier.size() > kMostEarlierDeeds) earlier.erase(0);
-      record.value = {{"earlier", std::move(earlier)}};
+      record.value = {{"earlier", std::move(earlier)}, {"revoked", json::find(record.value, "revoked")}};
       record.value["deed"] = holding.value["deed"];
     } else if (!record.value.contains("swapped")) {  // else the box before the heir may still be watching this Secret
       holding.set(Holder::of(seed, deed));
@@ -214,8 +217,11 @@ Result<Json> Registrar::answer(const Json& question, const GiveName& give_name) 
       json::str(shown.says, "op") != "take" || password.size() < 16)
     return Error(Reason::kUnauthorized, "the server does not accept this identity claim for the node");
   // Once for each deed: whom the administrator locks out later stays out.
-  if (TRY(is_new_replacement(shown.deed, record->value))) {
+  const std::vector<Deed> issued = TRY(issued_deeds(record->value));
+  if (is_new_replacement(shown.deed, issued, record->value)) {
     TRY(give_name(name, password));
+    for (const Deed& deed : issued)
+      if (deed.follows(shown.deed)) record->value["revoked"][deed.salt] = true;
     for (const char* key : {"asking", "approved", "earlier"}) record->value.erase(key);
     record->value["deed"] = shown.deed.text();
     record->value["swapped"] = format_rfc3339(clock_.now());
@@ -223,7 +229,8 @@ Result<Json> Registrar::answer(const Json& question, const GiveName& give_name) 
     LOG_INFO("estate", "node " << name << " was replaced by the host at " << json::str(question, "from"));
   }
   Json answer;
-  answer["deed"] = record->value["deed"];
+  // A host gives way to a later deed, so it must not see one that only a new recovery code has made.
+  answer["deed"] = record->value.contains("swapped") ? json::str(record->value, "deed") : shown.deed.text();
   return answer;
 }
 

@@ -40,8 +40,10 @@ Status check_replaceable(client::Client& client, const api::Object& node, std::v
 Status check_deleted_node_replaceable(client::Client& client, const std::string& name) {
   // The server drops the copies of a deleted Node, unless it has no other that is in sync.
   const api::List volumes = TRY(client.list(api::kPersistentVolumes));
-  if (departure::check({.volumes = departure::volumes_in(volumes.items)}, name, departure::Action::kReplace).allows())
-    return {};
+  departure::Cluster cluster{.volumes = departure::volumes_in(volumes.items)};
+  // Such a claim waits for a decision by itself, and without the Node there is no place for a confirmation.
+  for (departure::Volume& volume : cluster.volumes) volume.is_unconfirmed = false;
+  if (departure::check(cluster, name, departure::Action::kReplace).allows()) return {};
   return Error(Reason::kConflict, "The deleted node " + name +
                                       " has the last in-sync copy of a volume. Start it again, and wait until another "
                                       "copy is in sync. If the machine is lost for good, give up that data with the "

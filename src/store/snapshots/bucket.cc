@@ -44,8 +44,8 @@ Error Bucket::refusal(const http::ClientResponse& answer) const {
   std::ranges::replace(said, '\n', ' ');
   Error error(answer.status == 404 ? Reason::kNotFound : Reason::kServiceUnavailable,
               settings_.url + " answers " + std::to_string(answer.status) + " " + printable(said.substr(0, 300)));
+  if (answer.status == 403 || answer.status == 429 || answer.status == kRepositoryFull) error.code = answer.status;
   // S3 has no standard code for this.
-  if (answer.status == kRepositoryFull) error.code = kRepositoryFull;
   for (const char* words : {"quota", "no space", "storagefull", "insufficientstorage", "cap exceeded"})
     if (to_lower(said).find(words) != std::string::npos) error.code = kRepositoryFull;
   return error;

@@ -56,8 +56,10 @@ Status Verifier::check_resumably(ChunkIndex index) {
     range = {};
   Status checked = check_packs(index, range);
   // A repository that is too full to note the pause can be pruned only after this pass.
-  while (!checked && checked.error().is(Reason::kTooManyRequests) &&
-         !store_.repository_.put_as_is(key, range.after + " " + range.last)) {
+  while (!checked && checked.error().is(Reason::kTooManyRequests)) {
+    const Status noted = store_.repository_.put_as_is(key, range.after + " " + range.last);
+    if (noted) break;
+    if (noted.error().code != kRepositoryFull) return noted.error();
     downloaded_bytes_ = 0;
     checked = check_packs(index, range);
   }

@@ -313,7 +313,9 @@ void ScheduleRun::free_space(const Schedule& schedule) {
 void ScheduleRun::prune(const Schedule& schedule) {
   // The next backup prunes again.
   if (status_.text("verificationError").empty()) {
-    const Status pruned = backups_.prune(plan(schedule).prunable());
+    const StoredBackups expired = plan(schedule).prunable();
+    // A failure can leave the packs of a deleted backup.
+    const Status pruned = expired.empty() && status_.text("pruneError").empty() ? Status() : backups_.prune(expired);
     if (!pruned) record_("Warning", "PruneFailed", "Cannot delete an expired backup: " + pruned.error().message);
     if (!backups_.is_interrupted())
       status_.set("pruneError", pruned ? "" : printable(pruned.error().message.substr(0, kLongestScheduleMessage)));
