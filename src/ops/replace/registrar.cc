@@ -6,8 +6,10 @@
 #include "kube/api/estate.h"
 #include "kube/api/node_backup_faults.h"
 #include "kube/auth/pki.h"
+#include "kube/health/cluster.h"
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
+#include "ops/replace/deed_history.h"
 #include "ops/replace/disabling.h"
 #include "ops/replace/holding.h"
 #include "ops/replace/replaceable.h"
@@ -16,7 +18,7 @@ namespace skerry::estate {
 namespace {
 
 constexpr const char *kSwapNamespace = "kube-system", *kRecordKey = "swap", *kHoldingKey = "holding";
-constexpr size_t kMostAsking = 4, kMostEarlierDeeds = 8;
+constexpr size_t kMostAsking = 4;
 constexpr std::chrono::hours kApprovalLasts{1}, kRequestLasts{24};
 
 bool is_within(const std::string& time, WallTime now, std::chrono::hours span) {
@@ -32,23 +34,6 @@ Status annotate_node(client::Client& client, const std::string& node, const Json
     for (const char* key : {api::estate::kState, api::estate::kCopiedVolumes, api::estate::kFaults})
       patch["metadata"]["annotations"][key] = nullptr;
   return TRY(client.patch(api::kNodes, "", node, api::PatchType::kMerge, std::move(patch))), Status();
-}
-
-// Those that the node has had since its last replacement. Each new recovery code gives it one of the next epoch.
-Result<std::vector<Deed>> issued_deeds(const Json& record) {
-  std::vector<Deed> deeds;
-  for (const std::string& text : json::strings(json::find(record, "earlier"))) deeds.push_back(TRY(Deed::parse(text)));
-  deeds.push_back(TRY(Deed::parse(json::str(record, "deed"))));
-  return deeds;
-}
-
-// The peers of a node that is down never see its new deeds, so a replacement can continue from an earlier one.
-bool is_new_replacement(const Deed& shown, const std::vector<Deed>& issued, const Json& record) {
-  if (json::find(record, "revoked").contains(shown.salt) || std::ranges::count(issued, shown.key, &Deed::key) > 0)
-    return false;
-  const std::string key = recovery_key(base64_decode(json::str(record, "seed")).value_or(""));
-  return shown.follows(issued.back()) ||
-         std::ranges::any_of(issued, [&](const Deed& deed) { return shown.epoch > deed.epoch && deed.is_by(key); });
 }
 
 }  // namespace
@@ -106,11 +91,11 @@ Status Registrar::enable(const std::vector<std::string>& nodes, const std::strin
     const Deed deed = Deed::parse(json::str(record.value, "deed")).value_or(Deed());
     Holding holding{site, {}};
     if (!deed.is_by(recovery_key(seed))) {
-      holding.set(Holder::make(seed, name, deed.epoch + 1, random_));
-      Json earlier = json::list_of(record.value, "earlier");
-      if (record.value.contains("deed")) earlier.push_back(record.value["deed"]);
-      if (earlier.size() > kMostEarlierDeeds) earlier.erase(0);
-      record.value = {{"earlier", std::move(earlier)}, {"revoked", json::find(record.value, "revoked")}};
+      record.value = deed_history(record.value);
+      const Json value = node->json();
+      const bool may_have_deed = health::is_unreachable(value) ||
+                                 json::find(value, {"metadata", "annotations"}).contains(api::estate::kEnabled);
+      holding.set(Holder::make(seed, name, next_epoch(record.value, may_have_deed, clock_.now()), random_));
       record.value["deed"] = holding.value["deed"];
     } else if (!record.value.contains("swapped")) {  // else the box before the heir may still be watching this Secret
       holding.set(Holder::of(seed, deed));
@@ -129,11 +114,13 @@ Status Registrar::enable(const std::vector<std::string>& nodes, const std::strin
 Status Registrar::disable(const std::string& node) {
   const api::ObjectPtr object = TRY(client_.get(api::kNodes, "", node));
   TRY(annotate_node(client_, node, nullptr, disabling_mark(object->json())));
-  for (const std::string& secret : {api::estate::seed_secret(node), api::estate::holding_secret(node)})
-    if (Status removed = client_.remove(api::kSecrets, kSwapNamespace, secret);
-        !removed && !removed.error().is(Reason::kNotFound))
-      return removed;
-  return {};
+  SecretRecord record = TRY(SecretRecord::read(client_, api::estate::seed_secret(node), kRecordKey));
+  if (record.value.contains("seed")) {
+    record.value = deed_history(record.value);
+    TRY(record.write(client_));
+  }
+  const Status removed = client_.remove(api::kSecrets, kSwapNamespace, api::estate::holding_secret(node));
+  return removed || removed.error().is(Reason::kNotFound) ? Status() : removed;
 }
 
 Result<Json> Registrar::who_asks(const std::string& node) {
@@ -217,13 +204,10 @@ Result<Json> Registrar::answer(const Json& question, const GiveName& give_name) 
       json::str(shown.says, "op") != "take" || password.size() < 16)
     return Error(Reason::kUnauthorized, "the server does not accept this identity claim for the node");
   // Once for each deed: whom the administrator locks out later stays out.
-  const std::vector<Deed> issued = TRY(issued_deeds(record->value));
-  if (is_new_replacement(shown.deed, issued, record->value)) {
+  if (is_new_replacement(record->value, shown.deed)) {
     TRY(give_name(name, password));
-    for (const Deed& deed : issued)
-      if (deed.follows(shown.deed)) record->value["revoked"][deed.salt] = true;
-    for (const char* key : {"asking", "approved", "earlier"}) record->value.erase(key);
-    record->value["deed"] = shown.deed.text();
+    record_replacement(record->value, shown.deed);
+    for (const char* key : {"asking", "approved"}) record->value.erase(key);
     record->value["swapped"] = format_rfc3339(clock_.now());
     TRY(record->write(client_));
     LOG_INFO("estate", "node " << name << " was replaced by the host at " << json::str(question, "from"));

@@ -1,0 +1,36 @@
+#include "ops/replace/deed_history.h"
+
+#include <doctest/doctest.h>
+
+namespace skerry::estate {
+namespace {
+
+Deed deed_of_epoch(int64_t epoch) {
+  SystemRandom random;
+  return Holder::make("seed", "till", epoch, random).deed;
+}
+
+TEST_CASE("deed history: a replacement continues from an earlier deed, and no issued one takes the name back") {
+  const Deed first = deed_of_epoch(5), unused = deed_of_epoch(100), replacement = deed_of_epoch(6);
+  Json record = deed_history({{"deed", first.text()}, {"seed", "secret"}});
+  CHECK(!record.contains("seed"));
+  record["deed"] = unused.text();
+  for (const Deed& deed : {first, unused, deed_of_epoch(4)}) CHECK(!is_new_replacement(record, deed));
+  REQUIRE(is_new_replacement(record, replacement));
+  record_replacement(record, replacement);
+  for (const Deed& deed : {first, unused, replacement}) CHECK(!is_new_replacement(deed_history(record), deed));
+  CHECK(is_new_replacement(record, deed_of_epoch(7)));
+}
+
+TEST_CASE("deed history: an epoch does not repeat after the datastore has lost it") {
+  const WallTime now{seconds(1'800'000'000)};
+  const Json record = {{"deed", deed_of_epoch(5).text()}};
+  CHECK(next_epoch(record, true, now + seconds(1)) > next_epoch(record, true, now));
+  CHECK(next_epoch(Json(), false, now + seconds(1)) > next_epoch(Json(), false, now));
+  CHECK(next_epoch(Json(), true, now) == 1);
+  CHECK(next_epoch(record, false, WallTime()) == 6);
+  CHECK(Deed::parse(deed_of_epoch(next_epoch(record, false, WallTime::max()) + 1).text()));
+}
+
+}  // namespace
+}  // namespace skerry::estate
