@@ -86,6 +86,8 @@ std::optional<Cause> claim_cause(const Json& claim) {
     return about(Severity::kWarning, "VolumeNotReplicated", data::kNotReplicated,
                  field(data::kNotReplicated, "message"));
   const std::string copies = field(replication::kReplicated, "message");
+  if (field(replication::kReplicated, "reason") == replication::kUnconfirmed)
+    return about(Severity::kCritical, reason::kVolumeUnavailable, replication::kReplicated, copies);
   if (api::condition_is_true(claim, replication::kLastCopy))
     return about(Severity::kWarning, "VolumeLastCopy", replication::kLastCopy, "it runs on its last copy. " + copies);
   if (api::condition_is_true(claim, replication::kCopySetAside))

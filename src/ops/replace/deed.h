@@ -29,7 +29,7 @@ std::string word_of(std::string_view secret);
 
 struct Deed {
   std::string name;
-  int64_t epoch = 0;  // one more with each swap. 0: of a visitor, who may look at the estate and is not the node
+  int64_t epoch = 0;  // higher with each swap. 0: of a visitor, who may look at the estate and is not the node
   std::string salt, key, signature;
 
   static Result<Deed> parse(std::string_view text);

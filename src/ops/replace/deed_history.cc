@@ -26,15 +26,15 @@ Json deed_history(const Json& record) {
   Json earlier = Json::array();
   for (const Deed& deed : issued_deeds(record)) earlier.push_back(deed.text());
   if (earlier.size() > kMostEarlierDeeds) earlier.erase(0);
-  return {{"earlier", earlier}, {"revoked", json::find(record, "revoked")}};
+  return {{"earlier", earlier}, {"revoked", json::find(record, "revoked")}, {"replacement", last_replacement(record)}};
 }
 
-// A mere counter would repeat after a restore of the datastore, and the peers would take the node for replaced.
-int64_t next_epoch(const Json& record, bool may_have_deed, WallTime now) {
-  const std::vector<Deed> issued = issued_deeds(record);
-  if (issued.empty() && may_have_deed) return 1;
-  const int64_t timed = std::min(now.time_since_epoch() / seconds(1) - kUnixTimeOfEpochZero, kLargestTimedEpoch);
-  return std::max(issued.empty() ? 1 : issued.back().epoch + 1, timed);
+int64_t epoch_after(int64_t epoch, WallTime now) {
+  return std::max(epoch + 1, std::min(now.time_since_epoch() / seconds(1) - kUnixTimeOfEpochZero, kLargestTimedEpoch));
+}
+
+std::string last_replacement(const Json& record) {
+  return json::str(record, record.contains("swapped") ? "deed" : "replacement");
 }
 
 bool is_new_replacement(const Json& record, const Deed& shown) {

@@ -5,6 +5,7 @@
 //   deed      the current one
 //   earlier   those before it, back to the last replacement
 //   revoked   the salts of those with a higher epoch than the replacement that has ended them
+//   swapped   is present if the current one is a replacement's. Otherwise `replacement` has the last that was
 #pragma once
 
 #include "lib/base/clock.h"
@@ -14,8 +15,11 @@ namespace skerry::estate {
 
 // What remains of the record when its current deed ends. It has no secrets.
 Json deed_history(const Json& record);
-// `may_have_deed`: the node may still hold one that the record lacks, which the new one must not overtake.
-int64_t next_epoch(const Json& record, bool may_have_deed, WallTime now);
+// It follows the clock. A mere counter would repeat after a restore of the datastore, or where a replacement has not
+// heard of a deed, and the peers could then prefer the older of two deeds.
+int64_t epoch_after(int64_t epoch, WallTime now);
+// The text of its deed, or nothing.
+std::string last_replacement(const Json& record);
 // `shown` is signed with the current recovery code.
 bool is_new_replacement(const Json& record, const Deed& shown);
 void record_replacement(Json& record, const Deed& shown);

@@ -16,20 +16,20 @@ TEST_CASE("deed history: a replacement continues from an earlier deed, and no is
   CHECK(!record.contains("seed"));
   record["deed"] = unused.text();
   for (const Deed& deed : {first, unused, deed_of_epoch(4)}) CHECK(!is_new_replacement(record, deed));
+  CHECK(last_replacement(record).empty());
   REQUIRE(is_new_replacement(record, replacement));
   record_replacement(record, replacement);
   for (const Deed& deed : {first, unused, replacement}) CHECK(!is_new_replacement(deed_history(record), deed));
   CHECK(is_new_replacement(record, deed_of_epoch(7)));
+  record["swapped"] = "today";
+  CHECK(last_replacement(deed_history(deed_history(record))) == replacement.text());
 }
 
 TEST_CASE("deed history: an epoch does not repeat after the datastore has lost it") {
   const WallTime now{seconds(1'800'000'000)};
-  const Json record = {{"deed", deed_of_epoch(5).text()}};
-  CHECK(next_epoch(record, true, now + seconds(1)) > next_epoch(record, true, now));
-  CHECK(next_epoch(Json(), false, now + seconds(1)) > next_epoch(Json(), false, now));
-  CHECK(next_epoch(Json(), true, now) == 1);
-  CHECK(next_epoch(record, false, WallTime()) == 6);
-  CHECK(Deed::parse(deed_of_epoch(next_epoch(record, false, WallTime::max()) + 1).text()));
+  CHECK(epoch_after(5, now + seconds(1)) > epoch_after(5, now));
+  CHECK(epoch_after(5, WallTime()) == 6);
+  CHECK(Deed::parse(deed_of_epoch(epoch_after(5, WallTime::max()) + 1).text()));
 }
 
 }  // namespace

@@ -17,6 +17,7 @@
 #include "ops/backup/volumes/files.h"
 #include "ops/replace/calls.h"
 #include "ops/replace/chunks.h"
+#include "ops/replace/deed_history.h"
 #include "ops/replace/keeper.h"
 #include "ops/replace/lineage.h"
 #include "ops/replace/packed_volume.h"
@@ -297,7 +298,7 @@ Result<Inheritance> take_over(Caller& caller, const Succession& plan, const std:
       continue;
     }
     Holding holding{json::object_or_empty(json::find(*about, "holding")), {}};
-    holding.set(Holder::make(seed, plan.name, epoch + 1, random));
+    holding.set(Holder::make(seed, plan.name, epoch_after(epoch, clock.now()), random));
     TRY(holding.save(data_dir + "/agent/estate"));
     return Inheritance{plan.name, json::find(*about, "cluster")};
   }

@@ -36,6 +36,12 @@ Status annotate_node(client::Client& client, const std::string& node, const Json
   return TRY(client.patch(api::kNodes, "", node, api::PatchType::kMerge, std::move(patch))), Status();
 }
 
+// A running node that has one annotates itself (steward.cc).
+bool has_no_deed(const Json& node) {
+  return !health::is_unreachable(node) &&
+         !json::find(node, {"metadata", "annotations"}).contains(api::estate::kEnabled);
+}
+
 }  // namespace
 
 bool is_server_node(const api::Object& node) {
@@ -67,11 +73,12 @@ Result<SecretRecord> Registrar::record_of(const std::string& node) {
 }
 
 Status Registrar::enable(const std::vector<std::string>& nodes, const std::string& code, const SiteSettings& settings) {
-  Json site;
+  Json site, former_members = Json::object();
   std::vector<api::ObjectPtr> objects;
   for (const std::string& name : nodes) {
     objects.push_back(TRY(client_.get(api::kNodes, "", name)));
     site["revision"] = std::max(json::integer(site, "revision"), node_revision(objects.back()->json()));
+    former_members.update(TRY(stored_members(client_, name)));
     Json& member = site["members"][name];
     member["key"] = recovery_key(seed_of(code, name));
     member["port"] =
@@ -90,12 +97,10 @@ Status Registrar::enable(const std::vector<std::string>& nodes, const std::strin
     SecretRecord handed = TRY(SecretRecord::read(client_, api::estate::holding_secret(name), kHoldingKey));
     const Deed deed = Deed::parse(json::str(record.value, "deed")).value_or(Deed());
     Holding holding{site, {}};
-    if (!deed.is_by(recovery_key(seed))) {
+    if (!record.value.contains("seed") || !deed.is_by(recovery_key(seed))) {
+      const bool succeeds_another = deed.epoch > 0 || (former_members.contains(name) && has_no_deed(node->json()));
+      holding.set(Holder::make(seed, name, succeeds_another ? epoch_after(deed.epoch, clock_.now()) : 1, random_));
       record.value = deed_history(record.value);
-      const Json value = node->json();
-      const bool may_have_deed = health::is_unreachable(value) ||
-                                 json::find(value, {"metadata", "annotations"}).contains(api::estate::kEnabled);
-      holding.set(Holder::make(seed, name, next_epoch(record.value, may_have_deed, clock_.now()), random_));
       record.value["deed"] = holding.value["deed"];
     } else if (!record.value.contains("swapped")) {  // else the box before the heir may still be watching this Secret
       holding.set(Holder::of(seed, deed));
@@ -116,7 +121,8 @@ Status Registrar::disable(const std::string& node) {
   TRY(annotate_node(client_, node, nullptr, disabling_mark(object->json())));
   SecretRecord record = TRY(SecretRecord::read(client_, api::estate::seed_secret(node), kRecordKey));
   if (record.value.contains("seed")) {
-    record.value = deed_history(record.value);
+    record.value["replacement"] = last_replacement(record.value);
+    for (const char* key : {"seed", "swapped", "asking", "approved"}) record.value.erase(key);
     TRY(record.write(client_));
   }
   const Status removed = client_.remove(api::kSecrets, kSwapNamespace, api::estate::holding_secret(node));
@@ -214,7 +220,8 @@ Result<Json> Registrar::answer(const Json& question, const GiveName& give_name) 
   }
   Json answer;
   // A host gives way to a later deed, so it must not see one that only a new recovery code has made.
-  answer["deed"] = record->value.contains("swapped") ? json::str(record->value, "deed") : shown.deed.text();
+  const std::string replacement = last_replacement(record->value);
+  answer["deed"] = replacement.empty() ? shown.deed.text() : replacement;
   return answer;
 }
 

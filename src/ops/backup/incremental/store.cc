@@ -169,9 +169,6 @@ bool BackupStore::is_unreadable(const std::string& key) {
   if (!repository_.list(key)) return false;
   for (uint64_t offset = 0;; offset += kReadAtOnce) {
     const Result<std::string> range = repository_.get_range(key, offset, kReadAtOnce);
-    // A refusal, as at a download cap, says nothing about the object.
-    if (!range && (range.error().code == 403 || range.error().code == 429 || range.error().code == kRepositoryFull))
-      return false;
     if (!range) return !range.error().is(Reason::kNotFound) && repository_.list(key).has_value();
     if (range->size() < kReadAtOnce) return false;
   }

@@ -6,6 +6,14 @@
 #include "ops/backup/incremental/packs.h"
 
 namespace skerry::backup {
+namespace {
+
+// A refusal, as at a download cap, says nothing about the object.
+bool is_refused_download(const Error& error) {
+  return error.code == 403 || error.code == 429 || error.code == kRepositoryFull;
+}
+
+}  // namespace
 
 Result<std::string> Verifier::find_damage(const std::string& name) {
   const Status checked = check_backup(name);
@@ -18,7 +26,7 @@ Result<std::string> Verifier::find_damage(const std::string& name) {
     return std::string("it has another s3-passphrase, or its first bytes are damaged");
   const bool is_damaged = checked.error().is(Reason::kInvalid) || (checked.error().is(Reason::kServiceUnavailable) &&
                                                                    store_.is_unreadable(store_.index_key(name)));
-  if (!is_damaged) return checked.error();
+  if (!is_damaged || is_refused_download(checked.error())) return checked.error();
   if (!store_.has_object(store_.index_key(name)).value_or(true))
     return Error(Reason::kNotFound, name + " was deleted during its verification");
   mark(name, checked.error());
@@ -95,7 +103,8 @@ Status Verifier::check_packs(ChunkIndex& index, PackRange& range) {
     if (checked) continue;
     const bool is_damaged = checked.error().is(Reason::kInvalid);
     // On a bad link, every pack would seem unreadable.
-    if (!is_damaged && (++unreadable_packs_ > kMostUnreadablePacks || !store_.is_unreadable(store_.chunks_ + name)))
+    if (!is_damaged && (is_refused_download(checked.error()) || ++unreadable_packs_ > kMostUnreadablePacks ||
+                        !store_.is_unreadable(store_.chunks_ + name)))
       return result ? checked : result;
     mark(name, checked.error());
     result = Error(Reason::kInvalid, checked.error().message);

@@ -308,6 +308,7 @@ void ScheduleRun::free_space(const Schedule& schedule) {
   const size_t prunable = status_.text("verificationError").empty() ? before.prunable().size() : 0;
   if (prunable < before.expired().size() && !before.backups.back().is_damaged) verify();
   prune(schedule);
+  if (prunable == 0 && status_.text("verificationError").empty()) (void)backups_.prune({});  // Packs without a backup.
 }
 
 void ScheduleRun::prune(const Schedule& schedule) {
