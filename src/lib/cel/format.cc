@@ -134,7 +134,7 @@ const char* clause(Evaluation& e, char c, size_t precision, const Value& v, std:
       if (!v.is(Kind::kDouble) && !special)
         return c == 'f' ? "fixed-point clause can only be used on doubles"
                         : "scientific clause can only be used on doubles";
-      double infinity = word[0] == '-' ? -HUGE_VAL : HUGE_VAL;
+      double infinity = word.starts_with('-') ? -HUGE_VAL : HUGE_VAL;
       out += number(!special ? v.real() : word == "NaN" ? std::nan("") : infinity, precision, c == 'e');
       return nullptr;
     }

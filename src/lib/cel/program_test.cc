@@ -67,6 +67,13 @@ std::string on_object(const std::string& expression) {
 
 }  // namespace
 
+TEST_CASE("cel: a stored list can be read after its schema has become that of an object") {
+  const TypeRef type = object_type();
+  const Json stored = Json::array({7});
+  Evaluation e;
+  CHECK(run("dyn(self)[0]", {{{"self", type}}}, {Value::json(e, stored, type.get())}) == "7");
+}
+
 TEST_CASE("cel: faults are told as cel-go tells them") {
   check_all({
       {"1 + x", "ERROR: <input>:1:5: undeclared reference to 'x' (in container '')\n | 1 + x\n | ....^"},

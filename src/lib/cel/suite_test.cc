@@ -54,7 +54,7 @@ class TextProto {
   }
   std::string word() {
     size_t begin = at_;
-    if (text_[at_] == '[') at_ = text_.find(']', at_) + 1;
+    if (text_.substr(at_).starts_with('[')) at_ = text_.find(']', at_) + 1;
     else at_ = text_.find_first_of(" \t\r\n:{}[],;#", at_);
     REQUIRE(at_ > begin);
     return std::string(text_.substr(begin, at_ - begin));

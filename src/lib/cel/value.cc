@@ -135,7 +135,7 @@ Value Value::json(Evaluation& e, const Json& v, const Type* declared) {
     case Json::value_t::object: {
       bool list = v.is_array();
       Value out = Value(list ? Kind::kList : Kind::kMap, static_cast<uint32_t>(v.size())).with(&Value::json_, &v);
-      if (wanted == Kind::kList ? list : wanted == Kind::kMap || wanted == Kind::kObject) out.declared_ = declared;
+      if (list ? wanted == Kind::kList : wanted == Kind::kMap || wanted == Kind::kObject) out.declared_ = declared;
       return out;
     }
     default:

@@ -74,7 +74,7 @@ Result<Edited> edit_text(const std::string& text, const std::string& prefix, con
   std::vector<char*> argv;
   for (auto& word : command) argv.push_back(word.data());
   argv.push_back(nullptr);
-  std::string shown = command[1] == "-c" ? command[0] + " -c " + editor : editor;
+  std::string shown = command.size() > 1 && command[1] == "-c" ? command[0] + " -c " + editor : editor;
   pid_t pid;
   if (int rc = ::posix_spawnp(&pid, argv[0], nullptr, nullptr, argv.data(), environ); rc != 0) {
     ::unlink(path.c_str());
