@@ -150,5 +150,7 @@ for box in boxes:
     check(poll(lambda: server.must("GET", PODS + "/till-" + box.name)["status"]["containerStatuses"][0]["containerID"].split("/")[-1]
                in open("/proc/%d/cgroup" % box.pids[0]).read()), "it names the container that runs the till of %s" % box)
 harm = [line for m in lan.machines for line in m.said().splitlines() if ": moved to " in line or "is damaged:" in line]
+# A box may have heard the server in the moment by which that outlives its card (cards.py). Lasting damage is in the server's own log.
+harm = [line for line in harm if server.data not in line or line in server.said()]
 check(not harm, "no power loss has damaged a mirror, the store or an image " + " ".join(harm))
 done()

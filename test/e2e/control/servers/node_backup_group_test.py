@@ -2,7 +2,7 @@
 """While a node is dead, no change of its backup group takes away the only copy of its volume."""
 from pathlib import Path
 
-from lib import SKERRY, Lan, check, done, own_mounts, sh
+from lib import Lan, check, done, own_mounts
 from lib.replacing import backup_causes, run_in, wait_for_copy, wipe, write_replicated_volume
 
 own_mounts()
@@ -45,8 +45,7 @@ lan.until("then a peer can be disabled", lambda: server.skerry("replace", "disab
 wait_for_copy(till)
 lan.until("one peer is left", lambda: server.must("GET", "/api/v1/nodes/till")["metadata"]["annotations"]["skerry.io/estate"] == "kept by server")
 wipe(till)
-check("last backup of its replicated volumes" in sh(SKERRY, "kubectl", "--kubeconfig", server.kubeconfig, "cordon", "server").stderr,
-      "cordoning the last peer of a dead node warns")
+check("last backup of its replicated volumes" in server.kubectl("cordon", "server"), "cordoning the last peer of a dead node warns")
 server.skerry("replace", "disable", "server", "--force").check_returncode()
 lan.until("after --force, the claim says that it has no copy",
           lambda: "PeersUnavailable" in str(server.must("GET", "/api/v1/namespaces/default/persistentvolumeclaims/data")))
