@@ -191,7 +191,7 @@ class BackupCommand {
     const auto keep = [&](const backup::BackupTar& tar) {
       if (!file.empty()) return backup::save_verified(tar.whole(), file);
       return options_.flag("incremental") ? store_of(name).put(name, tar)
-                                          : repository_->put(backup_in_bucket(name), tar.whole());
+                                          : repository_->put(backup_in_bucket(name), tar.whole(), tar.bytes());
     };
     backup::BackupOptions chosen = settings(ns);
     chosen.scratch_directory = scratch_directory_for(file);

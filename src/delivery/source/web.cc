@@ -6,6 +6,7 @@
 #include "lib/base/url.h"
 #include "lib/http/outbound.h"
 #include "lib/http/proxied_host.h"
+#include "lib/http/retry_after.h"
 
 namespace skerry::source {
 
@@ -54,8 +55,7 @@ Status WebAnswer::ok() const {
     return Error(Reason::kUnauthorized, said + ": credentials are missing or not accepted");
   if (status == 404 || status == 410) return Error(Reason::kNotFound, said + ": not found");
   Error error(Reason::kServiceUnavailable, said);
-  error.retry_after_s =
-      static_cast<int>(std::clamp<int64_t>(parse_int(headers.get("Retry-After")).value_or(0), 0, 3600));
+  error.retry_after_s = static_cast<int>(std::min(http::retry_after(headers), seconds(3600)).count());
   return error;
 }
 

@@ -6,6 +6,7 @@
 #include "lib/crypto/sha256.h"
 #include "lib/http/range_request.h"
 #include "lib/http/redirects.h"
+#include "lib/http/retry_after.h"
 #include "lib/json/json.h"
 
 namespace skerry::oci {
@@ -33,8 +34,7 @@ Error error_of_status(const http::ClientResponse& response, std::string message)
                               : Reason::kServiceUnavailable,
               std::move(message));
   error.code = status;
-  error.retry_after_s =
-      static_cast<int>(std::clamp<int64_t>(parse_int(response.headers.get("Retry-After")).value_or(0), 0, 3600));
+  error.retry_after_s = static_cast<int>(std::min(http::retry_after(response.headers), seconds(3600)).count());
   return error;
 }
 

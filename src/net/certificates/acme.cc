@@ -7,6 +7,7 @@
 #include "lib/base/strings.h"
 #include "lib/crypto/primitives.h"
 #include "lib/crypto/sha256.h"
+#include "lib/http/retry_after.h"
 #include "net/certificates/keys.h"
 
 namespace skerry::issuer {
@@ -39,25 +40,6 @@ std::pair<Json, std::string> envelope(const Json& header, const std::string& pay
 
 }  // namespace
 
-std::optional<WallTime> parse_http_date(std::string_view text) {
-  const auto words = split(text, ' ');
-  if (words.size() != 6 || words[2].size() != 3 || words[5] != "GMT") return std::nullopt;
-  const size_t month = std::string_view("JanFebMarAprMayJunJulAugSepOctNovDec").find(words[2]);
-  if (month == std::string_view::npos || month % 3 != 0) return std::nullopt;
-  const auto time = parse_rfc3339(std::string(words[3]) + "-" + std::to_string(101 + month / 3).substr(1) + "-" +
-                                  std::string(words[1]) + "T" + std::string(words[4]) + "Z");
-  // So that sums and differences of times stay within WallTime.
-  const bool sane = time && *time > WallTime() && *time < WallTime(std::chrono::years(230));
-  return sane ? time : std::nullopt;
-}
-
-seconds retry_after(const http::Headers& headers) {
-  seconds delay(parse_int(headers.get("Retry-After")).value_or(0));
-  const auto until = parse_http_date(headers.get("Retry-After")), now = parse_http_date(headers.get("Date"));
-  if (until && now) delay = std::chrono::ceil<seconds>(*until - *now);
-  return std::clamp<seconds>(delay, seconds(0), std::chrono::days(7));
-}
-
 Result<Acme::Reply> Acme::send(http::ClientRequest request) {
   if (!request.url.starts_with("https://")) return acme_error("the ACME directory has a URL that is not https://");
   request.timeout = seconds(30);
@@ -65,11 +47,11 @@ Result<Acme::Reply> Acme::send(http::ClientRequest request) {
   Reply reply{TRY(means_.send(request)), {}};
   const http::Headers& headers = reply.raw.headers;
   if (headers.has("Replay-Nonce")) nonce_ = headers.get("Replay-Nonce");
-  if (const auto date = parse_http_date(headers.get("Date"))) time_ = date;
+  if (const auto date = http::parse_http_date(headers.get("Date"))) time_ = date;
   reply.body = json::parse_json(reply.raw.body).value_or(Json());
   if (reply.raw.status / 100 == 2) return reply;
   Error error = problem_of(reply.body, "HTTP " + std::to_string(reply.raw.status));
-  error.retry_after_s = static_cast<int>(retry_after(headers).count());
+  error.retry_after_s = static_cast<int>(http::retry_after(headers).count());
   if (error.retry_after_s == 0 && reply.raw.status == 429) error.retry_after_s = 3600;
   return error;
 }
@@ -102,7 +84,7 @@ Result<Json> Acme::once_not(const std::string& url, std::string_view status) {
   for (milliseconds pause(100);; pause = std::min<milliseconds>(2 * pause, seconds(5))) {
     Reply reply = TRY(post(url));
     if (json::str(reply.body, "status") != status) return std::move(reply.body);
-    const milliseconds delay = std::max<milliseconds>(pause, retry_after(reply.raw.headers));
+    const milliseconds delay = std::max<milliseconds>(pause, http::retry_after(reply.raw.headers));
     if ((waited_ += delay) > kLongestWaiting) return acme_error("the order is still " + std::string(status));
     TRY(means_.wait(delay));
   }

@@ -49,8 +49,4 @@ class Acme {
   milliseconds waited_{0};
 };
 
-std::optional<WallTime> parse_http_date(std::string_view text);  // "Sun, 06 Nov 1994 08:49:37 GMT"
-// Zero: it says nothing. A week at most.
-seconds retry_after(const http::Headers& headers);
-
 }  // namespace skerry::issuer

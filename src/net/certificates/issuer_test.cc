@@ -1,5 +1,7 @@
 #include <doctest/doctest.h>
 
+#include "lib/http/retry_after.h"
+
 #include "kube/api/gateway.h"
 #include "lib/base/strings.h"
 #include "lib/json/yaml.h"
@@ -149,13 +151,13 @@ TEST_CASE("issuer: a Secret is due after two thirds, or when it is not what is w
 }
 
 TEST_CASE("issuer: Retry-After is a number or a date, and bounded") {
-  CHECK(parse_http_date("Tue, 01 Jan 2030 00:00:00 GMT") == kSomeDay);
-  CHECK(!parse_http_date("Tue, 01 anF 2030 00:00:00 GMT"));
-  CHECK(retry_after({{"Retry-After", "7"}}) == 7s);
-  CHECK(retry_after({{"Retry-After", "-7"}}) == 0s);
-  CHECK(retry_after({{"Retry-After", "9223372036854775807"}}) == 168h);
-  CHECK(retry_after({{"Retry-After", "Tue, 01 Jan 2030 01:00:00 GMT"}, {"Date", "Tue, 01 Jan 2030 00:00:00 GMT"}}) ==
-        1h);
+  CHECK(http::parse_http_date("Tue, 01 Jan 2030 00:00:00 GMT") == kSomeDay);
+  CHECK(!http::parse_http_date("Tue, 01 anF 2030 00:00:00 GMT"));
+  CHECK(http::retry_after({{"Retry-After", "7"}}) == 7s);
+  CHECK(http::retry_after({{"Retry-After", "-7"}}) == 0s);
+  CHECK(http::retry_after({{"Retry-After", "9223372036854775807"}}) == 168h);
+  CHECK(http::retry_after(
+            {{"Retry-After", "Tue, 01 Jan 2030 01:00:00 GMT"}, {"Date", "Tue, 01 Jan 2030 00:00:00 GMT"}}) == 1h);
 }
 
 TEST_CASE("issuer: a directory that misbehaves ends the order with an error") {

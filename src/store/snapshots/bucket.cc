@@ -5,14 +5,16 @@
 
 #include "lib/base/strings.h"
 #include "lib/base/thread.h"
+#include "lib/http/retry_after.h"
 
 namespace skerry::backup {
 namespace {
 
-// The least that S3 takes. There may be 10,000 parts: they grow, so that 270 GB fit.
-constexpr size_t kBucketPart = 5 << 20, kPartsOfOneSize = 1000, kMostParts = 10'000;
+// The least that S3 takes. All parts of an object but the last have one size, as R2 requires.
+constexpr size_t kBucketPart = 5 << 20, kMostParts = 10'000;
 constexpr size_t kS3HeaderBytes = 1000;  // An estimate, for a request and its response.
-constexpr int kBucketTries = 3, kMostListPages = 100;
+constexpr int kBucketTries = 3, kThrottledTries = 7, kMostListPages = 100;
+constexpr seconds kLongestRetryAfter{60};
 
 // S3 sends its 200 before some results are known, and a body may end with the connection. So a success counts only if
 // the document that belongs to the request is there up to its end tag, or all bytes of the range are.
@@ -28,6 +30,15 @@ bool is_whole_s3_answer(const std::string& method, const S3Query& query, const h
   if (bounds.size() != 2) return false;
   const auto first = parse_int(bounds[0]), last = parse_int(bounds[1]);
   return first && last && *first >= 0 && *last >= *first && *last - *first == std::ssize(answer.body) - 1;
+}
+
+// The pause before the next attempt, or nothing to give up.
+std::optional<milliseconds> s3_retry_delay(const Result<http::ClientResponse>& answer, int tries) {
+  const seconds asked = answer ? http::retry_after(answer->headers) : seconds(0);
+  const bool is_throttled =
+      answer && (asked.count() > 0 || answer->status == 429 || xml_text(answer->body, "Code") == "SlowDown");
+  if (tries >= (is_throttled ? kThrottledTries : kBucketTries) || asked > kLongestRetryAfter) return std::nullopt;
+  return std::max<milliseconds>(asked, milliseconds(50 << tries));
 }
 
 }  // namespace
@@ -51,6 +62,23 @@ Error Bucket::refusal(const http::ClientResponse& answer) const {
   return error;
 }
 
+// A download that breaks off counts too.
+Result<http::ClientResponse> Bucket::send_counted(const http::ClientRequest& request) {
+  std::string body;
+  auto answer =
+      client_.send(request, nullptr, [&](std::string_view bytes) { return body.append(bytes).size() <= kBucketPart; });
+  count_traffic(body.size() + (answer ? kS3HeaderBytes + (request.body ? request.body->size() : 0) : 0));
+  if (body.size() > kBucketPart)
+    return Error(Reason::kRequestEntityTooLarge, request.url + ": the response is too large");
+  if (answer) answer->body = std::move(body);
+  return answer;
+}
+
+void Bucket::wait(milliseconds time) const {
+  constexpr milliseconds kStep{100};
+  for (; time.count() > 0 && !stopped_; time -= kStep) sleep_for(kStep);
+}
+
 Result<http::ClientResponse> Bucket::ask(const std::string& method, const std::string& key, const S3Query& query,
                                          std::string body, const std::string& range) {
   const std::string place = settings_.url + "/" + encode_s3_path(key), parameters = encode_s3_query(query);
@@ -61,26 +89,26 @@ Result<http::ClientResponse> Bucket::ask(const std::string& method, const std::s
   if (method == "PUT" || method == "POST") request.body = make_bytes(std::move(body));
   request.timeout = std::chrono::hours(1);
   request.stall_timeout = settings_.patience;
-  request.max_body_bytes = kBucketPart;
   for (int tries = 1;; ++tries) {
     request.headers = sign_s3(settings_.keys, clock_.now() + behind_, method, place.substr(host, path - host),
                               place.substr(path), parameters, request.body ? *request.body : std::string_view());
     if (!range.empty()) request.headers.add("Range", "bytes=" + range);
-    auto answer = client_.send(request);
+    auto answer = send_counted(request);
     // How much was sent is unknown. Further tries usually find the link down.
     if (!answer && tries == 1 && request.body) count_traffic(request.body->size());
     if (answer) {
-      count_traffic(kS3HeaderBytes + (request.body ? request.body->size() : 0) + answer->body.size());
       const bool late = answer->status / 100 == 2 && !is_whole_s3_answer(method, query, *answer);
       if ((answer->status / 100 == 2 && !late) || (answer->status == 416 && !range.empty())) return answer;
       std::tm date{};
       const bool skewed = xml_text(answer->body, "Code") == "RequestTimeTooSkewed" &&
                           ::strptime(std::string(answer->headers.get("Date")).c_str(), "%a, %d %b %Y %T", &date);
       if (skewed) behind_ = wall_time(date) - clock_.now();
-      if (!skewed && !late && answer->status < 500 && answer->status != 429) return refusal(*answer);
+      const bool stalled = answer->status == 408 || xml_text(answer->body, "Code") == "RequestTimeout";
+      if (!skewed && !late && !stalled && answer->status < 500 && answer->status != 429) return refusal(*answer);
     }
-    if (tries == kBucketTries) return answer ? refusal(*answer) : answer.error();
-    sleep_for(tries * milliseconds(100));
+    const std::optional<milliseconds> delay = s3_retry_delay(answer, tries);
+    if (!delay) return answer ? refusal(*answer) : answer.error();
+    wait(*delay);
   }
 }
 
@@ -105,6 +133,7 @@ Result<std::vector<Bucket::Entry>> Bucket::list(const std::string& prefix) {
 }
 
 Status Bucket::upload_parts(const std::string& key, const std::string& id, std::string part, archive::Portions& rest) {
+  const size_t part_size = part.size();
   std::string parts = "<CompleteMultipartUpload>";
   S3Query query;
   query["uploadId"] = id;
@@ -114,18 +143,21 @@ Status Bucket::upload_parts(const std::string& key, const std::string& id, std::
     const http::ClientResponse answer = TRY(ask("PUT", key, query, std::move(part)));
     parts +=
         "<Part><PartNumber>" + count + "</PartNumber><ETag>" + printable(answer.headers.get("ETag")) + "</ETag></Part>";
-    part = TRY(rest.take(kBucketPart * (1 + number / kPartsOfOneSize)));
+    part = TRY(rest.take(part_size));
   }
   query.erase("partNumber");
   (void)TRY(ask("POST", key, query, parts + "</CompleteMultipartUpload>"));
   return {};
 }
 
-Status Bucket::write(const std::string& name, archive::Source bytes) {
+Status Bucket::write(const std::string& name, archive::Source bytes, int64_t expected_size) {
   const std::string key = settings_.folder + name;
   archive::Portions portions(std::move(bytes));
-  std::string first = TRY(portions.take(kBucketPart));
-  if (first.size() < kBucketPart) {
+  // Compression and encryption add less than a percent.
+  const size_t part_size =
+      std::max(kBucketPart, static_cast<size_t>(expected_size / int64_t{kMostParts - kMostParts / 100}));
+  std::string first = TRY(portions.take(part_size));
+  if (first.size() < part_size) {
     (void)TRY(ask("PUT", key, {}, std::move(first)));
     return {};
   }

@@ -1,6 +1,7 @@
 // Bucket: a Repository in a folder of S3-compatible storage. It retries a few times if the link or the server fails.
 #pragma once
 
+#include <atomic>
 #include <string>
 #include <vector>
 
@@ -29,19 +30,25 @@ class Bucket final : public Repository {
   Result<std::string> get_range(const std::string& name, uint64_t offset, uint64_t bytes) override;
   Result<bool> expires(const std::string& name) override;
   Status remove(const std::string& name) override;
-  void stop() override { client_.stop(); }
+  void stop() override {
+    stopped_ = true;
+    client_.stop();
+  }
 
  private:
   // `key`: empty for the bucket itself. Answers other than 2xx are errors.
   Result<http::ClientResponse> ask(const std::string& method, const std::string& key, const S3Query& query = {},
                                    std::string body = "", const std::string& range = "");
+  Result<http::ClientResponse> send_counted(const http::ClientRequest& request);
+  void wait(milliseconds time) const;
   Error refusal(const http::ClientResponse& answer) const;
-  Status write(const std::string& name, archive::Source bytes) override;
+  Status write(const std::string& name, archive::Source bytes, int64_t expected_size) override;
   Status upload_parts(const std::string& key, const std::string& id, std::string part, archive::Portions& rest);
 
   const BucketSettings settings_;
   const Clock& clock_;
   http::Client client_;
+  std::atomic<bool> stopped_{false};
   std::chrono::nanoseconds behind_{0};  // our clock, of the bucket's
 };
 

@@ -148,7 +148,7 @@ Status DirectoryRepository::discard_draft(const std::string& draft) {
   return DirectoryRepository(root_, {}).remove(kDraftDirectory + draft);  // This one may have been stopped.
 }
 
-Status DirectoryRepository::write(const std::string& name, archive::Source bytes) {
+Status DirectoryRepository::write(const std::string& name, archive::Source bytes, int64_t /*expected_size*/) {
   const std::string draft = SystemRandom().uuid();
   Status written = write_draft(draft, 0, bytes);
   if (written) written = publish_draft(draft, name);

@@ -29,7 +29,7 @@ class DirectoryRepository final : public Repository {
 
  private:
   enum class IfMissing { kFail, kCreate };
-  Status write(const std::string& name, archive::Source bytes) override;
+  Status write(const std::string& name, archive::Source bytes, int64_t expected_size) override;
   Status fill(int file, const std::string& name, const archive::Source& bytes) const;
   Result<os::Fd> open_parent(const std::string& name, IfMissing missing = IfMissing::kFail) const;
   Status collect(const std::string& prefix, std::vector<Entry>& entries) const;

@@ -33,10 +33,10 @@ Error Repository::not_read_back(const std::string& name, const std::string& why)
   return internal_error(name + " cannot be read back from the " + kind() + ": " + why);
 }
 
-Status Repository::put(const std::string& name, archive::Source content) {
+Status Repository::put(const std::string& name, archive::Source content, int64_t size) {
   TRY(check_passphrase());
   archive::Source encrypted = TRY(sealed(archive::compressed(std::move(content)), passphrases_[0], name));
-  TRY(write(name, std::move(encrypted)));
+  TRY(write(name, std::move(encrypted), size));
   const Status read = verify(name);
   if (read) return {};
   (void)remove(name);
@@ -54,9 +54,9 @@ Status Repository::verify(const std::string& name) {
 }
 
 Status Repository::put_as_is(const std::string& name, const std::string& bytes) {
-  TRY(write(name, [rest = std::string_view(bytes)]() mutable -> Result<std::string_view> {
-    return std::exchange(rest, {});
-  }));
+  TRY(write(
+      name, [rest = std::string_view(bytes)]() mutable -> Result<std::string_view> { return std::exchange(rest, {}); },
+      std::ssize(bytes)));
   if (TRY(get_range(name, 0, bytes.size())) == bytes) return {};
   return not_read_back(name, "it has been changed");
 }

@@ -31,7 +31,8 @@ class Repository {
   Repository(const Repository&) = delete;
 
   // Compresses and encrypts. An object that does not read back is an error, and is removed if possible.
-  Status put(const std::string& name, archive::Source content);
+  // Content above 50 GB needs its size.
+  Status put(const std::string& name, archive::Source content, int64_t size = 0);
   // The repository outlives the source. BadRequest means another passphrase, or damage in the first bytes.
   Result<archive::Source> get(const std::string& name);
   // For what the caller has encrypted, or what is no secret. It is read back too.
@@ -65,7 +66,7 @@ class Repository {
 
  private:
   // Creates or replaces an object durably.
-  virtual Status write(const std::string& name, archive::Source bytes) = 0;
+  virtual Status write(const std::string& name, archive::Source bytes, int64_t expected_size) = 0;
   Error not_read_back(const std::string& name, const std::string& why) const;
 
   const std::vector<std::string> passphrases_;

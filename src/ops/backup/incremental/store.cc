@@ -245,7 +245,7 @@ Status BackupStore::put_chunks(const std::string& name, const BackupTar& tar, bo
   ChunkIndex base = TRY(begin(name, own));
   if (TRY(repository_.expires(references_key(name)))) {
     TRY(repository_.remove(references_key(name)));
-    return repository_.put(index_key(name), tar.whole());
+    return repository_.put(index_key(name), tar.whole(), tar.bytes());
   }
   // The first pack is always sent, so that each attempt makes progress, and so is the last.
   bool may_pause = false;

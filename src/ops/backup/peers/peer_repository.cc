@@ -59,7 +59,7 @@ Status PeerRepository::upload(const std::string& draft, const std::string& name,
   return {};
 }
 
-Status PeerRepository::write(const std::string& name, archive::Source bytes) {
+Status PeerRepository::write(const std::string& name, archive::Source bytes, int64_t /*expected_size*/) {
   const std::string draft = SystemRandom().uuid();
   Status written = upload(draft, name, std::move(bytes));
   if (!written) (void)call("op=discard&draft=" + draft);

@@ -21,7 +21,7 @@ class PeerRepository final : public Repository {
   void stop() override;
 
  private:
-  Status write(const std::string& name, archive::Source bytes) override;
+  Status write(const std::string& name, archive::Source bytes, int64_t expected_size) override;
   Status upload(const std::string& draft, const std::string& name, archive::Source bytes);
   Result<std::string> call(const std::string& query, std::string body = "");
 

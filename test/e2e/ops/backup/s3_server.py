@@ -49,6 +49,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
         s, url = self.server, urllib.parse.urlsplit(self.path)
         query = dict(urllib.parse.parse_qsl(url.query, keep_blank_values=True))
         bucket, key = urllib.parse.unquote(url.path)[1:].split("/", 1)
+        if time.monotonic() < s.busy_until:
+            raise Refused(503, "SlowDown", "")
+        if s.refusals:
+            raise Refused(*s.refusals.pop(0), "")
         if bucket != BUCKET:
             raise Refused(404, "NoSuchBucket", "")
         if self.command == "PUT" and s.object_lock:
@@ -72,6 +76,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             parts = [parts[p.findtext("PartNumber"), p.findtext("ETag")] for p in ElementTree.fromstring(body)]
             if any(len(p) < 5 << 20 for p in parts[:-1]):
                 raise Refused(400, "EntityTooSmall", "")
+            if len({len(p) for p in parts[:-1]}) > 1 or len(parts[-1]) > len(parts[0]):
+                raise Refused(400, "InvalidPart", "R2 needs parts of one size")
             body, s.in_parts = b"".join(parts), s.in_parts + 1
         if self.command in ("PUT", "POST"):
             s.objects[key] = body[:-99] + bytes([body[-99] ^ 1]) + body[-98:] if s.forgets else body
@@ -99,6 +105,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.send_response(status)
         self.send_header("Content-Length", len(text))
         self.send_header("ETag", tag)
+        if status == 503 and self.server.retry_after:
+            self.send_header("Retry-After", self.server.retry_after)
         if self.server.expires and status in (200, 206):
             self.send_header("x-amz-expiration", 'expiry-date="Fri, 01 Jan 2100 00:00:00 GMT", rule-id="old"')
         self.end_headers()
@@ -114,6 +122,7 @@ class S3(http.server.ThreadingHTTPServer):
         super().__init__((address, 0), Handler)
         self.objects, self.uploads, self.asked, self.in_parts, self.forgets, self.ahead = {}, {}, 0, 0, False, 0
         self.object_lock = True
+        self.refusals, self.busy_until, self.retry_after = [], 0, 0
         self.expires = False  # Whether it announces a lifecycle rule.
         self.awake = threading.Event()
         self.awake.set()
