@@ -74,6 +74,15 @@
 # Host, domain or network to reach without the proxy (default: NO_PROXY).
 #no-proxy: []
 
+# ---- TLS ----
+# For servers and agents. A witness accepts these too. See docs/operate/security.md.
+
+# Lowest TLS version of all listeners and clients: 1.2 or 1.3.
+#tls-min-version: 1.2
+
+# Also allow the CBC and RSA cipher suites of TLS 1.2, for old devices and servers.
+#tls-legacy-ciphers: false
+
 # ---- API server ----
 # For servers.
 

@@ -30,7 +30,7 @@ cxx = $(if $(filter $(QUICK),$(@:$(OBJ)/%=%)),$(QUICK_CXX) -include-pch $(PCH)/q
   $(HEAP) $(if $(UNIT),-Wno-subobject-linkage) $(if $(filter release,$(V)),-include $(PCH)/$(if $(findstring $(SMALL),$(CXXFLAGS)),small,fast).h))
 pch_sum = { echo '$(subst ','"'"',$1)'; $1 -x c++-header -P -E $<; } | sha256sum >$@.sum
 # They are made anew when a package of what is in them was updated, whose files may well be older than they are.
-$(call remember,$(B)/system,$(COMMON_HEADERS) $(shell stat -c %Y /usr/include/{features.h,linux/version.h,nlohmann/json.hpp,c++/*/vector} 2>/dev/null))
+$(call remember,$(B)/system,$(COMMON_HEADERS) $(shell stat -c %Y /usr/include/c++/*/vector 2>/dev/null))
 $(B)/system: ;
 $(PCH)/%.h: $(B)/flags $(B)/system src/lib/json/value.h
 	@mkdir -p $(@D); printf '#include <%s>\n' $(COMMON_HEADERS) >$@
@@ -55,7 +55,7 @@ define compile_cxx
 endef
 define compile_c
 	@mkdir -p $(@D); echo "$(begun)  CC   $<"
-	$(Q)$(CCACHE) $(CC) $(CPPFLAGS) $(CFLAGS) $(DEPFLAGS) -c $< -o $@
+	$(Q)$(CCACHE) $(CC) $(filter-out $(CXX_HEADERS:%=-isystem%),$(CPPFLAGS)) $(CFLAGS) $(DEPFLAGS) -c $< -o $@
 endef
 $(OBJ)/%.o: %.cc $(B)/flags $(PCHS)
 	$(compile_cxx)
@@ -67,7 +67,8 @@ $(OBJ)/gen/%.o: $(GEN)/%.c $(B)/flags
 	$(compile_c)
 $(OBJ)/gen/%.o: $(GEN)/%.S
 	@mkdir -p $(@D)
-	$(Q)$(CC) -c $< -o $@
+	$(Q)$(CC) $(HARDENING_$(ARCH)) -c $< -o $@
 %.h: ;
-$(B)/flags: ;
+$(B)/flags: $(SYSROOT)/.made
+	@touch $@
 -include $(wildcard $(patsubst %.o,%.d,$(call objects,$(filter %.cc %.c,$(FILES)) $(TEST_UNITS_story)) $(foreach f,$(MODULES),$(call lib_objs,$f) $(call test_objs,$f))))

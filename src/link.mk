@@ -1,7 +1,7 @@
 # Each module's library and unit test program, and the executable.
 define link
 	@echo "  LINK $@"
-	$(Q)$(CXX) $(LDFLAGS) -o $@ $(LINK_FIRST) $(filter %.o,$^) -Wl,--start-group $(filter-out $(LEAN) %/liblibc.a,$(filter %.a,$^)) -Wl,--end-group $(SYSTEM_LIBS)
+	$(Q)$(CXX) $(LDFLAGS) -o $@ $(LINK_FIRST) $(filter %.o,$^) -Wl,--start-group $(filter-out %/liblibc.a,$(filter %.a,$^)) -Wl,--end-group $(SYSTEM_LIBS)
 endef
 
 define module_rules
@@ -44,43 +44,20 @@ $(B)/skerry.full: $(call lib_objs,app) $(call libs,$(filter-out app,$(MODULES)))
 	$(Q)$(CHECK_STATIC) $@
 include src/lib/libc/rules.mk
 ifeq ($(V),release)
-# No exception passes through these C libraries, so their tables for unwinding stay out. Inode and change time
-# show whether a package was updated: its files may be older than what was made of their predecessors.
-LEAN := $(patsubst %,$(B)/lean/lib%.a,bpf elf z)
 # Never add --icf: on armhf, lld 14 folds functions that differ only in a string literal.
 MERGE_STRINGS := -Wl,-O2
 # What runs at start stands together: `kubectl version --client` touches 2.5 MB fewer pages of the file (10.3 -> 7.8 MB at its peak).
 TOGETHER := -Wl,-z,keep-text-section-prefix
-# The kernel maps 64 kB of the file at each page fault, so the functions that an idle process runs must lie together.
-# Names that no longer exist are ignored, and a missing name only costs memory.
-IDLE_FUNCTIONS := src/app/idle_functions.txt
-# Only lld knows these options; without it, mold may link the release.
-ifneq ($(LLD_DIR),)
-TOGETHER += -Wl,--symbol-ordering-file=$(IDLE_FUNCTIONS),--no-warn-symbol-ordering
-endif
-# With addresses and file offsets aligned alike, those 64 kB lie in one folio of the page cache and not in two.
+# The kernel maps 64 kB of the file at each page fault. With addresses and file offsets aligned alike, those lie in one
+# folio of the page cache and not in two.
 TOGETHER += -Wl,-z,max-page-size=65536
-.PHONY: idle-functions
-idle-functions: skerry test-tools ## record the functions that an idle server and agent run, for the linker (root, amd64)
-	SKERRY=$(B)/skerry.full TEST_TOOLS=$(TEST_TOOLS) PYTHONPATH=test test/tools/record_idle_functions.py >$(B)/idle_functions.txt
-	mv $(B)/idle_functions.txt $(IDLE_FUNCTIONS)
-# The same for the constants and strings of those functions.
-ifeq ($(ARCH)$(if $(LLD_DIR),-lld),amd64-lld)
-TOGETHER += -Wl,--script=$(B)/idle_constants.ld
-$(B)/skerry.full: $(B)/idle_constants.ld
-$(B)/idle_constants.ld: test/tools/idle_constants.py $(IDLE_FUNCTIONS) $(FAST_OBJS) $(call lib_objs,app) \
-  $(call libs,$(filter-out app,$(MODULES))) $(call http_libs,$(MODULES))
-	$(Q)$(PYTHON) $^ $(foreach l,c stdc++ ssl crypto nghttp2 bpf,$$($(CXX) -print-file-name=lib$l.a)) >$@
-endif
-$(B)/skerry.full: $(LEAN) $(ZSTD) $(IDLE_FUNCTIONS) Makefile
-$(B)/skerry.full: LDFLAGS += -L$(B)/lean $(if $(LINKER),$(MERGE_STRINGS) $(TOGETHER))
-$(LEAN): $(B)/lean/%: always | $(SYSROOT:%=%/.made)
-	@mkdir -p $(@D); of=$$(stat -L -c '%n %i %s %Z' $(SYSROOT)/usr/lib/$(TRIPLE)/$*); \
-	if [ "$$of" != "$$(cat $@.of 2>/dev/null)" ]; then \
-	  $(TOOL)objcopy --remove-section .eh_frame $(SYSROOT)/usr/lib/$(TRIPLE)/$* $@.$$$$; mv $@.$$$$ $@; echo "$$of" >$@.of; fi
+PACK_RELOCATIONS := -Wl,--pack-dyn-relocs=relr
+$(B)/skerry.full: Makefile
+$(B)/skerry.full: LDFLAGS += $(if $(LINKER),$(MERGE_STRINGS) $(TOGETHER) $(PACK_RELOCATIONS))
 # The result is a copy, like an installed executable. objcopy's large writes leave folios of up to 2 MB in the page cache,
 # which a page fault maps whole, so that a process would seem several MB larger until the file is evicted.
 $(B)/skerry: $(B)/skerry.full
+	$(Q)$(PYTHON) test/tools/check_hardening.py $(ARCH) $< $(TP)/bin/crun $(call libs,http) $(call http_libs,$(MODULES))
 	$(Q)$(TOOL)objcopy --only-keep-debug $< $@.debug
 	$(Q)$(TOOL)objcopy --strip-all --add-gnu-debuglink=$@.debug $< $@.stripped
 	$(Q)cp $@.stripped $@.tmp && mv $@.tmp $@ && rm $@.stripped

@@ -18,20 +18,37 @@ LLD_DIR := $(patsubst %/,%,$(dir $(realpath $(call have,ld.lld))))
 # A release is linked by lld, which makes it 0.1 MB smaller than mold does (-O2: strings that end alike share their bytes).
 LINKER := $(if $(CROSS),$(LLD_DIR:%=-fuse-ld=lld -B%),$(if $(and $(call have,mold),$(if $(LLD_DIR),$(filter-out release,$(V)),x)),-fuse-ld=mold,$(LLD_DIR:%=-fuse-ld=lld)))
 
+# For the release and all third-party code. test/tools/check_hardening.py verifies the result.
+# glibc has no start-up code for a static PIE on armhf, and that CPU has no control-flow protection.
+HARDENING_amd64 := -fPIE -fcf-protection=full
+HARDENING_arm64 := -fPIE -mbranch-protection=standard
+HARDENING_armhf := -fno-pie
+HARDENING := -fstack-protector-strong -fstack-clash-protection -D_FORTIFY_SOURCE=2 -frecord-gcc-switches $(HARDENING_$(ARCH))
+# Two dashes, because libtool takes -static for itself.
+LINK_STATIC := $(if $(filter armhf,$(ARCH)),--static -no-pie,-static-pie) -Wl,-z,relro,-z,now
+# The sizes of off_t and time_t in Debian 13's libraries.
+ABI_FLAGS_armhf := -D_FILE_OFFSET_BITS=64 -D_TIME_BITS=64
+ABI_FLAGS := $(ABI_FLAGS_$(ARCH))
+SYSROOT_LIBS := $(SYSROOT)/usr/lib/$(TRIPLE)
+
 # A broken belief of nlohmann/json traps: telling where takes 2 % of the code, and the debug information tells it too.
-FLAGS_release := -O2 -g1 -ffunction-sections -fdata-sections -fno-pie '-DJSON_ASSERT(x)=((x)?void():__builtin_trap())'
+FLAGS_release := -O2 -g1 -ffunction-sections -fdata-sections $(HARDENING) '-DJSON_ASSERT(x)=((x)?void():__builtin_trap())'
 FLAGS_debug := -O0 -g1 -fno-pie
 # With libFuzzer's coverage counters, so that the fuzz targets link the same libraries as the end-to-end tests.
 FLAGS_asan := -O0 -g1 -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize=vptr,function -fno-sanitize-recover=all -fno-pie
 FLAGS_tsan := -O0 -g1 -fsanitize=thread -fno-pie
 FLAGS_fuzz := -O1 -g1 -fno-omit-frame-pointer -fsanitize=fuzzer-no-link,address,undefined,float-cast-overflow -fno-sanitize=vptr -fno-sanitize-recover=all
 
-# Not position independent: relocating at start would dirty pages in every per-pod shim process.
-LINK_release := -static -no-pie -Wl,--gc-sections
+LINK_release := $(LINK_STATIC) -Wl,--gc-sections
 LINK_debug := -static -no-pie
-LINK_asan := -fsanitize=address,undefined -no-pie
-LINK_tsan := -fsanitize=thread -no-pie
-LINK_fuzz := -fsanitize=address,undefined
+# Sanitizers need a shared C library, and the sysroot's libraries need the sysroot's.
+LOADER_amd64 := ld-linux-x86-64.so.2
+LOADER_arm64 := ld-linux-aarch64.so.1
+SHARED_LIBS := $(abspath $(SYSROOT)/shared)
+LINK_SHARED := -L$(SHARED_LIBS) -Wl,--dynamic-linker=$(SHARED_LIBS)/$(LOADER_$(ARCH)),-rpath,$(SHARED_LIBS)
+LINK_asan := -fsanitize=address,undefined -no-pie $(LINK_SHARED)
+LINK_tsan := -fsanitize=thread -no-pie $(LINK_SHARED)
+LINK_fuzz := -fsanitize=address,undefined $(LINK_SHARED)
 ifneq ($(filter asan tsan fuzz,$(V)),)
   CC := $(CLANG)
   CXX := $(CLANGXX)
@@ -45,15 +62,19 @@ endif
 
 # httplib must see the same definitions in every translation unit. USE_POLL: select() fails for fds >= 1024.
 HTTPLIB_DEFINES := -DCPPHTTPLIB_OPENSSL_SUPPORT -DCPPHTTPLIB_ZLIB_SUPPORT -DCPPHTTPLIB_USE_POLL
-# armhf: off_t has 32 bits unless told otherwise; time_t keeps them, as in the libraries of Debian 12.
-ARCH_CPPFLAGS := $(if $(filter armhf,$(ARCH)),-D_FILE_OFFSET_BITS=64) \
-                 $(if $(CROSS),-isystem $(SYSROOT)/usr/include/$(TRIPLE) -isystem $(SYSROOT)/usr/include)
-CPPFLAGS := -Isrc -Itest -I$(GEN) -isystem $(TP)/include $(HTTPLIB_DEFINES) -D_GNU_SOURCE -DCURL_STATICLIB $(ARCH_CPPFLAGS)
+# The C++ headers come first, so that their #include_next finds the sysroot's C headers and not the host's.
+cxx_headers = $(realpath $(shell $(TRIPLE_$1)-g++ -xc++ -E -v /dev/null 2>&1 | grep '^ /[^ ]*/c++/[^ ]*$$'))
+arch_cppflags = $(ABI_FLAGS_$1) $(patsubst %,-isystem%,$(call cxx_headers,$1)) -isystem $2/usr/include/$(TRIPLE_$1) -isystem $2/usr/include
+CXX_HEADERS := $(call cxx_headers,$(ARCH))
+ARCH_CPPFLAGS := $(call arch_cppflags,$(ARCH),$(SYSROOT))
+OWN_CPPFLAGS := -Isrc -Itest -I$(GEN) -isystem $(TP)/include $(HTTPLIB_DEFINES) -D_GNU_SOURCE -D_GLIBCXX_ASSERTIONS -DCURL_STATICLIB
+CPPFLAGS := $(OWN_CPPFLAGS) $(ARCH_CPPFLAGS)
 CXXFLAGS := -std=c++20 -Wall -Wextra -pthread $(FLAGS_$(V)) $(if $(filter armhf,$(ARCH)),-Wno-psabi)
 CFLAGS := -std=gnu11 -Wall -Wextra -pthread $(FLAGS_$(V))
-LDFLAGS := $(LINK_$(V)) -pthread $(LINKER) $(if $(CROSS),-B$(SYSROOT)/usr/lib/$(TRIPLE) $(foreach d,usr/lib lib,-L$(SYSROOT)/$d/$(TRIPLE)))
+LDFLAGS := $(LINK_$(V)) -pthread $(LINKER) -B$(SYSROOT_LIBS) -L$(SYSROOT_LIBS)
 # Only what is called is linked, so every program may name them all.
 SQLITE := $(TP)/lib/libsqlite3.a
-SYSTEM_LIBS := $(SQLITE) -lnghttp2 -lcares -lssl -lcrypto -lcrypt -lyaml-cpp -lyaml -lbpf -lelf -lseccomp -lcap -larchive -lz -lzstd
+SYSTEM_LIBS := $(SQLITE) -lnghttp2 -lcares -lssl -lcrypto -lcrypt -lyaml-cpp -lyaml -lbpf -lelf -lseccomp -lcap -larchive \
+  -lminizip -lsodium -lbz2 -llz4 -lxxhash -lz -lzstd
 # For tests, debug builds and lint. Only clang can check the lock annotations.
-QUICK_CXX = $(CLANGXX) $(CPPFLAGS) $(CXXFLAGS) -O0 -Wno-unused-command-line-argument -Werror=thread-safety
+QUICK_CXX = $(CLANGXX) $(CPPFLAGS) $(CXXFLAGS) -O0 -U_FORTIFY_SOURCE -Wno-unused-command-line-argument -Werror=thread-safety

@@ -3,9 +3,9 @@
 # C structs shared with user space: a header in that module, included as "proxy/...".
 LLVM_STRIP ?= llvm-strip
 BPF_ARCH := $(patsubst armhf,arm,$(patsubst amd64,x86,$(ARCH)))
-BPF_CFLAGS := -O2 -g -target bpf -D__TARGET_ARCH_$(BPF_ARCH) -fdebug-compilation-dir=. -Isrc -I$(SYSROOT)/usr/include/$(TRIPLE) $(SYSROOT:%=-I%/usr/include) -Wall -Werror
+BPF_CFLAGS := -O2 -g -target bpf -D__TARGET_ARCH_$(BPF_ARCH) -fdebug-compilation-dir=. -Isrc -I$(SYSROOT)/usr/include/$(TRIPLE) -I$(SYSROOT)/usr/include -Wall -Werror
 
-$(GEN)/bpf/%.bpf.o: embedded/bpf/%.bpf.c embedded/bpf/rules.mk
+$(GEN)/bpf/%.bpf.o: embedded/bpf/%.bpf.c embedded/bpf/rules.mk $(SYSROOT)/.made
 	@mkdir -p $(@D); echo "  BPF  $<"
 	$(Q)$(CLANG) $(BPF_CFLAGS) -MMD -MP -MF $(@:.o=.d) -MT $@ -c $< -o $@.$$$$ && $(LLVM_STRIP) -g $@.$$$$ && mv $@.$$$$ $@
 embedded/bpf/%: ;

@@ -7,7 +7,7 @@ from collections import Counter
 
 # The first pattern that matches a function's name decides.
 PARTS = {
-    "TLS": r"aes|gcm|ghash|^(EVP|SSL|ssl|tls|ossl|OSSL|CRYPTO|OPENSSL|BN|bn|ecp|x25519|sha)|RecordCipher|TlsRecords",
+    "TLS": r"aes|gcm|ghash|^(EVP|SSL|ssl|tls|ossl|OSSL|CRYPTO|OPENSSL|BN|bn|ecp|x25519|sha)",
     "SQLite": r"^(sqlite3|btree|pager|pcache|wal|vdbe|balance|.*Cell)",
     "JSON": r"^(\S+ )?(skerry::json::|nlohmann::)|find_byte|next_quote",
     "locks": r"pthread|futex|__lll_",

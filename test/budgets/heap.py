@@ -46,9 +46,14 @@ def allocator_addresses() -> tuple[int, int]:
     return address_of("main_arena"), address_of("mp_")
 
 
-def used_bytes(word: ReadWord) -> int | None:
+def load_address(pid: int) -> int:
+    executable = os.readlink(f"/proc/{pid}/exe")
+    return next(int(line.split("-")[0], 16) for line in Path(f"/proc/{pid}/maps").read_text().splitlines() if line.endswith(executable))
+
+
+def used_bytes(word: ReadWord, base: int) -> int | None:
     """None while a thread holds the lock of an arena."""
-    main_arena, parameters = allocator_addresses()
+    main_arena, parameters = (base + address for address in allocator_addresses())
     used = word(parameters + PARAMETERS_MAPPED_BYTES)
     for arena in arenas(word, main_arena):
         if word(arena) & 0xFFFFFFFF:
@@ -66,7 +71,7 @@ def heap_bytes(pid: int) -> int:
         os.kill(pid, signal.SIGSTOP)
         try:
             with open(f"/proc/{pid}/mem", "rb", buffering=0) as memory:
-                return used_bytes(lambda at: int.from_bytes(os.pread(memory.fileno(), 8, at), "little")) if poll(is_stopped) else None
+                return used_bytes(lambda at: int.from_bytes(os.pread(memory.fileno(), 8, at), "little"), load_address(pid)) if poll(is_stopped) else None
         finally:
             os.kill(pid, signal.SIGCONT)
 

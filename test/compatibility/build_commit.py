@@ -16,7 +16,8 @@ from collections import defaultdict
 from pathlib import Path
 
 REPOSITORY = Path(__file__).resolve().parents[2]
-THIRD_PARTY = REPOSITORY / os.environ.get("SKERRY_THIRD_PARTY_DIR", "build/third_party")
+# It and all earlier commits link the host's libraries instead of a sysroot's.
+LAST_WITHOUT_SYSROOT = "7a9bd3d9"
 # Earlier commits link these, whether or not the current one does.
 PACKAGES = ["libnl-route-3-dev", "libsqlite3-dev", "libzstd-dev"]
 PRECOMPILED = """algorithm atomic chrono condition_variable deque functional map memory mutex optional random set span sstream
@@ -29,7 +30,7 @@ ALWAYS_BUILT = Path("src/kubectl/flags.cc")
 # A declaration at namespace scope starts in the first column.
 DECLARATION = re.compile(r"^(?:(?:struct|class|enum class|enum|using(?! namespace)|#define) (\w+)"
                          r"|(?!using|namespace|template)[A-Za-z_][^(={;\n]*[\s&*](\w+)(?:\[\w*\])? ?[(={;])", re.M)
-# Added to the Makefile of a commit. The current libcurl needs two more libraries.
+# Added to the Makefile of a commit. The copied libcurl needs two more libraries.
 EXTRA_RULES = """
 SYSTEM_LIBS += -lnghttp2 -lcares
 headers: $(foreach f,$(FOLDERS),$(GEN_HDRS_$f)) $(call http_headers,http)
@@ -60,11 +61,15 @@ def install_packages() -> None:
         run("apt-get", "install", "--yes", "--no-install-recommends", *PACKAGES)
 
 
-def copy_third_party(target: Path) -> None:
-    """Reuses the current libraries: earlier commits pin Debian revisions, which leave the archive in time."""
+def copy_third_party(clone: Path) -> None:
+    """Reuses the libraries of a later commit: the earliest ones pin Debian revisions, which leave the archive in time."""
+    donor = clone.with_name(LAST_WITHOUT_SYSROOT)
+    check_out(LAST_WITHOUT_SYSROOT, donor)
+    run(donor / "test/tools/deps.sh", "demo")
+    make("-C", str(donor), "third_party")
     for name in ("bin", "include", "lib"):
-        if (THIRD_PARTY / name).is_dir() and not (target / name).exists():
-            shutil.copytree(THIRD_PARTY / name, target / name, copy_function=shutil.copy)
+        if not (clone / "build/third_party" / name).exists():
+            shutil.copytree(donor / "build/third_party" / name, clone / "build/third_party" / name, copy_function=shutil.copy)
 
 
 def group_by_names(sources: list[Path]) -> list[list[Path]]:
@@ -132,10 +137,11 @@ def build(commit: str, directory: Path = REPOSITORY / "build/releases") -> Path:
         return executable
     check_out(commit, clone)
     install_packages()
-    copy_third_party(clone / "build/third_party")
     # The variables of a calling make are not meant for another commit's Makefile.
     for name in ("MAKEFLAGS", "MAKELEVEL", "MFLAGS", "O", "ARCH", "UNIT", "SKERRY_THIRD_PARTY_DIR"):
         os.environ.pop(name, None)
+    if subprocess.run(["git", "-C", clone, "merge-base", "--is-ancestor", commit, LAST_WITHOUT_SYSROOT]).returncode == 0:
+        copy_third_party(clone)
     with contextlib.chdir(clone):
         if any("UNIT kilobytes" in path.read_text() for path in (Path("Makefile"), *Path("src").glob("*.mk"))):
             make("UNIT=550", "skerry")

@@ -7,14 +7,13 @@ out=$(realpath -m "$2")
 lists=("${@:3}")
 # shellcheck source=/dev/null
 . "$(dirname "$0")/../../embedded/third_party/source.sh"
-suite=$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)
 
 # Skerry takes the BSD licence where there is a choice, and GCC's runtime exception asks for no source.
 copyleft() { awk -F'\t' '$3 ~ /GPL/ && $3 !~ /BSD|GCC-exception/ {print $4, $5}' "${lists[@]}" | sort -u; }
 
 download() { # PACKAGE VERSION DIR
   local package=$1 version=$2 dir=$3
-  apt_for "$suite"
+  apt_for trixie
   rm -rf "$dir.new"
   mkdir -p "$dir.new"
   # Debian also ships the patched source of some toolchain parts as a binary package, PACKAGE-source.
@@ -22,7 +21,7 @@ download() { # PACKAGE VERSION DIR
     { rm -f ./* && apt-get "${APT[@]}" download "$package-source=$version"; }; }) >"$dir.log" 2>&1 || {
     cat "$dir.log" >&2
     echo "make dist: the source of $package $version, which is linked, cannot be fetched. If Debian has replaced that" \
-      "version, run make deps-dist and build again." >&2
+      "version, delete build/third_party and build again." >&2
     return 1
   }
   rm "$dir.log"
@@ -42,6 +41,7 @@ The sources of the parts of Skerry that are under the GPL or the LGPL, in the ve
 Each directory holds a Debian source package (unpack it with dpkg-source -x NAME.dsc), an upstream archive, or a Debian
 package that contains the source (unpack it with dpkg -x).
 
-To link Skerry with a changed library, unpack skerry.tar.gz, install your build of that library's -dev package and run make.
+To link Skerry with a changed library, unpack skerry.tar.gz, run make third_party, replace the library in
+build/third_party/sysroot, and run make.
 crun and raft are compiled by the scripts in embedded/third_party. See docs/dev/building.md.
 END

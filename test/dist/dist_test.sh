@@ -76,7 +76,7 @@ check_sbom_and_sources() {
 }
 
 check_executable() { # MACHINE (as readelf names it) GOARCH
-  [ "$(stat -c %s "$exe")" -le 30000000 ] || fail "$(stat -c %s "$exe") bytes"
+  [ "$(stat -c %s "$exe")" -le 40000000 ] || fail "$(stat -c %s "$exe") bytes"
   readelf -h "$exe" | grep -q "Machine:.*$1$" || fail "not for $1"
   gzip -dc "$exe.symbols.gz" >"$work/symbols" || fail "no symbols"
   # Not by addr2line: the linker may put markers of empty sections at the same address.

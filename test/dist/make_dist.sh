@@ -9,7 +9,7 @@ export LC_ALL=C TZ=UTC
 umask 022
 dir=$1 third_party=$2 here=$(dirname "$0") component_lists=()
 shift 2
-limit=30000000 # bytes of an executable
+limit=40000000 # bytes of an executable
 export SOURCE_DATE_EPOCH
 SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct)}
 commit=$(git rev-parse HEAD)

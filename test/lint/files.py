@@ -4,6 +4,8 @@
     files.py changed        C and C++ files that differ from the recorded commit
     files.py tidy-changed   those of them that clang-tidy has to check
     files.py tidy-all       all files that clang-tidy has to check
+    files.py recent         the C++ sources that were committed last, whatever is recorded
+    files.py tidy-recent    the same among those that clang-tidy has to check
     files.py record         records HEAD; only `make lint-record` should call this
 """
 import os
@@ -16,6 +18,7 @@ from pathlib import Path
 OLD_FILES = Path("test/lint/old_files.txt")
 PASSED = Path("test/lint/passed.txt")
 KEPT_COMMITS = 5
+RECENT_COMMITS, RECENT_FILES = 50, 8
 NOT_SOURCES = ("build", "dist")
 LANGUAGES = {".cc": "c++", ".h": "c++", ".c": "c", ".py": "python", ".pyi": "python", ".sh": "shell",
              ".js": "javascript", ".mjs": "javascript", ".cjs": "javascript"}
@@ -116,6 +119,15 @@ def for_clang_tidy(only: set[str] | None) -> list[str]:
     return sorted(selected)
 
 
+def committed_last(candidates: list[str]) -> list[str]:
+    """Without a history there are none, and all new files count as changed."""
+    try:
+        paths = git("log", f"-n{RECENT_COMMITS}", "--format=", "--name-only", "--relative").splitlines()
+    except (subprocess.CalledProcessError, FileNotFoundError):
+        return []
+    return [path for path in dict.fromkeys(paths) if path in candidates][:RECENT_FILES]
+
+
 def record() -> None:
     if git("status", "--porcelain", "--", ".", f":!{PASSED}"):
         sys.exit("cannot record this commit, because the files that were linted differ from it: commit your changes first")
@@ -133,6 +145,10 @@ def main() -> None:
         print(*for_clang_tidy(changed_paths()))
     elif command == ["tidy-all"]:
         print(*for_clang_tidy(None))
+    elif command == ["recent"]:
+        print(*committed_last([path for path in sources() if path.endswith(".cc")]))
+    elif command == ["tidy-recent"]:
+        print(*committed_last(for_clang_tidy(None)))
     elif command == ["record"]:
         record()
     else:

@@ -68,6 +68,7 @@ commit()
 files("record")
 commit()
 check(files("tidy-changed") == [] and files("tidy-all") == ALL, "recorded files are selected only for the full run")
+check(files("tidy-recent") == ALL and "src/a/old.cc" in files("recent"), "and while they are among those committed last")
 for name in "a.h", "old.cc", "only.h":
     write("src/a/" + name, "// changed\n")
     commit()

@@ -7,7 +7,7 @@ LINT_NEEDS := $(PCH)/quick.pch $(foreach f,$(MODULES),$(GEN_HDRS_$f)) $(call htt
 CLANG_FORMAT ?= clang-format-14
 
 .PHONY: lint lint-changed lint-new lint-record lint-scripts lint-new-scripts lint-selected lint-alone lint-sources lint-recent \
-  format format-check layers
+  lint-armhf format format-check layers
 lint-changed: lint-scripts $(LINT_NEEDS) ## what CI runs: the script linters, and the C++ checks on files that changed since they passed
 	@$(MAKE) lint-selected LINT_SCOPE=changed
 lint-new: lint-scripts format-check $(LINT_NEEDS) ## the same, with clang-tidy on all new C++ files
@@ -31,13 +31,15 @@ PROGRAMS_lint := $(RUFF)
 # In a unit a file may use by mistake what its neighbour includes or declares. A header with a source is the first that this includes.
 ALONE := $(filter-out %_test.cc,$(filter %.cc,$(SRC))) $(filter-out $(SRC:.cc=.h),$(HEADERS))
 lint-alone: $(ALONE:%=$(LINT)/%.ok) ## each source and header of src/ compiles by itself, without a warning from clang
+lint-armhf: $(patsubst %,$(LINT)/%.armhf,$(foreach m,$(MODULES),$(UNITS_$m))) ## all sources compile for armhf
 lint-sources: $(HANDWRITTEN:%=$(LINT)/%.tidy)
 
 # A make of its own selects the files, so that other targets do not pay for the selection.
 ifdef LINT_SCOPE
 select_files = $(shell $(LINT_FILES) $1)$(if $(filter 0,$(.SHELLSTATUS)),,$(error test/lint/files.py $1 failed))
-CHANGED_CXX := $(filter $(FILES),$(call select_files,changed))
-TIDY_CXX := $(call select_files,tidy-$(LINT_SCOPE))
+CHANGED_CXX := $(filter $(FILES),$(sort $(call select_files,changed) $(call select_files,recent)))
+TIDY_CXX := $(sort $(call select_files,tidy-$(LINT_SCOPE)) $(call select_files,tidy-recent))
+lint-selected: $(patsubst %,$(LINT)/%.armhf,$(filter %.cc,$(filter $(CHANGED_CXX),$(ALONE))))
 lint-selected: $(TIDY_CXX:%=$(LINT)/%.tidy) $(patsubst %,$(LINT)/%.ok,$(filter $(CHANGED_CXX),$(ALONE)))
 	$(Q)$(if $(CHANGED_CXX),$(CLANG_FORMAT) --dry-run -Werror $(CHANGED_CXX))
 	@echo "lint: clang-tidy on $(words $(TIDY_CXX)) files; format and warnings of $(words $(CHANGED_CXX)) changed files"
@@ -52,6 +54,17 @@ lint-recent: $(patsubst %,$(LINT)/%.grave,$(wordlist 1,$(LINT_RECENT),$(filter $
 $(ALONE:%=$(LINT)/%.ok): $(LINT)/%.ok: % $(HEADERS) $(PCH)/quick.pch | $(LINT_NEEDS)
 	@mkdir -p $(@D)
 	$(Q)$(QUICK_CXX) -Werror -include-pch $(PCH)/quick.pch -fsyntax-only $(if $(filter %.h,$<),-x c++ -include $< /dev/null,$<) && touch $@
+
+# Generated headers and those of the third-party builds are the same for all architectures.
+ARMHF_SYSROOT := $(if $(filter armhf,$(NATIVE)),$(SYSROOT),$(SKERRY_THIRD_PARTY_DIR)/armhf/sysroot)
+ARMHF_CXX = $(CLANGXX) --target=$(TRIPLE_armhf) -std=c++20 -Wall -Wextra -Werror $(OWN_CPPFLAGS) $(call arch_cppflags,armhf,$(ARMHF_SYSROOT))
+$(LINT)/armhf.pch: $(PCH)/quick.h
+	@mkdir -p $(@D); $(MAKE) ARCH=armhf $(ARMHF_SYSROOT)/.made
+	$(Q)$(ARMHF_CXX) -fpch-instantiate-templates -x c++-header $< -o $@
+$(LINT)/%.armhf: % $(HEADERS) $(LINT)/armhf.pch | $(LINT_NEEDS)
+	@mkdir -p $(@D)
+	$(Q)$(ARMHF_CXX) -include-pch $(LINT)/armhf.pch -fsyntax-only $< && touch $@
+
 define tidy
 	@mkdir -p $(@D); echo "  TIDY $<"
 	$(Q)clang-tidy --quiet $(CHECKS) $< -- -x c++ $(filter-out $(CLANGXX),$(QUICK_CXX)) -include-pch $(PCH)/quick.pch >$@.log 2>&1 || { cat $@.log; exit 1; }; touch $@

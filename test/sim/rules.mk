@@ -39,6 +39,8 @@ $(SIM_VOLUMES_OBJECTS): | $(foreach f,$(SIM_VOLUMES_MODULES),$(GEN_HDRS_$f))
 # The simulated kernel runs for every system call, so it is optimised. The scenarios are large and run rarely.
 ifeq ($(V),release)
 $(patsubst %,$(OBJ)/test/sim/%.o,disk fiber history kernel libc network scheduler simulation): QUICK :=
+# The checked longjmp refuses to switch stacks.
+$(OBJ)/test/sim/fiber.o: private CXXFLAGS += -U_FORTIFY_SOURCE
 endif
 
 # What simulates and what judges a history have tests of their own, and the control plane alone runs there in a simulation.

@@ -1,11 +1,9 @@
 #!/bin/bash
 # Installs what the build and the tests need, all of it from Debian. Quick when everything is there.
 build=(g++ make ccache mold clang llvm lld tcl libclang-rt-dev python3 python3-yaml pkg-config
-  libtool automake autoconf dpkg-dev zstd xz-utils git ca-certificates util-linux doctest-dev linux-libc-dev)
-linked=(libc6-dev libssl-dev libc-ares-dev libnghttp2-dev libyaml-cpp-dev libyaml-dev libbpf-dev libelf-dev libseccomp-dev libcap-dev
-  libarchive-dev libcrypt-dev libzstd-dev zlib1g-dev nlohmann-json3-dev)
-build+=("${linked[@]}")
+  libtool automake autoconf dpkg-dev zstd xz-utils git ca-certificates util-linux libc6-dev)
 lint=(clang-tidy clang-format mypy)
+[ "$(dpkg --print-architecture)" = armhf ] || lint+=(g++-arm-linux-gnueabihf)
 tests=(busybox-static curl jq openssl iproute2 libc-bin shellcheck dash nftables bpftool procps strace iptables tinyproxy-bin dnsmasq-base)
 tests+=(python3-grpcio python3-protobuf)
 tests+=(python3-botocore) # checks the signatures of requests to S3
@@ -13,6 +11,7 @@ tests+=(chromium) # for the web page
 tests+=(e2fsprogs xfsprogs mount)
 tests+=(dbus-daemon dbus-system-bus-common python3-dbus python3-gi gir1.2-glib-2.0 python3-nftables) # for firewalld, which is only unpacked
 tests+=(apache2-utils) # htpasswd
+tests+=(testssl.sh)
 tests+=(swtpm) # a TPM
 tests+=(default-jdk-headless) # for a JAR as a host program
 tests+=(qemu-utils bzip2) # disk images to import
@@ -37,16 +36,6 @@ fi
 missing=$(dpkg-query -W -f='${Package} ${Status}\n' "${build[@]}" "${lint[@]}" "${tests[@]}" "${dist[@]}" 2>/dev/null |
   awk '/ok installed/ {print $1}' | sort -u |
   comm -13 - <(printf '%s\n' "${build[@]}" "${lint[@]}" "${tests[@]}" "${dist[@]}" | sort -u))
-# A static executable gets no security updates from the machine it runs on, so it is linked with the newest libraries that
-# apt knows. A release asks the mirror first.
-[ "${1:-}" != dist ] || [ "$(id -u)" != 0 ] || apt-get -qq update || echo "apt-get update was incomplete, going on" >&2
-outdated=$(LC_ALL=C apt-cache policy "${linked[@]}" 2>/dev/null |
-  awk '/^[a-z]/ {name = $1} /Installed:/ {have = $2} /Candidate:/ && have != "(none)" && have != $2 {print name}' | tr -d :)
-if [ -n "$outdated" ] && [ "$(id -u)" != 0 ] && [ "${1:-}" != dist ]; then
-  echo "these libraries have updates; run make deps as root to link them:" $outdated >&2
-  outdated=
-fi
-missing+=${outdated:+ $outdated}
 [ -n "$missing" ] || exit 0
 echo "installing:" $missing
 [ "$(id -u)" = 0 ] || { echo "make deps must be run as root" >&2; exit 1; }

@@ -5,6 +5,9 @@ set -e
 case $1 in
 asm)
   cat <<END
+#ifdef __CET__
+#include <cet.h>
+#endif
     .section .rodata.skerry_blob_$2,"a",%progbits
     .balign 16
     .global skerry_blob_$2

@@ -11,6 +11,7 @@
 #include "app/config/layout_settings.h"
 #include "app/config/proxy_settings.h"
 #include "app/config/settings.h"
+#include "app/config/tls_settings.h"
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
@@ -93,6 +94,7 @@ int run_command(const CommandLine& command, const Args& args) {
   options.end_flags_after(command.flag_words);
   auto loaded = options.load(args, process_environment());
   if (loaded) loaded = use_proxy_settings(options);
+  if (loaded) loaded = use_tls_settings(options);
   if (loaded && command.name == "agent") allow_proxy_for_server(options);
   if (loaded && command.check != nullptr) loaded = command.check(options);
   const Status done = loaded;

@@ -20,6 +20,7 @@ constexpr SettingGroupNote kSettingGroupNotes[] = {
     {"Upgrades", "", "install/upgrade.md"},
     {"Joining", "", "operate/certificates-and-tokens.md"},
     {"Proxy", "A witness accepts these too.", "install/http-proxy.md"},
+    {"TLS", "A witness accepts these too.", "operate/security.md"},
     {"Cluster network",
      "The address ranges are fixed once the cluster exists, except that you can add a second IP family. A new cluster "
      "picks other "

@@ -86,7 +86,7 @@ std::vector<Option> witness_options() {
        "SKERRY_WITNESS_PORT"},
       {"lan-discovery", 0, OptionType::kBool, "true", "Witness",
        "Answer servers that search the LAN for their witness"}};
-  for (const Option& option : proxy_options()) table.push_back(option);
+  for (const Option& option : connection_options()) table.push_back(option);
   return table;
 }
 

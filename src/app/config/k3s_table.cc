@@ -14,7 +14,8 @@ constexpr std::string_view kOneProcess =
     "this component is part of Skerry's one process and has no port of its own; metrics are at /metrics of the API and "
     "of each node";
 constexpr std::string_view kNoSuchTuning = "Skerry has no such setting and uses its built-in behavior";
-constexpr std::string_view kFixedTls = "Skerry always accepts TLS 1.2 and 1.3 with OpenSSL's default cipher suites";
+constexpr std::string_view kFixedTls =
+    "Skerry's own tls-min-version and tls-legacy-ciphers apply to all listeners and clients";
 constexpr std::string_view kFixedGates = "Skerry has no feature gates; docs/limitations.md lists what it supports";
 constexpr std::string_view kNoCloud = "Skerry has no cloud controller, and its nodes do not wait for an external one";
 constexpr std::string_view kBuiltInProxy = "Services are always handled by Skerry's built-in proxy (see service-proxy)";

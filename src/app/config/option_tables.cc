@@ -37,11 +37,15 @@ const std::vector<Option> kCommon = {
      "FILE"},
 };
 
-const std::vector<Option> kProxy = {
+const std::vector<Option> kConnections = {
     {"http-proxy", 0, kString, "", "Proxy", "Proxy for outbound HTTP requests (default: HTTP_PROXY)", "URL"},
     {"https-proxy", 0, kString, "", "Proxy", "Proxy for outbound HTTPS requests (default: HTTPS_PROXY)", "URL"},
     {"no-proxy", 0, kList, "", "Proxy", "Host, domain or network to reach without the proxy (default: NO_PROXY)",
      "HOST"},
+    {"tls-min-version", 0, kString, "1.2", "TLS", "Lowest TLS version of all listeners and clients: 1.2 or 1.3",
+     "VERSION"},
+    {"tls-legacy-ciphers", 0, kBool, "false", "TLS",
+     "Also allow the CBC and RSA cipher suites of TLS 1.2, for old devices and servers"},
 };
 
 const std::vector<Option> kServer = {
@@ -436,15 +440,17 @@ std::vector<Option> concat(std::initializer_list<const std::vector<Option>*> par
 
 }  // namespace
 
-std::vector<Option> proxy_options() { return kProxy; }
-std::vector<Option> server_options() { return concat({&kCommon, &kProxy, &kServer, &kSite, &kReplacement, &kNode}); }
-std::vector<Option> agent_options() { return concat({&kCommon, &kProxy, &kReplacement, &kNode}); }
+std::vector<Option> connection_options() { return kConnections; }
+std::vector<Option> server_options() {
+  return concat({&kCommon, &kConnections, &kServer, &kSite, &kReplacement, &kNode});
+}
+std::vector<Option> agent_options() { return concat({&kCommon, &kConnections, &kReplacement, &kNode}); }
 std::vector<Option> all_options() {
-  return concat({&kCommon, &kProxy, &kServer, &kSite, &kHubOnly, &kReplacement, &kNode});
+  return concat({&kCommon, &kConnections, &kServer, &kSite, &kHubOnly, &kReplacement, &kNode});
 }
 
 std::vector<Option> hub_options() {
-  std::vector<Option> out = concat({&kCommon, &kProxy, &kServer, &kSite, &kHubOnly, &kNode});
+  std::vector<Option> out = concat({&kCommon, &kConnections, &kServer, &kSite, &kHubOnly, &kNode});
   for (Option& option : out)
     if (option.name == "disable-agent") option.fallback = "true";
   return out;

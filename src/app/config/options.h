@@ -146,7 +146,7 @@ class Options {
 std::vector<Option> server_options();
 std::vector<Option> agent_options();
 std::vector<Option> hub_options();
-std::vector<Option> proxy_options();  // part of each of them
+std::vector<Option> connection_options();  // part of each of them
 // All: for commands that read the configuration of whichever runs here.
 std::vector<Option> all_options();
 // all_options() and what the command takes beside them.

@@ -85,7 +85,6 @@ class Pipeline {
   Result<api::ResourcePtr> row_of(const api::Request& request) const;
 
   const auth::Authorizer& authorizer() const { return p_.authorizer; }
-  const auth::Rbac& rbac() const { return p_.rbac; }
   const api::Catalog& catalog() const { return p_.catalog; }
   registry::Registry& registry() { return p_.registry; }
   const Aggregation& aggregation() const { return p_.aggregation; }

@@ -14,7 +14,6 @@
 #include "control/apiserver/local_client.h"
 #include "control/apiserver/metrics.h"
 #include "control/apiserver/pipeline.h"
-#include "control/apiserver/quick_get.h"
 #include "control/apiserver/render.h"
 #include "control/apiserver/resource_paths.h"
 #include "control/apiserver/system_paths.h"
@@ -104,13 +103,6 @@ struct Server::State {
     handle(request, writer, parse_route(request.method, request.raw_path, request.query()));
   }
   void handle(const http::Request& request, http::ResponseWriter& writer, const Route& route);
-  // On the connections' thread.
-  void handle_if_quick(const http::Request& request, http::ResponseWriter& writer) {
-    if (request.method != "GET" || options.leader_url) return;  // with other servers, every read waits for them
-    if (!request.peer || !authentication.names_user(*request.peer)) return;
-    const Route route = parse_route(request.method, request.raw_path, request.query());
-    if (is_quick_get(request, route, parts.pipeline)) handle(request, writer, route);
-  }
   // The header Audit-Id, by which an answer and what the audit log says of it belong together.
   void name_answer(const http::Request& request, http::ResponseWriter& writer) const;
   Need need_of(const http::Request& request, const Route& route) const;
@@ -393,7 +385,6 @@ Status Server::start() {
   options.known = [state](const http::PeerCertificate& peer) { return state->authentication.party_of(peer); };
   options.urgent = asks_for_health;
   options.gate = [state](http::Request& request, http::ResponseWriter& writer) { return state->gate(request, writer); };
-  options.quick = std::bind_front(&State::handle_if_quick, state);
   options.refused = [state](const http::Request& request, int status) {
     state->count(parse_route(request.method, request.raw_path, request.query()), status);
   };

@@ -25,7 +25,7 @@ constexpr size_t kGatewayThreads = 2;
 // They limit what a transfer queues ahead of heartbeats on a slow link, and ahead of other requests in the tunnel.
 constexpr int kSendBufferBytes = 128 << 10, kUnsentBytes = 16 << 10;
 // Estimates of what TLS, TCP and IP add, with acknowledgments.
-constexpr size_t kHandshakeBytes = 4 << 10, kPacketPayloadBytes = 1400, kPacketOverheadBytes = 100;
+constexpr size_t kHandshakeBytes = 6 << 10, kPacketPayloadBytes = 1400, kPacketOverheadBytes = 100;
 constexpr size_t kBudgetCheckBytes = 64 << 10;
 
 // Wakes the thread that holds a tunnel open. Thread-safe.

@@ -40,7 +40,7 @@ Result<KeyPair> make_authority(const std::string& common_name);
 Result<std::string> to_pem(X509* cert);
 bool set_serial(X509* cert);  // a random one
 bool set_times(X509* cert, const std::string& begin, const std::string& end);
-std::string asn1_time(WallTime time);  // as text: time_t ends in 2038 on armhf
+std::string asn1_time(WallTime time);  // as text
 // `value` in the syntax of OpenSSL's configuration: never anything that somebody else has chosen.
 bool add_extension(X509* cert, X509* issuer, int nid, const std::string& value);
 

@@ -135,25 +135,6 @@ Decision Rbac::authorize(const Attributes& a) const {
   return decision;
 }
 
-bool Rbac::decides_within(size_t steps, const api::UserInfo& user, const std::string& ns) const {
-  std::shared_lock lock(mutex_);
-  size_t taken = 0;
-  const auto has_few_subjects = [&](const auto& named) {
-    return (taken += 1 + named.second.subjects.size() * user.groups.size()) <= steps;
-  };
-  if (!std::ranges::all_of(cluster_bindings_, has_few_subjects)) return false;
-  if (const auto own = bindings_.find(ns);
-      own != bindings_.end() && !std::ranges::all_of(own->second, has_few_subjects))
-    return false;
-  visit(user, ns, [&](const std::vector<PolicyRule>& rules, const std::string&) {
-    return std::ranges::all_of(rules, [&](const PolicyRule& rule) {
-      taken += 1 + rule.verbs.size() + rule.api_groups.size() + rule.resources.size() + rule.resource_names.size();
-      return taken <= steps;
-    });
-  });
-  return taken <= steps;
-}
-
 std::vector<PolicyRule> Rbac::rules_for(const api::UserInfo& user, const std::string& ns) const {
   std::shared_lock lock(mutex_);
   std::vector<PolicyRule> all;

@@ -44,9 +44,6 @@ class Rbac final : public Authorizer {
   Status check_write(const api::Request& request, const Json& object, const Json& existing,
                      const Authorizer& authorizer) const;
 
-  // Whether any decision about this user in `ns` compares at most about `steps` names.
-  bool decides_within(size_t steps, const api::UserInfo& user, const std::string& ns) const;
-
  private:
   struct Subject {
     std::string kind, name, ns;

@@ -42,7 +42,7 @@ std::string format_rfc3339(WallTime time, int digits = 0);
 // Accepts any offset and fraction; digits after the ninth are dropped. Years outside 1677 to 2262 give the limit.
 std::optional<WallTime> parse_rfc3339(std::string_view text);
 
-// Of a broken-down time in UTC, limited likewise; time_t, which ends in 2038 on armhf, is not asked.
+// Of a broken-down time in UTC, limited likewise.
 WallTime wall_time(const std::tm& utc);
 
 }  // namespace skerry

@@ -1,4 +1,4 @@
-// XSalsa20-Poly1305, as NaCl's secretbox puts them together. OpenSSL has the second half alone.
+// XSalsa20-Poly1305, as NaCl's secretbox puts them together, by libsodium.
 #pragma once
 
 #include <string>

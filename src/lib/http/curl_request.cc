@@ -2,6 +2,7 @@
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <openssl/ssl.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -14,6 +15,7 @@
 #include "lib/base/url.h"
 #include "lib/http/certificate_dates.h"
 #include "lib/http/outbound.h"
+#include "lib/tls/policy.h"
 
 namespace skerry::http {
 
@@ -178,14 +180,20 @@ void CurlRequest::set_tls(const ClientTls& tls) {
     if (std::string file = system_ca_file(); !file.empty()) curl_easy_setopt(handle_, CURLOPT_CAINFO, file.c_str());
   blob(CURLOPT_SSLCERT_BLOB, tls.cert_pem);
   blob(CURLOPT_SSLKEY_BLOB, tls.key_pem);
-  curl_easy_setopt(handle_, CURLOPT_SSLVERSION, static_cast<long>(CURL_SSLVERSION_TLSv1_2));
   curl_easy_setopt(handle_, CURLOPT_SSL_VERIFYPEER, tls.insecure ? 0L : 1L);
   curl_easy_setopt(handle_, CURLOPT_SSL_VERIFYHOST, tls.insecure ? 0L : 2L);
-  const curl_ssl_ctx_callback prepare = [](CURL*, void* context, void*) {
-    judge_dates_of_servers(static_cast<ssl_ctx_st*>(context));
+  const curl_ssl_ctx_callback prepare = [](CURL*, void* context_pointer, void* tls_pointer) {
+    auto* context = static_cast<ssl_ctx_st*>(context_pointer);
+    const auto& settings = *static_cast<const ClientTls*>(tls_pointer);
+    tls_policy::apply_to_client(context, !settings.insecure);
+    // Many servers end a response without close_notify. See truncation.md.
+    SSL_CTX_set_options(context, SSL_OP_IGNORE_UNEXPECTED_EOF);
+    if (!settings.insecure) judge_dates_of_servers(context);
+    if (!settings.insecure && settings.ca_pem.empty()) trust_cas_of_environment(context);
     return CURLE_OK;
   };
-  if (!tls.insecure) curl_easy_setopt(handle_, CURLOPT_SSL_CTX_FUNCTION, prepare);
+  curl_easy_setopt(handle_, CURLOPT_SSL_CTX_FUNCTION, prepare);
+  curl_easy_setopt(handle_, CURLOPT_SSL_CTX_DATA, &tls);
 }
 
 size_t CurlRequest::header(char* data, size_t size, size_t count, void* self_pointer) {
@@ -281,6 +289,9 @@ std::string CurlRequest::known_words(CURLcode code) const {
         host.empty() || port.empty() ? std::string(said) : "dial tcp " + url_host(host) + ":" + port;
     return where + ": connect: " + to_lower(std::strerror(static_cast<int>(number)));  // refused, unreachable, ...
   }
+  if (code == CURLE_SSL_CONNECT_ERROR && said.ends_with("alert handshake failure") &&
+      !tls_policy::get().allows_legacy_ciphers)
+    return std::string(said) + " (an old server may need the setting tls-legacy-ciphers)";
   return error_[0] ? error_ : curl_easy_strerror(code);
 }
 

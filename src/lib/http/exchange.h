@@ -43,7 +43,5 @@ using ExchangeJob = void (*)(const std::shared_ptr<Exchange>&, Workers::Place&);
 // What a thread does with a request: have the handler answer it, or ask the gate about its body.
 void run_handler(const std::shared_ptr<Exchange>& exchange, Workers::Place& place);
 void run_gate(const std::shared_ptr<Exchange>& exchange, Workers::Place& place);
-// On the loop: offers the request to ServerOptions::quick. Returns whether it was answered.
-bool run_quick(const std::shared_ptr<Exchange>& exchange);
 
 }  // namespace skerry::http

@@ -316,7 +316,7 @@ void Http2Connection::dispatch(Http2Exchange& x) {
   x.state_ = Http2Exchange::State::kAnswering;
   x.body_at_work_ = x.body_.size();
   x.request_->body = std::exchange(x.body_, {});
-  if (!run_quick(x.shared_from_this())) work(x, run_handler);
+  work(x, run_handler);
 }
 
 void Http2Connection::work(Http2Exchange& x, ExchangeJob job) {
@@ -541,6 +541,7 @@ void Http2Connection::read() {
     size_t n = 0;
     const Transport::Io io = transport_.read(scratch, EventLoop::kScratchBytes, n);
     if (io == Transport::Io::kWantRead || io == Transport::Io::kWantWrite) return;
+    if (io == Transport::Io::kEnd) transport_.shutdown_write();  // RFC 8446, section 6.1
     if (io != Transport::Io::kDone) return close();
     round += n;
     if (ending_) continue;

@@ -93,20 +93,6 @@ void run_handler(const std::shared_ptr<Exchange>& exchange, Workers::Place& plac
   });
 }
 
-bool run_quick(const std::shared_ptr<Exchange>& exchange) {
-  const Handler& quick = exchange->shared().options.quick;
-  const std::shared_ptr<Request> request = quick ? exchange->request() : nullptr;
-  if (!request || !request->body.empty() || request->admitted) return false;
-  HandlerWriter writer(exchange, request, nullptr);
-  try {
-    quick(*request, writer);
-  } catch (const std::exception& e) {
-    LOG_ERROR("http", request->method << " " << request->raw_path << ": unhandled exception: " << e.what());
-    writer.end();
-  }
-  return writer.answered();
-}
-
 void run_gate(const std::shared_ptr<Exchange>& exchange, Workers::Place& place) {
   run(exchange, place, [&](Request& request, ResponseWriter& writer) {
     if (!exchange->shared().options.gate(request, writer)) return true;

@@ -152,9 +152,6 @@ struct ServerOptions {
   // Asked on a handler's thread before a body is waited for; what has come together with its head needs no asking.
   // Null: everybody's body is read.
   Gate gate{};
-  // Called on the loop for a request without a body. It may answer with send() if that is quick and waits for nothing,
-  // which saves two thread switches. Otherwise the request goes to the handler. Null: all requests do.
-  Handler quick{};
   size_t max_connections = 20000;  // then who has most of them loses some, idle ones first
   size_t max_head_bytes = 64 << 10;
   size_t max_body_bytes = 3 << 20;  // as Kubernetes bounds a request

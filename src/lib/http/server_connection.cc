@@ -140,6 +140,7 @@ void ServerConnection::read() {
     if (io == Transport::Io::kFailed) return close();
     if (io == Transport::Io::kEnd) {
       peer_ended_ = true;
+      if (state_ == State::kHead) transport_.shutdown_write();  // RFC 8446, section 6.1
       // A stream's reader that ends its side is gone; requests that are here already are still answered.
       if (state_ != State::kAnswering && state_ != State::kGate) close();
       return;
@@ -268,7 +269,6 @@ void ServerConnection::dispatch() {
   // Behind a refused upgrade may come what was meant for the other protocol.
   const bool keep_alive = head_.keep_alive && !request_->is_upgrade();
   auto exchange = std::make_shared<Http1Exchange>(self(), head_.minor_version, keep_alive);
-  if (run_quick(exchange)) return;
   shared_->work(party(), *request_, [exchange](Workers::Place& place) { run_handler(exchange, place); });
 }
 

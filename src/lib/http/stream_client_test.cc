@@ -218,6 +218,28 @@ TEST_CASE("stream client: forgotten connections end what runs; a new certificate
   CHECK(f.connections() == 4);
 }
 
+TEST_CASE("stream client: watches that begin together do not wait for each other") {
+  Fixture f;
+  StreamClient client({.tls = f.client_tls(f.alice)});
+  std::atomic<int> begun{0};
+  std::vector<std::unique_ptr<StreamClient::Handle>> watches;
+  for (const std::string name : {"a", "b", "c"})
+    watches.push_back(client.start(f.request("/watch?" + name), {.on_head = [&](const ClientResponse&) { begun++; }}));
+  eventually([&] { return begun == 3; });
+  CHECK(f.connections() == 1);
+}
+
+TEST_CASE("stream client: a cancelled stream ends at the server") {
+  Fixture f;
+  StreamClient client({.tls = f.client_tls(f.alice)});
+  std::promise<void> begun;
+  const auto watch =
+      client.start(f.request("/watch?1"), {.on_head = [&](const ClientResponse&) { begun.set_value(); }});
+  begun.get_future().wait();
+  watch->cancel();
+  eventually([&] { return f.closed == 1; });
+}
+
 TEST_CASE("stream client: callbacks may cancel their own stream; handles may outlive the client") {
   Fixture f;
   std::unique_ptr<StreamClient::Handle> one, two;

@@ -12,7 +12,7 @@
 
 #include "lib/base/certificate_fields.h"
 #include "lib/http/certificate_dates.h"
-#include "lib/http/traffic_secrets.h"
+#include "lib/tls/policy.h"
 
 namespace skerry::http {
 namespace {
@@ -79,12 +79,10 @@ Status trust(SSL_CTX* context, const std::string& ca_pem, bool announce) {
 }
 
 void common_settings(SSL_CTX* context) {
-  SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
   SSL_CTX_set_mode(context,
                    SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
   SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
-  SSL_CTX_set_options(
-      context, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION | SSL_OP_IGNORE_UNEXPECTED_EOF | SSL_OP_NO_COMPRESSION);
+  SSL_CTX_set_options(context, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION | SSL_OP_IGNORE_UNEXPECTED_EOF);
 }
 
 // Where only a leaf is given, OpenSSL would complete and verify its chain from the trusted certificates in every
@@ -140,10 +138,8 @@ Result<SslContext> make_server_context(const ServerTls& tls) {
   SslContext context(SSL_CTX_new(TLS_server_method()), SSL_CTX_free);
   if (!context) return tls_error("cannot create a TLS context");
   common_settings(context.get());
-  // OpenSSL would also take finite fields of up to 8192 bits: a fifth of a second of work for whoever says hello.
-  SSL_CTX_set1_groups_list(context.get(), "X25519:P-256:P-384:P-521");
+  tls_policy::apply(context.get());
   SSL_CTX_set_num_tickets(context.get(), 0);
-  SSL_CTX_set_options(context.get(), SSL_OP_CIPHER_SERVER_PREFERENCE);
   SSL_CTX_set_alpn_select_cb(context.get(), select_protocol, nullptr);
   TRY(use_certificate(context.get(), tls.cert_pem, tls.key_pem));
   if (!tls.client_ca_pem.empty()) {
@@ -152,7 +148,6 @@ Result<SslContext> make_server_context(const ServerTls& tls) {
     complete_chain(context.get());
   }
   SSL_CTX_set_mode(context.get(), SSL_MODE_NO_AUTO_CHAIN);
-  collect_traffic_secrets(context.get());
   return context;
 }
 
@@ -160,15 +155,16 @@ Result<SslContext> make_client_context(const ClientTls& tls) {
   SslContext context(SSL_CTX_new(TLS_client_method()), SSL_CTX_free);
   if (!context) return tls_error("cannot create a TLS context");
   common_settings(context.get());
+  tls_policy::apply_to_client(context.get(), !tls.insecure);
   if (!tls.cert_pem.empty()) TRY(use_certificate(context.get(), tls.cert_pem, tls.key_pem));
   if (tls.insecure) return context;
   if (!tls.ca_pem.empty()) {
     TRY(trust(context.get(), tls.ca_pem, false));
-  } else if (const std::string bundle = system_ca_file(); !bundle.empty() && !std::getenv("SSL_CERT_FILE")) {
+  } else if (const std::string bundle = system_ca_file(); !bundle.empty()) {
     // OpenSSL's default paths are those of Debian.
     SSL_CTX_load_verify_file(context.get(), bundle.c_str());
     SSL_CTX_set_default_verify_dir(context.get());
-    ERR_clear_error();
+    trust_cas_of_environment(context.get());
   } else {
     SSL_CTX_set_default_verify_paths(context.get());
   }
@@ -199,6 +195,12 @@ std::shared_ptr<const PeerCertificate> peer_certificate(ssl_st* ssl) {
     peer->authority = fingerprint(sk_X509_value(chain, length - 1));
   peer->der = der_of(certificate);
   return peer;
+}
+
+void trust_cas_of_environment(ssl_ctx_st* context) {
+  if (const char* file = std::getenv("SSL_CERT_FILE")) SSL_CTX_load_verify_file(context, file);
+  if (const char* directory = std::getenv("SSL_CERT_DIR")) SSL_CTX_load_verify_dir(context, directory);
+  ERR_clear_error();
 }
 
 std::string system_ca_file() {

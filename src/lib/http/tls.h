@@ -50,6 +50,8 @@ std::vector<std::string> authorities_in(const std::string& pem);
 using SslContext = std::shared_ptr<ssl_ctx_st>;
 Result<SslContext> make_server_context(const ServerTls& tls);
 Result<SslContext> make_client_context(const ClientTls& tls);
+// Adds those of SSL_CERT_FILE and SSL_CERT_DIR.
+void trust_cas_of_environment(ssl_ctx_st* context);
 // Null if the peer presented none.
 std::shared_ptr<const PeerCertificate> peer_certificate(ssl_st* ssl);
 

@@ -9,13 +9,10 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cassert>
 #include <cerrno>
 #include <climits>
 #include <cstring>
 #include <utility>
-
-#include "lib/http/traffic_secrets.h"
 
 namespace skerry::http {
 namespace {
@@ -37,7 +34,6 @@ void limit_unsent_bytes(int fd) {
 Transport::Transport(Transport&& other) noexcept
     : fd_(std::exchange(other.fd_, -1)),
       ssl_(std::exchange(other.ssl_, nullptr)),
-      records_(std::exchange(other.records_, nullptr)),
       ssl_awaits_input_(other.ssl_awaits_input_) {}
 
 Transport& Transport::operator=(Transport&& other) noexcept {
@@ -45,14 +41,12 @@ Transport& Transport::operator=(Transport&& other) noexcept {
     close();
     fd_ = std::exchange(other.fd_, -1);
     ssl_ = std::exchange(other.ssl_, nullptr);
-    records_ = std::exchange(other.records_, nullptr);
     ssl_awaits_input_ = other.ssl_awaits_input_;
   }
   return *this;
 }
 
 void Transport::close() {
-  delete std::exchange(records_, nullptr);
   SSL_free(std::exchange(ssl_, nullptr));
   if (fd_ >= 0) ::close(fd_);
   fd_ = -1;
@@ -93,6 +87,7 @@ Transport::Io Transport::handshake() {
   if (!ssl_) return Io::kDone;
   ERR_clear_error();
   int result = SSL_do_handshake(ssl_);
+  if (result == 1 && SSL_is_server(ssl_)) SSL_set_read_ahead(ssl_, 1);  // one system call for a record, not two
   return result == 1 ? Io::kDone : ssl_result(result);
 }
 
@@ -106,21 +101,9 @@ std::string Transport::handshake_error() const {
   return std::string("TLS handshake failed: ") + (text ? text : "unknown error");
 }
 
-std::shared_ptr<const PeerCertificate> Transport::peer() const {
-  assert(!records_);
-  return ssl_ ? peer_certificate(ssl_) : nullptr;
-}
-
-TlsRecords* Transport::records_for_io() {
-  if (!ssl_ || !SSL_is_server(ssl_)) return records_;
-  records_ = take_over_records(ssl_).release();
-  if (records_) SSL_free(std::exchange(ssl_, nullptr));
-  else SSL_set_read_ahead(ssl_, 1);  // one system call for a record, not two
-  return records_;
-}
+std::shared_ptr<const PeerCertificate> Transport::peer() const { return ssl_ ? peer_certificate(ssl_) : nullptr; }
 
 Transport::Io Transport::read(char* buffer, size_t capacity, size_t& n) {
-  if (TlsRecords* records = records_for_io()) return records->read(buffer, capacity, n);
   n = 0;
   if (ssl_) {
     ERR_clear_error();
@@ -143,7 +126,6 @@ Transport::Io Transport::read(char* buffer, size_t capacity, size_t& n) {
 }
 
 Transport::Io Transport::write(const iovec* parts, int count, char* scratch, size_t& n) {
-  if (TlsRecords* records = records_for_io()) return records->write(parts, count, n);
   n = 0;
   if (!ssl_) {
     msghdr message{};
@@ -181,7 +163,6 @@ Transport::Io Transport::write(const iovec* parts, int count, char* scratch, siz
 }
 
 std::string_view Transport::protocol() const {
-  assert(!records_);
   const unsigned char* name = nullptr;
   unsigned size = 0;
   if (ssl_) SSL_get0_alpn_selected(ssl_, &name, &size);
@@ -189,15 +170,12 @@ std::string_view Transport::protocol() const {
 }
 
 bool Transport::has_buffered() const {
-  if (records_) return records_->has_buffered();
   // Half a record is pending too, but reading again brings nothing until the socket has the rest.
   return ssl_ && SSL_has_pending(ssl_) == 1 && !ssl_awaits_input_;
 }
 
 void Transport::shutdown_write() {
-  if (records_) {
-    records_->send_close_notify();
-  } else if (ssl_) {
+  if (ssl_) {
     ERR_clear_error();
     SSL_shutdown(ssl_);
   }

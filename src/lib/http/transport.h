@@ -11,8 +11,6 @@
 
 namespace skerry::http {
 
-class TlsRecords;
-
 class Transport {
  public:
   enum class Io { kDone, kWantRead, kWantWrite, kEnd, kFailed };
@@ -38,18 +36,14 @@ class Transport {
   void close();
 
   int fd() const { return fd_; }
-  bool tls() const { return ssl_ != nullptr || records_ != nullptr; }
-  // Both have to be asked before the first read or write, which frees the state of a server's handshake.
+  bool tls() const { return ssl_ != nullptr; }
   std::string_view protocol() const;  // agreed on by the handshake (ALPN); empty: none
   std::shared_ptr<const PeerCertificate> peer() const;
 
  private:
   Io ssl_result(int result);
-  TlsRecords* records_for_io();  // null: OpenSSL does the I/O, or there is no TLS
   int fd_ = -1;
-  // Both are owned, and at most one is set.
-  ssl_st* ssl_ = nullptr;
-  TlsRecords* records_ = nullptr;
+  ssl_st* ssl_ = nullptr;          // owned
   bool ssl_awaits_input_ = false;  // OpenSSL's last read found nothing. SSL_want_read() forgets that at a write.
 };
 

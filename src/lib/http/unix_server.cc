@@ -196,14 +196,15 @@ class LocalWriter final : public ResponseWriter {
 
 class ThreadEach final : public httplib::TaskQueue {
  public:
-  void enqueue(std::function<void()> work) override {
+  bool enqueue(std::function<void()> work) override {
     threads_.remove_if([](const Entry& e) { return e.done.load(); });  // joins them
-    if (threads_.size() >= kMaxLocalConnections) return work();
+    if (threads_.size() >= kMaxLocalConnections) return work(), true;
     Entry& entry = threads_.emplace_back();
     entry.thread = std::jthread([&entry, work = std::move(work)] {
       work();
       entry.done = true;
     });
+    return true;
   }
   void shutdown() override { threads_.clear(); }
 
@@ -270,7 +271,7 @@ class LocalFront final : public httplib::Server {
     }
     current_ = &connection;
     bool closed = false;
-    const bool done = process_request(connection, /*close_connection=*/true, closed, nullptr);
+    const bool done = process_request(connection, "", 0, "", 0, /*close_connection=*/true, closed, nullptr);
     current_ = nullptr;
     std::lock_guard lock(mutex_);
     open_.erase(&connection);

@@ -2,7 +2,7 @@
 LIBC_WRAPPED := __res_init pthread_create pthread_sigmask __register_frame_info __deregister_frame_info
 STANDALONE := $(B)/skerry.full $(B)/skerry-other-clock $(B)/libc-probe
 # The sanitizers' runtimes are linked dynamically and intercept the same functions.
-ifneq ($(filter -static,$(LINK_$(V))),)
+ifneq ($(filter release debug,$(V)),)
 $(STANDALONE): $(call lib_objs,libc) src/lib/libc/rules.mk
 $(STANDALONE): private LDFLAGS += $(LIBC_WRAPPED:%=-Wl,--wrap=%) -Wl,--eh-frame-hdr
 CHECK_STATIC = test/tools/check_static.sh $(TOOL)nm

@@ -1,5 +1,6 @@
 #include "lib/os/crash_log.h"
 
+#include <link.h>
 #include <setjmp.h>
 #include <sys/prctl.h>
 #include <ucontext.h>
@@ -23,6 +24,16 @@ namespace {
 
 constexpr int kMaxCrashFrames = 48, kFewCrashFrames = 6, kScannedStackWords = 2048;
 
+bool is_code_address(uintptr_t value) {
+  return value > reinterpret_cast<uintptr_t>(__executable_start) && value < reinterpret_cast<uintptr_t>(etext);
+}
+
+// What has been added to the addresses in the executable's symbols.
+uintptr_t load_offset() {
+  const auto* header = reinterpret_cast<const ElfW(Ehdr)*>(__executable_start);
+  return header->e_type == ET_DYN ? reinterpret_cast<uintptr_t>(header) : 0;
+}
+
 // A line that is built without allocating. What does not fit is dropped.
 class CrashLine {
  public:
@@ -37,6 +48,7 @@ class CrashLine {
     return text(first);
   }
   CrashLine& address(uintptr_t value) { return text(" 0x").number(value, 16); }
+  CrashLine& code_address(uintptr_t value) { return address(is_code_address(value) ? value - load_offset() : value); }
   void write() {
     bytes_[size_] = '\n';
     [[maybe_unused]] const ssize_t n = ::write(STDERR_FILENO, bytes_, size_ + 1);
@@ -103,10 +115,6 @@ void add_crash_time(CrashLine& line) {
   line.number(unix_s % 60, 10, 2).text(".").number(static_cast<uint64_t>(now.tv_nsec / 1'000'000), 10, 3).text("Z");
 }
 
-bool is_code_address(uintptr_t value) {
-  return value > reinterpret_cast<uintptr_t>(__executable_start) && value < reinterpret_cast<uintptr_t>(etext);
-}
-
 // A return address is that of the instruction after the call, which may belong to another line. Bit 0 marks Thumb code.
 uintptr_t call_site(uintptr_t return_address) {
   return (sizeof(uintptr_t) == 4 ? return_address & ~uintptr_t{1} : return_address) - 1;
@@ -115,7 +123,7 @@ uintptr_t call_site(uintptr_t return_address) {
 // Skips the handler's own frames, up to and including the interrupted one.
 _Unwind_Reason_Code add_crash_frame(_Unwind_Context* context, void*) {
   const uintptr_t ip = _Unwind_GetIP(context);
-  if (g_crash.frames > 0 && ip != 0) g_crash.line.address(call_site(ip));
+  if (g_crash.frames > 0 && ip != 0) g_crash.line.code_address(call_site(ip));
   if (g_crash.frames > 0 || ip == g_crash.registers.pc) ++g_crash.frames;
   return g_crash.frames < kMaxCrashFrames ? _URC_NO_REASON : _URC_END_OF_STACK;
 }
@@ -124,13 +132,13 @@ _Unwind_Reason_Code add_crash_frame(_Unwind_Context* context, void*) {
 // Some of these values are left over from earlier calls.
 void add_stack_scan() {
   g_crash.line.text("; code addresses on the stack:");
-  if (is_code_address(g_crash.registers.link)) g_crash.line.address(call_site(g_crash.registers.link));
+  if (is_code_address(g_crash.registers.link)) g_crash.line.code_address(call_site(g_crash.registers.link));
   // NOLINTNEXTLINE(performance-no-int-to-ptr)
   const auto* stack = reinterpret_cast<const volatile uintptr_t*>(g_crash.registers.sp);
   for (int i = 0; i < kScannedStackWords && g_crash.frames < kMaxCrashFrames; ++i) {
     const uintptr_t word = stack[i];
     if (!is_code_address(word)) continue;
-    g_crash.line.address(call_site(word));
+    g_crash.line.code_address(call_site(word));
     ++g_crash.frames;
   }
 }
@@ -144,7 +152,7 @@ void describe_crash(int signal, const siginfo_t& info) {
   if (info.si_code > 0) line.text(" at").address(reinterpret_cast<uintptr_t>(info.si_addr));
   else if (info.si_pid != ::getpid()) line.text(" sent by process ").number(static_cast<uint64_t>(info.si_pid));
   line.text(" in thread ").text(thread).text(", skerry ").text(g_crash.version).text(" (").text(g_crash.commit);
-  line.text(", ").text(kArchitecture.data()).text("); backtrace:").address(g_crash.registers.pc);
+  line.text(", ").text(kArchitecture.data()).text("); backtrace:").code_address(g_crash.registers.pc);
 }
 
 void on_crash(int signal, siginfo_t* info, void* context) {

@@ -1,6 +1,5 @@
 #include "lib/resolver/unicast.h"
 
-// The functions that replace the deprecated ones do not exist in Debian 12's c-ares.
 #define CARES_NO_DEPRECATED
 #include <ares.h>
 #include <net/if.h>
@@ -80,25 +79,22 @@ class Exchange {
   bool open(const Address& server, const ResolvConf& conf) {
     char no_file[] = "/dev/null", dns_only[] = "b";
     ares_options options{};
-    options.flags = ARES_FLAG_NOCHECKRESP | ARES_FLAG_NOALIASES | (conf.has_option("use-vc") ? ARES_FLAG_USEVC : 0) |
-                    (conf.has_option("edns0") ? ARES_FLAG_EDNS : 0);
+    // With EDNS, c-ares sends cookies, and drops the answers of routers that replay a cached one.
+    options.flags = ARES_FLAG_NOCHECKRESP | ARES_FLAG_NOALIASES | (conf.has_option("use-vc") ? ARES_FLAG_USEVC : 0);
     options.timeout = kRetransmitMs;
     options.tries = kTries;
-    options.ednspsz = 1232;
     options.resolvconf_path = no_file;
     options.lookups = dns_only;
     options.sock_state_cb = on_socket;
     options.sock_state_cb_data = this;
-    constexpr int kGiven = ARES_OPT_FLAGS | ARES_OPT_TIMEOUTMS | ARES_OPT_TRIES | ARES_OPT_EDNSPSZ |
-                           ARES_OPT_RESOLVCONF | ARES_OPT_LOOKUPS | ARES_OPT_SOCK_STATE_CB;
+    constexpr int kGiven = ARES_OPT_FLAGS | ARES_OPT_TIMEOUTMS | ARES_OPT_TRIES | ARES_OPT_RESOLVCONF |
+                           ARES_OPT_LOOKUPS | ARES_OPT_SOCK_STATE_CB;
     if (ares_init_options(&channel_, &options, kGiven) != ARES_SUCCESS) return false;
     std::string text = server.ip.str();
     if (server.is_link_local()) {
       char interface[IF_NAMESIZE];
       if (::if_indextoname(server.interface_index(), interface) == nullptr) return false;
-      // Before 1.24 c-ares cannot parse the interface; since then it ignores a link-local server without one.
-      if (ARES_VERSION >= 0x011800) text = "[" + text + "]:53%" + interface;
-      else ares_set_local_dev(channel_, interface);
+      text = "[" + text + "]:53%" + interface;
     }
     return ares_set_servers_csv(channel_, text.c_str()) == ARES_SUCCESS;
   }

@@ -10,6 +10,7 @@
 
 #include "lib/base/strings.h"
 #include "lib/crypto/sha256.h"
+#include "lib/tls/policy.h"
 #include "net/ingress/message.h"
 
 namespace skerry::ingress {
@@ -151,8 +152,7 @@ ClientTls::ClientTls(http::SslContext own) : own_(std::move(own)) {
   SSL_CTX_set_client_hello_cb(own_.get(), apply_terms, &stepping_);
   SSL_CTX_set_alpn_select_cb(own_.get(), agree_on_protocol, &stepping_);
   SSL_CTX_set_max_cert_list(own_.get(), kMostChainBytes);
-  // A client could else choose a group of 8,192 bits, for which it pays nothing and the loop dearly.
-  SSL_CTX_set1_groups_list(own_.get(), "X25519:P-256:P-384");
+  tls_policy::apply(own_.get(), tls_policy::Groups::kFast);
   // Sessions are resumed by tickets, which clients keep: they cost no memory here.
   SSL_CTX_clear_options(own_.get(), SSL_OP_NO_TICKET);
   SSL_CTX_set_num_tickets(own_.get(), 1);

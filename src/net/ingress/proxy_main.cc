@@ -14,6 +14,7 @@
 #include "lib/os/files.h"
 #include "lib/os/privileges.h"
 #include "lib/os/signals.h"
+#include "lib/tls/policy.h"
 #include "net/ingress/control_channel.h"
 #include "net/ingress/proxy.h"
 #include "net/ingress/setup_builder.h"
@@ -28,6 +29,7 @@ constexpr seconds kUdpDrainTime{2};
 struct ProxyArguments {
   std::string identity, access_log_file, ready_file;
   std::vector<std::string> procs_files;
+  tls_policy::Settings tls;
 };
 
 ProxyArguments parse_proxy_arguments(const std::vector<std::string>& args) {
@@ -38,6 +40,8 @@ ProxyArguments parse_proxy_arguments(const std::vector<std::string>& args) {
     if (arg.starts_with("access-log=")) parsed.access_log_file = value;
     if (arg.starts_with("ready=")) parsed.ready_file = value;
     if (arg.starts_with("procs=")) parsed.procs_files.push_back(value);
+    if (arg == "tls13") parsed.tls.requires_tls13 = true;
+    if (arg == "legacy-ciphers") parsed.tls.allows_legacy_ciphers = true;
   }
   return parsed;
 }
@@ -189,6 +193,7 @@ int proxy_main(const std::vector<std::string>& args, const GuestTranslator& add_
   ProxyArguments arguments = parse_proxy_arguments(args);
   for (const std::string& file : arguments.procs_files)
     if (Status moved = os::write_existing(file, "0"); !moved) LOG_WARN("ingress", moved.error().message);
+  tls_policy::set(arguments.tls);
   os::protect_process();
   // The node opens the ports. The log directory may belong to another user.
   if (Status kept = os::keep_capabilities({CAP_DAC_OVERRIDE}); !kept) LOG_WARN("ingress", kept.error().message);

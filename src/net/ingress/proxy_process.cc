@@ -17,6 +17,7 @@
 #include "lib/os/files.h"
 #include "lib/os/process.h"
 #include "lib/os/unix_socket.h"
+#include "lib/tls/policy.h"
 
 namespace skerry::ingress {
 namespace {
@@ -77,12 +78,19 @@ std::string system_cas_version() {
   return version;
 }
 
+std::vector<std::string> tls_arguments() {
+  std::vector<std::string> arguments;
+  if (tls_policy::get().requires_tls13) arguments.emplace_back("tls13");
+  if (tls_policy::get().allows_legacy_ciphers) arguments.emplace_back("legacy-ciphers");
+  return arguments;
+}
+
 // A running process keeps the inode of its executable in use, so no other file can have that number.
 std::string proxy_identity(const ProxyOptions& options) {
   struct stat executable {};
   ::stat(kOwnExecutable, &executable);
   return std::to_string(executable.st_dev) + ":" + std::to_string(executable.st_ino) + ":" + options.access_log_file +
-         system_cas_version();
+         system_cas_version() + ":" + join(tls_arguments(), ",");
 }
 
 }  // namespace
@@ -116,6 +124,7 @@ Result<ProxyProcess::Pointer> ProxyProcess::start(const ProxyOptions& options,
   spawn.argv = {"skerry", kProxyCommand, "identity=" + proxy_identity(options), "ready=" + options.ready_file,
                 "access-log=" + options.access_log_file};
   for (const std::string& file : options.procs_files()) spawn.argv.push_back("procs=" + file);
+  for (const std::string& argument : tls_arguments()) spawn.argv.push_back(argument);
   spawn.env = proxy_environment();
   spawn.stdin_fd = listener->get();
   spawn.new_session = true;

@@ -1,10 +1,10 @@
 #include "node/replication/identity.h"
 
 #include <openssl/x509.h>
-#include <sys/auxv.h>
 
 #include "lib/crypto/primitives.h"
 #include "lib/crypto/sha256.h"
+#include "lib/tls/policy.h"
 
 namespace skerry::replication {
 namespace {
@@ -16,19 +16,6 @@ std::string id_of_key(const EVP_PKEY* key) {
       EVP_PKEY_get_raw_public_key(key, crypt::data_of(bytes), &size) != 1)
     return "";
   return crypt::sha256_hex(bytes);
-}
-
-// A Raspberry Pi 4 has none, and runs ChaCha20 several times as fast as AES.
-bool has_aes_instructions() {
-#if defined(__aarch64__)
-  return (getauxval(AT_HWCAP) & (1 << 3)) != 0;
-#elif defined(__arm__)
-  return (getauxval(AT_HWCAP2) & 1) != 0;
-#elif defined(__x86_64__)
-  return __builtin_cpu_supports("aes");
-#else
-  return false;
-#endif
 }
 
 // TLS needs a certificate around the key. Nobody reads its name or its dates.
@@ -52,9 +39,8 @@ Result<Identity> Identity::from_key(std::string_view bytes) {
   SSL_CTX* tls = identity.tls();
   if (identity.id_.empty() || tls == nullptr || !use_self_signed_certificate(tls, key.get()))
     return internal_error("cannot set up TLS with the copy's key");
+  tls_policy::apply(tls, tls_policy::Groups::kFast);
   SSL_CTX_set_min_proto_version(tls, TLS1_3_VERSION);
-  SSL_CTX_set_ciphersuites(tls, has_aes_instructions() ? "TLS_AES_128_GCM_SHA256:TLS_CHACHA20_POLY1305_SHA256"
-                                                       : "TLS_CHACHA20_POLY1305_SHA256");
   SSL_CTX_set_verify(tls, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
   SSL_CTX_set_cert_verify_callback(
       tls, [](X509_STORE_CTX*, void*) { return 1; }, nullptr);

@@ -229,6 +229,25 @@ TEST_CASE("artifact: a zip keeps its times, and its program runs without a mode"
   CHECK(rig.store->config(image.id)->entrypoint == std::vector<std::string>{"./run"});
 }
 
+TEST_CASE("artifact: a zip keeps names that are not ASCII, and a changed byte is noticed" *
+          doctest::skip(cannot_unpack_layers())) {
+  ArtifactRig rig;
+  rig.run(R"sh(python3 -c 'import zipfile
+with zipfile.ZipFile("a.zip", "w") as z: z.writestr("caf\xe9", "price=1")' && sed s/price=1/price=2/ a.zip >changed.zip)sh");
+  CHECK(rig.status(*rig.add("a.zip"), "café").st_size == 7);
+  CHECK(rig.add("changed.zip").error().message.find("wrong checksum") != std::string::npos);
+}
+
+TEST_CASE("artifact: a Zip64 archive may count no disks, as those of Windows do" *
+          doctest::skip(cannot_unpack_layers())) {
+  ArtifactRig rig;
+  rig.run(R"sh(python3 -c 'import zipfile
+zipfile.ZIP64_LIMIT = 1
+with zipfile.ZipFile("a.zip", "w") as z: z.writestr("model", "weights")
+with open("a.zip", "r+b") as f: f.seek(-26, 2); f.write(bytes(4))')sh");
+  CHECK(rig.status(*rig.add("a.zip"), "model").st_size == 7);
+}
+
 TEST_CASE("artifact: a stored blob is not fetched again, and stays as private as it was" *
           doctest::skip(cannot_unpack_layers())) {
   ArtifactRig rig;

@@ -1,4 +1,4 @@
-// The input is an archive. Whether it arrives whole or byte by byte, the output and the verdict are the same.
+// The input is an archive. Whether it arrives whole or byte by byte, an intact one gives the same output.
 #include <cstdlib>
 
 #include "node/runtime/decompress.h"
@@ -16,10 +16,11 @@ std::pair<std::string, bool> decompress_in_pieces(std::string_view input, size_t
   std::string output;
   while (output.size() < kEnough) {
     const auto bytes = (*source)();
-    if (!bytes || bytes->empty()) return {output, bytes.has_value()};
+    if (!bytes) break;
+    if (bytes->empty()) return {output, true};
     output += *bytes;
   }
-  return {output.substr(0, kEnough), true};
+  return {"", false};
 }
 
 }  // namespace

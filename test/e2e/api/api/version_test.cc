@@ -11,11 +11,11 @@ TEST_CASE("version, notices, help") {
   Output version = run({skerry::test::skerry(), "version"});
   CHECK(version.out.find("skerry version v") == 0);
   for (const char* part :
-       {"architecture: linux/", "kubernetes: v1.36.", "OpenSSL 3.", "SQLite 3.", "curl 7.", "crun 1."})
+       {"architecture: linux/", "kubernetes: v1.36.", "OpenSSL 3.", "SQLite 3.", "curl 8.", "crun 1."})
     CHECK_MESSAGE(version.out.find(part) != std::string::npos, part);
   // The tests link the same libraries, which know their own versions.
   const std::string openssl = std::string("OpenSSL ") + OpenSSL_version(OPENSSL_VERSION_STRING) + "-";
-  const std::string sqlite = std::string("SQLite ") + sqlite3_libversion() + "-";
+  const std::string sqlite = std::string("SQLite ") + sqlite3_libversion() + ",";
   for (const std::string& part : {openssl, sqlite}) CHECK_MESSAGE(version.out.find(part) != std::string::npos, part);
   Output notices = run({skerry::test::skerry(), "version", "--licenses"});
   CHECK(notices.code == 0);
