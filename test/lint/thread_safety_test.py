@@ -18,7 +18,7 @@ struct Counter {
 """
 RULE = "probe: ; @$(QUICK_CXX) -fsyntax-only -x c++ -"
 
-ended = subprocess.run(["env", "-u", "MAKEFLAGS", "make", "-f", "src/toolchain.mk", "V=debug", "GEN=src", "TP=src", "--eval", RULE, "probe"],
+ended = subprocess.run(["env", "-u", "MAKEFLAGS", "make", "-f", "src/toolchain.mk", "V=debug", "GEN=src", "TP=src", "ARCH_CPPFLAGS=", "--eval", RULE, "probe"],
                        input=SOURCE, text=True, capture_output=True)
 refused = [int(line.split(":")[1]) for line in ended.stderr.splitlines() if "error:" in line and "thread-safety" in line]
 check(refused == [8, 9, 10], f"exactly the three wrong functions are refused, in lines {refused}")
