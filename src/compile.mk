@@ -32,7 +32,7 @@ pch_sum = { echo '$(subst ','"'"',$1)'; $1 -x c++-header -P -E $<; } | sha256sum
 # They are made anew when a package of what is in them was updated, whose files may well be older than they are.
 $(call remember,$(B)/system,$(COMMON_HEADERS) $(shell stat -c %Y /usr/include/c++/*/vector 2>/dev/null))
 $(B)/system: ;
-$(PCH)/%.h: $(B)/flags $(B)/system src/lib/json/value.h
+$(PCH)/%.h: $(B)/flags $(B)/system $(SYSROOT)/.made src/lib/json/value.h
 	@mkdir -p $(@D); printf '#include <%s>\n' $(COMMON_HEADERS) >$@
 $(PCH)/quick.pch: $(PCH)/quick.h
 	@echo "  PCH  $@"
@@ -59,16 +59,15 @@ define compile_c
 endef
 $(OBJ)/%.o: %.cc $(B)/flags $(PCHS)
 	$(compile_cxx)
-$(OBJ)/%.o: %.c $(B)/flags
+$(OBJ)/%.o: %.c $(B)/flags $(SYSROOT)/.made
 	$(compile_c)
 $(OBJ)/gen/%.o: $(GEN)/%.cc $(B)/flags $(PCHS)
 	$(compile_cxx)
-$(OBJ)/gen/%.o: $(GEN)/%.c $(B)/flags
+$(OBJ)/gen/%.o: $(GEN)/%.c $(B)/flags $(SYSROOT)/.made
 	$(compile_c)
 $(OBJ)/gen/%.o: $(GEN)/%.S
 	@mkdir -p $(@D)
 	$(Q)$(CC) $(HARDENING_$(ARCH)) -c $< -o $@
 %.h: ;
-$(B)/flags: $(SYSROOT)/.made
-	@touch $@
+$(B)/flags: ;
 -include $(wildcard $(patsubst %.o,%.d,$(call objects,$(filter %.cc %.c,$(FILES)) $(TEST_UNITS_story)) $(foreach f,$(MODULES),$(call lib_objs,$f) $(call test_objs,$f))))
