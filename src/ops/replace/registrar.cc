@@ -42,6 +42,12 @@ bool has_no_deed(const Json& node) {
          !json::find(node, {"metadata", "annotations"}).contains(api::estate::kEnabled);
 }
 
+// It changes when another host takes the name, or the node is locked out. 0 if it is unknown.
+int64_t password_revision(client::Client& client, const std::string& node) {
+  const auto secret = client.get(api::kSecrets, kSwapNamespace, auth::claim_secret(node));
+  return secret ? (*secret)->meta().revision : 0;
+}
+
 }  // namespace
 
 bool is_server_node(const api::Object& node) {
@@ -97,7 +103,12 @@ Status Registrar::enable(const std::vector<std::string>& nodes, const std::strin
     SecretRecord handed = TRY(SecretRecord::read(client_, api::estate::holding_secret(name), kHoldingKey));
     const Deed deed = Deed::parse(json::str(record.value, "deed")).value_or(Deed());
     Holding holding{site, {}};
-    if (!record.value.contains("seed") || !deed.is_by(recovery_key(seed))) {
+    // A host that was disabled gets its deed back, because it or a peer may have missed the change.
+    const int64_t disabled_host = json::integer(record.value, "disabledHost");
+    record.value.erase("disabledHost");
+    const bool is_same_host =
+        record.value.contains("seed") || (disabled_host != 0 && disabled_host == password_revision(client_, name));
+    if (!is_same_host || !deed.is_by(recovery_key(seed))) {
       const bool succeeds_another = deed.epoch > 0 || (former_members.contains(name) && has_no_deed(node->json()));
       holding.set(Holder::make(seed, name, succeeds_another ? epoch_after(deed.epoch, clock_.now()) : 1, random_));
       record.value = deed_history(record.value);
@@ -121,6 +132,7 @@ Status Registrar::disable(const std::string& node) {
   TRY(annotate_node(client_, node, nullptr, disabling_mark(object->json())));
   SecretRecord record = TRY(SecretRecord::read(client_, api::estate::seed_secret(node), kRecordKey));
   if (record.value.contains("seed")) {
+    if (!record.value.contains("swapped")) record.value["disabledHost"] = password_revision(client_, node);
     record.value["replacement"] = last_replacement(record.value);
     for (const char* key : {"seed", "swapped", "asking", "approved"}) record.value.erase(key);
     TRY(record.write(client_));
@@ -217,6 +229,9 @@ Result<Json> Registrar::answer(const Json& question, const GiveName& give_name) 
     record->value["swapped"] = format_rfc3339(clock_.now());
     TRY(record->write(client_));
     LOG_INFO("estate", "node " << name << " was replaced by the host at " << json::str(question, "from"));
+  } else if (shown.deed.text() == json::str(record->value, "deed") && !json::find(record->value, "earlier").empty()) {
+    record->value.erase("earlier");  // The node has moved on, so an abandoned replacement must not continue from them.
+    TRY(record->write(client_));
   }
   Json answer;
   // A host gives way to a later deed, so it must not see one that only a new recovery code has made.
