@@ -47,7 +47,7 @@ def measure_rates(api: Machine) -> None:
             print(f"volumes_pgbench_{clients}_clients_{name}_tps {statistics.median(rates[name]):.0f} tps")
             if name != "local":
                 share = 100 * statistics.median(rates[name]) / statistics.median(rates["local"])
-                print(f"volumes_pgbench_{clients}_clients_{name}_share {share:.0f} %", flush=True)
+                print(f"volumes_pgbench_{clients}_clients_{name}_share {share:.1f} %", flush=True)
 
 
 def connection_time(machine: Machine) -> float:
