@@ -46,8 +46,10 @@ Result<std::optional<estate::Inheritance>> restore_node_backup(const Layout& lay
                  "the cluster does not have the key of the node backup: add --replace-code. " + skip);
   if (backup.seed.empty()) return std::optional<estate::Inheritance>();
   if (backup.exists) LOG_INFO("estate", "looking for the node backup of " << name << ". " << skip << " and restart");
-  auto restored = estate::inherit(layout.data_dir, [&](const std::string&) { return backup.seed; }, name, clock,
-                                  {.on_server = on_server, .waits = backup.exists, .peer = backup.peer});
+  const auto check = [&](const estate::Holder&, const Json&) -> Result<Json> { return backup.server_answer; };
+  auto restored =
+      estate::inherit(layout.data_dir, [&](const std::string&) { return backup.seed; }, name, clock,
+                      {.on_server = on_server, .waits = backup.exists, .check = check, .peer = backup.peer});
   if (restored) return std::optional(std::move(*restored));
   if (!restored.error().is(Reason::kServiceUnavailable)) return restored.error();
   LOG_WARN("estate", "continuing without a node backup: " << restored.error().message);
@@ -80,7 +82,7 @@ Result<std::string> seed_by_approval(const Options& options, const Layout& layou
 
 // The backup peers lock the old host out without the server, so it is asked first. A recovery code also has to work
 // offline, so only a refusal stops the takeover.
-Status ask_if_replaceable(std::string url, const estate::Holder& visitor, const Json& cluster) {
+Result<Json> ask_if_replaceable(std::string url, const estate::Holder& visitor, const Json& cluster) {
   while (url.ends_with('/')) url.pop_back();
   http::ClientOptions trusting;
   trusting.tls.ca_pem = json::str(cluster, "serverCA");
@@ -88,14 +90,14 @@ Status ask_if_replaceable(std::string url, const estate::Holder& visitor, const 
   http::Client client(trusting);
   Json question;
   question["statement"] = visitor.state({{"op", estate::kCheckOp}});
-  const Result<Json> answer = estate::ask_registrar(client, url, question, kTakeoverCheckTimeout);
-  if (answer) return {};
+  Result<Json> answer = estate::ask_registrar(client, url, question, kTakeoverCheckTimeout);
+  if (answer) return answer;
   if (answer.error().is(Reason::kConflict))
     return Error(Reason::kConflict, "cannot replace " + visitor.deed.name + ": " + answer.error().message);
   LOG_WARN("estate",
            "keep the old host's disk: the server could not check whether it has the last copy of a synchronous volume: "
                << answer.error().message);
-  return {};
+  return Json::object();
 }
 
 // So that the node's endpoint listens, and the server refuses it, which has the node ask for true ones.
@@ -149,7 +151,7 @@ Result<NodeBackup> request_name(const Options& options, const Layout& layout, co
     const Result<Json> answer = ask_server_of_token(options.text("server"), parsed, request, false);
     if (answer && !answer->contains("pending"))
       return NodeBackup{base64_decode(json::str(*answer, "seed")).value_or(""), json::boolean(*answer, "backup"),
-                        options.text("replace-from")};
+                        options.text("replace-from"), *answer};
     std::string status = "waiting until the server has marked node " + name + " as unreachable";
     if (answer) {
       if (heartbeat.empty()) heartbeat = json::str(*answer, "pending");

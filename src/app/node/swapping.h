@@ -8,6 +8,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/random.h"
 #include "lib/http/client.h"
+#include "lib/json/json.h"
 
 namespace skerry::app {
 
@@ -25,6 +26,7 @@ struct NodeBackup {
   std::string seed;     // its key; empty if that is not known
   bool exists = false;  // the restore waits for it
   std::string peer{};   // the setting replace-from
+  Json server_answer{};
 };
 // By the settings replace-code and replace-code-file. Empty without them.
 Result<NodeBackup> backup_by_code(const Options& options, const std::string& name);

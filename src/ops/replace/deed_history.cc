@@ -33,6 +33,16 @@ int64_t epoch_after(int64_t epoch, WallTime now) {
   return std::max(epoch + 1, std::min(now.time_since_epoch() / seconds(1) - kUnixTimeOfEpochZero, kLargestTimedEpoch));
 }
 
+int64_t next_epoch(const Json& record, WallTime now) {
+  int64_t highest = 0;
+  for (const Deed& deed : issued_deeds(record)) highest = std::max(highest, deed.epoch);
+  return epoch_after(highest, now);
+}
+
+int64_t with_suggested_epoch(int64_t epoch, const Json& answer) {
+  return std::max(epoch, std::min(json::integer(answer, "nextEpoch"), kLargestTimedEpoch));
+}
+
 std::string last_replacement(const Json& record) {
   return json::str(record, record.contains("swapped") ? "deed" : "replacement");
 }

@@ -18,6 +18,10 @@ Json deed_history(const Json& record);
 // It follows the clock. A mere counter would repeat after a restore of the datastore, or where a replacement has not
 // heard of a deed, and the peers could then prefer the older of two deeds.
 int64_t epoch_after(int64_t epoch, WallTime now);
+// The lowest epoch that outranks every deed in the record, and those that it may have lost.
+int64_t next_epoch(const Json& record, WallTime now);
+// Raises the epoch of a replacement to what a peer or the server suggests. A new host often has no correct time yet.
+int64_t with_suggested_epoch(int64_t epoch, const Json& answer);
 // The text of its deed, or nothing.
 std::string last_replacement(const Json& record);
 // `shown` is signed with the current recovery code.

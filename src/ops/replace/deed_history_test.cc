@@ -29,6 +29,8 @@ TEST_CASE("deed history: an epoch does not repeat after the datastore has lost i
   const WallTime now{seconds(1'800'000'000)};
   CHECK(epoch_after(5, now + seconds(1)) > epoch_after(5, now));
   CHECK(epoch_after(5, WallTime()) == 6);
+  CHECK(next_epoch({{"deed", deed_of_epoch(100).text()}}, WallTime()) == 101);
+  CHECK(Deed::parse(deed_of_epoch(with_suggested_epoch(5, {{"nextEpoch", INT64_MAX}}) + 1).text()));
   CHECK(Deed::parse(deed_of_epoch(epoch_after(5, WallTime::max()) + 1).text()));
 }
 

@@ -6,6 +6,7 @@
 
 #include "lib/os/files.h"
 #include "ops/replace/chunks.h"
+#include "ops/replace/deed_history.h"
 #include "ops/replace/disabling.h"
 #include "ops/replace/heir.h"
 #include "ops/replace/keeper.h"
@@ -140,7 +141,9 @@ TEST_CASE("estate: a keeper hears the newest deed alone, within its room, and ke
   holding.value["room"] = 1;
   holding.set(site.holder("k"));
   std::string moved;
-  Keeper keeper({dir, [](auto&) { return "10.0.0.1"; }, [&](auto&, auto&, auto& now) { moved = now; }, [] {}}, holding);
+  const SystemClock clock;
+  Keeper keeper({dir, [](auto&) { return "10.0.0.1"; }, [&](auto&, auto&, auto& now) { moved = now; }, [] {}, clock},
+                holding);
   keeper.set_whereabouts(Json::object());
   const auto ask = [&](const Holder& who, const char* op, Json says, const std::string& payload = "") -> std::string {
     says["op"] = op;
@@ -172,6 +175,9 @@ TEST_CASE("estate: a keeper hears the newest deed alone, within its room, and ke
   CHECK(commit(1, "") == "Conflict");
   CHECK(ask(a, "forget", Json::object(), id) == "");  // as if played again: it stays
   CHECK(ask(visitor, "get", {{"id", id}}) == "chunk");
+  const int64_t by_right_clock = epoch_after(1, clock.now());
+  const auto head = Statement::read(*keeper.answer(visitor.state({{"op", "head"}, {"to", "k"}})));
+  CHECK(with_suggested_epoch(epoch_after(1, WallTime()), head->says) >= by_right_clock);
   const auto is_kept_until_discarded = [&](int number) {
     return keeper.set_aside("").size() == 1 && os::exists(dir + "/kept/a/chunks/" + id) &&
            keeper.set_aside(std::to_string(number)).empty();

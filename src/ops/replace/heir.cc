@@ -64,7 +64,8 @@ class Restorer {
     TRY(read_rows(rows, [&](const std::string& table, const std::string&, std::string_view value) -> Status {
       if (table != kAboutRows || !options.check) return {};
       const Json about = TRY(json::parse_json(value));
-      return options.check(visitor_, json::find(about, "cluster"));
+      server_answer_ = TRY(options.check(visitor_, json::find(about, "cluster")));
+      return {};
     }));
     LOG_INFO("estate", "taking over node " << maker_.deed.name << " " << age_of(json::str(head, "time"), clock));
     if (const std::string trouble = json::str(manifest, "trouble"); !trouble.empty())
@@ -83,6 +84,8 @@ class Restorer {
     TRY(write_ledger(signed_head, manifest));
     return restore_state(rows, clock);
   }
+
+  const Json& server_answer() const { return server_answer_; }
 
  private:
   Status restore_copy(const std::string& key, const Json& part, const Clock& clock) {
@@ -238,6 +241,7 @@ class Restorer {
   const std::string data_dir_;
   const bool volumes_only_;
   Status missed_;
+  Json server_answer_;
   std::map<std::string, Json> earlier_copies_;  // That were restored, by key.
   std::set<std::string> ahead_;                 // Peers that may have newer copies than those.
 };
@@ -249,14 +253,14 @@ Result<Inheritance> take_over(Caller& caller, const Succession& plan, const std:
   const std::string recovery = recovery_key(seed);
   std::vector<Neighbour> keepers;
   std::vector<Statement> heads, chosen, others;
-  int64_t epoch = plan.epoch;
+  int64_t epoch = plan.epoch;  // The replacement's will be higher.
   for (const Statement& answer : plan.keepers) {
     const Neighbour keeper{answer.deed.name, json::str(answer.says, "url")};
     const auto given = caller.call(visitor, keeper, "head", {}, "", kToGiveHead);
     auto head = given ? Statement::read(given->payload) : given.error();
     if (!head || head->deed.name != plan.name || !head->deed.is_by(recovery) || json::str(head->says, "op") != "head")
       continue;
-    epoch = std::max(epoch, head->deed.epoch);
+    epoch = with_suggested_epoch(std::max(epoch, head->deed.epoch), given->says);
     keepers.push_back(keeper);
     const auto is_chosen = [&](const Json& says) { return options.peer == keeper.name + ":" + backup_number(says); };
     Json entries = json::list_of(head->says, "aside");
@@ -288,8 +292,8 @@ Result<Inheritance> take_over(Caller& caller, const Succession& plan, const std:
 
   if (!options.peer.empty()) why.message = "peer " + options.peer + " is unreachable, or has no backup of " + plan.name;
   for (const Statement& head : options.peer.empty() ? heads : chosen) {
-    const auto about = Restorer(caller, visitor, seed, head.deed, others, keepers, data_dir, options.on_server)
-                           .restore(head, clock, options);
+    Restorer restorer(caller, visitor, seed, head.deed, others, keepers, data_dir, options.on_server);
+    const auto about = restorer.restore(head, clock, options);
     if (!about && !about.error().is(Reason::kGone)) return about.error();
     if (!about) {
       why.message = about.error().message;
@@ -298,6 +302,7 @@ Result<Inheritance> take_over(Caller& caller, const Succession& plan, const std:
       continue;
     }
     Holding holding{json::object_or_empty(json::find(*about, "holding")), {}};
+    epoch = with_suggested_epoch(epoch, restorer.server_answer());
     holding.set(Holder::make(seed, plan.name, epoch_after(epoch, clock.now()), random));
     TRY(holding.save(data_dir + "/agent/estate"));
     return Inheritance{plan.name, json::find(*about, "cluster")};

@@ -34,8 +34,9 @@ struct InheritOptions {
   // Restores only volumes. Whoever has the recovery code can forge a backup, and must not get to run pods on a server.
   bool on_server = false;
   bool waits = true;  // for as long as no peer has the backup; otherwise that is ServiceUnavailable
-  // If set, it can refuse the takeover before anything is written. `visitor` proves that this host has the code.
-  std::function<Status(const Holder& visitor, const Json& cluster)> check{};
+  // Returns the server's answer, or refuses the takeover before anything is written. `visitor` proves that this host
+  // has the code.
+  std::function<Result<Json>(const Holder& visitor, const Json& cluster)> check{};
   std::string peer{};  // PEER or PEER:NUMBER. Restores that generation, and not the newest.
 };
 // Finds the estate, and puts it below `data_dir` and where the volumes belong. Can be begun anew at any point, until

@@ -9,6 +9,7 @@
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
 #include "ops/replace/calls.h"
+#include "ops/replace/deed_history.h"
 
 namespace skerry::estate {
 namespace {
@@ -197,6 +198,7 @@ Result<std::string> Keeper::serve(const Statement& asked, Member& from, Json& sa
   if (op == "head") {
     if (asked.deed.epoch == 0) from.was_offered_to_heir = true;
     says["aside"] = from.guard.entries();
+    says["nextEpoch"] = epoch_after(noted_deed(from.note).epoch, parts_.clock.now());
     return from.shelf.head();
   }
   if (op == "get") return from.shelf.get(id);

@@ -8,6 +8,7 @@
 #include <map>
 #include <string>
 
+#include "lib/base/clock.h"
 #include "lib/base/thread.h"
 #include "ops/replace/holding.h"
 #include "ops/replace/peer_guard.h"
@@ -26,6 +27,7 @@ class Keeper {
     // Pods' packets for a node that is listed at one address are to go to another.
     std::function<void(const std::string& node, const std::string& listed, const std::string& now)> moved;
     std::function<void()> greeted;  // a neighbour has said hello
+    const Clock& clock;
   };
   Keeper(Parts parts, Holding holding);
 

@@ -8,7 +8,7 @@
 // Requests go to api::estate::kServerPath:
 //   {op: replace, name, password, token, server: bool}
 //       {pending: the last heartbeat} until the node's grace period has passed,
-//       then {backup: whether the node has reported one, seed: its key, if node backups are enabled}
+//       then {backup: whether the node has reported one, seed: its key, nextEpoch}, if node backups are enabled
 //   {op: replaced, name, password}   {replaced: bool}
 #pragma once
 

@@ -59,6 +59,10 @@ Result<std::string> stored_seed(client::Client& client, const std::string& node)
   return base64_decode(json::str(record.value, "seed")).value_or("");
 }
 
+Result<int64_t> stored_next_epoch(client::Client& client, const std::string& node, WallTime now) {
+  return next_epoch(TRY(SecretRecord::read(client, api::estate::seed_secret(node), kRecordKey)).value, now);
+}
+
 Result<Json> stored_members(client::Client& client, const std::string& node) {
   const SecretRecord handed = TRY(SecretRecord::read(client, api::estate::holding_secret(node), kHoldingKey));
   return json::object_or_empty(json::find(handed.value, "members"));
@@ -79,12 +83,11 @@ Result<SecretRecord> Registrar::record_of(const std::string& node) {
 }
 
 Status Registrar::enable(const std::vector<std::string>& nodes, const std::string& code, const SiteSettings& settings) {
-  Json site, former_members = Json::object();
+  Json site;
   std::vector<api::ObjectPtr> objects;
   for (const std::string& name : nodes) {
     objects.push_back(TRY(client_.get(api::kNodes, "", name)));
     site["revision"] = std::max(json::integer(site, "revision"), node_revision(objects.back()->json()));
-    former_members.update(TRY(stored_members(client_, name)));
     Json& member = site["members"][name];
     member["key"] = recovery_key(seed_of(code, name));
     member["port"] =
@@ -109,8 +112,10 @@ Status Registrar::enable(const std::vector<std::string>& nodes, const std::strin
     const bool is_same_host =
         record.value.contains("seed") || (disabled_host != 0 && disabled_host == password_revision(client_, name));
     if (!is_same_host || !deed.is_by(recovery_key(seed))) {
-      const bool succeeds_another = deed.epoch > 0 || (former_members.contains(name) && has_no_deed(node->json()));
-      holding.set(Holder::make(seed, name, succeeds_another ? epoch_after(deed.epoch, clock_.now()) : 1, random_));
+      // A host keeps a deed that the datastore has lost, so its replacement may continue from any epoch.
+      if (deed.epoch == 0 && !has_no_deed(node->json()))
+        record.value["deed"] = Holder::make(seed, name, 1, random_).deed.text();
+      holding.set(Holder::make(seed, name, next_epoch(record.value, clock_.now()), random_));
       record.value = deed_history(record.value);
       record.value["deed"] = holding.value["deed"];
     } else if (!record.value.contains("swapped")) {  // else the box before the heir may still be watching this Secret
@@ -212,7 +217,8 @@ Result<Json> Registrar::answer(const Json& question, const GiveName& give_name) 
   const Statement shown = TRY(Statement::read(json::str(question, "statement")));
   if (json::str(shown.says, "op") == kCheckOp) {
     TRY(check_takeover(shown.deed));
-    return Json::object();
+    const int64_t epoch = TRY(stored_next_epoch(client_, shown.deed.name, clock_.now()));
+    return Json{{"nextEpoch", epoch}};
   }
   const std::string& name = shown.deed.name;
   auto record = record_of(name);

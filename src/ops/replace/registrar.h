@@ -24,6 +24,7 @@ struct SiteSettings {
 bool is_server_node(const api::Object& node);
 // The key of this node's backups, or empty if the cluster does not have it.
 Result<std::string> stored_seed(client::Client& client, const std::string& node);
+Result<int64_t> stored_next_epoch(client::Client& client, const std::string& node, WallTime now);
 // The members of the backup group for which the node was last enabled, by name.
 Result<Json> stored_members(client::Client& client, const std::string& node);
 
@@ -44,7 +45,7 @@ class Registrar {
   //   {name, secret}   of a box with a join token: {word}, and {seed} once that word is approved
   //   {statement: {op: take, password}}   of anybody: a later deed gets the node's name by `give_name`. {deed: the
   //   newest}
-  //   {statement: {op: check}}   of a host with the recovery code: Conflict if the node has a last copy
+  //   {statement: {op: check}}   of a host with the recovery code: {nextEpoch}, or Conflict for a last copy
   using GiveName = std::function<Status(const std::string& node, const std::string& password)>;
   Result<Json> answer(const Json& question, const GiveName& give_name);
 

@@ -103,7 +103,7 @@ void Steward::make_keeper(Holding holding) {
                     [this](const std::string& node, const std::string& listed, const std::string& now) {
                       parts_.agent.node_has_moved(node, listed, now);
                     },
-                    [this] { wake(); }},
+                    [this] { wake(); }, parts_.clock},
       std::move(holding));
   const std::lock_guard held(mutex_);
   keeper_ = std::move(made);
