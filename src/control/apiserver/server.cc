@@ -99,10 +99,7 @@ struct Server::State {
         system(options, p, metrics, joining) {}
 
   bool gate(http::Request& request, http::ResponseWriter& writer);
-  void handle(const http::Request& request, http::ResponseWriter& writer) {
-    handle(request, writer, parse_route(request.method, request.raw_path, request.query()));
-  }
-  void handle(const http::Request& request, http::ResponseWriter& writer, const Route& route);
+  void handle(const http::Request& request, http::ResponseWriter& writer);
   // The header Audit-Id, by which an answer and what the audit log says of it belong together.
   void name_answer(const http::Request& request, http::ResponseWriter& writer) const;
   Need need_of(const http::Request& request, const Route& route) const;
@@ -318,7 +315,8 @@ Result<int> Server::State::serve(const http::Request& request, http::ResponseWri
   return resources.serve(request, writer, route, *asker, unfinished);
 }
 
-void Server::State::handle(const http::Request& request, http::ResponseWriter& writer, const Route& route) {
+void Server::State::handle(const http::Request& request, http::ResponseWriter& writer) {
+  const Route route = parse_route(request.method, request.raw_path, request.query());
   MonoTime started = parts.clock.mono();
   const double webhooks_before_s = admission::WebhookTime::total_s();
   name_answer(request, writer);
