@@ -36,7 +36,7 @@ UNKNOWN_TO_LAST_RELEASE = {
     "skerry.io/v1/applications/": ["metadata.managedFields.skerry-gitops Update status.f:status.f:progress"],
     "skerry.io/v1/backupschedules/": ["status.lastVerifiedBackup", "status.lastVerifiedTime", "status.verificationError",
                                       "status.damagedBackups", "status.claimsLeftOut", "status.missingBackups", "status.lostBackup",
-                                      "status.deferred", "status.unreachableSince", "status.pruneError"],
+                                      "status.deferred", "status.unreachableSince", "status.pruneError", "status.partlyDeletedBackups"],
     "skerry.io/v1/fleets/": ["status.notes", "status.undelivered"],
     "skerry.io/v1/sites/": ["status.causes.application", "status.causes.since", "status.claimsListed", "status.heldUntil"],
     "skerry.io/v1/sources/": ["status.fetchedBy"],

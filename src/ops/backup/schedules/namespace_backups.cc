@@ -325,9 +325,7 @@ Status NamespaceBackups::save_last_writes(const std::string& schedule, const std
   return {};
 }
 
-Status NamespaceBackups::prune(const StoredBackups& expired) {
-  std::vector<std::string> names;
-  for (const StoredBackup& backup : expired) names.push_back(backup.name());
+Status NamespaceBackups::prune(const std::vector<std::string>& names) {
   if (Status removed = store().remove(names); !removed) {
     // Some may be gone.
     const StoredBackups left = list_stored_backups(repository_, folder_, options_.ns + "_").value_or(stored_);

@@ -10,7 +10,7 @@
 namespace skerry::backup {
 namespace {
 
-constexpr size_t kListedBackups = 10, kLongestScheduleMessage = 1000;
+constexpr size_t kListedBackups = 10, kLongestScheduleMessage = 1000, kMostPartlyDeleted = 1000;
 
 std::string restore_remedy(const StoredBackup& backup) {
   return std::string("annotate it with ") + kRestoreRequest + "=" + backup.name() + " to replace the data";
@@ -298,7 +298,7 @@ Status ScheduleRun::back_up(const Schedule& schedule) {
   }
   if (status_.text("lastVerifiedBackup") == backups_.stored().back().name()) status_.set("lostBackup", "");
   record_("Normal", "BackupSaved", "Saved " + saved->summary);
-  prune(schedule);
+  prune(schedule, false);
   return {};
 }
 
@@ -307,16 +307,25 @@ void ScheduleRun::free_space(const Schedule& schedule) {
   const VerificationPlan before = plan(schedule);
   const size_t prunable = status_.text("verificationError").empty() ? before.prunable().size() : 0;
   if (prunable < before.expired().size() && !before.backups.back().is_damaged) verify();
-  prune(schedule);
-  if (prunable == 0 && status_.text("verificationError").empty()) (void)backups_.prune({});  // Packs without a backup.
+  prune(schedule, true);
 }
 
-void ScheduleRun::prune(const Schedule& schedule) {
+void ScheduleRun::prune(const Schedule& schedule, bool is_full) {
   // The next backup prunes again.
   if (status_.text("verificationError").empty()) {
-    const StoredBackups expired = plan(schedule).prunable();
-    // A failure can leave the packs of a deleted backup.
-    const Status pruned = expired.empty() && status_.text("pruneError").empty() ? Status() : backups_.prune(expired);
+    const auto is_stored = [this](const std::string& name) {
+      return std::ranges::count(backups_.stored(), name, &StoredBackup::name) > 0;
+    };
+    // The repository cannot tell these from backups that are being uploaded.
+    std::vector<std::string> names = status_.list("partlyDeletedBackups");
+    std::erase_if(names, is_stored);
+    for (const StoredBackup& backup : plan(schedule).prunable()) names.push_back(backup.name());
+    const bool is_needed = is_full || !names.empty() || !status_.text("pruneError").empty();
+    const Status pruned = is_needed ? backups_.prune(names) : Status();
+    if (pruned) names.clear();
+    // After a week, the repository finds the older ones by itself.
+    if (names.size() > kMostPartlyDeleted) names.erase(names.begin(), names.end() - kMostPartlyDeleted);
+    status_.set_list("partlyDeletedBackups", names);
     if (!pruned) record_("Warning", "PruneFailed", "Cannot delete an expired backup: " + pruned.error().message);
     if (!backups_.is_interrupted())
       status_.set("pruneError", pruned ? "" : printable(pruned.error().message.substr(0, kLongestScheduleMessage)));

@@ -68,7 +68,7 @@ class ScheduleRun {
   Status back_up(const Schedule& schedule);
   VerificationPlan plan(const Schedule& schedule) const;
   void verify();
-  void prune(const Schedule& schedule);
+  void prune(const Schedule& schedule, bool is_full);
   void free_space(const Schedule& schedule);
   Status fail(const char* state, const std::string& message);
 

@@ -114,6 +114,11 @@ sh("mount", "--bind", expired, expired)
 check("busy" in next_backup(verifyInterval=None)["pruneError"] and "BackupNotPruned" in health(), "a backup that cannot be deleted is reported")
 sh("umount", expired)
 check("pruneError" not in next_backup() and not os.path.exists(expired), "until the next backup has deleted it")
+expired = str(next(repository.rglob(status()["backups"][-1] + ".sizes")))
+sh("mount", "--bind", expired, expired)
+check(all("busy" in next_backup()["pruneError"] for _ in range(2)), "so is one that is partly deleted, for as long as it is")
+sh("umount", expired)
+check("pruneError" not in next_backup() and not os.path.exists(expired), "and its deletion is completed")
 
 packs = list(repository.rglob("*.pack"))
 for pack in packs:
