@@ -254,13 +254,15 @@ Result<Inheritance> take_over(Caller& caller, const Succession& plan, const std:
   std::vector<Neighbour> keepers;
   std::vector<Statement> heads, chosen, others;
   int64_t epoch = plan.epoch;  // The replacement's will be higher.
+  int64_t by_peers = 0;
   for (const Statement& answer : plan.keepers) {
     const Neighbour keeper{answer.deed.name, json::str(answer.says, "url")};
     const auto given = caller.call(visitor, keeper, "head", {}, "", kToGiveHead);
     auto head = given ? Statement::read(given->payload) : given.error();
     if (!head || head->deed.name != plan.name || !head->deed.is_by(recovery) || json::str(head->says, "op") != "head")
       continue;
-    epoch = with_suggested_epoch(std::max(epoch, head->deed.epoch), given->says);
+    epoch = std::max(epoch, head->deed.epoch);
+    by_peers = with_suggested_epoch(by_peers, given->says);
     keepers.push_back(keeper);
     const auto is_chosen = [&](const Json& says) { return options.peer == keeper.name + ":" + backup_number(says); };
     Json entries = json::list_of(head->says, "aside");
@@ -302,7 +304,9 @@ Result<Inheritance> take_over(Caller& caller, const Succession& plan, const std:
       continue;
     }
     Holding holding{json::object_or_empty(json::find(*about, "holding")), {}};
-    epoch = with_suggested_epoch(epoch, restorer.server_answer());
+    // The server's clock will date the next deed, so a peer's that is ahead must not count beside it.
+    const int64_t by_server = with_suggested_epoch(0, restorer.server_answer());
+    epoch = std::max(epoch, by_server > 0 ? by_server : by_peers);
     holding.set(Holder::make(seed, plan.name, epoch_after(epoch, clock.now()), random));
     TRY(holding.save(data_dir + "/agent/estate"));
     return Inheritance{plan.name, json::find(*about, "cluster")};

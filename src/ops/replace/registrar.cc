@@ -36,10 +36,22 @@ Status annotate_node(client::Client& client, const std::string& node, const Json
   return TRY(client.patch(api::kNodes, "", node, api::PatchType::kMerge, std::move(patch))), Status();
 }
 
-// A running node that has one annotates itself (steward.cc).
-bool has_no_deed(const Json& node) {
-  return !health::is_unreachable(node) &&
-         !json::find(node, {"metadata", "annotations"}).contains(api::estate::kEnabled);
+// A host keeps a deed that the datastore has lost. Its replacement may then continue from any epoch, so the record has
+// to begin at 1. A host without a deed has to outrank all that its peers remember.
+Holder issue_deed(Json& record, const Json& node, const std::string& seed, WallTime now, Random& random) {
+  const std::string name = json::str(node, {"metadata", "name"});
+  // A running node that has a deed annotates itself (steward.cc).
+  const bool is_unknown = health::is_unreachable(node);
+  if (!record.contains("deed") &&
+      (is_unknown || json::find(node, {"metadata", "annotations"}).contains(api::estate::kEnabled))) {
+    Holder first = Holder::make(seed, name, 1, random);
+    record["deed"] = first.deed.text();
+    if (!is_unknown) return first;
+  }
+  Holder next = Holder::make(seed, name, next_epoch(record, now), random);
+  record = deed_history(record);
+  record["deed"] = next.deed.text();
+  return next;
 }
 
 // It changes when another host takes the name, or the node is locked out. 0 if it is unknown.
@@ -112,12 +124,7 @@ Status Registrar::enable(const std::vector<std::string>& nodes, const std::strin
     const bool is_same_host =
         record.value.contains("seed") || (disabled_host != 0 && disabled_host == password_revision(client_, name));
     if (!is_same_host || !deed.is_by(recovery_key(seed))) {
-      // A host keeps a deed that the datastore has lost, so its replacement may continue from any epoch.
-      if (deed.epoch == 0 && !has_no_deed(node->json()))
-        record.value["deed"] = Holder::make(seed, name, 1, random_).deed.text();
-      holding.set(Holder::make(seed, name, next_epoch(record.value, clock_.now()), random_));
-      record.value = deed_history(record.value);
-      record.value["deed"] = holding.value["deed"];
+      holding.set(issue_deed(record.value, node->json(), seed, clock_.now(), random_));
     } else if (!record.value.contains("swapped")) {  // else the box before the heir may still be watching this Secret
       holding.set(Holder::of(seed, deed));
     }
@@ -227,8 +234,12 @@ Result<Json> Registrar::answer(const Json& question, const GiveName& give_name) 
   if (!record || !shown.deed.is_by(recovery_key(base64_decode(json::str(record->value, "seed")).value_or(""))) ||
       json::str(shown.says, "op") != "take" || password.size() < 16)
     return Error(Reason::kUnauthorized, "the server does not accept this identity claim for the node");
+  // An earlier host that is switched on again must not take the name from one that runs.
+  const api::ObjectPtr node = TRY(client_.get(api::kNodes, "", name));
+  const bool is_outranked = Deed::parse(json::str(record->value, "deed")).value_or(Deed()).follows(shown.deed) &&
+                            !health::is_unreachable(node->json());
   // Once for each deed: whom the administrator locks out later stays out.
-  if (is_new_replacement(record->value, shown.deed)) {
+  if (!is_outranked && is_new_replacement(record->value, shown.deed)) {
     TRY(give_name(name, password));
     record_replacement(record->value, shown.deed);
     for (const char* key : {"asking", "approved"}) record->value.erase(key);
