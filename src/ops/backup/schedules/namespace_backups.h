@@ -55,6 +55,7 @@ class NamespaceBackups {
   // Returns why one of those cannot be verified, or an empty text.
   Result<std::string> find_lost_packs(const std::string& schedule);
   uint64_t pack_bytes() const { return pack_bytes_; }  // At the time of load().
+  const std::string& ns() const { return options_.ns; }
   Status prune(const std::vector<std::string>& names);
   bool is_interrupted() const { return !cluster_.goes_on(); }
   std::optional<UplinkWait> uplink_pause() const { return repository_.upload_pause(); }

@@ -313,19 +313,19 @@ void ScheduleRun::free_space(const Schedule& schedule) {
 void ScheduleRun::prune(const Schedule& schedule, bool is_full) {
   // The next backup prunes again.
   if (status_.text("verificationError").empty()) {
-    const auto is_stored = [this](const std::string& name) {
-      return std::ranges::count(backups_.stored(), name, &StoredBackup::name) > 0;
-    };
-    // The repository cannot tell these from backups that are being uploaded.
+    // The repository cannot tell these from backups that are being uploaded. A tenant may have written the status.
     std::vector<std::string> names = status_.list("partlyDeletedBackups");
-    std::erase_if(names, is_stored);
+    std::erase_if(names, [this](const std::string& name) {
+      const auto backup = StoredBackup::parse(name);
+      return !backup || backup->ns != backups_.ns() || backup->schedule != name_ ||
+             std::ranges::count(backups_.stored(), name, &StoredBackup::name) > 0;
+    });
+    // After a week, the repository finds the older ones by itself.
+    if (names.size() > kMostPartlyDeleted) names.erase(names.begin(), names.end() - kMostPartlyDeleted);
     for (const StoredBackup& backup : plan(schedule).prunable()) names.push_back(backup.name());
     const bool is_needed = is_full || !names.empty() || !status_.text("pruneError").empty();
     const Status pruned = is_needed ? backups_.prune(names) : Status();
-    if (pruned) names.clear();
-    // After a week, the repository finds the older ones by itself.
-    if (names.size() > kMostPartlyDeleted) names.erase(names.begin(), names.end() - kMostPartlyDeleted);
-    status_.set_list("partlyDeletedBackups", names);
+    status_.set_list("partlyDeletedBackups", pruned ? std::vector<std::string>() : names);
     if (!pruned) record_("Warning", "PruneFailed", "Cannot delete an expired backup: " + pruned.error().message);
     if (!backups_.is_interrupted())
       status_.set("pruneError", pruned ? "" : printable(pruned.error().message.substr(0, kLongestScheduleMessage)));

@@ -118,7 +118,13 @@ expired = str(next(repository.rglob(status()["backups"][-1] + ".sizes")))
 sh("mount", "--bind", expired, expired)
 check(all("busy" in next_backup()["pruneError"] for _ in range(2)), "so is one that is partly deleted, for as long as it is")
 sh("umount", expired)
+own = next(repository.rglob(status()["backups"][0] + ".tar.sealed"))
+foreign = own.with_name(own.name.replace("default_", "other_"))
+foreign.touch()
+s.patch(NIGHTLY + "/status", {"status": {"partlyDeletedBackups": [*status()["partlyDeletedBackups"], foreign.name.removesuffix(".tar.sealed")]}})
 check("pruneError" not in next_backup() and not os.path.exists(expired), "and its deletion is completed")
+check(foreign.exists(), "but not that of another namespace's backup that the status names")
+foreign.unlink()
 
 packs = list(repository.rglob("*.pack"))
 for pack in packs:
