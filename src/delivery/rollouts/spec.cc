@@ -55,6 +55,7 @@ Status check_canary(const Json& spec) {
                   "dynamicStableScale minPodsPerReplicaSet scaleDownDelaySeconds scaleDownDelayRevisionLimit "
                   "abortScaleDownDelaySeconds"));
   TRY(only_fields(routing, path + ".trafficRouting", "nginx managedRoutes maxTrafficWeight"));
+  if (whole_weight(canary) < 1) return invalid(path + ".trafficRouting.maxTrafficWeight must be at least 1");
   if (routing.is_object() && (services_of(spec).size() != 2 || stable_ingresses_of(spec).empty()))
     return invalid(path + ".trafficRouting requires canaryService, stableService and nginx.stableIngress");
   for (const char* field : {"dynamicStableScale", "scaleDownDelaySeconds"})
