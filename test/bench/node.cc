@@ -56,6 +56,8 @@ void print_pss_with_dns(const std::string& name, const std::string& dir) {
       pids.push_back(std::stoi(entry.path().filename()));
   }
   REQUIRE(pids.size() == others + 1);
+  const std::string dns = std::to_string(pids.back());
+  REQUIRE((std::ifstream("/proc/" + dns + "/task/" + dns + "/children") >> pids.emplace_back()).good());  // Its broker.
   print(name + "_pss_with_dns", pss_mb(pids), "MB");
 }
 

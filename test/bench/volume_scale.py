@@ -44,7 +44,7 @@ def measure_memory(machines: list[Machine], gigabytes: int) -> None:
               "sync large; dd if=large of=/dev/null bs=1M iflag=direct")
     sh(*api.command("exec", name + "-0", "--", "sh", "-ec", script), timeout=1200)
     assert wait_until_whole(machines, name, FIRST_PORT)
-    memory = max(synchronous.counters(synchronous.copy_process(machine, volume) or 0, "smaps_rollup")["Pss"] for machine in machines)
+    memory = max(synchronous.counters_with_broker(synchronous.copy_process(machine, volume) or 0, "smaps_rollup")["Pss"] for machine in machines)
     print(f"volumes_copy_of_{gigabytes}_gb_pss_mb {memory / 1000:.1f} MB", flush=True)
     api.kubectl("delete", "statefulset/" + name, f"pvc/data-{name}-0")
     assert poll(lambda: not api.must("GET", synchronous.VOLUMES)["items"])

@@ -78,7 +78,7 @@ def measure_idle(api: Machine, machines: list[Machine]) -> None:
     volume = synchronous.volume_of(api, "synchronous")
     pids = [pid for machine in machines if (pid := synchronous.copy_process(machine, volume))]
     assert len(pids) == 3
-    memory = [synchronous.counters(pid, "smaps_rollup") for pid in pids]
+    memory = [synchronous.counters_with_broker(pid, "smaps_rollup") for pid in pids]
     for name, field in (("pss", "Pss"), ("rss", "Rss"), ("anonymous", "Anonymous")):
         print(f"volumes_largest_copy_{name}_mb {max(one[field] for one in memory) / 1000:.1f} MB")
     api.kubectl("delete", "pod", *CLASSES.values())
@@ -89,7 +89,7 @@ def measure_idle(api: Machine, machines: list[Machine]) -> None:
     time.sleep(75)  # The file system writes back, and the copies make their last checkpoint.
 
     def totals() -> tuple[int, int]:
-        return sum(map(replication_bytes, machines)), sum(synchronous.counters(pid, "io")["write_bytes"] for pid in pids)
+        return sum(map(replication_bytes, machines)), sum(synchronous.counters_with_broker(pid, "io")["write_bytes"] for pid in pids)
 
     assert synchronous.record(api, "synchronous")["attached"]
     before = totals()

@@ -76,7 +76,8 @@ def replace_proxy(server: Server) -> CountedProcess:
     with socket.socket(socket.AF_UNIX) as listener:
         listener.bind(str(sockets / "starting"))
         listener.listen()
-        proxy = subprocess.Popen(counted.command() + arguments, stdin=listener.fileno())
+        # Callgrind has to write its files, so the proxy must keep its root directory and user. Valgrind hides seccomp.
+        proxy = subprocess.Popen(["setpriv", "--bounding-set=-setuid,-setgid,-sys_chroot"] + counted.command() + arguments, stdin=listener.fileno())
     atexit.register(proxy.kill)
     start_time = Path(f"/proc/{proxy.pid}/stat").read_text().split()[21]
     (sockets / "starting").rename(sockets / f"{proxy.pid}-{start_time}")

@@ -1,6 +1,8 @@
 """For tests of synchronous volumes on a Lan: their records, and the processes of their copies."""
 import json
 import os
+import subprocess
+from collections import Counter
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
@@ -69,6 +71,12 @@ def arguments(pid: int) -> list[str]:
 
 def copy_process(machine: "Machine", volume: str) -> int | None:
     return next((pid for pid in processes(machine) if arguments(pid)[1:3] == ["__replicate", copy_directory(machine, volume)]), None)
+
+
+def counters_with_broker(pid: int, file: str) -> Counter[str]:
+    """The sums for the process of a copy and its broker."""
+    children = subprocess.run(["pgrep", "-P", str(pid)], capture_output=True, text=True, check=True).stdout.split()
+    return sum((Counter(counters(one, file)) for one in [pid, *map(int, children)]), Counter[str]())
 
 
 def counters(pid: int, file: str) -> dict[str, int]:

@@ -17,6 +17,7 @@
 #include "lib/base/random.h"
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
+#include "lib/os/sandbox.h"
 #include "lib/os/signals.h"
 #include "lib/os/user_file.h"
 #include "store/raft/witness/service.h"
@@ -57,6 +58,11 @@ Status execute_witness(const Options& options) {
   auto service =
       TRY(raft::witness::Service::listen(folder, token, address, static_cast<uint16_t>(options.number("port"))));
   service.enable_disk_probe();
+  os::Broker broker;
+  service.delegate_files(broker);
+  TRY(broker.start({.capabilities = {CAP_DAC_OVERRIDE}}));
+  os::notify_service_manager("READY=1");  // The sandbox has no UNIX sockets.
+  TRY(os::enter_sandbox(os::Helper::kWitness));
   std::optional<lan::Responder> responder;
   if (const std::string bound = options.text("bind-address");
       options.flag("lan-discovery") && !bound.starts_with("127.") && bound != "::1")
@@ -64,7 +70,6 @@ Status execute_witness(const Options& options) {
   // It may end at any moment: what it has answered is on disk.
   for (const int signal : {SIGTERM, SIGINT}) std::signal(signal, [](int) { ::_exit(0); });
   log::write(log::Level::kInfo, "witness", "listening on port " + std::to_string(service.port()));
-  os::notify_service_manager("READY=1");
   // Once for the start, and once for what only the first answers need.
   for (uint64_t rounds = 0;; ++rounds) {
     if (rounds == 0 || rounds == 8) give_back_memory();

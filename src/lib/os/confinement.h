@@ -12,7 +12,7 @@ namespace skerry::os {
 //  - gets at most `memory_bytes` more than it has (but under a sanitizer, which maps far more than it uses),
 //  - gets SIGXCPU after `processor_time`, and SIGKILL when the thread ends that has started it,
 //  - is the first that the kernel kills when memory is short,
-//  - has no capabilities and can open nothing; nearly all system calls fail with EPERM, if the kernel has seccomp.
+//  - is in the sandbox for rendering (sandbox.h), and can open nothing even without seccomp.
 Status confine(uint64_t memory_bytes, std::chrono::seconds processor_time);
 
 }  // namespace skerry::os

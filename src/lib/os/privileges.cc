@@ -53,6 +53,7 @@ void protect_process() {
 Status keep_capabilities(std::initializer_list<int> capabilities) {
   uint64_t wanted = 0;
   for (int c : capabilities) wanted |= 1ull << c;
+  TRY(set_capabilities(wanted | 1ull << CAP_SETPCAP));  // A change of user has made it ineffective.
   TRY(give_up_all_but(wanted));
   return set_capabilities(wanted);
 }

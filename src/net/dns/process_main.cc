@@ -1,6 +1,5 @@
 // The process that `process.h` tells of, from its inside.
 #include <fcntl.h>
-#include <linux/capability.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/signalfd.h>
@@ -10,13 +9,13 @@
 #include <fstream>
 
 #include "lib/base/clock.h"
-#include "lib/base/log.h"
 #include "lib/base/random.h"
 #include "lib/base/strings.h"
+#include "lib/os/broker.h"
 #include "lib/os/fd.h"
 #include "lib/os/files.h"
-#include "lib/os/privileges.h"
 #include "lib/os/resident_memory.h"
+#include "lib/os/sandbox.h"
 #include "net/dns/process.h"
 #include "net/dns/server.h"
 
@@ -47,7 +46,8 @@ class Post {
     struct flock l = whole(F_WRLCK);
     return ::fcntl(file_.get(), F_GETLK, &l) == 0 && l.l_type != F_UNLCK ? l.l_pid : 0;
   }
-  uint16_t port() const {
+  uint16_t port_in_use() const {
+    if (holder() == 0) return 0;
     char text[8] = {};
     const ssize_t n = ::pread(file_.get(), text, sizeof text - 1, 0);
     return n > 0 ? static_cast<uint16_t>(parse_int(text).value_or(0)) : 0;
@@ -64,7 +64,7 @@ class Post {
 };
 
 struct Settings {
-  std::string lock, domain = "cluster.local", listen;
+  std::string lock, domain = "cluster.local", listen, resolv_conf;
   uint16_t port = 0;  // where it is asked already: no other will do; 0: kPreferredPort, or any other if that is taken
   std::vector<std::string> cluster_addresses;
   ServerOptions server;
@@ -77,7 +77,11 @@ struct Settings {
 
 Settings parse_settings(const std::vector<std::string>& args) {
   Settings s;
-  s.server.share_port = s.server.hold = true;
+  s.server.hold = true;
+  // A successor listens on the same port before this process leaves.
+  s.server.open_socket = [](const os::SocketAddress& address, bool is_udp) {
+    return open_server_socket(address, is_udp, true);
+  };
   for (const std::string& arg : args) {
     const size_t eq = arg.find('=');
     const std::string name = arg.substr(0, eq), value = eq == std::string::npos ? "" : arg.substr(eq + 1);
@@ -85,7 +89,7 @@ Settings parse_settings(const std::vector<std::string>& args) {
     if (name == "domain") s.domain = value;
     if (name == "listen") s.listen = value;
     if (name == "port") s.port = static_cast<uint16_t>(parse_int(value).value_or(0));
-    if (name == "resolv-conf") s.server.resolv_conf = value;
+    if (name == "resolv-conf") s.resolv_conf = value;
     if (name == "own") s.cluster_addresses.push_back(value);
     if (name == "not") s.server.not_these.push_back(value);
     if (name == "procs") std::ofstream(value) << "0\n";
@@ -96,9 +100,9 @@ Settings parse_settings(const std::vector<std::string>& args) {
 class Main {
  public:
   explicit Main(Settings s)
-      : settings_(std::move(s)),
-        zone_(settings_.domain, settings_.cluster_addresses, settings_.listen_addresses()),
-        post_(settings_.lock) {}
+      : settings_(std::move(s)), zone_(settings_.domain, settings_.cluster_addresses, settings_.listen_addresses()) {
+    settings_.server.resolv_conf = broker_.add_reader(ResolvConfReader(settings_.resolv_conf));
+  }
 
   int run() {
     sigset_t set;
@@ -108,12 +112,14 @@ class Main {
     const os::Fd signals(::signalfd(-1, &set, SFD_CLOEXEC));
 
     // Where another serves, it goes on until this one knows everything.
-    const uint16_t others = post_.holder() != 0 ? post_.port() : 0;
+    const uint16_t others = Post(settings_.lock).port_in_use();
     port_ = settings_.port != 0 ? settings_.port : others;
     due_ = others == 0;
     (void)os::remove_file(cache_file());  // perhaps of another boot
     if (due_)
-      if (Status s = serve(); !s && port_ == 0) return say(s.error().message), 1;
+      if (Status s = open_port(); !s && port_ == 0) return say(s.error().message), 1;
+    if (Status s = confine(); !s) return say(s.error().message), 1;
+    if (server_) take_over();
     say(std::to_string(port_));
     ::dup2(STDOUT_FILENO, STDERR_FILENO);  // Skerry logs what a crash prints
 
@@ -129,10 +135,9 @@ class Main {
       if (has_released_memory_) os::release_resident_memory();
       if (fds[0].revents != 0) break;
       if (fds[1].revents != 0 && !read_input()) return 1;
-      if (due_ && !posted_) (void)serve().has_value();
+      if (due_ && !posted_ && open_port()) take_over();
     }
-    if (const std::string cache = server_ ? server_->leave() : ""; !cache.empty())
-      (void)os::write_file_atomic(cache_file(), cache, 0600, os::Durability::kProcess);
+    if (const std::string cache = server_ ? server_->leave() : ""; !cache.empty()) (void)save_cache_(cache);
     return 0;
   }
 
@@ -146,7 +151,7 @@ class Main {
 
   // Beside a predecessor if there is one: both answer until that has left. Once a port was told, whoever asks asks
   // there: while somebody else has it, this is tried again.
-  Status serve() {
+  Status open_port() {
     if (!server_) {
       auto made = listen(port_ == 0 ? kPreferredPort : port_);
       if (!made && port_ == 0) made = listen(0);
@@ -154,8 +159,25 @@ class Main {
       server_ = std::move(*made);
       port_ = server_->port();
     }
-    take_over();
     return {};
+  }
+
+  // The port is settled by now. A request for a socket is "u" or "t" and one of the addresses to listen on.
+  Status confine() {
+    const os::Operation open = broker_.add([this](std::string_view request) -> Result<os::SocketMessage> {
+      for (const std::string& text : settings_.listen_addresses()) {
+        const IpAddress ip = TRY(IpAddress::parse(text));
+        if (request.empty() || request.substr(1) != ip.str()) continue;
+        os::Fd socket = TRY(open_server_socket({ip, port_}, request[0] == 'u', true));
+        return os::SocketMessage{.fd = std::move(socket)};
+      }
+      return Error(Reason::kForbidden, "the DNS server does not listen on that address");
+    });
+    settings_.server.open_socket = [open](const os::SocketAddress& address, bool is_udp) -> Result<os::Fd> {
+      return TRY(open((is_udp ? "u" : "t") + address.ip().str())).fd;
+    };
+    TRY(broker_.start({.capabilities = {CAP_NET_BIND_SERVICE, CAP_KILL}}));
+    return os::enter_sandbox(os::Helper::kDns);
   }
 
   Result<std::unique_ptr<Server>> listen(uint16_t port) {
@@ -168,13 +190,22 @@ class Main {
   }
 
   void take_over() {
-    posted_ = post_.take(port_);
-    if (posted_) {  // so the predecessor has ended
-      if (auto cache = os::read_file(cache_file(), 2 << 20)) server_->inherit(std::move(*cache));
-      (void)os::remove_file(cache_file());
-      return;
+    Result<os::SocketMessage> cache = take_lock_("");
+    posted_ = cache.has_value();
+    if (posted_) server_->inherit(std::move(cache->bytes));
+  }
+
+  // Returns the predecessor's cache once that has ended. The broker holds the lock, because the DNS server of release
+  // 7a9bd3d9 can signal only processes of root.
+  Result<os::SocketMessage> take_lock_in_broker() {
+    if (!post_) post_.emplace(settings_.lock);
+    if (!post_->take(port_)) {
+      if (const pid_t other = post_->holder(); other > 1) ::kill(other, SIGTERM);
+      return Error(Reason::kConflict, "another DNS server has the lock");
     }
-    if (pid_t other = post_.holder(); other > 1) ::kill(other, SIGTERM);
+    os::SocketMessage cache{os::read_file(cache_file(), 2 << 20).value_or("")};
+    (void)os::remove_file(cache_file());
+    return cache;
   }
 
   // False: there is nothing to serve and nobody to tell.
@@ -224,7 +255,12 @@ class Main {
   SystemClock clock_;
   SystemRandom random_;
   Zone zone_;
-  Post post_;
+  std::optional<Post> post_;
+  os::Broker broker_;
+  const os::Operation take_lock_ = broker_.add([this](std::string_view) { return take_lock_in_broker(); });
+  const os::Operation save_cache_ = broker_.add([this](std::string_view cache) {
+    return os::empty_response(os::write_file_atomic(cache_file(), cache, 0600, os::Durability::kProcess));
+  });
   std::unique_ptr<Server> server_;
   uint16_t port_ = 0;
   const MonoTime began_ = clock_.mono();
@@ -237,12 +273,7 @@ class Main {
 
 }  // namespace
 
-int process_main(const std::vector<std::string>& args) {
-  Settings settings = parse_settings(args);
-  // Every pod's packets are parsed here.
-  if (Status kept = os::keep_capabilities({CAP_NET_BIND_SERVICE}); !kept) LOG_WARN("dns", kept.error().message);
-  return Main(std::move(settings)).run();
-}
+int process_main(const std::vector<std::string>& args) { return Main(parse_settings(args)).run(); }
 
 void end_process(const std::string& lock_file) {
   const Post post(lock_file, O_RDWR);

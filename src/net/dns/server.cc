@@ -61,10 +61,9 @@ struct Server::Loop {
   Guarded<std::string> inherited;                             // a cache, until somebody asks
   std::vector<Upstream> machines_upstreams;
   std::vector<std::string> search_domains;
-  std::string resolv_conf;
+  std::function<std::string()> resolv_conf;
   std::vector<std::string> not_these;
   MonoTime resolv_conf_seen{};
-  bool share_port = false;
   os::Fd epoll{epoll_create1(EPOLL_CLOEXEC)}, wake{eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
   std::vector<os::Fd> udp, tcp;
   FairShares connection_shares{kMaxConnections, 8};  // by address: each pod has one of a family
@@ -93,24 +92,15 @@ struct Server::Loop {
     epoll_ctl(epoll.get(), op, fd, &e);
   }
 
-  Status listen(const std::string& text) {
+  Status listen(const std::string& text, const ServerOptions& options) {
     auto address = TRY(api::NameServer::parse(text));
     for (int attempt = 0;; ++attempt) {
       const os::SocketAddress a(address.ip, address.port != 0 ? address.port : port);
-      os::Fd u(::socket(a.family(), SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)),
-          t(::socket(a.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
-      int one = 1;
-      for (int fd : {u.get(), t.get()}) {
-        setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one);
-        setsockopt(fd, SOL_IP, IP_FREEBIND, &one, sizeof one);
-        if (share_port) setsockopt(fd, SOL_SOCKET, SO_REUSEPORT, &one, sizeof one);
-      }
-      if (::bind(u.get(), a.get(), a.size()) != 0) return errno_error("DNS: bind " + text, errno);
+      os::Fd u = TRY(options.open_socket(a, true));
       const auto bound = os::SocketAddress::of_socket(u.get());
-      if (::bind(t.get(), bound.get(), bound.size()) != 0 || ::listen(t.get(), 64) != 0) {
-        if (attempt < 16 && errno == EADDRINUSE && a.port() == 0) continue;
-        return errno_error("DNS: bind " + text + " (TCP)", errno);
-      }
+      Result<os::Fd> listener = options.open_socket(bound, false);
+      if (!listener && attempt < 16 && a.port() == 0) continue;
+      os::Fd t = TRY(std::move(listener));
       if (port == 0) port = bound.port();
       watch(u.get(), EPOLLIN);
       watch(t.get(), EPOLLIN);
@@ -246,13 +236,9 @@ struct Server::Loop {
   // Another network has other resolvers. Looked at when somebody asks, at most once a second.
   void look_at_resolv_conf() {
     const MonoTime now = clock.mono();
-    if (resolv_conf.empty() || (resolv_conf_seen != MonoTime{} && now - resolv_conf_seen < kResolvConfAge)) return;
+    if (!resolv_conf || (resolv_conf_seen != MonoTime{} && now - resolv_conf_seen < kResolvConfAge)) return;
     resolv_conf_seen = now;
-    const auto text = os::read_file(resolv_conf);
-    if (!text && !machines_upstreams.empty()) return;  // it is being replaced
-    resolver::ResolvConf conf = resolver::ResolvConf::parse(text.value_or(""));
-    const bool is_hosts_own = resolv_conf == "/etc/resolv.conf" || resolv_conf == "/run/systemd/resolve/resolv.conf";
-    if (conf.servers.empty() && is_hosts_own) conf.servers = resolver::default_servers();
+    resolver::ResolvConf conf = resolver::ResolvConf::parse(resolv_conf());
     search_domains = std::move(conf.searches);
     machines_upstreams.clear();
     for (auto& server : usable_servers(std::move(conf.servers), not_these)) machines_upstreams.push_back({server});
@@ -345,9 +331,8 @@ Result<std::unique_ptr<Server>> Server::start(const ServerOptions& options, cons
   auto loop = std::make_unique<Loop>(zone, clock, random);
   loop->resolv_conf = options.resolv_conf;
   loop->not_these = options.not_these;
-  loop->share_port = options.share_port;
   loop->watch(loop->wake.get(), EPOLLIN);
-  for (auto& text : options.listen) TRY(loop->listen(text));
+  for (auto& text : options.listen) TRY(loop->listen(text, options));
   for (auto& text : options.upstreams) {
     const api::NameServer server = TRY(api::NameServer::parse(text));
     loop->machines_upstreams.push_back({{server.ip}, server.port});

@@ -4,6 +4,7 @@
 // (lib/base/fair_shares.h); 10 s without a query closes one. Those of forwarding: forwarder.h.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -12,18 +13,20 @@
 #include "lib/base/clock.h"
 #include "lib/base/random.h"
 #include "lib/base/result.h"
+#include "net/dns/host_access.h"
 #include "net/dns/zone.h"
 
 namespace skerry::dns {
 
 struct ServerOptions {
-  std::vector<std::string> listen;       // "10.42.0.1:53"; "[fd00::1]:53"; port 0 picks one, for all
-  std::vector<std::string> upstreams;    // "192.0.2.1" or "192.0.2.1:53"; none: names outside the zone are refused
-  std::string resolv_conf{};             // not empty: upstreams are those of this file, also after it has changed,
-  std::vector<std::string> not_these{};  // but for these, our own addresses
-  bool share_port = false;               // a successor may listen on the same port before this one leaves
-  bool hold = false;                     // questions wait in the sockets until answer()
+  std::vector<std::string> listen;     // "10.42.0.1:53"; "[fd00::1]:53"; port 0 picks one, for all
+  std::vector<std::string> upstreams;  // "192.0.2.1" or "192.0.2.1:53"; none: names outside the zone are refused
+  std::function<std::string()> resolv_conf{};          // if set, upstreams are those of the text that it returns,
+  std::vector<std::string> not_these{};                // but for these, our own addresses
+  bool hold = false;                                   // questions wait in the sockets until answer()
   std::shared_ptr<const api::DnsSettings> settings{};  // null: none
+  std::function<Result<os::Fd>(const os::SocketAddress&, bool is_udp)> open_socket =
+      [](const os::SocketAddress& address, bool is_udp) { return open_server_socket(address, is_udp, false); };
 };
 
 class Server {

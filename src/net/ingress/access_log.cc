@@ -15,14 +15,32 @@ constexpr int64_t kLogFileBytes = 10 << 20;
 class AccessLog {
  public:
   SystemClock clock;
-  std::unique_ptr<audit::LogFile> file;
+  os::Operation writer;
   audit::Outlet outlet{{.name = "ingress", .max_bytes = kMostLogBacklog, .gather = seconds(1)},
-                       [this](std::span<const Bytes> lines) { return file->write(lines); }};
+                       [this](std::span<const Bytes> lines) { return write(lines); }};
+
+ private:
+  Status write(std::span<const Bytes> lines) const {
+    std::string text;
+    for (const Bytes& line : lines) text.append(text.empty() ? "" : "\n").append(*line);
+    TRY(writer(text));
+    return {};
+  }
 };
 
-Result<std::shared_ptr<AccessLog>> open_access_log(const std::string& file) {
+os::Operation access_log_writer(std::string file) {
+  return [path = std::move(file), clock = std::make_shared<SystemClock>(),
+          log = std::shared_ptr<audit::LogFile>()](std::string_view text) mutable -> Result<os::SocketMessage> {
+    if (!log) log = TRY(audit::LogFile::open({path, kLogFileBytes, kOldLogFiles}, *clock));
+    const Bytes lines[] = {make_bytes(std::string(text))};
+    return os::empty_response(text.empty() ? Status() : log->write(lines));
+  };
+}
+
+Result<std::shared_ptr<AccessLog>> open_access_log(os::Operation writer) {
+  TRY(writer(""));
   auto log = std::make_shared<AccessLog>();
-  log->file = TRY(audit::LogFile::open({file, kLogFileBytes, kOldLogFiles}, log->clock));
+  log->writer = std::move(writer);
   return log;
 }
 

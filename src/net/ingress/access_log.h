@@ -6,12 +6,15 @@
 
 #include "lib/base/clock.h"
 #include "lib/base/result.h"
+#include "lib/os/broker.h"
 #include "net/ingress/visitor.h"
 
 namespace skerry::ingress {
 
 class AccessLog;
-Result<std::shared_ptr<AccessLog>> open_access_log(const std::string& file);
+// Appends the lines of a request to the file, which it opens and rotates.
+os::Operation access_log_writer(std::string file);
+Result<std::shared_ptr<AccessLog>> open_access_log(os::Operation writer);
 
 // A string of JSON in printable ASCII, whatever the bytes are. Of a long text the beginning.
 std::string logged_text(std::string_view text);

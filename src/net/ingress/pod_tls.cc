@@ -51,7 +51,6 @@ Result<http::SslContext> make_pod_context(const Trust& trust, bool http2) {
   TRY(check_chain_size(trust.cert_pem, trust.key_pem));
   http::SslContext context = TRY(http::make_client_context(
       {.ca_pem = trust.ca_pem, .cert_pem = trust.cert_pem, .key_pem = trust.key_pem, .insecure = !trust.verify}));
-  if (trust.verify && trust.ca_pem.empty()) SSL_CTX_load_verify_file(context.get(), http::system_ca_file().c_str());
   if (!trust.cert_pem.empty()) TRY(check_key_size(context));
   SSL_CTX_set_max_cert_list(context.get(), kMostChainBytes);
   if (http2) SSL_CTX_set_alpn_protos(context.get(), kOnlyHttp2, sizeof kOnlyHttp2 - 1);
@@ -78,7 +77,9 @@ Result<http::SslContext> PodTls::context_for(const Trust& trust, bool http2) {
   Target key{.http2 = http2, .trust = trust};
   if (!trust.verify || !trust.name.empty()) key.trust.name = "any";  // each connection is told its own
   http::SslContext& context = made_[key];
-  if (!context) context = TRY(make_pod_context(key.trust, http2));
+  if (context) return context;
+  if (trust.verify && trust.ca_pem.empty() && system_cas_) key.trust.ca_pem = system_cas_();
+  context = TRY(make_pod_context(key.trust, http2));
   return context;
 }
 

@@ -1,6 +1,8 @@
 // PodTls: the TLS contexts with which pods are spoken to. They are made beside the proxy, and kept while they are used.
 #pragma once
 
+#include <functional>
+
 #include "lib/http/tls.h"
 #include "lib/json/json.h"
 #include "net/ingress/table.h"
@@ -13,6 +15,10 @@ Result<Trust> with_secret(Trust trust, const Json& secret);
 // For one thread at a time.
 class PodTls {
  public:
+  using SystemCas = std::function<std::string()>;
+  // Without `system_cas`, OpenSSL reads the host's files.
+  explicit PodTls(SystemCas system_cas = {}) : system_cas_(std::move(system_cas)) {}
+
   // Whoever makes a connection of it keeps it until that ends.
   Result<http::SslContext> context_for(const Trust& trust, bool http2);
   // `secret` is the one that the target's Trust names, or null if that does not exist.
@@ -20,6 +26,7 @@ class PodTls {
   void forget_the_unused();
 
  private:
+  SystemCas system_cas_;
   std::map<Target, http::SslContext> made_;
 };
 

@@ -24,8 +24,8 @@ size_t room_for_wires() {
 
 }  // namespace
 
-Proxy::Proxy(http::SslContext own, std::string access_log_file)
-    : log_file_(std::move(access_log_file)),
+Proxy::Proxy(http::SslContext own, os::Operation log_writer)
+    : log_writer_(std::move(log_writer)),
       board_{Wires(loop_, room_for_wires())},
       reception_(std::make_shared<Reception>(board_, std::move(own))) {}
 
@@ -34,9 +34,9 @@ Proxy::~Proxy() {
   loop_.stop();
 }
 
-Result<std::unique_ptr<Proxy>> Proxy::start(const http::ServerTls& own_certificate, std::string access_log_file) {
+Result<std::unique_ptr<Proxy>> Proxy::start(const http::ServerTls& own_certificate, os::Operation log_writer) {
   http::SslContext own = TRY(http::make_server_context(own_certificate));
-  std::unique_ptr<Proxy> proxy(new Proxy(std::move(own), std::move(access_log_file)));
+  std::unique_ptr<Proxy> proxy(new Proxy(std::move(own), std::move(log_writer)));
   TRY(proxy->loop_.start());
   return proxy;
 }
@@ -106,7 +106,7 @@ void Proxy::add_trusted(Setup& setup) {
 void Proxy::add_log(Setup& setup) {
   if (!setup.settings.access_log) return;
   if (!log_) {
-    if (auto opened = open_access_log(log_file_)) log_ = *opened;
+    if (auto opened = open_access_log(log_writer_)) log_ = *opened;
     else LOG_WARN("ingress", "cannot open the access log: " << opened.error().message);
   }
   setup.log = log_.get();

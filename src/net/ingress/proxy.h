@@ -3,6 +3,7 @@
 
 #include <map>
 
+#include "lib/os/broker.h"
 #include "lib/os/fd.h"
 #include "net/ingress/backend.h"
 
@@ -12,7 +13,7 @@ class Reception;
 
 class Proxy {
  public:
-  static Result<std::unique_ptr<Proxy>> start(const http::ServerTls& own_certificate, std::string access_log_file);
+  static Result<std::unique_ptr<Proxy>> start(const http::ServerTls& own_certificate, os::Operation log_writer);
   ~Proxy();  // closes ports and connections
 
   // For the requests and handshakes that come from now on. No connection ends for it.
@@ -28,11 +29,11 @@ class Proxy {
   bool has_connections();
 
  private:
-  Proxy(http::SslContext own, std::string access_log_file);
+  Proxy(http::SslContext own, os::Operation log_writer);
   void add_trusted(Setup& setup);
   void add_log(Setup& setup);
 
-  const std::string log_file_;
+  const os::Operation log_writer_;
   std::shared_ptr<AccessLog> log_;                                     // outlives the wires
   std::map<std::string, std::shared_ptr<const Authorities>> trusted_;  // by their PEM
   http::EventLoop loop_;

@@ -1,7 +1,6 @@
 #include "net/ingress/proxy_main.h"
 
 #include <fcntl.h>
-#include <linux/capability.h>
 #include <malloc.h>
 #include <poll.h>
 #include <sys/signalfd.h>
@@ -12,12 +11,14 @@
 
 #include "lib/base/log.h"
 #include "lib/os/files.h"
-#include "lib/os/privileges.h"
+#include "lib/os/sandbox.h"
 #include "lib/os/signals.h"
 #include "lib/tls/policy.h"
+#include "net/ingress/access_log.h"
 #include "net/ingress/control_channel.h"
 #include "net/ingress/proxy.h"
 #include "net/ingress/setup_builder.h"
+#include "net/ingress/system_cas.h"
 
 namespace skerry::ingress {
 namespace {
@@ -46,17 +47,21 @@ ProxyArguments parse_proxy_arguments(const std::vector<std::string>& args) {
   return parsed;
 }
 
-// Differs each time that the file is replaced.
-std::optional<std::tuple<ino_t, time_t, long>> file_version(const std::string& path) {
+// Differs each time that the file is replaced, and is empty without one.
+std::string file_version(const std::string& path) {
   struct stat file {};
-  if (::stat(path.c_str(), &file) != 0) return std::nullopt;
-  return std::tuple(file.st_ino, file.st_mtim.tv_sec, file.st_mtim.tv_nsec);
+  if (::stat(path.c_str(), &file) != 0) return "";
+  return std::to_string(file.st_ino) + " " + std::to_string(file.st_mtim.tv_sec) + " " +
+         std::to_string(file.st_mtim.tv_nsec);
 }
 
 class ProxyMain {
  public:
-  ProxyMain(ProxyArguments arguments, const GuestTranslator& add_guest)
-      : arguments_(std::move(arguments)), builder_(add_guest) {}
+  ProxyMain(ProxyArguments arguments, const GuestTranslator& add_guest, os::Broker& broker)
+      : arguments_(std::move(arguments)),
+        log_writer_(broker.add(access_log_writer(arguments_.access_log_file))),
+        ready_file_version_(broker.add_reader([this] { return file_version(arguments_.ready_file); })),
+        builder_(add_guest, broker.add_reader(read_system_cas)) {}
 
   void run() {
     const sigset_t stop = os::stop_signals();
@@ -72,7 +77,7 @@ class ProxyMain {
       } else if (fds[2].revents != 0 && !answer_request()) {
         if (!proxy_) return;
         node_.reset();
-        ready_version_ = file_version(arguments_.ready_file);
+        ready_version_ = ready_file_version_();
       } else if (replaced && proxy_) {
         drain();
       }
@@ -83,8 +88,8 @@ class ProxyMain {
   int poll_timeout_ms() const { return draining_since_ ? kDrainPollMs : node_ ? -1 : kReadyFilePollMs; }
 
   bool is_another_skerry_ready() const {
-    const auto version = file_version(arguments_.ready_file);
-    return version && version != ready_version_;
+    const std::string version = ready_file_version_();
+    return !version.empty() && version != ready_version_;
   }
 
   void drain() {
@@ -156,7 +161,7 @@ class ProxyMain {
     const bool is_first = !proxy_;
     if (is_first) {
       const Json& own = json::find(request, "defaultCertificate");
-      proxy_ = TRY(Proxy::start({json::str(own, "certificate"), json::str(own, "key")}, arguments_.access_log_file));
+      proxy_ = TRY(Proxy::start({json::str(own, "certificate"), json::str(own, "key")}, log_writer_));
     }
     if (is_first || request.contains("rules") || request.contains("secrets")) {
       builder_.update(request);
@@ -172,12 +177,14 @@ class ProxyMain {
   }
 
   const ProxyArguments arguments_;
+  const os::Operation log_writer_;
+  const std::function<std::string()> ready_file_version_;
   SystemClock clock_;
   SetupBuilder builder_;
   std::map<Port, os::Fd> sockets_;
   std::unique_ptr<Proxy> proxy_;  // from the first setup on
   os::Fd node_;
-  decltype(file_version("")) ready_version_;  // when the last node disconnected
+  std::string ready_version_;  // when the last node disconnected
   std::optional<MonoTime> draining_since_;
 };
 
@@ -194,11 +201,19 @@ int proxy_main(const std::vector<std::string>& args, const GuestTranslator& add_
   for (const std::string& file : arguments.procs_files)
     if (Status moved = os::write_existing(file, "0"); !moved) LOG_WARN("ingress", moved.error().message);
   tls_policy::set(arguments.tls);
-  os::protect_process();
-  // The node opens the ports. The log directory may belong to another user.
-  if (Status kept = os::keep_capabilities({CAP_DAC_OVERRIDE}); !kept) LOG_WARN("ingress", kept.error().message);
   os::block_signals();
-  ProxyMain(std::move(arguments), add_guest).run();
+  os::Broker broker;
+  ProxyMain proxy(std::move(arguments), add_guest, broker);
+  // The log directory may belong to another user.
+  Status confined = broker.start({.capabilities = {CAP_DAC_OVERRIDE}});
+  if (confined) confined = os::enter_sandbox(os::Helper::kIngress);
+  if (!confined) {  // It has no log yet, so this answers the node's `hello`.
+    const os::Fd node(::accept4(STDIN_FILENO, nullptr, nullptr, SOCK_CLOEXEC));
+    (void)receive_control_message(node.get());
+    (void)send_control_message(node.get(), json::dump({{"error", confined.error().message}}));
+    return 1;
+  }
+  proxy.run();
   return 0;
 }
 

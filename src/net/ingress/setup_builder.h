@@ -19,7 +19,8 @@ Json endpoints_to_json(const std::vector<Endpoint>& endpoints);
 
 class SetupBuilder {
  public:
-  explicit SetupBuilder(GuestTranslator add_guest) : add_guest_(std::move(add_guest)) {}
+  explicit SetupBuilder(GuestTranslator add_guest, PodTls::SystemCas system_cas = {})
+      : add_guest_(std::move(add_guest)), pod_tls_(std::move(system_cas)) {}
 
   void update(const Json& message);
   // For a message that has only endpoints. Returns those of the targets that it names, and looks at no others.

@@ -14,8 +14,11 @@
 
 namespace skerry::replication {
 
-// The process is `skerry __replicate DIRECTORY NODE ROOT_CGROUP`. Its standard streams are its first connection.
+// The process is `skerry __replicate DIRECTORY NODE ROOT_CGROUP DEVICES`. Its standard streams are its first
+// connection.
 inline constexpr const char* kProcessCommand = "__replicate";
+// Of the files in the directory DEVICES on which volumes are mounted.
+inline constexpr std::string_view kDeviceSuffix = ".device";
 // Each copy listens on two adjacent TCP ports of this range: the even one for data, the odd one for heartbeats.
 inline constexpr uint16_t kFirstPort = 10600, kLastPort = 10999;
 

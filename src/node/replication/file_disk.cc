@@ -13,8 +13,6 @@
 #include "lib/base/random.h"
 #include "lib/base/strings.h"
 #include "lib/crypto/sha256.h"
-#include "lib/os/durable.h"
-#include "lib/os/files.h"
 #include "node/replication/identity.h"
 #include "node/replication/local_copy.h"
 #include "node/replication/set_aside.h"
@@ -42,14 +40,6 @@ Error no_space_error() { return internal_error("No space left for it on the node
 bool has_data_in(int fd, uint64_t offset, uint64_t length) {
   const off_t data = ::lseek(fd, static_cast<off_t>(offset), SEEK_DATA);
   return data < 0 ? errno != ENXIO : static_cast<uint64_t>(data) < offset + length;
-}
-
-// Whether the path names the open file, and that has at least this size. An I/O error proves nothing.
-bool is_file_in_place(const std::string& path, int fd, uint64_t size) {
-  struct stat named {};
-  struct stat own {};
-  if (::stat(path.c_str(), &named) != 0 || ::fstat(fd, &own) != 0) return errno != ENOENT && errno != ENOTDIR;
-  return named.st_dev == own.st_dev && named.st_ino == own.st_ino && std::cmp_greater_equal(own.st_size, size);
 }
 
 // Returns 0 or errno.
@@ -115,10 +105,18 @@ Result<CopyState> state_from_json(const Json& file) {
   return state;
 }
 
-Status FileDisk::open_file(os::Fd& fd, const char* name) const {
-  os::Fd file(::open((directory_ + name).c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOATIME, 0600));
+// Whether the name leads to the open file, and that has at least this size. An I/O error proves nothing.
+bool FileDisk::is_file_in_place(File name, int fd, uint64_t size) const {
+  const Result<CopyDirectory::FileStatus> named = directory_.stat(name);
+  if (!named) return !named.error().is(Reason::kNotFound);
+  struct stat own {};
+  return ::fstat(fd, &own) != 0 || (named->device == own.st_dev && named->inode == own.st_ino && named->size >= size);
+}
+
+Status FileDisk::open_file(os::Fd& fd, File name) const {
+  os::Fd file = TRY(directory_.open(name));
   // An earlier run may have left writes in the page cache.
-  if (!file || ::fdatasync(file.get()) != 0) return errno_error("open " + directory_ + name, errno);
+  if (::fdatasync(file.get()) != 0) return errno_error("open " + directory_.path_of(name), errno);
   // If its last sync failed, the cache has pages that the disk lacks, and comparing them would hide the loss.
   (void)::posix_fadvise(file.get(), 0, 0, POSIX_FADV_DONTNEED);
   fd = std::move(file);
@@ -128,25 +126,24 @@ Status FileDisk::open_file(os::Fd& fd, const char* name) const {
 Result<FileDisk::Opened> FileDisk::open(const std::string& directory) {
   Opened opened{std::unique_ptr<FileDisk>(new FileDisk(directory)), {}, ""};
   FileDisk& disk = *opened.disk;
-  TRY(disk.open_file(disk.data_, "/data.img"));
-  TRY(disk.open_file(disk.stamps_, "/stamps"));
-  TRY(disk.open_file(disk.checksums_, "/checksums"));
+  TRY(disk.open_file(disk.data_, File::kData));
+  TRY(disk.open_file(disk.stamps_, File::kStamps));
+  TRY(disk.open_file(disk.checksums_, File::kChecksums));
   // The file system on top does its own read-ahead.
   (void)::posix_fadvise(disk.data_.get(), 0, 0, POSIX_FADV_RANDOM);
 
-  const std::string key_file = directory + "/key";
-  Result<std::string> key = os::read_file(key_file);
+  Result<std::string> key = disk.directory_.read(File::kKey);
   Result<StoredCopy> stored = !key                                 ? key.error()
                               : key->size() == Identity::kKeyBytes ? disk.load()
                                                                    : damaged_copy("wrong key");
   // An I/O error may pass, so it is no reason to give up the copy's identity.
   if (!stored && !stored.error().is(Reason::kNotFound) && !stored.error().is(Reason::kInvalid)) return stored.error();
   if (!stored) {
-    TRY(os::remove_file(key_file));
-    TRY(os::sync_directory(directory));
+    TRY(disk.directory_.remove(File::kKey));
+    TRY(disk.directory_.sync());
     stored = TRY(disk.start_over());
     key = SystemRandom().bytes(Identity::kKeyBytes);
-    TRY(os::write_file_atomic(key_file, *key, 0600));
+    TRY(disk.directory_.replace(File::kKey, *key));
   }
   opened.stored = std::move(*stored);
   opened.key = disk.key_ = std::move(*key);
@@ -160,11 +157,11 @@ Result<uint64_t> FileDisk::data_size() const {
 }
 
 Result<StoredCopy> FileDisk::load() const {
-  const std::string text = TRY(os::read_file(directory_ + "/state.json"));
+  const std::string text = TRY(directory_.read(File::kState));
   StoredCopy stored;
   stored.state = TRY(state_from_json(json::parse_json(text).value_or(Json())));
   const uint64_t size = TRY(data_size());
-  const std::string stamps = TRY(os::read_file(directory_ + "/stamps"));
+  const std::string stamps = TRY(directory_.read(File::kStamps));
   stored.stamps.resize(extents_in(stored.state.size));
   if (size < stored.state.size || stamps.size() < stored.stamps.size() * sizeof(Era))
     return damaged_copy("a file is too short");
@@ -184,7 +181,8 @@ Result<StoredCopy> FileDisk::start_over() {
   stored.state.size =
       std::min<uint64_t>((size + kBlockBytes - 1) / kBlockBytes * kBlockBytes, api::replication::kLargestVolume);
   stored.stamps.assign(extents_in(stored.state.size), 1);  // Any of it may differ from the other copies.
-  if (::ftruncate(checksums_.get(), 0) != 0) return errno_error("truncate " + directory_ + "/checksums", errno);
+  if (::ftruncate(checksums_.get(), 0) != 0)
+    return errno_error("truncate " + directory_.path_of(File::kChecksums), errno);
   TRY(sync_checksums());
   TRY(grow(stored.state.size));
   TRY(save_stamps(0, stored.stamps));
@@ -193,7 +191,7 @@ Result<StoredCopy> FileDisk::start_over() {
 }
 
 Error FileDisk::data_error(const char* operation, int error) const {
-  return errno_error(std::string(operation) + " " + directory_ + "/data.img", error);
+  return errno_error(std::string(operation) + " " + directory_.path_of(File::kData), error);
 }
 
 Status FileDisk::read(uint64_t offset, std::span<char> out) {
@@ -241,7 +239,7 @@ Status FileDisk::sync() { return ::fdatasync(data_.get()) == 0 ? Status() : data
 Status FileDisk::read_checksums(uint64_t first_block, std::span<uint32_t> out) {
   std::ranges::fill(out, 0);  // The file ends after the last one that was written.
   if (::pread(checksums_.get(), out.data(), out.size_bytes(), static_cast<off_t>(first_block * sizeof(uint32_t))) < 0)
-    return errno_error("read " + directory_ + "/checksums", errno);
+    return errno_error("read " + directory_.path_of(File::kChecksums), errno);
   for (uint32_t& checksum : out) checksum = le32toh(checksum);
   return {};
 }
@@ -252,11 +250,12 @@ Status FileDisk::write_checksums(uint64_t first_block, std::span<const uint32_t>
   const int error =
       write_fully(checksums_.get(), {reinterpret_cast<const char*>(stored.data()), checksums.size_bytes()},
                   first_block * sizeof(uint32_t));
-  return error == 0 ? Status() : errno_error("write " + directory_ + "/checksums", error);
+  return error == 0 ? Status() : errno_error("write " + directory_.path_of(File::kChecksums), error);
 }
 
 Status FileDisk::sync_checksums() {
-  return ::fdatasync(checksums_.get()) == 0 ? Status() : errno_error("sync " + directory_ + "/checksums", errno);
+  return ::fdatasync(checksums_.get()) == 0 ? Status()
+                                            : errno_error("sync " + directory_.path_of(File::kChecksums), errno);
 }
 
 void FileDisk::evict(uint64_t offset, uint64_t length) {
@@ -264,19 +263,13 @@ void FileDisk::evict(uint64_t offset, uint64_t length) {
 }
 
 Status FileDisk::keep_block(uint64_t offset, std::string_view block) {
-  const std::string directory = replaced_blocks_directory(directory_);
-  TRY(os::make_dirs(directory, 0700));
+  const std::string path = replaced_blocks_directory(directory_.path());
   for (int number = 1;; ++number) {
-    const std::string path = directory + "/" + std::to_string(number) + ".img";
-    const os::Fd file(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_DSYNC, 0600));
+    const os::Fd file = TRY(directory_.open_replaced_blocks(number));
     std::string earlier(block.size(), '\0');
-    if (!file || ::pread(file.get(), earlier.data(), earlier.size(), static_cast<off_t>(offset)) < 0)
+    if (::pread(file.get(), earlier.data(), earlier.size(), static_cast<off_t>(offset)) < 0)
       return errno_error("read " + path, errno);
     if (earlier != block && !is_all_zeros(earlier)) continue;
-    if (::lseek(file.get(), 0, SEEK_END) <= 0) {
-      TRY(os::sync_directory(directory));
-      TRY(os::sync_directory(directory_));
-    }
     const int error = write_fully(file.get(), block, offset);
     return error == 0 ? Status() : errno_error("write " + path, error);
   }
@@ -294,13 +287,13 @@ Status FileDisk::save_stamps(size_t first, std::span<const Era> stamps) {
   int error = write_fully(stamps_.get(), {reinterpret_cast<const char*>(stored.data()), stored.size() * sizeof(Era)},
                           first * sizeof(Era));
   if (error == 0 && ::fdatasync(stamps_.get()) != 0) error = errno;
-  return error == 0 ? Status() : errno_error("write " + directory_ + "/stamps", error);
+  return error == 0 ? Status() : errno_error("write " + directory_.path_of(File::kStamps), error);
 }
 
 // This fails once the directory has been deleted, which the writes to the open data.img would not show.
 Status FileDisk::save_state(const CopyState& state) {
   if (is_image_deleted()) return data_error("write", ENOENT);
-  return os::write_file_atomic(directory_ + "/state.json", json::dump(state_to_json(state)), 0600);
+  return directory_.replace(File::kState, json::dump(state_to_json(state)));
 }
 
 Status FileDisk::recover() {
@@ -312,9 +305,7 @@ Status FileDisk::recover() {
   return {};
 }
 
-bool FileDisk::has_its_image(uint64_t size) const {
-  return is_file_in_place(directory_ + "/data.img", data_.get(), size);
-}
+bool FileDisk::has_its_image(uint64_t size) const { return is_file_in_place(File::kData, data_.get(), size); }
 
 bool FileDisk::is_image_deleted() const {
   struct stat file {};
@@ -323,9 +314,9 @@ bool FileDisk::is_image_deleted() const {
 
 // Writes them back from the open file. Those that an error leaves out count as unknown.
 Status FileDisk::restore_checksums() {
-  TRY(os::remove_file(directory_ + "/checksums"));
+  TRY(directory_.remove(File::kChecksums));
   os::Fd other;
-  TRY(open_file(other, "/checksums"));
+  TRY(open_file(other, File::kChecksums));
   std::swap(other, checksums_);
   std::string buffer(kChunkBytes, '\0');
   for (uint64_t offset = 0;; offset += buffer.size()) {
@@ -333,32 +324,28 @@ Status FileDisk::restore_checksums() {
     if (count <= 0) return sync_checksums();
     const std::string_view part(buffer.data(), static_cast<size_t>(count));
     if (const int error = is_all_zeros(part) ? 0 : write_fully(checksums_.get(), part, offset))
-      return errno_error("write " + directory_ + "/checksums", error);
+      return errno_error("write " + directory_.path_of(File::kChecksums), error);
   }
 }
 
 Status FileDisk::restore_metadata(uint64_t size, const std::function<StoredCopy()>& stored) {
-  if (!is_file_in_place(directory_ + "/checksums", checksums_.get(), 0)) TRY(restore_checksums());
-  struct stat state {};
-  if (is_file_in_place(directory_ + "/stamps", stamps_.get(), uint64_t{extents_in(size)} * sizeof(Era)) &&
-      ::stat((directory_ + "/state.json").c_str(), &state) == 0 && state.st_size > 0 &&
-      os::read_file(directory_ + "/key").value_or("") == key_)
+  if (!is_file_in_place(File::kChecksums, checksums_.get(), 0)) TRY(restore_checksums());
+  if (is_file_in_place(File::kStamps, stamps_.get(), uint64_t{extents_in(size)} * sizeof(Era)) &&
+      directory_.stat(File::kState).value_or(CopyDirectory::FileStatus()).size > 0 &&
+      directory_.read(File::kKey).value_or("") == key_)
     return {};
   const StoredCopy copy = stored();
-  TRY(open_file(stamps_, "/stamps"));
+  TRY(open_file(stamps_, File::kStamps));
   TRY(save_stamps(0, copy.stamps));
   TRY(save_state(copy.state));
-  return os::write_file_atomic(directory_ + "/key", key_, 0600);
+  return directory_.replace(File::kKey, key_);
 }
 
 Status FileDisk::restore_image(const StoredCopy& stored) {
-  const std::string image = directory_ + "/data.img", draft = image + ".new";
   struct stat own {};
-  if (::fstat(data_.get(), &own) != 0 || os::exists(image)) return data_error("restore", EEXIST);
+  if (::fstat(data_.get(), &own) != 0 || directory_.stat(File::kData)) return data_error("restore", EEXIST);
   if (usable_space(data_.get(), uses_reserve_) / 512 < static_cast<uint64_t>(own.st_blocks)) return no_space_error();
-  TRY(os::make_dirs(directory_, 0700));
-  TRY(os::sync_folder_of(directory_));
-  os::Fd file(::open(draft.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
+  os::Fd file = TRY(directory_.create_draft());
   const auto fill = [&]() -> Status {
     std::string chunk;
     for (uint64_t offset = 0; offset < stored.state.size; offset += kChunkBytes) {
@@ -368,13 +355,12 @@ Status FileDisk::restore_image(const StoredCopy& stored) {
       if (const int error = is_all_zeros(chunk) ? 0 : write_fully(file.get(), chunk, offset))
         return data_error("restore", error);
     }
-    // Unlike rename(), link() does not replace an image that somebody has put there.
-    const bool is_done = ::ftruncate(file.get(), static_cast<off_t>(stored.state.size)) == 0 &&
-                         ::fsync(file.get()) == 0 && ::link(draft.c_str(), image.c_str()) == 0;
-    return is_done ? Status() : data_error("restore", errno);
+    const bool is_done =
+        ::ftruncate(file.get(), static_cast<off_t>(stored.state.size)) == 0 && ::fsync(file.get()) == 0;
+    return is_done ? directory_.link_draft_as_image() : data_error("restore", errno);
   };
-  Status filled = file ? fill() : data_error("restore", errno);
-  TRY(os::remove_file(draft));
+  Status filled = fill();
+  TRY(directory_.remove(File::kDraft));
   TRY(std::move(filled));
   data_ = std::move(file);
   TRY(save_state(stored.state));
@@ -382,9 +368,9 @@ Status FileDisk::restore_image(const StoredCopy& stored) {
 }
 
 Status FileDisk::remove_key() const {
-  if (os::read_file(directory_ + "/key").value_or("") != key_) return {};
-  TRY(os::remove_file(directory_ + "/key"));
-  return os::sync_directory(directory_);
+  if (directory_.read(File::kKey).value_or("") != key_) return {};
+  TRY(directory_.remove(File::kKey));
+  return directory_.sync();
 }
 
 }  // namespace skerry::replication

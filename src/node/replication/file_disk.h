@@ -15,6 +15,7 @@
 #include <string>
 
 #include "lib/os/fd.h"
+#include "node/replication/copy_directory.h"
 #include "node/replication/disk.h"
 
 namespace skerry::replication {
@@ -31,7 +32,7 @@ class FileDisk final : public Disk {
   };
   // The directory must exist.
   static Result<Opened> open(const std::string& directory);
-  const std::string& directory() const { return directory_; }
+  CopyDirectory& directory() { return directory_; }
   // The last copy that is in sync may fill its disk, or nobody could mount the volume to delete files.
   void set_uses_reserve(bool uses) { uses_reserve_ = uses; }
 
@@ -60,16 +61,19 @@ class FileDisk final : public Disk {
   Status remove_key() const;
 
  private:
-  explicit FileDisk(std::string directory) : directory_(std::move(directory)) {}
+  using File = CopyDirectory::File;
+
+  explicit FileDisk(const std::string& directory) : directory_(directory) {}
   Result<StoredCopy> load() const;
   Result<StoredCopy> start_over();
   Status restore_checksums();
   Result<uint64_t> data_size() const;
-  Status open_file(os::Fd& fd, const char* name) const;
+  Status open_file(os::Fd& fd, File name) const;
+  bool is_file_in_place(File name, int fd, uint64_t size) const;
   Status check_space(uint64_t offset, uint64_t length);
   Error data_error(const char* operation, int error) const;
 
-  const std::string directory_;
+  CopyDirectory directory_;
   std::string key_;
   os::Fd data_, stamps_, checksums_;
   uint64_t bytes_until_space_check_ = 0;

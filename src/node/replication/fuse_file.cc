@@ -2,15 +2,12 @@
 
 #include <fcntl.h>
 #include <linux/fuse.h>
-#include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
-
-#include "lib/os/mounts.h"
 
 namespace skerry::replication {
 namespace {
@@ -33,25 +30,8 @@ std::string_view fuse_bytes(const T& value) {
 
 }  // namespace
 
-FuseFile::FuseFile(std::string path, os::Fd device, Replica& replica)
-    : path_(std::move(path)), device_(std::move(device)), replica_(replica), request_(kLargestPayload + 4096) {}
-
-Result<std::unique_ptr<FuseFile>> FuseFile::mount(const std::string& path, Replica& replica) {
-  while (::umount2(path.c_str(), MNT_DETACH | UMOUNT_NOFOLLOW) == 0) continue;
-  if (!os::Fd(::open(path.c_str(), O_RDONLY | O_CREAT | O_CLOEXEC, 0600))) return errno_error("create " + path, errno);
-  os::Fd device(::open("/dev/fuse", O_RDWR | O_CLOEXEC | O_NONBLOCK));
-  if (!device) return errno_error("open /dev/fuse", errno);
-  TRY(os::mount_at("skerry-volume", path, "fuse", MS_NOSUID | MS_NODEV | MS_NOEXEC | MS_NOATIME,
-                   "fd=" + std::to_string(device.get()) +
-                       ",rootmode=100600,user_id=0,group_id=0,max_read=" + std::to_string(kLargestPayload)));
-  return std::unique_ptr<FuseFile>(new FuseFile(path, std::move(device), replica));
-}
-
-FuseFile::~FuseFile() {
-  device_.reset();  // First, as unmounting may wait for requests.
-  (void)::umount2(path_.c_str(), MNT_DETACH | UMOUNT_NOFOLLOW);
-  (void)::unlink(path_.c_str());
-}
+FuseFile::FuseFile(os::Fd device, Replica& replica)
+    : device_(std::move(device)), replica_(replica), request_(kLargestPayload + 4096) {}
 
 int FuseFile::fd_to_poll() const {
   const Primary* primary = replica_.primary();

@@ -23,9 +23,8 @@ namespace skerry::replication {
 
 class FuseFile {
  public:
-  // Creates `path` if necessary, and replaces what an earlier process has left mounted there.
-  static Result<std::unique_ptr<FuseFile>> mount(const std::string& path, Replica& replica);
-  ~FuseFile();
+  // `device` is from CopyHost::mount.
+  FuseFile(os::Fd device, Replica& replica);
 
   // The descriptor to wait for, or -1 while no request can be taken.
   int fd_to_poll() const;
@@ -35,7 +34,6 @@ class FuseFile {
   void answer_waiting();
 
  private:
-  FuseFile(std::string path, os::Fd device, Replica& replica);
   void handle(const fuse_in_header& header, std::string_view body);
   void initialize(uint64_t request, std::string_view body);
   void answer_attributes(uint64_t request);
@@ -44,7 +42,6 @@ class FuseFile {
   void zero(uint64_t request, std::string_view body);
   void answer(uint64_t request, int error, std::string_view body = {});
 
-  const std::string path_;
   os::Fd device_;
   Replica& replica_;
   std::vector<char> request_;

@@ -16,11 +16,11 @@
 #include "lib/base/guarded.h"
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
+#include "lib/os/sandbox.h"
 #include "node/replication/control.h"
+#include "node/replication/copy_host.h"
 #include "node/replication/file_disk.h"
 #include "node/replication/fuse_file.h"
-#include "node/replication/pod_killer.h"
-#include "node/replication/set_aside.h"
 #include "node/replication/tls_links.h"
 
 namespace skerry::replication {
@@ -90,10 +90,10 @@ void protect_from_memory_pressure() {
 class CopyProcess {
  public:
   CopyProcess(const std::string& node, FileDisk::Opened copy, Identity identity, Listeners listeners,
-              os::Fd control_listener, os::Cgroups cgroups)
+              os::Fd control_listener, CopyHost host)
       : node_name_(node),
         identity_(std::move(identity)),
-        cgroups_(std::move(cgroups)),
+        host_(std::move(host)),
         port_(listeners.port),
         disk_(std::move(copy.disk)),
         data_links_(identity_, std::move(listeners.data), 0, clock_),
@@ -107,7 +107,7 @@ class CopyProcess {
 
  private:
   [[noreturn]] void run_heartbeats();
-  void kill_attached_pods() { kill_pods(cgroups_, std::vector(*pods_.lock())); }
+  void kill_attached_pods() { host_.kill_pods(std::vector(*pods_.lock())); }
   void follow_attachment();
   void check_files();
   void leave_missing_image();
@@ -118,7 +118,7 @@ class CopyProcess {
   const BootClock clock_;
   const std::string node_name_;
   const Identity identity_;
-  const os::Cgroups cgroups_;
+  const CopyHost host_;
   const uint16_t port_;
   const std::unique_ptr<FileDisk> disk_;
   TlsLinks data_links_, heartbeat_links_;
@@ -127,7 +127,7 @@ class CopyProcess {
   Wakeup wake_main_, wake_heartbeats_;
   Guarded<std::vector<std::string>> pods_;
 
-  std::string device_, device_error_;
+  std::string device_, mounted_device_, device_error_;
   std::unique_ptr<FuseFile> file_;
   const os::Fd control_listener_;
   os::Fd node_;
@@ -197,11 +197,13 @@ void CopyProcess::follow_attachment() {
     // First, so that no program sees an I/O error and acts on it.
     if (attachment == Attachment::kFenced) kill_attached_pods();
     file_.reset();
+    host_.unmount(mounted_device_);
   }
   if (file_ || attachment != Attachment::kServing) return;
-  auto mounted = FuseFile::mount(device_, replica_);
+  auto mounted = host_.mount(device_);
   if (mounted) {
-    file_ = std::move(*mounted);
+    file_ = std::make_unique<FuseFile>(std::move(*mounted), replica_);
+    mounted_device_ = device_;
     return;
   }
   device_error_ = mounted.error().message;
@@ -210,7 +212,7 @@ void CopyProcess::follow_attachment() {
 
 // After an exit, the node starts another process, which begins a blank copy if there is none.
 void CopyProcess::check_files() {
-  if (replica_.has_diverged() && !lacks_image_ && set_copy_aside(disk_->directory(), clock_.now())) _exit(0);
+  if (replica_.has_diverged() && !lacks_image_ && disk_->directory().set_aside()) _exit(0);
   if (clock_.mono() < check_files_at_) return;
   check_files_at_ = clock_.mono() + kFileCheckInterval;
   if (lacks_image_) return leave_missing_image();
@@ -251,6 +253,8 @@ void CopyProcess::execute(const Command& command) {
   if (command.detach) replica_.detach();
   follow_attachment();  // A file that was fenced must be gone before the volume is attached again.
   if (command.attach) {
+    // The data directory has moved. The node starts a process that knows the new one.
+    if (!file_ && !host_.can_mount(command.attach->device)) _exit(0);
     device_ = command.attach->device;
     device_error_.clear();
     *pods_.lock() = command.attach->pods;
@@ -273,11 +277,21 @@ void CopyProcess::report() {
   if (state != reported_ && send_packet(node_.get(), encode(state))) reported_ = std::move(state);
 }
 
-Status run_copy_process(const std::string& directory, const std::string& node, const std::string& root_cgroup) {
-  const os::Fd lock(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (!lock) return errno_error("open " + directory, errno);
-  if (::flock(lock.get(), LOCK_EX | LOCK_NB) != 0)
-    return Error(Reason::kConflict, "another process still uses " + directory);
+// The broker of a process that has just exited holds the lock a moment longer.
+Result<os::Fd> lock_directory(const std::string& directory) {
+  constexpr int kAttempts = 100;
+  for (int attempt = 0; attempt < kAttempts; ++attempt) {
+    os::Fd lock(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    if (!lock) return errno_error("open " + directory, errno);
+    if (::flock(lock.get(), LOCK_EX | LOCK_NB) == 0) return lock;
+    sleep_for(milliseconds(10));
+  }
+  return Error(Reason::kConflict, "another process still uses " + directory);
+}
+
+Status run_copy_process(const std::string& directory, const std::string& node, const std::string& root_cgroup,
+                        const std::string& devices) {
+  const os::Fd lock = TRY(lock_directory(directory));
   // With the shims, it outlives the service, and `skerry killall` ends it.
   os::Cgroups cgroups = TRY(os::Cgroups::detect(root_cgroup));
   TRY(cgroups.attach("shims", ::getpid()));
@@ -288,17 +302,24 @@ Status run_copy_process(const std::string& directory, const std::string& node, c
   TRY(find_ports(copy.stored.state.record.find(node), listeners));
   Result<os::Fd> control_listener = listen_for_node(directory);
   if (!control_listener) return control_listener.error();
+  os::Broker broker;
+  copy.disk->directory().delegate_to(broker);
+  CopyHost host(broker, devices, cgroups);
+  TRY(broker.start({.capabilities = {CAP_SYS_ADMIN, CAP_KILL, CAP_DAC_OVERRIDE, CAP_FOWNER, CAP_IPC_LOCK},
+                    .lock = lock.get(),
+                    .prepare = protect_from_memory_pressure}));
   protect_from_memory_pressure();
-  CopyProcess(node, std::move(copy), std::move(identity), std::move(listeners), std::move(*control_listener),
-              std::move(cgroups))
-      .run();
+  CopyProcess process(node, std::move(copy), std::move(identity), std::move(listeners), std::move(*control_listener),
+                      std::move(host));
+  TRY(os::enter_sandbox(os::Helper::kVolume));
+  process.run();
 }
 
 }  // namespace
 
 int process_main(const std::vector<std::string>& arguments) {
   (void)::prctl(PR_SET_NAME, "skerry-volume");
-  const Status ended = arguments.size() == 3 ? run_copy_process(arguments[0], arguments[1], arguments[2])
+  const Status ended = arguments.size() == 4 ? run_copy_process(arguments[0], arguments[1], arguments[2], arguments[3])
                                              : Error(Reason::kBadRequest, "only Skerry itself runs this command");
   std::cerr << ended.error().message;
   return 1;

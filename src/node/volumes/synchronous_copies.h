@@ -23,7 +23,7 @@
 namespace skerry::agent {
 
 // The file as which the process shows the volume is next to the volume's mount point.
-inline constexpr std::string_view kDeviceSuffix = ".device";
+using replication::kDeviceSuffix;
 inline std::string device_file_of(const VolumeUse& use) { return use.directory + std::string(kDeviceSuffix); }
 
 class SynchronousCopies final : private client::Reconciler {

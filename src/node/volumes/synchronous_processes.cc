@@ -10,6 +10,7 @@
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
 #include "lib/os/durable.h"
+#include "lib/os/links.h"
 #include "lib/os/process.h"
 #include "node/common/files.h"
 #include "node/replication/timing.h"
@@ -110,6 +111,7 @@ class CopyProcesses::Connection {
 CopyProcesses::CopyProcesses(const AgentOptions& options, std::function<void(const std::string&)> changed)
     : options_(options),
       root_(std::filesystem::absolute(synchronous_directory_of(options))),
+      devices_(os::real_path(options.data_dir + "/volumes")),
       changed_(std::move(changed)) {}
 
 CopyProcesses::~CopyProcesses() { stop(); }
@@ -146,7 +148,7 @@ Result<std::shared_ptr<CopyProcesses::Connection>> CopyProcesses::connection(con
   const os::Fd theirs(ends[1]);
   os::SpawnOptions spawn;
   spawn.program = "/proc/self/exe";
-  spawn.argv = {"skerry", replication::kProcessCommand, directory, options_.node_name, options_.root_cgroup};
+  spawn.argv = {"skerry", replication::kProcessCommand, directory, options_.node_name, options_.root_cgroup, devices_};
   spawn.stdin_fd = spawn.stderr_fd = theirs.get();
   spawn.new_session = true;
   const pid_t child = TRY(os::spawn(spawn));

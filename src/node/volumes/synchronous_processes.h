@@ -38,7 +38,7 @@ class CopyProcesses {
   Result<std::shared_ptr<Connection>> connection(const std::string& volume, IfAbsent if_absent);
 
   const AgentOptions& options_;
-  const std::string root_;
+  const std::string root_, devices_;
   const std::function<void(const std::string&)> changed_;
   Mutex mutex_;
   bool stopped_ GUARDED_BY(mutex_) = false;

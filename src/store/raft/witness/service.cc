@@ -158,7 +158,21 @@ void Service::greet() {
   callers_.push_back({std::move(socket), std::move(said), SystemClock().mono() + kCallerPatience, from.ip()});
 }
 
+void Service::delegate_files(os::Broker& broker) {
+  ask_broker_ = broker.add([this](std::string_view bytes) -> Result<os::SocketMessage> {
+    const std::optional<Request> request = decode_request(bytes);
+    if (!request) return Error(Reason::kBadRequest, "the request is invalid");
+    const Answer answer = TRY(answer_from_disk(*request));
+    return os::SocketMessage{encode_answer(answer)};
+  });
+}
+
 Result<Answer> Service::answer_request(const Request& request) {
+  if (!ask_broker_) return answer_from_disk(request);
+  return decode_answer(TRY(ask_broker_(encode_request(request))).bytes);
+}
+
+Result<Answer> Service::answer_from_disk(const Request& request) {
   if (disk_ && request.ask == Ask::kLook) TRY(disk_->run(SystemClock().mono(), false));
   return answer_from_file(folder_, request);
 }

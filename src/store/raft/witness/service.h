@@ -17,6 +17,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/ip_address.h"
 #include "lib/base/result.h"
+#include "lib/os/broker.h"
 #include "lib/os/disk_probe.h"
 #include "lib/os/fd.h"
 #include "store/raft/witness/rules.h"
@@ -40,6 +41,8 @@ class Service {
   // From now on, a fault of the disk fails the servers' polls, which the page cache would otherwise answer. Votes do
   // not depend on the probe.
   void enable_disk_probe() { disk_.emplace(folder_ + "/disk-probe"); }
+  // From now on, the broker reads and writes the files. The service must not be moved afterwards.
+  void delegate_files(os::Broker& broker);
 
   // Waits for something to happen, for `time` at most (negative: for ever), and deals with it. By one thread.
   void serve(milliseconds time);
@@ -54,9 +57,11 @@ class Service {
   void greet();
   bool hear(Caller& caller);  // false: done with it
   Result<Answer> answer_request(const Request& request);
+  Result<Answer> answer_from_disk(const Request& request);
 
   std::string folder_, token_;
   std::optional<os::DiskProbe> disk_;
+  os::Operation ask_broker_;
   os::Fd door_;
   std::vector<Caller> callers_;  // the oldest first
 };
