@@ -22,9 +22,14 @@ inside() { kubectl exec "$1" -- sh -c "$2" 2>&1 | tr -d '\0'; }
 waits_with() { pod "$1" .status.containerStatuses | grep -o "$2"; }
 
 apparmor() {
+  check "a new cluster gives a container the default profile" "skerry-default (enforce)" "$(inside plain 'cat /proc/1/attr/current')"
+  kubectl annotate node v2 skerry.io/apparmor-default- >/dev/null
   may_mount='capabilities: {add: [SYS_ADMIN]}'
   run free "$may_mount, appArmorProfile: {type: Unconfined}"
   check "without a profile a container mounts" mounted "$(inside free 'mount -t tmpfs x /own && echo mounted')"
+  run earlier ""
+  check "a node without the annotation gives none" unconfined "$(inside earlier 'cat /proc/1/attr/current')"
+  kubectl delete pod earlier --force >/dev/null 2>&1
   run usual "$may_mount, appArmorProfile: {type: RuntimeDefault}"
   check "the default profile" "skerry-default (enforce)" "$(inside usual 'cat /proc/1/attr/current')"
   contains "under it not even exec mounts" "denied" "$(inside usual 'mount -t tmpfs x /own')"

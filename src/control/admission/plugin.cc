@@ -3,6 +3,7 @@
 #include "control/admission/backup_hook_rights.h"
 #include "control/admission/image_pins.h"
 #include "control/admission/network_policies.h"
+#include "control/admission/node_defaults.h"
 #include "control/admission/plugins.h"
 #include "control/admission/storage_protection.h"
 #include "control/admission/volume_swap_rights.h"
@@ -56,6 +57,7 @@ Chain make_default_chain(const Reader& reader, Random& random, const auth::Autho
   chain.add(make_service_account(reader, random));
   chain.add(make_node_restriction(reader));
   chain.add(make_taint_nodes_by_condition());
+  chain.add(make_node_defaults(reader));
   chain.add(make_pod_security(reader, std::move(pod_security)));
   chain.add(make_priority(reader));
   chain.add(make_default_toleration_seconds(tolerations));

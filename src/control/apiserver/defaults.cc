@@ -3,6 +3,7 @@
 #include <atomic>
 #include <vector>
 
+#include "kube/api/apparmor.h"
 #include "kube/auth/default_roles.h"
 #include "kube/auth/pki.h"
 #include "lib/base/for_all.h"
@@ -47,9 +48,11 @@ std::optional<Json> take(const Json& wanted, const Json& existing) {
 }
 
 Status ensure_namespaces(client::Client& client) {
-  for (const char* name : {"default", "kube-system", "kube-public", "kube-node-lease"})
-    TRY(ensure(client, api::kNamespaces, "",
-               {{"apiVersion", "v1"}, {"kind", "Namespace"}, {"metadata", {{"name", name}}}}, keep));
+  for (const std::string name : {"default", "kube-system", "kube-public", "kube-node-lease"}) {
+    Json wanted = {{"apiVersion", "v1"}, {"kind", "Namespace"}, {"metadata", {{"name", name}}}};
+    if (name == "kube-system") wanted["metadata"]["annotations"][api::kAppArmorDefault] = "true";
+    TRY(ensure(client, api::kNamespaces, "", wanted, keep));
+  }
   return {};
 }
 

@@ -1,14 +1,29 @@
 #include "node/pods/confinement.h"
 
+#include "kube/api/apparmor.h"
 #include "kube/api/pod.h"
 
 namespace skerry::agent {
+namespace {
 
-std::string apparmor_profile(const Json& pod, const Json& container) {
+Json requested_apparmor_profile(const Json& pod, const Json& container) {
   Json profile = json::find(container, {"securityContext", "appArmorProfile"});
   const std::string key = std::string(api::kAppArmorAnnotation) + json::str(container, "name");
   if (profile.is_null()) profile = api::annotated_profile(json::str(pod, {"metadata", "annotations", key}));
   if (profile.is_null()) profile = json::find(pod, {"spec", "securityContext", "appArmorProfile"});
+  return profile;
+}
+
+}  // namespace
+
+bool gets_default_apparmor(const Json& pod, const Json& container, const Json& node) {
+  return requested_apparmor_profile(pod, container).is_null() &&
+         !json::boolean(container, {"securityContext", "privileged"}) &&
+         json::str(node, {"metadata", "annotations", api::kAppArmorDefault}) == "true";
+}
+
+std::string apparmor_profile(const Json& pod, const Json& container) {
+  const Json profile = requested_apparmor_profile(pod, container);
   if (json::str(profile, "type") != "RuntimeDefault") return json::str(profile, "localhostProfile");
   return json::boolean(container, {"securityContext", "privileged"}) ? "" : runtime::kDefaultAppArmorProfile;
 }

@@ -12,6 +12,8 @@ namespace skerry::agent {
 
 // The container's field, its annotation, or the pod's field; empty: unconfined.
 std::string apparmor_profile(const Json& pod, const Json& container);
+// Whether it names no profile, and its Node gives such containers the default.
+bool gets_default_apparmor(const Json& pod, const Json& container, const Json& node);
 std::optional<PodFailure> refuse_apparmor(const Json& pod, const runtime::Abilities& abilities);
 // May the files of that volume get the pod's SELinux label? Only those that the node made for this pod.
 bool may_relabel(const Json& pod, const std::string& volume);

@@ -11,6 +11,7 @@ TEST_CASE("AppArmor: the container's word goes before the pod's, and a node with
     std::string of_pod, of_container, want;
   } rows[] = {
       {"{}", "{}", ""},
+      {"{}", "{privileged: true}", ""},
       {"{appArmorProfile: {type: RuntimeDefault}}", "{}", "skerry-default"},
       {"{appArmorProfile: {type: RuntimeDefault}}", "{privileged: true}", ""},
       {"{appArmorProfile: {type: RuntimeDefault}}", "{appArmorProfile: {type: Unconfined}}", ""},
@@ -24,6 +25,9 @@ TEST_CASE("AppArmor: the container's word goes before the pod's, and a node with
     CHECK(apparmor_profile(pod, pod["spec"]["containers"][0]) == row.want);
     CHECK(refuse_apparmor(pod, {}).has_value() == !row.want.empty());
     CHECK_FALSE(refuse_apparmor(pod, armored));
+    const Json node = *json::parse_yaml("metadata: {annotations: {skerry.io/apparmor-default: 'true'}}");
+    CHECK(gets_default_apparmor(pod, pod["spec"]["containers"][0], node) == (&row == rows));
+    CHECK_FALSE(gets_default_apparmor(pod, pod["spec"]["containers"][0], Json()));
   }
 }
 

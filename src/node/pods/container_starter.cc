@@ -10,6 +10,7 @@
 
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
+#include "lib/os/tools.h"
 #include "node/common/files.h"
 #include "node/images/image_volumes.h"
 #include "node/pods/confinement.h"
@@ -18,6 +19,7 @@
 #include "node/pods/machine_config.h"
 #include "node/pods/pod_setup.h"
 #include "node/pods/pull_failure.h"
+#include "node/runtime/security_modules.h"
 #include "node/runtime/url_image.h"
 #include "node/volumes/silence.h"
 #include "node/volumes/uses.h"
@@ -161,6 +163,19 @@ void report_start_failure(PodSync& sync, const std::string& name, const char* re
   sync.requeue_after(seconds(10));
 }
 
+// Like containerd, it does without if the host has no parser. A host that is itself a container may refuse the profile.
+void add_default_apparmor(const PodSync& sync, const Json& container, runtime::ContainerConfig& config) {
+  if (!runtime::has_apparmor() || !os::has_tool("apparmor_parser")) return;
+  const api::ObjectPtr node = sync.deps.mirror.source(api::kNodes).get(sync.deps.options.node_name);
+  if (!node || !gets_default_apparmor(sync.pod, container, node->json())) return;
+  const Status loaded =
+      runtime::need_apparmor_profile(runtime::kDefaultAppArmorProfile, sync.deps.volumes.pod_directory(sync.uid()));
+  if (loaded) config.apparmor_profile = runtime::kDefaultAppArmorProfile;
+  else
+    sync.record_event("Warning", "AppArmor",
+                      "The container runs without the default profile: " + loaded.error().message, config.name);
+}
+
 }  // namespace
 
 ContainerStarter::ContainerStarter(const PodDependencies& deps, NetworkGate& network, ImageRepair& image_repair,
@@ -287,6 +302,7 @@ Result<runtime::ContainerConfig> ContainerStarter::configure(const PodSync& sync
   if (const int64_t round = round_of(sync.model, sync.seen)) config.labels[kRoundLabel] = std::to_string(round);
   TRY(mount_managed_files(sync.deps.volumes.pod_directory(sync.uid()), inputs, config));
   TRY(adapt_to_form(sync, inputs, config));
+  if (form == runtime::ContainerForm::kContainer) add_default_apparmor(sync, attempt.container, config);
   return config;
 }
 

@@ -18,6 +18,7 @@ namespace skerry::runtime {
 namespace {
 
 // Everything but mounting, changing the kernel through /proc and /sys, and reaching processes that are no containers.
+// Some kernels stack another label on the processes of `kubectl exec`.
 constexpr const char* kAppArmorRules = R"( flags=(attach_disconnected,mediate_deleted) {
   capability,
   file,
@@ -26,8 +27,10 @@ constexpr const char* kAppArmorRules = R"( flags=(attach_disconnected,mediate_de
   umount,
   signal (receive),
   signal (send) peer=@{profile_name},
+  signal (send) peer=@{profile_name}//&*,
   ptrace (readby,tracedby),
   ptrace (read,trace) peer=@{profile_name},
+  ptrace (read,trace) peer=@{profile_name}//&*,
   deny mount,
   deny /proc/{kcore,sysrq-trigger} rw,
   deny /proc/{acpi,bus,fs,irq,scsi}/** w,

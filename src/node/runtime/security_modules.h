@@ -1,4 +1,4 @@
-// AppArmor and SELinux, for the containers that ask for them. Nothing of this runs for any other.
+// AppArmor and SELinux, for the containers that get a profile or a label.
 #pragma once
 
 #include <string>
