@@ -67,7 +67,8 @@ Args with_local_server(Args args) {
   Options options(all_options());
   options.forgive_files();
   (void)options.load({}, process_environment());
-  const Layout layout = layout_of(options);
+  Layout layout = layout_of(options);
+  layout.run_dir = absolute_folder(options.text("run-dir"));  // A node runs as root, whoever owns its data directory.
   *flag = "--server=unix://" + (::geteuid() == 0 ? layout.api_socket() : layout.public_socket());
   return args;
 }

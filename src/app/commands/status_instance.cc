@@ -8,6 +8,7 @@
 #include <map>
 #include <utility>
 
+#include "app/config/layout_settings.h"
 #include "app/config/salvage.h"
 #include "app/config/settings.h"
 #include "delivery/fleet/hub/identity.h"
@@ -127,6 +128,7 @@ StatusInstance node_or_server_instance(Service invocation) {
   instance.options.forgive_files();
   (void)instance.options.load(invocation.args, invocation.environment);  // salvage() has returned the same error
   if (!instance.accessible) return instance;
+  if (salvaged.complaint.empty()) instance.layout.run_dir = layout_of(instance.options).run_dir;
   if (!salvaged.complaint.empty()) {
     instance.config_errors.push_back(salvaged.complaint);
   } else if (!invocation.command.empty()) {

@@ -12,4 +12,7 @@ Layout layout_of(const Options& options);
 // Also creates the directories. Returns BadRequest for an invalid instance name.
 Result<Layout> make_layout(const Options& options);
 
+// Whether this is an ordinary user who has a data directory, and cannot write to that directory of the system.
+bool is_replaced_by_data_dir(const Options& options, const std::string& system_directory);
+
 }  // namespace skerry::app

@@ -310,8 +310,9 @@ Result<PortRange> node_port_range(const Options& options) {
 }
 
 std::string kubeconfig_file(const Options& options) {
-  return options.given("write-kubeconfig") ? options.text("write-kubeconfig")
-                                           : default_kubeconfig(options.text("instance"));
+  if (options.given("write-kubeconfig")) return options.text("write-kubeconfig");
+  if (is_replaced_by_data_dir(options, "/etc/skerry")) return layout_of(options).data_dir + "/skerry.yaml";
+  return default_kubeconfig(options.text("instance"));
 }
 
 Result<int> kubeconfig_mode(const Options& options) {

@@ -1,5 +1,6 @@
 // `skerry server`: the control plane, and a node beside it.
 #include <linux/capability.h>
+#include <sys/prctl.h>
 
 #include <atomic>
 #include <utility>
@@ -277,6 +278,8 @@ bool ServerProcess::agree() {
 
 Result<Ending> serve_server(const Options& options) {
   os::protect_process();
+  // An ordinary user's commands find the server through /proc, and that user can read its keys anyway.
+  if (::geteuid() != 0) ::prctl(PR_SET_DUMPABLE, 1);
   // Files that are not root's, and ports below 1024. A node hands all that it has to privileged containers.
   if (options.flag("disable-agent") && options.text("api-address").empty())
     TRY(os::keep_capabilities({CAP_CHOWN, CAP_DAC_OVERRIDE, CAP_FOWNER, CAP_NET_BIND_SERVICE}));
