@@ -8,7 +8,7 @@ SLOW_PASSES := tree-pta tree-pre tree-vrp tree-bit-ccp tree-loop-optimize tree-l
                isolate-erroneous-paths-dereference store-merging optimize-strlen
 SMALL := -Oz -fno-omit-frame-pointer --param max-inline-insns-size=1 $(SLOW_PASSES:%=-fno-%) -Wno-maybe-uninitialized
 ifeq ($(V),release)
-$(call objects,$(filter-out $(FAST_SRCS) %_test.cc,$(SRC))): private CXXFLAGS += $(SMALL)
+$(call objects,$(filter-out $(FAST_SRCS) %_test.cc %_fuzz.cc,$(SRC))): private CXXFLAGS += $(SMALL)
 $(foreach f,$(MODULES),$(eval $(OBJ)/gen/unit/$(UNIT)/$f/small%.o: private CXXFLAGS += $(SMALL)))
 endif
 
@@ -18,7 +18,7 @@ endif
 COMMON_HEADERS := algorithm atomic chrono condition_variable deque functional map memory mutex optional random set span sstream \
                   string string_view thread unordered_map vector lib/json/value.h
 PCH := $(B)/pch
-QUICK := $(if $(CROSS),,$(if $(filter debug asan tsan,$(V)),src/% test/% gen/%,$(if $(filter release,$(V)),src/%_test.o gen/unit/$(UNIT)/tests/% test/%.o)))
+QUICK := $(if $(CROSS),,$(if $(filter debug asan tsan,$(V)),src/% test/% gen/%,$(if $(filter release,$(V)),src/%_test.o src/%_fuzz.o gen/unit/$(UNIT)/tests/% test/%.o)))
 $(OBJ)/test/bench/%.o: QUICK :=
 # A sanitized server spends most of its time in these modules, so they alone are optimised.
 ifneq ($(filter asan tsan,$(V)),)

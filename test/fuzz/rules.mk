@@ -8,15 +8,27 @@ fuzz_modules = $(call closure,$(call module_of,$1))
 fuzz: ## run each fuzz target for FUZZ_SECONDS (default 5), FUZZ_JOBS at once; FUZZ='json_*' selects
 	@$(MAKE) V=$(if $(filter fuzz,$(V)),fuzz,asan) fuzz-run
 
-ifneq ($(filter asan fuzz,$(V)),)
 FUZZ_SOURCES := $(filter src/%_fuzz.cc,$(FILES))
+fuzz_inputs = $(call objects,$1) $(call libs,$(call fuzz_modules,$1)) $(call http_libs,$(call fuzz_modules,$1))
+
+# CI has no sanitized libraries, so it links with the ones that it has. The result cannot run.
+.PHONY: fuzz-changed
+fuzz-changed: ## what CI runs: compile and link the fuzz targets that have changed, or whose headers have
+	@sources=$$($(PYTHON) test/lint/files.py fuzz); $(MAKE) skerry $$(for source in $$sources; do echo $(OBJ)/$$source.linked; done)
+define fuzz_link_rules
+$(OBJ)/$1.linked: $(call fuzz_inputs,$1)
+	$$(link) -Wl,--defsym=main=LLVMFuzzerTestOneInput && : >$$@
+endef
+$(foreach f,$(patsubst $(OBJ)/%.linked,%,$(filter %.linked,$(MAKECMDGOALS))),$(eval $(call fuzz_link_rules,$f)))
+
+ifneq ($(filter asan fuzz,$(V)),)
 FUZZ_SELECTED := $(shell set -f; for target in $(foreach f,$(FUZZ_SOURCES),$(call fuzz_target,$f)); do \
   for pattern in $(FUZZ); do if [[ $$target == $$pattern ]]; then echo $$target; fi; done; done)
 FUZZ_PROGRAMS := $(sort $(FUZZ_SELECTED:%=$(B)/fuzz_%))
 
 # One program for each target, because libFuzzer clears and scans all of a program's counters for every input.
 define fuzz_rules
-$(B)/fuzz_$(call fuzz_target,$1): $(call objects,$1) $(call libs,$(call fuzz_modules,$1)) $(call http_libs,$(call fuzz_modules,$1))
+$(B)/fuzz_$(call fuzz_target,$1): $(call fuzz_inputs,$1)
 	$$(link) -fsanitize=fuzzer
 endef
 $(foreach f,$(FUZZ_SOURCES),$(eval $(call fuzz_rules,$f)))

@@ -6,6 +6,7 @@
     files.py tidy-all       all files that clang-tidy has to check
     files.py recent         the C++ sources that were committed last, whatever is recorded
     files.py tidy-recent    the same among those that clang-tidy has to check
+    files.py fuzz           the fuzz targets that are changed or recent, or include such a header of their directory
     files.py record         records HEAD; only `make lint-record` should call this
 """
 import os
@@ -128,6 +129,13 @@ def committed_last(candidates: list[str]) -> list[str]:
     return [path for path in dict.fromkeys(paths) if path in candidates][:RECENT_FILES]
 
 
+def changed_fuzz_targets() -> list[str]:
+    inputs = {path: {path, *(str(Path(path).with_name(name)) for name in INCLUDE.findall(Path(path).read_text()))}
+              for path in sources() if path.endswith("_fuzz.cc")}
+    touched = {*changed(), *committed_last([path for paths in inputs.values() for path in paths])}
+    return [target for target, paths in inputs.items() if paths & touched]
+
+
 def record() -> None:
     if git("status", "--porcelain", "--", ".", f":!{PASSED}"):
         sys.exit("cannot record this commit, because the files that were linted differ from it: commit your changes first")
@@ -149,6 +157,8 @@ def main() -> None:
         print(*committed_last([path for path in sources() if path.endswith(".cc")]))
     elif command == ["tidy-recent"]:
         print(*committed_last(for_clang_tidy(None)))
+    elif command == ["fuzz"]:
+        print(*changed_fuzz_targets())
     elif command == ["record"]:
         record()
     else:
