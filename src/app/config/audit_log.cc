@@ -47,7 +47,8 @@ std::unique_ptr<audit::Outlet> webhook_outlet(const kubeconfig::RestConfig& conf
   audit::WebhookOptions webhook;
   webhook.url = config.server;
   webhook.client = kubeconfig::client_options(config);
-  webhook.client.proxy = http::own_or_outbound_proxy(config.proxy);
+  webhook.client.proxy = config.proxy;
+  webhook.client = http::outbound_options(std::move(webhook.client));
   webhook.client.user_agent = "skerry";
   webhook.credentials = [credentials = std::make_shared<kubeconfig::Credentials>(config, no_environment(),
                                                                                  clock)]() -> Result<http::Headers> {

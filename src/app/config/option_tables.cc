@@ -351,6 +351,9 @@ const std::vector<Option> kNode = {
      "Off-peak window that image pulls wait for, in cron syntax, such as `TZ=Europe/Berlin * 1-5 * * *`", "CRON"},
     {"uplink-status-waits", 0, kBool, "false", "Node",
      "Make events and the status of running pods wait for uplink-hours and uplink-budget too"},
+    {"uplink-counts-calls", 0, kBool, "true", "Node",
+     "Count Sources, alerts and other HTTP calls against uplink-budget (off by default for a budget that was in use "
+     "before this setting existed)"},
     {"max-pods", 0, kInt, "110", "Node", "Maximum number of pods on the node"},
     {"system-reserved", 0, kList, "", "Node",
      "Amount of cpu, memory or ephemeral-storage to reserve for the host, such as memory=128Mi", "NAME=AMOUNT"},

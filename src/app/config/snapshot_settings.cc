@@ -87,7 +87,9 @@ Result<std::unique_ptr<backup::Bucket>> open_bucket(const Options& options, cons
     bucket.client.tls.ca_pem = *authority;
   }
   bucket.client.tls.insecure = options.flag("s3-skip-ssl-verify");
-  bucket.client.proxy = http::own_or_outbound_proxy(options.text("s3-proxy"));
+  bucket.client.proxy = options.text("s3-proxy");
+  bucket.client = http::download_options(std::move(bucket.client));
+  bucket.client.retries = false;  // Bucket signs each attempt, and also retries S3's own errors.
   bucket.patience = std::chrono::ceil<seconds>(options.duration("s3-timeout"));
   bucket.passphrases = bucket_passphrases(options);
   return std::make_unique<backup::Bucket>(std::move(bucket), clock);

@@ -17,6 +17,7 @@
 #include "kube/api/replication.h"
 #include "lib/base/ip_families.h"
 #include "lib/base/strings.h"
+#include "lib/http/outbound.h"
 #include "lib/os/files.h"
 #include "net/podnet/links.h"
 #include "node/runtime/local_runtime.h"
@@ -50,6 +51,8 @@ Result<agent::AgentOptions> node_agent_options(const Options& options, const Lay
   if (agent::UplinkTerms terms = TRY(uplink_terms(options)); terms.budget || terms.hours) {
     o.uplink_account = open_uplink_account(std::move(terms), layout, clock, config.wire_bytes);
     o.uplink_allowance = UplinkAllowance(o.uplink_account);
+    if (o.uplink_account->terms().budget && budget_counts_calls(options, layout))
+      http::set_uplink_meter(o.uplink_account);
   }
   o.max_pods = options.number("max-pods");
   TRY(take_resource_settings(options, o));

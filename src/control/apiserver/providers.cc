@@ -57,7 +57,7 @@ std::string key_hint(const auth::Jwt& token, const std::vector<auth::JwtKey>* ke
 
 struct Providers::Provider {
   Provider(auth::JwtAuthenticator a)
-      : who(std::move(a)), client({.tls = {.ca_pem = who.ca_pem()}, .proxy = http::kOutboundProxy}) {}
+      : who(std::move(a)), client(http::outbound_options({.tls = {.ca_pem = who.ca_pem()}})) {}
 
   Result<std::vector<auth::JwtKey>> fetch() {
     const Json about = TRY(get_json(client, who.discovery_url()));

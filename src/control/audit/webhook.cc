@@ -2,6 +2,8 @@
 
 #include <memory>
 
+#include "lib/http/retry_after.h"
+
 namespace skerry::audit {
 namespace {
 
@@ -24,7 +26,8 @@ Status post_events(http::Client& client, const WebhookOptions& options, std::spa
   const http::ClientResponse response = TRY(client.send(request));
   if (response.status >= 200 && response.status < 300) return {};
   const std::string told = options.url + " answers " + std::to_string(response.status);
-  if (response.status == 429 || response.status >= 500) return Error(Reason::kServiceUnavailable, told);
+  if (response.status == 429 || response.status >= 500)
+    return http::with_retry_after({Reason::kServiceUnavailable, told}, response.headers);
   return internal_error(told);
 }
 

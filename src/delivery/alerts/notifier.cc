@@ -7,6 +7,8 @@
 #include "delivery/fleet/protocol/report.h"
 #include "delivery/fleet/replication/secret_data.h"
 #include "lib/base/log.h"
+#include "lib/http/outbound.h"
+#include "lib/http/retry_after.h"
 
 namespace skerry::alerts {
 namespace {
@@ -38,8 +40,15 @@ Status post_body(http::Client& http, const Endpoint& endpoint, milliseconds time
     return Error(response.error().reason, without_text(message, endpoint.client.proxy, "the proxy"));
   }
   if (response->status / 100 == 2) return {};
-  return Error(Reason::kServiceUnavailable,
-               endpoint.origin + " answered with HTTP status " + std::to_string(response->status));
+  Error error(Reason::kServiceUnavailable,
+              endpoint.origin + " answered with HTTP status " + std::to_string(response->status));
+  error.code = response->status;
+  return http::with_retry_after(std::move(error), response->headers);
+}
+
+// Without TLS, a status may be the proxy's own.
+bool may_be_fault_of_route(const Error& error, const Endpoint& endpoint) {
+  return error.code == 0 || (!endpoint.url.starts_with("https:") && (error.code == 403 || error.code >= 500));
 }
 
 std::string selector_warning(const api::LabelSelector& selector, const client::Cache& sites) {
@@ -97,6 +106,7 @@ Result<milliseconds> Notifier::notify(const api::Object& receiver, const std::sh
   if (has_new_spec) {
     backoff_.reset();
     retry_at_ = {};
+    bypasses_proxy_ = false;
     failure_.clear();
   }
   if (std::exchange(firing_, firing) != firing || has_new_spec) {
@@ -107,7 +117,8 @@ Result<milliseconds> Notifier::notify(const api::Object& receiver, const std::sh
   const Endpoint endpoint = TRY(read_endpoint(object));
   if (clock_.mono() >= retry_at_) {
     if (const Status sent = send_due(settings, endpoint); !sent) {
-      retry_at_ = clock_.mono() + backoff_.next();
+      retry_at_ = clock_.mono() + std::max<milliseconds>(backoff_.next(), seconds(sent.error().retry_after_s));
+      if (may_be_fault_of_route(sent.error(), endpoint)) bypasses_proxy_ = !bypasses_proxy_;
       const MutexLock lock(mutex_);
       if (!stopped_) failure_ = sent.error().message;
       ++report_.failures;
@@ -134,7 +145,9 @@ Result<Endpoint> Notifier::read_endpoint(const Json& receiver) {
 Status Notifier::send_due(const ReceiverSettings& settings, const Endpoint& endpoint) {
   const std::vector<LabelMap> due = dispatcher_->due(clock_.now());
   if (due.empty()) return {};
-  const auto http = std::make_shared<http::Client>(endpoint.client);
+  http::ClientOptions options = http::outbound_options(endpoint.client);
+  if (bypasses_proxy_) options.proxy = endpoint.client.proxy;
+  const auto http = std::make_shared<http::Client>(std::move(options));
   {
     const MutexLock lock(mutex_);
     if (stopped_) return {};

@@ -61,6 +61,8 @@ class Notifier {
   int64_t generation_ = 0;
   Backoff backoff_{seconds(1), seconds(60)};
   MonoTime retry_at_{};
+  // Failures alternate between the routes, because receivers of release 7a9bd3d9 needed no entry in NO_PROXY.
+  bool bypasses_proxy_ = false;
   std::string failure_;  // of the last attempt
   std::string warning_;
   api::ObjectPtr secret_;  // as it was last read

@@ -174,7 +174,7 @@ Result<http::ClientResponse> Providers::send(const std::string& ns, http::Client
     return invalid(in_quotes(host) + " is not a valid host name or address");
   request.url = scheme + url.host_header() + url.target;
   if (!url.user_info.empty()) request.headers.set("Authorization", "Basic " + base64_encode(url.user_info));
-  http::ClientOptions options;
+  http::ClientOptions options = http::outbound_options();
   options.tls.insecure = insecure;
 
   const Absence away;
@@ -182,20 +182,18 @@ Result<http::ClientResponse> Providers::send(const std::string& ns, http::Client
   http::GuardedClient::Guard guard{
       [&](const IpAddress& address) { return rule.may_connect(host, address); },
       [&] { return stopped_ ? Error(Reason::kServiceUnavailable, "the server is stopping") : Status(); }};
-  const auto already_checked = [](const IpAddress&) { return Status(); };
   if (const api::ObjectPtr service = TRY(rule.service_named(host))) {
     const api::Meta& meta = service->meta();
     request.url = scheme + TRY(context_.pod_behind(meta.ns, meta.name, std::to_string(url.port))) + url.target;
     if (!request.headers.has("Host")) request.headers.set("Host", url.host_header());
     options.tls.server_name = host;
-    guard.may_connect = already_checked;
+    options.proxy.clear();
+    guard.may_connect = [](const IpAddress&) { return Status(); };
   } else if (!rule.lists_any_host() && !IpAddress::parse(host)) {  // spares the wait for a name server
     return invalid(in_quotes(host) +
                    " is not a Service of this cluster, and not in the namespace's annotation skerry.io/analysis-hosts");
-  } else if (!TRY(http::select_proxy(http::kOutboundProxy, request.url)).empty()) {
-    TRY(http::check_proxied_host(host, guard.may_connect));
-    options.proxy = http::kOutboundProxy;
-    guard.may_connect = already_checked;
+  } else {
+    TRY(http::check_route(host, request.url, options, guard));
   }
   return http::GuardedClient().send(options, request, guard, nullptr, nullptr);
 }

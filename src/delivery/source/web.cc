@@ -54,9 +54,7 @@ Status WebAnswer::ok() const {
   if (status == 401 || status == 403)
     return Error(Reason::kUnauthorized, said + ": credentials are missing or not accepted");
   if (status == 404 || status == 410) return Error(Reason::kNotFound, said + ": not found");
-  Error error(Reason::kServiceUnavailable, said);
-  error.retry_after_s = static_cast<int>(std::min(http::retry_after(headers), seconds(3600)).count());
-  return error;
+  return http::with_retry_after({Reason::kServiceUnavailable, said}, headers);
 }
 
 std::string Web::authorization() const {
@@ -81,7 +79,8 @@ Result<http::ClientResponse> Web::exchange(http::ClientRequest request, http::Cl
   for (const auto& [name, value] : request.headers)
     if (has_control_characters(value))
       return Error(Reason::kBadRequest, "the header " + name + " would have control characters");
-  http::ClientOptions options{.tls = TRY(with_tls_of_job(job_, std::move(tls), anonymous))};
+  http::ClientOptions options = http::outbound_options();
+  options.tls = TRY(with_tls_of_job(job_, std::move(tls), anonymous));
   http::GuardedClient::Guard guard{[&](const IpAddress& address) { return job_.may_connect(url->host, address); },
                                    [&] { return job_.may_go_on(); }};
   if (const std::string named = job_.credential("proxy"); !named.empty()) {
@@ -98,10 +97,9 @@ Result<http::ClientResponse> Web::exchange(http::ClientRequest request, http::Cl
     request.headers.set("Host", url->authority());
     options.tls.server_name = url->host;
     request.url = url->scheme + "://" + url_host(address) + ":" + url->port_or_default() + url->path + url->query;
-  } else if (!TRY(http::select_proxy(http::kOutboundProxy, request.url)).empty()) {
-    TRY(http::check_proxied_host(url->host, guard.may_connect));
-    options.proxy = http::kOutboundProxy;
-    guard.may_connect = [](const IpAddress&) { return Status(); };
+    options.proxy.clear();
+  } else {
+    TRY(http::check_route(url->host, request.url, options, guard));
   }
   auto sent = client_.send(options, request, guard, on_head, on_chunk);
   if (sent) return sent;

@@ -4,6 +4,7 @@
 
 #include "lib/base/http_reason.h"
 #include "lib/base/strings.h"
+#include "lib/http/retry_after.h"
 #include "lib/json/extent.h"
 
 namespace skerry::client {
@@ -46,8 +47,8 @@ Error error_of_answer(const http::ClientResponse& response, std::string_view bod
               "the server answered " + std::to_string(response.status) + (text.empty() ? "" : ": " + text));
     e.code = response.status;
   }
-  if (auto after = parse_int(response.headers.get("Retry-After")); after && *after > 0 && e.retry_after_s == 0)
-    e.retry_after_s = static_cast<int>(std::min<int64_t>(*after, 300));
+  if (e.retry_after_s == 0)
+    e.retry_after_s = static_cast<int>(std::min(http::retry_after(response.headers), seconds(300)).count());
   return e;
 }
 

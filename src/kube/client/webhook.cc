@@ -126,7 +126,7 @@ std::shared_ptr<http::Client> WebhookClient::client_for(const std::string& ca_pe
   http::ClientOptions options;
   options.tls.ca_pem = ca_pem;
   options.tls.server_name = server_name;
-  if (server_name.empty()) options.proxy = http::kOutboundProxy;  // a webhook by URL, not a Service
+  if (server_name.empty()) options = http::outbound_options(std::move(options));  // a webhook by URL, not a Service
   options.user_agent = "kube-apiserver-admission";
   slot.client = std::make_shared<http::Client>(std::move(options));
   if (clients->stopped) slot.client->stop();

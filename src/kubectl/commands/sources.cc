@@ -151,7 +151,7 @@ Status list_folder(const std::string& folder, bool recursive, int depth, std::ve
 }
 
 Result<std::string> fetch_url(const std::string& url) {
-  http::Client client({.proxy = http::kOutboundProxy});
+  http::Client client(http::outbound_options());
   http::ClientRequest request{.url = url};
   request.follow_redirects = true;
   request.max_body_bytes = kMaxFile;

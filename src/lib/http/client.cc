@@ -9,6 +9,7 @@
 #include "lib/http/curl_request.h"
 #include "lib/http/outbound.h"
 #include "lib/http/redirects.h"
+#include "lib/http/retries.h"
 
 namespace skerry::http {
 
@@ -31,6 +32,8 @@ struct Client::Impl {
 
   Result<ClientResponse> send_once(const ClientRequest& request, const OnHead& on_head, const OnChunk& on_chunk,
                                    bool& has_other_route);
+  Result<ClientResponse> send_by_any_route(const ClientRequest& request, const OnHead& on_head,
+                                           const OnChunk& on_chunk);
   Result<ClientResponse> send_hop_by_hop(ClientRequest request, const OnHead& on_head, const OnChunk& on_chunk);
   std::shared_ptr<const ClientOptions> get_options() {
     std::lock_guard l(mutex);
@@ -72,12 +75,20 @@ void Client::forget_connections() {
 Result<ClientResponse> Client::send(const ClientRequest& request) { return send(request, nullptr, nullptr); }
 
 Result<ClientResponse> Client::send(const ClientRequest& request, const OnHead& on_head, const OnChunk& on_chunk) {
-  if (request.follow_redirects && is_automatic_proxy(impl_->get_options()->proxy))
-    return impl_->send_hop_by_hop(request, on_head, on_chunk);
+  if (!impl_->get_options()->retries) return impl_->send_by_any_route(request, on_head, on_chunk);
+  return send_with_retries(request, on_head, on_chunk, std::bind_front(&Impl::send_by_any_route, impl_.get()), [this] {
+    return impl_->stopped ? Error(Reason::kServiceUnavailable, "the request was cancelled") : Status();
+  });
+}
+
+Result<ClientResponse> Client::Impl::send_by_any_route(const ClientRequest& request, const OnHead& on_head,
+                                                       const OnChunk& on_chunk) {
+  if (request.follow_redirects && is_automatic_proxy(get_options()->proxy))
+    return send_hop_by_hop(request, on_head, on_chunk);
   bool has_other_route = false;
-  auto first = impl_->send_once(request, on_head, on_chunk, has_other_route);
+  auto first = send_once(request, on_head, on_chunk, has_other_route);
   if (!has_other_route) return first;
-  auto second = impl_->send_once(request, on_head, on_chunk, has_other_route);
+  auto second = send_once(request, on_head, on_chunk, has_other_route);
   if (!second) second.error().message += "; before that: " + first.error().message;
   return second;
 }

@@ -51,6 +51,8 @@ struct ClientOptions {
   bool http2 = false;  // where the server offers it
   size_t max_idle_connections = 8;
   std::chrono::seconds keep_alive{60};  // of silence, until the kernel asks whether the other end is still there
+  // For Client and GuardedClient. See outbound_options().
+  bool retries = false, is_metered = false;
 };
 
 // Thread-safe; blocks. Connections are kept and reused. An Error means no complete response came (ServiceUnavailable:

@@ -60,6 +60,7 @@ CurlRequest::CurlRequest(CURL* handle, const ClientOptions& options, const Clien
                          Client::OnHead on_head, Client::OnChunk on_chunk)
     : handle_(handle), request_(request), on_head_(std::move(on_head)), on_chunk_(std::move(on_chunk)) {
   curl_easy_reset(handle);
+  is_metered_ = options.is_metered;
   auto set = [&](CURLoption option, auto value) { curl_easy_setopt(handle, option, value); };
   // Connections are kept, so names are seldom asked for; then it matters where they lead now.
   set(CURLOPT_DNS_CACHE_TIMEOUT, 0L);
@@ -295,8 +296,25 @@ std::string CurlRequest::known_words(CURLcode code) const {
   return error_[0] ? error_ : curl_easy_strerror(code);
 }
 
+void CurlRequest::count_traffic() const {
+  constexpr long kTlsHandshakeBytes = 7000;  // An estimate, with a chain of two certificates.
+  long sent = 0, head = 0, connections = 0;
+  curl_off_t uploaded = 0, downloaded = 0;
+  const char* peer = nullptr;
+  curl_easy_getinfo(handle_, CURLINFO_REQUEST_SIZE, &sent);
+  curl_easy_getinfo(handle_, CURLINFO_SIZE_UPLOAD_T, &uploaded);
+  curl_easy_getinfo(handle_, CURLINFO_HEADER_SIZE, &head);
+  curl_easy_getinfo(handle_, CURLINFO_SIZE_DOWNLOAD_T, &downloaded);
+  curl_easy_getinfo(handle_, CURLINFO_PRIMARY_IP, &peer);
+  if (request_.url.starts_with("https:")) curl_easy_getinfo(handle_, CURLINFO_NUM_CONNECTS, &connections);
+  if (sent == 0 || peer == nullptr) return;
+  const curl_off_t bytes = std::max<curl_off_t>(sent, uploaded) + head + downloaded + connections * kTlsHandshakeBytes;
+  count_uplink_traffic(proxy_.empty() ? peer : "", static_cast<uint64_t>(bytes));
+}
+
 Result<ClientResponse> CurlRequest::result(CURLcode code) {
   TRY(unusable_proxy_);
+  if (is_metered_) count_traffic();
   if (code == CURLE_OK) received_ = check_complete();
   const bool complete = code == CURLE_OK && received_ && head_done();
   long tunnel_status = 0;

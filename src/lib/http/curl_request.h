@@ -45,6 +45,7 @@ class CurlRequest {
   Status decode(std::string_view bytes);
   Status deliver(std::string_view bytes);
   Status check_complete() const;
+  void count_traffic() const;
   std::string known_words(CURLcode code) const;
 
   CURL* const handle_;
@@ -56,7 +57,7 @@ class CurlRequest {
   Detour detour_;
   std::string proxy_option_, proxy_;  // ClientOptions::proxy, and the proxy that it selects for this request
   Status unusable_proxy_;
-  bool has_other_route_ = false;
+  bool has_other_route_ = false, is_metered_ = false;
   ClientResponse response_;
   std::optional<GzipDecoder> decoder_;  // from the first byte of a compressed body on
   Status received_;                     // why the body was refused

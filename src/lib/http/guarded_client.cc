@@ -4,6 +4,7 @@
 #include <netinet/in.h>
 
 #include "lib/http/curl_request.h"
+#include "lib/http/retries.h"
 
 namespace skerry::http {
 
@@ -53,6 +54,14 @@ IpAddress ip_of(const sockaddr& address) {
 Result<ClientResponse> GuardedClient::send(const ClientOptions& options, const ClientRequest& request,
                                            const Guard& guard, const Client::OnHead& on_head,
                                            const Client::OnChunk& on_chunk) {
+  const SendOnce once = std::bind_front(&GuardedClient::send_once, this, std::cref(options), std::cref(guard));
+  return options.retries ? send_with_retries(request, on_head, on_chunk, once, guard.may_go_on)
+                         : once(request, on_head, on_chunk);
+}
+
+Result<ClientResponse> GuardedClient::send_once(const ClientOptions& options, const Guard& guard,
+                                                const ClientRequest& request, const Client::OnHead& on_head,
+                                                const Client::OnChunk& on_chunk) {
   init_curl();
   if (!handle_) handle_ = CurlHandle(curl_easy_init());
   CURL* handle = handle_.get();

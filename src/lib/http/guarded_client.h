@@ -22,6 +22,9 @@ class GuardedClient {
                               const Client::OnHead& on_head, const Client::OnChunk& on_chunk);
 
  private:
+  Result<ClientResponse> send_once(const ClientOptions& options, const Guard& guard, const ClientRequest& request,
+                                   const Client::OnHead& on_head, const Client::OnChunk& on_chunk);
+
   std::shared_ptr<void> handle_;
 };
 

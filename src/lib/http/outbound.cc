@@ -31,6 +31,7 @@ struct OutboundState {
   std::mutex mutex;  // guards all below
   ProxyRules rules = environment;
   std::string cluster_no_proxy;
+  std::weak_ptr<UplinkAllowance::Keeper> meter;
   std::map<std::string, std::optional<ServerRoute>> server_routes;  // by server_key(); none: not decided yet
 };
 
@@ -63,6 +64,35 @@ bool server_uses_proxy(const Url& url) {
 }
 
 }  // namespace
+
+ClientOptions download_options(ClientOptions options) {
+  if (options.proxy.empty()) options.proxy = kOutboundProxy;
+  options.retries = true;
+  return options;
+}
+
+ClientOptions outbound_options(ClientOptions options) {
+  options.is_metered = true;
+  return download_options(std::move(options));
+}
+
+void set_uplink_meter(std::weak_ptr<UplinkAllowance::Keeper> meter) {
+  OutboundState& state = outbound_state();
+  const std::lock_guard lock(state.mutex);
+  state.meter = std::move(meter);
+}
+
+void count_uplink_traffic(const std::string& peer, uint64_t bytes) {
+  OutboundState& state = outbound_state();
+  std::unique_lock lock(state.mutex);
+  const auto meter = state.meter.lock();
+  if (!meter) return;
+  const auto address = IpAddress::parse(peer);
+  if (address && matches_no_proxy(state.cluster_no_proxy, Url::parse("http://" + url_host(peer)).value_or(Url())))
+    return;
+  lock.unlock();
+  if (!address || locate_host({*address}) != HostLocation::kOnLink) meter->count(bytes);
+}
 
 void set_proxy_settings(const ProxyRules& settings) {
   OutboundState& state = outbound_state();

@@ -1,4 +1,5 @@
-// The forward proxy of this process. Like the environment that it comes from, it is process-wide. Thread-safe.
+// What all calls out of the cluster share: the forward proxy, retries and the uplink budget. Like the environment that
+// the proxy comes from, the settings are process-wide. Thread-safe.
 //
 // A client connects directly unless it opts in, so probes, peers, nodes and Services never use the proxy. It opts in by
 // setting ClientOptions::proxy to kOutboundProxy or kImagePullProxy, which select a proxy for each URL and redirect.
@@ -9,6 +10,8 @@
 #include <vector>
 
 #include "lib/base/result.h"
+#include "lib/base/uplink_allowance.h"
+#include "lib/http/client.h"
 #include "lib/http/proxy_rules.h"
 
 namespace skerry::http {
@@ -17,8 +20,17 @@ inline constexpr char kOutboundProxy[] = "<outbound>";
 inline constexpr char kImagePullProxy[] = "<image pull>";  // CONTAINERD_HTTP_PROXY and so on take precedence
 
 inline bool is_automatic_proxy(const std::string& proxy) { return proxy == kOutboundProxy || proxy == kImagePullProxy; }
-// For a feature that has a proxy setting of its own.
-inline std::string own_or_outbound_proxy(const std::string& own) { return own.empty() ? kOutboundProxy : own; }
+
+// The options of a client that leaves the cluster. It uses the forward proxy unless it names its own, repeats a request
+// after a short Retry-After (retries.h), and counts its traffic against the uplink budget. Like every client, it trusts
+// the host's CAs unless it names its own, and has the timeouts of ClientRequest.
+ClientOptions outbound_options(ClientOptions options = {});
+// The same for a download that counts its own bytes, because it pauses when the budget is used up.
+ClientOptions download_options(ClientOptions options = {});
+
+void set_uplink_meter(std::weak_ptr<UplinkAllowance::Keeper> meter);
+// `peer` is the IP address that was connected to, or empty for a proxy. The LAN and the cluster are not counted.
+void count_uplink_traffic(const std::string& peer, uint64_t bytes);
 
 // Fields that are not empty replace those of the environment.
 void set_proxy_settings(const ProxyRules& settings);

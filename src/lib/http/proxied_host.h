@@ -3,6 +3,7 @@
 
 #include "lib/http/guarded_client.h"
 #include "lib/http/host_location.h"
+#include "lib/http/outbound.h"
 
 namespace skerry::http {
 
@@ -15,6 +16,18 @@ inline Status check_proxied_host(const std::string& host, const std::function<St
   const std::vector<IpAddress> addresses = addresses_of_host(host);
   for (const IpAddress& address : addresses) TRY(may_connect(address));
   return addresses.empty() ? by_name : Status();
+}
+
+// Settles the route of a request to `host`. If it is through a proxy, the host is checked now, and the proxy never.
+inline Status check_route(const std::string& host, const std::string& url, ClientOptions& options,
+                          GuardedClient::Guard& guard) {
+  if (TRY(select_proxy(options.proxy, url)).empty()) {
+    options.proxy.clear();
+    return {};
+  }
+  TRY(check_proxied_host(host, guard.may_connect));
+  guard.may_connect = [](const IpAddress&) { return Status(); };
+  return {};
 }
 
 }  // namespace skerry::http

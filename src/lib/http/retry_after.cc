@@ -25,4 +25,9 @@ seconds retry_after(const Headers& headers) {
   return std::clamp<seconds>(delay, seconds(0), std::chrono::days(7));
 }
 
+Error with_retry_after(Error error, const Headers& headers) {
+  error.retry_after_s = static_cast<int>(std::min(retry_after(headers), seconds(3600)).count());
+  return error;
+}
+
 }  // namespace skerry::http

@@ -73,7 +73,8 @@ void Outlet::hand_over(std::span<const Bytes> batch) {
     LOG_WARN("audit", options_.name << ": " << batch.size() << " events " << (again ? "wait" : "are lost") << ": "
                                     << done.error().message);
     std::unique_lock lock(mutex_);
-    if (again && !changed_.wait_for(lock, pause.next(), [&] { return stopping_; })) continue;
+    const auto delay = std::max<milliseconds>(pause.next(), seconds(done.error().retry_after_s));
+    if (again && !changed_.wait_for(lock, delay, [&] { return stopping_; })) continue;
     lost_ += batch.size();
     if (!again) return;
     lost_ += queue_.size();  // a stop does not wait for what cannot be reached

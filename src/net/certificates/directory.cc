@@ -10,8 +10,8 @@ namespace {
 constexpr std::chrono::hours kToldTimeHolds{24};
 
 http::ClientOptions options_for(const IssuerSettings& settings) {
-  http::ClientOptions options;
-  options.proxy = http::own_or_outbound_proxy(settings.proxy);
+  http::ClientOptions options = http::outbound_options({.proxy = settings.proxy});
+  options.retries = false;  // Each request needs a new nonce, so Acme follows Retry-After itself.
   return options;
 }
 

@@ -19,7 +19,8 @@ RegistryClient::RegistryClient(const RegistryEndpoint& endpoint, const RegistryA
                                Pace* pace, bool urgent, std::string proxy)
     : pace_(pace),
       urgent_(urgent),
-      client_({.tls = std::move(tls), .proxy = std::move(proxy)}),
+      client_(proxy.empty() ? http::ClientOptions{.tls = std::move(tls)}
+                            : http::download_options({.tls = std::move(tls), .proxy = std::move(proxy)})),
       repository_(endpoint, {auth.username, auth.password, auth.identity_token, auth.registry_token}, transport()) {
   if (pace_) pace_->enter(client_);
 }

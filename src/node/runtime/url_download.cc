@@ -47,7 +47,8 @@ Result<http::ClientResponse> send_to_checked_address(const http::ClientRequest& 
   if (!url) return Error(Reason::kBadRequest, "the server redirects to something that is not an HTTP URL");
   const bool is_configured =
       options.configs.contains(url->authority()) || options.plain_http.contains(url->authority());
-  http::ClientOptions client_options{.tls = TRY(tls_for_url(options, *url)), .proxy = http::kImagePullProxy};
+  http::ClientOptions client_options = http::download_options({.proxy = http::kImagePullProxy});
+  client_options.tls = TRY(tls_for_url(options, *url));
   // A proxy is the administrator's choice and resolves names itself, so only a literal address can be checked then.
   const bool has_proxy = !TRY(http::select_proxy(http::kImagePullProxy, request.url)).empty();
   if (!has_proxy) client_options.proxy.clear();

@@ -104,7 +104,7 @@ Releases::Releases(std::string place, std::string signers, UplinkAllowance allow
     : place_(std::move(place)),
       signers_(std::move(signers)),
       allowance_(std::move(allowance)),
-      http_({.proxy = http::kOutboundProxy}) {
+      http_(http::download_options()) {
   if (place_.starts_with("file://")) place_.erase(0, 7);
   while (place_.size() > 1 && place_.back() == '/') place_.pop_back();
 }

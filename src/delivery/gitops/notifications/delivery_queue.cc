@@ -48,7 +48,9 @@ Result<client::Outcome> DeliveryQueue::reconcile(const client::Key& key) {
                        context_.clock.mono() < delivery->deadline;
   if (!sent && (!retries || delivery->backoff.failures() == 0))
     report(*delivery, sent.error().message + (retries ? " (will retry)" : ""));
-  if (retries) delivery->retry_at = context_.clock.mono() + delivery->backoff.next();
+  if (retries)
+    delivery->retry_at =
+        context_.clock.mono() + std::max<milliseconds>(delivery->backoff.next(), seconds(sent.error().retry_after_s));
   else remove(delivery);
   return client::Outcome{milliseconds(1)};
 }

@@ -9,6 +9,7 @@
 #include "lib/http/guarded_client.h"
 #include "lib/http/outbound.h"
 #include "lib/http/proxied_host.h"
+#include "lib/http/retry_after.h"
 
 namespace skerry::gitops::notifications {
 namespace {
@@ -37,8 +38,7 @@ Result<http::ClientResponse> send_guarded(client::AddOnContext& context, const P
   http::GuardedClient::Guard guard{
       [&](const IpAddress& address) { return rules.may_connect(host, address); },
       [&] { return stopped ? Error(Reason::kServiceUnavailable, "the server is stopping") : Status(); }};
-  const auto is_checked = [](const IpAddress&) { return Status(); };
-  http::ClientOptions options = provider.client;
+  http::ClientOptions options = http::outbound_options(provider.client);
   request.url = scheme + url.host_header() + url.target;
   if (const api::ObjectPtr service = TRY(rules.service_named(as_service_name(host, provider.ns)))) {
     const api::Meta& meta = service->meta();
@@ -46,11 +46,9 @@ Result<http::ClientResponse> send_guarded(client::AddOnContext& context, const P
     request.headers.set("Host", url.host_header());
     options.tls.server_name = host;
     options.proxy.clear();
-    guard.may_connect = is_checked;
-  } else if (!TRY(http::select_proxy(http::own_or_outbound_proxy(options.proxy), request.url)).empty()) {
-    TRY(http::check_proxied_host(host, guard.may_connect));
-    options.proxy = http::own_or_outbound_proxy(options.proxy);
-    guard.may_connect = is_checked;
+    guard.may_connect = [](const IpAddress&) { return Status(); };
+  } else {
+    TRY(http::check_route(host, request.url, options, guard));
   }
   return http::GuardedClient().send(options, request, guard, nullptr, nullptr);
 }
@@ -58,8 +56,9 @@ Result<http::ClientResponse> send_guarded(client::AddOnContext& context, const P
 Status check_response(const Provider& provider, const std::string& host, const http::ClientResponse& response) {
   if (response.status / 100 != 2) {
     const bool may_pass = response.status >= 500 || response.status == 408 || response.status == 429;
-    return Error(may_pass ? Reason::kServiceUnavailable : Reason::kInvalid,
-                 host + " answered with HTTP status " + std::to_string(response.status));
+    return http::with_retry_after({may_pass ? Reason::kServiceUnavailable : Reason::kInvalid,
+                                   host + " answered with HTTP status " + std::to_string(response.status)},
+                                  response.headers);
   }
   // Slack's API reports failures with the status 200.
   if (provider.type == "slack" && !json::boolean(json::parse_json(response.body).value_or(Json()), "ok", true))
