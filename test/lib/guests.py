@@ -143,7 +143,7 @@ def ready_address(server: Server, name: str) -> str | None:
 def wait_ready(server: Server, name: str, seconds: float = BOOT_SECONDS) -> str:
     """Requires that the pod becomes ready, and returns its address."""
     def explain() -> str:
-        return server.kubectl("logs", name, "--tail=60") + server.explain()
+        return server.kubectl("logs", name, "--tail=60", check=False) + server.explain()
     return require(f"the machine {name} becomes ready", lambda: ready_address(server, name), seconds, explain) or ""
 
 

@@ -68,7 +68,7 @@ def wait_for_copy(server: Machine) -> None:
 
     def copy_once() -> None:
         before = generation()
-        run_in(server, "db", "echo $RANDOM >>/data/mark; sync")
+        server.lan.until("the pod writes", lambda: run_in(server, "db", "echo $RANDOM | tee -a /data/mark; sync"))
         server.lan.until("its volume is copied", lambda: generation() != before)
     copy_once()
     copy_once()

@@ -63,10 +63,22 @@ def done():
     sys.exit(1 if failures else 0)
 
 
+class KubectlFailed(RuntimeError):
+    pass
+
+
 def poll(holds, seconds=90):
-    """What `holds` gives once that is true, or when time has run out."""
+    """What `holds` gives once that is true, or when time has run out. A failure of kubectl counts as false."""
+    def attempt():
+        try:
+            return holds()
+        except KubectlFailed as error:
+            if time.monotonic() + 1 >= end:
+                print(error)
+            return None
+
     end, pause = time.monotonic() + seconds, 0.01
-    while not (got := holds()) and time.monotonic() < end:
+    while not (got := attempt()) and time.monotonic() < end:
         time.sleep(pause)
         pause = min(2 * pause, 0.1)
     return got
@@ -254,9 +266,11 @@ class Server:
     def command(self, *argv, client=(SKERRY, "kubectl")):
         return [*client, "--kubeconfig", self.kubeconfig, "--cache-dir", self.dir + "/cache", *argv]
 
-    def kubectl(self, *argv, **options):
-        """All that it prints, however it ends."""
+    def kubectl(self, *argv, check=True, **options):
+        """All that it prints. If it fails, this raises KubectlFailed, unless `check` is false."""
         ended = sh(*self.command(*argv, **options), check=False)
+        if check and ended.returncode != 0:
+            raise KubectlFailed("kubectl %s: %s" % (" ".join(argv), ended.stdout + ended.stderr))
         return ended.stdout + ended.stderr
 
     def until(self, what, holds):

@@ -28,7 +28,7 @@ outages = []
 
 
 def explain():
-    return lan.explain() + servers[0].kubectl("get", "events,nodes,pods,pvc", "-o", "wide") + json.dumps(replication())
+    return lan.explain() + servers[0].kubectl("get", "events,nodes,pods,pvc", "-o", "wide", check=False) + json.dumps(replication())
 
 
 def until(what, holds):

@@ -84,13 +84,13 @@ def check_refusals():
         ended = sh(*server.command("apply", "-f", save("bad.yaml", good + rest)), check=False)
         check(ended.returncode == 1 and "bad.yaml" in ended.stderr and message in ended.stderr and not data("never"),
               f"nothing is applied from a file with {cause}: {ended.stderr!r}")
-    said = server.kubectl("apply", "-f", save("bad.yaml", b"# x\napiVersion: v1\n---\n" + good))
+    said = server.kubectl("apply", "-f", save("bad.yaml", b"# x\napiVersion: v1\n---\n" + good), check=False)
     check("in the document at line 2" in said and not data("never"), "the first of several documents has a line too: " + said)
     server.kubectl("apply", "-f", save("comment.yaml", manifest("commented").encode() + b"# Troms\xf8\n"))
     check(data("commented") == DATA, "a comment may be in Latin-1, as for the stock kubectl")
-    said = server.kubectl("create", "cm", "never", "--from-env-file", save("bad.env", b"A=1\nB=\xf8\n"))
+    said = server.kubectl("create", "cm", "never", "--from-env-file", save("bad.env", b"A=1\nB=\xf8\n"), check=False)
     check("bad.env: line 2: invalid UTF-8" in said and not data("never"), "an env file in Latin-1 is refused: " + said)
-    said = server.kubectl("create", "cm", "never", "--from-env-file", save("bad.env", "A=1\n\n1 b=2\n"))
+    said = server.kubectl("create", "cm", "never", "--from-env-file", save("bad.env", "A=1\n\n1 b=2\n"), check=False)
     check('bad.env: line 3: "1 b" is not a valid key name' in said, "a wrong key is reported with its line: " + said)
     ended = sh(SKERRY, "agent", "--server", "https://127.0.0.1:6443", "--token-file", save("two.token", "old\nnew\n"),
                "--data-dir", str(work / "agent"), "--run-dir", str(work / "run"), "--config", "/dev/null", check=False, timeout=60)

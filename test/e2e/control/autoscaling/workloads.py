@@ -14,7 +14,7 @@ class Cluster(Server):
         super().__init__("--horizontal-pod-autoscaler-sync-period=250ms", *flags, node=node)
 
     def explain(self):
-        return self.kubectl("describe", "hpa") + super().explain()
+        return self.kubectl("describe", "hpa", check=False) + super().explain()
 
     def deploy(self, name, script, replicas=1, notes=None, pod_notes=None, **container):
         self.must("POST", DEPLOYMENTS, {"metadata": {"name": name, "annotations": notes}, "spec": {

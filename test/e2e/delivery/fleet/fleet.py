@@ -51,7 +51,7 @@ class Hub(Server):
         self.until("%s is %s %s" % (name, state, words), lambda: (s := self.status(name)).get("state") == state and words in s.get("message", ""))
 
     def explain(self):
-        return self.kubectl("get", "fleets,sites")[:3000] + "".join("\n%s:\n%s" % (one.name, one.tail(1500)) for one in [self, *self.sites])
+        return self.kubectl("get", "fleets,sites", check=False)[:3000] + "".join("\n%s:\n%s" % (one.name, one.tail(1500)) for one in [self, *self.sites])
 
 
 class Site(Server):

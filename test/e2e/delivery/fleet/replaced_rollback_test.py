@@ -5,7 +5,7 @@ import json
 import re
 
 from fleet import Hub, Site
-from backups import PASSPHRASE, SCHEDULE, accept_gaps, schedule, status
+from backups import PASSPHRASE, SCHEDULE, accept_gaps, kubectl, schedule, status
 from e2e.ops.backup.s3_server import S3
 from lib import IP, check, done, temp_dir
 from releases import APPLICATIONS, await_backup, decide, documents, is_synced, is_undecided, items, job, jobs, manifest
@@ -74,7 +74,7 @@ upgrade_and_fail("1h")
 site = new_machine()
 site.until("the replacement has the commit", lambda: all(is_synced(site, name) for name in ("db", "far", "near")))
 decide(site, "near", "run")  # That answers another question.
-site.kubectl("-n", "kube-system", "delete", "configmaps", "-l", "skerry.io/restore-state")  # So does this.
+kubectl(site, "-n", "kube-system", "delete", "configmaps", "-l", "skerry.io/restore-state")  # So does this.
 hub.do("abort")
 answer("near", "skip")
 answer("far", "run")

@@ -45,7 +45,7 @@ class Follower(Server):
         return ended.returncode, ended.stdout + ended.stderr
 
     def explain(self):
-        return self.gitops("status")[1] + self.gitops("diff")[1] + self.kubectl("get", "pods", "-A") + self.tail(2000)
+        return self.gitops("status")[1] + self.gitops("diff")[1] + self.kubectl("get", "pods", "-A", check=False) + self.tail(2000)
 
     def get(self, path):
         code, found = self.admin("GET", path)

@@ -37,7 +37,7 @@ def ask(address, method="GET", **headers):
 
 class Site(Server):
     def explain(self):
-        return self.kubectl("get", "ro,ar,rs,svc", "-o", "wide") + super().explain()
+        return self.kubectl("get", "ro,ar,rs,svc", "-o", "wide", check=False) + super().explain()
 
     def create(self, kind, name, **spec):
         self.must("POST", ARGO + kind.lower() + "s?fieldValidation=Strict", argo(kind, name, spec))

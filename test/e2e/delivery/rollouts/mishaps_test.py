@@ -11,7 +11,7 @@ CANARY = {"stableService": "shop", "canaryService": "shop-next", "trafficRouting
 
 class Shop(Site, Follower):
     def explain(self):
-        return super().explain() + self.kubectl("get", "hpa,pdb,ingress")
+        return super().explain() + self.kubectl("get", "hpa,pdb,ingress", check=False)
 
 
 def services(**notes):

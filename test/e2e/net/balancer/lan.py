@@ -94,7 +94,7 @@ class Shop(Cluster):
         self.switch.plug("client")
 
     def explain(self):
-        return self.kubectl("get", "services,endpointslices", "-o", "wide") + sh("ip", "addr").stdout + sh("nft", "list", "ruleset", check=False).stdout + super().explain()
+        return self.kubectl("get", "services,endpointslices", "-o", "wide", check=False) + sh("ip", "addr").stdout + sh("nft", "list", "ruleset", check=False).stdout + super().explain()
 
     def second_node(self, *flags):
         agent = Agent(self, self.switch, 2, "--images-dir", IMAGES, *flags)

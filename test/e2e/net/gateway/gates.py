@@ -30,7 +30,7 @@ def at(path, *backends, kind="PathPrefix", match={}, **more):
 
 class Gates(Shop):
     def explain(self):
-        return self.kubectl("get", "gateway-api,services,endpointslices", "-A", "-o", "yaml")[-12000:] + self.tail(3000)
+        return self.kubectl("get", "gateway-api,services,endpointslices", "-A", "-o", "yaml", check=False)[-12000:] + self.tail(3000)
 
     def make(self, kind, name, ns="default", **spec):
         return self.must("POST", path_of(kind, ns=ns), {"apiVersion": GROUP + "/v1", "kind": kind, "metadata": {"name": name}, "spec": spec})

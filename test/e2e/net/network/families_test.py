@@ -47,7 +47,7 @@ def start_pods():
 
 
 def inside(*argv):
-    return s.kubectl("exec", "client", "--", "/bin/busybox", *argv)
+    return s.kubectl("exec", "client", "--", "/bin/busybox", *argv, check=False)
 
 
 def reaches(host):

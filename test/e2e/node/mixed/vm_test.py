@@ -27,7 +27,7 @@ def container():
 
 
 def client_gets(name, url):
-    return PAGE in server.kubectl("exec", name, "--", "timeout", "3", "wget", "-qO-", url)
+    return PAGE in server.kubectl("exec", name, "--", "timeout", "3", "wget", "-qO-", url, check=False)
 
 
 @contextlib.contextmanager
@@ -113,7 +113,7 @@ with forwarded(80) as port:
 with socket.socket() as direct:
     direct.settimeout(30)
     check(direct.connect_ex((address, 5900)) != 0, "VNC is not reachable at the pod's address")
-check("virtual machine" in server.kubectl("exec", "till", "--", "/skerry", "version"), "kubectl exec is refused")
+check("virtual machine" in server.kubectl("exec", "till", "--", "/skerry", "version", check=False), "kubectl exec is refused")
 top = server.until("kubectl top shows the machine", lambda: re.search(r"till +\d+m +(\d+)Mi", server.kubectl("top", "pod", "till")))
 check(int(top[1]) > 64, f"its memory includes the guest's: {top[1]} MiB")
 
@@ -151,7 +151,7 @@ guests.mount(batch, "/cloud-init", "seed", configMap={"name": "batch"})["spec"][
 server.must("POST", JOBS, {"metadata": {"name": "batch"}, "spec": {"backoffLimit": 0, "template": batch}})
 server.until("the container restarts after the guest has powered off", lambda: container()["restartCount"] == 1)
 check(container()["lastState"]["terminated"]["exitCode"] == 0, "it had exited with 0")
-check(guests.wait_for_boot(address, 1), f"the guest starts from the image's disk again: {server.kubectl('logs', 'till')[-300:]!r}")
+check(guests.wait_for_boot(address, 1), f"the guest starts from the image's disk again: {server.kubectl('logs', 'till', check=False)[-300:]!r}")
 poll(lambda: server.must("GET", JOBS + "/batch")["status"].get("conditions"), guests.BOOT_SECONDS)
 console = server.kubectl("logs", "job/batch")
 check(server.must("GET", JOBS + "/batch")["status"].get("succeeded") == 1, "a Job completes when its guest powers off")

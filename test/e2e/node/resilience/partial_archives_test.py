@@ -38,7 +38,7 @@ server.until("the pod is admitted", lambda: server.admin("POST", PODS, {"metadat
 server.until("it is set up", lambda: sh(*server.command("exec", "p", "--", "test", "-x", "/first/tar"), check=False).returncode == 0)
 for flags in [], ["--retries=-1"]:
     target = f"{server.dir}/copy{len(flags)}"
-    server.kubectl("cp", *flags, "p:/whole", target)
+    server.kubectl("cp", *flags, "p:/whole", target, check=False)
     check(sorted(os.listdir(target)) == ["a", "b"], f"kubectl cp {flags} copies a directory")
     result = sh(*server.command("cp", *flags, "p:/cut", target + "-cut"), check=False, timeout=120)
     check(result.returncode != 0 and "unexpected EOF" in result.stderr, f"and fails if files are missing: {result.stderr}")

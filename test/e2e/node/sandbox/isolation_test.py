@@ -64,7 +64,7 @@ runs("same")
 runs("runc")
 check(len(sh("runc", "--root", s.dir + "/run/crun", "list", "-q").stdout.split()) == 1, "runc runs one container")
 check(inside("runc", "hostname; cat /sys/fs/cgroup/memory.max /sys/fs/cgroup/memory/memory.limit_in_bytes 2>/dev/null; true").split() == ["runc", str(64 << 20)], "in its pod, with its limits")
-check("not permitted" in inside("runc", "mknod /dev/log c 1 11 && echo made && head -c0 /dev/log").partition("made")[2], "and without the machine's devices")
+check("not permitted" in inside("runc", "mknod /dev/log c 1 11 && echo made && head -c0 /dev/log; true").partition("made")[2], "and without the machine's devices")
 check(until(lambda: 'no runtime for "unknown" is configured' in str(events(s, "FailedCreatePodSandBox"))), "a pod with an unknown handler has no sandbox")
 
 if runs_pods_in_user_namespaces():
@@ -90,7 +90,7 @@ elif handlers[""]["userNamespaces"]:
     runs("a")
     before = range_of("a")
     check(before[::2] == ["0", "65536"] and int(before[1]) >= 65536, "outside it is somebody else: %s" % before)
-    check("denied" in inside("a", "true >>/proc/sys/vm/swappiness"), "who cannot change the machine's kernel")
+    check("denied" in inside("a", "(true >>/proc/sys/vm/swappiness); true"), "who cannot change the machine's kernel")
     s.lose_power()
     s.start()
     make("b", pods.shell("exec sleep 999"), hostUsers=False)

@@ -88,7 +88,7 @@ print("a claim loses its PersistentVolume")
 s.delete(PODS + "photos")
 name = volume("photos")["metadata"]["name"]
 s.must("DELETE", VOLUMES + name)
-s.until("the claim is Lost", lambda: s.kubectl("patch", "pv", name, "-p", '{"metadata":{"finalizers":null}}') is None or s.must("GET", CLAIMS + "photos")["status"]["phase"] == "Lost")
+s.until("the claim is Lost", lambda: s.kubectl("patch", "pv", name, "-p", '{"metadata":{"finalizers":null}}', check=False) is None or s.must("GET", CLAIMS + "photos")["status"]["phase"] == "Lost")
 backup = advice(r"Claim photos lacks its data.*skerry.io/restore=(\S+)")[1]
 check(backup in status()["backups"], "the backup with its data stays")
 

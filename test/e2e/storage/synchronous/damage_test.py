@@ -24,7 +24,7 @@ api.must("POST", ledger.STATEFUL_SETS, db.stateful_set())
 
 
 def until(text, holds):
-    return require(text, holds, explain=lambda: api.explain() + lan.explain() + api.kubectl("describe", "pv,pvc,backupschedules"))
+    return require(text, holds, explain=lambda: api.explain() + lan.explain() + api.kubectl("describe", "pv,pvc,backupschedules", check=False))
 
 
 def whole():

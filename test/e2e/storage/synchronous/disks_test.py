@@ -43,7 +43,7 @@ def fill(machine):
 
 def use_new_blocks(name):
     """More than the reserve of 15 MiB, which a node releases when its disk is full."""
-    api.kubectl("exec", db.pod, "--request-timeout=30s", "--", "dd", "if=/dev/urandom", "of=/data/" + name, "bs=1M", "count=20", "conv=fsync")
+    api.kubectl("exec", db.pod, "--request-timeout=30s", "--", "dd", "if=/dev/urandom", "of=/data/" + name, "bs=1M", "count=20", "conv=fsync", check=False)
 
 
 commits("the database runs")

@@ -84,7 +84,7 @@ shared_on("they run on one node and see the same data", first)
 
 os.kill(synchronous.copy_process(first, synchronous.volume_of(api, "shared")), signal.SIGKILL)
 shared_on("their mounts work again after the volume's process was killed", first)
-check("Read-only" in run(min(running("web")), "touch /all/new"), "the read-only mount is still read-only")
+check("Read-only" in run(min(running("web")), "touch /all/new || true"), "the read-only mount is still read-only")
 
 before = running("web")
 api.kubectl("rollout", "restart", "deployment/web")
