@@ -13,7 +13,7 @@ namespace skerry::oci {
 namespace {
 
 constexpr size_t kMaxBody = 4 << 20;  // of a manifest, a page of tags, a token or an error
-constexpr int kMaxTagPages = 200;
+constexpr int kMaxTagPages = 200, kMaxReferrersPages = 20;
 constexpr size_t kTagsPerPage = 1000;
 constexpr std::chrono::seconds kConnectTimeout{5};  // a node that boots without its network waits this long
 constexpr char kManifestTypes[] =
@@ -268,6 +268,25 @@ Status Repository::for_each_tag(const std::function<void(const std::string&)>& v
       return Error(Reason::kInvalid, "the registry's list of tags continues on another host");
   }
   return Error(Reason::kRequestEntityTooLarge, endpoint_.repository + " has too many tags");
+}
+
+Status Repository::for_each_referrers_page(const std::string& digest,
+                                           const std::function<void(const std::string&)>& visit) {
+  http::ClientRequest request = request_for("referrers/" + digest);
+  request.headers.set("Accept", "application/vnd.oci.image.index.v1+json");
+  for (int page = 0; page < kMaxReferrersPages; ++page) {
+    const Response response = TRY(send_authorized(request));
+    if (response.status == 429 || (response.status >= 500 && response.status != 501)) return failure(response);
+    // Registries and proxies answer an unknown path with various statuses.
+    if (response.status != 200) return Error(Reason::kNotFound, "the registry has no referrers API");
+    visit(response.body);
+    const std::string next = next_page_in(response.headers);
+    if (next.empty()) return {};
+    request.url = http::resolve_url(response.url, next);
+    if (!http::same_site(endpoint_.base, request.url))
+      return Error(Reason::kInvalid, "the registry's list of referrers continues on another host");
+  }
+  return Error(Reason::kRequestEntityTooLarge, digest + " has too many referrers");
 }
 
 Status Repository::read_blob(const std::string& digest, uint64_t offset, const BlobSink& sink) {

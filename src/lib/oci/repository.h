@@ -37,6 +37,8 @@ class Repository {
   Result<std::string> digest_of(const std::string& selector);
 
   Status for_each_tag(const std::function<void(const std::string&)>& visit);
+  // Each page is an index of the manifests whose subject is `digest`. NotFound if the registry lacks the referrers API.
+  Status for_each_referrers_page(const std::string& digest, const std::function<void(const std::string&)>& visit);
 
   struct BlobSink {
     std::function<Status(bool resumed)> begin{};  // `resumed`: the bytes start at the offset, not at 0. May be null.
