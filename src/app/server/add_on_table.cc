@@ -10,6 +10,7 @@
 #include "app/config/issuer_settings.h"
 #include "app/server/backup_wiring.h"
 #include "control/controllers/runtime_classes.h"
+#include "control/controllers/signature_policies.h"
 #include "control/controllers/storage/snapshots/add_on.h"
 #include "delivery/gitops/applications/names.h"
 #include "delivery/gitops/argo/argo_cd.h"
@@ -20,6 +21,7 @@
 #include "delivery/rollouts/delivery.h"
 #include "kube/api/ingress.h"
 #include "kube/api/network_policy.h"
+#include "kube/api/signature_policies.h"
 #include "net/gateway/warden.h"
 #include "net/ingress/registrar.h"
 #include "net/policy/publisher.h"
@@ -125,6 +127,12 @@ std::vector<AddOnRow> add_on_table(const Options& options, const Layout& layout,
                     .any_definition = true,
                     .prepare = [](auto& client, auto&) { return policy::withdraw_off_charter(client); }});
   }
+
+  // Signed images.
+  rows.push_back({.name = "image-signatures",
+                  .kinds = {api::signature_policies::gvr()},
+                  .make = controllers::make_signature_policy_publisher,
+                  .prepare = [](auto& client, auto&) { return controllers::refresh_signature_policy_marker(client); }});
 
   // Certificates.
   rows.push_back(issuer_row(options));

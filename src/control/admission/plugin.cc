@@ -5,6 +5,7 @@
 #include "control/admission/network_policies.h"
 #include "control/admission/node_defaults.h"
 #include "control/admission/plugins.h"
+#include "control/admission/signature_policies.h"
 #include "control/admission/storage_protection.h"
 #include "control/admission/volume_swap_rights.h"
 
@@ -67,6 +68,7 @@ Chain make_default_chain(const Reader& reader, Random& random, const auth::Autho
   chain.add(make_pod_resize_validator(reader));
   chain.add(make_runtime_class(reader));
   chain.add(make_image_pins(reader));
+  chain.add(make_signature_policies(reader));
   chain.add(make_network_policy_stamp(reader));
   chain.add(make_default_ingress_class(reader));
   chain.add(make_device_access(reader));

@@ -22,6 +22,7 @@ size_t rank_of_kind(std::string_view kind) {
                                          "StorageClass",
                                          "IngressClass",
                                          "NetworkPolicy",
+                                         "ImageSignaturePolicy",
                                          "ResourceQuota",
                                          "LimitRange",
                                          "ServiceAccount",
