@@ -380,6 +380,7 @@ std::vector<Command> host_commands() {
        all_options,
        {.forms = {{"list", "", "List the images", "ls"},
                   {"import", "ARCHIVE...", "Import Docker or OCI archives; - reads standard input"},
+                  {"tag", "IMAGE NAME", "Give an image another name"},
                   {"remove", "IMAGE...", "Remove images by name or ID", "rm"}},
         .notes = "This also works while Skerry is running. Archives may be compressed with gzip, zstd, bzip2 or LZ4. "
                  "Images from the images directory are listed as pinned, and are exempt from garbage collection while "

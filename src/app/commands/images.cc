@@ -1,4 +1,4 @@
-// `skerry images list|import|remove`: the images of this node, also while skerry runs.
+// `skerry images list|import|tag|remove`: the images of this node, also while skerry runs.
 #include <algorithm>
 #include <cstdio>
 #include <iostream>
@@ -11,6 +11,7 @@
 #include "lib/base/strings.h"
 #include "node/runtime/archive.h"
 #include "node/runtime/image_store.h"
+#include "node/runtime/image_tag.h"
 
 namespace skerry::app {
 namespace {
@@ -41,6 +42,10 @@ Status execute(const Options& options) {
   if (verb == "list" || verb == "ls") {
     print_header();
     for (auto& image : store->list()) print(image);
+    return {};
+  }
+  if (verb == "tag" && words.size() == 3) {
+    print(TRY(runtime::tag_image(*store, words[1], words[2])));
     return {};
   }
   if (words.size() < 2 || (verb != "import" && verb != "remove" && verb != "rm"))

@@ -93,7 +93,10 @@ Status NodeProcess::create_components() {
   watch_cluster();
   create_peers();
   network_ = std::make_unique<agent::NodeNetwork>(node_network_settings(options_, layout_, config_), *core_, uplink_);
-  agent_ = std::make_unique<agent::Agent>(*core_, *network_);
+  signatures_ = std::make_unique<agent::SignatureGate>(
+      agent::SignatureGate::Parts{*runtime_, *image_puller_, core_->mirror(), core_->store(), core_->events().kubelet(),
+                                  core_->pulls(), options_.text("private-registry"), registry_options(options_)});
+  agent_ = std::make_unique<agent::Agent>(*core_, *network_, signatures_.get());
   create_image_folder();
   create_node_backup();
   create_local_changes();

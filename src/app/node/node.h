@@ -21,6 +21,7 @@
 #include "node/common/component_list.h"
 #include "node/common/node_metrics.h"
 #include "node/images/image_folder.h"
+#include "node/images/signature_gate.h"
 #include "node/images/supply.h"
 #include "node/join/join.h"
 #include "node/kubelet/kubelet_server.h"
@@ -92,6 +93,7 @@ class NodeProcess {
   std::unique_ptr<agent::NodeCore> core_;
   std::unique_ptr<neighbours::Neighbours> peers_;
   std::unique_ptr<agent::NodeNetwork> network_;
+  std::unique_ptr<agent::SignatureGate> signatures_;
   std::unique_ptr<agent::Agent> agent_;
   std::unique_ptr<agent::ImageFolder> image_folder_;
   std::unique_ptr<estate::Steward> node_backup_;

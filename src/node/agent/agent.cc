@@ -40,7 +40,7 @@ void enforce_allocatable(NodeCore& core) {
 
 }  // namespace
 
-Agent::Agent(NodeCore& core, NetworkProvider& network)
+Agent::Agent(NodeCore& core, NetworkProvider& network, SignatureGate* signatures)
     : core_(core),
       options_(with_network_policies(core.options(), network)),
       runtime_(core.runtime()),
@@ -52,7 +52,7 @@ Agent::Agent(NodeCore& core, NetworkProvider& network)
   create_devices();
   create_volumes();
   enforce_allocatable(core);
-  create_pods();
+  create_pods(signatures);
   create_local_pods();
   evictor_ = std::make_unique<Evictor>(Evictor::Parts{options_, runtime_, *pods_, core.status(), core.pod_work(),
                                                       core.pulls(), std::bind_front(&Agent::node_event, this)});
@@ -118,7 +118,7 @@ void Agent::create_volumes() {
                                        KubeletPaths(options_.kubelet_dir, options_.data_dir));
 }
 
-void Agent::create_pods() {
+void Agent::create_pods(SignatureGate* signatures) {
   pods_ = std::make_unique<PodManager>(
       PodManager::Parts{.options = options_,
                         .runtime = runtime_,
@@ -135,7 +135,8 @@ void Agent::create_pods() {
                         .uplink = core_.uplink(),
                         .uplink_work = core_.uplink_work(),
                         .is_frozen = std::bind_front(&VolumeCopies::holds, &storage_->copies()),
-                        .keep_thawed = std::bind_front(&VolumeCopies::keep_thawed, &storage_->copies())},
+                        .keep_thawed = std::bind_front(&VolumeCopies::keep_thawed, &storage_->copies()),
+                        .signatures = signatures},
       core_.allocatable());
 }
 

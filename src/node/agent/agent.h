@@ -39,8 +39,8 @@ class Mounter;
 
 class Agent final : public KubeletApi {
  public:
-  // Both references must outlive the agent.
-  Agent(NodeCore& core, NetworkProvider& network);
+  // All arguments must outlive the agent.
+  Agent(NodeCore& core, NetworkProvider& network, SignatureGate* signatures = nullptr);
   ~Agent() override;
 
   // Lets `guest` add pods and override those of the API. Call it at most once, before add_to().
@@ -87,7 +87,7 @@ class Agent final : public KubeletApi {
  private:
   void create_devices();
   void create_volumes();
-  void create_pods();
+  void create_pods(SignatureGate* signatures);
   void create_local_pods();
   void subscribe();
   void start_eviction();

@@ -11,6 +11,12 @@ constexpr seconds kServerSilenceHolds{15};
 
 }  // namespace
 
+Result<ApiServer> Supply::api_server() {
+  if (options_.server) return ApiServer{options_.server(), memory_.lock()->server_tls};
+  if (options_.own_server) return options_.own_server();
+  return Error(Reason::kNotFound, "this node has no server");
+}
+
 // NotFound unless the hub has the image, or may have it but cannot be reached.
 Result<runtime::ImageInfo> Supply::Pull::from_hub(const runtime::PullWays& ways, int parallel_downloads) {
   const Error absent(Reason::kNotFound, "no hub serves this image");
@@ -20,9 +26,7 @@ Result<runtime::ImageInfo> Supply::Pull::from_hub(const runtime::PullWays& ways,
   const Error unknown =
       stored && stored->owners.contains("") ? Error(Reason::kServiceUnavailable, "the server is unavailable") : absent;
   if (supply.was_answered(kServerIsSilent)) return unknown;
-  Result<ApiServer> server = absent;
-  if (supply.options_.server) server = ApiServer{supply.options_.server(), supply.memory_.lock()->server_tls};
-  else if (supply.options_.own_server) server = supply.options_.own_server();
+  const Result<ApiServer> server = supply.api_server();
   if (!server) return absent;
   const runtime::RegistryEndpoint endpoint{server->url + api::kHubImagesPath, "all", "", "", {}};
   runtime::RegistryClient hub(endpoint, {}, server->tls, &supply.pace_, urgent, /*proxy=*/"");

@@ -6,6 +6,7 @@
 #include "lib/crypto/sha256.h"
 #include "lib/os/files.h"
 #include "node/images/pull.h"
+#include "node/images/signature_search.h"
 #include "node/runtime/origins.h"
 
 namespace skerry::supply {
@@ -32,6 +33,11 @@ Status Supply::answer(const neighbours::Neighbours::Asked& asked, http::Response
   if (asked.request.body.size() > 64 << 10) return Error(Reason::kRequestEntityTooLarge, "the request is too large");
   const Json question = TRY(json::parse_json(asked.request.body));
   const Shelf shelf(*store_, asked.node, json::strings(json::find(question, "proofs")));
+  if (asked.what == "signatures") {
+    const Json signatures = TRY(signatures_for_peer(*store_, shelf, json::str(question, "id")));
+    writer.send(200, "application/json", json::dump(signatures));
+    return {};
+  }
   if (asked.what == "offer") {
     Coming coming = Coming::kNo;  // first: an image that is no longer coming is on the shelf
     for (const Intent& intent : memory_.with([](Memory& memory) { return memory.intents; }))

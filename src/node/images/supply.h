@@ -47,6 +47,9 @@ class Supply final : public runtime::Puller {
   Result<runtime::ImageInfo> pull(const runtime::RegistryOptions& options, const std::string& reference,
                                   const std::vector<runtime::RegistryAuth>& auths, bool urgent) override;
 
+  class SignatureSearch;
+  runtime::ImageStore& store() const { return *store_; }
+
  private:
   struct Pull;
   struct Intent {
@@ -61,6 +64,7 @@ class Supply final : public runtime::Puller {
     std::map<std::string, MonoTime> answered{};
   };
   Status answer(const neighbours::Neighbours::Asked& asked, http::ResponseWriter& writer);
+  Result<ApiServer> api_server();
   bool was_answered(const std::string& question);
   void note_answered(const std::string& question, seconds holds);
 

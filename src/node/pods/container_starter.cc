@@ -13,6 +13,7 @@
 #include "lib/os/tools.h"
 #include "node/common/files.h"
 #include "node/images/image_volumes.h"
+#include "node/images/signature_gate.h"
 #include "node/pods/confinement.h"
 #include "node/pods/container_config.h"
 #include "node/pods/container_form.h"
@@ -182,7 +183,8 @@ ContainerStarter::ContainerStarter(const PodDependencies& deps, NetworkGate& net
                                    EnqueuePod enqueue)
     : network_(network),
       image_repair_(image_repair),
-      images_(deps.runtime, deps.pulls, deps.clock, std::move(enqueue)) {}
+      enqueue_(std::move(enqueue)),
+      images_(deps.runtime, deps.pulls, deps.clock, enqueue_) {}
 
 std::optional<std::string> ContainerStarter::start(PodSync& sync, const std::string& name,
                                                    const MountedVolumes& volumes, RestartBackoff& backoff) {
@@ -192,7 +194,8 @@ std::optional<std::string> ContainerStarter::start(PodSync& sync, const std::str
   if (!container.is_object() || !number) return std::nullopt;
   Attempt attempt{.name = name, .container = container, .volumes = volumes, .number = *number};
   const bool ready = gather_devices(sync, attempt) && gather_images(sync, attempt) && check_services_known(sync) &&
-                     check_remote_volumes(sync, attempt) && gather_environment(sync, attempt);
+                     verify_images(sync, attempt) && check_remote_volumes(sync, attempt) &&
+                     gather_environment(sync, attempt);
   if (!ready) return std::nullopt;
 
   const Result<std::string> id = launch(sync, attempt);
@@ -211,14 +214,36 @@ std::optional<std::string> ContainerStarter::start(PodSync& sync, const std::str
 }
 
 bool ContainerStarter::pull_once(PodSync& sync, const Json& user, const std::string& waiter) {
+  runtime::ImageInfo image;
+  return pull_unverified(sync, user, waiter, image) && verify_image(sync, user, waiter, image);
+}
+
+bool ContainerStarter::pull_unverified(PodSync& sync, const Json& user, const std::string& waiter,
+                                       runtime::ImageInfo& image) {
   // A standby pod has no sandbox.
   const auto handler =
       sync.seen.sandbox ? sync.seen.sandbox->config.handler : runtime_handler(sync.pod, sync.deps.lookup());
   if (!handler && handler.error().is(Reason::kServiceUnavailable)) return false;  // Its arrival queues a sync.
   if (needs_no_image(handler.value_or(""), user)) return true;
   if (!check_image_allowed(sync, handler.value_or(""), user, waiter)) return false;
-  return check_pull(sync, user, images_.ensure(sync.pod, user, 0, sync.deps.lookup(), pull_event_recorder(sync, "")),
-                    waiter);
+  const Images::Answer answer = images_.ensure(sync.pod, user, 0, sync.deps.lookup(), pull_event_recorder(sync, ""));
+  image = answer.image;
+  return check_pull(sync, user, answer, waiter);
+}
+
+bool ContainerStarter::verify_image(PodSync& sync, const Json& user, const std::string& waiter,
+                                    const runtime::ImageInfo& image) {
+  if (sync.deps.signatures == nullptr || image.id.empty()) return true;
+  const bool is_restart = next_attempt_number(sync, waiter).value_or(0) > 0;
+  const auto wake = [this, uid = sync.uid()] { enqueue_(uid); };
+  return check_pull(sync, user, sync.deps.signatures->check({sync.pod, user, image, is_restart, wake}), waiter);
+}
+
+// The policies arrive with the Services, so those must be known first.
+bool ContainerStarter::verify_images(PodSync& sync, const Attempt& attempt) {
+  for (const auto& [volume, image] : attempt.volume_images)
+    if (!verify_image(sync, image_volume(sync.pod, volume), attempt.name, image)) return false;
+  return verify_image(sync, attempt.container, attempt.name, attempt.image);
 }
 
 bool ContainerStarter::gather_devices(PodSync& sync, Attempt& attempt) {
@@ -241,8 +266,9 @@ bool ContainerStarter::gather_images(PodSync& sync, Attempt& attempt) {
     attempt.image = std::move(answer.image);
   }
   for (const Json& mount : json::list_of(attempt.container, "volumeMounts")) {
-    const Json volume = image_volume(sync.pod, json::str(mount, "name"));
-    if (volume.is_object() && !pull_once(sync, volume, attempt.name)) return false;
+    const std::string name = json::str(mount, "name");
+    const Json volume = image_volume(sync.pod, name);
+    if (volume.is_object() && !pull_unverified(sync, volume, attempt.name, attempt.volume_images[name])) return false;
   }
   return true;
 }
@@ -291,6 +317,10 @@ Result<runtime::ContainerConfig> ContainerStarter::configure(const PodSync& sync
   auto config = TRY(make_container_config(inputs));
   config.form = form;
   config.mounts = TRY(make_mounts(inputs, attempt.volumes, sync.deps.volumes));
+  // A tag can move to another image between its verification and the mount.
+  for (const auto& [volume, verified] : attempt.volume_images)
+    for (runtime::Mount& mount : config.mounts)
+      if (mount.image == json::str(image_volume(sync.pod, volume), "image")) mount.image = verified.id;
   TRY(add_volume_devices(attempt.container, attempt.volumes, config.devices));
   TRY(apply_device_grant(attempt.devices, options.cdi_dirs, config));
   if (const std::string target = json::str(attempt.container, "targetContainerName"); !target.empty()) {

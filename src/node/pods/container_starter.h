@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 
@@ -26,8 +27,8 @@ class ContainerStarter {
   // Returns the ID of the container if it has started.
   std::optional<std::string> start(PodSync& sync, const std::string& name, const MountedVolumes& volumes,
                                    RestartBackoff& backoff);
-  // Whether the image of `user`, a volume or a container, is present. It is pulled once in the pod's lifetime. If the
-  // pull has failed, `sync.waiting[waiter]` says why.
+  // Whether the image of `user`, a volume or a container, is present and verified. It is pulled once in the pod's
+  // lifetime. If the pull has failed, `sync.waiting[waiter]` says why.
   bool pull_once(PodSync& sync, const Json& user, const std::string& waiter);
   void forget(const std::string& uid) { images_.forget_pod(uid); }
 
@@ -40,11 +41,15 @@ class ContainerStarter {
     uint32_t number = 0;
     DeviceGrant devices{};
     runtime::ImageInfo image{};
+    std::map<std::string, runtime::ImageInfo> volume_images{};  // The key is the name of the volume.
     std::optional<FairShares::Share> slot{};
     Environment environment{};
   };
 
   // Each of these returns false if the container has to wait.
+  bool pull_unverified(PodSync& sync, const Json& user, const std::string& waiter, runtime::ImageInfo& image);
+  bool verify_image(PodSync& sync, const Json& user, const std::string& waiter, const runtime::ImageInfo& image);
+  bool verify_images(PodSync& sync, const Attempt& attempt);
   static bool gather_devices(PodSync& sync, Attempt& attempt);
   bool gather_images(PodSync& sync, Attempt& attempt);
   bool check_remote_volumes(PodSync& sync, Attempt& attempt);
@@ -56,6 +61,7 @@ class ContainerStarter {
 
   NetworkGate& network_;
   ImageRepair& image_repair_;
+  const EnqueuePod enqueue_;
   Images images_;
   // A start blocks for as long as the server of an NFS or iSCSI volume does. Such starts may occupy two sync threads
   // for one namespace, and half of the threads in total.

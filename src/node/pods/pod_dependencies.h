@@ -19,6 +19,8 @@
 
 namespace skerry::agent {
 
+class SignatureGate;
+
 struct PodDependencies {
   const AgentOptions& options;
   runtime::Runtime& runtime;
@@ -38,6 +40,7 @@ struct PodDependencies {
   std::function<bool(const std::string& pod_uid)> is_frozen{};
   // Returns null if the pod is frozen. Otherwise the pod is not frozen for as long as the result lives.
   std::function<std::shared_ptr<void>(const std::string& pod_uid)> keep_thawed{};
+  SignatureGate* signatures = nullptr;  // If it is null, no image needs a signature.
 
   // Finds the objects that pods refer to in the mirror.
   Lookup lookup() const {

@@ -11,6 +11,7 @@
 #include "node/runtime/archive_files.h"
 #include "node/runtime/artifact_store.h"
 #include "node/runtime/image_json.h"
+#include "node/runtime/image_signatures.h"
 #include "node/runtime/manifest.h"
 #include "node/runtime/origins.h"
 
@@ -196,6 +197,25 @@ Result<ImageInfo> add_archived(ImageStore& store, const ArchiveFiles& files, con
   return info;
 }
 
+// All small blobs are examined, because `cosign save` does not list the manifests of bundles in index.json.
+oci::Signatures read_archived_signatures(const ArchiveFiles& files) {
+  constexpr size_t kMaxManifestBytes = 1 << 20, kMaxTotalBytes = 32 << 20;
+  const auto read_blob = [&](const std::string& digest, size_t max_bytes) {
+    return os::read_file(files.path("blobs/sha256/" + digest.substr(7)), max_bytes);
+  };
+  oci::Signatures all;
+  size_t bytes = 0;
+  for (const auto& [name, path] : files.paths()) {
+    if (!name.starts_with("blobs/sha256/") || bytes > kMaxTotalBytes) continue;
+    const std::string text = os::read_file(path, kMaxManifestBytes).value_or("");
+    for (oci::Signature& one : oci::signatures_in_manifest(text, read_blob).value_or(oci::Signatures())) {
+      bytes += sizeof one + one.payload.size() + one.value.size();
+      all.push_back(std::move(one));
+    }
+  }
+  return all;
+}
+
 Result<std::vector<ImageInfo>> import_from(ImageStore& store, const ByteSource& source, const std::string& directory) {
   const ArchiveFiles files = TRY(ArchiveFiles::extract(source, directory));
   // The writer of a pipe fails if nobody takes the padding behind the tar's end.
@@ -203,6 +223,7 @@ Result<std::vector<ImageInfo>> import_from(ImageStore& store, const ByteSource& 
   }
   std::vector<ImageInfo> added;
   const std::vector<ArchivedImage> images = TRY(read_images(files));
+  const oci::Signatures signatures = read_archived_signatures(files);
   const bool has_image = std::ranges::any_of(images, [](const ArchivedImage& one) { return one.blobs.empty(); });
   for (const ArchivedImage& image : images) {
     Result<ImageInfo> result = add_archived(store, files, image);
@@ -213,6 +234,7 @@ Result<std::vector<ImageInfo>> import_from(ImageStore& store, const ByteSource& 
       continue;
     }
     ImageInfo info = TRY(std::move(result));
+    if (!signatures.empty()) TRY(save_signatures(store, info.id, {{image.manifests}, signatures}));
     std::erase_if(added, [&](const ImageInfo& earlier) { return earlier.id == info.id; });
     added.push_back(std::move(info));
   }

@@ -17,6 +17,8 @@ class ArchiveFiles {
   bool contains(const std::string& name) const { return !path(name).empty(); }
   // Follows the archive's links. Empty if there is no such file.
   std::string path(const std::string& name) const;
+  // The paths of the regular files, by their names in the archive.
+  const std::map<std::string, std::string>& paths() const { return files_; }
   // For small files.
   Result<std::string> read(const std::string& name) const;
 

@@ -23,6 +23,7 @@ class RegistryClient {
 
   Result<oci::Repository::Manifest> manifest(const std::string& selector) { return repository_.manifest(selector); }
   Result<std::string> digest_of(const std::string& selector) { return repository_.digest_of(selector); }
+  oci::Repository& repository() { return repository_; }
   // A small blob, verified.
   Result<std::string> blob(const std::string& digest, size_t bound);
   // Into `file`, going on after what is there; for as long as each attempt brings something; verified in the end.
