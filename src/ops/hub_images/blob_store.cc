@@ -8,12 +8,14 @@
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
 #include "lib/crypto/sha256.h"
+#include "lib/oci/signature_download.h"
 #include "lib/os/files.h"
 #include "node/runtime/unpack_bounds.h"
 
 namespace skerry::hub_images {
 namespace {
 
+constexpr char kSignaturesExtension[] = ".sig";
 constexpr int kDeepestIndex = 4;
 constexpr size_t kLargestManifest = 4 << 20;  // A digest that should be a manifest's may be that of a layer.
 
@@ -63,6 +65,24 @@ Result<os::Fd> BlobStore::open(const std::string& digest) const {
                          : errno_error("open " + digest, errno);
 }
 
+Result<bool> BlobStore::update_signatures(runtime::RegistryClient& registry, const std::string& image) const {
+  std::set<std::string> manifests{image};
+  const std::string text = TRY(os::read_file(path_of(image), kLargestManifest));
+  const runtime::Manifest top = TRY(runtime::parse_manifest(text));
+  for (const runtime::Descriptor& entry : top.entries)
+    if (os::exists(path_of(entry.digest))) manifests.insert(entry.digest);
+  const oci::Signatures found = TRY(oci::download_signatures(registry.repository(), manifests));
+  if (found.empty()) return false;
+  const std::string list = json::dump(oci::signatures_to_json(found));
+  if (signatures(image).value_or("") != list)
+    TRY(os::write_file_atomic(path_of(image) + kSignaturesExtension, list, 0600));
+  return true;
+}
+
+Result<std::string> BlobStore::signatures(const std::string& image) const {
+  return os::read_file(path_of(image) + kSignaturesExtension);
+}
+
 Status BlobStore::mark(const std::string& digest, std::set<std::string>& used) const {
   if (!runtime::is_digest(digest) || !os::exists(path_of(digest)) || !used.insert(digest).second) return {};
   const Result<std::string> text = os::read_file(path_of(digest), kLargestManifest);
@@ -76,7 +96,10 @@ Status BlobStore::mark(const std::string& digest, std::set<std::string>& used) c
 
 Status BlobStore::keep_only(const std::set<std::string>& images) {
   std::set<std::string> used;
-  for (const std::string& image : images) TRY(mark(image, used));
+  for (const std::string& image : images) {
+    TRY(mark(image, used));
+    used.insert(image + kSignaturesExtension);
+  }
   for (const std::string& name : os::list_directory(folder_).value_or(std::vector<std::string>()))
     if (name.starts_with("sha256:") && !used.contains(name)) TRY(os::remove_file(path_of(name)));
   return {};

@@ -22,6 +22,10 @@ class BlobStore {
   // Downloads what it lacks of the image with this tag or digest, and returns the digest.
   Result<std::string> add(runtime::RegistryClient& registry, const std::string& selector, int depth = 0);
   Result<os::Fd> open(const std::string& digest) const;
+  // Replaces the stored signatures of an image with the registry's, if that has any. Returns whether it has.
+  Result<bool> update_signatures(runtime::RegistryClient& registry, const std::string& image) const;
+  // Returns them as JSON (lib/oci/signature.h).
+  Result<std::string> signatures(const std::string& image) const;
   // `images` are digests that add() has returned.
   Status keep_only(const std::set<std::string>& images);
   std::vector<std::string> digests() const;

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include "delivery/fleet/hub/door.h"
+#include "kube/api/signature_policies.h"
 #include "kube/auth/tokens.h"
 #include "lib/base/strings.h"
 #include "ops/hub_images/protocol.h"
@@ -48,12 +49,14 @@ class HubEnd final : public fleet::HubFeature {
   HubEnd(client::AddOnContext& context, MirrorSettings settings)
       : random_(context.random),
         mirror_(context, std::move(settings)),
-        readers_(kReaderThreads, context.clock, "hub-images") {}
+        readers_(kReaderThreads, context.clock, "hub-images"),
+        signature_fetcher_(1, context.clock, "hub-signatures") {}
 
   void start() override { mirror_.start(); }
   void stop() override {
     mirror_.stop();
     readers_.stop();
+    signature_fetcher_.stop();
   }
   fleet::ImageMirror* image_mirror() override { return &mirror_; }
 
@@ -89,13 +92,29 @@ class HubEnd final : public fleet::HubFeature {
     return std::vector{downloads_, site->second.downloads};
   }
 
+  void send_signatures(const std::string& digest, http::ResponseStream& stream) {
+    if (stream.closed()) return;
+    Result<std::string> signatures = mirror_.signatures(digest);
+    if (!signatures) return stream.abort();
+    stream.write(std::move(*signatures));
+    stream.finish();
+  }
+
   Status send_blob(const http::Request& request, http::ResponseWriter& writer) {
     const std::string site(request.headers.get(kSiteHeader));
     auto counted = TRY(admit(site, std::string(request.headers.get(kTokenHeader))));
-    os::Fd file = TRY(mirror_.blobs().open(request.path.substr(kBlobsPath.size())));
+    std::string digest = request.path.substr(kBlobsPath.size());
+    const bool wants_signatures = digest.ends_with(api::signature_policies::kHubSuffix);
+    if (wants_signatures) digest.resize(digest.rfind('.'));
+    os::Fd file = TRY(mirror_.blobs().open(digest));
     writer.belongs_to({.name = "images of " + site});
     constexpr char kType[] = "application/octet-stream";
     if (request.method == "HEAD") return writer.send(200, kType, std::string()), Status();
+    if (wants_signatures) {
+      signature_fetcher_.post(
+          [this, digest, counted, stream = writer.stream(200, kType)] { send_signatures(digest, *stream); });
+      return {};
+    }
 
     const off_t size = ::lseek(file.get(), 0, SEEK_END), start = start_of_range(request.headers.get("Range"));
     const bool resumes = start > 0 && start < size;
@@ -116,6 +135,7 @@ class HubEnd final : public fleet::HubFeature {
   Guarded<std::map<std::string, Site>> sites_;
   const DownloadCount downloads_ = std::make_shared<const int>(0);
   Executor readers_;
+  Executor signature_fetcher_;
 };
 
 }  // namespace

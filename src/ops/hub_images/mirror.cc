@@ -13,7 +13,7 @@ constexpr char kPinsMap[] = "hub-images", kUpkeepKey[] = "upkeep";
 constexpr size_t kMostPins = 4000;  // They are one ConfigMap.
 // The images of a commit that the hub is still taking are not among those of keep_only().
 constexpr seconds kNewPinLifetime{6 * 3600};
-constexpr seconds kRepairRetry{60};
+constexpr seconds kRepairRetry{60}, kSignatureUpdateInterval{60};
 
 }  // namespace
 
@@ -122,6 +122,44 @@ Result<std::string> Mirror::download(const runtime::Reference& reference) {
     failures.push_back(endpoint.host + ": " + digest.error().message);
   }
   return Error(Reason::kServiceUnavailable, join(failures, "; "));
+}
+
+Result<std::string> Mirror::signatures(const std::string& digest) {
+  std::optional<Status> updated;
+  {
+    auto state = state_.lock();
+    auto& updates = state->signature_updates;
+    std::erase_if(updates,
+                  [&](const auto& one) { return context_.clock.mono() - one.second.first > kSignatureUpdateInterval; });
+    if (updates.contains(digest)) updated = updates.at(digest).second;
+  }
+  if (!updated) {
+    updated = update_signatures(digest);
+    if (!*updated) LOG_WARN("hub", "cannot fetch the signatures of " << digest << ": " << updated->error().message);
+    state_.lock()->signature_updates[digest] = {context_.clock.mono(), *updated};
+  }
+  if (auto stored = blobs_.signatures(digest)) return stored;
+  TRY(*updated);
+  return std::string("[]");
+}
+
+Status Mirror::update_signatures(const std::string& digest) {
+  const auto options = TRY(registries_.current());
+  const api::ImagePins pins = state_.lock()->pins.value_or(api::ImagePins());
+  Status outcome = Error(Reason::kNotFound, "no image is pinned to it");
+  for (const auto& [image, pinned] : pins) {
+    if (pinned != digest) continue;
+    const runtime::Reference reference = TRY(runtime::parse_reference(image));
+    for (const oci::RegistryEndpoint& endpoint : runtime::endpoints_of(*options, reference)) {
+      if (is_cancelled_) return Error(Reason::kServiceUnavailable, "the hub is stopping");
+      http::ClientTls tls = TRY(oci::load_tls(endpoint.config.tls));
+      runtime::RegistryClient registry(endpoint, runtime::credentials_at(endpoint, {}).front(), std::move(tls), &pace_);
+      const Result<bool> found = blobs_.update_signatures(registry, digest);
+      if (found && *found) return {};
+      if (!outcome) outcome = found ? Status() : Status(found.error());
+    }
+  }
+  return outcome;
 }
 
 void Mirror::keep_only(std::set<std::string> digests) {

@@ -32,6 +32,9 @@ class Mirror final : public fleet::ImageMirror, client::Reconciler {
   void start();
   void stop();
   const BlobStore& blobs() const { return blobs_; }
+  // Returns the signatures of a pinned image as JSON. The hub does not know the sites' policies, so it asks the
+  // registry only now, and at most once a minute for each image.
+  Result<std::string> signatures(const std::string& digest);
 
   Result<api::ImagePins> pin(const std::set<std::string>& references) override;
   void keep_only(std::set<std::string> digests) override;
@@ -42,11 +45,13 @@ class Mirror final : public fleet::ImageMirror, client::Reconciler {
     std::optional<api::ImagePins> pins{};         // Unset until they are read.
     std::map<std::string, MonoTime> asked{};      // When pin() last had each reference.
     std::optional<std::set<std::string>> kept{};  // Of a keep_only() that is not carried out yet.
+    std::map<std::string, std::pair<MonoTime, Status>> signature_updates{};  // The key is the digest.
   };
 
   Result<client::Outcome> reconcile(const client::Key& key) override;
   std::optional<std::string> known_digest(const std::string& image);
   Result<std::string> add(const std::string& image, const runtime::Reference& reference);
+  Status update_signatures(const std::string& digest);
   Status verify();
   Status remove_unused();
   Status repair();

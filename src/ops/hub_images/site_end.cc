@@ -8,6 +8,7 @@
 
 #include "delivery/fleet/site/site.h"
 #include "kube/api/image_pins.h"
+#include "kube/api/signature_policies.h"
 #include "lib/base/guarded.h"
 #include "lib/http/parser.h"
 #include "lib/http/socket_stream.h"
@@ -119,7 +120,9 @@ client::ApiRoute site_route(std::shared_ptr<SiteEndSlot> slot, bool has_hub) {
         std::ranges::count(call.user.groups, "system:masters") == 0)
       return Error(Reason::kForbidden, "only nodes may download the hub's images");
     const std::string digest = call.request.path.substr(call.request.path.rfind('/') + 1);
-    if (!oci::is_sha256_digest(digest)) return Error(Reason::kNotFound, "the hub serves images only by digest");
+    const bool wants_signatures = digest.ends_with(api::signature_policies::kHubSuffix);
+    if (!oci::is_sha256_digest(wants_signatures ? digest.substr(0, digest.rfind('.')) : digest))
+      return Error(Reason::kNotFound, "the hub serves images only by digest");
     bool is_site = false;
     Status passed = slot->call([&](SiteEnd& site) {
       is_site = true;

@@ -1,6 +1,7 @@
 #include "ops/replace/inventory.h"
 
 #include <fcntl.h>
+#include <sys/stat.h>
 
 #include <algorithm>
 #include <utility>
@@ -32,6 +33,21 @@ std::string file_row(const std::string& data_dir, const std::string& path) {
   return text && is_estate_file(path) ? row_of(kFileRows, path, *text) : "";
 }
 
+std::string signatures_changed_at(const std::string& data_dir) {
+  struct stat origins {};
+  if (::stat((data_dir + "/" + kImageOriginFiles).c_str(), &origins) != 0) return "";
+  return std::to_string(origins.st_mtim.tv_sec) + "." + std::to_string(origins.st_mtim.tv_nsec);
+}
+
+// The manifests are needed to verify the signatures. Those of an artifact cannot be fetched again without its files.
+std::string signature_rows(const std::string& data_dir, const std::string& image_id) {
+  const std::string directory = kImageOriginFiles + image_id.substr(image_id.find(':') + 1) + "/";
+  std::string rows;
+  for (const std::string& name : os::list_directory(data_dir + "/" + directory).value_or(std::vector<std::string>()))
+    if (is_estate_file(directory + name)) rows += file_row(data_dir, directory + name);
+  return rows;
+}
+
 }  // namespace
 
 Status Inventory::write_state(const backup::Sink& out, bool passing_too) {
@@ -59,6 +75,7 @@ void Inventory::look_at_images() {
     const std::string id = json::str(image, "id");
     if (!used.contains(id) && !json::boolean(image, "pinned") && !json::find(image, "digests").empty()) continue;
     images_ += file_row(parts_.data_dir, kImageConfigFiles + id.substr(id.find(':') + 1));
+    images_ += signature_rows(parts_.data_dir, id);
     for (const std::string& layer : json::strings(json::find(image, "layers"))) {
       Json& part = now_[std::string(kLayerKey) + layer];
       part["stamp"] = layer;
@@ -76,7 +93,8 @@ void Inventory::look_at_state(const Holding& holding) {
     if (joined.contains(told)) about["cluster"][told] = joined[told];
   files_ = row_of(kAboutRows, "", json::dump(about));
   if (!parts_.volumes_only) look_at_files();
-  const std::string from = auth::sha256_hex(files_) + std::to_string(parts_.store.changes());
+  const std::string from =
+      signatures_changed_at(parts_.data_dir) + auth::sha256_hex(files_) + std::to_string(parts_.store.changes());
   if (std::exchange(looked_, from) == from) return;
 
   now_ = Json::object();

@@ -14,6 +14,11 @@ bool is_plain_name(std::string_view name) {
 bool is_estate_file(std::string_view path) {
   for (const std::string_view folder : {kStaticPodFiles, kImageConfigFiles})
     if (path.starts_with(folder)) return is_plain_name(path.substr(folder.size()));
+  if (path.starts_with(kImageOriginFiles)) {
+    const auto parts = split(path.substr(std::string_view(kImageOriginFiles).size()), '/');
+    return parts.size() == 2 && std::ranges::all_of(parts, is_plain_name) &&
+           (parts[1] == "signatures" || parts[1].find_first_not_of("0123456789abcdef") == std::string_view::npos);
+  }
   return std::ranges::count(kEstateFiles, path) > 0;
 }
 

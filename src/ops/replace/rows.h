@@ -22,6 +22,8 @@ inline constexpr const char* kEstateFiles[] = {"agent/network/addresses", "agent
                                                "agent/network/wireguard.key", "agent/network/wireguard.key.next",
                                                "images/images.json"};
 inline constexpr const char *kStaticPodFiles = "agent/pod-manifests/", *kImageConfigFiles = "images/blobs/sha256/";
+// Each image has a directory there, with its manifests and signatures (node/runtime/image_signatures.h).
+inline constexpr const char* kImageOriginFiles = "images/origins/";
 bool is_estate_file(std::string_view path);
 bool is_plain_name(std::string_view name);  // of one file or folder
 
