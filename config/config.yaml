@@ -491,7 +491,8 @@
 # CA certificates that verify the GitOps source (default: the host's CAs).
 #gitops-ca-file: ""
 
-# File of OpenPGP or SSH public keys, one of which must have signed a commit for it to be applied.
+# File of public keys, one of which must have signed a commit (OpenPGP, SSH) or an OCI artifact (cosign) for it to be
+# applied.
 #gitops-signers-file: ""
 
 # File of age identities that decrypt SOPS files in the GitOps source.

@@ -63,6 +63,16 @@ spec:
                   digest: {type: string, pattern: '^sha256:[0-9a-f]{64}$', description: Of the manifest.}
                   mediaType: {type: string, description: Of the layer to unpack; by default the first.}
                   plainHTTP: {type: boolean, description: The registry has no TLS.}
+                  verify:
+                    description: Accept only what one of these keys has signed with cosign. The URL must begin with oci://.
+                    type: object
+                    required: [secretRef]
+                    properties:
+                      secretRef:
+                        description: A Secret with PEM public keys in entries whose names end in .pub.
+                        type: object
+                        required: [name]
+                        properties: {name: {type: string, minLength: 1}}
               archive:
                 description: A tar or tar.gz file.
                 type: object
@@ -80,6 +90,16 @@ spec:
                   version: {type: string, maxLength: 255, description: A version or a range; by default the highest release.}
                   plainHTTP: {type: boolean, description: The registry has no TLS.}
                   passCredentials: {type: boolean, description: Also to another host on which the index says that the chart is.}
+                  verify:
+                    description: Accept only what one of these keys has signed with cosign. The URL must begin with oci://.
+                    type: object
+                    required: [secretRef]
+                    properties:
+                      secretRef:
+                        description: A Secret with PEM public keys in entries whose names end in .pub.
+                        type: object
+                        required: [name]
+                        properties: {name: {type: string, minLength: 1}}
               supplied:
                 description: The server brings the files itself, from its hub or its manifests folder. In a Source that it did not make, nothing comes.
                 type: object

@@ -270,7 +270,9 @@ const std::vector<Option> kServer = {
     {"gitops-ca-file", 0, kString, "", "GitOps",
      "CA certificates that verify the GitOps source (default: the host's CAs)", "FILE"},
     {"gitops-signers-file", 0, kString, "", "GitOps",
-     "File of OpenPGP or SSH public keys, one of which must have signed a commit for it to be applied", "FILE"},
+     "File of public keys, one of which must have signed a commit (OpenPGP, SSH) or an OCI artifact (cosign) for it to "
+     "be applied",
+     "FILE"},
     {"gitops-age-key-file", 0, kString, "", "GitOps",
      "File of age identities that decrypt SOPS files in the GitOps source", "FILE"},
     {"gitops-kinds", 0, kList, "", "GitOps",

@@ -230,9 +230,9 @@ Status check_gitops_settings(const Options& options) {
   if (off)
     return bad_setting("gitops",
                        "GitOps is disabled by disable or disable-controller-manager. Remove one of the settings");
-  if (settings.origin() != "git" && !settings.signers_file.empty())
+  if (settings.origin() != "git" && settings.origin() != "oci" && !settings.signers_file.empty())
     return bad_setting("gitops-signers-file",
-                       "only Git commits are checked for signatures. Remove this setting, or use a Git source");
+                       "archives have no signatures. Remove this setting, or use a Git or OCI source");
   if (settings.origin() == "archive" && !settings.ref.empty() && !settings.ref.starts_with("sha256:"))
     return bad_setting("gitops-ref", "for an archive it must be a digest, sha256:...");
   if (!settings.ssh_key_file.empty() && settings.known_hosts_file.empty())

@@ -73,7 +73,7 @@ Result<Fetched> chart_from_registry(const Job& job, const std::string& url, cons
                               job.memo.revision.starts_with(wanted.ref + "@");
   if (listed || !is_exact || needed_no_list) return listed;
   auto by_tag = fetch_oci(job, wanted);
-  if (by_tag) return by_tag;
+  if (by_tag || by_tag.error().code == kSignatureRefused) return by_tag;
   return listed;
 }
 

@@ -8,6 +8,7 @@
 #include "lib/base/url.h"
 #include "lib/json/json.h"
 #include "lib/oci/repository.h"
+#include "lib/oci/signature_download.h"
 #include "lib/tree/builder.h"
 #include "lib/tree/tar.h"
 
@@ -114,6 +115,29 @@ Result<std::string> tag_of(const Job& job, Repository& repository, const Artifac
   return highest_tag(repository, artifact.semver);
 }
 
+// The reason is not Forbidden, which would make the caller try other credentials.
+Error signature_refusal(const std::string& digest, const std::string& why) {
+  Error error(Reason::kInvalid, "cannot verify the signature of " + digest + ": " + why);
+  error.code = kSignatureRefused;
+  return error;
+}
+
+bool is_signature_refusal(const Error& error) { return error.is(Reason::kInvalid) && error.code == kSignatureRefused; }
+
+Result<std::string> signer_of_manifest(Repository& repository, const std::string& digest, const Secret& files) {
+  if (files.empty()) return signature_refusal(digest, "the Secret has no entry whose name ends in .pub");
+  std::vector<oci::SigningKey> keys;
+  for (const auto& [name, text] : files) {
+    const auto parsed = oci::SigningKey::parse(text);
+    if (!parsed) return signature_refusal(digest, name + ": " + parsed.error().message);
+    keys.insert(keys.end(), parsed->begin(), parsed->end());
+  }
+  const oci::Signatures signatures = TRY(oci::download_signatures(repository, {digest}));
+  auto signer = oci::verify_signatures(signatures, {digest}, keys);
+  if (!signer) return signature_refusal(digest, signer.error().message);
+  return signer;
+}
+
 Result<Fetched> fetch_from(const Job& job, Repository& repository, const Artifact& artifact) {
   std::string selector = artifact.pin, prefix;  // of the revision, before the digest
   if (selector.empty()) {
@@ -126,6 +150,8 @@ Result<Fetched> fetch_from(const Job& job, Repository& repository, const Artifac
   const Repository::Manifest found = TRY(repository.manifest(selector));
   const std::string revision = prefix + found.digest;
   if (revision == job.memo.revision) return Fetched{};
+  std::string signer;
+  if (job.origin.verify_commit) signer = TRY(signer_of_manifest(repository, found.digest, job.origin.keys));
   const Json manifest = json::parse_json(found.text).value_or(Json());
   const tree::Tree files = TRY(unpack_artifact(job, repository, manifest, artifact.media_type));
   const auto annotation = [&](const std::string& name) {
@@ -134,6 +160,7 @@ Result<Fetched> fetch_from(const Job& job, Repository& repository, const Artifac
   return Fetched{Snapshot{.tree = files,
                           .revision = revision,
                           .message = annotation("revision"),
+                          .signer = signer,
                           .author = annotation("authors"),
                           .time = parse_rfc3339(annotation("created"))}};
 }
@@ -186,12 +213,18 @@ Result<Fetched> fetch_oci(const Job& job, const Origin& wanted) {
   options.loopback_is_plain = false;  // as in Helm and Flux, only plainHTTP turns TLS off
   if (job.origin.plain_http) options.plain_http.insert(artifact.registry);
   Error last;
+  bool is_refused = false;
   for (const oci::RegistryEndpoint& endpoint : oci::endpoints_of(options, artifact.registry, artifact.path)) {
     auto fetched = fetch_at(job, endpoint, artifact);
     if (fetched) return fetched;
     const std::string before = last.message.empty() ? "" : "; before, " + last.message;
+    is_refused = is_refused || is_signature_refusal(fetched.error());
     last = as_error_of_fetch(fetched.error());
     last.message = one_line(endpoint.host + "/" + endpoint.repository) + ": " + last.message + before;
+  }
+  if (is_refused) {
+    last.reason = Reason::kForbidden;
+    last.code = kSignatureRefused;
   }
   return last;
 }

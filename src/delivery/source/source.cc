@@ -60,8 +60,9 @@ Result<Fetched> fetch(const Origin& origin, tree::Store& store, const Memo& memo
   const tree::Store::Hold hold = store.hold();
   const Job job{origin, store, memo, limits, SystemClock().mono() + limits.timeout};
   if (origin.kind == Origin::Kind::kGit) return fetch_git(job);
-  if (origin.verify_commit || origin.verify_tag)
-    return Error(Reason::kBadRequest, "signatures can be verified only for Git sources");
+  const bool is_in_registry = origin.kind != Origin::Kind::kArchive && origin.url.starts_with("oci://");
+  if (origin.verify_tag || (origin.verify_commit && !is_in_registry))
+    return Error(Reason::kBadRequest, "signatures can be verified only for Git sources and oci:// URLs");
   if (origin.kind == Origin::Kind::kOci) return fetch_oci(job, origin);
   return origin.kind == Origin::Kind::kChart ? fetch_chart(job) : fetch_archive(job);
 }

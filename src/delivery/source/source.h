@@ -46,7 +46,7 @@ struct Origin {
   bool skip_tls_verify = false;   // believe any certificate
   bool pass_credentials = false;  // also to the other host on which a repository's index says that a chart is
 
-  // Git: what must be signed by one of `keys` (armoured OpenPGP keys, lines with SSH keys).
+  // What one of `keys` (OpenPGP, SSH) must have signed. For oci://, the commit is the manifest, and keys are cosign's.
   bool verify_commit = false, verify_tag = false;
   Secret keys{};
   bool submodules = false;  // Git: the tree includes them, recursively

@@ -25,7 +25,8 @@ bool has_login(const source::Secret& credentials) {
 }
 
 bool follows_same_branch(const Json& source, const source::Origin& origin) {
-  const source::Origin own = gitops::origin_of_source(json::find(source, "spec"));
+  source::Origin own = gitops::origin_of_source(json::find(source, "spec"));
+  own.verify_commit = false;  // An origin with keys of its own is fetched and verified separately.
   if (origin.kind != source::Origin::Kind::kGit) return gitops::origin_key(origin) == gitops::origin_key(own);
   if (own.kind != origin.kind || !gitops::is_same_git_repository(own.url, origin.url)) return false;
   if (!origin.pin.empty() || !origin.semver.empty() || origin.verify_commit || origin.verify_tag) return false;

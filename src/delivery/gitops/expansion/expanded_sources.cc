@@ -7,6 +7,7 @@
 #include "delivery/gitops/expansion/withheld_files.h"
 #include "delivery/gitops/sources/remote_cache.h"
 #include "delivery/gitops/sources/remote_origin.h"
+#include "delivery/gitops/sources/source_keys.h"
 #include "delivery/gitops/sources/source_rules.h"
 #include "kube/client/tenant_calls.h"
 #include "lib/base/strings.h"
@@ -67,9 +68,8 @@ ExpandedSources::Entry& ExpandedSources::resolve(const std::string& key, bool is
   if (!is_needed) request.fallback = FetchRequest::Fallback::kAlways;
   const auto credentials = credentials_of_source(cluster_, id.ns, spec);
   if (credentials) request.origin.credentials = *credentials;
-  request.origin.keys = read_secret(cluster_, json::str(spec, "secretNamespace", id.ns),
-                                    json::str(spec, {"git", "verify", "secretRef", "name"}))
-                            .value_or(source::Secret());
+  request.origin.keys =
+      keys_of_source(cluster_, json::str(spec, "secretNamespace", id.ns), spec).value_or(source::Secret());
   if (!has_site_value(describe_origin(request.origin))) entry.origin = origin_key(request.origin);
   Result<FetchResult> result = fetch(source, request, !credentials);
   if (cloned_.contains(key) && result && has_withheld_files(result->files))

@@ -129,10 +129,13 @@ Result<Artifact> Artifacts::of_external(const Json& external) {
 
 Result<Artifact> Artifacts::of_chart(const Json& holder, const api::FieldPlace& spec) {
   spec.only(
-      "chart version sourceRef interval reconcileStrategy valuesFiles valuesFile ignoreMissingValuesFiles suspend");
-  if (spec["verify"]) return Error(Reason::kInvalid, "verify: Skerry does not support it, so the chart is not used");
+      "chart version sourceRef interval reconcileStrategy valuesFiles valuesFile ignoreMissingValuesFiles suspend "
+      "verify");
   const Json repository = TRY(referred(holder, spec["sourceRef"].value()));
   const ObjectId id = ObjectId::of(repository), user = ObjectId::of(user_);
+  if (spec["verify"] && (id.kind != "HelmRepository" || !json::str(repository, {"spec", "url"}).starts_with("oci://")))
+    return Error(Reason::kInvalid,
+                 "spec.verify: only a chart of an OCI HelmRepository can be verified, so the chart is not used");
   Artifact out;
   if (id.kind == "GitRepository") {
     out = TRY(of_repository(repository));
@@ -141,6 +144,7 @@ Result<Artifact> Artifacts::of_chart(const Json& holder, const api::FieldPlace& 
     api::IgnoredFields reported_by_repository;
     Json source = helm_repository_spec(repository, reported_by_repository);
     source["chart"]["name"] = spec["chart"].text();
+    if (spec["verify"]) source["chart"]["verify"] = TRY(cosign_verification(spec["verify"]));
     if (spec["version"].value().is_number()) return Error(Reason::kInvalid, "the chart's version must be in quotes");
     if (const std::string version = spec["version"].text(); !version.empty()) source["chart"]["version"] = version;
     source["interval"] =

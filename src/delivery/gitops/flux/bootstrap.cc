@@ -46,7 +46,8 @@ void note_what_flags_override(const Json& repository, const Json& root, api::Ign
   const std::string branch = spec["ref"]["branch"].text();
   if (spec["ref"].value().size() > 1 || !json::str(root, {"status", "revision"}).starts_with(branch + "@"))
     spec["ref"].ignore("--gitops-ref overrides it");
-  if (!git.contains("verify")) spec["verify"].ignore("set --gitops-signers-file instead");
+  if (!git.contains("verify") && !json::find(root, {"spec", "oci"}).contains("verify"))
+    spec["verify"].ignore("set --gitops-signers-file instead");
   if (!spec["include"].value().empty()) spec["include"].ignore("it does not apply to the cluster's own directory");
 }
 

@@ -197,8 +197,9 @@ class FluxDialect final : public Dialect {
   }
 
   Result<Translation> translate(const Json& object, Lookup& lookup) override {
-    TRY(stop_unverified_fetches(object, lookup));
-    return ObjectTranslator(object, lookup).run();
+    Result<Translation> translation = ObjectTranslator(object, lookup).run();
+    if (!translation) TRY(stop_unverified_fetches(object, lookup));
+    return translation;
   }
 
   Json status(const Json& object, const Result<Translation>& outcome, Lookup& lookup) override {

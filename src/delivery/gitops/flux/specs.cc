@@ -50,7 +50,7 @@ Json git_origin(const FieldPlace& spec) {
 }
 
 Json oci_origin(const FieldPlace& spec) {
-  spec.only("url ref secretRef certSecretRef interval timeout suspend provider ignore layerSelector insecure");
+  spec.only("url ref secretRef certSecretRef interval timeout suspend provider ignore layerSelector insecure verify");
   spec["ref"].only("digest semver tag");
   spec["layerSelector"].only("mediaType operation");
   Json oci = Json::object();
@@ -185,13 +185,25 @@ void add_release_actions(Json& out, const FieldPlace& spec) {
 
 }  // namespace
 
+Result<Json> cosign_verification(const FieldPlace& verify) {
+  verify.only("provider secretRef");
+  if (verify["provider"] && verify["provider"].text() != "cosign")
+    return Error(Reason::kInvalid, "spec.verify.provider: Skerry supports only cosign, so nothing is fetched");
+  const std::string secret = verify["secretRef"]["name"].text();
+  if (secret.empty())
+    return Error(Reason::kInvalid,
+                 "spec.verify: Skerry does not support keyless verification, so nothing is fetched. Set secretRef to a "
+                 "Secret with cosign public keys");
+  return json::object_of("secretRef", json::object_of("name", secret));
+}
+
 Result<Json> repository_spec(const Json& object, api::IgnoredFields& ignored) {
   const FieldPlace spec(ignored, json::find(object, "spec"), "spec");
   const bool git = json::str(object, "kind") == "GitRepository";
-  if (!git) TRY(refuse_field(spec, "verify", "the artifact is not used"));
   Json out = common_source_spec(spec);
   Json& origin = out[git ? "git" : "oci"] = git ? git_origin(spec) : oci_origin(spec);
   origin["url"] = spec["url"].text();
+  if (!git && spec["verify"]) origin["verify"] = TRY(cosign_verification(spec["verify"]));
   return out;
 }
 

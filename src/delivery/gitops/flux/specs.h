@@ -13,6 +13,9 @@ Result<Json> repository_spec(const Json& object, api::IgnoredFields& ignored);
 // Of a HelmRepository, without a chart's name and version.
 Json helm_repository_spec(const Json& object, api::IgnoredFields& ignored);
 
+// Of the `verify` of an OCIRepository or a chart. Only cosign with public keys is supported.
+Result<Json> cosign_verification(const api::FieldPlace& verify);
+
 // Both lack source, include, dependsOn, and what tells `flux` of the source's files.
 Result<Json> kustomization_spec(const Json& object, api::IgnoredFields& ignored);
 Result<Json> helm_release_spec(const Json& object, api::IgnoredFields& ignored);

@@ -71,7 +71,14 @@ Json source_status(const Json& object, const Json& source, WallTime now) {
                           {"digest", "sha256:" + json::str(held, "digest")},
                           {"size", json::integer(held, "bytes")},
                           {"lastUpdateTime", json::str(held, "lastUpdateTime")}};
-  if (has_answered(source) && json::str(ready, "status") == "False") {
+  const bool is_chart = json::str(object, "kind") == "HelmChart";
+  const bool uses_cosign =
+      has_answered(source) && !json::find(source, {"spec", is_chart ? "chart" : "oci", "verify"}).is_null();
+  if (uses_cosign && reason == "VerificationFailed") {
+    for (const char* type : {"Ready", "SourceVerified"})
+      set_foreign_condition(status, object, type, "False", is_chart ? "ChartVerificationError" : "VerificationError",
+                            json::str(ready, "message"), now);
+  } else if (has_answered(source) && json::str(ready, "status") == "False") {
     set_foreign_condition(status, object, "Ready", "False", reason, json::str(ready, "message"), now);
     set_foreign_condition(status, object, "FetchFailed", "True", reason, json::str(ready, "message"), now);
   } else if (!has_answered(source) || revision.empty()) {
@@ -80,6 +87,11 @@ Json source_status(const Json& object, const Json& source, WallTime now) {
     for (const char* type : {"Ready", "ArtifactInStorage"})
       set_foreign_condition(status, object, type, "True", "Succeeded",
                             "stored artifact for revision '" + revision + "'", now);
+    if (uses_cosign && held.contains("signer"))
+      set_foreign_condition(status, object, "SourceVerified", "True", "Succeeded",
+                            std::string("verified signature of ") + (is_chart ? "version " : "revision ") +
+                                shown_revision(revision, is_chart),
+                            now);
   }
   return status;
 }

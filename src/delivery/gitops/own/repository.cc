@@ -66,7 +66,7 @@ Status write_repository(client::Client& client, const RepositorySettings& settin
     return apply_own(client, api::kSecrets, "Secret", name, secret);
   };
   const Json credentials = TRY(repository_credentials(settings));
-  TRY(add_key_file(signers, "keys", settings.signers_file));
+  TRY(add_key_file(signers, settings.origin() == "oci" ? "cosign.pub" : "keys", settings.signers_file));
   TRY(add_key_file(age, "age.agekey", settings.age_key_file));
   if (!credentials.is_null()) TRY(keep("gitops-credentials", credentials, source["spec"]["secretRef"]["name"]));
   if (!signers.is_null()) TRY(keep("gitops-signers", signers, origin["verify"]["secretRef"]["name"]));

@@ -6,6 +6,7 @@
 #include "delivery/gitops/sources/remote_cache.h"
 #include "delivery/gitops/sources/remote_origin.h"
 #include "delivery/gitops/sources/source_access.h"
+#include "delivery/gitops/sources/source_keys.h"
 #include "delivery/gitops/sources/source_rules.h"
 #include "delivery/gitops/sources/source_shelf.h"
 #include "kube/client/cache.h"
@@ -340,7 +341,7 @@ class Sources::Impl final : public client::Reconciler {
     const std::string own = json::str(object, {"metadata", "namespace"}), ns = json::str(spec, "secretNamespace", own);
     source::Origin origin = origin_of_source(spec);
     origin.credentials = TRY(credentials_of_source(client_, own, spec));
-    origin.keys = TRY(read_secret(client_, ns, json::str(spec, {"git", "verify", "secretRef", "name"})));
+    origin.keys = TRY(keys_of_source(client_, ns, spec));
     return origin;
   }
 
