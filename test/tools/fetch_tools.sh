@@ -1,7 +1,7 @@
 #!/bin/bash
 # Programs that only the tests need, unpacked from Debian packages into DIR/bin without being installed (a kubectl
 # may be there already): kubectl-1.20 (SPDY), kubectl-1.32 and kubectl-1.36 (WebSocket), docker-registry, etcd, pebble; DIR/alertmanager, DIR/cni, DIR/redis, DIR/postgresql, DIR/sqlite and DIR/sshd.
-# Debian has no flux, helm, minio or sops. They come from conda-forge if micromamba is installed.
+# Debian 12 has no cosign, flux, helm, minio or sops. They come from conda-forge if micromamba is installed.
 #   fetch_tools.sh DIR [THIRD_PARTY_DIR]
 # With a third word, `qemu`: the user-mode emulators of the other architectures instead; `kubectl`: only DIR/bin/kubectl;
 # `nginx`: only DIR/bench, with nginx and wrk; `ruff`: only DIR/bin/ruff.
@@ -43,7 +43,7 @@ fetch_tree() { # NAME PACKAGE...: a program with those of its libraries that a m
   done
   mv "$out/deb/$name" "$out/$name"
 }
-fetch_from_conda_forge() { # PACKAGE=VERSION NAME
+fetch_from_conda_forge() { # PACKAGE=VERSION NAME [NAME_IN_PACKAGE]
   [ ! -x "$out/bin/$2" ] || return 0
   if ! command -v micromamba >/dev/null; then
     echo "The tests that need $2 will be skipped. Install micromamba, or copy $2 to $out/bin." >&2
@@ -51,7 +51,7 @@ fetch_from_conda_forge() { # PACKAGE=VERSION NAME
   fi
   rm -rf "$out/conda"
   micromamba create --quiet --yes --prefix "$out/conda" --override-channels --channel conda-forge "$1" >/dev/null &&
-    install -m 755 "$out/conda/bin/$2" "$out/bin/.$2" && mv "$out/bin/.$2" "$out/bin/$2" && rm -rf "$out/conda"
+    install -m 755 "$out/conda/bin/${3:-$2}" "$out/bin/.$2" && mv "$out/bin/.$2" "$out/bin/$2" && rm -rf "$out/conda"
 }
 # No stable Debian release has kubectl 1.36. Testing keeps it for a while after unstable has moved to the next version.
 fetch_kubectl_136() {
@@ -102,6 +102,8 @@ fi
 fetch bookworm docker-registry/bookworm usr/bin/docker-registry docker-registry || failed=1
 fetch bookworm etcd-server/bookworm usr/bin/etcd etcd || failed=1
 fetch bookworm pebble/bookworm usr/bin/pebble pebble usr/bin/pebble-challtestsrv pebble-challtestsrv || failed=1
+fetch_from_conda_forge cosign=2.6 cosign-2 cosign || failed=1
+fetch_from_conda_forge cosign=3.0 cosign-3 cosign || failed=1
 fetch_from_conda_forge flux=2.8 flux || failed=1
 fetch_from_conda_forge kubernetes-helm=4.2 helm || failed=1
 fetch_from_conda_forge minio-server=2025.01 minio || failed=1

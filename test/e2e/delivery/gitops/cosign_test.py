@@ -1,0 +1,100 @@
+#!/usr/bin/env python3
+"""Flux's verify and gitops-signers-file, on artifacts and charts that the real flux, helm and cosign have pushed."""
+import socket
+from pathlib import Path
+
+from e2e.edge.registries import Registry
+from lib import IP, Lan, check, done, poll, sh, temp_dir
+from lib.cosign import TOOLS, Key, push_artifact
+
+lan = Lan()
+key, other, registry = Key(), Key(), Registry(5000)
+poll(lambda: socket.socket().connect_ex((IP, registry.port)) == 0)
+URL, VERIFY = "oci://" + registry.host, {"provider": "cosign", "secretRef": {"name": "keys"}}
+SECRETS = "/api/v1/namespaces/default/secrets"
+GROUPS = {"Kustomization": "kustomize.toolkit.fluxcd.io/v1", "HelmRelease": "helm.toolkit.fluxcd.io/v2", "Source": "skerry.io/v1"}
+
+
+def helm(*argv):
+    sh(str(TOOLS / "helm"), *argv, env={"HOME": temp_dir()})
+
+
+def push(name, text):
+    return push_artifact(f"{registry.host}/{name}:latest", name, text)
+
+
+def version_of(kind):
+    return GROUPS.get(kind, "source.toolkit.fluxcd.io/v1")
+
+
+def path_of(kind, ns="default"):
+    return f"/apis/{version_of(kind)}/namespaces/{ns}/{kind.lower().replace('tory', 'torie')}s"
+
+
+def create(kind, **spec):
+    body = {"apiVersion": version_of(kind), "kind": kind, "metadata": {"name": "shop"}, "spec": {"interval": "1s", **spec}}
+    lan.until(f"a {kind} is created", lambda: server.admin("POST", path_of(kind), body)[0] == 201)
+
+
+def reports(what, kind, start, message, name="shop", ns="default"):
+    def holds():
+        code, found = server.admin("GET", f"{path_of(kind, ns)}/{name}")
+        conditions = found.get("status", {}).get("conditions", []) if code == 200 else []
+        return any("{type} {status} {reason}".format(**one).startswith(start) and message in one["message"] for one in conditions)
+    lan.until(what, holds)
+
+
+def value(name):
+    return server.admin("GET", "/api/v1/namespaces/default/configmaps/" + name)[1].get("data", {}).get("value")
+
+
+print("the cluster's own artifact")
+root = push("root", "1")
+server = lan.machine().run("server", "--gitops-kinds", "flux", "--insecure-registry", registry.host, "--gitops", URL + "/root",
+                           "--gitops-signers-file", key.prefix + ".pub", "--gitops-interval", "1s")
+reports("it needs a signature", "Source", "Ready False VerificationFailed", "no signature was found", "gitops", "kube-system")
+key.sign(3, root)
+lan.until("and is applied with one", lambda: value("root") == "1")
+
+print("an OCIRepository")
+server.must("POST", SECRETS, {"metadata": {"name": "keys"}, "stringData": {"cosign.pub": key.public, "other.pub.revoked": other.public}})
+key.sign(2, push("app", "1"))
+create("OCIRepository", url=URL + "/app", insecure=True, verify=VERIFY)
+create("Kustomization", sourceRef={"kind": "OCIRepository", "name": "shop"}, targetNamespace="default", prune=True)
+reports("a signature of cosign 2 is verified", "OCIRepository", "SourceVerified True Succeeded", "verified signature of revision latest@sha256:")
+lan.until("and the artifact is applied", lambda: value("app") == "1")
+for verify, message in ({"provider": "notation"}, "supports only cosign"), ({"provider": "cosign", "secretRef": None}, "keyless"):
+    server.patch(path_of("OCIRepository") + "/shop", {"spec": {"verify": verify}})
+    reports("another method is refused: " + message, "OCIRepository", "Ready False", message)
+server.patch(path_of("OCIRepository") + "/shop", {"spec": {"verify": VERIFY}})
+reports("it resumes with a secretRef", "OCIRepository", "SourceVerified True", "")
+other.sign(3, push("app", "2"))
+reports("only entries that end in .pub are trusted", "OCIRepository", "SourceVerified False VerificationError", "no signature matches")
+check(value("app") == "1", "the verified revision stays")
+server.patch(SECRETS + "/keys", {"stringData": {"other.pub": other.public}})
+lan.until("an added key verifies a signature of cosign 3", lambda: value("app") == "2")
+server.patch(SECRETS + "/keys", {"data": {"other.pub": None}})
+reports("a removed key is noticed without a new revision", "OCIRepository", "Ready False VerificationError", "no signature matches")
+
+print("charts")
+chart, packages = Path(temp_dir()), temp_dir()
+(chart / "Chart.yaml").write_text("{apiVersion: v2, name: till, version: 1.0.0}")
+(chart / "templates").mkdir()
+(chart / "templates/map.yaml").write_text("apiVersion: v1\nkind: ConfigMap\nmetadata: {name: chart}\ndata: {value: '1'}")
+helm("package", str(chart), "--destination", packages)
+helm("push", packages + "/till-1.0.0.tgz", URL + "/charts", "--plain-http")
+CHART = {"chart": "till", "version": "1.0.0", "sourceRef": {"kind": "HelmRepository", "name": "shop"}, "verify": VERIFY}
+create("HelmRepository", url=URL + "/charts", type="oci", insecure=True)
+create("HelmChart", **CHART)
+create("HelmRelease", chart={"spec": CHART})
+reports("an unsigned HelmChart is refused", "HelmChart", "SourceVerified False ChartVerificationError", "no signature was found")
+reports("and so is a HelmRelease", "HelmRelease", "FetchFailed True", "no signature was found")
+check(not value("chart"), "which installs nothing")
+key.sign(3, registry.host + "/charts/till:1.0.0")
+reports("a signed chart is verified", "HelmChart", "SourceVerified True", "verified signature of version 1.0.0")
+lan.until("and installed", lambda: value("chart") == "1")
+server.patch(path_of("HelmRepository") + "/shop", {"spec": {"url": "http://" + registry.host, "type": "default"}})
+reports("a chart of an HTTP repository cannot be verified", "HelmChart", "Ready False", "only a chart of an OCI HelmRepository")
+create("Source", chart={"url": "http://" + registry.host, "name": "till", "verify": {"secretRef": {"name": "keys"}}})
+reports("nor can such a Source", "Source", "Ready False", "only for Git sources and oci://")
+done()
