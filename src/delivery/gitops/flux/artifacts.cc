@@ -183,7 +183,10 @@ Status Artifacts::attach(const Artifact& artifact, Json& application_spec, std::
       out.push_back(new_generated("Source", ns, name, {{"supplied", {{"by", kSupplierOfCopy + original}}}}));
       const Json source = TRY(lookup_.get(sources_gvr(), part.ns, part.name));
       const Json& ready = api::find_condition(source, "Ready");
-      if (const auto files = lookup_.sources.current(original)) {
+      auto* sources = dynamic_cast<Sources*>(&lookup_.sources);
+      if (const Status verified = sources != nullptr ? sources->check_verified(source) : Status(); !verified) {
+        if (json::str(ready, "status") == "False") lookup_.sources.supply_failed(copy, verified.error());
+      } else if (const auto files = lookup_.sources.current(original)) {
         if (Status kept = lookup_.sources.supply(copy, *files); !kept)
           return Error(Reason::kServiceUnavailable, kept.error().message);
       } else if (json::str(ready, "status") == "False") {

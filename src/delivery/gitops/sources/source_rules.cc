@@ -117,7 +117,9 @@ Json source_status(const Json& object, const Json& held, const Status& attempt, 
 
   std::string holds = held.is_null() ? "Unknown" : "True", reason = held.is_null() ? "Waiting" : "Succeeded";
   std::string message = json::str(held, "revision", "nothing has been fetched yet");
-  if (json::boolean(spec, "suspend")) {
+  const bool is_unverified =
+      !attempt && attempt.error().code == source::kSignatureRefused && !spec.contains("supplied");
+  if (json::boolean(spec, "suspend") && !is_unverified) {
     reason = "Suspended";
     message = "suspended: " + message;
   } else if (!attempt) {

@@ -138,7 +138,7 @@ class Sources::Impl final : public client::Reconciler {
     if (json::boolean(spec, "suspend") || is_supplied_source(value)) {
       if (!json::boolean(spec, "suspend")) TRY(take_postponed(key));
       const Status supplied = state_.lock()->supplies[key];
-      TRY(tell(*object, value, supplied));
+      TRY(tell(*object, value, supplied ? check_verified(value) : supplied));
       return client::Outcome{};
     }
     if (const std::optional<Status> pinned = take_from_hub(*object, value)) {
@@ -231,11 +231,25 @@ class Sources::Impl final : public client::Reconciler {
     return fetched;
   }
 
+  Status check_verified(const Json& object) {
+    const Json& spec = json::find(object, "spec");
+    const std::string key = key_of_source(object);
+    if (json::str(spec, {"supplied", "by"}).starts_with(kSupplierOfCopy)) {
+      const Status supplied = state_.lock()->supplies[key];
+      return supplied || supplied.error().code == source::kSignatureRefused ? supplied : Status();
+    }
+    if (json::find(spec, {spec.contains("chart") ? "chart" : "oci", "verify"}).is_null()) return {};
+    if (const auto held = note_of(key, object); !held || is_for_spec(*held, object)) return {};
+    Error error(Reason::kForbidden, "its files have not been verified with the current keys and settings");
+    error.code = source::kSignatureRefused;
+    return error;
+  }
+
   bool is_up_to_date(const Json& object) {
     const Json& spec = json::find(object, "spec");
     const std::string key = key_of_source(object);
     const auto held = note_of(key, object);
-    if (!held || is_supplied_source(object) || json::boolean(spec, "suspend")) return held.has_value();
+    if (!held || is_supplied_source(object) || json::boolean(spec, "suspend")) return held && check_verified(object);
     if (const auto pin = pin_of(object))
       return json::str(held->told, "digest") == pin->tree.digest() &&
              json::str(held->told, "revision") == pin->revision;
@@ -527,6 +541,7 @@ Result<tree::Tree> Sources::fetch_remote(const std::string& key, const render::R
 HubLink& Sources::hub_link() { return impl_->hub_link; }
 bool Sources::has_pin(const Json& source) { return impl_->pin_of(source).has_value(); }
 bool Sources::rolls_back(const std::string& key) { return impl_->rolls_back(key); }
+Status Sources::check_verified(const Json& source) { return impl_->check_verified(source); }
 bool Sources::is_up_to_date(const Json& source) { return impl_->is_up_to_date(source); }
 Result<source::Fetched> Sources::fetch_origin(const std::string& ns, const source::Origin& origin,
                                               const source::Memo& memo) {

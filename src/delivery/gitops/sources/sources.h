@@ -65,6 +65,8 @@ class Sources final : public SourceFiles {
   HubLink& hub_link();
   // Whether the files of a Source are those that its spec, and its pin if it has one, ask for.
   bool is_up_to_date(const Json& source);
+  // Fails if it needs a cosign signature, and has files that were not verified with its present spec and keys.
+  Status check_verified(const Json& source);
   bool has_pin(const Json& source);
   // Fetches an origin that a file names, under the host rules and limits of the namespace `ns`. Blocks.
   Result<source::Fetched> fetch_origin(const std::string& ns, const source::Origin& origin, const source::Memo& memo);

@@ -75,6 +75,11 @@ server.patch(SECRETS + "/keys", {"stringData": {"other.pub": other.public}})
 lan.until("an added key verifies a signature of cosign 3", lambda: value("app") == "2")
 server.patch(SECRETS + "/keys", {"data": {"other.pub": None}})
 reports("a removed key is noticed without a new revision", "OCIRepository", "Ready False VerificationError", "no signature matches")
+server.patch(path_of("OCIRepository") + "/shop", {"spec": {"suspend": True}})
+reports("suspending it does not release the files", "Kustomization", "Ready False", "have not been verified")
+server.must("POST", path_of("Kustomization"), {"apiVersion": version_of("Kustomization"), "kind": "Kustomization", "metadata": {"name": "team"}, "spec": {
+    "interval": "1s", "prune": True, "serviceAccountName": "default", "sourceRef": {"kind": "OCIRepository", "name": "shop"}}})
+reports("nor does a Kustomization with a service account get them", "Kustomization", "Ready False", "have not been verified", "team")
 
 print("charts")
 chart, packages = Path(temp_dir()), temp_dir()
