@@ -18,6 +18,7 @@ constexpr char kSignatureFailure[] = "SignatureValidationFailed";  // The kubele
 constexpr seconds kSignatureRecheck{10};                           // An import can bring a signature at any time.
 constexpr seconds kIdleSearchLifetime{600};
 constexpr Backoff kPrefetchBackoff{seconds(10), seconds(3600)};
+constexpr int kPrefetchesPerDay = 24;
 
 Images::Answer waiting_answer(std::string reason, std::string message, milliseconds retry_after) {
   Images::Answer answer;
@@ -46,6 +47,13 @@ Result<std::vector<runtime::RegistryAuth>> pod_registry_auths(const Mirror& mirr
   return auths;
 }
 
+bool is_signed_by_all_keys(const SignaturePolicies& policies, const runtime::ImageSignatures& image) {
+  for (const oci::SignaturePolicy& policy : policies)
+    for (const oci::SigningKey& key : policy.keys())
+      if (!oci::verify_signatures(image.signatures, image.digests(), {key})) return false;
+  return true;
+}
+
 }  // namespace
 
 SignatureGate::SignatureGate(Parts parts)
@@ -59,7 +67,7 @@ SignatureGate::SignatureGate(Parts parts)
     const uint64_t generation = set_marker(after ? after->json() : Json());
     parts_.mirror.sync_soon();
     wake_waiters();
-    parts_.pulls.post([this, generation] { prefetch(generation, kPrefetchBackoff); });
+    parts_.pulls.post([this, generation] { prefetch(generation, kPrefetchBackoff, 0); });
   });
 }
 
@@ -172,13 +180,16 @@ void SignatureGate::search(const SearchKey& key, const std::vector<runtime::Regi
   wake_waiters();
 }
 
-Status SignatureGate::fetch(const std::string& reference, const std::vector<runtime::RegistryAuth>& auths) {
+Status SignatureGate::fetch(const std::string& reference, const std::vector<runtime::RegistryAuth>& auths,
+                            bool for_all_keys) {
   const std::optional<runtime::ImageInfo> image = parts_.supply.store().find(reference);
   if (!image) return {};
   const SignaturePolicies required = applying(reference, *image);
   if (required.empty()) return {};
+  for_all_keys = for_all_keys && verify(reference, *image);
   supply::Supply::SignatureSearch search(parts_.supply, *image, [&](const runtime::ImageSignatures& signatures) {
-    return check_signatures(required, reference, signatures).has_value();
+    return for_all_keys ? is_signed_by_all_keys(required, signatures)
+                        : check_signatures(required, reference, signatures).has_value();
   });
   const auto registries = registries_.current();
   const runtime::RegistryOptions* options = registries ? registries->get() : nullptr;
@@ -188,8 +199,10 @@ Status SignatureGate::fetch(const std::string& reference, const std::vector<runt
   return registries ? Status() : Status(registries.error());
 }
 
-void SignatureGate::prefetch(uint64_t generation, Backoff backoff) {
+void SignatureGate::prefetch(uint64_t generation, Backoff backoff, int round) {
   if (const auto current = policies(); current->generation != generation || current->list.empty()) return;
+  // A policy may have keys that never sign a given image, so this is limited to one round a day.
+  const bool for_all_keys = round % kPrefetchesPerDay == 0;
   std::set<SearchKey> searched;
   for (const api::ObjectPtr& object : parts_.mirror.source(api::kPods).all()) {
     const Json pod = object->json();
@@ -199,16 +212,16 @@ void SignatureGate::prefetch(uint64_t generation, Backoff backoff) {
       const auto auths = pod_registry_auths(parts_.mirror, pod, key.reference);
       if (!auths) continue;
       for (const runtime::RegistryAuth& auth : *auths) key.owners.insert(auth.owner);
-      if (searched.insert(key).second) (void)fetch(key.reference, *auths);
+      if (searched.insert(key).second) (void)fetch(key.reference, *auths, for_all_keys);
       if (const Status verified = verify_stored(key.reference); !verified)
         record_refusal(pod, verified.error().message + ". Running containers continue, but cannot restart");
     }
   }
   // The images directory is how users prepare a node for pods that start offline.
   for (const runtime::ImageInfo& image : parts_.supply.store().list())
-    if (image.pinned && !image.repo_digests.empty()) (void)fetch(image.id, {});
+    if (image.pinned && !image.repo_digests.empty()) (void)fetch(image.id, {}, for_all_keys);
   const milliseconds delay = backoff.next();
-  parts_.pulls.post_after(delay, [this, generation, backoff] { prefetch(generation, backoff); });
+  parts_.pulls.post_after(delay, [this, generation, backoff, round] { prefetch(generation, backoff, round + 1); });
 }
 
 void SignatureGate::record_refusal(const Json& pod, const std::string& message) {

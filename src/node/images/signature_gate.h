@@ -83,9 +83,11 @@ class SignatureGate {
   Status verify(const std::string& reference, const runtime::ImageInfo& image);
   Images::Answer refuse(const Request& request, const Error& refusal);
   void search(const SearchKey& key, const std::vector<runtime::RegistryAuth>& auths);
-  Status fetch(const std::string& reference, const std::vector<runtime::RegistryAuth>& auths);
+  // With `for_all_keys`, it searches even if the image is accepted, so that the removal of a key needs no network.
+  Status fetch(const std::string& reference, const std::vector<runtime::RegistryAuth>& auths,
+               bool for_all_keys = false);
   Status verify_stored(const std::string& reference);
-  void prefetch(uint64_t generation, Backoff backoff);
+  void prefetch(uint64_t generation, Backoff backoff, int round);
   void record_refusal(const Json& pod, const std::string& message);
 
   const Parts parts_;

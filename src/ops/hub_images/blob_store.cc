@@ -65,18 +65,18 @@ Result<os::Fd> BlobStore::open(const std::string& digest) const {
                          : errno_error("open " + digest, errno);
 }
 
-Result<bool> BlobStore::update_signatures(runtime::RegistryClient& registry, const std::string& image) const {
+Status BlobStore::update_signatures(runtime::RegistryClient& registry, const std::string& image) const {
   std::set<std::string> manifests{image};
   const std::string text = TRY(os::read_file(path_of(image), kLargestManifest));
   const runtime::Manifest top = TRY(runtime::parse_manifest(text));
   for (const runtime::Descriptor& entry : top.entries)
     if (os::exists(path_of(entry.digest))) manifests.insert(entry.digest);
-  const oci::Signatures found = TRY(oci::download_signatures(registry.repository(), manifests));
-  if (found.empty()) return false;
-  const std::string list = json::dump(oci::signatures_to_json(found));
-  if (signatures(image).value_or("") != list)
-    TRY(os::write_file_atomic(path_of(image) + kSignaturesExtension, list, 0600));
-  return true;
+  oci::Signatures all = TRY(oci::download_signatures(registry.repository(), manifests));
+  const oci::Signatures stored =
+      oci::signatures_from_json(json::parse_json(signatures(image).value_or("")).value_or(Json()));
+  oci::add_signatures(all, stored);
+  if (std::ranges::is_permutation(all, stored)) return {};
+  return os::write_file_atomic(path_of(image) + kSignaturesExtension, json::dump(oci::signatures_to_json(all)), 0600);
 }
 
 Result<std::string> BlobStore::signatures(const std::string& image) const {

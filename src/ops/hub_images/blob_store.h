@@ -22,8 +22,8 @@ class BlobStore {
   // Downloads what it lacks of the image with this tag or digest, and returns the digest.
   Result<std::string> add(runtime::RegistryClient& registry, const std::string& selector, int depth = 0);
   Result<os::Fd> open(const std::string& digest) const;
-  // Replaces the stored signatures of an image with the registry's, if that has any. Returns whether it has.
-  Result<bool> update_signatures(runtime::RegistryClient& registry, const std::string& image) const;
+  // Adds the registry's signatures of an image to the stored ones.
+  Status update_signatures(runtime::RegistryClient& registry, const std::string& image) const;
   // Returns them as JSON (lib/oci/signature.h).
   Result<std::string> signatures(const std::string& image) const;
   // `images` are digests that add() has returned.

@@ -154,9 +154,10 @@ Status Mirror::update_signatures(const std::string& digest) {
       if (is_cancelled_) return Error(Reason::kServiceUnavailable, "the hub is stopping");
       http::ClientTls tls = TRY(oci::load_tls(endpoint.config.tls));
       runtime::RegistryClient registry(endpoint, runtime::credentials_at(endpoint, {}).front(), std::move(tls), &pace_);
-      const Result<bool> found = blobs_.update_signatures(registry, digest);
-      if (found && *found) return {};
-      if (!outcome) outcome = found ? Status() : Status(found.error());
+      // A mirror may have only some of them, and the hub does not know which keys a site trusts.
+      if (endpoint.is_plain_fallback && outcome) continue;
+      const Status updated = blobs_.update_signatures(registry, digest);
+      if (!outcome) outcome = updated;
     }
   }
   return outcome;

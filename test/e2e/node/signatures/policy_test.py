@@ -47,6 +47,10 @@ def refused(what, pod, why=UNSIGNED, by="shop"):
     return pod
 
 
+def stored_signatures():
+    return sum(path.read_text().count('"payload"') for path in Path(server.data, "images/origins").glob("*/signatures"))
+
+
 def events(pod):
     return str(server.must("GET", f"/api/v1/namespaces/default/events?fieldSelector=involvedObject.name={pod},reason=SignatureValidationFailed"))
 
@@ -139,6 +143,11 @@ key.sign(2, own)
 runs("that of the node's platform does", pod)
 
 print("rotation, and several policies")
+newest = Key()
+newest.sign(2, own)
+before = stored_signatures()
+server.patch(POLICIES + "/shop", {"spec": {"publicKeys": [key.public, rsa.public, ed25519.public, p384.public, newest.public]}})
+lan.until("the signature by an added key is fetched before it is needed", lambda: stored_signatures() > before)
 server.patch(POLICIES + "/shop", {"spec": {"publicKeys": [other.public]}})
 pod = refused("a removed key no longer counts for a verified image", run(cached.name), UNTRUSTED)
 other.sign(3, cached.by_digest)
