@@ -613,6 +613,10 @@
 # Make events and the status of running pods wait for uplink-hours and uplink-budget too.
 #uplink-status-waits: false
 
+# Count Sources, alerts and other HTTP calls against uplink-budget (off by default for a budget that was in use before
+# this setting existed).
+#uplink-counts-calls: true
+
 # Maximum number of pods on the node.
 #max-pods: 110
 
