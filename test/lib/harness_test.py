@@ -25,7 +25,7 @@ check(run("import lib; lib.done()")[0] == 1, "a test without a check fails")
 check(run("import lib, threading; t = threading.Thread(target=lambda: 1 / 0); t.start(); t.join(); lib.check(True, 'x'); lib.done()")[0] == 1,
       "an exception in a thread fails the test")
 FAILING = "import lib; s = lib.Server.__new__(lib.Server); s.command = lambda: ['false']; "
-check(run(FAILING + "s.kubectl()")[0] == 1, "a failure of kubectl raises")
+check(run(FAILING + "s.kubectl()")[0] == 2, "a failure of kubectl raises")
 check(run(FAILING + "assert not lib.poll(lambda: 'pod' not in s.kubectl(), 0) and s.kubectl(check=False) == ''")[0] == 0, "and satisfies no poll")
 
 code, directory = run("import lib; d = lib.temp_dir(); open(d + '/file', 'w').close(); print(d, end='')")

@@ -33,7 +33,7 @@ TEST_CASE("completion: commands, flags, words and values") {
   CHECK(has(suggest({"server", "--"}), "--help"));
   CHECK(suggest({"server", "--https-l"}).words[0].help == "Port that the API server listens on");
   CHECK(suggest({"agent", "--write"}).words.empty());  // the server's
-  CHECK(texts(suggest({"images", ""})) == Words{"list", "import", "remove"});
+  CHECK(texts(suggest({"images", ""})) == Words{"list", "import", "tag", "remove"});
   CHECK(texts(suggest({"images", "--data-dir", "/x", "--debug", "l"})) == Words{"list"});
   CHECK(texts(suggest({"server", "--service-proxy", "e"})) == Words{"ebpf"});
   CHECK(texts(suggest({"server", "--service-proxy=n"})) == Words{"--service-proxy=nftables"});

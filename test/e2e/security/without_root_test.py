@@ -33,7 +33,7 @@ def try_role(role, *flags):
     atexit.register(process.kill)
     require(f"the {role} becomes healthy", lambda: succeeds("status"), 60, lambda: sh(executable, "status", check=False, **as_user).stdout + log.read_text())
     if role == "hub":
-        check(succeeds("hub", "token"), "it issues a token for sites")
+        check(succeeds("hub", "token", "create", "oslo"), "it issues a token for sites")
     else:
         require("it applies a repository", lambda: succeeds("kubectl", "get", "configmap", "menu"), explain=log.read_text)
     check(succeeds("snapshot", "save"), "it saves a snapshot")

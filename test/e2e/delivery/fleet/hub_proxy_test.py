@@ -8,13 +8,15 @@ from e2e.delivery.alerts.receivers import RECEIVERS, Webhook, receiver
 from fleet import Hub, Site, config_map
 from lib import IP, check, done, require, sh
 
-hub = Hub({"fleet.yaml": "applications: [{name: a, path: a}]", "a/a.yaml": config_map("a", "1")},
-          "--http-proxy", f"user:open-sesame@{IP}:3128")
+hub = Hub({"fleet.yaml": "applications: [{name: a, path: a}]", "a/a.yaml": config_map("a", "1")})
 with open(hub.dir + "/proxy.conf", "w") as file:
     file.write(f'Port 3128\nListen {IP}\nTimeout 600\nLogLevel Connect\nLogFile "{hub.dir}/proxy.log"\nBasicAuth user open-sesame\n')
 proxy = subprocess.Popen(["tinyproxy", "-d", "-c", hub.dir + "/proxy.conf"])
 atexit.register(proxy.kill)
 require("the proxy listens", lambda: ":3128" in sh("ss", "-ltn").stdout)
+hub.stop()
+hub.argv += ["--http-proxy", f"user:open-sesame@{IP}:3128"]
+hub.start()
 
 site = Site(hub, "quay", hub.token("quay"), "--https-proxy", f"user:open-sesame@{IP}:3128")
 hub.until("the site gets its files", lambda: site.text("a") == "1")
@@ -22,7 +24,7 @@ with open(hub.dir + "/proxy.log") as file:
     check(f"CONNECT {IP}:7443" in file.read() and "directly" not in site.tail(100000), "through the proxy")
 
 chat = Webhook(host=IP)
-hub.must("POST", RECEIVERS, receiver("chat", url=chat.url, alerts=["SiteOffline"], groupWait="1s", groupInterval="1s", **{"for": "1s"}))
+hub.must("POST", RECEIVERS, receiver("chat", url=chat.url, alerts=["SiteOffline"], groupWait="1s", groupInterval="1s"))
 site.stop()
 hub.until("an alert is sent", lambda: chat.messages)
 with open(hub.dir + "/proxy.log") as file:
