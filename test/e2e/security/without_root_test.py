@@ -4,7 +4,6 @@ import atexit
 import os
 import shutil
 import subprocess
-import tempfile
 from pathlib import Path
 
 from e2e.delivery.gitops.git_server import GitServer
@@ -12,8 +11,7 @@ from lib import IP, SKERRY, Net, check, done, require, sh, temp_dir
 
 USER = 4321
 Net()
-home = Path(tempfile.mkdtemp(dir="/tmp"))  # The user may be unable to enter the usual directories of tests.
-atexit.register(shutil.rmtree, home)
+home = Path(temp_dir())
 os.chown(home, USER, USER)
 executable = shutil.copy(SKERRY, home / "skerry")
 git = GitServer(temp_dir(), IP)
