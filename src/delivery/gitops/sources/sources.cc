@@ -9,6 +9,7 @@
 #include "delivery/gitops/sources/source_keys.h"
 #include "delivery/gitops/sources/source_rules.h"
 #include "delivery/gitops/sources/source_shelf.h"
+#include "delivery/gitops/translate/generated.h"
 #include "kube/client/cache.h"
 #include "kube/client/events.h"
 #include "kube/client/tenant_calls.h"
@@ -30,6 +31,10 @@ constexpr char kFetchedByHub[] = "hub";      // status.fetchedBy
 constexpr seconds kLongestRemoteFetch{120};  // a rendering waits for it
 
 bool is_supplied_source(const Json& object) { return !json::find(object, {"spec", "supplied"}).is_null(); }
+
+bool needs_cosign_signature(const Json& spec) {
+  return !json::find(spec, {spec.contains("chart") ? "chart" : "oci", "verify"}).is_null();
+}
 
 std::string key_of_source(const Json& object) {
   return api::make_key(json::str(object, {"metadata", "namespace"}), json::str(object, {"metadata", "name"}));
@@ -139,7 +144,8 @@ class Sources::Impl final : public client::Reconciler {
       if (!json::boolean(spec, "suspend")) TRY(take_postponed(key));
       const Status supplied = state_.lock()->supplies[key];
       TRY(tell(*object, value, supplied ? check_verified(value) : supplied));
-      return client::Outcome{};
+      // Its keys may change, and Secrets are not watched.
+      return needs_cosign_signature(spec) ? client::Outcome{source_delay(spec, 0)} : client::Outcome{};
     }
     if (const std::optional<Status> pinned = take_from_hub(*object, value)) {
       state_.lock()->progress.erase(key);
@@ -238,7 +244,7 @@ class Sources::Impl final : public client::Reconciler {
       const Status supplied = state_.lock()->supplies[key];
       return supplied || supplied.error().code == source::kSignatureRefused ? supplied : Status();
     }
-    if (json::find(spec, {spec.contains("chart") ? "chart" : "oci", "verify"}).is_null()) return {};
+    if (!needs_cosign_signature(spec)) return {};
     if (const auto held = note_of(key, object); !held || is_for_spec(*held, object)) return {};
     Error error(Reason::kForbidden, "its files have not been verified with the current keys and settings");
     error.code = source::kSignatureRefused;
@@ -322,8 +328,10 @@ class Sources::Impl final : public client::Reconciler {
   bool is_for_spec(const SourceShelf::Note& note, const Json& object) {
     const Json& spec = json::find(object, "spec");
     if (note.origin == digest_of_origin(spec, {})) return true;
-    const auto origin = origin_with_secrets(object);
-    return origin && note.origin == digest_of_origin(spec, origin->keys);
+    const std::string own = json::str(object, {"metadata", "namespace"});
+    const auto keys =
+        keys_of_source(client_, own == kNamespaceOfOwnSources ? json::str(spec, "secretNamespace", own) : own, spec);
+    return keys && note.origin == digest_of_origin(spec, *keys);
   }
 
   bool is_outdated(const api::Object& object) const {

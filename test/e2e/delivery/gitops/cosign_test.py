@@ -80,6 +80,10 @@ reports("suspending it does not release the files", "Kustomization", "Ready Fals
 server.must("POST", path_of("Kustomization"), {"apiVersion": version_of("Kustomization"), "kind": "Kustomization", "metadata": {"name": "team"}, "spec": {
     "interval": "1s", "prune": True, "serviceAccountName": "default", "sourceRef": {"kind": "OCIRepository", "name": "shop"}}})
 reports("nor does a Kustomization with a service account get them", "Kustomization", "Ready False", "have not been verified", "team")
+server.patch(SECRETS + "/keys", {"stringData": {"other.pub": other.public}})
+reports("a suspended one notices that its keys are back", "Kustomization", "Ready True", "")
+server.patch(SECRETS + "/keys", {"data": {"other.pub": None}})
+reports("and that one is removed", "Kustomization", "Ready False", "have not been verified")
 
 print("charts")
 chart, packages = Path(temp_dir()), temp_dir()
