@@ -203,6 +203,7 @@ void SignatureGate::prefetch(uint64_t generation, Backoff backoff, int round) {
   if (const auto current = policies(); current->generation != generation || current->list.empty()) return;
   // A policy may have keys that never sign a given image, so this is limited to one round a day.
   const bool for_all_keys = round % kPrefetchesPerDay == 0;
+  int next_round = round + 1;
   std::set<SearchKey> searched;
   for (const api::ObjectPtr& object : parts_.mirror.source(api::kPods).all()) {
     const Json pod = object->json();
@@ -212,7 +213,8 @@ void SignatureGate::prefetch(uint64_t generation, Backoff backoff, int round) {
       const auto auths = pod_registry_auths(parts_.mirror, pod, key.reference);
       if (!auths) continue;
       for (const runtime::RegistryAuth& auth : *auths) key.owners.insert(auth.owner);
-      if (searched.insert(key).second) (void)fetch(key.reference, *auths, for_all_keys);
+      if (searched.insert(key).second && !fetch(key.reference, *auths, for_all_keys) && for_all_keys)
+        next_round = round;
       if (const Status verified = verify_stored(key.reference); !verified)
         record_refusal(pod, verified.error().message + ". Running containers continue, but cannot restart");
     }
@@ -221,7 +223,8 @@ void SignatureGate::prefetch(uint64_t generation, Backoff backoff, int round) {
   for (const runtime::ImageInfo& image : parts_.supply.store().list())
     if (image.pinned && !image.repo_digests.empty()) (void)fetch(image.id, {}, for_all_keys);
   const milliseconds delay = backoff.next();
-  parts_.pulls.post_after(delay, [this, generation, backoff, round] { prefetch(generation, backoff, round + 1); });
+  parts_.pulls.post_after(delay,
+                          [this, generation, backoff, next_round] { prefetch(generation, backoff, next_round); });
 }
 
 void SignatureGate::record_refusal(const Json& pod, const std::string& message) {

@@ -146,7 +146,7 @@ Result<std::string> Mirror::signatures(const std::string& digest) {
 Status Mirror::update_signatures(const std::string& digest) {
   const auto options = TRY(registries_.current());
   const api::ImagePins pins = state_.lock()->pins.value_or(api::ImagePins());
-  Status outcome = Error(Reason::kNotFound, "no image is pinned to it");
+  Status outcome = Error(Reason::kNotFound, "no image is pinned to it"), updated = outcome;
   for (const auto& [image, pinned] : pins) {
     if (pinned != digest) continue;
     const runtime::Reference reference = TRY(runtime::parse_reference(image));
@@ -155,8 +155,8 @@ Status Mirror::update_signatures(const std::string& digest) {
       http::ClientTls tls = TRY(oci::load_tls(endpoint.config.tls));
       runtime::RegistryClient registry(endpoint, runtime::credentials_at(endpoint, {}).front(), std::move(tls), &pace_);
       // A mirror may have only some of them, and the hub does not know which keys a site trusts.
-      if (endpoint.is_plain_fallback && outcome) continue;
-      const Status updated = blobs_.update_signatures(registry, digest);
+      if (endpoint.is_plain_fallback && updated) continue;
+      updated = blobs_.update_signatures(registry, digest);
       if (!outcome) outcome = updated;
     }
   }
