@@ -80,8 +80,9 @@ struct Broker::Channel {
   }
 
   Status answer() const {
-    const SocketMessage request = TRY(receive_message(broker_end.get(), kLargestBrokerMessage));
-    Result<SocketMessage> response = operation(request.bytes);
+    const Result<SocketMessage> request = receive_message(broker_end.get(), kLargestBrokerMessage);
+    if (!request) return request.error();
+    Result<SocketMessage> response = operation(request->bytes);
     if (response && response->bytes.size() >= kLargestBrokerMessage)
       response = Error(Reason::kRequestEntityTooLarge, "the response is too large");
     if (response) return send_message(broker_end.get(), response->bytes + kOperationSucceeded, response->fd.get());

@@ -11,9 +11,10 @@ Status send_control_message(int socket, std::string_view json_text, int fd) {
 }
 
 Result<ControlMessage> receive_control_message(int socket) {
-  os::SocketMessage received = TRY(os::receive_message(socket, kMaxControlMessageBytes));
-  Json body = TRY(json::parse_json(received.bytes));
-  return ControlMessage{std::move(body), std::move(received.fd)};
+  Result<os::SocketMessage> received = os::receive_message(socket, kMaxControlMessageBytes);
+  if (!received) return received.error();
+  Json body = TRY(json::parse_json(received->bytes));
+  return ControlMessage{std::move(body), std::move(received->fd)};
 }
 
 Json port_to_json(Port port) { return {{"number", port.number}, {"udp", port.udp}}; }

@@ -108,7 +108,9 @@ class ProxyMain {
   }
 
   Status answer_request() {
-    ControlMessage request = TRY(receive_control_message(node_.get()));
+    Result<ControlMessage> received = receive_control_message(node_.get());
+    if (!received) return received.error();
+    ControlMessage& request = *received;
     const auto response = handle(request);
     const bool was_large = request.body.contains("rules") || request.body.contains("secrets");
     request = {};

@@ -114,7 +114,9 @@ bool FileDisk::is_file_in_place(File name, int fd, uint64_t size) const {
 }
 
 Status FileDisk::open_file(os::Fd& fd, File name) const {
-  os::Fd file = TRY(directory_.open(name));
+  Result<os::Fd> opened = directory_.open(name);
+  if (!opened) return opened.error();
+  os::Fd& file = *opened;
   // An earlier run may have left writes in the page cache.
   if (::fdatasync(file.get()) != 0) return errno_error("open " + directory_.path_of(name), errno);
   // If its last sync failed, the cache has pages that the disk lacks, and comparing them would hide the loss.
@@ -265,12 +267,13 @@ void FileDisk::evict(uint64_t offset, uint64_t length) {
 Status FileDisk::keep_block(uint64_t offset, std::string_view block) {
   const std::string path = replaced_blocks_directory(directory_.path());
   for (int number = 1;; ++number) {
-    const os::Fd file = TRY(directory_.open_replaced_blocks(number));
+    const Result<os::Fd> file = directory_.open_replaced_blocks(number);
+    if (!file) return file.error();
     std::string earlier(block.size(), '\0');
-    if (::pread(file.get(), earlier.data(), earlier.size(), static_cast<off_t>(offset)) < 0)
+    if (::pread(file->get(), earlier.data(), earlier.size(), static_cast<off_t>(offset)) < 0)
       return errno_error("read " + path, errno);
     if (earlier != block && !is_all_zeros(earlier)) continue;
-    const int error = write_fully(file.get(), block, offset);
+    const int error = write_fully(file->get(), block, offset);
     return error == 0 ? Status() : errno_error("write " + path, error);
   }
 }
@@ -345,7 +348,9 @@ Status FileDisk::restore_image(const StoredCopy& stored) {
   struct stat own {};
   if (::fstat(data_.get(), &own) != 0 || directory_.stat(File::kData)) return data_error("restore", EEXIST);
   if (usable_space(data_.get(), uses_reserve_) / 512 < static_cast<uint64_t>(own.st_blocks)) return no_space_error();
-  os::Fd file = TRY(directory_.create_draft());
+  Result<os::Fd> draft = directory_.create_draft();
+  if (!draft) return draft.error();
+  os::Fd& file = *draft;
   const auto fill = [&]() -> Status {
     std::string chunk;
     for (uint64_t offset = 0; offset < stored.state.size; offset += kChunkBytes) {

@@ -291,7 +291,8 @@ Result<os::Fd> lock_directory(const std::string& directory) {
 
 Status run_copy_process(const std::string& directory, const std::string& node, const std::string& root_cgroup,
                         const std::string& devices) {
-  const os::Fd lock = TRY(lock_directory(directory));
+  const Result<os::Fd> lock = lock_directory(directory);
+  if (!lock) return lock.error();
   // With the shims, it outlives the service, and `skerry killall` ends it.
   os::Cgroups cgroups = TRY(os::Cgroups::detect(root_cgroup));
   TRY(cgroups.attach("shims", ::getpid()));
@@ -306,7 +307,7 @@ Status run_copy_process(const std::string& directory, const std::string& node, c
   copy.disk->directory().delegate_to(broker);
   CopyHost host(broker, devices, cgroups);
   TRY(broker.start({.capabilities = {CAP_SYS_ADMIN, CAP_KILL, CAP_DAC_OVERRIDE, CAP_FOWNER, CAP_IPC_LOCK},
-                    .lock = lock.get(),
+                    .lock = lock->get(),
                     .prepare = protect_from_memory_pressure}));
   protect_from_memory_pressure();
   CopyProcess process(node, std::move(copy), std::move(identity), std::move(listeners), std::move(*control_listener),
