@@ -11,7 +11,7 @@ own_mounts()
 s = Cluster("--node-monitor-grace-period=3s", QUICK, node=True)
 switch = Switch(s)
 box = Agent(s, switch, 2, "--autonomy=keep", QUICK, "--images-dir", IMAGES)
-s.explain = lambda: s.kubectl("get", "events,pods,nodes", "-o", "wide") + s.tail(2000) + box.tail(2000)
+s.explain = lambda: s.kubectl("get", "events,pods,nodes", "-o", "wide", check=False) + s.tail(2000) + box.tail(2000)
 SHARED = s.dir + "/shared"
 os.mkdir(SHARED)
 

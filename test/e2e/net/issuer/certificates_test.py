@@ -20,7 +20,7 @@ with open(here + "/issuers", "w") as f:
     json.dump([directory("acme", 14000, ordersPerWeek=2), directory("http", 14000), directory("alpn", 14000, challenge="tls-alpn-01"),
                directory("brief", 14001, keyID="shop", macKey=MAC, ordersPerWeek=1000)], f)
 s = Gates("--issuers-file", here + "/issuers", "--acme-email", "ann@shop.example")
-s.explain = lambda: s.kubectl("get", "events", "-A") + s.tail(2000) + sh("sh", "-c", "tail -n 20 %s/*.log" % here).stdout
+s.explain = lambda: s.kubectl("get", "events", "-A", check=False) + s.tail(2000) + sh("sh", "-c", "tail -n 20 %s/*.log" % here).stdout
 
 
 def run(name, *argv, **env):
