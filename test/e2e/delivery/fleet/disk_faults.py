@@ -21,10 +21,12 @@ def is_traced(pid: int) -> bool:
 
 @contextlib.contextmanager
 def disk_fault(server: Server, fault: str, calls: str = "fsync,fdatasync", path: str = "") -> Iterator[None]:
-    tracer = subprocess.Popen(["strace", "-qq", "-f", "-o", "/dev/null", "-p", str(server.process.pid), *(["-P", path] if path else []),
+    # A witness leaves its files to its broker.
+    pid = int(sh("pgrep", "-P", str(server.process.pid), "-x", "skerry-broker", check=False).stdout or server.process.pid)
+    tracer = subprocess.Popen(["strace", "-qq", "-f", "-o", "/dev/null", "-p", str(pid), *(["-P", path] if path else []),
                                "-e", "trace=" + calls, "-e", f"inject={calls}:{fault}"])
     try:
-        require("strace is attached", lambda: is_traced(server.process.pid))
+        require("strace is attached", lambda: is_traced(pid))
         yield
     finally:
         tracer.kill()
