@@ -17,8 +17,9 @@ MORE_THAN_BUFFERS = 20_000_000
 lan = Lan()
 server = lan.machine().run("server", "--cluster-init", node=True)
 far = lan.agent(server)
-# TCP hides what a client reads until a sixteenth of its receive buffer is free, and that buffer may grow to 32 MB.
-sh(*server.inside, "sh", "-c", "echo 4096 131072 1048576 > /proc/sys/net/ipv4/tcp_rmem")
+# TCP hides what a client reads until enough of its receive buffer is free, and that buffer may grow to 32 MB.
+# The slow reader empties this one several times within the server's timeout.
+sh(*server.inside, "sh", "-c", "echo 4096 131072 262144 > /proc/sys/net/ipv4/tcp_rmem")
 
 
 def throttle(machine, rate):
