@@ -34,8 +34,7 @@ Error error_of_status(const http::ClientResponse& response, std::string message)
                               : Reason::kServiceUnavailable,
               std::move(message));
   error.code = status;
-  error.retry_after_s = static_cast<int>(std::min(http::retry_after(response.headers), seconds(3600)).count());
-  return error;
+  return http::with_retry_after(std::move(error), response.headers);
 }
 
 std::string first_error_in(const std::string& body) {

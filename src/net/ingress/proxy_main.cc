@@ -5,11 +5,11 @@
 #include <poll.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
 
 #include <iostream>
 
 #include "lib/base/log.h"
+#include "lib/os/file_version.h"
 #include "lib/os/files.h"
 #include "lib/os/sandbox.h"
 #include "lib/os/signals.h"
@@ -47,20 +47,12 @@ ProxyArguments parse_proxy_arguments(const std::vector<std::string>& args) {
   return parsed;
 }
 
-// Differs each time that the file is replaced, and is empty without one.
-std::string file_version(const std::string& path) {
-  struct stat file {};
-  if (::stat(path.c_str(), &file) != 0) return "";
-  return std::to_string(file.st_ino) + " " + std::to_string(file.st_mtim.tv_sec) + " " +
-         std::to_string(file.st_mtim.tv_nsec);
-}
-
 class ProxyMain {
  public:
   ProxyMain(ProxyArguments arguments, const GuestTranslator& add_guest, os::Broker& broker)
       : arguments_(std::move(arguments)),
         log_writer_(broker.add(access_log_writer(arguments_.access_log_file))),
-        ready_file_version_(broker.add_reader([this] { return file_version(arguments_.ready_file); })),
+        ready_file_version_(broker.add_reader([this] { return os::file_version(arguments_.ready_file); })),
         builder_(add_guest, broker.add_reader(read_system_cas)) {}
 
   void run() {

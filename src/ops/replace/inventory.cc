@@ -1,7 +1,6 @@
 #include "ops/replace/inventory.h"
 
 #include <fcntl.h>
-#include <sys/stat.h>
 
 #include <algorithm>
 #include <utility>
@@ -11,6 +10,7 @@
 #include "kube/auth/certificates.h"
 #include "lib/base/strings.h"
 #include "lib/crypto/sha256.h"
+#include "lib/os/file_version.h"
 #include "lib/os/files.h"
 #include "node/common/files.h"
 #include "node/sync/mirror_store.h"
@@ -31,12 +31,6 @@ constexpr int kRestsLonger = 10;  // than pods were frozen, or a copy took to fa
 std::string file_row(const std::string& data_dir, const std::string& path) {
   const auto text = os::read_file(data_dir + "/" + path, 16 << 20);
   return text && is_estate_file(path) ? row_of(kFileRows, path, *text) : "";
-}
-
-std::string signatures_changed_at(const std::string& data_dir) {
-  struct stat origins {};
-  if (::stat((data_dir + "/" + kImageOriginFiles).c_str(), &origins) != 0) return "";
-  return std::to_string(origins.st_mtim.tv_sec) + "." + std::to_string(origins.st_mtim.tv_nsec);
 }
 
 // The manifests are needed to verify the signatures. Those of an artifact cannot be fetched again without its files.
@@ -93,8 +87,8 @@ void Inventory::look_at_state(const Holding& holding) {
     if (joined.contains(told)) about["cluster"][told] = joined[told];
   files_ = row_of(kAboutRows, "", json::dump(about));
   if (!parts_.volumes_only) look_at_files();
-  const std::string from =
-      signatures_changed_at(parts_.data_dir) + auth::sha256_hex(files_) + std::to_string(parts_.store.changes());
+  const std::string from = os::file_version(parts_.data_dir + "/" + kImageOriginFiles) + auth::sha256_hex(files_) +
+                           std::to_string(parts_.store.changes());
   if (std::exchange(looked_, from) == from) return;
 
   now_ = Json::object();
