@@ -90,6 +90,16 @@ def backup_causes(server: Machine) -> set[str]:
     return set(re.findall('"NodeBackup([A-Za-z]+)"', server.skerry("status", "-o", "json").stdout))
 
 
+def reported_identity(server: Machine, node: Machine) -> str:
+    return str(server.must("GET", f"{NODES}/{node.name}")["metadata"]["annotations"].get("skerry.io/backup-identity", ""))
+
+
+def enable_while_down(server: Machine, stopped: Machine, *arguments: str) -> None:
+    """Enables node backups as if the server had already noticed that a stopped node is unreachable."""
+    server.patch(f"{NODES}/{stopped.name}/status", {"status": {"conditions": [{"type": "Ready", "status": "Unknown"}]}})
+    server.skerry("replace", "enable", *arguments).check_returncode()
+
+
 def _unique_backup_remedy(node: Machine, start: str) -> list[str]:
     found = node.lan.until("a peer's backup is kept and reported", lambda: re.findall(f"`({start} [^`]+)`", ledger(node).get("state", "")))
     return str(found[0]).split()

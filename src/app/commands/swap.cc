@@ -66,6 +66,7 @@ Status enable_swapping(const Options& options, client::Client& client, estate::R
   SystemRandom random;
   const std::string file = options.text("code-file");
   const std::string code = file.empty() ? estate::make_code(random) : TRY(estate::parse_code(TRY(os::read_file(file))));
+  settings.is_new_code = file.empty();
   TRY(check_backup_group(options, client, {nodes, code}));
   TRY(registrar.enable(nodes, code, settings));
   std::printf("%s\n", code.c_str());

@@ -111,7 +111,7 @@ Result<Json> NameTransfer::describe_backup(const api::ObjectPtr& node) const {
   const Json annotations = node ? json::find(node->json(), {"metadata", "annotations"}) : Json();
   if (!annotations.contains(api::estate::kEnabled)) return answer;
   answer["backup"] = annotations.contains(api::estate::kState);
-  answer["nextEpoch"] = TRY(stored_next_epoch(parts_.client, node->meta().name, parts_.clock.now()));
+  answer["nextEpoch"] = TRY(stored_next_epoch(parts_.client, *node, parts_.clock.now()));
   if (const std::string seed = TRY(stored_seed(parts_.client, node->meta().name)); !seed.empty())
     answer["seed"] = base64_encode(seed);
   return answer;

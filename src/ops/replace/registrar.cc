@@ -36,22 +36,22 @@ Status annotate_node(client::Client& client, const std::string& node, const Json
   return TRY(client.patch(api::kNodes, "", node, api::PatchType::kMerge, std::move(patch))), Status();
 }
 
-// A host keeps a deed that the datastore has lost. Its replacement may then continue from any epoch, so the record has
-// to begin at 1. A host without a deed has to outrank all that its peers remember.
-Holder issue_deed(Json& record, const Json& node, const std::string& seed, WallTime now, Random& random) {
-  const std::string name = json::str(node, {"metadata", "name"});
-  // A running node that has a deed annotates itself (steward.cc).
-  const bool is_unknown = health::is_unreachable(node);
-  if (!record.contains("deed") &&
-      (is_unknown || json::find(node, {"metadata", "annotations"}).contains(api::estate::kEnabled))) {
-    Holder first = Holder::make(seed, name, 1, random);
-    record["deed"] = first.deed.text();
-    if (!is_unknown) return first;
-  }
-  Holder next = Holder::make(seed, name, next_epoch(record, now), random);
-  record = deed_history(record);
-  record["deed"] = next.deed.text();
-  return next;
+// The deed of this recovery code that the node's host may already have, and would keep.
+Deed deed_on_host(const Json& record, const Json& node, const std::string& seed, Random& random) {
+  if (const auto reported = reported_deed(node, seed)) return *reported;
+  if (const auto recorded = last_deed_by(record, seed)) return *recorded;
+  // The datastore may have lost it. Every real deed follows this one, and no release would hand it to a host.
+  return Holder::make(random.bytes(seed.size()), json::str(node, {"metadata", "name"}), 0, random).deed;
+}
+
+std::string seed_in(const Json& record) { return base64_decode(json::str(record, "seed")).value_or(""); }
+
+// An earlier host that is switched on again must not take the name from its successor.
+bool is_outranked(const Json& record, const Json& node, const Deed& shown) {
+  if (has_single_deed(record)) return false;  // The report may be out of date after a rollback.
+  if (const auto reported = reported_deed(node, seed_in(record)); reported && !shown.follows(*reported)) return true;
+  // A running host may have taken the newest deed without reporting it.
+  return !health::is_unreachable(node) && Deed::parse(newest_deed(record)).value_or(Deed()).follows(shown);
 }
 
 // It changes when another host takes the name, or the node is locked out. 0 if it is unknown.
@@ -68,11 +68,12 @@ bool is_server_node(const api::Object& node) {
 
 Result<std::string> stored_seed(client::Client& client, const std::string& node) {
   const SecretRecord record = TRY(SecretRecord::read(client, api::estate::seed_secret(node), kRecordKey));
-  return base64_decode(json::str(record.value, "seed")).value_or("");
+  return seed_in(record.value);
 }
 
-Result<int64_t> stored_next_epoch(client::Client& client, const std::string& node, WallTime now) {
-  return next_epoch(TRY(SecretRecord::read(client, api::estate::seed_secret(node), kRecordKey)).value, now);
+Result<int64_t> stored_next_epoch(client::Client& client, const api::Object& node, WallTime now) {
+  const SecretRecord record = TRY(SecretRecord::read(client, api::estate::seed_secret(node.meta().name), kRecordKey));
+  return next_epoch(record.value, reported_deed(node.json(), seed_in(record.value)), now);
 }
 
 Result<Json> stored_members(client::Client& client, const std::string& node) {
@@ -116,7 +117,7 @@ Status Registrar::enable(const std::vector<std::string>& nodes, const std::strin
     const std::string &name = node->meta().name, seed = seed_of(code, name);
     SecretRecord record = TRY(SecretRecord::read(client_, api::estate::seed_secret(name), kRecordKey));
     SecretRecord handed = TRY(SecretRecord::read(client_, api::estate::holding_secret(name), kHoldingKey));
-    const Deed deed = Deed::parse(json::str(record.value, "deed")).value_or(Deed());
+    const Deed deed = Deed::parse(newest_deed(record.value)).value_or(Deed());
     Holding holding{site, {}};
     // A host that was disabled gets its deed back, because it or a peer may have missed the change.
     const int64_t disabled_host = json::integer(record.value, "disabledHost");
@@ -124,7 +125,11 @@ Status Registrar::enable(const std::vector<std::string>& nodes, const std::strin
     const bool is_same_host =
         record.value.contains("seed") || (disabled_host != 0 && disabled_host == password_revision(client_, name));
     if (!is_same_host || !deed.is_by(recovery_key(seed))) {
-      holding.set(issue_deed(record.value, node->json(), seed, clock_.now(), random_));
+      std::optional<Deed> kept;
+      if (!settings.is_new_code) kept = deed_on_host(record.value, node->json(), seed, random_);
+      // A host without a deed has to outrank all that its peers remember.
+      holding.set(Holder::make(seed, name, next_epoch(record.value, kept, clock_.now()), random_));
+      record_issue(record.value, holding.holder.deed, kept);
     } else if (!record.value.contains("swapped")) {  // else the box before the heir may still be watching this Secret
       holding.set(Holder::of(seed, deed));
     }
@@ -203,7 +208,7 @@ Result<Json> Registrar::hear_request(const Json& question) {
   return answer;
 }
 
-Status Registrar::check_takeover(const Deed& deed) {
+Result<Json> Registrar::check_takeover(const Deed& deed) {
   const Error unknown(Reason::kUnauthorized, "the server does not know this node or its recovery code");
   if (!is_dns_subdomain(deed.name)) return unknown;
   const auto node = client_.get(api::kNodes, "", deed.name);
@@ -216,38 +221,32 @@ Status Registrar::check_takeover(const Deed& deed) {
   }
   const std::string seed = TRY(stored_seed(client_, deed.name));
   if (seed.empty() || !deed.is_by(recovery_key(seed))) return unknown;
-  return check_replaceable(client_, **node, {});
+  TRY(check_replaceable(client_, **node, {}));
+  const int64_t epoch = TRY(stored_next_epoch(client_, **node, clock_.now()));
+  return Json{{"nextEpoch", epoch}};
 }
 
 Result<Json> Registrar::answer(const Json& question, const GiveName& give_name) {
   if (!question.contains("statement")) return hear_request(question);
   const Statement shown = TRY(Statement::read(json::str(question, "statement")));
-  if (json::str(shown.says, "op") == kCheckOp) {
-    TRY(check_takeover(shown.deed));
-    const int64_t epoch = TRY(stored_next_epoch(client_, shown.deed.name, clock_.now()));
-    return Json{{"nextEpoch", epoch}};
-  }
+  if (json::str(shown.says, "op") == kCheckOp) return check_takeover(shown.deed);
   const std::string& name = shown.deed.name;
   auto record = record_of(name);
   if (!record && !record.error().is(Reason::kNotFound)) return record.error();
   const std::string password = json::str(shown.says, "password");
-  if (!record || !shown.deed.is_by(recovery_key(base64_decode(json::str(record->value, "seed")).value_or(""))) ||
-      json::str(shown.says, "op") != "take" || password.size() < 16)
+  if (!record || !shown.deed.is_by(recovery_key(seed_in(record->value))) || json::str(shown.says, "op") != "take" ||
+      password.size() < 16)
     return Error(Reason::kUnauthorized, "the server does not accept this identity claim for the node");
-  // An earlier host that is switched on again must not take the name from one that runs.
   const api::ObjectPtr node = TRY(client_.get(api::kNodes, "", name));
-  const bool is_outranked = Deed::parse(json::str(record->value, "deed")).value_or(Deed()).follows(shown.deed) &&
-                            !health::is_unreachable(node->json());
   // Once for each deed: whom the administrator locks out later stays out.
-  if (!is_outranked && is_new_replacement(record->value, shown.deed)) {
+  if (!is_outranked(record->value, node->json(), shown.deed) && is_new_replacement(record->value, shown.deed)) {
     TRY(give_name(name, password));
     record_replacement(record->value, shown.deed);
     for (const char* key : {"asking", "approved"}) record->value.erase(key);
     record->value["swapped"] = format_rfc3339(clock_.now());
     TRY(record->write(client_));
     LOG_INFO("estate", "node " << name << " was replaced by the host at " << json::str(question, "from"));
-  } else if (shown.deed.text() == json::str(record->value, "deed") && !json::find(record->value, "earlier").empty()) {
-    record->value.erase("earlier");  // The node has moved on, so an abandoned replacement must not continue from them.
+  } else if (record_adoption(record->value, shown.deed)) {
     TRY(record->write(client_));
   }
   Json answer;

@@ -18,13 +18,14 @@ inline constexpr const char* kCheckOp = "check";
 
 struct SiteSettings {
   milliseconds every{}, freeze{};
-  int64_t room_bytes = 0;  // 0: by the keeper's disk
+  int64_t room_bytes = 0;    // 0: by the keeper's disk
+  bool is_new_code = false;  // It was just generated, so no host has a deed of it.
 };
 
 bool is_server_node(const api::Object& node);
 // The key of this node's backups, or empty if the cluster does not have it.
 Result<std::string> stored_seed(client::Client& client, const std::string& node);
-Result<int64_t> stored_next_epoch(client::Client& client, const std::string& node, WallTime now);
+Result<int64_t> stored_next_epoch(client::Client& client, const api::Object& node, WallTime now);
 // The members of the backup group for which the node was last enabled, by name.
 Result<Json> stored_members(client::Client& client, const std::string& node);
 
@@ -52,7 +53,7 @@ class Registrar {
  private:
   Result<SecretRecord> record_of(const std::string& node);
   Result<Json> hear_request(const Json& question);
-  Status check_takeover(const Deed& deed);
+  Result<Json> check_takeover(const Deed& deed);
 
   client::Client& client_;
   const Clock& clock_;

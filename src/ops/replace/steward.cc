@@ -10,6 +10,7 @@
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
 #include "node/agent/other_nodes.h"
+#include "ops/replace/deed_history.h"
 #include "ops/replace/disabling.h"
 #include "ops/replace/lineage.h"
 #include "ops/replace/watchdog.h"
@@ -211,10 +212,10 @@ void Steward::run() {
         verify(*now, holding);
         const Status deposited = deposit(*now, holding);
         record_state(find_faults(deposited, *now, holding), deposited, holding);
-        tell();
+        tell(holding);
         looked = parts_.clock.mono();
       } else if (own_annotation(api::estate::kState).ends_with(kStallMessage)) {
-        tell();
+        tell(holding);
       }
     }
     watchdog.end_attempt();
@@ -528,7 +529,7 @@ void Steward::record_state(const Json& faults, const Status& deposited, const Ho
   if (!trouble.empty() && ledger_.contains("generation")) parts_.agent.node_event({"Warning", "EstateBehind", trouble});
 }
 
-void Steward::tell() {
+void Steward::tell(const Holding& holding) {
   if (std::lock_guard held(mutex_); stopped_) return;
   Json patch;
   Json& annotations = patch["metadata"]["annotations"];
@@ -539,12 +540,12 @@ void Steward::tell() {
   // Until this host has made a backup, the peers have the volumes that the annotation lists.
   annotations[api::estate::kCopiedVolumes] = ledger_.contains("parts") ? inventory_.copied_volumes(ledger_["parts"])
                                                                        : own_annotation(api::estate::kCopiedVolumes);
+  annotations[kReportedDeed] = deed_report(holding.holder);
   const api::ObjectPtr node = parts_.agent.source(api::kNodes).get(parts_.node_name);
   const Json shown = node ? json::find(node->json(), {"metadata", "annotations"}) : Json();
-  const auto is_shown = [&](const char* key) { return json::find(shown, key) == annotations[key]; };
-  if ((is_shown(api::estate::kState) && is_shown(api::estate::kCopiedVolumes) && is_shown(api::estate::kFaults)) ||
-      !parts_.in_touch())
-    return;
+  bool is_shown = true;
+  for (const auto& entry : annotations.items()) is_shown = is_shown && json::find(shown, entry.key()) == entry.value();
+  if (is_shown || !parts_.in_touch()) return;
   if (patch == told_patch_ && is_recent(told_, parts_.clock.mono(), seconds(60))) return;
   told_ = parts_.clock.mono();
   told_patch_ = patch;

@@ -62,7 +62,7 @@ class Steward {
   Status save_ledger();
   Json find_faults(const Status& deposited, Keeper& keeper, const Holding& holding);
   void record_state(const Json& faults, const Status& deposited, const Holding& holding);
-  void tell();
+  void tell(const Holding& holding);
   void report_stall();
   bool note_peer_restarts(Keeper& keeper, const Holding& holding);
   std::string listed_address(const std::string& node);

@@ -3,7 +3,7 @@
 from pathlib import Path
 
 from lib import Lan, check, done, own_mounts
-from lib.replacing import backup_causes, run_in, wait_for_copy, wipe, write_replicated_volume
+from lib.replacing import backup_causes, enable_while_down, run_in, wait_for_copy, wipe, write_replicated_volume
 
 own_mounts()
 lan = Lan()
@@ -32,8 +32,7 @@ server.skerry("replace", "disable", "office").check_returncode()
 lan.until("it is disabled once more", lambda: not Path(office.data, "agent/estate/holding.json").exists())
 office.stop()
 server.must("DELETE", "/api/v1/namespaces/kube-system/secrets/office.swap.skerry")
-server.patch("/api/v1/nodes/office/status", {"status": {"conditions": [{"type": "Ready", "status": "Unknown"}]}})
-server.skerry("replace", *ALL, "--code-file", str(code)).check_returncode()
+enable_while_down(server, office, *ALL[1:], "--code-file", str(code))
 office.start()
 lan.until("they also accept it if it was unreachable and its record was lost", lambda: server.is_ready(office) and not backup_causes(server))
 lan.until("the pod writes a row", lambda: run_in(till, "db", "echo monday | tee /data/rows; sync"))
