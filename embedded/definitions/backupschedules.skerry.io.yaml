@@ -62,7 +62,7 @@ spec:
               backups: {type: array, items: {type: string}, description: "The names of the ten newest backups, newest first."}
               lastVerifiedBackup: {type: string, description: The newest backup that has passed verification. Only older ones are pruned.}
               lastVerifiedTime: {type: string, format: date-time}
-              partlyDeletedBackups: {type: array, items: {type: string}, description: Expired backups whose deletion has failed and is repeated.}
+              partlyDeletedBackups: {type: array, items: {type: string}, description: Expired backups whose deletion has begun and is not complete.}
               pruneError: {type: string, description: Why expired backups could not be deleted after the last backup.}
               verificationError: {type: string, description: Why the last verification could not be completed.}
               damagedBackups: {type: array, items: {type: string}, description: The backups that have failed verification.}

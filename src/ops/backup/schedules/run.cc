@@ -79,7 +79,7 @@ void ScheduleStatus::set_backups(const StoredBackups& stored, const std::string&
     if (backup->schedule == schedule && ++count <= static_cast<int64_t>(kListedBackups))
       names.push_back(backup->name());
   fields_["backups"] = std::move(names);
-  fields_["backupCount"] = count;
+  fields_["backupCount"] = count_retained(stored, schedule);
   StoredBackups intact;
   std::vector<std::string> damaged;
   for (const StoredBackup& backup : stored) {
@@ -106,6 +106,23 @@ Json ScheduleStatus::condition(const char* type, bool holds) const {
     if (json::str(before, "type") == type && json::find(before, "status") == made["status"])
       made["lastTransitionTime"] = json::find(before, "lastTransitionTime");
   return made;
+}
+
+int64_t ScheduleStatus::count_retained(const StoredBackups& stored, const std::string& schedule) const {
+  const std::vector<std::string> pruned = list("partlyDeletedBackups");
+  return std::ranges::count_if(stored, [&](const StoredBackup& backup) {
+    return backup.schedule == schedule && std::ranges::count(pruned, backup.name()) == 0;
+  });
+}
+
+Status ScheduleStatus::begin_pruning(const std::vector<std::string>& names, const StoredBackups& stored,
+                                     const std::string& schedule) {
+  if (names.empty()) return {};
+  set_list("partlyDeletedBackups", names);
+  const Json patch = {{"partlyDeletedBackups", names}, {"backupCount", count_retained(stored, schedule)}};
+  TRY(write_(patch));
+  written_.update(patch);
+  return {};
 }
 
 Status ScheduleStatus::publish(const char* state, const std::string& message) {
@@ -154,6 +171,7 @@ void ScheduleRun::report_vanished() {
     std::erase(vanished, backup.name());
     std::erase(missing, backup.name());
   }
+  for (const std::string& name : status_.list("partlyDeletedBackups")) std::erase(vanished, name);
   // A repository that was only unmounted has its backups again.
   if (const auto found = std::ranges::find(backups_.stored(), status_.text("lostBackup"), &StoredBackup::name);
       found != backups_.stored().end() && !found->is_damaged) {
@@ -171,8 +189,8 @@ void ScheduleRun::report_vanished() {
     status_.set("lostBackup", name);
     break;
   }
-  const int64_t unlisted = status_.number("backupCount") - std::ssize(vanished) -
-                           std::ranges::count(backups_.stored(), name_, &StoredBackup::schedule);
+  const int64_t unlisted =
+      status_.number("backupCount") - std::ssize(vanished) - status_.count_retained(backups_.stored(), name_);
   if (unlisted > 0) vanished.push_back(std::to_string(unlisted) + " older");
   if (!vanished.empty())
     record_("Warning", "BackupWarning", "Backups that the schedule has not pruned are gone: " + join(vanished, ", "));
@@ -324,6 +342,8 @@ void ScheduleRun::prune(const Schedule& schedule, bool is_full) {
     if (names.size() > kMostPartlyDeleted) names.erase(names.begin(), names.end() - kMostPartlyDeleted);
     for (const StoredBackup& backup : plan(schedule).prunable()) names.push_back(backup.name());
     const bool is_needed = is_full || !names.empty() || !status_.text("pruneError").empty();
+    // This lets it resume after a power cut. A full disk may refuse the write, and needs the pruning most.
+    (void)status_.begin_pruning(names, backups_.stored(), name_);
     const Status pruned = is_needed ? backups_.prune(names) : Status();
     status_.set_list("partlyDeletedBackups", pruned ? std::vector<std::string>() : names);
     if (!pruned) record_("Warning", "PruneFailed", "Cannot delete an expired backup: " + pruned.error().message);

@@ -35,6 +35,10 @@ class ScheduleStatus {
   std::string shortcomings() const;
   void set_checked() { fields_["checked"] = true; }
   void set_backups(const StoredBackups& stored, const std::string& schedule);
+  // The schedule's backups, except for those whose deletion has begun.
+  int64_t count_retained(const StoredBackups& stored, const std::string& schedule) const;
+  // Writes at once that these are being deleted, and no other change.
+  Status begin_pruning(const std::vector<std::string>& names, const StoredBackups& stored, const std::string& schedule);
   // Writes all changes, if there are any.
   Status publish(const char* state, const std::string& message);
 

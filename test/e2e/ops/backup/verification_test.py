@@ -2,6 +2,7 @@
 """A schedule that stores backups in a directory: damage, retention, claims that are left out, and hooks."""
 import json
 import os
+import subprocess
 from pathlib import Path
 
 from e2e.storage.volumes.disks import CLAIMS, PODS, VOLUMES, Machine, comes, of_claim, until
@@ -117,6 +118,9 @@ check("pruneError" not in next_backup() and not os.path.exists(expired), "until 
 expired = str(next(repository.rglob(status()["backups"][-1] + ".sizes")))
 sh("mount", "--bind", expired, expired)
 check(all("busy" in next_backup()["pruneError"] for _ in range(2)), "so is one that is partly deleted, for as long as it is")
+s.patch(NIGHTLY + "/status", {"status": {"backupCount": status()["backupCount"] + 1}})
+next_backup()
+comes("that does not hide the loss of a backup which the status only counts", lambda: s.told("nightly", "BackupWarning", "1 older"))
 sh("umount", expired)
 own = next(repository.rglob(status()["backups"][0] + ".tar.sealed"))
 foreign = own.with_name(own.name.replace("default_", "other_"))
@@ -125,6 +129,19 @@ s.patch(NIGHTLY + "/status", {"status": {"partlyDeletedBackups": [*status()["par
 check("pruneError" not in next_backup() and not os.path.exists(expired), "and its deletion is completed")
 check(foreign.exists(), "but not that of another namespace's backup that the status names")
 foreign.unlink()
+
+expired = next(repository.rglob(status()["backups"][-1] + ".sizes"))
+killer = subprocess.Popen(["strace", "-f", "-o", "/dev/null", "-e", "inject=?unlink,unlinkat:signal=KILL", "-P", expired, "-P", expired.name,
+                           "-p", str(s.process.pid)], stderr=subprocess.PIPE)
+killer.stderr.readline()
+s.patch(NIGHTLY + "/status", {"status": {"lastScheduleTime": "2020-01-01T00:00:00Z"}})
+s.patch(NIGHTLY, {"spec": {"verifyInterval": "1s"}})
+comes("the server is killed while it prunes", lambda: not s.alive() and expired.exists())
+killer.communicate()
+s.start()
+until("schedules are served again", lambda: s.admin("GET", NIGHTLY)[0] == 200)
+check("missingBackups" not in next_backup(verifyInterval=None) and not expired.exists(), "the next backup completes that")
+check(not s.told("nightly", "BackupWarning", expired.stem), "and the backup is not reported as lost")
 
 packs = list(repository.rglob("*.pack"))
 for pack in packs:
