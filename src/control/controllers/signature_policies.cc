@@ -19,6 +19,18 @@ Result<Json> read_signature_marker(client::Client& client) {
   return stored ? (*stored)->json() : Json();
 }
 
+// A pod may wait for the revision of a policy that was deleted before any leader published it.
+Result<int64_t> revision_awaited_by_pods(client::Client& client) {
+  api::Options pending;
+  pending.field_selector = "status.phase=Pending";
+  const api::List pods = TRY(client.list(api::kPods, "", pending));
+  int64_t awaited = 0;
+  for (const api::ObjectPtr& pod : pods.items)
+    if (pod->contains(signing::kRevisionAnnotation))
+      awaited = std::max(awaited, signing::annotated_revision(pod->json()));
+  return std::min<int64_t>(awaited, pods.revision);
+}
+
 // The marker was read before the policies are, so a conflict keeps an older list from replacing a newer one.
 // `seen_revision` may be that of a policy which was deleted before it was published.
 Status write_signature_marker(client::Client& client, Json marker, int64_t seen_revision) {
@@ -64,12 +76,15 @@ class SignaturePolicyPublisher final : public client::AddOn, client::Reconciler 
  private:
   Result<client::Outcome> reconcile(const client::Key& /*key*/) override {
     Json marker = TRY(read_signature_marker(client_));
-    TRY(write_signature_marker(client_, std::move(marker), seen_revision_));
+    const int64_t awaited = has_published_ ? 0 : TRY(revision_awaited_by_pods(client_));
+    TRY(write_signature_marker(client_, std::move(marker), std::max<int64_t>(awaited, seen_revision_)));
+    has_published_ = true;
     return client::Outcome{};
   }
 
   client::Client& client_;
   std::atomic<int64_t> seen_revision_{0};  // Only the handler of the policies writes it.
+  bool has_published_ = false;
   client::Controller queue_;
 };
 
@@ -81,8 +96,9 @@ Result<std::unique_ptr<client::AddOn>> make_signature_policy_publisher(client::A
 
 Status refresh_signature_policy_marker(client::Client& client) {
   Json marker = TRY(read_signature_marker(client));
-  if (marker.is_null()) return {};
-  const Status written = write_signature_marker(client, std::move(marker), 0);
+  const int64_t awaited = TRY(revision_awaited_by_pods(client));
+  if (marker.is_null() && awaited == 0) return {};
+  const Status written = write_signature_marker(client, std::move(marker), awaited);
   return written || written.error().is(Reason::kConflict) ? Status() : written;
 }
 
