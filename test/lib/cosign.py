@@ -49,9 +49,15 @@ def save(version: int, image: str) -> str:
 
 def push_artifact(reference: str, name: str, value: str) -> str:
     """Pushes a ConfigMap with the real flux, as the file map.yaml. Returns the reference."""
+    return push_files(reference, {"map.yaml": {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}, "data": {"value": value}}}, value)
+
+
+def push_files(reference: str, documents: dict[str, object], revision: str) -> str:
     directory = temp_dir()
-    Path(directory, "map.yaml").write_text(json.dumps({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}, "data": {"value": value}}))
-    sh(str(TOOLS / "flux"), "push", "artifact", "oci://" + reference, "--path", directory, "--source", "test", "--revision", value,
+    for name, document in documents.items():
+        Path(directory, name).parent.mkdir(exist_ok=True)
+        Path(directory, name).write_text(json.dumps(document))
+    sh(str(TOOLS / "flux"), "push", "artifact", "oci://" + reference, "--path", directory, "--source", "test", "--revision", revision,
        "--insecure-registry", env={"HOME": temp_dir()})
     return reference
 

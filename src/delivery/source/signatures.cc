@@ -117,4 +117,23 @@ Result<std::string> verify_signature(const SignedText& text, const Secret& keys)
   return Error(Reason::kForbidden, "has a signature that is neither SSH's nor OpenPGP's");
 }
 
+Status verify_stored(const Origin& origin, const std::string& revision, tree::Store& store, const tree::Tree& objects) {
+  if (!objects.has(revision.substr(revision.rfind(':') + 1) + ".commit"))
+    return Error(Reason::kForbidden, revision + " has to be fetched again to be verified");
+  for (const bool is_tag : {true, false}) {
+    if (!(is_tag ? origin.verify_tag : origin.verify_commit)) continue;
+    const std::string type = is_tag ? "tag" : "commit";
+    const auto& files = objects.files();
+    const auto file =
+        std::ranges::find_if(files, [&](const tree::File& one) { return one.path.ends_with("." + type); });
+    if (file == files.end()) return Error(Reason::kForbidden, "no signed " + type + " has been fetched");
+    const std::string id = file->path.substr(0, file->path.find('.')), object = TRY(store.get(file->digest));
+    const SignedText text =
+        is_tag ? signed_tag(object) : signed_commit(object, id.size() == 40 ? "gpgsig" : "gpgsig-sha256");
+    if (const auto signer = verify_signature(text, origin.keys); !signer)
+      return Error(Reason::kForbidden, "the " + type + " " + id + " " + signer.error().message);
+  }
+  return {};
+}
+
 }  // namespace skerry::source

@@ -1,4 +1,4 @@
-// The signatures of commits and tags (gitformat-signature(5)): SSH's and OpenPGP's. Pure: no clock is asked.
+// The signatures of commits and tags (gitformat-signature(5)): SSH's and OpenPGP's. No clock is asked.
 #pragma once
 
 #include <vector>
@@ -20,7 +20,10 @@ Result<std::string> verify_signature(const SignedText& text, const Secret& keys)
 // The same of a file that `ssh-keygen -Y sign -n file` has signed.
 Result<std::string> verify_file(const SignedText& text, std::string_view key_lines);
 
-// The same, of signatures and OpenPGP keys without their armour.
+// Verifies a fetched revision again without its repository. `objects` are Fetched::objects.
+Status verify_stored(const Origin& origin, const std::string& revision, tree::Store& store, const tree::Tree& objects);
+
+// Like verify_signature, for signatures and OpenPGP keys without their armour.
 Result<std::string> verify_ssh(std::string_view payload, std::string_view signature, std::string_view key_lines,
                                std::string_view meant_for = "git");
 Result<std::string> verify_openpgp(std::string_view payload, std::string_view signature, std::string_view keyring);

@@ -3,6 +3,7 @@
 #include "delivery/fleet/hub/hub.h"
 #include "delivery/gitops/applications/names.h"
 #include "delivery/gitops/sources/remote_origin.h"
+#include "delivery/gitops/sources/source_keys.h"
 #include "delivery/gitops/sources/source_rules.h"
 #include "delivery/source/web.h"
 
@@ -63,11 +64,12 @@ Status HubOrigins::add_credentials(source::Origin& origin) {
   // Another branch of the hub's repository needs the same signers, and is fetched by the same protocol.
   const bool is_same = TRY(is_own_repository(origin));
   if (is_same) origin.url = own.url;
-  if (is_same && (own.verify_commit || own.verify_tag) && origin.keys.empty()) {
+  const bool is_same_artifact = own.kind == source::Origin::Kind::kOci && origin.url == own.url;
+  if ((is_same || is_same_artifact) && (own.verify_commit || own.verify_tag) && origin.keys.empty()) {
     origin.verify_commit = own.verify_commit;
     origin.verify_tag = own.verify_tag;
-    origin.keys = TRY(gitops::read_secret(client_, json::str(spec, "secretNamespace", gitops::kAdministratorsNamespace),
-                                          json::str(spec, {"git", "verify", "secretRef", "name"})));
+    origin.keys = TRY(
+        gitops::keys_of_source(client_, json::str(spec, "secretNamespace", gitops::kAdministratorsNamespace), spec));
   }
   if (has_login(origin.credentials) && !is_same) return {};
   // These replace all that the repository has set, so that it cannot choose the CA or the proxy for them.

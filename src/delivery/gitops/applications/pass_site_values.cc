@@ -77,6 +77,7 @@ Result<tree::Tree> ApplicationPass::files_of_clone(const std::string& source) {
     client::Client& client = shared_.context.client;
     TRY(is_new ? client.create(sources_gvr(), ns, clone) : client.update(sources_gvr(), ns, clone));
   }
+  TRY(shared_.sources.check_verified(clone));
   if (const Result<source::Snapshot> files = shared_.sources.current(api::make_key(ns, name))) return files->tree;
   return Error(Reason::kServiceUnavailable,
                "it reads siteValues, which the Source " + api::make_key(ns, name) + " has not fetched");

@@ -5,6 +5,7 @@
 #include "delivery/gitops/flux/bootstrap.h"
 #include "delivery/gitops/flux/kinds.h"
 #include "delivery/gitops/flux/specs.h"
+#include "delivery/gitops/sources/source_rules.h"
 #include "delivery/gitops/translate/generated.h"
 #include "kube/api/pod.h"
 #include "kube/client/tenant_calls.h"
@@ -190,7 +191,9 @@ Status Artifacts::attach(const Artifact& artifact, Json& application_spec, std::
         if (Status kept = lookup_.sources.supply(copy, *files); !kept)
           return Error(Reason::kServiceUnavailable, kept.error().message);
       } else if (json::str(ready, "status") == "False") {
-        lookup_.sources.supply_failed(copy, Error(Reason::kServiceUnavailable, json::str(ready, "message")));
+        Error error(Reason::kServiceUnavailable, json::str(ready, "message"));
+        if (json::str(ready, "reason") == kVerificationFailed) error.code = source::kSignatureRefused;
+        lookup_.sources.supply_failed(copy, error);
       }
     }
     Json entry = {{"filter", part.filter}};

@@ -1,6 +1,7 @@
 #include "delivery/gitops/flux/status.h"
 
 #include "delivery/gitops/flux/kinds.h"
+#include "delivery/gitops/sources/source_keys.h"
 #include "kube/api/pod.h"
 
 namespace skerry::gitops::flux {
@@ -72,12 +73,12 @@ Json source_status(const Json& object, const Json& source, WallTime now) {
                           {"size", json::integer(held, "bytes")},
                           {"lastUpdateTime", json::str(held, "lastUpdateTime")}};
   const bool is_chart = json::str(object, "kind") == "HelmChart";
-  const bool uses_cosign =
-      has_answered(source) && !json::find(source, {"spec", is_chart ? "chart" : "oci", "verify"}).is_null();
-  if (uses_cosign && reason == "VerificationFailed") {
-    for (const char* type : {"Ready", "SourceVerified"})
-      set_foreign_condition(status, object, type, "False", is_chart ? "ChartVerificationError" : "VerificationError",
-                            json::str(ready, "message"), now);
+  const bool verifies = has_answered(source) && needs_signature(json::find(source, "spec"));
+  const bool is_git = json::find(source, "spec").contains("git"),
+             is_refused = verifies && reason == "VerificationFailed";
+  if (is_refused && !is_git) {
+    set_foreign_condition(status, object, "Ready", "False", is_chart ? "ChartVerificationError" : "VerificationError",
+                          json::str(ready, "message"), now);
   } else if (has_answered(source) && json::str(ready, "status") == "False") {
     set_foreign_condition(status, object, "Ready", "False", reason, json::str(ready, "message"), now);
     set_foreign_condition(status, object, "FetchFailed", "True", reason, json::str(ready, "message"), now);
@@ -87,11 +88,17 @@ Json source_status(const Json& object, const Json& source, WallTime now) {
     for (const char* type : {"Ready", "ArtifactInStorage"})
       set_foreign_condition(status, object, type, "True", "Succeeded",
                             "stored artifact for revision '" + revision + "'", now);
-    if (uses_cosign && held.contains("signer"))
+    if (verifies && held.contains("signer"))
       set_foreign_condition(status, object, "SourceVerified", "True", "Succeeded",
                             std::string("verified signature of ") + (is_chart ? "version " : "revision ") +
                                 shown_revision(revision, is_chart),
                             now);
+  }
+  if (is_refused) {
+    const std::string message = json::str(ready, "message");
+    const char* of_git = message.starts_with("the commit") ? "InvalidCommitSignature" : "InvalidTagSignature";
+    set_foreign_condition(status, object, "SourceVerified", "False", is_git ? of_git : "VerificationError", message,
+                          now);
   }
   return status;
 }

@@ -18,7 +18,7 @@ milliseconds duration_in_source(const Json& spec, const char* field, seconds usu
 }
 
 const char* reason_of_failed_fetch(const Error& error) {
-  if (error.code == source::kSignatureRefused) return "VerificationFailed";
+  if (error.code == source::kSignatureRefused) return kVerificationFailed;
   switch (error.reason) {
     case Reason::kBadRequest:
       return "InvalidSpec";

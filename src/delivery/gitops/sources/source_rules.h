@@ -6,6 +6,8 @@
 
 namespace skerry::gitops {
 
+inline constexpr char kVerificationFailed[] = "VerificationFailed";  // A reason of the condition Ready.
+
 inline constexpr size_t kMaxSourceHistory = 20;  // entries of status.history
 
 // Without the contents of its Secrets.

@@ -10,6 +10,8 @@
 #include "delivery/gitops/sources/source_rules.h"
 #include "delivery/gitops/sources/source_shelf.h"
 #include "delivery/gitops/translate/generated.h"
+#include "delivery/source/signatures.h"
+#include "kube/api/pod.h"
 #include "kube/client/cache.h"
 #include "kube/client/events.h"
 #include "kube/client/tenant_calls.h"
@@ -32,9 +34,24 @@ constexpr seconds kLongestRemoteFetch{120};  // a rendering waits for it
 
 bool is_supplied_source(const Json& object) { return !json::find(object, {"spec", "supplied"}).is_null(); }
 
-bool needs_cosign_signature(const Json& spec) {
-  return !json::find(spec, {spec.contains("chart") ? "chart" : "oci", "verify"}).is_null();
+bool is_copied_source(const Json& object) {
+  return json::str(object, {"spec", "supplied", "by"}).starts_with(kSupplierOfCopy);
 }
+
+Result<std::string> namespace_of_secrets(const std::string& own, const Json& spec) {
+  std::string ns = json::str(spec, "secretNamespace", own);
+  if (ns != own && own != kNamespaceOfOwnSources)
+    return Error(Reason::kBadRequest, "secretNamespace is only for Sources of kube-system");
+  return ns;
+}
+
+Error unverified_source(std::string message) {
+  Error error(Reason::kForbidden, std::move(message));
+  error.code = source::kSignatureRefused;
+  return error;
+}
+
+bool is_refusal(const Status& status) { return !status && status.error().code == source::kSignatureRefused; }
 
 std::string key_of_source(const Json& object) {
   return api::make_key(json::str(object, {"metadata", "namespace"}), json::str(object, {"metadata", "name"}));
@@ -91,9 +108,7 @@ Result<source::Secret> read_secret(client::Client& client, const std::string& ns
 }
 
 Result<source::Secret> credentials_of_source(client::Client& client, const std::string& own, const Json& spec) {
-  const std::string ns = json::str(spec, "secretNamespace", own);
-  if (ns != own && own != kNamespaceOfOwnSources)
-    return Error(Reason::kBadRequest, "secretNamespace is only for Sources of kube-system");
+  const std::string ns = TRY(namespace_of_secrets(own, spec));
   source::Secret credentials = TRY(read_secret(client, ns, json::str(spec, {"secretRef", "name"})));
   source::Secret certificates = TRY(read_secret(client, ns, json::str(spec, {"certSecretRef", "name"})));
   for (const char* key : {"ca.crt", "tls.crt", "tls.key"})
@@ -142,10 +157,10 @@ class Sources::Impl final : public client::Reconciler {
     const Json& spec = json::find(value, "spec");
     if (json::boolean(spec, "suspend") || is_supplied_source(value)) {
       if (!json::boolean(spec, "suspend")) TRY(take_postponed(key));
-      const Status supplied = state_.lock()->supplies[key];
+      const Status supplied = last_supply(value);
       TRY(tell(*object, value, supplied ? check_verified(value) : supplied));
       // Its keys may change, and Secrets are not watched.
-      return needs_cosign_signature(spec) ? client::Outcome{source_delay(spec, 0)} : client::Outcome{};
+      return needs_signature(spec) ? client::Outcome{source_delay(spec, 0)} : client::Outcome{};
     }
     if (const std::optional<Status> pinned = take_from_hub(*object, value)) {
       state_.lock()->progress.erase(key);
@@ -165,6 +180,9 @@ class Sources::Impl final : public client::Reconciler {
       progress.attempt = fetch(*object, value, progress);
       if (!progress.attempt) collect_after(seconds(progress.attempt.error().is(Reason::kServiceUnavailable) ? 600 : 2));
       if (is_outdated(*object)) return client::Outcome{};
+      // A key can be removed while the origin is unreachable. The changed status makes the copies follow.
+      if (!progress.attempt && !is_refusal(progress.attempt) && !check_verified(value))
+        progress.attempt.error().message += "; the stored files are withheld until they are verified again";
       progress.failures = progress.attempt ? 0 : progress.failures + 1;
       const seconds asked_to_wait(progress.attempt ? 0 : progress.attempt.error().retry_after_s);
       progress.due = clock_.mono() + std::max<milliseconds>(source_delay(spec, progress.failures), asked_to_wait);
@@ -195,6 +213,9 @@ class Sources::Impl final : public client::Reconciler {
   }
 
   void note_supply(const std::string& key, const Status& outcome) {
+    // Only new files end a refusal.
+    if (!outcome && !is_refusal(outcome) && shelf_.note(key) && is_refusal(last_supply(get(key).value_or(Json()))))
+      return;
     state_.lock()->supplies[key] = outcome;
     controller_.enqueue(key);
   }
@@ -240,15 +261,18 @@ class Sources::Impl final : public client::Reconciler {
   Status check_verified(const Json& object) {
     const Json& spec = json::find(object, "spec");
     const std::string key = key_of_source(object);
-    if (json::str(spec, {"supplied", "by"}).starts_with(kSupplierOfCopy)) {
-      const Status supplied = state_.lock()->supplies[key];
-      return supplied || supplied.error().code == source::kSignatureRefused ? supplied : Status();
+    if (is_copied_source(object)) {
+      const Status supplied = last_supply(object);
+      return is_refusal(supplied) ? supplied : Status();
     }
-    if (!needs_cosign_signature(spec)) return {};
-    if (const auto held = note_of(key, object); !held || is_for_spec(*held, object)) return {};
-    Error error(Reason::kForbidden, "its files have not been verified with the current keys and settings");
-    error.code = source::kSignatureRefused;
-    return error;
+    if (!needs_signature(spec)) return {};
+    const auto held = note_of(key, object);
+    if (!held || is_for_spec(*held, object)) return {};
+    if (!spec.contains("git"))
+      return unverified_source("its files have not been verified with the current keys and settings");
+    if (held->etag == kFetchedByHub && held->told.contains("signer")) return {};
+    const Status verified = verify_stored_commit(object, json::str(held->told, "revision"));
+    return verified ? verified : unverified_source(verified.error().message);
   }
 
   bool is_up_to_date(const Json& object) {
@@ -325,12 +349,32 @@ class Sources::Impl final : public client::Reconciler {
     return note;
   }
 
+  // After a restart, a copy stays refused until its supplier says otherwise.
+  Status last_supply(const Json& object) {
+    auto state = state_.lock();
+    if (const auto known = state->supplies.find(key_of_source(object)); known != state->supplies.end())
+      return known->second;
+    const Json& ready = api::find_condition(object, "Ready");
+    const bool was_refused = is_copied_source(object) && json::str(ready, "reason") == kVerificationFailed;
+    return was_refused ? Status(unverified_source(json::str(ready, "message"))) : Status();
+  }
+
+  Result<source::Secret> trusted_keys(const Json& object) {
+    const Json& spec = json::find(object, "spec");
+    const std::string ns = TRY(namespace_of_secrets(json::str(object, {"metadata", "namespace"}), spec));
+    return keys_of_source(client_, ns, spec);
+  }
+
+  Status verify_stored_commit(const Json& object, const std::string& revision) {
+    source::Origin origin = origin_of_source(json::find(object, "spec"));
+    origin.keys = TRY(trusted_keys(object));
+    return source::verify_stored(origin, revision, store_, shelf_.git_objects(key_of_source(object)));
+  }
+
   bool is_for_spec(const SourceShelf::Note& note, const Json& object) {
     const Json& spec = json::find(object, "spec");
     if (note.origin == digest_of_origin(spec, {})) return true;
-    const std::string own = json::str(object, {"metadata", "namespace"});
-    const auto keys =
-        keys_of_source(client_, own == kNamespaceOfOwnSources ? json::str(spec, "secretNamespace", own) : own, spec);
+    const auto keys = trusted_keys(object);
     return keys && note.origin == digest_of_origin(spec, *keys);
   }
 
@@ -360,10 +404,10 @@ class Sources::Impl final : public client::Reconciler {
 
   Result<source::Origin> origin_with_secrets(const Json& object) {
     const Json& spec = json::find(object, "spec");
-    const std::string own = json::str(object, {"metadata", "namespace"}), ns = json::str(spec, "secretNamespace", own);
+    const std::string own = json::str(object, {"metadata", "namespace"});
     source::Origin origin = origin_of_source(spec);
     origin.credentials = TRY(credentials_of_source(client_, own, spec));
-    origin.keys = TRY(keys_of_source(client_, ns, spec));
+    origin.keys = TRY(trusted_keys(object));
     return origin;
   }
 

@@ -5,7 +5,7 @@ from pathlib import Path
 
 from e2e.edge.registries import Registry
 from lib import IP, Lan, check, done, poll, sh, temp_dir
-from lib.cosign import TOOLS, Key, push_artifact
+from lib.cosign import TOOLS, Key, push_artifact, push_files
 
 lan = Lan()
 key, other, registry = Key(), Key(), Registry(5000)
@@ -82,8 +82,19 @@ server.must("POST", path_of("Kustomization"), {"apiVersion": version_of("Kustomi
 reports("nor does a Kustomization with a service account get them", "Kustomization", "Ready False", "have not been verified", "team")
 server.patch(SECRETS + "/keys", {"stringData": {"other.pub": other.public}})
 reports("a suspended one notices that its keys are back", "Kustomization", "Ready True", "")
+reports("and its copy gets the files", "Kustomization", "Ready False", "forbidden", "team")
 server.patch(SECRETS + "/keys", {"data": {"other.pub": None}})
 reports("and that one is removed", "Kustomization", "Ready False", "have not been verified")
+
+
+def refused_copies():
+    return [one["metadata"]["resourceVersion"] for one in server.must("GET", "/apis/skerry.io/v1/sources")["items"]
+            if one["metadata"]["name"].startswith("copy.") and one["status"]["conditions"][0]["reason"] == "VerificationFailed"]
+
+
+before_restart = lan.until("the copy for the service account is refused too", refused_copies)
+server.stop()
+server.start()
 
 print("charts")
 chart, packages = Path(temp_dir()), temp_dir()
@@ -96,7 +107,7 @@ CHART = {"chart": "till", "version": "1.0.0", "sourceRef": {"kind": "HelmReposit
 create("HelmRepository", url=URL + "/charts", type="oci", insecure=True)
 create("HelmChart", **CHART)
 create("HelmRelease", chart={"spec": CHART})
-reports("an unsigned HelmChart is refused", "HelmChart", "SourceVerified False ChartVerificationError", "no signature was found")
+reports("an unsigned HelmChart is refused", "HelmChart", "SourceVerified False VerificationError", "no signature was found")
 reports("and so is a HelmRelease", "HelmRelease", "FetchFailed True", "no signature was found")
 check(not value("chart"), "which installs nothing")
 key.sign(3, registry.host + "/charts/till:1.0.0")
@@ -106,4 +117,30 @@ server.patch(path_of("HelmRepository") + "/shop", {"spec": {"url": "http://" + r
 reports("a chart of an HTTP repository cannot be verified", "HelmChart", "Ready False", "only a chart of an OCI HelmRepository")
 create("Source", chart={"url": "http://" + registry.host, "name": "till", "verify": {"secretRef": {"name": "keys"}}})
 reports("nor can such a Source", "Source", "Ready False", "only for Git sources and oci://")
+check(refused_copies() == before_restart, "a refused copy has kept its status through the restart")
+server.patch(path_of("OCIRepository") + "/shop", {"spec": {"url": URL + "/absent", "suspend": False}})
+reports("a failing fetch says that the files are withheld", "OCIRepository", "Ready False", "the stored files are withheld")
+server.must("DELETE", path_of("OCIRepository") + "/shop")
+create("OCIRepository", url=URL + "/absent", insecure=True, verify=VERIFY)
+reports("a new original has no files", "OCIRepository", "Ready False NotFound", "")
+reports("which does not release those of its copy", "Kustomization", "Ready False", "have not been verified", "team")
+
+print("a fleet's artifact")
+SPECS = {"OCIRepository": {"url": URL + "/fleet", "ref": {"tag": "extra"}, "insecure": True},
+         "Kustomization": {"sourceRef": {"kind": "OCIRepository", "name": "extra"}, "targetNamespace": "default", "prune": True}}
+files = {f"app/{kind}.yaml": {"apiVersion": version_of(kind), "kind": kind, "metadata": {"name": "extra", "namespace": "default"}, "spec": spec}
+         for kind, spec in SPECS.items()} | {"fleet.yaml": {"applications": [{"name": "till", "path": "app"}]}}
+extra = push_artifact(registry.host + "/fleet:extra", "extra", "1")
+key.sign(3, push_files(registry.host + "/fleet:latest", files, "1"))
+server.stop()
+hub = lan.machine()
+hub.set_up("server", "--insecure-registry", registry.host, "--gitops", URL + "/fleet", "--gitops-signers-file", key.prefix + ".pub", "--gitops-interval", "1s")
+hub.argv[hub.argv.index("server")] = "hub"
+hub.start()
+hub.skerry("hub", "token", "create", "oslo").check_returncode()
+FLEETS = "/apis/skerry.io/v1/fleets"
+lan.until("another tag of it needs the same signers", lambda: "no signature was found" in str(hub.admin("GET", FLEETS)))
+key.sign(3, extra)
+key.sign(3, push_files(registry.host + "/fleet:latest", files, "2"))
+lan.until("and is accepted with their signature", lambda: hub.must("GET", FLEETS)["items"][0]["status"].get("revision"))
 done()

@@ -60,6 +60,13 @@ def check_forgery():
     source.sync().expect("  and not once it is changed", "VerificationFailed", says="wrong", revision=held)
 
 
+def check_suspended(what):
+    source.sync(suspend=True).expect("a suspended Source", "Suspended")
+    trust(public["stranger"]).expect(f"  refuses the {what} of a removed key", "VerificationFailed", says="the " + what)
+    trust("".join(public.values())).expect("  and accepts added keys", "Suspended")
+    source.sync(suspend=False)
+
+
 source.sync(secretRef=None, git={"url": git.url()})
 trust(public["ed25519"] + "me@example.com " + public["rsa"] + 'me namespaces="git" ' + public["ecdsa"] + "# " + public["stranger"])
 source.expect("a commit without a signature", "VerificationFailed", says="is not signed")
@@ -73,8 +80,10 @@ for kind in KINDS:
     sign(f"{server.dir}/{kind}")
     source.sync().expect(f"signed by SSH's {kind}", signer=sh("ssh-keygen", "-lf", kind).stdout.split()[1])
     check_forgery()
+check_suspended("commit")
 git.git("tag", "-s", "-m", "Release", "v1.0.0")
 source.sync(git={"semver": "*", "verify": {"mode": "Tag"}}).expect("a signed tag")
+check_suspended("tag")
 source.sync(git={"verify": {"mode": "TagAndCommit"}}).expect("whose commit is not", "VerificationFailed")
 git.git("update-ref", "refs/tags/v2.0.0", "v1.0.0")
 source.sync(git={"verify": {"mode": "Tag"}}).expect("the same under a higher name", "VerificationFailed", says="another name")
