@@ -37,9 +37,12 @@ Status annotate_node(client::Client& client, const std::string& node, const Json
 }
 
 // The deed of this recovery code that the node's host may already have, and would keep.
-Deed deed_on_host(const Json& record, const Json& node, const std::string& seed, Random& random) {
-  if (const auto reported = reported_deed(node, seed)) return *reported;
-  if (const auto recorded = last_deed_by(record, seed)) return *recorded;
+std::optional<Deed> deed_on_host(const Json& record, const Json& node, const std::string& seed, Random& random) {
+  if (auto reported = reported_deed(node, seed)) return reported;
+  // A running host that has a deed annotates its Node (steward.cc).
+  if (!health::is_unreachable(node) && !json::find(node, {"metadata", "annotations"}).contains(api::estate::kEnabled))
+    return std::nullopt;
+  if (auto recorded = last_deed_by(record, seed)) return recorded;
   // The datastore may have lost it. Every real deed follows this one, and no release would hand it to a host.
   return Holder::make(random.bytes(seed.size()), json::str(node, {"metadata", "name"}), 0, random).deed;
 }
