@@ -180,16 +180,17 @@ class Sources::Impl final : public client::Reconciler {
       progress.attempt = fetch(*object, value, progress);
       if (!progress.attempt) collect_after(seconds(progress.attempt.error().is(Reason::kServiceUnavailable) ? 600 : 2));
       if (is_outdated(*object)) return client::Outcome{};
-      // A key can be removed while the origin is unreachable. The changed status makes the copies follow.
-      if (!progress.attempt && !is_refusal(progress.attempt) && !check_verified(value))
-        progress.attempt.error().message += "; the stored files are withheld until they are verified again";
       progress.failures = progress.attempt ? 0 : progress.failures + 1;
       const seconds asked_to_wait(progress.attempt ? 0 : progress.attempt.error().retry_after_s);
       progress.due = clock_.mono() + std::max<milliseconds>(source_delay(spec, progress.failures), asked_to_wait);
     }
     controller_.enqueue_after(key,
                               std::max(milliseconds(1), std::chrono::ceil<milliseconds>(progress.due - clock_.mono())));
-    TRY(tell(*object, value, progress.attempt));
+    Status attempt = progress.attempt;
+    // A key can be removed while the fetch keeps failing. The changed status makes the copies follow.
+    if (!attempt && !check_verified(value))
+      attempt.error().message += "; the stored files are withheld until they are verified again";
+    TRY(tell(*object, value, attempt));
     return client::Outcome{};
   }
 
