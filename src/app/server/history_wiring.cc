@@ -16,11 +16,13 @@ Result<int64_t> recorder_setting(const Options& options, const std::string& name
 }
 
 Result<history::RecorderOptions> recorder_options(const Options& options, const Layout& layout) {
+  const auto megabytes = TRY(recorder_setting(options, "flight-recorder-size", 5, 10'000));
+  const auto days = TRY(recorder_setting(options, "flight-recorder-days", 1, 3650));
   history::RecorderOptions recorder;
   recorder.journal = {.path = layout.data_dir + "/history/history.db",
                       .boot_id = os::boot_id(),
-                      .max_bytes = TRY(recorder_setting(options, "flight-recorder-size", 5, 10'000)) * 1'000'000,
-                      .retention = TRY(recorder_setting(options, "flight-recorder-days", 1, 3650)) * history::kDay};
+                      .max_bytes = megabytes * 1'000'000,
+                      .retention = days * history::kDay};
   const std::string sampled = options.text("flight-recorder-usage");
   if (sampled == "all") recorder.sampled_node = "";
   else if (sampled == "local" && !options.flag("disable-agent")) recorder.sampled_node = node_name(options);

@@ -147,8 +147,9 @@ Result<api::Response> Pipeline::issue_token(api::Request& request, const Passage
   meta["name"] = request.name;
   meta["namespace"] = request.ns;
   meta["creationTimestamp"] = format_rfc3339(now);
+  const std::string signed_token = request.options.dry_run ? std::string() : TRY(p_.signer.sign(claims));
   body["status"] = {{"expirationTimestamp", format_rfc3339(now + std::chrono::seconds(seconds))},
-                    {"token", request.options.dry_run ? std::string() : TRY(p_.signer.sign(claims))}};
+                    {"token", signed_token}};
   api::Response response;
   response.code = 201;
   response.object = api::Object::from_json(body);

@@ -55,8 +55,8 @@ Status IpAddresses::add_to(store::Transaction& transaction, const ObjectWrite& w
     const auto [ns, name] = api::split_key(write.key);
     parent["namespace"] = ns;
     parent["name"] = name;
-    transaction.operations.push_back(
-        {store::Operation::Kind::kPut, prefix + ip.str(), TRY(encode(object, "", {})).bytes, 0});
+    const auto encoded = TRY(encode(object, "", {}));
+    transaction.operations.push_back({store::Operation::Kind::kPut, prefix + ip.str(), encoded.bytes, 0});
   }
   return {};
 }

@@ -75,10 +75,10 @@ class ChartInflation {
   Result<ChartRequest::ValuesFile> first_values() const {
     const std::string path = text("valuesFile").empty() ? directory_ + "/values.yaml" : text("valuesFile");
     const Json& inline_values = json::find(configuration_, "valuesInline");
-    if (inline_values.empty()) return ChartRequest::ValuesFile{path, TRY(read_first_file(path))};
-    if (text("valuesMerge") == "replace")
+    if (!inline_values.empty() && text("valuesMerge") == "replace")
       return ChartRequest::ValuesFile{"valuesInline", json::dump_yaml(inline_values)};
     const std::string content = TRY(read_first_file(path));
+    if (inline_values.empty()) return ChartRequest::ValuesFile{path, content};
     auto documents = parse_nodes(content, Duplicates::kLastWins);
     if (!documents) return bad("could not parse values file " + path + ": " + documents.error().message);
     Node lower = documents->empty() ? Node::map() : std::move(documents->front()), upper = from_json(inline_values);

@@ -70,10 +70,11 @@ Status Gateway::forward(const http::Request& request, http::ResponseWriter& writ
 
   // The files are read each time, because the server renews them.
   http::Upstream api_server{.host = settings_.api_host, .port = settings_.api_port};
-  api_server.tls = {.ca_pem = TRY(auth::read_secret_file(tls_dir_ + "/server-ca.crt")),
-                    .cert_pem = TRY(auth::read_secret_file(tls_dir_ + "/client-auth-proxy.crt")),
-                    .key_pem = TRY(auth::read_secret_file(tls_dir_ + "/client-auth-proxy.key")),
-                    .server_name = "kubernetes"};
+  http::ClientTls& tls = api_server.tls.emplace();
+  tls.ca_pem = TRY(auth::read_secret_file(tls_dir_ + "/server-ca.crt"));
+  tls.cert_pem = TRY(auth::read_secret_file(tls_dir_ + "/client-auth-proxy.crt"));
+  tls.key_pem = TRY(auth::read_secret_file(tls_dir_ + "/client-auth-proxy.key"));
+  tls.server_name = "kubernetes";
   http::ProxyOptions options{.target = request.target, .error_body = status_body};
   apiserver::leave_out_credentials(request, options);
   options.remove_headers.emplace_back(kCallerHeader);

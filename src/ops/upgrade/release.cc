@@ -173,7 +173,8 @@ Status Releases::fetch(const std::string& version, const std::string& to) {
     if (auto single = read("SHA256SUMS")) sums = std::move(single), folder.clear();
   if (!sums) return sums.error();
   if (!signers_.empty()) {
-    const auto signer = source::verify_file({*sums, TRY(read(folder + "SHA256SUMS.sig"))}, signers_);
+    const std::string signature = TRY(read(folder + "SHA256SUMS.sig"));
+    const auto signer = source::verify_file({*sums, signature}, signers_);
     if (!signer) return Error(Reason::kForbidden, folder + "SHA256SUMS " + signer.error().message);
   }
   const std::string name = "skerry-linux-" + std::string(kArchitecture == "arm" ? "armhf" : kArchitecture);
