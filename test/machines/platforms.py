@@ -57,6 +57,8 @@ LINUX_6_1 = System("debian12-amd64", "amd64", "bookworm", "bookworm", r"6\.1\.0-
 LINUX_NEWEST = System("debian13-amd64-newest", "amd64", "trixie", "sid", VERSION + "-amd64", "qemu64")
 LINUX_5_10_EXT4 = replace(LINUX_5_10, name="debian11-amd64-ext4", extra_packages=("e2fsprogs",))
 DEBIAN_13_EXT4 = System("debian13-amd64-ext4", "amd64", "trixie", "trixie", VERSION + "-amd64", "qemu64", ("e2fsprogs",))
+ARM64_EXT4 = replace(ARM64, name="debian13-arm64-ext4", extra_packages=("e2fsprogs",))
+ARMHF_EXT4 = replace(ARMHF, name="debian12-armhf-ext4", extra_packages=("e2fsprogs",))
 
 # Each amd64 kernel is the server once and the agent once.
 SCENARIOS: list[Scenario | FailoverScenario] = [
@@ -68,4 +70,5 @@ SCENARIOS: list[Scenario | FailoverScenario] = [
              Host(LINUX_6_1, memory_controller=False)),
     Scenario("arm-16k-no-memory", Host(ARM64_16K, memory_controller=False), Host(ARMHF, memory_controller=False)),
     FailoverScenario("amd64-failover", Host(DEBIAN_13_EXT4), Host(LINUX_5_10_EXT4)),
+    FailoverScenario("arm-failover", Host(ARM64_EXT4), Host(ARMHF_EXT4)),
 ]
