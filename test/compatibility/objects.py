@@ -31,6 +31,11 @@ UPDATED = {
     "v1/nodes/": ["status", "metadata.annotations.skerry.io/volumes-present"],
     "v1/persistentvolume": ["status.phase"],
 }
+# Heartbeats are kept in memory, so a crash can return these fields to an earlier revision.
+VOLATILE = {
+    "coordination.k8s.io/v1/leases/kube-": ["metadata.resourceVersion", "metadata.managedFields.time", "spec.renewTime"],
+    "v1/nodes/": ["metadata.resourceVersion", "metadata.managedFields.time", "status.conditions.lastHeartbeatTime"],
+}
 # Fields that the last release does not have. After a rollback it prunes them, even from objects that it has not written.
 UNKNOWN_TO_LAST_RELEASE = {
     "skerry.io/v1/applications/": ["metadata.managedFields.skerry-gitops Update status.f:status.f:progress"],
@@ -160,6 +165,8 @@ def differences(before: Objects, after: Objects, rolled_back: bool = False) -> l
             continue
         updated = _revision(after[key]) > _revision(item)
         allowed = tuple(field + "." for prefix, fields in UPDATED.items() if updated and key.startswith(prefix) for field in fields)
+        if _revision(after[key]) < _revision(item):
+            allowed += tuple(field + "." for prefix, fields in VOLATILE.items() if key.startswith(prefix) for field in fields)
         if rolled_back:
             allowed += tuple(field + "." for prefix, fields in UNKNOWN_TO_LAST_RELEASE.items() if key.startswith(prefix) for field in fields)
         pair = (_as_sets(key, item), _as_sets(key, after[key])) if updated else (item, after[key])
