@@ -4,6 +4,7 @@
 #include <sys/statvfs.h>
 
 #include <algorithm>
+#include <future>
 
 #include "lib/os/files.h"
 #include "node/runtime/seccomp_cache.h"
@@ -97,6 +98,29 @@ TEST_CASE("container start: crun runs once, unless the container has hooks") {
   hooked.hooks.push_back({"poststart", "/bin/sh", {"sh", "-c", "echo hook >>" + calls}, {}});
   rt.run(sandbox, hooked);
   CHECK(os::read_file(calls).value() == "create\ncreate\nstart\nhook\n");
+}
+
+TEST_CASE("exec: a command has a result although its container ends before crun exits") {
+  if (!can_start_containers()) return;
+  testing::TestRuntime rt;
+  const std::string waiting = rt.directory + "/waiting";
+  rt.options.crun = rt.directory + "/slow-crun";
+  const std::string script = "#!/bin/sh\n" + rt.options.data_dir + "/bin/crun \"$@\" || exit\n" +
+                             "[ \"$6\" != exec ] || : >" + waiting + "\nwhile [ -e " + waiting + " ]; do :; done\n";
+  REQUIRE(os::write_file_atomic(rt.options.crun, script, 0755));
+  rt.restart();
+  ContainerConfig config = rt.container({"/bin/sleep", "1000"});
+  config.stop_signal = "SIGKILL";
+  const std::string id = rt.run(rt->run_sandbox(rt.sandbox("pod"))->id, config);
+
+  auto running = std::async(std::launch::async, [&] { return rt->exec_sync(id, {"/bin/sleep", "1000"}, {}); });
+  while (!os::exists(waiting)) REQUIRE(running.wait_for(std::chrono::milliseconds(5)) == std::future_status::timeout);
+  CHECK(rt->signal_container(id));
+  rt.wait_exit(id);
+  CHECK(os::remove_file(waiting));
+  const auto result = running.get();
+  REQUIRE(result);
+  CHECK(result->exit_code == 137);
 }
 
 TEST_CASE("container start: a container that waits for its start has crun on a read-only mount") {

@@ -28,10 +28,11 @@ constexpr int kShimIdleAfterMs = 1000;
 char g_packet[kMaxShimMessage];
 
 // Without a pid namespace of its own, a container's other processes would outlive its first one.
-void kill_cgroup_members(const ShimContainer& container) {
+void kill_cgroup_members(const ShimContainer& container, const std::map<pid_t, ShimOperation>& spared = {}) {
   const std::string pids = container.procs_files.empty() ? "" : os::read_file(container.procs_files[0]).value_or("");
   char* at = const_cast<char*>(pids.c_str());
-  for (long pid; (pid = strtol(at, &at, 10)) > 0;) kill(static_cast<pid_t>(pid), SIGKILL);
+  for (long pid; (pid = strtol(at, &at, 10)) > 0;)
+    if (!spared.contains(static_cast<pid_t>(pid))) kill(static_cast<pid_t>(pid), SIGKILL);
 }
 
 }  // namespace
@@ -140,9 +141,10 @@ void Shim::process_ended(pid_t pid, int code) {
     ShimOperation operation = std::move(it->second);
     operations_.erase(it);
     if (operation.op == ShimOp::kCreate) return created(operation, code);
-    if (operation.op == ShimOp::kExec) return executed(operation, code);
     ShimContainer* container =
         containers_.count(operation.container) ? containers_[operation.container].get() : nullptr;
+    if (container && container->state == ShimContainer::State::kExited) kill_cgroup_members(*container, operations_);
+    if (operation.op == ShimOp::kExec) return executed(operation, code);
     if (code == 0 && container) return started(operation.connection, *container);
     if (!operation.connection) return;
     auto log = os::read_file(operation.scratch + ".log", 65536);
@@ -156,7 +158,8 @@ void Shim::process_ended(pid_t pid, int code) {
   for (auto& [id, container] : containers_) {
     if (container->pid != pid || container->state == ShimContainer::State::kExited) continue;
     if (container->started_ns == 0) container->started_ns = wall_clock_ns();
-    kill_cgroup_members(*container);
+    // A command can end its container, as a preStop hook often does, before crun has reported its start.
+    kill_cgroup_members(*container, operations_);
     container->finished(code);
     publish(*container);
     return;
