@@ -10,6 +10,7 @@
 //     put      id; the sealed chunk
 //     forget   the ids of chunks that were put for nothing
 //     commit   head: a statement {op: head, serial, time, address, port, manifest: ids}; the ids of all chunks
+//              receipts: the ids of those that the caller has (receipts.h)
 //     head, get (id)   for a visitor too
 #pragma once
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "ops/replace/shelf.h"
+
 namespace skerry::estate {
 namespace {
 
@@ -29,7 +31,8 @@ Deposit::Deposit(Caller& caller, const Holding& holding, const std::vector<Neigh
     peer.had = listed->payload;
     const auto known = damaged.find(keeper.name);
     for (const std::string& id : ids_in(listed->payload))
-      (known != damaged.end() && known->second.contains(id) ? peer.damaged : peer.has).insert(id);
+      if (!is_receipt_id(id))
+        (known != damaged.end() && known->second.contains(id) ? peer.damaged : peer.has).insert(id);
   }
 }
 
@@ -213,18 +216,23 @@ std::string Deposit::ids_to_keep(const Peer& peer, const Json& parts) {
   return ids;
 }
 
-Result<std::vector<std::string>> Deposit::commit(const Json& manifest, Json head) {
+Result<std::vector<std::string>> Deposit::commit(const Json& manifest, Json head, Receipts& receipts) {
   const std::string manifest_ids = TRY(add([&](const backup::Sink& out) { return out(json::dump(manifest)); }, true));
   head["op"] = "head";
   head["manifest"] = manifest_ids;
+  const int64_t serial = json::integer(head, "serial");
   std::vector<std::string> names;
   for (const Neighbour& keeper : keepers()) {
     head["aside"] = peers_.at(keeper.name).aside;
-    const Json says = {{"head", holding_.holder.state(head)}};
+    const Json says = {{"head", holding_.holder.state(head)}, {"receipts", receipts.held_for(keeper.name)}};
     const std::string ids = manifest_ids + ids_to_keep(peers_.at(keeper.name), json::find(manifest, "parts"));
     if (ids.size() / kIdLetters > kMostChunks)
       return Error(Reason::kRequestEntityTooLarge, "the node backup is too large");
-    if (const auto kept = call(keeper, "commit", says, ids)) names.push_back(keeper.name);
+    const Status kept = receipts.commit_to(holding_, keeper, serial, [&](const std::string& receipt) -> Status {
+      TRY(call(keeper, "commit", says, ids + receipt));
+      return {};
+    });
+    if (kept) names.push_back(keeper.name);
     else drop(keeper.name, kept.error());
   }
   if (names.empty()) return last_loss_;

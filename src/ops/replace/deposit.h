@@ -14,6 +14,7 @@
 #include "ops/replace/chunks.h"
 #include "ops/replace/holding.h"
 #include "ops/replace/packed_volume.h"
+#include "ops/replace/receipts.h"
 #include "ops/replace/verifier.h"
 
 namespace skerry::estate {
@@ -49,7 +50,7 @@ class Deposit {
   Status send();
 
   // `head`: what it says beside the manifest. Returns the names of the peers that have the generation now.
-  Result<std::vector<std::string>> commit(const Json& manifest, Json head);
+  Result<std::vector<std::string>> commit(const Json& manifest, Json head, Receipts& receipts);
 
  private:
   struct Peer {

@@ -142,8 +142,18 @@ TEST_CASE("estate: a keeper hears the newest deed alone, within its room, and ke
   holding.set(site.holder("k"));
   std::string moved;
   const SystemClock clock;
-  Keeper keeper({dir, [](auto&) { return "10.0.0.1"; }, [&](auto&, auto&, auto& now) { moved = now; }, [] {}, clock},
-                holding);
+  std::set<std::string> receipts;  // On the disk of node a.
+  bool is_disk_full = false, is_reachable = true;
+  const auto send = [&](auto&, auto&, std::string_view op, const std::string& id) -> Status {
+    if (!is_reachable) return Error(Reason::kTimeout, "no answer");
+    if (op == "put" && is_disk_full) return Error(Reason::kRequestEntityTooLarge, "its disk is nearly full");
+    if (op == "put") receipts.insert(id);
+    if (op == "forget") receipts.erase(id);
+    return op != "get" || receipts.contains(id) ? Status() : Error(Reason::kNotFound, "no such chunk");
+  };
+  Keeper keeper(
+      {dir, [](auto&) { return "10.0.0.1"; }, [&](auto&, auto&, auto& now) { moved = now; }, [] {}, clock, send},
+      holding);
   keeper.set_whereabouts(Json::object());
   const auto ask = [&](const Holder& who, const char* op, Json says, const std::string& payload = "") -> std::string {
     says["op"] = op;
@@ -158,6 +168,10 @@ TEST_CASE("estate: a keeper hears the newest deed alone, within its room, and ke
   const std::string id = chunk_id("", "1");
   const auto commit = [&](int serial, const std::string& ids) {
     return ask(a, "commit", {{"head", a.state({{"serial", serial}})}}, ids);
+  };
+  const auto commit_guarded = [&](Json head, const std::string& ids) {
+    head["run"] = "x";
+    return ask(a, "commit", {{"head", a.state(head)}, {"receipts", *receipts.rbegin()}}, ids);
   };
   CHECK(hello(site.holder("stranger"), "10.0.0.9", 1) == "Forbidden");
   CHECK(hello(visitor, "10.0.0.9", 1) == "BadRequest");
@@ -217,11 +231,72 @@ TEST_CASE("estate: a keeper hears the newest deed alone, within its room, and ke
     return;
   }
   SUBCASE("a node is downgraded while a backup is set aside") {
-    Json head = {{"serial", 3}, {"run", "x"}};
+    Json head = {{"serial", 3}};
     head["aside"][0]["serial"] = 1;
-    CHECK(ask(a, "commit", {{"head", a.state(head)}}, id) == "");
+    CHECK(commit_guarded(head, id) == "");
+    receipts = {keeper.receipts().expected_id("a")};
     CHECK(commit(4, "") == "");
     CHECK(is_kept_until_discarded(1));
+  }
+  SUBCASE("an earlier release returns from an image that lacks one generation") {
+    const std::set<std::string> image = receipts;
+    SUBCASE("of its own") { CHECK(commit(6, id) == ""); }
+    SUBCASE("of the current release") { CHECK(commit_guarded({{"serial", 6}}, id) == ""); }
+    CHECK(receipts.size() == 1);
+    receipts = image;  // An image with the host's memory sends no new greeting.
+    CHECK(commit(8, "") == "");
+    CHECK(commit(9, "") == "");
+    CHECK(is_kept_until_discarded(6));
+  }
+  SUBCASE("an older image is upgraded before it reaches this peer") {
+    const std::set<std::string> image = receipts;
+    CHECK(commit(6, id) == "");
+    receipts = image;
+    CHECK(commit_guarded({{"serial", 8}}, "") == "");
+    CHECK(is_kept_until_discarded(6));
+  }
+  SUBCASE("a generation without a receipt is kept only across a restart") {
+    is_disk_full = true;
+    CHECK(commit(6, id) == "");
+    CHECK(commit(7, id) == "");
+    is_disk_full = false;
+    CHECK(hello(a, "10.0.0.2", 8) == "");
+    keeper.issue_missing_receipts();
+    CHECK(commit(9, "") == "");
+    CHECK(is_kept_until_discarded(7));
+  }
+  SUBCASE("backups continue if the receipt can never be checked") {
+    is_reachable = false;
+    for (const int serial : {6, 7}) CHECK(commit(serial, "") == "ServiceUnavailable");
+    for (const int serial : {8, 9}) CHECK(commit(serial, "") == "");
+    CHECK(is_kept_until_discarded(2));
+  }
+  SUBCASE("a restart with the same disk sets nothing aside") {
+    SUBCASE("after a downgrade") {
+      Receipts of_node(dir + "/node", send);
+      for (const int serial : {3, 6})
+        CHECK(of_node.commit_to(holding, {"k", ""}, serial, [&](auto&) {
+          CHECK(commit_guarded({{"serial", serial}}, id) == "");
+          return Shelf(dir + "/node/k").commit("", "");
+        }));
+      const std::vector<std::string> stored = os::list_directory(dir + "/node/k/chunks").value();
+      REQUIRE(stored.size() == 1);
+      receipts = {stored[0]};
+    }
+    SUBCASE("after a power cut during a commit") {
+      is_reachable = false;
+      CHECK(commit(6, "") == "ServiceUnavailable");
+      is_reachable = true;
+    }
+    SUBCASE("after the peer was upgraded") {
+      CHECK(os::remove_file(dir + "/kept/a/receipt"));
+      keeper.set_holding(holding);
+      CHECK(hello(a, "10.0.0.2", 5) == "");
+    }
+    keeper.issue_missing_receipts();
+    CHECK(hello(a, "10.0.0.2", 7) == "");
+    CHECK(commit(8, "") == "");
+    CHECK(keeper.set_aside("").empty());
   }
   const Holder heir = site.holder("a", 2);
   CHECK(hello(heir, "10.0.0.4", 1) == "");

@@ -10,12 +10,14 @@
 #include "lib/os/files.h"
 #include "ops/replace/calls.h"
 #include "ops/replace/deed_history.h"
+#include "ops/replace/lineage.h"
 
 namespace skerry::estate {
 namespace {
 
 // Pods are evicted at 5 %. What is vital, a mirror or a manifest, still fits where a volume has filled the room.
 constexpr uint64_t kReservePercent = 10, kVitalReservePercent = 7, kRoomForVital = 32 << 20;
+constexpr int kMostPostponedCommits = 2;
 
 Deed noted_deed(const Json& note) { return Deed::parse(json::str(note, "deed")).value_or(Deed()); }
 
@@ -23,11 +25,19 @@ int64_t serial_of_generation(const std::string& generation) {
   return parse_int(generation.substr(generation.find('/') + 1)).value_or(0);
 }
 
+// A new recovery code also changes the key.
+bool is_by_replacement(const Statement& head, const Statement& before, const Holding& holding) {
+  return before.deed.key != head.deed.key && holding.honours(before.deed);
+}
+
 }  // namespace
 
 std::string generation_of(const Deed& deed, int64_t serial) { return deed.salt + "/" + std::to_string(serial); }
 
-Keeper::Keeper(Parts parts, Holding holding) : parts_(std::move(parts)) { set_holding(std::move(holding)); }
+Keeper::Keeper(Parts parts, Holding holding)
+    : parts_(std::move(parts)), receipts_(parts_.dir + "/kept", parts_.send_receipt_request) {
+  set_holding(std::move(holding));
+}
 
 Holding Keeper::holding() const {
   const std::lock_guard held(mutex_);
@@ -62,6 +72,7 @@ Keeper::Member& Keeper::member(const std::string& name) {
   const std::string dir = parts_.dir + "/kept/" + name;
   Json note = read_note(dir + "/note.json");
   if (!holding_.honours(noted_deed(note))) note = Json::object();  // of a code that counts no more
+  PeerGuard(dir).restore_objects();
   return members_.emplace(name, Member{std::move(note), Shelf(dir), PeerGuard(dir)}).first->second;
 }
 
@@ -116,6 +127,7 @@ Status Keeper::take_in(const Statement& hello, Member& from) {
   if (!is_heir && serial < json::integer(from.note, "serial")) return {};  // somebody plays an old one again
   if (from.hello_serial != serial && !json::boolean(hello.says, "guarded"))
     if (const Status noted = note_restart(hello, from); !noted) LOG_WARN("estate", noted.error().message);
+  if (from.hello_serial != serial) from.may_lack_receipt = !json::boolean(hello.says, "guarded");
   from.hello_serial = serial;
   Json note = from.note;
   note["deed"] = hello.deed.text();
@@ -174,6 +186,15 @@ bool Keeper::needs_new_generation(const std::string& name) {
   return member(name).has_committed_unguarded;
 }
 
+void Keeper::issue_missing_receipts() {
+  const std::lock_guard held(mutex_);
+  for (auto& [name, one] : members_) {
+    if (!one.answers || one.bytes_at_restart || !std::exchange(one.may_lack_receipt, false)) continue;
+    const auto head = Statement::read(one.shelf.head().value_or(""));
+    if (head && receipts_.expected_id(name).empty()) (void)receipts_.issue(holding_, endpoint_of(name), *head);
+  }
+}
+
 Json Keeper::set_aside(const std::string& discarded) {
   const std::lock_guard held(mutex_);
   Json entries = Json::array();
@@ -184,13 +205,18 @@ Json Keeper::set_aside(const std::string& discarded) {
   return entries;
 }
 
-Keeper::Seen Keeper::seen(const std::string& name) {
-  const std::lock_guard held(mutex_);
+Neighbour Keeper::endpoint_of(const std::string& name) {
   const Member& one = member(name);
   const std::string listed = parts_.listed_address(name);
   const bool own_word = one.note.contains("address") && (one.answers || listed == json::str(one.note, "listed"));
   const int64_t port = json::integer(one.note, "port", json::integer(holding_.members(), {name, "port"}));
-  return {url_of(own_word ? json::str(one.note, "address") : listed, port), one.answers, one.kept, one.hello_serial};
+  return {name, url_of(own_word ? json::str(one.note, "address") : listed, port)};
+}
+
+Keeper::Seen Keeper::seen(const std::string& name) {
+  const std::lock_guard held(mutex_);
+  const Member& one = member(name);
+  return {endpoint_of(name).url, one.answers, one.kept, one.hello_serial};
 }
 
 Result<std::string> Keeper::serve(const Statement& asked, Member& from, Json& says) {
@@ -227,19 +253,56 @@ Result<std::string> Keeper::serve(const Statement& asked, Member& from, Json& sa
   return std::string();
 }
 
-Status Keeper::commit(const Statement& asked, Member& from) const {
+// An earlier release makes no calls while it answers one, so the keeper can stay locked while it calls the node.
+Result<bool> Keeper::guard_commit(const Result<Statement>& before, const Statement& head, std::string_view ids,
+                                  Member& from) {
+  const Neighbour node = endpoint_of(noted_deed(from.note).name);
+  const bool has_receipt = !receipts_.expected_id(node.name).empty();
+  // One of the two hosts is probably stopping. If it lasts, as behind a firewall, backups continue without receipts.
+  const auto postpones = [&](const Status& request) {
+    return has_receipt && is_unanswered(request) && from.postponed_commits++ < kMostPostponedCommits;
+  };
+  const Error postponed(Reason::kServiceUnavailable, "it cannot connect to this node");
+  if (before) {
+    const bool is_replacement = is_by_replacement(head, *before, holding_);
+    const Status found = has_receipt && !is_replacement ? receipts_.check(holding_, node) : Status();
+    if (postpones(found)) return postponed;
+    if (!found || (!has_receipt && !is_replacement && from.bytes_at_restart)) TRY(from.guard.suspect(*before));
+    TRY(from.guard.examine(*before, ids, from.bytes_at_restart));
+  }
+  const Status issued = receipts_.issue(holding_, node, head);
+  if (postpones(issued)) return postponed;
+  from.postponed_commits = 0;
+  return issued.has_value();
+}
+
+// The lineage of an upgraded node covers all earlier serials, also those that it had lost with an older disk.
+Status Keeper::guard_upgrade(const Statement& before, const Statement& head, const Statement& asked,
+                             const Member& from) const {
+  if (is_by_replacement(head, before, holding_)) return {};
+  for (const Json& entry : json::list_of(head.says, "aside"))
+    if (backup_number(entry) == backup_number(before.says)) return {};
+  const std::string id = receipts_.expected_id(asked.deed.name);
+  if (!id.empty() && json::str(asked.says, "receipts").find(id) == std::string::npos) TRY(from.guard.suspect(before));
+  return from.guard.examine(before, asked.payload, std::nullopt);
+}
+
+Status Keeper::commit(const Statement& asked, Member& from) {
   const std::string text = json::str(asked.says, "head");
   const Statement head = TRY(Statement::read(text));
   const auto before = Statement::read(from.shelf.head().value_or(""));
   if (before && before->deed.key == head.deed.key &&
       json::integer(before->says, "serial") >= json::integer(head.says, "serial"))
     return Error(Reason::kConflict, "the backup peer has a newer generation of the backup");
-  if (before && is_unguarded(head)) TRY(from.guard.examine(*before, asked.payload, from.bytes_at_restart));
+  bool has_issued_receipt = false;
+  if (is_unguarded(head)) has_issued_receipt = TRY(guard_commit(before, head, asked.payload, from));
+  else if (before && is_unguarded(*before)) TRY(guard_upgrade(*before, head, asked, from));
   const std::string retained = TRY(from.guard.retained_ids());
   TRY(from.shelf.commit(text, retained + asked.payload));
   from.bytes_at_restart.reset();
   from.was_offered_to_heir = false;
   from.has_committed_unguarded = is_unguarded(head);
+  if (!has_issued_receipt) receipts_.withdraw(asked.deed.name);
   if (is_unguarded(head))
     (void)write_note(commit_note_path(asked.deed),
                      {{"head", json::integer(head.says, "serial")},

@@ -12,6 +12,7 @@
 #include "lib/base/thread.h"
 #include "ops/replace/holding.h"
 #include "ops/replace/peer_guard.h"
+#include "ops/replace/receipts.h"
 #include "ops/replace/shelf.h"
 
 namespace skerry::estate {
@@ -28,6 +29,7 @@ class Keeper {
     std::function<void(const std::string& node, const std::string& listed, const std::string& now)> moved;
     std::function<void()> greeted;  // a neighbour has said hello
     const Clock& clock;
+    Receipts::Send send_receipt_request;
   };
   Keeper(Parts parts, Holding holding);
 
@@ -52,8 +54,11 @@ class Keeper {
   };
   Seen seen(const std::string& member);
   // Whether the member has committed an unguarded generation since it was given one. It then needs another, so that
-  // its greeting shows if its disk is rolled back to before that commit.
+  // its greeting shows if older files are copied over its data directory, which leaves the receipt in place.
   bool needs_new_generation(const std::string& member);
+  Receipts& receipts() { return receipts_; }
+  // For the generations that this peer has accepted while it ran an earlier release.
+  void issue_missing_receipts();
   // The entries of the generations that this peer has set aside, after it has dropped the one with that number.
   Json set_aside(const std::string& discarded);
 
@@ -66,18 +71,25 @@ class Keeper {
     std::string kept{};
     int64_t hello_serial = 0;  // It changes when the member restarts.
     std::optional<uint64_t> bytes_at_restart{};
-    bool has_committed_unguarded = false, was_offered_to_heir = false;
+    bool has_committed_unguarded = false, may_lack_receipt = false, was_offered_to_heir = false;
+    int postponed_commits = 0;
   };
   Member& member(const std::string& name);
   Result<Member*> admit(const Deed& deed);
   Status note_restart(const Statement& hello, Member& from) const;
-  Status commit(const Statement& asked, Member& from) const;
+  Status commit(const Statement& asked, Member& from);
+  // Returns whether it has issued a receipt.
+  Result<bool> guard_commit(const Result<Statement>& before, const Statement& head, std::string_view ids, Member& from);
+  Status guard_upgrade(const Statement& before, const Statement& head, const Statement& asked,
+                       const Member& from) const;
+  Neighbour endpoint_of(const std::string& name);
   std::string commit_note_path(const Deed& deed) const { return parts_.dir + "/kept/" + deed.name + "/commit.json"; }
   Status take_in(const Statement& hello, Member& from);
   Json hello_locked(Member& to);
   Result<std::string> serve(const Statement& asked, Member& from, Json& says);
 
   const Parts parts_;
+  Receipts receipts_;
   mutable Mutex mutex_;  // guards all below
   Holding holding_;
   Json whereabouts_;

@@ -1,8 +1,10 @@
 #include "ops/replace/peer_guard.h"
 
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <set>
 
 #include "lib/base/strings.h"
@@ -15,6 +17,17 @@ namespace skerry::estate {
 namespace {
 
 constexpr uint64_t kLeastSuspectLoss = 1 << 20;
+
+// Files that exist are kept. A file system without hard links gets none.
+Status link_chunks(const std::string& from, const std::string& to) {
+  TRY(os::make_dirs(to, 0700));
+  for (const std::string& name : os::list_directory(from).value_or(std::vector<std::string>())) {
+    if (!is_chunk_id(name) || is_receipt_id(name)) continue;
+    if (::link((from + "/" + name).c_str(), (to + "/" + name).c_str()) != 0 && errno != EEXIST && errno != EPERM)
+      return errno_error("link a chunk into " + to, errno);
+  }
+  return os::sync_directory(to);
+}
 
 }  // namespace
 
@@ -49,9 +62,14 @@ Status PeerGuard::set_aside(const Json& entry) const {
   if (os::exists(path + ".json")) return {};
   if (entries().size() >= kMostSetAside)
     return Error(Reason::kConflict, "it has too many backups that await a decision");
-  TRY(os::make_dirs(dir_ + "/aside", 0700));
+  TRY(link_chunks(dir_ + "/chunks", path + ".links"));
   TRY(os::write_file_atomic(path + ".ids", Shelf(dir_).list(), 0600));
   return os::write_file_atomic(path + ".json", json::dump(entry), 0600);
+}
+
+void PeerGuard::restore_objects() const {
+  for (const Json& entry : entries())
+    (void)link_chunks(dir_ + "/aside/" + backup_number(entry) + ".links", dir_ + "/chunks");
 }
 
 Result<std::string> PeerGuard::retained_ids() const {
@@ -77,7 +95,8 @@ Json PeerGuard::entries() const {
 
 void PeerGuard::discard(int64_t number) const {
   const std::string path = dir_ + "/aside/" + std::to_string(number);
-  if (os::exists(path + ".json") && os::remove_file(path + ".json")) (void)os::remove_file(path + ".ids");
+  if (!os::exists(path + ".json") || !os::remove_tree(path + ".links")) return;
+  if (os::remove_file(path + ".json")) (void)os::remove_file(path + ".ids");
 }
 
 }  // namespace skerry::estate

@@ -1,11 +1,12 @@
 // PeerGuard: sets generations aside for a node of release 7a9bd3d9 or earlier, which has no OverwriteGuard.
 //
 // A peer cannot read a backup, so it goes by this evidence that a commit would delete unique data:
-//   - the keeper has called suspect();
+//   - the keeper has called suspect(), for example because the node lacks its receipt (receipts.h);
 //   - the node has restarted, and its backup shrinks by a quarter and by a megabyte;
 //   - the head lists generations that the node had set aside before it was downgraded.
 //
 // In the shelf's directory, aside/<number>.json is an entry (lineage.h), and aside/<number>.ids lists its objects.
+// aside/<number>.links/ has hard links to them, which survive the commits of a peer that was rolled back.
 // One call at a time.
 #pragma once
 
@@ -28,6 +29,8 @@ class PeerGuard {
   // Call it before an unguarded generation with the objects `ids` replaces `before`. For the first one after
   // a restart, `bytes_at_restart` is the size of all objects at that time.
   Status examine(const Statement& before, std::string_view ids, std::optional<uint64_t> bytes_at_restart) const;
+  // Puts back the objects that an earlier release has deleted.
+  void restore_objects() const;
   // The objects that each commit has to keep.
   Result<std::string> retained_ids() const;
   uint64_t bytes_of(std::string_view ids) const;

@@ -1,8 +1,12 @@
 #include "ops/replace/shelf.h"
 
+#include <fcntl.h>
+
 #include <algorithm>
+#include <cerrno>
 
 #include "lib/base/disk_info.h"
+#include "lib/os/fd.h"
 #include "lib/os/files.h"
 #include "ops/replace/chunks.h"
 
@@ -12,7 +16,9 @@ namespace {
 constexpr uint64_t kBytesOfFile = 8 << 10;  // its inode, and the rest of its last block
 
 std::vector<std::string> chunk_files(const std::string& dir) {
-  return os::list_directory(dir + "/chunks").value_or(std::vector<std::string>());
+  std::vector<std::string> names = os::list_directory(dir + "/chunks").value_or(std::vector<std::string>());
+  std::erase_if(names, is_receipt_id);
+  return names;
 }
 
 }  // namespace
@@ -64,6 +70,7 @@ Result<std::string> Shelf::get(const std::string& id) const {
 
 Status Shelf::commit(std::string_view head, std::string_view ids) {
   std::vector<std::string> named = ids_in(ids);
+  std::erase_if(named, is_receipt_id);
   std::ranges::sort(named);
   named.erase(std::unique(named.begin(), named.end()), named.end());
   const std::vector<std::string> here = chunk_files(dir_);
@@ -76,6 +83,25 @@ Status Shelf::commit(std::string_view head, std::string_view ids) {
     if (!std::ranges::binary_search(named, name)) (void)os::remove_file(dir_ + "/chunks/" + name);
   bytes_.reset();
   return {};
+}
+
+// A commit would delete a temporary file.
+Status Shelf::add_receipt(const std::string& id) const {
+  TRY(os::make_dirs(dir_ + "/chunks", 0700));
+  const std::string file = dir_ + "/chunks/" + id;
+  if (!os::Fd(::open(file.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600))) return errno_error("create " + file, errno);
+  return os::sync_directory(dir_ + "/chunks");
+}
+
+std::vector<std::string> Shelf::receipts() const {
+  std::vector<std::string> names = os::list_directory(dir_ + "/chunks").value_or(std::vector<std::string>());
+  std::erase_if(names, [](const std::string& name) { return !is_receipt_id(name); });
+  return names;
+}
+
+void Shelf::remove_receipts_except(const std::string& id) const {
+  for (const std::string& name : receipts())
+    if (name != id) (void)os::remove_file(dir_ + "/chunks/" + name);
 }
 
 Result<std::string> Shelf::head() const { return os::read_file(dir_ + "/head", 1 << 20); }

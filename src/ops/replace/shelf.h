@@ -9,10 +9,15 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "lib/base/result.h"
 
 namespace skerry::estate {
+
+// See receipts.h. They are stored like chunks, but belong to no generation.
+inline constexpr std::string_view kReceiptPrefix = "receipt-";
+inline bool is_receipt_id(std::string_view id) { return id.starts_with(kReceiptPrefix); }
 
 class Shelf {
  public:
@@ -28,6 +33,10 @@ class Shelf {
   Status commit(std::string_view head, std::string_view ids);
   Result<std::string> head() const;
   uint64_t bytes();
+  // These may run beside the other calls.
+  std::vector<std::string> receipts() const;
+  Status add_receipt(const std::string& id) const;
+  void remove_receipts_except(const std::string& id) const;
 
  private:
   std::string dir_;

@@ -104,9 +104,11 @@ void Steward::make_keeper(Holding holding) {
                     [this](const std::string& node, const std::string& listed, const std::string& now) {
                       parts_.agent.node_has_moved(node, listed, now);
                     },
-                    [this] { wake(); }, parts_.clock},
+                    [this] { wake(); }, parts_.clock,
+                    [this](const auto&... request) { return send_receipt_request(*caller_, request...); }},
       std::move(holding));
   const std::lock_guard held(mutex_);
+  if (!caller_) caller_ = std::make_unique<Caller>();
   keeper_ = std::move(made);
 }
 
@@ -123,7 +125,7 @@ void Steward::wake() {
   woken_ = true;
   changed_.notify_all();
   if (!started_ || stopped_ || thread_.joinable()) return;
-  caller_ = std::make_unique<Caller>();
+  if (!caller_) caller_ = std::make_unique<Caller>();
   thread_ = Thread("estate", [this] { run(); });
 }
 
@@ -205,6 +207,7 @@ void Steward::run() {
       const Holding holding = now->holding();
       pause = std::min<milliseconds>(holding.every(), kGreetAgain);
       greet(*now, holding);
+      now->issue_missing_receipts();
       const bool waits_for_keepers = woken && json::find(ledger_, "keepers").size() < kKeepers &&
                                      !is_recent(looked, parts_.clock.mono(), seconds(1));
       const bool may_recover = note_peer_restarts(*now, holding) && !json::find(ledger_, "faults").empty();
@@ -444,7 +447,7 @@ Status Steward::deposit(Keeper& keeper, const Holding& holding) {
     head = next_head(deposit, manifest["parts"]);
     for (const char* key : {"lineage", "cleared", "unique", "discarded", "pins"})
       manifest[key] = json::object_or_empty(json::find(ledger_, key));
-    return deposit.commit(manifest, head);
+    return deposit.commit(manifest, head, keeper.receipts());
   }();
   for (const Neighbour& lost : deposit.lost()) {
     keeper.lose(lost.name);

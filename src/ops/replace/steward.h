@@ -70,8 +70,8 @@ class Steward {
 
   const Parts parts_;
   const std::string dir_;
+  std::unique_ptr<Caller> caller_;  // It is set once, before there is a keeper or a thread.
   // The thread's.
-  std::unique_ptr<Caller> caller_;
   Inventory inventory_;
   Verifier verifier_;
   bool needs_repair_ = false;

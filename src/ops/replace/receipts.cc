@@ -1,0 +1,92 @@
+#include "ops/replace/receipts.h"
+
+#include <algorithm>
+
+#include "lib/base/strings.h"
+#include "lib/os/files.h"
+#include "ops/replace/chunks.h"
+#include "ops/replace/peer_guard.h"
+#include "ops/replace/shelf.h"
+
+namespace skerry::estate {
+namespace {
+
+constexpr seconds kReceiptTimeout{10};
+constexpr size_t kMostListedReceipts = 256;  // An earlier release can leave one behind at each restart.
+
+std::string receipt_id(int64_t serial) {
+  std::string id = std::string(kReceiptPrefix) + std::to_string(serial);
+  id.resize(kIdLetters, '-');
+  return id;
+}
+
+}  // namespace
+
+int64_t Receipts::issued_serial(const std::string& node) const {
+  return parse_int(os::read_file(path_of(node)).value_or("")).value_or(0);
+}
+
+Mutex& Receipts::mutex_of(const std::string& node) {
+  const std::lock_guard held(mutex_);
+  return node_mutexes_[node];
+}
+
+std::string Receipts::expected_id(const std::string& node) const {
+  const auto head = Statement::read(Shelf(dir_ + "/" + node).head().value_or(""));
+  const int64_t issued = issued_serial(node), serial = head ? json::integer(head->says, "serial") : 1;
+  // Until a commit is complete, the receipt is ahead of the head.
+  if (issued >= serial) return receipt_id(issued);
+  return head && !is_unguarded(*head) ? receipt_id(serial) : "";
+}
+
+std::string Receipts::held_for(const std::string& peer) const {
+  const std::string ids = join(Shelf(dir_ + "/" + peer).receipts(), "");
+  return ids.substr(ids.size() - std::min(ids.size(), kMostListedReceipts * kIdLetters));
+}
+
+Status Receipts::check(const Holding& self, const Neighbour& node) {
+  const std::lock_guard held(mutex_of(node.name));
+  return send_(self, node, "get", expected_id(node.name));
+}
+
+Status Receipts::issue(const Holding& self, const Neighbour& node, const Statement& head) {
+  const std::lock_guard held(mutex_of(node.name));
+  const int64_t serial = json::integer(head.says, "serial"), previous = issued_serial(node.name);
+  TRY(send_(self, node, "put", receipt_id(serial)));
+  TRY(os::write_file_atomic(path_of(node.name), std::to_string(serial), 0600));
+  if (previous != serial) (void)send_(self, node, "forget", receipt_id(previous));
+  return {};
+}
+
+void Receipts::withdraw(const std::string& node) const {
+  if (os::exists(path_of(node))) (void)os::remove_file(path_of(node));
+}
+
+Status Receipts::commit_to(const Holding& self, const Neighbour& node, int64_t serial,
+                           const std::function<Status(const std::string& id)>& commit) {
+  const std::lock_guard held(mutex_of(node.name));
+  const std::string id = expected_id(node.name);
+  const Status found = id.empty() ? Status() : send_(self, node, "get", id);
+  if (is_unanswered(found)) return found.error();
+  const Shelf shelf(dir_ + "/" + node.name);
+  (void)shelf.add_receipt(receipt_id(serial));  // A failing disk needs its backup most.
+  TRY(commit(found ? id : ""));
+  shelf.remove_receipts_except(receipt_id(serial));
+  return {};
+}
+
+bool is_unanswered(const Status& request) {
+  return !request && (request.error().is(Reason::kServiceUnavailable) || request.error().is(Reason::kTimeout));
+}
+
+Status send_receipt_request(Caller& caller, const Holding& self, const Neighbour& node, const char* op,
+                            const std::string& id) {
+  const std::string payload = std::string_view(op) == "forget" ? id : "";
+  const auto answer = caller.call(self.holder, node, op, {{"id", id}, {"vital", true}}, payload, kReceiptTimeout);
+  if (!answer) return answer.error();
+  if (answer->deed.name != node.name || !self.honours(answer->deed))
+    return Error(Reason::kUnauthorized, "a different node answers at its address");
+  return {};
+}
+
+}  // namespace skerry::estate
