@@ -11,18 +11,6 @@ namespace skerry::source {
 
 namespace {
 
-Error not_verified(const std::string& what, const std::string& why) {
-  Error error(Reason::kForbidden, what + " " + why);
-  error.code = kSignatureRefused;
-  return error;
-}
-
-Result<std::string> signer_of(const std::string& what, const SignedText& text, const Secret& keys) {
-  auto signer = verify_signature(text, keys);
-  if (!signer) return not_verified(what, signer.error().message);
-  return signer;
-}
-
 Result<std::unique_ptr<GitLink>> link_to_repository(const Job& job) {
   const std::string url = to_lower(job.origin.url);
   if (url.starts_with("https://") || url.starts_with("http://")) return link_by_http(job);
@@ -116,13 +104,13 @@ Result<Snapshot> check_out(const Job& job, const GitRef& ref, GitObjects& object
   const Origin& origin = job.origin;
   Snapshot snapshot{.revision = ref.revision()};
   if (origin.verify_tag) {
-    if (ref.id == ref.commit) return not_verified(snapshot.revision, "is not a signed tag");
+    if (ref.id == ref.commit) return signature_refusal(snapshot.revision + " is not a signed tag");
     const std::string tag = TRY(objects.read(ref.id, GitType::kTag)), what = "the tag " + snapshot.revision;
     const SignedText text = signed_tag(tag);
     snapshot.signer = TRY(signer_of(what, text, origin.keys));
     // Or whoever can push could offer an old release as the newest.
     if ("refs/tags/" + git_header(text.payload, "tag") != ref.name || git_header(text.payload, "object") != ref.commit)
-      return not_verified(what, "was signed under another name, or for another commit");
+      return signature_refusal(what + " was signed under another name, or for another commit");
   }
   const std::string commit = TRY(objects.read(ref.commit, GitType::kCommit));
   const SignedText text = signed_commit(commit, ref.commit.size() == 40 ? "gpgsig" : "gpgsig-sha256");

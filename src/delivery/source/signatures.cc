@@ -117,6 +117,18 @@ Result<std::string> verify_signature(const SignedText& text, const Secret& keys)
   return Error(Reason::kForbidden, "has a signature that is neither SSH's nor OpenPGP's");
 }
 
+Error signature_refusal(std::string message) {
+  Error error(Reason::kForbidden, std::move(message));
+  error.code = kSignatureRefused;
+  return error;
+}
+
+Result<std::string> signer_of(const std::string& what, const SignedText& text, const Secret& keys) {
+  auto signer = verify_signature(text, keys);
+  if (!signer) return signature_refusal(what + " " + signer.error().message);
+  return signer;
+}
+
 Status verify_stored(const Origin& origin, const std::string& revision, tree::Store& store, const tree::Tree& objects) {
   if (!objects.has(revision.substr(revision.rfind(':') + 1) + ".commit"))
     return Error(Reason::kForbidden, revision + " has to be fetched again to be verified");
@@ -130,8 +142,7 @@ Status verify_stored(const Origin& origin, const std::string& revision, tree::St
     const std::string id = file->path.substr(0, file->path.find('.')), object = TRY(store.get(file->digest));
     const SignedText text =
         is_tag ? signed_tag(object) : signed_commit(object, id.size() == 40 ? "gpgsig" : "gpgsig-sha256");
-    if (const auto signer = verify_signature(text, origin.keys); !signer)
-      return Error(Reason::kForbidden, "the " + type + " " + id + " " + signer.error().message);
+    TRY(signer_of("the " + type + " " + id, text, origin.keys));
   }
   return {};
 }

@@ -17,7 +17,12 @@ SignedText signed_tag(std::string_view tag);
 // The fingerprint of the one of `keys` that made it. An error's message goes on a sentence: "is not signed".
 Result<std::string> verify_signature(const SignedText& text, const Secret& keys);
 
-// The same of a file that `ssh-keygen -Y sign -n file` has signed.
+// An error with the code kSignatureRefused.
+Error signature_refusal(std::string message);
+// Like verify_signature, but an error is a refusal that begins with `what`.
+Result<std::string> signer_of(const std::string& what, const SignedText& text, const Secret& keys);
+
+// Like verify_signature, for a file that `ssh-keygen -Y sign -n file` has signed.
 Result<std::string> verify_file(const SignedText& text, std::string_view key_lines);
 
 // Verifies a fetched revision again without its repository. `objects` are Fetched::objects.

@@ -2,6 +2,7 @@
 
 #include "delivery/gitops/flux/kinds.h"
 #include "delivery/gitops/sources/source_keys.h"
+#include "delivery/gitops/sources/source_rules.h"
 #include "kube/api/pod.h"
 
 namespace skerry::gitops::flux {
@@ -75,7 +76,7 @@ Json source_status(const Json& object, const Json& source, WallTime now) {
   const bool is_chart = json::str(object, "kind") == "HelmChart";
   const bool verifies = has_answered(source) && needs_signature(json::find(source, "spec"));
   const bool is_git = json::find(source, "spec").contains("git"),
-             is_refused = verifies && reason == "VerificationFailed";
+             is_refused = verifies && reason == kVerificationFailed;
   if (is_refused && !is_git) {
     set_foreign_condition(status, object, "Ready", "False", is_chart ? "ChartVerificationError" : "VerificationError",
                           json::str(ready, "message"), now);

@@ -45,12 +45,6 @@ Result<std::string> namespace_of_secrets(const std::string& own, const Json& spe
   return ns;
 }
 
-Error unverified_source(std::string message) {
-  Error error(Reason::kForbidden, std::move(message));
-  error.code = source::kSignatureRefused;
-  return error;
-}
-
 bool is_refusal(const Status& status) { return !status && status.error().code == source::kSignatureRefused; }
 
 std::string key_of_source(const Json& object) {
@@ -270,10 +264,10 @@ class Sources::Impl final : public client::Reconciler {
     const auto held = note_of(key, object);
     if (!held || is_for_spec(*held, object)) return {};
     if (!spec.contains("git"))
-      return unverified_source("its files have not been verified with the current keys and settings");
+      return source::signature_refusal("its files have not been verified with the current keys and settings");
     if (held->etag == kFetchedByHub && held->told.contains("signer")) return {};
     const Status verified = verify_stored_commit(object, json::str(held->told, "revision"));
-    return verified ? verified : unverified_source(verified.error().message);
+    return verified ? verified : source::signature_refusal(verified.error().message);
   }
 
   bool is_up_to_date(const Json& object) {
@@ -357,7 +351,7 @@ class Sources::Impl final : public client::Reconciler {
       return known->second;
     const Json& ready = api::find_condition(object, "Ready");
     const bool was_refused = is_copied_source(object) && json::str(ready, "reason") == kVerificationFailed;
-    return was_refused ? Status(unverified_source(json::str(ready, "message"))) : Status();
+    return was_refused ? Status(source::signature_refusal(json::str(ready, "message"))) : Status();
   }
 
   Result<source::Secret> trusted_keys(const Json& object) {
