@@ -252,8 +252,11 @@ TEST_CASE("estate: a keeper hears the newest deed alone, within its room, and ke
     const std::set<std::string> image = receipts;
     CHECK(commit(6, id) == "");
     receipts = image;
-    CHECK(commit_guarded({{"serial", 8}}, "") == "");
+    Json head = {{"serial", 8}};
+    head["aside"][0] = {{"serial", 6}, {"pinned", true}};  // The node would release it without a decision.
+    CHECK(commit_guarded(head, "") == "");
     CHECK(is_kept_until_discarded(6));
+    CHECK(os::list_directory(dir + "/kept/a/aside").value().empty());
   }
   SUBCASE("a generation without a receipt is kept only across a restart") {
     is_disk_full = true;

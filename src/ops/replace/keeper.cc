@@ -9,6 +9,7 @@
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
 #include "ops/replace/calls.h"
+#include "ops/replace/chunks.h"
 #include "ops/replace/deed_history.h"
 #include "ops/replace/lineage.h"
 
@@ -72,7 +73,7 @@ Keeper::Member& Keeper::member(const std::string& name) {
   const std::string dir = parts_.dir + "/kept/" + name;
   Json note = read_note(dir + "/note.json");
   if (!holding_.honours(noted_deed(note))) note = Json::object();  // of a code that counts no more
-  PeerGuard(dir).restore_objects();
+  PeerGuard(dir).remove_unlisted_links();
   return members_.emplace(name, Member{std::move(note), Shelf(dir), PeerGuard(dir)}).first->second;
 }
 
@@ -227,7 +228,10 @@ Result<std::string> Keeper::serve(const Statement& asked, Member& from, Json& sa
     says["nextEpoch"] = epoch_after(noted_deed(from.note).epoch, parts_.clock.now());
     return from.shelf.head();
   }
-  if (op == "get") return from.shelf.get(id);
+  if (op == "get") {
+    Result<std::string> chunk = from.shelf.get(id);
+    return !chunk && asked.deed.epoch == 0 && is_chunk_id(id) ? from.guard.linked_object(id) : std::move(chunk);
+  }
   if (op == "hello") {
     if (whereabouts_.is_null()) return Error(Reason::kServiceUnavailable, "this node is starting");
     TRY(take_in(asked, from));
@@ -281,7 +285,8 @@ Status Keeper::guard_upgrade(const Statement& before, const Statement& head, con
                              const Member& from) const {
   if (is_by_replacement(head, before, holding_)) return {};
   for (const Json& entry : json::list_of(head.says, "aside"))
-    if (backup_number(entry) == backup_number(before.says)) return {};
+    if (backup_number(entry) == backup_number(before.says) && !entry.contains("pinned") && !entry.contains("fallback"))
+      return {};
   const std::string id = receipts_.expected_id(asked.deed.name);
   if (!id.empty() && json::str(asked.says, "receipts").find(id) == std::string::npos) TRY(from.guard.suspect(before));
   return from.guard.examine(before, asked.payload, std::nullopt);

@@ -67,9 +67,18 @@ Status PeerGuard::set_aside(const Json& entry) const {
   return os::write_file_atomic(path + ".json", json::dump(entry), 0600);
 }
 
-void PeerGuard::restore_objects() const {
+Result<std::string> PeerGuard::linked_object(const std::string& id) const {
   for (const Json& entry : entries())
-    (void)link_chunks(dir_ + "/aside/" + backup_number(entry) + ".links", dir_ + "/chunks");
+    if (auto object = os::read_file(dir_ + "/aside/" + backup_number(entry) + ".links/" + id, kLargestSealed))
+      return object;
+  return Error(Reason::kNotFound, "the backup peer cannot read this chunk");
+}
+
+void PeerGuard::remove_unlisted_links() const {
+  const std::vector<std::string> names = os::list_directory(dir_ + "/aside").value_or(std::vector<std::string>());
+  for (const std::string& name : names)
+    if (name.ends_with(".links") && std::ranges::count(names, name.substr(0, name.find('.')) + ".json") == 0)
+      (void)os::remove_tree(dir_ + "/aside/" + name);
 }
 
 Result<std::string> PeerGuard::retained_ids() const {
@@ -95,8 +104,9 @@ Json PeerGuard::entries() const {
 
 void PeerGuard::discard(int64_t number) const {
   const std::string path = dir_ + "/aside/" + std::to_string(number);
-  if (!os::exists(path + ".json") || !os::remove_tree(path + ".links")) return;
-  if (os::remove_file(path + ".json")) (void)os::remove_file(path + ".ids");
+  if (!os::exists(path + ".json") || !os::remove_file(path + ".json")) return;
+  (void)os::remove_file(path + ".ids");
+  remove_unlisted_links();
 }
 
 }  // namespace skerry::estate

@@ -29,8 +29,9 @@ class PeerGuard {
   // Call it before an unguarded generation with the objects `ids` replaces `before`. For the first one after
   // a restart, `bytes_at_restart` is the size of all objects at that time.
   Status examine(const Statement& before, std::string_view ids, std::optional<uint64_t> bytes_at_restart) const;
-  // Puts back the objects that an earlier release has deleted.
-  void restore_objects() const;
+  Result<std::string> linked_object(const std::string& id) const;
+  // Those of an entry that was never completed.
+  void remove_unlisted_links() const;
   // The objects that each commit has to keep.
   Result<std::string> retained_ids() const;
   uint64_t bytes_of(std::string_view ids) const;

@@ -11,7 +11,8 @@
 namespace skerry::estate {
 namespace {
 
-constexpr seconds kReceiptTimeout{10};
+constexpr seconds kReceiptTimeout{10};       // The node waits a minute for a commit, which makes three requests.
+constexpr int kTriesBeforeCommit = 6;        // A slow peer gets as long as for the other requests of a backup.
 constexpr size_t kMostListedReceipts = 256;  // An earlier release can leave one behind at each restart.
 
 std::string receipt_id(int64_t serial) {
@@ -66,7 +67,9 @@ Status Receipts::commit_to(const Holding& self, const Neighbour& node, int64_t s
                            const std::function<Status(const std::string& id)>& commit) {
   const std::lock_guard held(mutex_of(node.name));
   const std::string id = expected_id(node.name);
-  const Status found = id.empty() ? Status() : send_(self, node, "get", id);
+  Status found = id.empty() ? Status() : send_(self, node, "get", id);
+  for (int tries = 1; tries < kTriesBeforeCommit && !found && found.error().is(Reason::kTimeout); ++tries)
+    found = send_(self, node, "get", id);
   if (is_unanswered(found)) return found.error();
   const Shelf shelf(dir_ + "/" + node.name);
   (void)shelf.add_receipt(receipt_id(serial));  // A failing disk needs its backup most.
