@@ -15,7 +15,8 @@ unpack() { # SUITE PACKAGE: into $out/deb/PACKAGE/root
   apt_for "$suite"
   rm -rf "$dir"
   mkdir -p "$dir"
-  (cd "$dir" && apt-get "${APT[@]}" download "$package" >fetch.log 2>&1) || {
+  # The host may have a newer version installed, which apt would choose.
+  (cd "$dir" && apt-get "${APT[@]}" -oDir::State::status=/dev/null download "$package" >fetch.log 2>&1) || {
     cat "$dir/fetch.log" >&2
     echo "could not download $package ($suite)" >&2
     return 1
@@ -80,10 +81,9 @@ if [ "$what" = ruff ]; then
   exit
 fi
 if [ "$what" = qemu ]; then
-  suite=$(. /etc/os-release && echo "$VERSION_CODENAME")
   files=()
   for program in x86_64 aarch64 arm; do files+=("usr/bin/qemu-$program-static" "qemu-$program-static"); done
-  fetch "$suite" qemu-user-static "${files[@]}"
+  fetch bookworm qemu-user-static "${files[@]}" # Debian 13's package has only links.
   exit
 fi
 fetch trixie kubectl/trixie usr/bin/kubectl kubectl-1.32 && ln -sf kubectl-1.32 "$out/bin/kubectl" || failed=1
@@ -110,9 +110,9 @@ fetch_from_conda_forge minio-server=2025.01 minio || failed=1
 fetch_from_conda_forge go-sops=3.13 sops || failed=1
 fetch_tree cni containernetworking-plugins || failed=1
 fetch_tree redis redis-tools libjemalloc2 liblzf1 || failed=1
-fetch_tree postgresql postgresql-15 postgresql-client-15 libpq5 || failed=1
+fetch_tree postgresql postgresql-15 postgresql-client-15 libpq5 libicu72 libldap-2.5-0 || failed=1
 fetch_tree sqlite sqlite3 libsqlite3-0 libreadline8 || failed=1
 fetch_tree alertmanager prometheus-alertmanager || failed=1
-fetch_tree sshd openssh-server libwrap0 || failed=1
+fetch_tree sshd openssh-server libwrap0 libnsl2 libssl3 || failed=1
 rmdir "$out/deb" 2>/dev/null || true
 exit $failed

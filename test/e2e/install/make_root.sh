@@ -12,9 +12,9 @@ packages=(base-files base-passwd dash coreutils sed grep mawk findutils diffutil
   libc-bin curl sudo openrc libpam-modules systemd dbus)
 mkdir -p "$dir/deb"
 apt_for bookworm
-: >"$dir/status"
-# With an empty status apt names everything that is needed below these.
-apt-get "${APT[@]}" -oDir::State::status="$dir/status" -oDebug::NoLocking=1 --no-install-recommends --print-uris -y install "${packages[@]}" \
+# With an empty status apt names everything that is needed below these, and ignores the versions of a newer host.
+APT+=(-oDir::State::status=/dev/null)
+apt-get "${APT[@]}" -oDebug::NoLocking=1 --no-install-recommends --print-uris -y install "${packages[@]}" \
   2>"$dir/fetch.log" | awk -F"'" '/^'"'"'/ {print $2, $3}' >"$dir/uris" || { cat "$dir/fetch.log" >&2; exit 1; }
 [ -s "$dir/uris" ] || { echo "apt names no packages" >&2; exit 1; }
 (cd "$dir/deb" && awk '{print $2}' "$dir/uris" | sed 's/_.*//' | sort -u | xargs apt-get "${APT[@]}" download) >"$dir/fetch.log" 2>&1 || {

@@ -39,7 +39,7 @@ source.sync(secretRef=login("stranger", "ed25519")).expect("an identity that is 
 source.sync(secretRef=login("passwd", "ed25519")).expect("an identity that is no key", "AuthenticationFailed")
 source.sync(secretRef=login("ed25519", "ed25519"), git={"url": url + "x"}).expect("no repository", "Unreachable", says="does not appear to be a git")
 git.commit({"a": "small"})
-hashed = sh("ssh-keyscan", "-H", "-t", "ed25519", "-p", "2222", "127.0.0.1").stdout.split()[0]
+hashed = next(word for word in sh("ssh-keyscan", "-H", "-t", "ed25519", "-p", "2222", "127.0.0.1").stdout.split() if word.startswith("|1|"))
 source.sync(secretRef=login("ed25519", "ed25519", hashed), git={"url": "ssh://git@127.0.0.1:2222" + git.folder()}).expect("the old protocol, a hashed name", files={"a": "small"})
 Source("default", git={"url": url}, secretRef=login("ed25519", "ed25519", ns="default")).expect("not for a tenant", "Forbidden").delete()
 
