@@ -37,7 +37,7 @@ def make(folder, tools):
     write(folder, "redis", {**redis, **libraries(redis.values(), root)}, ["redis-server"])
 
     home = "/usr/lib/" + os.path.basename(os.path.realpath(PYTHON))
-    parts = "*.py __pycache__ collections email encodings html http json logging re urllib lib-dynload/_ssl.* lib-dynload/_json.*"
+    parts = "*.py __pycache__ collections email encodings html http json logging pathlib re urllib lib-dynload/_ssl.* lib-dynload/_json.*"
     python = [PYTHON] + [path for part in parts.split() for path in glob.glob(home + "/" + part)]
     needed = libraries([PYTHON] + [path for path in python if path.endswith(".so")])
     program = os.path.join(os.path.dirname(os.path.abspath(__file__)), "program")

@@ -73,20 +73,20 @@ s.until("also of a node that reaches the pod through the tunnel", lambda: s.host
 s.router.ip("route add 10.42.0.0/16 via " + IP)
 for tool in "iptables-nft", "iptables-legacy":
     print("Docker starts, with " + tool)
-    sh(tool, "-P", "FORWARD", "DROP")
+    sh(tool, "-w", "-P", "FORWARD", "DROP")
     host.ip("link add docker0 type bridge")
     s.until("pods work", works)
     saved = sh(tool + "-save").stdout
     check(saved.count(COMMENT) == 1 and "--mark 0x1000/0x1000" in saved, "its own program lists the one rule")
-    sh(tool + "-restore", input=saved)
-    sh(tool, "-F", "FORWARD")
+    sh(tool + "-restore", "-w", input=saved)
+    sh(tool, "-w", "-F", "FORWARD")
     host.ip("link del docker0", "link add docker0 type bridge")
-    s.until("the rule comes back after a flush", lambda: COMMENT in sh(tool, "-S").stdout)
+    s.until("the rule comes back after a flush", lambda: COMMENT in sh(tool, "-w", "-S").stdout)
     if tool == "iptables-nft":
         check(not s.router.calls(s.pod[1], in_pod[0]), "other forwarded packets are still dropped")
-    sh(tool, "-P", "FORWARD", "ACCEPT")
+    sh(tool, "-w", "-P", "FORWARD", "ACCEPT")
     host.ip("link del docker0", "link add docker0 type bridge", "link del docker0")
-    s.until("the rule goes when it is not needed", lambda: COMMENT not in sh(tool, "-S").stdout)
+    s.until("the rule goes when it is not needed", lambda: COMMENT not in sh(tool, "-w", "-S").stdout)
 
 print("a rule that names the pods wins, and the node reports it")
 sh("nft", "add table inet strict; add chain inet strict through { type filter hook forward priority 0; };"
@@ -124,12 +124,12 @@ check(not s.router.calls(host, IP), "the host's other ports stay closed")
 
 print("killall")
 for tool in "iptables-nft", "iptables-legacy":
-    sh(tool, "-P", "FORWARD", "DROP")
+    sh(tool, "-w", "-P", "FORWARD", "DROP")
 host.ip("link add docker0 type bridge")
-s.until("both variants have the rule", lambda: all(COMMENT in sh(t, "-S").stdout for t in ("iptables-nft", "iptables-legacy")))
+s.until("both variants have the rule", lambda: all(COMMENT in sh(t, "-w", "-S").stdout for t in ("iptables-nft", "iptables-legacy")))
 s.stop()
 sh(SKERRY, "killall", *s.own)
-left = sh("nft", "list", "ruleset").stdout + sh("iptables-legacy", "-S").stdout
+left = sh("nft", "list", "ruleset").stdout + sh("iptables-legacy", "-w", "-S").stdout
 check(not any(word in left for word in ("skerry", bridge, "8472")), "nothing of Skerry is left in any firewall")
 check("6443" in left and "-P FORWARD DROP" in left, "the administrator's rules are")
 done()
