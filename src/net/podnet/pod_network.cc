@@ -99,6 +99,11 @@ class BridgeNetwork final : public PodNetwork, public Forwarder, public Inspecto
   }
 
   ~BridgeNetwork() override {
+    {
+      // mend() uses link_watch_, which reset() clears before it waits for a running callback.
+      const std::lock_guard lock(mutex_);
+      knows_nodes_ = false;
+    }
     table_watch_.reset();  // it uses the other
     link_watch_.reset();
   }
