@@ -56,6 +56,14 @@ Result<Statement> Caller::call(const Holder& self, const Neighbour& to, const ch
   return answer;
 }
 
+Result<Statement> Caller::call_member(const Holding& self, const Neighbour& to, const char* op, Json says,
+                                      std::string_view payload, milliseconds timeout) {
+  Statement answer = TRY(call(self.holder, to, op, std::move(says), payload, timeout));
+  if (answer.deed.name != to.name || !self.honours(answer.deed))
+    return Error(Reason::kUnauthorized, "a different node answers at the address of " + to.name);
+  return answer;
+}
+
 std::vector<Statement> Caller::who(const std::vector<std::string>& urls) {
   const std::string nonce = SystemRandom().uuid();
   std::vector<Statement> answers;

@@ -19,7 +19,7 @@
 #include <vector>
 
 #include "lib/http/client.h"
-#include "ops/replace/deed.h"
+#include "ops/replace/holding.h"
 
 namespace skerry::estate {
 
@@ -35,6 +35,9 @@ class Caller {
   // The answer is to this very question. Whose deed it bears, the caller has to look.
   Result<Statement> call(const Holder& self, const Neighbour& to, const char* op, Json says = {},
                          std::string_view payload = "", milliseconds patience = std::chrono::seconds(30));
+  // Unauthorized unless the member `to` of the holding's group has answered.
+  Result<Statement> call_member(const Holding& self, const Neighbour& to, const char* op, Json says = {},
+                                std::string_view payload = "", milliseconds timeout = std::chrono::seconds(30));
   // What those say who answer, at once; the URL of each is put into `says.url`.
   std::vector<Statement> who(const std::vector<std::string>& urls);
   void stop() { client_.stop(); }

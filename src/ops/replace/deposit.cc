@@ -39,10 +39,8 @@ Deposit::Deposit(Caller& caller, const Holding& holding, const std::vector<Neigh
 Result<Statement> Deposit::call(const Neighbour& keeper, const char* op, Json says, std::string_view payload) {
   const auto left = std::chrono::duration_cast<milliseconds>(deadline_ - SystemClock().mono());
   if (left.count() <= 0) return frozen_too_long();
-  auto answer = caller_.call(holding_.holder, keeper, op, std::move(says), payload, std::min(left, kKeeperPatience));
+  auto answer = caller_.call_member(holding_, keeper, op, std::move(says), payload, std::min(left, kKeeperPatience));
   if (!answer && SystemClock().mono() + milliseconds(10) >= deadline_) return frozen_too_long();
-  if (answer && (answer->deed.name != keeper.name || !holding_.honours(answer->deed)))
-    answer = Error(Reason::kUnauthorized, "a different node answers at its address");
   if (!answer) answer.error().message = "keeper " + keeper.name + ": " + answer.error().message;
   return answer;
 }

@@ -84,8 +84,7 @@ bool OverwriteGuard::update_pins(const Json& local) {
 Result<Json> OverwriteGuard::surviving_entries(const Neighbour& peer) {
   Json entries = Json::array();
   if (!protects(peer.name)) return entries;
-  const Statement stored = TRY(caller_.call(holding_.holder, peer, "list"));
-  if (!holding_.honours(stored.deed)) return Error(Reason::kUnauthorized, "a different node answers for " + peer.name);
+  const Statement stored = TRY(caller_.call_member(holding_, peer, "list"));
   for (const Json& entry : json::list_of(ledger_["unique"], peer.name))
     if (stored.payload.find(json::str(entry, "manifest").substr(0, kIdLetters)) != std::string::npos)
       entries.push_back(entry);

@@ -85,10 +85,7 @@ bool is_unanswered(const Status& request) {
 Status send_receipt_request(Caller& caller, const Holding& self, const Neighbour& node, const char* op,
                             const std::string& id) {
   const std::string payload = std::string_view(op) == "forget" ? id : "";
-  const auto answer = caller.call(self.holder, node, op, {{"id", id}, {"vital", true}}, payload, kReceiptTimeout);
-  if (!answer) return answer.error();
-  if (answer->deed.name != node.name || !self.honours(answer->deed))
-    return Error(Reason::kUnauthorized, "a different node answers at its address");
+  TRY(caller.call_member(self, node, op, {{"id", id}, {"vital", true}}, payload, kReceiptTimeout));
   return {};
 }
 

@@ -109,6 +109,7 @@ void Steward::make_keeper(Holding holding) {
       std::move(holding));
   const std::lock_guard held(mutex_);
   if (!caller_) caller_ = std::make_unique<Caller>();
+  if (stopped_) caller_->stop();
   keeper_ = std::move(made);
 }
 
@@ -125,7 +126,6 @@ void Steward::wake() {
   woken_ = true;
   changed_.notify_all();
   if (!started_ || stopped_ || thread_.joinable()) return;
-  if (!caller_) caller_ = std::make_unique<Caller>();
   thread_ = Thread("estate", [this] { run(); });
 }
 

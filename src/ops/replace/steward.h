@@ -70,7 +70,7 @@ class Steward {
 
   const Parts parts_;
   const std::string dir_;
-  std::unique_ptr<Caller> caller_;  // It is set once, before there is a keeper or a thread.
+  std::unique_ptr<Caller> caller_;  // It is set once, before there is a keeper.
   // The thread's.
   Inventory inventory_;
   Verifier verifier_;

@@ -54,13 +54,10 @@ Result<std::set<std::string>> chunks_of_generation(Caller& caller, const Holder&
 }  // namespace
 
 Result<std::optional<Statement>> read_head(Caller& caller, const Holding& holding, const Neighbour& peer) {
-  const Holder& self = holding.holder;
-  const auto answer = caller.call(self, peer, "head", {}, "", kReadChunkTimeout);
+  const auto answer = caller.call_member(holding, peer, "head", {}, "", kReadChunkTimeout);
   if (!answer && !answer.error().is(Reason::kNotFound)) return answer.error();
-  if (answer && (answer->deed.name != peer.name || !holding.honours(answer->deed)))
-    return Error(Reason::kUnauthorized, "a different node answers at the address of " + peer.name);
   auto head = Statement::read(answer ? answer->payload : "");
-  return head && head->deed.name == self.deed.name ? std::optional(std::move(*head)) : std::nullopt;
+  return head && head->deed.name == holding.name() ? std::optional(std::move(*head)) : std::nullopt;
 }
 
 Result<Json> read_manifest(Caller& caller, const Holder& self, const Neighbour& peer) {
