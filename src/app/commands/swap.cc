@@ -19,8 +19,10 @@
 #include "lib/os/files.h"
 #include "ops/replace/group_change.h"
 #include "ops/replace/holding.h"
+#include "ops/replace/lineage.h"
 #include "ops/replace/name_transfer.h"
 #include "ops/replace/registrar.h"
+#include "ops/replace/restore_points.h"
 #include "ops/replace/shelf.h"
 
 namespace skerry::app {
@@ -107,6 +109,9 @@ void print_estates_here(const std::string& dir, const estate::Holding& holding, 
     if (const auto head = estate::Statement::read(shelf.head().value_or("")))
       std::printf("keeps %s: %dMi, made %s\n", member.key().c_str(), static_cast<int>(shelf.bytes() >> 20),
                   made_ago(head->says, now).c_str());
+    for (const Json& entry : estate::RestorePoints(dir + "/kept/" + member.key()).entries())
+      std::printf("  restore point %s:%s, made %s\n", holding.name().c_str(), estate::backup_number(entry).c_str(),
+                  made_ago(entry, now).c_str());
   }
 }
 

@@ -268,6 +268,32 @@ TEST_CASE("estate: a keeper hears the newest deed alone, within its room, and ke
     CHECK(commit(9, "") == "");
     CHECK(is_kept_until_discarded(7));
   }
+  SUBCASE("backups continue if a node without receipts restarts daily") {
+    is_disk_full = true;
+    for (int serial = 10; serial < 100; serial += 2) {
+      CHECK(hello(a, "10.0.0.2", serial) == "");
+      CHECK(commit(serial + 1, id) == "");
+    }
+    CHECK(keeper.set_aside("").size() == 8);
+    const std::vector<Json> points = keeper.restore_points("");
+    REQUIRE(points.size() == 32);
+    CHECK(json::integer(points.back(), "serial") == 97);
+  }
+  SUBCASE("a restart with the receipt leaves a restore point") {
+    holding.value["room"] = 5;
+    keeper.set_holding(holding);
+    CHECK(hello(a, "10.0.0.2", 6) == "");
+    for (const int serial : {7, 8}) CHECK(commit(serial, "") == "");
+    CHECK(keeper.set_aside("").empty());
+    CHECK(keeper.restore_points("").size() == 1);
+    const RestorePoints points(dir + "/kept/a");
+    points.remove_expired(clock.now() + std::chrono::days(29));
+    CHECK(ask(visitor, "get", {{"id", id}}) == "chunk");
+    SUBCASE("until it is discarded") { keeper.restore_points("2"); }
+    SUBCASE("until it expires") { points.remove_expired(clock.now() + std::chrono::days(31)); }
+    SUBCASE("while it has room") { points.shrink_to(4); }
+    CHECK(ask(visitor, "get", {{"id", id}}) == "NotFound");
+  }
   SUBCASE("backups continue if the receipt can never be checked") {
     is_reachable = false;
     for (const int serial : {6, 7}) CHECK(commit(serial, "") == "ServiceUnavailable");

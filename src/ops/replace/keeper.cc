@@ -19,6 +19,8 @@ namespace {
 // Pods are evicted at 5 %. What is vital, a mirror or a manifest, still fits where a volume has filled the room.
 constexpr uint64_t kReservePercent = 10, kVitalReservePercent = 7, kRoomForVital = 32 << 20;
 constexpr int kMostPostponedCommits = 2;
+// For a node that cannot store receipts. Its further restarts leave restore points, so that its backups continue.
+constexpr size_t kMostSetAsideWithoutEvidence = kMostSetAside / 2;
 
 Deed noted_deed(const Json& note) { return Deed::parse(json::str(note, "deed")).value_or(Deed()); }
 
@@ -74,7 +76,7 @@ Keeper::Member& Keeper::member(const std::string& name) {
   Json note = read_note(dir + "/note.json");
   if (!holding_.honours(noted_deed(note))) note = Json::object();  // of a code that counts no more
   PeerGuard(dir).remove_unlisted_links();
-  return members_.emplace(name, Member{std::move(note), Shelf(dir), PeerGuard(dir)}).first->second;
+  return members_.emplace(name, Member{std::move(note), Shelf(dir), PeerGuard(dir), RestorePoints(dir)}).first->second;
 }
 
 std::string Keeper::who(const std::string& nonce) {
@@ -206,6 +208,38 @@ Json Keeper::set_aside(const std::string& discarded) {
   return entries;
 }
 
+std::vector<Json> Keeper::restore_points(const std::string& discarded) {
+  const std::lock_guard held(mutex_);
+  free_disk_space();
+  std::vector<Json> entries;
+  for (const auto& [name, one] : members_) {
+    if (const auto number = parse_int(discarded)) one.restore_points.discard(*number);
+    one.restore_points.remove_expired(parts_.clock.now());
+    for (Json& entry : one.restore_points.entries()) entries.push_back(std::move(entry));
+  }
+  return entries;
+}
+
+void Keeper::free_disk_space() const {
+  const auto is_disk_full = [&] {
+    const auto disk = disk_info(parts_.dir);
+    return disk && disk->available < disk->total / 100 * kReservePercent + 2 * kLargestSealed;
+  };
+  if (!is_disk_full()) return;
+  std::multimap<std::string, std::pair<const RestorePoints*, int64_t>> by_expiry;
+  for (const auto& [name, one] : members_)
+    for (const Json& entry : one.restore_points.entries())
+      by_expiry.emplace(json::str(entry, "expires"), std::pair(&one.restore_points, json::integer(entry, "serial")));
+  for (const auto& [expires, point] : by_expiry)
+    if (is_disk_full()) point.first->discard(point.second);
+}
+
+Result<uint64_t> Keeper::room() const {
+  const int64_t configured = json::integer(holding_.value, "room");
+  if (configured > 0) return static_cast<uint64_t>(configured);
+  return TRY(disk_info(parts_.dir)).total / 5;
+}
+
 Neighbour Keeper::endpoint_of(const std::string& name) {
   const Member& one = member(name);
   const std::string listed = parts_.listed_address(name);
@@ -225,12 +259,15 @@ Result<std::string> Keeper::serve(const Statement& asked, Member& from, Json& sa
   if (op == "head") {
     if (asked.deed.epoch == 0) from.was_offered_to_heir = true;
     says["aside"] = from.guard.entries();
+    for (Json& entry : from.restore_points.entries()) says["aside"].push_back(std::move(entry));
     says["nextEpoch"] = epoch_after(noted_deed(from.note).epoch, parts_.clock.now());
     return from.shelf.head();
   }
   if (op == "get") {
     Result<std::string> chunk = from.shelf.get(id);
-    return !chunk && asked.deed.epoch == 0 && is_chunk_id(id) ? from.guard.linked_object(id) : std::move(chunk);
+    if (chunk || asked.deed.epoch != 0 || !is_chunk_id(id)) return chunk;
+    if (auto linked = from.guard.linked_object(id)) return linked;
+    return from.restore_points.object(id);
   }
   if (op == "hello") {
     if (whereabouts_.is_null()) return Error(Reason::kServiceUnavailable, "this node is starting");
@@ -245,10 +282,9 @@ Result<std::string> Keeper::serve(const Statement& asked, Member& from, Json& sa
   if (op == "forget") return from.shelf.forget(asked.payload), std::string();
   if (op == "put") {
     const bool vital = json::boolean(asked.says, "vital");
-    const auto set = static_cast<uint64_t>(std::max<int64_t>(json::integer(holding_.value, "room"), 0));
-    const uint64_t room = set > 0 ? set : TRY(disk_info(parts_.dir)).total / 5;
-    TRY(from.shelf.put(id, asked.payload, room + (vital ? kRoomForVital : 0),
-                       vital ? kVitalReservePercent : kReservePercent));
+    const uint64_t limit = TRY(room()) + (vital ? kRoomForVital : 0);
+    free_disk_space();
+    TRY(from.shelf.put(id, asked.payload, limit, vital ? kVitalReservePercent : kReservePercent));
     return std::string();
   }
   if (op != "commit")
@@ -271,8 +307,11 @@ Result<bool> Keeper::guard_commit(const Result<Statement>& before, const Stateme
     const bool is_replacement = is_by_replacement(head, *before, holding_);
     const Status found = has_receipt && !is_replacement ? receipts_.check(holding_, node) : Status();
     if (postpones(found)) return postponed;
-    if (!found || (!has_receipt && !is_replacement && from.bytes_at_restart)) TRY(from.guard.suspect(*before));
+    const bool has_restarted = !is_replacement && from.bytes_at_restart.has_value();
+    if (!found || (has_restarted && !has_receipt && from.guard.entries().size() < kMostSetAsideWithoutEvidence))
+      TRY(from.guard.suspect(*before));
     TRY(from.guard.examine(*before, ids, from.bytes_at_restart));
+    if (has_restarted && !from.guard.has(before->says)) TRY(from.restore_points.add(*before, parts_.clock.now()));
   }
   const Status issued = receipts_.issue(holding_, node, head);
   if (postpones(issued)) return postponed;
@@ -304,6 +343,7 @@ Status Keeper::commit(const Statement& asked, Member& from) {
   else if (before && is_unguarded(*before)) TRY(guard_upgrade(*before, head, asked, from));
   const std::string retained = TRY(from.guard.retained_ids());
   TRY(from.shelf.commit(text, retained + asked.payload));
+  if (const auto bytes = room()) from.restore_points.shrink_to(*bytes);
   from.bytes_at_restart.reset();
   from.was_offered_to_heir = false;
   from.has_committed_unguarded = is_unguarded(head);

@@ -13,6 +13,7 @@
 #include "ops/replace/holding.h"
 #include "ops/replace/peer_guard.h"
 #include "ops/replace/receipts.h"
+#include "ops/replace/restore_points.h"
 #include "ops/replace/shelf.h"
 
 namespace skerry::estate {
@@ -61,12 +62,15 @@ class Keeper {
   void issue_missing_receipts();
   // The entries of the generations that this peer has set aside, after it has dropped the one with that number.
   Json set_aside(const std::string& discarded);
+  // Likewise for restore points. It also drops those that have expired, or that take space on a nearly full disk.
+  std::vector<Json> restore_points(const std::string& discarded);
 
  private:
   struct Member {
     Json note;  // deed, serial, address, port, listed
     Shelf shelf;
     PeerGuard guard;
+    RestorePoints restore_points;
     bool answers = false;
     std::string kept{};
     int64_t hello_serial = 0;  // It changes when the member restarts.
@@ -82,6 +86,8 @@ class Keeper {
   Result<bool> guard_commit(const Result<Statement>& before, const Statement& head, std::string_view ids, Member& from);
   Status guard_upgrade(const Statement& before, const Statement& head, const Statement& asked,
                        const Member& from) const;
+  void free_disk_space() const;
+  Result<uint64_t> room() const;
   Neighbour endpoint_of(const std::string& name);
   std::string commit_note_path(const Deed& deed) const { return parts_.dir + "/kept/" + deed.name + "/commit.json"; }
   Status take_in(const Statement& hello, Member& from);

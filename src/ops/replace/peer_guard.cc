@@ -1,10 +1,8 @@
 #include "ops/replace/peer_guard.h"
 
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <set>
 
 #include "lib/base/strings.h"
@@ -17,17 +15,6 @@ namespace skerry::estate {
 namespace {
 
 constexpr uint64_t kLeastSuspectLoss = 1 << 20;
-
-// Files that exist are kept. A file system without hard links gets none.
-Status link_chunks(const std::string& from, const std::string& to) {
-  TRY(os::make_dirs(to, 0700));
-  for (const std::string& name : os::list_directory(from).value_or(std::vector<std::string>())) {
-    if (!is_chunk_id(name) || is_receipt_id(name)) continue;
-    if (::link((from + "/" + name).c_str(), (to + "/" + name).c_str()) != 0 && errno != EEXIST && errno != EPERM)
-      return errno_error("link a chunk into " + to, errno);
-  }
-  return os::sync_directory(to);
-}
 
 }  // namespace
 
@@ -56,13 +43,17 @@ Status PeerGuard::examine(const Statement& before, std::string_view ids,
   return shrinks ? set_aside(aside_entry(before)) : Status();
 }
 
+bool PeerGuard::has(const Json& head_or_entry) const {
+  return os::exists(dir_ + "/aside/" + backup_number(head_or_entry) + ".json");
+}
+
 // The peer does not know which objects belong to the generation, so it keeps all.
 Status PeerGuard::set_aside(const Json& entry) const {
   const std::string path = dir_ + "/aside/" + backup_number(entry);
-  if (os::exists(path + ".json")) return {};
+  if (has(entry)) return {};
   if (entries().size() >= kMostSetAside)
     return Error(Reason::kConflict, "it has too many backups that await a decision");
-  TRY(link_chunks(dir_ + "/chunks", path + ".links"));
+  TRY(Shelf(dir_).link_chunks(path + ".links"));
   TRY(os::write_file_atomic(path + ".ids", Shelf(dir_).list(), 0600));
   return os::write_file_atomic(path + ".json", json::dump(entry), 0600);
 }

@@ -36,6 +36,7 @@ class PeerGuard {
   Result<std::string> retained_ids() const;
   uint64_t bytes_of(std::string_view ids) const;
   Json entries() const;
+  bool has(const Json& head_or_entry) const;
   void discard(int64_t number) const;
 
  private:

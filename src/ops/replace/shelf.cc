@@ -1,6 +1,7 @@
 #include "ops/replace/shelf.h"
 
 #include <fcntl.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -83,6 +84,15 @@ Status Shelf::commit(std::string_view head, std::string_view ids) {
     if (!std::ranges::binary_search(named, name)) (void)os::remove_file(dir_ + "/chunks/" + name);
   bytes_.reset();
   return {};
+}
+
+Status Shelf::link_chunks(const std::string& directory) const {
+  TRY(os::make_dirs(directory, 0700));
+  for (const std::string& id : ids_in(list()))
+    if (::link((dir_ + "/chunks/" + id).c_str(), (directory + "/" + id).c_str()) != 0 && errno != EEXIST &&
+        errno != EPERM)
+      return errno_error("link a chunk into " + directory, errno);
+  return os::sync_directory(directory);
 }
 
 // A commit would delete a temporary file.

@@ -216,6 +216,7 @@ void Steward::run() {
         const Status deposited = deposit(*now, holding);
         record_state(find_faults(deposited, *now, holding), deposited, holding);
         tell(holding);
+        announce_restore_points(*now, holding);
         looked = parts_.clock.mono();
       } else if (own_annotation(api::estate::kState).ends_with(kStallMessage)) {
         tell(holding);
@@ -464,6 +465,20 @@ Status Steward::deposit(Keeper& keeper, const Holding& holding) {
     if (std::ranges::count(*kept_by, peer.name) > 0 && !verifier_.recheck(*caller_, holding, peer, ledger_["parts"]))
       needs_repair_ = true;
   return save_ledger();
+}
+
+void Steward::announce_restore_points(Keeper& keeper, const Holding& holding) {
+  std::set<std::string> numbers;
+  for (const Json& entry : keeper.restore_points(own_annotation(kDiscardBackup))) {
+    numbers.insert(backup_number(entry));
+    if (announced_restore_points_.contains(backup_number(entry))) continue;
+    const std::string message = "a node of an earlier version has restarted. If you have restored older files on it, " +
+                                describe_unique_backup(parts_.node_name, entry, holding) + ". It expires by " +
+                                json::str(entry, "expires");
+    LOG_INFO("estate", message);
+    parts_.agent.node_event({"Normal", "BackupRestorePoint", message});
+  }
+  announced_restore_points_ = std::move(numbers);
 }
 
 // Messages by reason (kube/api/node_backup_faults.h).

@@ -60,6 +60,7 @@ class Steward {
   void verify(Keeper& keeper, const Holding& holding);
   Json next_whereabouts();
   Status save_ledger();
+  void announce_restore_points(Keeper& keeper, const Holding& holding);
   Json find_faults(const Status& deposited, Keeper& keeper, const Holding& holding);
   void record_state(const Json& faults, const Status& deposited, const Holding& holding);
   void tell(const Holding& holding);
@@ -82,6 +83,7 @@ class Steward {
   std::vector<std::string> unverified_;     // Peers that were too slow at the last verification.
   std::map<std::string, MonoTime> failed_;  // keepers that had to be left out of a deposit
   std::map<std::string, int64_t> hello_serials_;
+  std::set<std::string> announced_restore_points_;
 
   mutable Mutex mutex_;  // guards all below
   ConditionVariable changed_;

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """A node of the last release ($LAST) returns from a disk image, in a group where its peers store no backups on it."""
 import os
+import re
 from pathlib import Path
 
 from compatibility.machines import CURRENT, restart, skerry, use
@@ -57,4 +58,36 @@ flags = unique_backup_flags(next(peer for peer in return_from_image() if peer in
 wipe(till)
 till.run("agent", "--server", server.url, "--replace-code", code, *flags, executable=CURRENT)
 check(lan.until("the pod runs", lambda: run_in(till, "db", "cat /data/rows")) == "upgraded", "the printed flags restore the newer backup")
+
+print("an archive is unpacked over the data directory")
+for node in nodes.values():
+    while "discard-backup" in ledger(node).get("state", ""):
+        discard_unique_backup(server, node)
+restart(till, LAST)
+write("archived")
+till.lose_power()
+sh("tar", "-C", till.data, "-cf", till.dir + "/archive", ".")
+till.start()
+peer = next(peer for peer in write("newer") if "till" not in ledger(peer)["keepers"])
+till.lose_power()
+listed = Path(peer.data, "agent/estate/kept/till/restore-points")
+earlier = set(os.listdir(listed))
+sh("tar", "-C", till.data, "-xf", till.dir + "/archive")
+till.start()
+write("older")
+(number,) = set(os.listdir(listed)) - earlier
+
+
+def printed(pattern):
+    events = ("get", "events", "-A", "--field-selector", "reason=BackupRestorePoint", "-o", "jsonpath={..message}")
+    return lan.until("an event has the command", lambda: re.search(pattern, server.kubectl(*events)))[1].split()
+
+
+flags = printed(f"`(--replace till [^`]* {peer.name}:{number})`")
+check(f"restore point {peer.name}:{number}" in skerry(peer, "replace", "status"), "the peer lists the restore point")
+wipe(till)
+till.run("agent", "--server", server.url, "--replace-code", code, *flags, executable=CURRENT)
+check(lan.until("the pod runs", lambda: run_in(till, "db", "cat /data/rows")) == "newer", "the printed flags restore it")
+server.kubectl(*printed(f"`kubectl ([^`]* {peer.name} [^`]*={number})`"))
+lan.until("the printed command discards it", lambda: number not in os.listdir(listed))
 done()

@@ -1,0 +1,85 @@
+#include "ops/replace/restore_points.h"
+
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <set>
+
+#include "lib/os/files.h"
+#include "ops/replace/chunks.h"
+#include "ops/replace/lineage.h"
+#include "ops/replace/shelf.h"
+
+namespace skerry::estate {
+namespace {
+
+constexpr std::chrono::days kRestorePointLifetime{30};
+constexpr size_t kMostRestorePoints = 32;
+
+}  // namespace
+
+std::vector<std::string> RestorePoints::numbers() const {
+  return os::list_directory(path_of("")).value_or(std::vector<std::string>());
+}
+
+Status RestorePoints::add(const Statement& head, WallTime now) const {
+  Json entry = aside_entry(head);
+  entry["expires"] = format_rfc3339(now + kRestorePointLifetime);
+  const std::string path = path_of(backup_number(entry));
+  TRY(Shelf(shelf_).link_chunks(path));
+  TRY(os::write_file_atomic(path + "/entry.json", json::dump(entry), 0600));
+  TRY(os::sync_directory(path_of("")));
+  if (const std::vector<Json> all = entries(); all.size() > kMostRestorePoints)
+    discard(json::integer(all.front(), "serial"));
+  return {};
+}
+
+std::vector<Json> RestorePoints::entries() const {
+  std::vector<Json> all;
+  for (const std::string& number : numbers())
+    if (auto entry = json::parse_json(os::read_file(path_of(number) + "/entry.json").value_or("")))
+      all.push_back(std::move(*entry));
+  // A replacement can have lower serials.
+  std::ranges::sort(all, {}, [](const Json& entry) {
+    return std::pair(head_of_entry(entry).deed.epoch, json::integer(entry, "serial"));
+  });
+  return all;
+}
+
+Result<std::string> RestorePoints::object(const std::string& id) const {
+  for (const std::string& number : numbers())
+    if (auto object = os::read_file(path_of(number) + "/" + id, kLargestSealed)) return object;
+  return Error(Reason::kNotFound, "the backup peer cannot read this chunk");
+}
+
+void RestorePoints::discard(int64_t number) const {
+  const std::string path = path_of(std::to_string(number));
+  if (os::exists(path) && os::remove_file(path + "/entry.json")) (void)os::remove_tree(path);
+}
+
+void RestorePoints::remove_expired(WallTime now) const {
+  for (const Json& entry : entries())
+    if (parse_rfc3339(json::str(entry, "expires")).value_or(now) < now) discard(json::integer(entry, "serial"));
+  for (const std::string& number : numbers()) {
+    const auto entry = os::read_file(path_of(number) + "/entry.json");
+    if (entry ? !json::parse_json(*entry) : entry.error().is(Reason::kNotFound)) (void)os::remove_tree(path_of(number));
+  }
+}
+
+void RestorePoints::shrink_to(uint64_t bytes) const {
+  std::vector<Json> all = entries();
+  if (all.empty()) return;
+  std::ranges::reverse(all);
+  const std::vector<std::string> on_shelf = ids_in(Shelf(shelf_).list());
+  std::set<std::string> counted(on_shelf.begin(), on_shelf.end());
+  uint64_t needed = 0;
+  for (const Json& entry : all) {
+    const std::string path = path_of(backup_number(entry)) + "/";
+    for (const std::string& id : os::list_directory(path).value_or(std::vector<std::string>()))
+      if (struct stat st{}; is_chunk_id(id) && counted.insert(id).second && ::stat((path + id).c_str(), &st) == 0)
+        needed += static_cast<uint64_t>(st.st_size);
+    if (needed > bytes) discard(json::integer(entry, "serial"));
+  }
+}
+
+}  // namespace skerry::estate
