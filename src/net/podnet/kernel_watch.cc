@@ -222,7 +222,7 @@ Result<std::unique_ptr<KernelWatch>> KernelWatch::links(Matters matters, std::fu
 
 void KernelWatch::again_in(int ms) { thread_->call_in(*listener_, ms); }
 
-KernelWatch::~KernelWatch() {
+void KernelWatch::stop() {
   thread_->remove(listener_);
   std::lock_guard lock(listener_->calling);
   listener_->matters = nullptr;

@@ -31,7 +31,10 @@ class KernelWatch {
 
   // Has `changed` called after so long, if nothing calls it sooner: for one that failed. From any thread.
   void again_in(int ms);
-  ~KernelWatch();  // waits for a call that runs: hold no lock that it takes
+  // Waits for a running call, so hold no lock that it takes. If `changed` uses the pointer to its watch, stop the watch
+  // before that pointer is reset.
+  void stop();
+  ~KernelWatch() { stop(); }
 
  private:
   struct Listener;

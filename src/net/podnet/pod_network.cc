@@ -99,13 +99,8 @@ class BridgeNetwork final : public PodNetwork, public Forwarder, public Inspecto
   }
 
   ~BridgeNetwork() override {
-    {
-      // mend() uses link_watch_, which reset() clears before it waits for a running callback.
-      const std::lock_guard lock(mutex_);
-      knows_nodes_ = false;
-    }
-    table_watch_.reset();  // it uses the other
-    link_watch_.reset();
+    if (table_watch_) table_watch_->stop();
+    if (link_watch_) link_watch_->stop();
   }
 
   // Tunnels and rules of an earlier run stay as they are until the nodes are known.
