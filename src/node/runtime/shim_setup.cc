@@ -114,15 +114,25 @@ void detach_shim() {
 }
 
 pid_t start_pod_init(const ShimArguments& args) {
+  int ends[2];
+  if (pipe2(ends, O_CLOEXEC) != 0) return -1;
+  const os::Fd confined(ends[0]);
+  os::Fd held_by_init(ends[1]);
   pid_t pid = !args.users.empty()
                   ? fork_first_process_in(args.users)
                   : static_cast<pid_t>(syscall(SYS_clone, CLONE_NEWPID | SIGCHLD, nullptr, nullptr, nullptr, nullptr));
-  if (pid != 0) return pid;
+  if (pid != 0) {
+    held_by_init.reset();
+    char none = 0;
+    TEMP_FAILURE_RETRY(read(confined.get(), &none, 1));
+    return pid;
+  }
   prctl(PR_SET_NAME, "skerry-init");
-  close_range(3, ~0U, 0);
   // The pod's containers see it as process 1, and with SYS_PTRACE they could go to the host's files through its root.
   if (!os::leave_everything()) _exit(1);
   prctl(PR_SET_PDEATHSIG, SIGKILL);  // after the change of user, which clears it
+  close_range(3, ~0U, 0);
+  held_by_init.reset();  // Linux before 5.9 has no close_range.
   signal(SIGCHLD, SIG_DFL);
   sigset_t child;
   sigemptyset(&child);

@@ -30,6 +30,7 @@ void enter_pod(const ShimArguments& args);
 void detach_shim();
 
 // Starts process 1 of the pod's pid namespace (shareProcessNamespace). It only reaps, and ends with the shim.
+// Returns when it has dropped its privileges, so that no container can trace it while it is root.
 pid_t start_pod_init(const ShimArguments& args);
 
 }  // namespace skerry::runtime
