@@ -148,16 +148,17 @@ for c in watching:
     c.socket.close()
 
 # ---- answers that nobody reads: 2 MB each, 250 at once on a connection
-idle = [Http2(window=0) for _ in range(8)]
-for c in idle:
+idle = []
+for _ in range(8):
+    idle.append(c := Http2(window=0))
     for _ in range(250):
         c.ask("GET", MAPS, token)
 others_are_served("2,000 lists that nobody reads")
 
 # ---- bodies that never end
 block = frame(DATA, 0, 0, b" " * 16000)
-for c in [Http2() for _ in range(8)]:
-    idle.append(c)
+for _ in range(8):
+    idle.append(c := Http2())
     try:
         for _ in range(250):
             stream = c.ask("POST", MAPS, token, end=False, content_type="application/json")
