@@ -3,6 +3,7 @@
 
 #include <filesystem>
 #include <set>
+#include <utility>
 
 #include "lib/os/files.h"
 #include "ops/replace/chunks.h"
@@ -143,12 +144,12 @@ TEST_CASE("estate: a keeper hears the newest deed alone, within its room, and ke
   std::string moved;
   const SystemClock clock;
   std::set<std::string> receipts;  // On the disk of node a.
-  bool is_disk_full = false, is_reachable = true;
+  bool is_disk_full = false, is_reachable = true, has_restarted = false;
   const auto send = [&](auto&, auto&, std::string_view op, const std::string& id) -> Status {
     if (!is_reachable) return Error(Reason::kTimeout, "no answer");
     if (op == "put" && is_disk_full) return Error(Reason::kRequestEntityTooLarge, "its disk is nearly full");
     if (op == "put") receipts.insert(id);
-    if (op == "forget") receipts.erase(id);
+    if (op == "forget" && !std::exchange(has_restarted, false)) receipts.erase(id);
     return op != "get" || receipts.contains(id) ? Status() : Error(Reason::kNotFound, "no such chunk");
   };
   Keeper keeper(
@@ -279,19 +280,28 @@ TEST_CASE("estate: a keeper hears the newest deed alone, within its room, and ke
     REQUIRE(points.size() == 32);
     CHECK(json::integer(points.back(), "serial") == 97);
   }
-  SUBCASE("a restart with the receipt leaves a restore point") {
-    holding.value["room"] = 5;
-    keeper.set_holding(holding);
-    CHECK(hello(a, "10.0.0.2", 6) == "");
+  SUBCASE("a restore point is kept") {
+    SUBCASE("after a new greeting") { CHECK(hello(a, "10.0.0.2", 6) == ""); }
+    SUBCASE("after a restart with the same greeting") { has_restarted = true; }
+    SUBCASE("after the peer was upgraded") { CHECK(os::remove_file(dir + "/kept/a/commit.json")); }
     for (const int serial : {7, 8}) CHECK(commit(serial, "") == "");
     CHECK(keeper.set_aside("").empty());
     CHECK(keeper.restore_points("").size() == 1);
+    CHECK(ask(visitor, "get", {{"id", id}}) == "chunk");
+  }
+  SUBCASE("a restore point stays") {
+    CHECK(hello(a, "10.0.0.2", 6) == "");
+    CHECK(commit(7, "") == "");
     const RestorePoints points(dir + "/kept/a");
-    points.remove_expired(clock.now() + std::chrono::days(29));
+    points.age_by(std::chrono::days(29));
+    CHECK(!points.discard_oldest());
     CHECK(ask(visitor, "get", {{"id", id}}) == "chunk");
     SUBCASE("until it is discarded") { keeper.restore_points("2"); }
-    SUBCASE("until it expires") { points.remove_expired(clock.now() + std::chrono::days(31)); }
-    SUBCASE("while it has room") { points.shrink_to(4); }
+    SUBCASE("until it expires") { points.age_by(std::chrono::days(2)); }
+    SUBCASE("until there is a newer one and no room") {
+      CHECK(hello(a, "10.0.0.2", 8) == "");
+      CHECK(commit(9, "") == "");
+    }
     CHECK(ask(visitor, "get", {{"id", id}}) == "NotFound");
   }
   SUBCASE("backups continue if the receipt can never be checked") {

@@ -211,10 +211,12 @@ Json Keeper::set_aside(const std::string& discarded) {
 std::vector<Json> Keeper::restore_points(const std::string& discarded) {
   const std::lock_guard held(mutex_);
   free_disk_space();
+  const auto elapsed = std::chrono::floor<std::chrono::hours>(parts_.clock.mono() - restore_points_aged_);
+  restore_points_aged_ += elapsed;
   std::vector<Json> entries;
   for (const auto& [name, one] : members_) {
     if (const auto number = parse_int(discarded)) one.restore_points.discard(*number);
-    one.restore_points.remove_expired(parts_.clock.now());
+    if (elapsed.count() > 0) one.restore_points.age_by(elapsed);
     for (Json& entry : one.restore_points.entries()) entries.push_back(std::move(entry));
   }
   return entries;
@@ -225,13 +227,10 @@ void Keeper::free_disk_space() const {
     const auto disk = disk_info(parts_.dir);
     return disk && disk->available < disk->total / 100 * kReservePercent + 2 * kLargestSealed;
   };
-  if (!is_disk_full()) return;
-  std::multimap<std::string, std::pair<const RestorePoints*, int64_t>> by_expiry;
-  for (const auto& [name, one] : members_)
-    for (const Json& entry : one.restore_points.entries())
-      by_expiry.emplace(json::str(entry, "expires"), std::pair(&one.restore_points, json::integer(entry, "serial")));
-  for (const auto& [expires, point] : by_expiry)
-    if (is_disk_full()) point.first->discard(point.second);
+  for (bool has_freed = true; has_freed && is_disk_full();) {
+    has_freed = false;
+    for (const auto& [name, one] : members_) has_freed = one.restore_points.discard_oldest() || has_freed;
+  }
 }
 
 Result<uint64_t> Keeper::room() const {
@@ -303,20 +302,31 @@ Result<bool> Keeper::guard_commit(const Result<Statement>& before, const Stateme
     return has_receipt && is_unanswered(request) && from.postponed_commits++ < kMostPostponedCommits;
   };
   const Error postponed(Reason::kServiceUnavailable, "it cannot connect to this node");
+  const bool is_replacement = before && is_by_replacement(head, *before, holding_);
   if (before) {
-    const bool is_replacement = is_by_replacement(head, *before, holding_);
     const Status found = has_receipt && !is_replacement ? receipts_.check(holding_, node) : Status();
     if (postpones(found)) return postponed;
     const bool has_restarted = !is_replacement && from.bytes_at_restart.has_value();
     if (!found || (has_restarted && !has_receipt && from.guard.entries().size() < kMostSetAsideWithoutEvidence))
       TRY(from.guard.suspect(*before));
     TRY(from.guard.examine(*before, ids, from.bytes_at_restart));
-    if (has_restarted && !from.guard.has(before->says)) TRY(from.restore_points.add(*before, parts_.clock.now()));
   }
   const Status issued = receipts_.issue(holding_, node, head);
   if (postpones(issued)) return postponed;
   from.postponed_commits = 0;
+  if (before && !is_replacement) TRY(keep_restore_point(*before, ids, from));
   return issued.has_value();
+}
+
+// The greeting of a node with a slow clock can hide a restart.
+Status Keeper::keep_restore_point(const Statement& before, std::string_view ids, const Member& from) {
+  const bool has_witnessed =
+      json::integer(read_note(commit_note_path(before.deed)), "head") == json::integer(before.says, "serial");
+  const bool may_have_restarted =
+      from.bytes_at_restart || !has_witnessed || receipts_.has_noticed_restart(before.deed.name);
+  if (!may_have_restarted || from.guard.has(before.says) || from.restore_points.add(before)) return {};
+  TRY(from.guard.suspect(before));
+  return from.guard.examine(before, ids, std::nullopt);
 }
 
 // The lineage of an upgraded node covers all earlier serials, also those that it had lost with an older disk.

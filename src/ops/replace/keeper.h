@@ -84,6 +84,7 @@ class Keeper {
   Status commit(const Statement& asked, Member& from);
   // Returns whether it has issued a receipt.
   Result<bool> guard_commit(const Result<Statement>& before, const Statement& head, std::string_view ids, Member& from);
+  Status keep_restore_point(const Statement& before, std::string_view ids, const Member& from);
   Status guard_upgrade(const Statement& before, const Statement& head, const Statement& asked,
                        const Member& from) const;
   void free_disk_space() const;
@@ -99,6 +100,7 @@ class Keeper {
   mutable Mutex mutex_;  // guards all below
   Holding holding_;
   Json whereabouts_;
+  MonoTime restore_points_aged_ = parts_.clock.mono();
   std::map<std::string, Member> members_;
 };
 

@@ -53,7 +53,8 @@ Status PeerGuard::set_aside(const Json& entry) const {
   if (has(entry)) return {};
   if (entries().size() >= kMostSetAside)
     return Error(Reason::kConflict, "it has too many backups that await a decision");
-  TRY(Shelf(dir_).link_chunks(path + ".links"));
+  if (Status linked = Shelf(dir_).link_chunks(path + ".links"); !linked && !linked.error().is(Reason::kNotImplemented))
+    return linked;
   TRY(os::write_file_atomic(path + ".ids", Shelf(dir_).list(), 0600));
   return os::write_file_atomic(path + ".json", json::dump(entry), 0600);
 }

@@ -1,6 +1,7 @@
 #include "ops/replace/receipts.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
@@ -11,7 +12,7 @@
 namespace skerry::estate {
 namespace {
 
-constexpr seconds kReceiptTimeout{10};       // The node waits a minute for a commit, which makes three requests.
+constexpr seconds kReceiptTimeout{10};       // The node waits a minute for a commit, which makes four requests.
 constexpr int kTriesBeforeCommit = 6;        // A slow peer gets as long as for the other requests of a backup.
 constexpr size_t kMostListedReceipts = 256;  // An earlier release can leave one behind at each restart.
 
@@ -27,9 +28,9 @@ int64_t Receipts::issued_serial(const std::string& node) const {
   return parse_int(os::read_file(path_of(node)).value_or("")).value_or(0);
 }
 
-Mutex& Receipts::mutex_of(const std::string& node) {
+Receipts::NodeState& Receipts::state_of(const std::string& node) {
   const std::lock_guard held(mutex_);
-  return node_mutexes_[node];
+  return nodes_[node];
 }
 
 std::string Receipts::expected_id(const std::string& node) const {
@@ -46,17 +47,28 @@ std::string Receipts::held_for(const std::string& peer) const {
 }
 
 Status Receipts::check(const Holding& self, const Neighbour& node) {
-  const std::lock_guard held(mutex_of(node.name));
+  const std::lock_guard held(state_of(node.name).mutex);
   return send_(self, node, "get", expected_id(node.name));
 }
 
 Status Receipts::issue(const Holding& self, const Neighbour& node, const Statement& head) {
-  const std::lock_guard held(mutex_of(node.name));
+  NodeState& state = state_of(node.name);
+  const std::lock_guard held(state.mutex);
+  state.has_restarted = false;
   const int64_t serial = json::integer(head.says, "serial"), previous = issued_serial(node.name);
   TRY(send_(self, node, "put", receipt_id(serial)));
   TRY(os::write_file_atomic(path_of(node.name), std::to_string(serial), 0600));
-  if (previous != serial) (void)send_(self, node, "forget", receipt_id(previous));
+  const bool has_had_commit = std::exchange(state.has_had_commit, false);
+  if (previous == serial) return {};
+  (void)send_(self, node, "forget", receipt_id(previous));
+  state.has_restarted = !has_had_commit && send_(self, node, "get", receipt_id(previous)).has_value();
   return {};
+}
+
+bool Receipts::has_noticed_restart(const std::string& node) {
+  NodeState& state = state_of(node);
+  const std::lock_guard held(state.mutex);
+  return state.has_restarted;
 }
 
 void Receipts::withdraw(const std::string& node) const {
@@ -65,7 +77,8 @@ void Receipts::withdraw(const std::string& node) const {
 
 Status Receipts::commit_to(const Holding& self, const Neighbour& node, int64_t serial,
                            const std::function<Status(const std::string& id)>& commit) {
-  const std::lock_guard held(mutex_of(node.name));
+  NodeState& state = state_of(node.name);
+  const std::lock_guard held(state.mutex);
   const std::string id = expected_id(node.name);
   Status found = id.empty() ? Status() : send_(self, node, "get", id);
   for (int tries = 1; tries < kTriesBeforeCommit && !found && found.error().is(Reason::kTimeout); ++tries)
@@ -73,6 +86,7 @@ Status Receipts::commit_to(const Holding& self, const Neighbour& node, int64_t s
   if (is_unanswered(found)) return found.error();
   const Shelf shelf(dir_ + "/" + node.name);
   (void)shelf.add_receipt(receipt_id(serial));  // A failing disk needs its backup most.
+  state.has_had_commit = true;
   TRY(commit(found ? id : ""));
   shelf.remove_receipts_except(receipt_id(serial));
   return {};

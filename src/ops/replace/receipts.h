@@ -32,6 +32,9 @@ class Receipts {
   // NotFound if the node lacks it.
   Status check(const Holding& self, const Neighbour& node);
   Status issue(const Holding& self, const Neighbour& node, const Statement& head);
+  // Whether the last issue() could not delete the previous receipt. A node deletes only what it has received since it
+  // started, and since this host's last commit to it.
+  bool has_noticed_restart(const std::string& node);
   // Call it after a commit for which none was issued. A replacement can have lower serials.
   void withdraw(const std::string& node) const;
   // Commits this host's generation `serial` to the node, and leaves its receipt here. An earlier release deletes the
@@ -40,15 +43,19 @@ class Receipts {
                    const std::function<Status(const std::string& id)>& commit);
 
  private:
+  struct NodeState {
+    // It is held during calls to the node. A single one would deadlock two peers that commit to each other.
+    Mutex mutex;
+    bool has_had_commit = false, has_restarted = false;
+  };
   std::string path_of(const std::string& node) const { return dir_ + "/" + node + "/receipt"; }
   int64_t issued_serial(const std::string& node) const;
-  Mutex& mutex_of(const std::string& node);
+  NodeState& state_of(const std::string& node);
 
   const std::string dir_;
   const Send send_;
   Mutex mutex_;
-  // One is held during calls to its node. A single one would deadlock two peers that commit to each other.
-  std::map<std::string, Mutex> node_mutexes_;
+  std::map<std::string, NodeState> nodes_;
 };
 
 bool is_unanswered(const Status& request);

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "lib/base/log.h"
 #include "lib/os/files.h"
 #include "ops/replace/chunks.h"
 #include "ops/replace/lineage.h"
@@ -13,7 +14,6 @@
 namespace skerry::estate {
 namespace {
 
-constexpr std::chrono::days kRestorePointLifetime{30};
 constexpr size_t kMostRestorePoints = 32;
 
 }  // namespace
@@ -22,15 +22,13 @@ std::vector<std::string> RestorePoints::numbers() const {
   return os::list_directory(path_of("")).value_or(std::vector<std::string>());
 }
 
-Status RestorePoints::add(const Statement& head, WallTime now) const {
-  Json entry = aside_entry(head);
-  entry["expires"] = format_rfc3339(now + kRestorePointLifetime);
+Status RestorePoints::add(const Statement& head) const {
+  const Json entry = aside_entry(head);
   const std::string path = path_of(backup_number(entry));
   TRY(Shelf(shelf_).link_chunks(path));
   TRY(os::write_file_atomic(path + "/entry.json", json::dump(entry), 0600));
   TRY(os::sync_directory(path_of("")));
-  if (const std::vector<Json> all = entries(); all.size() > kMostRestorePoints)
-    discard(json::integer(all.front(), "serial"));
+  if (entries().size() > kMostRestorePoints) discard_oldest();
   return {};
 }
 
@@ -54,21 +52,38 @@ Result<std::string> RestorePoints::object(const std::string& id) const {
 
 void RestorePoints::discard(int64_t number) const {
   const std::string path = path_of(std::to_string(number));
-  if (os::exists(path) && os::remove_file(path + "/entry.json")) (void)os::remove_tree(path);
+  if (!os::exists(path) || !os::remove_file(path + "/entry.json")) return;
+  LOG_INFO("estate", "removing the restore point " << path);
+  (void)os::remove_tree(path);
 }
 
-void RestorePoints::remove_expired(WallTime now) const {
-  for (const Json& entry : entries())
-    if (parse_rfc3339(json::str(entry, "expires")).value_or(now) < now) discard(json::integer(entry, "serial"));
+void RestorePoints::age_by(std::chrono::hours elapsed) const {
   for (const std::string& number : numbers()) {
-    const auto entry = os::read_file(path_of(number) + "/entry.json");
-    if (entry ? !json::parse_json(*entry) : entry.error().is(Reason::kNotFound)) (void)os::remove_tree(path_of(number));
+    const std::string path = path_of(number) + "/entry.json";
+    const auto text = os::read_file(path);
+    if (!text && !text.error().is(Reason::kNotFound)) continue;
+    Json entry = json::parse_json(text.value_or("")).value_or(Json());
+    const auto age = std::chrono::hours(json::integer(entry, "hours")) + elapsed;
+    if (!entry.is_object()) {
+      (void)os::remove_tree(path_of(number));
+    } else if (age > kRestorePointLifetime) {
+      discard(json::integer(entry, "serial"));
+    } else {
+      entry["hours"] = static_cast<int64_t>(age.count());
+      (void)os::write_file_atomic(path, json::dump(entry), 0600);
+    }
   }
+}
+
+bool RestorePoints::discard_oldest() const {
+  const std::vector<Json> all = entries();
+  if (all.size() > 1) discard(json::integer(all.front(), "serial"));
+  return entries().size() < all.size();
 }
 
 void RestorePoints::shrink_to(uint64_t bytes) const {
   std::vector<Json> all = entries();
-  if (all.empty()) return;
+  if (all.size() < 2) return;
   std::ranges::reverse(all);
   const std::vector<std::string> on_shelf = ids_in(Shelf(shelf_).list());
   std::set<std::string> counted(on_shelf.begin(), on_shelf.end());
@@ -78,7 +93,7 @@ void RestorePoints::shrink_to(uint64_t bytes) const {
     for (const std::string& id : os::list_directory(path).value_or(std::vector<std::string>()))
       if (struct stat st{}; is_chunk_id(id) && counted.insert(id).second && ::stat((path + id).c_str(), &st) == 0)
         needed += static_cast<uint64_t>(st.st_size);
-    if (needed > bytes) discard(json::integer(entry, "serial"));
+    if (needed > bytes && entry != all.front()) discard(json::integer(entry, "serial"));
   }
 }
 

@@ -8,28 +8,33 @@
 // One call at a time.
 #pragma once
 
+#include <chrono>
 #include <string>
 #include <vector>
 
-#include "lib/base/clock.h"
 #include "ops/replace/deed.h"
 
 namespace skerry::estate {
+
+inline constexpr std::chrono::days kRestorePointLifetime{30};
 
 class RestorePoints {
  public:
   explicit RestorePoints(std::string shelf_directory) : shelf_(std::move(shelf_directory)) {}
 
   // Call it before a commit replaces the generation `head`.
-  Status add(const Statement& head, WallTime now) const;
-  // The oldest comes first. Each has the field `expires`.
+  Status add(const Statement& head) const;
+  // The oldest comes first.
   std::vector<Json> entries() const;
   Result<std::string> object(const std::string& id) const;
 
   void discard(int64_t number) const;
-  // Also removes those that were never completed.
-  void remove_expired(WallTime now) const;
-  // Keeps the newest ones that need at most that many bytes in addition to the shelf's.
+  // Removes those that expire, and those that were never completed. The age is the peer's running time, because its
+  // clock may jump by decades.
+  void age_by(std::chrono::hours elapsed) const;
+  // These two spare the newest one, which may have the only copy of a volume that no longer fits.
+  bool discard_oldest() const;
+  // `bytes`: how many they may need in addition to the shelf's.
   void shrink_to(uint64_t bytes) const;
 
  private:

@@ -88,10 +88,11 @@ Status Shelf::commit(std::string_view head, std::string_view ids) {
 
 Status Shelf::link_chunks(const std::string& directory) const {
   TRY(os::make_dirs(directory, 0700));
-  for (const std::string& id : ids_in(list()))
-    if (::link((dir_ + "/chunks/" + id).c_str(), (directory + "/" + id).c_str()) != 0 && errno != EEXIST &&
-        errno != EPERM)
-      return errno_error("link a chunk into " + directory, errno);
+  for (const std::string& id : ids_in(list())) {
+    if (::link((dir_ + "/chunks/" + id).c_str(), (directory + "/" + id).c_str()) == 0 || errno == EEXIST) continue;
+    if (errno == EPERM) return Error(Reason::kNotImplemented, "the file system has no hard links");
+    return errno_error("link a chunk into " + directory, errno);
+  }
   return os::sync_directory(directory);
 }
 

@@ -33,7 +33,7 @@ class Shelf {
   Status commit(std::string_view head, std::string_view ids);
   Result<std::string> head() const;
   uint64_t bytes();
-  // Adds hard links to all chunks to the directory. A file system without hard links gets none.
+  // Adds hard links to all chunks to the directory. NotImplemented if the file system has none.
   Status link_chunks(const std::string& directory) const;
   // These may run beside the other calls.
   std::vector<std::string> receipts() const;

@@ -472,9 +472,9 @@ void Steward::announce_restore_points(Keeper& keeper, const Holding& holding) {
   for (const Json& entry : keeper.restore_points(own_annotation(kDiscardBackup))) {
     numbers.insert(backup_number(entry));
     if (announced_restore_points_.contains(backup_number(entry))) continue;
-    const std::string message = "a node of an earlier version has restarted. If you have restored older files on it, " +
-                                describe_unique_backup(parts_.node_name, entry, holding) + ". It expires by " +
-                                json::str(entry, "expires");
+    const std::string message = "if you have restored older files on a node of an earlier version, " +
+                                describe_unique_backup(parts_.node_name, entry, holding) + ". It expires after " +
+                                std::to_string(kRestorePointLifetime.count()) + " days";
     LOG_INFO("estate", message);
     parts_.agent.node_event({"Normal", "BackupRestorePoint", message});
   }
