@@ -283,11 +283,22 @@ TEST_CASE("estate: a keeper hears the newest deed alone, within its room, and ke
   SUBCASE("a restore point is kept") {
     SUBCASE("after a new greeting") { CHECK(hello(a, "10.0.0.2", 6) == ""); }
     SUBCASE("after a restart with the same greeting") { has_restarted = true; }
+    SUBCASE("after an old greeting with an old backup of the peer") {
+      keeper.has_given("a", "salt/9");
+      CHECK(hello(a, "10.0.0.2", 4) == "");
+    }
+    SUBCASE("after an interrupted commit") { CHECK(commit(6, chunk_id("", "missing")) == "Conflict"); }
     SUBCASE("after the peer was upgraded") { CHECK(os::remove_file(dir + "/kept/a/commit.json")); }
     for (const int serial : {7, 8}) CHECK(commit(serial, "") == "");
     CHECK(keeper.set_aside("").empty());
     CHECK(keeper.restore_points("").size() == 1);
     CHECK(ask(visitor, "get", {{"id", id}}) == "chunk");
+  }
+  SUBCASE("a volume does not fit after a restart") {
+    CHECK(hello(a, "10.0.0.2", 6) == "");
+    CHECK(ask(a, "put", {{"id", chunk_id("", "2")}}, "chunk") == "RequestEntityTooLarge");
+    CHECK(commit(7, "") == "");
+    CHECK(is_kept_until_discarded(2));
   }
   SUBCASE("a restore point stays") {
     CHECK(hello(a, "10.0.0.2", 6) == "");

@@ -28,6 +28,10 @@ int64_t serial_of_generation(const std::string& generation) {
   return parse_int(generation.substr(generation.find('/') + 1)).value_or(0);
 }
 
+bool has_older_backup(const Statement& hello, const std::string& given) {
+  return serial_of_generation(json::str(hello.says, "kept")) < serial_of_generation(given);
+}
+
 // A new recovery code also changes the key.
 bool is_by_replacement(const Statement& head, const Statement& before, const Holding& holding) {
   return before.deed.key != head.deed.key && holding.honours(before.deed);
@@ -118,7 +122,7 @@ Status Keeper::note_restart(const Statement& hello, Member& from) const {
   const bool is_suspect =
       hello.deed.follows(noted_deed(from.note))
           ? hello.deed.key != head->deed.key && holding_.honours(head->deed) && !from.was_offered_to_heir
-          : serial_of_generation(json::str(hello.says, "kept")) < serial_of_generation(from.kept);
+          : has_older_backup(hello, from.kept);
   return is_suspect ? from.guard.suspect(*head) : Status();
 }
 
@@ -127,6 +131,7 @@ Status Keeper::take_in(const Statement& hello, Member& from) {
   if (hello.deed.epoch == 0 || !parse_per_family<IpAddress>(address)) return Error(Reason::kBadRequest, "no hello");
   const int64_t serial = json::integer(hello.says, "serial");
   const bool is_heir = hello.deed.follows(noted_deed(from.note));
+  if (has_older_backup(hello, from.kept)) from.may_have_restarted = true;
   if (!is_heir && serial < json::integer(from.note, "serial")) return {};  // somebody plays an old one again
   if (from.hello_serial != serial && !json::boolean(hello.says, "guarded"))
     if (const Status noted = note_restart(hello, from); !noted) LOG_WARN("estate", noted.error().message);
@@ -283,8 +288,10 @@ Result<std::string> Keeper::serve(const Statement& asked, Member& from, Json& sa
     const bool vital = json::boolean(asked.says, "vital");
     const uint64_t limit = TRY(room()) + (vital ? kRoomForVital : 0);
     free_disk_space();
-    TRY(from.shelf.put(id, asked.payload, limit, vital ? kVitalReservePercent : kReservePercent));
-    return std::string();
+    const Status stored = from.shelf.put(id, asked.payload, limit, vital ? kVitalReservePercent : kReservePercent);
+    if (stored) return std::string();
+    from.has_failed_put = true;
+    return stored.error();
   }
   if (op != "commit")
     return Error(Reason::kNotImplemented, "this node's version of Skerry does not support the request");
@@ -310,23 +317,29 @@ Result<bool> Keeper::guard_commit(const Result<Statement>& before, const Stateme
     if (!found || (has_restarted && !has_receipt && from.guard.entries().size() < kMostSetAsideWithoutEvidence))
       TRY(from.guard.suspect(*before));
     TRY(from.guard.examine(*before, ids, from.bytes_at_restart));
+    // The peer has no note of that commit, or a later one was interrupted.
+    const int64_t serial = json::integer(before->says, "serial");
+    if (has_restarted || json::integer(read_note(commit_note_path(before->deed)), "head") != serial ||
+        receipts_.issued_serial(node.name) > serial)
+      from.may_have_restarted = true;
   }
   const Status issued = receipts_.issue(holding_, node, head);
   if (postpones(issued)) return postponed;
   from.postponed_commits = 0;
-  if (before && !is_replacement) TRY(keep_restore_point(*before, ids, from));
+  if (before && !is_replacement && (from.may_have_restarted || receipts_.has_noticed_restart(node.name)))
+    TRY(keep_restore_point(*before, ids, from));
   return issued.has_value();
 }
 
-// The greeting of a node with a slow clock can hide a restart.
 Status Keeper::keep_restore_point(const Statement& before, std::string_view ids, const Member& from) {
-  const bool has_witnessed =
-      json::integer(read_note(commit_note_path(before.deed)), "head") == json::integer(before.says, "serial");
-  const bool may_have_restarted =
-      from.bytes_at_restart || !has_witnessed || receipts_.has_noticed_restart(before.deed.name);
-  if (!may_have_restarted || from.guard.has(before.says) || from.restore_points.add(before)) return {};
-  TRY(from.guard.suspect(before));
-  return from.guard.examine(before, ids, std::nullopt);
+  // The new generation lacks what did not fit, so this one must not expire.
+  if (from.guard.has(before.says) || (!from.has_failed_put && from.restore_points.add(before))) return {};
+  if (from.guard.entries().size() < kMostSetAsideWithoutEvidence) {
+    TRY(from.guard.suspect(before));
+    return from.guard.examine(before, ids, std::nullopt);
+  }
+  if (const Status added = from.restore_points.add(before); !added) LOG_WARN("estate", added.error().message);
+  return {};
 }
 
 // The lineage of an upgraded node covers all earlier serials, also those that it had lost with an older disk.
@@ -355,7 +368,7 @@ Status Keeper::commit(const Statement& asked, Member& from) {
   TRY(from.shelf.commit(text, retained + asked.payload));
   if (const auto bytes = room()) from.restore_points.shrink_to(*bytes);
   from.bytes_at_restart.reset();
-  from.was_offered_to_heir = false;
+  from.was_offered_to_heir = from.may_have_restarted = from.has_failed_put = false;
   from.has_committed_unguarded = is_unguarded(head);
   if (!has_issued_receipt) receipts_.withdraw(asked.deed.name);
   if (is_unguarded(head))

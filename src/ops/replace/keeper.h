@@ -76,6 +76,8 @@ class Keeper {
     int64_t hello_serial = 0;  // It changes when the member restarts.
     std::optional<uint64_t> bytes_at_restart{};
     bool has_committed_unguarded = false, may_lack_receipt = false, was_offered_to_heir = false;
+    // Since the last commit. The greeting of a node with a slow clock can hide a restart.
+    bool may_have_restarted = false, has_failed_put = false;
     int postponed_commits = 0;
   };
   Member& member(const std::string& name);
@@ -84,7 +86,7 @@ class Keeper {
   Status commit(const Statement& asked, Member& from);
   // Returns whether it has issued a receipt.
   Result<bool> guard_commit(const Result<Statement>& before, const Statement& head, std::string_view ids, Member& from);
-  Status keep_restore_point(const Statement& before, std::string_view ids, const Member& from);
+  static Status keep_restore_point(const Statement& before, std::string_view ids, const Member& from);
   Status guard_upgrade(const Statement& before, const Statement& head, const Statement& asked,
                        const Member& from) const;
   void free_disk_space() const;

@@ -61,7 +61,9 @@ Status Receipts::issue(const Holding& self, const Neighbour& node, const Stateme
   const bool has_had_commit = std::exchange(state.has_had_commit, false);
   if (previous == serial) return {};
   (void)send_(self, node, "forget", receipt_id(previous));
-  state.has_restarted = !has_had_commit && send_(self, node, "get", receipt_id(previous)).has_value();
+  if (has_had_commit) return {};
+  const Status found = send_(self, node, "get", receipt_id(previous));
+  state.has_restarted = found || is_unanswered(found);
   return {};
 }
 

@@ -32,6 +32,7 @@ class Receipts {
   // NotFound if the node lacks it.
   Status check(const Holding& self, const Neighbour& node);
   Status issue(const Holding& self, const Neighbour& node, const Statement& head);
+  int64_t issued_serial(const std::string& node) const;
   // Whether the last issue() could not delete the previous receipt. A node deletes only what it has received since it
   // started, and since this host's last commit to it.
   bool has_noticed_restart(const std::string& node);
@@ -49,7 +50,6 @@ class Receipts {
     bool has_had_commit = false, has_restarted = false;
   };
   std::string path_of(const std::string& node) const { return dir_ + "/" + node + "/receipt"; }
-  int64_t issued_serial(const std::string& node) const;
   NodeState& state_of(const std::string& node);
 
   const std::string dir_;

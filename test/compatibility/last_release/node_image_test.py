@@ -25,7 +25,7 @@ write_replicated_volume(server, till)
 def write(row):
     """Returns the peers that have it."""
     lan.until("the pod writes a row", lambda: run_in(till, "db", f"echo {row} | tee /data/rows; sync"))
-    lan.until("it has two peers", lambda: len(ledger(till)["keepers"]) == 2)
+    lan.until("it has two peers", lambda: len(ledger(till).get("keepers", [])) == 2)
     wait_for_copy(till)
     return [nodes[name] for name in ledger(till)["keepers"]]
 
