@@ -1,6 +1,5 @@
 #include "lib/os/privileges.h"
 
-#include <grp.h>
 #include <linux/capability.h>
 #include <sched.h>
 #include <sys/mount.h>
@@ -28,6 +27,19 @@ Status set_capabilities(uint64_t wanted) {
     data[i].inheritable = 0;
   }
   return syscall(SYS_capset, &header, data) == 0 ? Status() : errno_error("capset", errno);
+}
+
+// After a raw clone(), libc's wrappers would wait for the parent's other threads, which this process does not have.
+Status become_nobody() {
+#ifdef SYS_setresuid32
+  constexpr long kSetGroups = SYS_setgroups32, kSetGids = SYS_setresgid32, kSetUids = SYS_setresuid32;
+#else
+  constexpr long kSetGroups = SYS_setgroups, kSetGids = SYS_setresgid, kSetUids = SYS_setresuid;
+#endif
+  if (syscall(kSetGroups, 0, nullptr) != 0 || syscall(kSetGids, kNobody, kNobody, kNobody) != 0 ||
+      syscall(kSetUids, kNobody, kNobody, kNobody) != 0)
+    return errno_error("become nobody", errno);
+  return {};
 }
 
 // What no program that is executed from now on can get.
@@ -72,9 +84,7 @@ Status leave_everything() {
   }
   if (chdir("/") != 0) return errno_error("chdir", errno);
   TRY(give_up_all_but(0));
-  if (setgroups(0, nullptr) != 0 || setresgid(kNobody, kNobody, kNobody) != 0 ||
-      setresuid(kNobody, kNobody, kNobody) != 0)
-    return errno_error("become nobody", errno);
+  TRY(become_nobody());
   TRY(set_capabilities(0));
   prctl(PR_SET_DUMPABLE, 0);
   return {};
