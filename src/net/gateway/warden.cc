@@ -301,7 +301,8 @@ Status offer_class(client::Client& client, const Clock& clock) {
     object["spec"]["controllerName"] = kController;
     there = client.create(classes, "", std::move(object));
   }
-  const Item item{classes, TRY(std::move(there))->json()};
+  if (!there) return there.error();
+  const Item item{classes, (*there)->json()};
   if (!is_own_class(item)) return {};
   const World world{.now = format_rfc3339(clock.now()), .features = installed_features(client)};
   const Status written = write_status(client, item, status_of_class(world, item));

@@ -38,7 +38,11 @@ std::string history_author(const Json& entry) {
 }
 
 Result<Query> history_object_query(Session& session, std::vector<std::string> words) {
-  if (words.empty()) return session.ns_enforced() ? Query{{"namespace", TRY(session.ns())}} : Query();
+  if (words.empty()) {
+    if (!session.ns_enforced()) return Query();
+    const std::string ns = TRY(session.ns());
+    return Query{{"namespace", ns}};
+  }
   if (const size_t slash = words[0].find('/'); words.size() == 1 && slash != std::string::npos)
     words = {words[0].substr(0, slash), words[0].substr(slash + 1)};
   if (words.size() != 2 || words[1].empty()) return usage_error("name one object as TYPE/NAME, or none");
