@@ -54,8 +54,9 @@ class InterruptedRun:
 
 
 def _strace(calls: Sequence[str], output: str) -> list[str]:
-    # A question mark accepts a call that this architecture does not have.
-    return ["strace", "-f", "-qq", "-y", "-s", "0", "-o", output, "-e", "signal=none", "-e", "trace=" + ",".join("?" + call for call in calls)]
+    # A question mark accepts a call that this architecture does not have. LeakSanitizer cannot run in a traced process.
+    return ["strace", "-E", "LSAN_OPTIONS=detect_leaks=0", "-f", "-qq", "-y", "-s", "0", "-o", output,
+            "-e", "signal=none", "-e", "trace=" + ",".join("?" + call for call in calls)]
 
 
 def tracing(output: str, calls: Sequence[str] = FILE_CALLS) -> list[str]:

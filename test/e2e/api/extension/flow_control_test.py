@@ -110,11 +110,14 @@ check(refused and set(refused) == {"1"}, "what a level without queues cannot tak
 refused.clear()
 
 
+REQUESTS = 20 if os.environ.get("SANITIZER") else 200  # A sanitized server needs seconds for each list of the flood.
+
+
 def bystander(done):
     """In a process of its own: the threads of the flood would hold it up here already."""
     h = http.client.HTTPSConnection(s.host, s.port, context=s.context(), timeout=60)
     took = []
-    for _ in range(200):
+    for _ in range(REQUESTS):
         before = time.time()
         h.request("GET", "/api/v1/namespaces/a/configmaps/c1", headers={"Authorization": "Bearer " + tokens["modest"]})
         r = h.getresponse()
@@ -130,9 +133,9 @@ other.start()
 many("/api/v1/namespaces/a/configmaps", lambda r: answers.append(r.status), lambda: ours.poll() and len(answers) > 100, 300)
 took = ours.recv() if ours.poll() else []
 check(set(answers) == {200}, "what a level with queues cannot take at once waits")
-check(len(took) == 200 and {code for _, code in took} == {200}, "others of the same level are answered meanwhile")
+check(len(took) == REQUESTS and {code for _, code in took} == {200}, "others of the same level are answered meanwhile")
 if took:
     times = sorted(t for t, _ in took)
-    print("        a bystander's request: median %.1f ms, 99th of a hundred %.1f ms" % (1000 * times[100], 1000 * times[197]))
+    print("        a bystander's request: median %.1f ms, 99th of a hundred %.1f ms" % (1000 * times[REQUESTS // 2], 1000 * times[REQUESTS * 99 // 100 - 1]))
 check(s.alive(), "the server goes on")
 done()
