@@ -63,6 +63,7 @@ print("an archive is unpacked over the data directory")
 for node in nodes.values():
     while "discard-backup" in ledger(node).get("state", ""):
         discard_unique_backup(server, node)
+del till.argv[till.argv.index("--replace-code"):]
 restart(till, LAST)
 write("archived")
 till.lose_power()
