@@ -221,16 +221,6 @@ TEST_CASE("estate: a keeper hears the newest deed alone, within its room, and ke
     CHECK(commit(8, "") == "");
     CHECK(keeper.set_aside("").empty());
   }
-  SUBCASE("a configuration lacks a member") {
-    for (const int revision : {0, 1}) {
-      holding.value["members"].erase("a");
-      holding.value["revision"] = revision;
-      keeper.set_holding(holding);
-      CHECK(os::exists(dir + "/kept/a") == (revision == 0));
-    }
-    CHECK(os::remove_tree(dir));
-    return;
-  }
   SUBCASE("a node is downgraded while a backup is set aside") {
     Json head = {{"serial", 3}};
     head["aside"][0]["serial"] = 1;
@@ -283,9 +273,14 @@ TEST_CASE("estate: a keeper hears the newest deed alone, within its room, and ke
   SUBCASE("a restore point is kept") {
     SUBCASE("after a new greeting") { CHECK(hello(a, "10.0.0.2", 6) == ""); }
     SUBCASE("after a restart with the same greeting") { has_restarted = true; }
-    SUBCASE("after an old greeting with an old backup of the peer") {
+    SUBCASE("after the same greeting with an older backup of the peer") {
       keeper.has_given("a", "salt/9");
-      CHECK(hello(a, "10.0.0.2", 4) == "");
+      CHECK(hello(a, "10.0.0.2", 5) == "");
+    }
+    SUBCASE("once for an old greeting that repeats") {
+      CHECK(hello(a, "10.0.0.2", 3) == "");
+      CHECK(commit(6, "") == "");
+      CHECK(hello(a, "10.0.0.2", 3) == "");
     }
     SUBCASE("after an interrupted commit") { CHECK(commit(6, chunk_id("", "missing")) == "Conflict"); }
     SUBCASE("after the peer was upgraded") { CHECK(os::remove_file(dir + "/kept/a/commit.json")); }
@@ -296,11 +291,17 @@ TEST_CASE("estate: a keeper hears the newest deed alone, within its room, and ke
   }
   SUBCASE("a volume does not fit after a restart") {
     CHECK(hello(a, "10.0.0.2", 6) == "");
-    CHECK(ask(a, "put", {{"id", chunk_id("", "2")}}, "chunk") == "RequestEntityTooLarge");
-    CHECK(commit(7, "") == "");
-    CHECK(is_kept_until_discarded(2));
+    CHECK(ask(a, "forget", Json::object()) == "");
+    keeper.set_holding(holding);
+    for (const int serial : {6, 8, 10}) {
+      CHECK(hello(a, "10.0.0.2", serial) == "");
+      CHECK(commit(serial + 1, "") == "");
+    }
+    CHECK(keeper.set_aside("").empty());
+    CHECK(ask(visitor, "get", {{"id", id}}) == "chunk");
   }
   SUBCASE("a restore point stays") {
+    RestorePoints(dir + "/kept/a").note_commit();  // It undoes the "forget" above.
     CHECK(hello(a, "10.0.0.2", 6) == "");
     CHECK(commit(7, "") == "");
     const RestorePoints points(dir + "/kept/a");
@@ -349,14 +350,24 @@ TEST_CASE("estate: a keeper hears the newest deed alone, within its room, and ke
     CHECK(keeper.set_aside("").empty());
   }
   const Holder heir = site.holder("a", 2);
-  CHECK(hello(heir, "10.0.0.4", 1) == "");
   SUBCASE("a replacement of an earlier release has not seen this peer's backup") {
+    CHECK(commit(3, id) == "");  // The visitor has seen generation 2.
+    CHECK(hello(heir, "10.0.0.4", 1) == "");
     CHECK(ask(heir, "commit", {{"head", heir.state({{"serial", 5}})}}) == "");
-    CHECK(is_kept_until_discarded(2));
+    CHECK(is_kept_until_discarded(3));
   }
+  CHECK(hello(heir, "10.0.0.4", 1) == "");
   CHECK(hello(a, "10.0.0.2", 99) == "Gone");
   CHECK(commit(3, "") == "Gone");
   CHECK(moved == "10.0.0.4");
+  SUBCASE("a configuration lacks a member") {
+    for (const int revision : {0, 1}) {
+      holding.value["members"].erase("a");
+      holding.value["revision"] = revision;
+      keeper.set_holding(holding);
+      CHECK(os::exists(dir + "/kept/a") == (revision == 0));
+    }
+  }
   CHECK(os::remove_tree(dir));
 }
 

@@ -131,8 +131,11 @@ Status Keeper::take_in(const Statement& hello, Member& from) {
   if (hello.deed.epoch == 0 || !parse_per_family<IpAddress>(address)) return Error(Reason::kBadRequest, "no hello");
   const int64_t serial = json::integer(hello.says, "serial");
   const bool is_heir = hello.deed.follows(noted_deed(from.note));
+  if (!is_heir && serial < json::integer(from.note, "serial")) {  // A replay, or older files and a slow clock.
+    if (std::exchange(from.old_hello_serial, serial) != serial) from.may_have_restarted = true;
+    return {};
+  }
   if (has_older_backup(hello, from.kept)) from.may_have_restarted = true;
-  if (!is_heir && serial < json::integer(from.note, "serial")) return {};  // somebody plays an old one again
   if (from.hello_serial != serial && !json::boolean(hello.says, "guarded"))
     if (const Status noted = note_restart(hello, from); !noted) LOG_WARN("estate", noted.error().message);
   if (from.hello_serial != serial) from.may_lack_receipt = !json::boolean(hello.says, "guarded");
@@ -283,15 +286,17 @@ Result<std::string> Keeper::serve(const Statement& asked, Member& from, Json& sa
   if (asked.deed.text() != json::str(from.note, "deed"))
     return Error(Reason::kForbidden, "the backup peer handshake must come first");
   if (op == "list") return from.shelf.list();
-  if (op == "forget") return from.shelf.forget(asked.payload), std::string();
+  if (op == "forget") {
+    from.shelf.forget(asked.payload);
+    if (!is_receipt_id(asked.payload)) from.restore_points.note_failed_upload();  // All peers get this request.
+    return std::string();
+  }
   if (op == "put") {
     const bool vital = json::boolean(asked.says, "vital");
     const uint64_t limit = TRY(room()) + (vital ? kRoomForVital : 0);
     free_disk_space();
-    const Status stored = from.shelf.put(id, asked.payload, limit, vital ? kVitalReservePercent : kReservePercent);
-    if (stored) return std::string();
-    from.has_failed_put = true;
-    return stored.error();
+    TRY(from.shelf.put(id, asked.payload, limit, vital ? kVitalReservePercent : kReservePercent));
+    return std::string();
   }
   if (op != "commit")
     return Error(Reason::kNotImplemented, "this node's version of Skerry does not support the request");
@@ -332,14 +337,13 @@ Result<bool> Keeper::guard_commit(const Result<Statement>& before, const Stateme
 }
 
 Status Keeper::keep_restore_point(const Statement& before, std::string_view ids, const Member& from) {
-  // The new generation lacks what did not fit, so this one must not expire.
-  if (from.guard.has(before.says) || (!from.has_failed_put && from.restore_points.add(before))) return {};
-  if (from.guard.entries().size() < kMostSetAsideWithoutEvidence) {
-    TRY(from.guard.suspect(before));
-    return from.guard.examine(before, ids, std::nullopt);
-  }
-  if (const Status added = from.restore_points.add(before); !added) LOG_WARN("estate", added.error().message);
-  return {};
+  if (from.guard.has(before.says)) return {};
+  const Status added = from.restore_points.add(before);
+  if (added) return {};
+  LOG_WARN("estate", "cannot keep a restore point: " << added.error().message);
+  if (from.guard.entries().size() >= kMostSetAsideWithoutEvidence) return {};
+  TRY(from.guard.suspect(before));
+  return from.guard.examine(before, ids, std::nullopt);
 }
 
 // The lineage of an upgraded node covers all earlier serials, also those that it had lost with an older disk.
@@ -368,7 +372,8 @@ Status Keeper::commit(const Statement& asked, Member& from) {
   TRY(from.shelf.commit(text, retained + asked.payload));
   if (const auto bytes = room()) from.restore_points.shrink_to(*bytes);
   from.bytes_at_restart.reset();
-  from.was_offered_to_heir = from.may_have_restarted = from.has_failed_put = false;
+  from.was_offered_to_heir = from.may_have_restarted = false;
+  from.restore_points.note_commit();
   from.has_committed_unguarded = is_unguarded(head);
   if (!has_issued_receipt) receipts_.withdraw(asked.deed.name);
   if (is_unguarded(head))

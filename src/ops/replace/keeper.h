@@ -77,7 +77,8 @@ class Keeper {
     std::optional<uint64_t> bytes_at_restart{};
     bool has_committed_unguarded = false, may_lack_receipt = false, was_offered_to_heir = false;
     // Since the last commit. The greeting of a node with a slow clock can hide a restart.
-    bool may_have_restarted = false, has_failed_put = false;
+    bool may_have_restarted = false;
+    int64_t old_hello_serial = 0;
     int postponed_commits = 0;
   };
   Member& member(const std::string& name);

@@ -22,8 +22,17 @@ std::vector<std::string> RestorePoints::numbers() const {
   return os::list_directory(path_of("")).value_or(std::vector<std::string>());
 }
 
+void RestorePoints::note_failed_upload() const {
+  if (!os::exists(failure_path())) (void)os::write_file_atomic(failure_path(), "", 0600);
+}
+
+void RestorePoints::note_commit() const {
+  if (os::exists(failure_path())) (void)os::remove_file(failure_path());
+}
+
 Status RestorePoints::add(const Statement& head) const {
-  const Json entry = aside_entry(head);
+  Json entry = aside_entry(head);
+  if (os::exists(failure_path())) entry["beforeFailedUpload"] = true;
   const std::string path = path_of(backup_number(entry));
   TRY(Shelf(shelf_).link_chunks(path));
   TRY(os::write_file_atomic(path + "/entry.json", json::dump(entry), 0600));
@@ -75,15 +84,24 @@ void RestorePoints::age_by(std::chrono::hours elapsed) const {
   }
 }
 
+std::vector<Json> RestorePoints::evictable() const {
+  std::vector<Json> all = entries();
+  if (!all.empty()) all.pop_back();
+  const auto spared = std::ranges::find_if(all, [](const Json& entry) { return entry.contains("beforeFailedUpload"); });
+  if (spared != all.end()) all.erase(spared);
+  return all;
+}
+
 bool RestorePoints::discard_oldest() const {
-  const std::vector<Json> all = entries();
-  if (all.size() > 1) discard(json::integer(all.front(), "serial"));
-  return entries().size() < all.size();
+  const std::vector<Json> all = evictable();
+  if (!all.empty()) discard(json::integer(all.front(), "serial"));
+  return evictable().size() < all.size();
 }
 
 void RestorePoints::shrink_to(uint64_t bytes) const {
+  const std::vector<Json> candidates = evictable();
+  if (candidates.empty()) return;
   std::vector<Json> all = entries();
-  if (all.size() < 2) return;
   std::ranges::reverse(all);
   const std::vector<std::string> on_shelf = ids_in(Shelf(shelf_).list());
   std::set<std::string> counted(on_shelf.begin(), on_shelf.end());
@@ -93,7 +111,7 @@ void RestorePoints::shrink_to(uint64_t bytes) const {
     for (const std::string& id : os::list_directory(path).value_or(std::vector<std::string>()))
       if (struct stat st{}; is_chunk_id(id) && counted.insert(id).second && ::stat((path + id).c_str(), &st) == 0)
         needed += static_cast<uint64_t>(st.st_size);
-    if (needed > bytes && entry != all.front()) discard(json::integer(entry, "serial"));
+    if (needed > bytes && std::ranges::count(candidates, entry) > 0) discard(json::integer(entry, "serial"));
   }
 }
 

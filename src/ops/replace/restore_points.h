@@ -22,6 +22,9 @@ class RestorePoints {
  public:
   explicit RestorePoints(std::string shelf_directory) : shelf_(std::move(shelf_directory)) {}
 
+  // The next generation will lack a part, so a restore point before it may have the only copy of a volume.
+  void note_failed_upload() const;
+  void note_commit() const;
   // Call it before a commit replaces the generation `head`.
   Status add(const Statement& head) const;
   // The oldest comes first.
@@ -32,7 +35,7 @@ class RestorePoints {
   // Removes those that expire, and those that were never completed. The age is the peer's running time, because its
   // clock may jump by decades.
   void age_by(std::chrono::hours elapsed) const;
-  // These two spare the newest one, which may have the only copy of a volume that no longer fits.
+  // These two spare the newest one, and the oldest one that a failed upload has followed.
   bool discard_oldest() const;
   // `bytes`: how many they may need in addition to the shelf's.
   void shrink_to(uint64_t bytes) const;
@@ -40,6 +43,8 @@ class RestorePoints {
  private:
   std::string path_of(const std::string& number) const { return shelf_ + "/restore-points/" + number; }
   std::vector<std::string> numbers() const;
+  std::vector<Json> evictable() const;
+  std::string failure_path() const { return shelf_ + "/failed-upload"; }
 
   std::string shelf_;
 };
