@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <filesystem>
 #include <thread>
 
@@ -18,8 +19,8 @@ using namespace skerry::app;
 namespace {
 
 struct LaterClock final : Clock {
-  std::chrono::days later{0};
-  WallTime now() const override { return SystemClock().now() + later; }
+  std::atomic<std::chrono::days> later{};
+  WallTime now() const override { return SystemClock().now() + later.load(); }
   MonoTime mono() const override { return SystemClock().mono(); }
 };
 
