@@ -24,12 +24,12 @@ def python_findings(path: str) -> Iterator[Finding]:
     # Tools such as the test runner are not tests and do not load the harness.
     is_test = path.endswith("_test.py") or re.search(r"^(from|import) lib\b", text, re.M)
     for node in ast.walk(tree):
+        if not isinstance(node, ast.ImportFrom | ast.Attribute):
+            continue
         if isinstance(node, ast.ImportFrom):
             names = {f"{node.module}.{alias.name}" for alias in node.names}
-        elif isinstance(node, ast.Attribute):
-            names = {ast.unparse(node)}
         else:
-            continue
+            names = {ast.unparse(node)}
         if any(name.endswith(".*") for name in names):
             yield node.lineno, "import the names that you use, not *"
         if "sys.path" in names:
