@@ -98,6 +98,14 @@ bool soon(F&& condition) {
 
 namespace {
 
+// During a handover, the predecessor or nobody has the lock. A server that is left would answer in the next test.
+bool ends_all_servers(const ProcessOptions& options, uint16_t port) {
+  return soon([&] {
+    end_process(options.lock_file);
+    return look_up(port, "one") == -1;
+  });
+}
+
 // A child of this process that waits for something: it has done what it could so far.
 bool has_waiting_child() {
   for (auto& entry : std::filesystem::directory_iterator("/proc")) {
@@ -138,8 +146,9 @@ TEST_CASE("process: killed while somebody else takes its port, it answers there 
     CHECK(soon(has_waiting_child));
     ::close(thief);
     CHECK(soon([&] { return look_up(*port, "one") == 1; }));
+    process.stop();
+    CHECK(ends_all_servers(options, *port));
   }
-  end_process(options.lock_file);
   std::filesystem::remove_all(dir);
 }
 
@@ -181,8 +190,7 @@ TEST_CASE("process: names resolve on when its starter is gone, while the next on
     end_process(options.lock_file);
     CHECK(soon([&] { return look_up(port, "three") == 1; }));
   }
-  end_process(options.lock_file);
-  CHECK(soon([&] { return look_up(port, "one") == -1; }));
+  CHECK(ends_all_servers(options, port));
   std::filesystem::remove_all(dir);
 }
 
@@ -207,5 +215,6 @@ TEST_CASE("process: after stop() it keeps its records and ignores the sources") 
   CHECK(look_up(*port, "one") == 1);
 
   end_process(options.lock_file);
+  CHECK(soon([&] { return look_up(*port, "one") == -1; }));
   std::filesystem::remove_all(dir);
 }
