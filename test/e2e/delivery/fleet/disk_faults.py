@@ -21,8 +21,9 @@ def is_traced(pid: int) -> bool:
 
 @contextlib.contextmanager
 def disk_fault(server: Server, fault: str, calls: str = "fsync,fdatasync", path: str = "") -> Iterator[None]:
-    # A witness leaves its files to its broker.
-    pid = int(sh("pgrep", "-P", str(server.process.pid), "-x", "skerry-broker", check=False).stdout or server.process.pid)
+    pid = server.process.pid
+    if getattr(server, "kind", "") == "witness":  # It leaves its files to its broker, which may not have its name yet.
+        pid = int(require("the broker runs", lambda: sh("pgrep", "-P", str(server.process.pid), "-x", "skerry-broker", check=False).stdout))
     tracer = subprocess.Popen(["strace", "-qq", "-f", "-o", "/dev/null", "-p", str(pid), *(["-P", path] if path else []),
                                "-e", "trace=" + calls, "-e", f"inject={calls}:{fault}"])
     try:
