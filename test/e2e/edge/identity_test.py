@@ -23,11 +23,17 @@ check(code == 200 and certificate_days(answer["clientCertificate"]) == 365, "an 
 
 # ---- registries
 def registry(days):
-    """One that has no image, and notes who got through the handshake. Its certificate is valid from now, for so many days."""
+    """One that has no image, and notes who got through the handshake. Its certificate expires in so many days."""
     base = "%s/registry%d" % (server.dir, days)
     sh("openssl", "req", "-new", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=r", "-addext", "subjectAltName=IP:" + IP,
        "-keyout", base + ".key", "-out", base + ".csr")
-    sh("openssl", "x509", "-req", "-in", base + ".csr", "-key", base + ".key", "-copy_extensions", "copy", "-days", str(days), "-out", base + ".crt")
+    # `openssl x509` takes no dates in version 3.0, and no negative -days in 3.5.
+    with open(base + ".index", "w"), open(base + ".cnf", "w") as config:
+        config.write(f"[own]\ndatabase={base}.index\nnew_certs_dir={server.dir}\ndefault_md=sha256\nrand_serial=yes\ncopy_extensions=copy\n"
+                     "policy=names\n[names]\ncommonName=supplied\n")
+    start, end = (time.strftime("%Y%m%d%H%M%SZ", time.gmtime(time.time() + day * 86400)) for day in (min(0, days - 1), days))
+    sh("openssl", "ca", "-batch", "-notext", "-selfsign", "-config", base + ".cnf", "-name", "own", "-in", base + ".csr", "-keyfile", base + ".key",
+       "-startdate", start, "-enddate", end, "-out", base + ".crt")
 
     class Handler(http.server.BaseHTTPRequestHandler):
         def do_GET(self):
