@@ -26,6 +26,7 @@ def recovers():
     def pressure():
         return [c["status"] for c in box.must("GET", NODES + "/box")["status"]["conditions"] if c["type"] == "DiskPressure"]
     lan.until("the disk has room again", lambda: free() > 16 * MI and pressure() == ["False"] and os.path.exists(box.data + "/agent/reserve"))
+    check(box.write("room-%d" % time.monotonic_ns()), "the store has noticed")  # It checks its disk at intervals.
 
 
 def fill():
