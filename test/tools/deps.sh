@@ -3,6 +3,7 @@
 build=(g++ make ccache mold clang llvm lld tcl libclang-rt-dev python3 python3-yaml pkg-config
   libtool automake autoconf dpkg-dev zstd xz-utils git ca-certificates util-linux libc6-dev)
 lint=(clang-tidy clang-format mypy)
+command -v npm >/dev/null || lint+=(npm) # installs ESLint
 [ "$(dpkg --print-architecture)" = armhf ] || lint+=(g++-arm-linux-gnueabihf)
 tests=(busybox-static curl jq openssl iproute2 libc-bin shellcheck dash nftables bpftool procps strace iptables tinyproxy-bin dnsmasq-base)
 tests+=(python3-grpcio python3-protobuf)

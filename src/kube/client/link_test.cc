@@ -86,9 +86,16 @@ TEST_CASE("link: a late answer is no outage unless the server answers nothing el
   CHECK(link.up());
   CHECK(far.forgotten == 0);
   CHECK(*link.enter() == before);  // what runs still counts
+}
 
+// This needs a link of its own, because an answer also settles the doubts that arise while it is handled.
+TEST_CASE("link: requests continue until a late answer turns out to be an outage") {
+  Far far;
+  auto listener = far.listener();
+  Link link(far.ways());
+  link.on_return(listener);
+  const uint64_t before = *link.enter();
   far.dead = true;
-  far.knocks = 0;
   link.late(before, kSilence);
   while (far.knocks < 1) std::this_thread::yield();
   CHECK(link.enter());  // not decided yet: everything goes on

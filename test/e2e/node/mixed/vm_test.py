@@ -105,7 +105,7 @@ with kubectl_process("attach", "-i", "till") as attached:
     attached.stdin.write(b"(echo asleep $((6 * 7)); exec sleep 999)\n")  # One process, so the signal cannot come before it starts.
     prints(attached, "asleep 42")
     attached.stdin.write(b"\x01x\x03")
-    check(prints(attached, r"(?s)\^C.*/ # "), "Ctrl-A X and Ctrl-C go to the guest, and do not end QEMU")
+    check(prints(attached, r"(?s)\^C.*[/~] # "), "Ctrl-A X and Ctrl-C go to the guest, and do not end QEMU")
 with forwarded(5900) as port, socket.create_connection(("127.0.0.1", port), timeout=60) as vnc:
     check(vnc.recv(12).startswith(b"RFB 003."), "port-forward reaches VNC")
 with forwarded(80) as port:
