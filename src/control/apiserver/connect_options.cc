@@ -18,8 +18,7 @@ Json connect_options(const Route& route, const api::Subresource& sub, const http
     return options;
   }
   for (const char* flag : {"stdin", "stdout", "stderr", "tty"})
-    if (const std::string value = query.get(flag); query.has(flag) && value != "false" && value != "0")
-      options[flag] = true;
+    if (query.flag(flag)) options[flag] = true;
   if (std::string container = query.get("container"); !container.empty()) options["container"] = container;
   if (const auto command = query.all("command"); !command.empty()) options["command"] = command;
   return options;

@@ -43,11 +43,6 @@ void add_parameter(std::string& query, const std::string& name, const std::strin
   query += (query.empty() ? "?" : "&") + name + "=" + url_encode(value);
 }
 
-bool is_true(const http::Query& query, const char* name) {
-  std::string v = query.get(name);
-  return query.has(name) && v != "false" && v != "0";
-}
-
 }  // namespace
 
 Result<std::string> kubelet_path(const Route& route, const Json& pod, const http::Query& query) {
@@ -59,12 +54,13 @@ Result<std::string> kubelet_path(const Route& route, const Json& pod, const http
   }
   const std::string container = url_encode(TRY(choose_container(pod, query.get("container"))));
   if (route.subresource == "log") {
-    for (const char* name :
-         {"follow", "previous", "timestamps", "sinceSeconds", "sinceTime", "tailLines", "limitBytes", "stream"})
+    for (const char* name : {"follow", "previous", "timestamps"})
+      if (query.flag(name)) add_parameter(parameters, name, "true");
+    for (const char* name : {"sinceSeconds", "sinceTime", "tailLines", "limitBytes", "stream"})
       if (query.has(name)) add_parameter(parameters, name, query.get(name));
     return "/containerLogs/" + where + "/" + container + parameters;
   }
-  if (!is_true(query, "stdin") && !is_true(query, "stdout") && !is_true(query, "stderr"))
+  if (!query.flag("stdin") && !query.flag("stdout") && !query.flag("stderr"))
     return Error(Reason::kBadRequest, "you must specify at least one of stdin, stdout, stderr");
   if (route.subresource == "exec") {
     if (query.all("command").empty())
@@ -73,7 +69,7 @@ Result<std::string> kubelet_path(const Route& route, const Json& pod, const http
   }
   for (auto [theirs, kubelets] :
        {std::pair{"stdin", "input"}, {"stdout", "output"}, {"stderr", "error"}, {"tty", "tty"}})
-    if (is_true(query, theirs)) add_parameter(parameters, kubelets, "1");
+    if (query.flag(theirs)) add_parameter(parameters, kubelets, "1");
   return "/" + route.subresource + "/" + where + "/" + container + parameters;
 }
 

@@ -32,6 +32,17 @@ Result<Json> value_of(const api::Response& response, const api::Resource* row, c
   return response.object->json_to_show();
 }
 
+// Kubernetes has the keys of a Status and of its details in this order, and some clients compare the text.
+std::string status_text(const Json& status) {
+  std::string text;
+  for (const std::string key : {"name", "group", "kind", "uid", "causes", "retryAfterSeconds", "apiVersion", "metadata",
+                                "status", "message", "reason", "details", "code"})
+    if (status.contains(key))
+      text += (text.empty() ? "\"" : ",\"") + key +
+              "\":" + (key == "details" ? status_text(status[key]) : json::dump(status[key]));
+  return "{" + text + "}";
+}
+
 }  // namespace
 
 Result<Rendered> render(const api::Response& response, const api::Resource* row, const Form& form,
@@ -56,6 +67,8 @@ Form as_compact_json(Form form) {
 
 Rendered render_error(const Error& error, const Form& form) {
   Json status = api::status_json(error);
+  if (form.encoding == Form::Encoding::kJson && !form.pretty)
+    return {std::string(form.content_type()), {make_bytes(status_text(status) + "\n")}};
   auto text = encode(status, form);
   if (!text) return {"application/json", {make_bytes(json::dump(status) + "\n")}};
   return {std::string(form.content_type()), {make_bytes(std::move(*text))}};

@@ -8,6 +8,7 @@
 #include "control/apiserver/render.h"
 #include "control/apiserver/usage/metrics_api.h"
 #include "control/apiserver/watch_session.h"
+#include "control/apiserver/watch_socket.h"
 #include "control/registry/convert.h"
 #include "kube/api/custom_kind.h"
 #include "kube/api/heartbeat.h"
@@ -15,6 +16,7 @@
 #include "kube/auth/authorizer.h"
 #include "kube/auth/node_authorizer.h"
 #include "lib/base/strings.h"
+#include "lib/http/websocket.h"
 #include "lib/json/extent.h"
 
 namespace skerry::apiserver {
@@ -156,8 +158,7 @@ Result<int> ResourcePaths::serve(const http::Request& request, http::ResponseWri
   if (form.as != Form::As::kObject && !row->allows(api::Verb::kGet) && route.subresource.empty())
     return Error(Reason::kNotAcceptable,
                  "the server was unable to respond with a content type that the client supports");
-  if (request.query().has("pretty") && request.query().get("pretty") != "false" && request.query().get("pretty") != "0")
-    form.pretty = true;
+  if (request.query().flag("pretty")) form.pretty = true;
   TRY(asker.memory.resize(cost_to_parse(request.headers.get("Content-Type"), request.body)));
   TRY(add_options_and_body(request, route, asked));
   TRY(reserve_for_work(route, asked.body, asker.memory));
@@ -245,10 +246,13 @@ Result<int> ResourcePaths::serve_watch(const http::Request& request, http::Respo
   // The store's history is about an hour long. A single object costs no more than a few bookmarks when it is sent anew.
   if (asked.options.timeout_s >= api::kStandingWatch.count() && of_node)
     session->space_bookmarks(asked.options.field_selector.starts_with("metadata.name=") ? 0 : 60);
+  std::shared_ptr<http::ResponseStream> out;
+  if (http::WebSocket::wanted(request))
+    out = TRY(accept_watch_socket(request, writer, form.encoding == Form::Encoding::kProtobuf));
   sessions_.lock()->insert(session);
   ++metrics_.watching;
   writer.headers().set("Cache-Control", "no-cache, private");
-  auto out = writer.stream(200, session->content_type());
+  if (!out) out = writer.stream(200, session->content_type());
   if (record != nullptr) record->started(200);
   session->start(std::move(stream), std::move(out), std::chrono::seconds(seconds),
                  [this, room, weak = std::weak_ptr(session), answering = record != nullptr ? record->hold() : nullptr] {

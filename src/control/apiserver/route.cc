@@ -37,17 +37,6 @@ Segments cut(std::string_view path) {
   return s;
 }
 
-bool truthy(const http::Query& query, std::string_view name) {
-  if (!query.has(name)) return false;
-  std::string v = query.get(name);
-  return v != "false" && v != "0" && v != "f" && v != "F" && v != "False" && v != "FALSE";
-}
-
-// Kubernetes takes what is no word for false as true.
-bool is_set(const http::Query& query, std::string_view name) {
-  return query.has(name) && parse_bool(query.get(name)).value_or(true);
-}
-
 Result<int64_t> parse_number(const http::Query& query, std::string_view name) {
   std::string v = query.get(name);
   if (v.empty()) return int64_t{0};
@@ -58,13 +47,30 @@ Result<int64_t> parse_number(const http::Query& query, std::string_view name) {
 
 bool is_proxy(const std::string& subresource) { return subresource == "proxy"; }
 
+// A safeguard of the wrong type must not be ignored.
+Status check_delete_options(const Json& body) {
+  const Json &dry_run = json::find(body, "dryRun"), &preconditions = json::find(body, "preconditions");
+  const auto check = [](const Json& parent, const std::string& key, Json::value_t type) -> Status {
+    const Json& value = json::find(parent, key);
+    if (value.is_null() || value.type() == type) return {};
+    return Error(Reason::kBadRequest, key + " must be of the type " + Json(type).type_name());
+  };
+  TRY(check(body, "dryRun", Json::value_t::array));
+  if (!std::ranges::all_of(dry_run, &Json::is_string))
+    return Error(Reason::kBadRequest, "dryRun must be a list of strings");
+  TRY(check(body, "propagationPolicy", Json::value_t::string));
+  TRY(check(body, "orphanDependents", Json::value_t::boolean));
+  TRY(check(body, "preconditions", Json::value_t::object));
+  TRY(check(preconditions, "uid", Json::value_t::string));
+  return check(preconditions, "resourceVersion", Json::value_t::string);
+}
+
 Status set_dry_run(const std::vector<std::string>& values, api::Options& options) {
   for (const auto& v : values) {
     if (v == "All") {
       options.dry_run = true;
       continue;
     }
-    if (v.empty()) continue;
     return Error(Reason::kBadRequest, "invalid dryRun: \"" + v + "\": supported values: \"All\"");
   }
   return {};
@@ -110,7 +116,7 @@ Route parse_route(std::string_view method, std::string_view raw_path, const http
   route.is_resource = true;
   bool collection = route.name.empty();
   if (method == "GET" || method == "HEAD") {
-    route.wants_watch = watch_path || (collection && truthy(query, "watch"));
+    route.wants_watch = watch_path || (collection && query.flag("watch"));
     route.verb = route.wants_watch ? api::Verb::kWatch : collection ? api::Verb::kList : api::Verb::kGet;
   } else if (method == "POST") {
     route.verb = api::Verb::kCreate;
@@ -144,19 +150,22 @@ Result<api::Options> parse_options(const http::Query& query) {
   o.field_selector = query.get("fieldSelector");
   o.resource_version = query.get("resourceVersion");
   o.resource_version_match = query.get("resourceVersionMatch");
-  o.limit = TRY(parse_number(query, "limit"));
+  o.limit = std::max<int64_t>(TRY(parse_number(query, "limit")), 0);
   o.continue_token = query.get("continue");
   o.timeout_s = TRY(parse_number(query, "timeoutSeconds"));
-  o.allow_bookmarks = is_set(query, "allowWatchBookmarks");
-  o.send_initial_events = is_set(query, "sendInitialEvents");
+  o.allow_bookmarks = query.flag("allowWatchBookmarks");
+  o.send_initial_events = query.flag("sendInitialEvents");
   o.field_manager = query.get("fieldManager");
   o.field_validation = query.get("fieldValidation");
-  o.force = is_set(query, "force");
+  o.force = query.flag("force");
   TRY(set_dry_run(query.all("dryRun"), o));
+  // An unset variable in a script must not force a deletion, or delete what was to be orphaned.
+  for (const std::string name : {"gracePeriodSeconds", "propagationPolicy"})
+    if (query.has(name) && query.get(name).empty()) return Error(Reason::kBadRequest, name + " must not be empty");
   if (query.has("gracePeriodSeconds")) o.grace_period_s = TRY(parse_number(query, "gracePeriodSeconds"));
   o.propagation_policy = query.get("propagationPolicy");
   if (query.has("orphanDependents") && o.propagation_policy.empty())
-    o.propagation_policy = is_set(query, "orphanDependents") ? "Orphan" : "Background";
+    o.propagation_policy = query.flag("orphanDependents") ? "Orphan" : "Background";
   return o;
 }
 
@@ -166,6 +175,7 @@ Status apply_delete_options(const Json& body, api::Options& options) {
   const std::string kind = json::str(body, "kind");
   if (!kind.empty() && kind != "DeleteOptions")
     return Error(Reason::kBadRequest, "decoded object cannot be converted to DeleteOptions");
+  TRY(check_delete_options(body));
   const Json& grace = json::find(body, "gracePeriodSeconds");
   if (grace.is_number_integer()) options.grace_period_s = grace.get<int64_t>();
   else if (!grace.is_null()) return Error(Reason::kBadRequest, "gracePeriodSeconds must be an integer");

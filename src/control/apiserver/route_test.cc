@@ -86,3 +86,20 @@ TEST_CASE("media: a field given twice is noticed, by its path") {
   CHECK(decode_body("text/csv", "a").error().is(Reason::kUnsupportedMediaType));
   CHECK(decode_body("application/yaml", "a: 1")->value["a"] == 1);
 }
+
+TEST_CASE("route: a malformed safeguard of a deletion is refused") {
+  for (const char* query : {"dryRun=", "gracePeriodSeconds=", "propagationPolicy="})
+    CHECK_FALSE(parse_options(http::Query(query)));
+  for (const char* body : {R"({"dryRun":"All"})", R"({"dryRun":[true]})", R"({"orphanDependents":"true"})",
+                           R"({"propagationPolicy":["Orphan"]})", R"({"preconditions":{"resourceVersion":7}})"}) {
+    api::Options options;
+    CHECK_FALSE(apply_delete_options(*json::parse_json(body), options));
+  }
+}
+
+TEST_CASE("route: only 0 and false are false") {
+  for (const std::string value : {"0", "false", "False", "fALSE"})
+    CHECK_FALSE(parse_options(http::Query("force=" + value))->force);
+  for (const std::string value : {"", "1", "True", "f", "no"})
+    CHECK(parse_options(http::Query("force=" + value))->force);
+}

@@ -88,6 +88,11 @@ Query::Query(std::string_view text) {
   }
 }
 
+bool Query::flag(std::string_view name) const {
+  const std::string value = get(name, "0");
+  return value != "0" && to_lower(value) != "false";
+}
+
 bool Query::has(std::string_view name) const {
   return std::any_of(items_.begin(), items_.end(), [&](const auto& item) { return item.first == name; });
 }

@@ -43,6 +43,8 @@ class Query {
   explicit Query(std::string_view text);
   bool has(std::string_view name) const;
   std::string get(std::string_view name, std::string_view fallback = "") const;  // the first
+  // As Kubernetes reads a boolean: all but "0" and "false", in any case, is true. So is an empty value.
+  bool flag(std::string_view name) const;
   std::vector<std::string> all(std::string_view name) const;
   auto begin() const { return items_.begin(); }
   auto end() const { return items_.end(); }

@@ -29,11 +29,7 @@ void send_error(http::ResponseWriter& writer, const Error& error) {
 }
 
 bool flag(const http::Query& query, std::initializer_list<const char*> names) {
-  for (const char* name : names) {
-    std::string value = query.get(name);
-    if (value == "1" || value == "true") return true;
-  }
-  return false;
+  return std::ranges::any_of(names, [&](const char* name) { return query.flag(name); });
 }
 
 // Threads of sessions; each is joined.

@@ -92,7 +92,7 @@ Result<Measured> Meter::answer(const std::string& path, const http::Query& query
   }
   if (path != "/stats/summary") return Error(Reason::kNotFound, "404 page not found");
   NodeReading node = read_with_rates();
-  if (query.get("only_cpu_and_memory") != "true") {
+  if (!query.flag("only_cpu_and_memory")) {
     read_traffic(node);
     storage_.add_ephemeral(node);
     storage_.add_claims(node, p_.pod);

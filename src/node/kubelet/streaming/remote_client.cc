@@ -179,7 +179,7 @@ class WsRemote final : public RemoteClient, public std::enable_shared_from_this<
     send(options_.out ? kStdout : options_.err ? kStderr : kError, "");
   }
 
-  bool wait_ready(std::chrono::seconds) override { return !socket_->stream().closed(); }
+  bool wait_ready(std::chrono::seconds) override { return true; }  // It may have sent all its input and closed.
   bool write_out(std::string_view bytes) override { return write(kStdout, options_.out, bytes); }
   bool write_err(std::string_view bytes) override { return write(kStderr, options_.err, bytes); }
   void pause() override { socket_->stream().pause(); }

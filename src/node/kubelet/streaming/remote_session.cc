@@ -8,12 +8,13 @@
 
 #include <cerrno>
 #include <chrono>
+#include "lib/base/shutdown.h"
 
 namespace skerry::agent {
 namespace {
 
 constexpr size_t kPauseInput = 256 << 10, kResumeInput = 64 << 10;
-constexpr std::chrono::seconds kChannelsTimeout{30};
+constexpr std::chrono::seconds kChannelsTimeout{30}, kStalledInputTimeout{300}, kExitAfterInputTimeout{30};
 // Output may be held open by processes that the command left behind; after its exit only so much silence is waited out.
 constexpr int kQuietMs = 500;
 // Clients send the size of their terminal first of all, if they know it.
@@ -45,6 +46,7 @@ RemoteClient::Callbacks RemoteSession::callbacks() {
                 if (input.refused) return;
                 input.pieces.emplace_back(bytes);
                 input.bytes += bytes.size();
+                input.has_begun = true;
                 if (input.bytes > kPauseInput && !input.paused && self->client_) {
                   input.paused = true;
                   self->client_->pause();
@@ -109,6 +111,7 @@ void RemoteSession::run(const Open& open, const std::function<Json(int)>& status
     wake();
   });
   pump(*process);
+  if (!terminal) deliver_remaining_input(*process);
   bool exited;
   {
     std::lock_guard l(mutex_);
@@ -158,6 +161,35 @@ void RemoteSession::pump(runtime::Session& session) {
     if (polls[1].revents && !copy_output(session.stdout_fd(), false, out_open)) return;
     if (polls[2].revents && !copy_output(session.stderr_fd(), true, err_open)) return;
     if (polls[3].revents) write_input(session, in_open);
+  }
+}
+
+// Before version 5 of the protocol, a WebSocket client can end its input only by closing the connection. The process
+// gets all that was sent, and its output is discarded meanwhile, because a closed pipe would kill it.
+void RemoteSession::deliver_remaining_input(runtime::Session& session) {
+  bool in_open = session.stdin_fd() >= 0;
+  pollfd polls[] = {
+      {event_fd_, POLLIN, 0}, {session.stdout_fd(), POLLIN, 0}, {session.stderr_fd(), POLLIN, 0}, {-1, POLLOUT, 0}};
+  const SystemClock clock;
+  MonoTime progress = clock.mono();
+  while (clock.mono() - progress < (in_open ? kStalledInputTimeout : kExitAfterInputTimeout) && !is_shutting_down()) {
+    {
+      std::lock_guard l(mutex_);
+      if (input_.exited || !input_.has_begun) return;
+      if (in_open && input_.bytes == 0 && input_.gone) {
+        in_open = false;
+        session.close_stdin();
+      }
+      polls[3].fd = in_open && input_.bytes > 0 ? session.stdin_fd() : -1;
+    }
+    if (::poll(polls, std::size(polls), kQuietMs) <= 0) continue;
+    for (pollfd& readable : std::span(polls).first(3)) {
+      char discarded[32 << 10];
+      if (readable.revents != 0 && ::read(readable.fd, discarded, sizeof discarded) <= 0) readable.fd = -1;
+    }
+    if (polls[3].revents == 0) continue;
+    write_input(session, in_open);
+    progress = clock.mono();
   }
 }
 

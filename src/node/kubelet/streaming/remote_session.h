@@ -34,7 +34,7 @@ class RemoteSession : public std::enable_shared_from_this<RemoteSession> {
   struct Input {
     std::deque<std::string> pieces;
     size_t bytes = 0, offset = 0;
-    bool end = false, gone = false, paused = false;
+    bool has_begun = false, end = false, gone = false, paused = false;
     bool refused = false;  // the process has closed its stdin: what comes is dropped
     bool resized = false;
     uint16_t width = 0, height = 0;
@@ -43,6 +43,7 @@ class RemoteSession : public std::enable_shared_from_this<RemoteSession> {
   void wake();
   runtime::TerminalSize await_size();
   void pump(runtime::Session& session);
+  void deliver_remaining_input(runtime::Session& session);
   bool copy_output(int fd, bool err, bool& open);
   void write_input(runtime::Session& session, bool& open);
 
