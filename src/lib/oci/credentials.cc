@@ -1,16 +1,24 @@
 #include "lib/oci/credentials.h"
 
+#include <fnmatch.h>
+
+#include <algorithm>
+
 #include "lib/base/strings.h"
 #include "lib/json/json.h"
 
 namespace skerry::oci {
 namespace {
 
-// As in Kubernetes, "*." matches exactly one label.
+// As in Kubernetes, each label of the host name is a glob, and the ports must be equal.
 bool key_matches(const std::string& pattern, const std::string& registry) {
-  const size_t dot = registry.find('.');
-  return pattern == registry ||
-         (pattern.starts_with("*.") && dot != registry.npos && registry.substr(dot) == pattern.substr(1));
+  if (pattern == registry) return true;
+  const auto port_of = [](const std::string& host) { return host.substr(std::min(host.rfind(':'), host.size())); };
+  const auto matches = [](std::string_view glob, std::string_view label) {
+    return ::fnmatch(std::string(glob).c_str(), std::string(label).c_str(), 0) == 0;
+  };
+  return port_of(pattern) == port_of(registry) &&
+         std::ranges::equal(split(pattern, '.'), split(registry, '.'), matches);
 }
 
 Credentials credentials_of_entry(const Json& entry) {

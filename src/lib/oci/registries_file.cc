@@ -12,6 +12,7 @@
 #include "lib/json/yaml_scalar.h"
 #include "lib/json/yaml_tree.h"
 #include "lib/oci/rewrite.h"
+#include "lib/os/file_version.h"
 #include "lib/os/files.h"
 
 namespace skerry::oci {
@@ -198,13 +199,7 @@ class RegistriesReader {
 };
 
 // Changes whenever the file does. Empty if there is no file.
-std::string stamp_of_file(const std::string& path) {
-  struct stat st {};
-  if (path.empty() || ::stat(path.c_str(), &st) != 0) return "";
-  return std::to_string(st.st_ino) + " " + std::to_string(st.st_size) + " " + std::to_string(st.st_mtim.tv_sec) + "." +
-         std::to_string(st.st_mtim.tv_nsec) + " " + std::to_string(st.st_ctim.tv_sec) + "." +
-         std::to_string(st.st_ctim.tv_nsec);
-}
+std::string stamp_of_file(const std::string& path) { return os::file_version(path) + os::content_version(path); }
 
 Result<ParsedRegistries> read_registries(const std::string& path) {
   return parse_registries(TRY(os::read_file(path, kMaxFile)), path);

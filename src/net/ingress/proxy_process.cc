@@ -14,6 +14,7 @@
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
 #include "lib/http/tls.h"
+#include "lib/os/file_version.h"
 #include "lib/os/files.h"
 #include "lib/os/process.h"
 #include "lib/os/unix_socket.h"
@@ -70,11 +71,8 @@ std::string system_cas_version() {
   std::vector<std::string> paths{http::system_ca_file()};
   for (const std::string& variable : proxy_environment()) paths.push_back(variable.substr(variable.find('=') + 1));
   std::string version;
-  for (const std::string& path : paths) {
-    struct stat file {};
-    ::stat(path.c_str(), &file);
-    version += ":" + path + "@" + std::to_string(file.st_mtim.tv_sec) + "." + std::to_string(file.st_mtim.tv_nsec);
-  }
+  for (const std::string& path : paths)
+    version += ":" + path + "@" + (os::is_directory(path + "/") ? os::file_version(path) : os::content_version(path));
   return version;
 }
 

@@ -15,6 +15,7 @@
 #include "lib/base/user_text.h"
 #include "lib/json/json.h"
 #include "lib/os/being_written.h"
+#include "lib/os/file_version.h"
 #include "lib/os/files.h"
 #include "node/runtime/url_image.h"
 
@@ -147,7 +148,10 @@ bool ImageFolder::scan(bool with_lists) {
     const std::string path = directory_ + "/" + name, mark = mark_of(path);
     if (mark.empty()) continue;
     File& file = files_[name];
-    const bool same = file.mark == mark;
+    // `cp -p` over an archive of the same size changes only the version. Earlier releases stored none.
+    const std::string version = os::file_version(path);
+    if (file.version.empty()) file.version = version;
+    const bool same = file.mark == mark && file.version == version;
     // Images that somebody removed come back with the next start, not before: whoever removed them meant it.
     const bool missing = first_ && !present(file);
     if (same && !missing && !file.again) continue;
@@ -157,6 +161,7 @@ bool ImageFolder::scan(bool with_lists) {
     }
     if (!same) file.complaint.clear();
     file.mark = mark;
+    file.version = version;
     file.again = false;
     if (is_list(name)) pull(name, file);
     else import(name, file);
@@ -254,6 +259,7 @@ void ImageFolder::load() {
   for (auto& [name, entry] : json::object_or_empty(json::find(*root, "files")).items()) {
     File& file = files_[name];
     file.mark = json::str(entry, "mark");
+    file.version = json::str(entry, "version");
     for (auto& id : json::array_or_empty(json::find(entry, "images")))
       if (id.is_string()) file.images.push_back(id.get<std::string>());
   }
@@ -265,7 +271,9 @@ void ImageFolder::save_and_pin() {
   for (auto& [name, file] : files_) {
     pinned.insert(file.images.begin(), file.images.end());
     // What went wrong is found out anew, and told again, by the next start.
-    entries[name] = {{"mark", file.complaint.empty() && !file.again ? file.mark : ""}, {"images", file.images}};
+    entries[name] = {{"mark", file.complaint.empty() && !file.again ? file.mark : ""},
+                     {"version", file.version},
+                     {"images", file.images}};
   }
   if (Status s = runtime_.pin_images(pinned); !s) LOG_WARN("images", "cannot pin images: " << s.error().message);
   else told_pins_ = true;

@@ -47,6 +47,7 @@ class ImageFolder {
 
  private:
   struct File {
+    std::string version;
     std::string mark;                 // size and times: what was imported
     std::vector<std::string> images;  // ids
     std::string complaint;            // what is wrong with it; told already

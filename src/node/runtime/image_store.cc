@@ -13,6 +13,7 @@
 #include "lib/base/strings.h"
 #include "lib/crypto/sha256.h"
 #include "lib/os/checked_file.h"
+#include "lib/os/file_version.h"
 #include "lib/os/files.h"
 #include "lib/os/mounts.h"
 #include "node/runtime/image_json.h"
@@ -88,14 +89,13 @@ Result<std::unique_ptr<ImageStore>> ImageStore::open(const std::string& director
 }
 
 void ImageStore::refresh_locked() const {
-  struct stat st;
-  if (stat((directory_ + "/images.json").c_str(), &st) != 0 || st.st_ino == loaded_inode_) return;
+  const std::string version = os::content_version(directory_ + "/images.json");
+  if (version.empty() || version == loaded_version_) return;
   if (Status loaded = load_locked(); !loaded) LOG_WARN("images", loaded.error().message);
 }
 
 Status ImageStore::load_locked() const {
-  struct stat st;
-  if (stat((directory_ + "/images.json").c_str(), &st) == 0) loaded_inode_ = st.st_ino;
+  loaded_version_ = os::content_version(directory_ + "/images.json");
   auto text = os::read_checked(directory_ + "/images.json");
   if (!text && text.error().is(Reason::kNotFound)) return {};
   if (!text && !text.error().is(Reason::kGone)) return text.error();
@@ -142,8 +142,7 @@ Status ImageStore::save_locked() {
                               {"layers", stored.layers}});
   }
   TRY(os::write_checked(directory_ + "/images.json", json::dump(root), 0600));
-  struct stat st;
-  if (stat((directory_ + "/images.json").c_str(), &st) == 0) loaded_inode_ = st.st_ino;
+  loaded_version_ = os::content_version(directory_ + "/images.json");
   return {};
 }
 

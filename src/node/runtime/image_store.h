@@ -118,7 +118,7 @@ class ImageStore {
   std::mutex unpack_mutex_;   // one layer is unpacked at a time: the disk is the limit, and twins must not race
   mutable std::mutex mutex_;  // guards all below
   mutable std::map<std::string, Stored> images_;  // by id
-  mutable uint64_t loaded_inode_ = 0;
+  mutable std::string loaded_version_;
   std::map<std::string, int> holds_;
   std::set<std::string> whole_;  // layers that were read or unpacked
   uint64_t next_temporary_ = 0;
