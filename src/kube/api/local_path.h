@@ -17,6 +17,8 @@ inline constexpr const char* kProvisioner = "rancher.io/local-path";  // as clas
 inline constexpr const char* kRoot = "skerry.io/local-path";
 inline constexpr const char* kNode = "skerry.io/local-path-node";
 inline constexpr const char* kData = "skerry.io/data";
+// On a volume: the UID of the claim that has been given kData.
+inline constexpr const char* kDataShownOn = "skerry.io/data-shown-on";
 // Of a Node, with a volume's name behind it. The server says kDue, the node answers kDone.
 inline constexpr std::string_view kReclaim = "reclaim.skerry.io/";
 inline constexpr const char *kDue = "due", *kDone = "done";

@@ -102,8 +102,14 @@ Status LocalPathProvisioner::follow(const api::storage::Claim& claim) {
   const std::string node = api::local_path::node_of(volume);
   if (node.empty() || !bound.is_for(claim)) return {};
   const std::string where = node + ":" + json::str(volume, {"spec", "local", "path"});
-  if (annotation(value, api::local_path::kData) != where)
+  // An annotation that was removed stays away, because Terraform would remove it again with every plan.
+  const std::string shown = annotation(value, api::local_path::kData);
+  const bool was_shown = annotation(volume, api::local_path::kDataShownOn) == claim.meta().uid;
+  if (shown != where && !(shown.empty() && was_shown))
     return annotate_object(client(), api::kPersistentVolumeClaims, claim.meta(), {{api::local_path::kData, where}});
+  if (!was_shown)
+    TRY(annotate_object(client(), api::kPersistentVolumes, object->meta(),
+                        {{api::local_path::kDataShownOn, claim.meta().uid}}));
 
   Json& status = value["status"];
   if (claim.terms.size <=
