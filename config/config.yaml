@@ -174,6 +174,9 @@
 # Time without a heartbeat after which a node is unreachable; use several times node-status-update-frequency.
 #node-monitor-grace-period: 50s
 
+# Time zone of CronJobs without timeZone, or Local for the server's (default: Local, but UTC in older clusters).
+#cron-time-zone: ""
+
 # Interval at which HorizontalPodAutoscalers evaluate their metrics.
 #horizontal-pod-autoscaler-sync-period: 15s
 
@@ -567,7 +570,7 @@
 # ---- Node ----
 # For servers and agents.
 
-# Name of the node (default: the host name).
+# Name of the node (default: its last name, and at first the host name).
 #node-name: ""
 
 # IP address of the node, one per IP family (default: the address of the default route).
@@ -683,6 +686,9 @@
 
 # OCI runtime for a RuntimeClass handler; a name without a program uses the built-in crun. Format: NAME=PROGRAM
 #runtime-handler: []
+
+# Runtime handler for pods without a RuntimeClass, such as nvidia (default: the built-in crun).
+#default-runtime: ""
 
 # Directory of CDI device specifications; later ones win (default: /etc/cdi and /var/run/cdi).
 #cdi-dir: []

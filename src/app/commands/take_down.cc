@@ -17,9 +17,11 @@
 #include "lib/os/mounts.h"
 #include "lib/os/process.h"
 #include "lib/os/tools.h"
+#include "net/cni/attachments.h"
 #include "net/dns/process.h"
 #include "net/ingress/proxy_process.h"
 #include "net/loadbalancer/lan.h"
+#include "net/podnet/held_addresses.h"
 #include "net/podnet/host_firewall.h"
 #include "net/podnet/pod_network.h"
 #include "net/podnet/sysctls.h"
@@ -205,6 +207,8 @@ void take_down_node(const Layout& layout, Complaints& complaints) {
   complaints.add(runtime::remove_everything(runtime));
   complaints.add(policy::remove_program(layout.policy_pin_dir()));
   complaints.add(network::remove_all(layout.instance));
+  complaints.add(cni::unpublish_namespaces(layout.instance));
+  complaints.add(network::hold_missing_addresses(layout.run_dir, {}));
   complaints.add(network::withdraw_from_firewall(layout.instance, layout.network_dir()));
   complaints.add(network::restore_sysctls(layout.network_dir()));
   complaints.add(agent::csi::MountList(layout.agent_dir()).unmount_all());
@@ -213,8 +217,11 @@ void take_down_node(const Layout& layout, Complaints& complaints) {
   complaints.add(os::unmount_below(layout.data_dir + "/kubelet"));
   // Volumes in memory.
   const std::string pods = layout.agent_dir() + "/pods/";
-  for (const std::string& uid : os::list_directory(pods).value_or(std::vector<std::string>()))
+  for (const std::string& uid : os::list_directory(pods).value_or(std::vector<std::string>())) {
     complaints.add(os::unmount_below(pods + uid));
+    // Earlier releases refuse links that lead nowhere.
+    for (const char* link : {"/memory", "/tmpfs"}) ::unlink((pods + uid + link).c_str());
+  }
   std::error_code ignored;
   if (const std::string volumes = std::filesystem::canonical(layout.agent_dir() + "/volumes", ignored);
       !volumes.empty())
@@ -223,6 +230,7 @@ void take_down_node(const Layout& layout, Complaints& complaints) {
   complaints.add(os::remove_file(exit_error_file(layout)));
   complaints.add(os::remove_file(data_path_file(layout)));
   complaints.add(os::remove_file(layout.api_socket()));
+  complaints.add(os::remove_file(layout.cri_socket()));
   complaints.add(os::remove_file(layout.public_socket()));
   complaints.add(os::remove_file(layout.dns_file()));
 }

@@ -73,9 +73,6 @@ constexpr K3sRow kK3sRows[] = {
      kIgnore, "Skerry runs no system pods and needs no images of its own"},
     {"switch", "docker", kIgnore, kBuiltInRuntime},
     {"flag", "container-runtime-endpoint image-service-endpoint snapshotter", kIgnore, kBuiltInRuntime},
-    {"flag", "default-runtime", kIgnore,
-     "pods run in crun unless they name a RuntimeClass (see runtime-handler and cdi-dir)",
-     "crun runc nvidia nvidia-experimental nvidia-cdi"},
     {"flag", "image-credential-provider-bin-dir image-credential-provider-config", kIgnore, kNoCredentialProviders},
     {"switch", "nonroot-devices", kIgnore, "devices keep the owner that they have on the host"},
     {"switch", "embedded-registry", kIgnore, "nodes of one LAN share their images unless disable-image-sharing is set"},
@@ -90,9 +87,6 @@ constexpr K3sRow kK3sRows[] = {
     {"switch", "enable-pprof prefer-bundled-bin kine-tls disable-selinux", kIgnore,
      "it concerns a part of k3s that Skerry does not have"},
 
-    {"flag", "default-runtime", kRefuse,
-     "pods would run in crun, without that runtime's isolation. Register the runtime with runtime-handler and name its "
-     "RuntimeClass in the pods"},
     {"switch", "selinux", kRefuse,
      "Skerry does not label containers, so SELinux would not confine them. Remove the setting to run them without "
      "SELinux confinement"},
@@ -114,7 +108,7 @@ constexpr K3sRow kK3sRows[] = {
     {"disable", "kube-proxy", kIgnore, kBuiltInProxy},
     {"disable", "flannel", kIgnore, "to use a CNI plugin, set flannel-backend: none"},
     {"disable", "local-path local-path-provisioner", kIgnore, "the component is called local-storage, in k3s too"},
-    {"disable", "runtimes cloud-controller cloud-controller-manager ccm rolebindings traefik-crd", kIgnore,
+    {"disable", "cloud-controller cloud-controller-manager ccm rolebindings traefik-crd", kIgnore,
      "Skerry does not deploy it"},
     {"flannel-backend", "wireguard", kSet, "flannel-backend=wireguard-native"},
     {"flannel-backend", "ipsec", kRefuse,

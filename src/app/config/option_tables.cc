@@ -98,6 +98,9 @@ const std::vector<Option> kServer = {
     {"node-monitor-grace-period", 0, kString, "50s", "Control plane",
      "Time without a heartbeat after which a node is unreachable; use several times node-status-update-frequency",
      "DURATION"},
+    {"cron-time-zone", 0, kString, "", "Control plane",
+     "Time zone of CronJobs without timeZone, or Local for the server's (default: Local, but UTC in older clusters)",
+     "ZONE"},
     {"horizontal-pod-autoscaler-sync-period", 0, kString, "15s", "Control plane",
      "Interval at which HorizontalPodAutoscalers evaluate their metrics", "DURATION"},
     {"default-not-ready-toleration-seconds", 0, kInt, "300", "Control plane",
@@ -323,7 +326,8 @@ const std::vector<Option> kReplacement = {
 };
 
 const std::vector<Option> kNode = {
-    {"node-name", 0, kString, "", "Node", "Name of the node (default: the host name)", "NAME"},
+    {"node-name", 0, kString, "", "Node", "Name of the node (default: its last name, and at first the host name)",
+     "NAME"},
     {"node-ip", 'i', kString, "", "Node",
      "IP address of the node, one per IP family (default: the address of the default route)", "ADDRESS"},
     {"flannel-iface", 0, kString, "", "Node", "Network interface whose address the node uses, unless node-ip is set",
@@ -401,6 +405,8 @@ const std::vector<Option> kNode = {
      "CLASS"},
     {"runtime-handler", 0, kList, "", "Node",
      "OCI runtime for a RuntimeClass handler; a name without a program uses the built-in crun", "NAME=PROGRAM"},
+    {"default-runtime", 0, kString, "", "Node",
+     "Runtime handler for pods without a RuntimeClass, such as nvidia (default: the built-in crun)", "NAME"},
     {"cdi-dir", 0, kList, "", "Node",
      "Directory of CDI device specifications; later ones win (default: /etc/cdi and /var/run/cdi)", "DIR"},
     {"seccomp-default", 0, kBool, "true", "Node",

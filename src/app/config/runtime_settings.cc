@@ -52,6 +52,11 @@ Result<runtime::Handlers> runtime_handlers(const Options& options) {
       return Error(Reason::kBadRequest, "enable-runtime: " + in_quotes(name) + " is not host, host-raw or vm");
   auto handlers = runtime::parse_handlers(options.list("runtime-handler"));
   if (!handlers) return Error(Reason::kBadRequest, "runtime-handler: " + handlers.error().message);
+  if (const std::string name = options.text("default-runtime"); !name.empty() &&
+                                                                !runtime::is_optional_default_handler(name) &&
+                                                                !runtime::with_found_handlers(*handlers).contains(name))
+    return Error(Reason::kBadRequest,
+                 "default-runtime: there is no runtime " + in_quotes(name) + ". Register it with runtime-handler");
   for (const auto& runtime_class : api::runtime_classes::kAll) {
     const std::string handler(runtime_class.handler);
     if (handlers->contains(handler))

@@ -22,6 +22,7 @@
 #include "app/server/add_on_table.h"
 #include "control/admission/pod_security_policy.h"
 #include "kube/api/autonomy.h"
+#include "kube/api/cron_zone.h"
 #include "kube/api/runtime_class_defaults.h"
 #include "kube/api/validate_names.h"
 #include "kube/auth/certificates.h"
@@ -29,6 +30,7 @@
 #include "lib/base/ip_families.h"
 #include "lib/base/machine_address.h"
 #include "lib/base/strings.h"
+#include "lib/base/time_zone.h"
 #include "lib/os/files.h"
 #include "lib/os/passwd.h"
 #include "net/podnet/tunnels.h"
@@ -134,6 +136,9 @@ bool is_certificate_name(const std::string& given) {
 }
 
 Status check_server(const Options& options) {
+  if (const std::string zone = options.text("cron-time-zone");
+      !zone.empty() && zone != api::kServerTimeZone && !is_time_zone(zone))
+    return bad_setting("cron-time-zone", in_quotes(zone) + " is neither Local nor a time zone such as Europe/Berlin");
   TRY(check_networks(options));
   TRY(check_port(options, "https-listen-port"));
   if (!options.flag("disable-agent") && options.number("https-listen-port") == options.number("kubelet-port"))

@@ -7,6 +7,7 @@
 #include "app/config/settings.h"
 #include "app/config/uplink_settings.h"
 #include "app/node/data_check.h"
+#include "app/node/duplicate.h"
 #include "app/node/follow_address.h"
 #include "app/node/lifecycle.h"
 #include "app/node/memory.h"
@@ -39,6 +40,7 @@ Result<Ending> serve_agent(const Options& options) {
   Layout layout = TRY(make_layout(options));
   TRY(lock_data_dir(layout));
   check_data_dir(layout);
+  TRY(retire_if_duplicate(layout, node_name(options)));
   for (const std::string& missing : missing_files(options)) LOG_WARN("agent", missing);
   SystemClock clock;
   SystemRandom random;
@@ -56,6 +58,7 @@ Result<Ending> serve_agent(const Options& options) {
   Result<NodeIdentity> joined = Error();
   os::wait_interruptibly([&] { joined = identity_to_start_with(enrollment, layout, clock, random); });
   config.identity = TRY(joined);
+  store_node_name(options);
   const std::vector<IpRange> pods = config.identity.cluster.cluster_cidrs;
   const std::string ip = config.ip = TRY(node_ip(options, layout, pods));
 
@@ -71,6 +74,10 @@ Result<Ending> serve_agent(const Options& options) {
   config.beat = [&] { return uplink.beat(); };
   config.wire_bytes = [&] { return uplink.wire_bytes(); };
   config.far_from_server = true;
+  config.on_duplicate = [&] {
+    uplink.close();
+    stop_as_duplicate(layout, node_name(options));
+  };
   uplink.set_spare_servers(search.spares());
   config.uplink_state = [&]() -> Uplink {
     const auto answered = uplink.last_answer();
@@ -82,10 +89,11 @@ Result<Ending> serve_agent(const Options& options) {
   };
   config.server_in_use = [&] { return uplink.servers().front(); };
   config.servers = [&](const std::vector<std::string>& urls) { uplink.set_servers(urls); };
-  auto node = TRY(NodeProcess::start(options, layout, std::move(config), uplink, clock));
+  os::HostWatch host;
+  auto node = TRY(NodeProcess::start(options, layout, std::move(config), uplink, host, clock));
   NodeTunnel tunnel(uplink, *node);
   TRY(tunnel.start());
-  FollowAddress address(options, layout, pods, ip, [&](const std::string& now) {
+  FollowAddress address(host, options, layout, pods, ip, [&](const std::string& now) {
     uplink.forget_connections();  // they end at an address that is gone
     node->set_ip(now);
   });
@@ -107,7 +115,7 @@ Result<Ending> serve_agent(const Options& options) {
   // Without the server, pods run from what is on disk: that is this node's work, so it is ready.
   const Ending ending =
       serve_until_stopped(layout, [&] { return node->registered() || !uplink.reachable() || keeper.locked_out(); });
-  if (machine_goes_down()) {
+  if (is_duplicate(layout, node_name(options)) || machine_goes_down()) {
     const ShutdownHold for_grace_periods;
     node->shut_down();
   }
@@ -119,6 +127,7 @@ Result<Ending> serve_agent(const Options& options) {
 Result<Ending> serve_or_retire(const Options& options) {
   const Ending ending = TRY(serve_agent(options));
   const ShutdownHold until_pods_are_gone;
+  TRY(retire_if_duplicate(layout_of(options), node_name(options)));
   TRY(retire_if_replaced(layout_of(options)));
   return ending;
 }

@@ -1,4 +1,5 @@
 // FollowAddress: tells when this machine has another address than before, as DHCP or another network gives it.
+// While the machine has none, the last one stays usable inside it (net/podnet/held_addresses.h).
 #pragma once
 
 #include <functional>
@@ -8,25 +9,27 @@
 #include "app/config/options.h"
 #include "kube/layout/layout.h"
 #include "lib/base/ip_address.h"
-#include "net/podnet/address_watch.h"
+#include "lib/os/host_watch.h"
 
 namespace skerry::app {
 
 class FollowAddress {
  public:
-  // `moved` is called with each new address, on a thread of its own. With --node-ip there is nothing to follow.
-  FollowAddress(const Options& options, const Layout& layout, std::vector<IpRange> pods, std::string ip,
-                std::function<void(const std::string& ip)> moved);
+  // `moved` is called with each new address, on the thread of `host`. With --node-ip there is nothing to follow.
+  FollowAddress(os::HostWatch& host, const Options& options, const Layout& layout, std::vector<IpRange> pods,
+                std::string ip, std::function<void(const std::string& ip)> moved);
+  ~FollowAddress();
 
  private:
   void look();
+  void hold(const std::string& ip) const;
 
   const Options& options_;
   const Layout layout_;
   const std::vector<IpRange> pods_;  // the cluster's: an address of each of their families is followed
   std::string ip_;                   // used by the watch's thread alone
   const std::function<void(const std::string&)> moved_;
-  std::unique_ptr<network::AddressWatch> watch_;  // ends first
+  os::HostWatch::Subscription subscription_;
 };
 
 }  // namespace skerry::app

@@ -22,19 +22,30 @@
 #include "lib/base/ip_families.h"
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
+#include "lib/os/checked_file.h"
 #include "lib/os/fd.h"
 #include "lib/os/files.h"
 #include "lib/os/process.h"
 #include "lib/os/signals.h"
 #include "lib/os/socket_address.h"
+#include "lib/os/sysinfo.h"
 #include "lib/resolver/host_files.h"
+#include "net/podnet/held_addresses.h"
 #include "net/podnet/links.h"
+#include "net/podnet/names.h"
 #include "ops/upgrade/record.h"
 
 namespace skerry::app {
 namespace {
 // No service manager watches over this stop: if it hangs the process ends, and is started anew.
 constexpr unsigned kSecondsToMakeWay = 60;
+
+std::string node_name_file(const Options& options) { return options.text("data-dir") + "/agent/node-name"; }
+
+std::string stored_node_name(const Options& options) {
+  const std::string name(trim(os::read_checked(node_name_file(options), 1024).value_or("")));
+  return is_dns_subdomain(name) ? name : "";
+}
 
 }  // namespace
 
@@ -99,12 +110,17 @@ bool machine_goes_down() {
 std::string node_name(const Options& options) {
   // A box that has taken another's place is that node, whatever it was called before.
   std::string name = os::read_file(options.text("data-dir") + "/agent/estate/name").value_or(options.text("node-name"));
-  if (name.empty()) {
-    char host[256] = {};
-    gethostname(host, sizeof host - 1);
-    name = host;
-  }
-  return to_lower(name);
+  if (name.empty()) name = stored_node_name(options);
+  if (!name.empty()) return to_lower(name);
+  static const std::string kFirstHostName = os::system_info().hostname;  // DHCP can change it during the first start.
+  return to_lower(kFirstHostName);
+}
+
+void store_node_name(const Options& options) {
+  const std::string name = node_name(options);
+  if (stored_node_name(options) == name) return;
+  if (const Status stored = os::write_checked(node_name_file(options), name + "\n"); !stored)
+    LOG_WARN("app", "cannot store the node's name: " << stored.error().message);
 }
 
 namespace {
@@ -131,7 +147,7 @@ std::vector<OwnAddress> own_addresses() {
   for (ifaddrs* i = list; i != nullptr; i = i->ifa_next) {
     if (i->ifa_addr == nullptr || (i->ifa_flags & IFF_LOOPBACK) || !(i->ifa_flags & IFF_UP)) continue;
     const std::string name = i->ifa_name;
-    if (starts_with(name, "sk") && (ends_with(name, "br") || ends_with(name, "vx") || ends_with(name, "wg"))) continue;
+    if (network::is_skerry_link(name) || network::is_pod_veth(name)) continue;
     const char* bytes = reinterpret_cast<const char*>(i->ifa_addr);
     if (i->ifa_addr->sa_family == AF_INET)
       all.push_back({name, IpAddress::from_bytes({bytes + offsetof(sockaddr_in, sin_addr), 4})});
@@ -144,9 +160,10 @@ std::vector<OwnAddress> own_addresses() {
 }
 
 // On whatever interface it is, loopback among them.
-bool has_address(const IpAddress& ip) {
-  // One of IPv6 cannot be bound while it is still being checked.
-  if (!ip.is_v4() && std::ranges::count(own_addresses(), ip, &OwnAddress::ip) != 0) return true;
+bool has_address(const Layout& layout, const IpAddress& ip) {
+  // One of IPv6 cannot be bound while it is still being checked, and one that is held can be.
+  if (std::ranges::count(own_addresses(), ip, &OwnAddress::ip) != 0) return true;
+  if (network::is_address_held(layout.run_dir, ip)) return false;
   const os::SocketAddress address(ip, 0);
   const os::Fd fd(::socket(address.family(), SOCK_DGRAM | SOCK_CLOEXEC, 0));
   return ::bind(fd.get(), address.get(), address.size()) == 0;
@@ -244,7 +261,7 @@ Result<std::string> node_ip(const Options& options, const Layout& layout, const 
     now = TRY(parse_per_family<IpAddress>(given));
     TRY(check_stays_in_vpn(options.text("flannel-iface"), now));
     for (const IpAddress& ip : now) {
-      if (has_address(ip)) continue;
+      if (has_address(layout, ip)) continue;
       std::vector<IpAddress> here;
       for (const OwnAddress& own : own_addresses())
         if (own.ip.bits() == ip.bits()) here.push_back(own.ip);
@@ -278,7 +295,8 @@ Result<std::string> node_ip(const Options& options, const Layout& layout, const 
 void note_advertised_address(const Options& options, const Layout& layout) {
   const std::string given = options.text("advertise-address"), file = advertised_address_file(layout);
   if (given.empty() || os::read_file(file, 128).value_or("") == given) return;
-  if (!std::ranges::all_of(addresses_in_setting(options, "advertise-address"), has_address)) return;
+  if (!std::ranges::all_of(addresses_in_setting(options, "advertise-address"), std::bind_front(has_address, layout)))
+    return;
   if (const Status kept = os::write_file_atomic(file, given, 0600); !kept) LOG_WARN("app", kept.error().message);
 }
 
@@ -288,7 +306,7 @@ std::vector<std::string> stale_address_settings(const Options& options, const La
     settings.emplace_back("advertise-address");
   for (const std::string& setting : settings)
     for (const IpAddress& ip : addresses_in_setting(options, setting)) {
-      if (has_address(ip)) continue;
+      if (has_address(layout, ip)) continue;
       std::vector<IpAddress> here;
       for (const OwnAddress& own : own_addresses())
         if (own.ip.bits() == ip.bits()) here.push_back(own.ip);

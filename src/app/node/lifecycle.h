@@ -23,8 +23,11 @@ Ending serve_until_stopped(const Layout& layout, const std::function<bool()>& re
 // Is the service manager stopping everything, and not just this service?
 bool machine_goes_down();
 
-// The name that this box has inherited (swapping.h); else --node-name, or the host's name in lower case.
+// The name that this box has inherited (swapping.h); else --node-name, the stored name, or the host's name in lower
+// case.
 std::string node_name(const Options& options);
+// Call it once a cluster has accepted the name. Until then, a conflict can be resolved by renaming the host.
+void store_node_name(const Options& options);
 // --node-ip, or the address of the route to the outside. Without such a route: the address of the last time, so that a
 // node starts its pods when its network does not come up; or that of the first interface. ServiceUnavailable where
 // there is none. One for each family of `pods` that the machine has, with a comma.

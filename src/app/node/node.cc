@@ -48,8 +48,9 @@ http::ServerTls kubelet_api_tls(const NodeIdentity& identity) {
 }  // namespace
 
 Result<std::unique_ptr<NodeProcess>> NodeProcess::start(const Options& options, const Layout& layout, NodeConfig config,
-                                                        client::Client& uplink, const Clock& clock) {
-  std::unique_ptr<NodeProcess> node(new NodeProcess(options, layout, std::move(config), uplink, clock));
+                                                        client::Client& uplink, os::HostWatch& host,
+                                                        const Clock& clock) {
+  std::unique_ptr<NodeProcess> node(new NodeProcess(options, layout, std::move(config), uplink, host, clock));
   Status status = node->prepare_host();
   if (status) status = node->create_components();
   if (status) status = node->start_components();
@@ -64,8 +65,8 @@ Result<std::unique_ptr<NodeProcess>> NodeProcess::start(const Options& options, 
 }
 
 NodeProcess::NodeProcess(const Options& options, const Layout& layout, NodeConfig config, client::Client& uplink,
-                         const Clock& clock)
-    : options_(options), layout_(layout), config_(std::move(config)), uplink_(uplink), clock_(clock) {
+                         os::HostWatch& host, const Clock& clock)
+    : options_(options), layout_(layout), config_(std::move(config)), uplink_(uplink), host_(host), clock_(clock) {
   assert(config_.uplink_state && config_.servers);
 }
 
@@ -79,6 +80,11 @@ Status NodeProcess::prepare_host() const {
   if (config_.far_from_server && !os::exists(layout_.agent_dir() + "/mirror.db"))
     TRY(check_host_is_outside(options_.text("cni-conf-dir").empty() ? cluster.cluster_cidrs : std::vector<IpRange>(),
                               cluster.service_cidrs, resolv_conf(options_)));
+  // A host on which a node has run may have rules for the earlier names of the pods' interfaces. It may also roll back
+  // to a release that knows only those names, and the earlier paths of tmpfs mounts.
+  if (!os::exists(layout_.agent_dir() + "/mirror.db") && !os::exists(layout_.network_dir() + "/addresses") &&
+      !os::exists(layout_.network_dir() + "/addresses6"))
+    TRY(os::write_file_atomic(layout_.conventional_names_marker(), "", 0600));
   network::load_modules();
   return {};
 }
@@ -103,6 +109,11 @@ Status NodeProcess::create_components() {
   create_kubelet_api();
   local_api_ = std::make_unique<LocalApi>(layout_.api_socket(), config_.name, *agent_, *kubelet_, local_changes_.get(),
                                           clock_, config_.uplink_state);
+  pod_resources_ = std::make_unique<agent::PodResources>(host_, agent_->plugins(), agent_->devices(),
+                                                         [this] { return agent_->pod_manager().list(); });
+  disk_health_ = std::make_unique<agent::DiskHealth>(
+      *core_, std::vector{layout_.data_dir + "/containers", layout_.data_dir + "/images"});
+  if (config_.on_duplicate) machine_claim_ = std::make_unique<agent::MachineClaim>(*core_, config_.on_duplicate);
   host_checks_ = std::make_unique<HostCheckThread>(options_, core_->status());
   return {};
 }
@@ -122,7 +133,10 @@ Status NodeProcess::start_components() {
   list.add_stop("DNS updates", [this] { network_->services().stop_dns_updates(); });
   list.add_stop("network policies", [this] { network_->policies().stop(); });
 
+  list.add_stop("PodResources API", [this] { pod_resources_->stop(); });
   agent_->add_to(list);
+  list.add("host changes", std::bind_front(&NodeProcess::watch_host, this), [this] { host_subscriptions_.clear(); });
+  if (machine_claim_) list.add("machine claim", *machine_claim_);
 
   // These need the loaded mirror.
   if (local_changes_) list.add("local changes", *local_changes_);
@@ -134,6 +148,7 @@ Status NodeProcess::start_components() {
   // Requests end before the components that serve them. This also thaws the pods that a volume copy has frozen.
   list.add_stop("kubelet API requests", [this] { kubelet_->stop(); });
   list.add("local API", std::bind_front(&NodeProcess::start_local_api, this), [this] { local_api_->stop(); });
+  list.add("CRI socket", std::bind_front(&NodeProcess::start_cri, this), [this] { cri_->stop(); });
   list.add("image directory", *image_folder_);
   list.add("upgrades", std::bind_front(&NodeProcess::start_upgrades, this), [this] { upgrades_->stop(); });
 
@@ -163,6 +178,7 @@ Status NodeProcess::create_runtime(const UplinkAllowance& allowance) {
   settings.run_dir = layout_.run_dir;
   settings.instance = layout_.runtime_instance();
   settings.handlers = TRY(runtime_handlers(options_));
+  settings.default_handler = options_.text("default-runtime");
   settings.private_paths = private_paths(options_);
   settings.registries_file = options_.text("private-registry");
   settings.registries = registry_options(options_);
@@ -232,6 +248,8 @@ void NodeProcess::create_local_changes() {
 
 void NodeProcess::create_kubelet_api() {
   agent::KubeletRoutes routes;
+  cri_ = std::make_unique<cri::Service>(*runtime_, *agent_, core_->options(), layout_.data_dir + "/images", clock_);
+  cri_->add_routes(routes);
   network_->add_routes(routes);
   neighbours::add_routes(routes, *peers_);
   estate::add_routes(routes, *node_backup_);
@@ -243,6 +261,19 @@ void NodeProcess::create_kubelet_api() {
                                        .checkpoint_dir = layout_.agent_dir() + "/checkpoints",
                                        .log_dir = core_->options().log_dir};
   kubelet_ = std::make_unique<agent::KubeletServer>(std::move(settings), std::move(routes), *agent_, *runtime_, clock_);
+}
+
+void NodeProcess::watch_host() {
+  agent::PodManager& pods = agent_->pod_manager();
+  host_subscriptions_ = {
+      host_.on_devices([&pods] { pods.host_devices_changed(); }),
+      host_.on_files({core_->options().resolv_conf, "/etc/hosts"}, [&pods] { pods.host_resolver_changed(); }),
+      host_.on_mounts([&disks = *disk_health_] { disks.check(); })};
+}
+
+void NodeProcess::start_cri() {
+  if (const Status started = cri_->start(host_, layout_.cri_socket(), *kubelet_); !started)
+    LOG_WARN("node", "cannot create the CRI socket, so crictl will not work: " << started.error().message);
 }
 
 void NodeProcess::start_lan_discovery() { lan_ = std::make_unique<lan::Responder>(lan_offer(config_.identity)); }

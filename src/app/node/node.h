@@ -16,10 +16,15 @@
 #include "kube/lan_discovery/lan.h"
 #include "kube/layout/layout.h"
 #include "lib/base/clock.h"
+#include "lib/os/host_watch.h"
 #include "node/agent/agent.h"
+#include "node/agent/disk_health.h"
+#include "node/agent/machine_claim.h"
 #include "node/agent/node_core.h"
 #include "node/common/component_list.h"
 #include "node/common/node_metrics.h"
+#include "node/cri/service.h"
+#include "node/devices/pod_resources.h"
 #include "node/images/image_folder.h"
 #include "node/images/signature_gate.h"
 #include "node/images/supply.h"
@@ -37,10 +42,10 @@ namespace skerry::app {
 
 class NodeProcess {
  public:
-  // `options`, `uplink` and `clock` must outlive the node. Destroying the node stops it and leaves its pods running.
-  // Close the uplink first, because components wait for their requests in flight.
+  // `options`, `uplink`, `host` and `clock` must outlive the node. Destroying the node stops it and leaves its pods
+  // running. Close the uplink first, because components wait for their requests in flight.
   static Result<std::unique_ptr<NodeProcess>> start(const Options& options, const Layout& layout, NodeConfig config,
-                                                    client::Client& uplink, const Clock& clock);
+                                                    client::Client& uplink, os::HostWatch& host, const Clock& clock);
   // Stops the pods, because the host is shutting down.
   void shut_down();
 
@@ -60,7 +65,7 @@ class NodeProcess {
 
  private:
   NodeProcess(const Options& options, const Layout& layout, NodeConfig config, client::Client& uplink,
-              const Clock& clock);
+              os::HostWatch& host, const Clock& clock);
   Status prepare_host() const;
   Status create_components();
   Status start_components();
@@ -72,6 +77,8 @@ class NodeProcess {
   void create_node_backup();
   void create_local_changes();
   void create_kubelet_api();
+  void watch_host();
+  void start_cri();
   void start_lan_discovery();
   void start_local_api();
   void start_upgrades();
@@ -82,6 +89,7 @@ class NodeProcess {
   const Layout layout_;
   const NodeConfig config_;
   client::Client& uplink_;
+  os::HostWatch& host_;
   const Clock& clock_;
   std::atomic<size_t> families_{0};
 
@@ -98,7 +106,12 @@ class NodeProcess {
   std::unique_ptr<agent::ImageFolder> image_folder_;
   std::unique_ptr<estate::Steward> node_backup_;
   std::unique_ptr<onsite::Site> local_changes_;  // Null on a server, unless its node uses local changes.
+  std::unique_ptr<cri::Service> cri_;
   std::unique_ptr<agent::KubeletServer> kubelet_;
+  std::unique_ptr<agent::PodResources> pod_resources_;
+  std::unique_ptr<agent::DiskHealth> disk_health_;
+  std::unique_ptr<agent::MachineClaim> machine_claim_;  // Null on a single server.
+  std::vector<os::HostWatch::Subscription> host_subscriptions_;
   std::unique_ptr<LocalApi> local_api_;
   std::unique_ptr<HostCheckThread> host_checks_;
   std::unique_ptr<lan::Responder> lan_;  // Null if LAN discovery is off.

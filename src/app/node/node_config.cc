@@ -41,6 +41,11 @@ Result<agent::AgentOptions> node_agent_options(const Options& options, const Lay
   const std::string manifests = options.text("pod-manifest-path");
   o.static_pod_dir = manifests.empty() ? o.data_dir + "/pod-manifests" : absolute_folder(manifests);
   if (manifests.empty()) (void)os::make_dirs(o.static_pod_dir, 0700);
+  o.instance = layout.instance;
+  o.has_conventional_names = os::exists(layout.conventional_names_marker());
+  o.cluster_ranges = config.identity.cluster.cluster_cidrs;
+  for (const IpRange& range : config.identity.cluster.service_cidrs) o.cluster_ranges.push_back(range);
+  if (const auto given = options.list("cni-bin-dir"); !given.empty()) o.cni_bin_dirs = given;
   o.cdi_dirs = options.list("cdi-dir");
   if (o.cdi_dirs.empty()) o.cdi_dirs = {"/etc/cdi", "/var/run/cdi"};
   o.cluster_dns = texts_of(config.identity.cluster.cluster_dns);
@@ -84,7 +89,6 @@ agent::NetworkSettings node_network_settings(const Options& options, const Layou
           .path_mtu = static_cast<int>(options.number("path-mtu")),
           .adds_firewall_rules = !options.flag("disable-firewall-rules"),
           .cni_conf_dir = options.text("cni-conf-dir"),
-          .cni_bin_dirs = options.list("cni-bin-dir"),
           .proxy_mode = options.text("service-proxy"),
           .policy_engine = options.text("policy-engine"),
           .fitness = config.fitness};

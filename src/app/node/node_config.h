@@ -36,6 +36,7 @@ struct NodeConfig {
   std::function<std::string()> server_in_use = nullptr;  // Returns the server's URL.
   std::function<Result<milliseconds>()> beat = nullptr;  // See RemoteClient::beat().
   std::function<uint64_t()> wire_bytes = nullptr;        // See RemoteClient::wire_bytes().
+  std::function<void()> on_duplicate = nullptr;          // If it is set, the node has a MachineClaim.
 };
 
 // Also creates the default directory for static pods.

@@ -20,6 +20,7 @@
 #include "delivery/gitops/own/manifests.h"
 #include "delivery/rollouts/delivery.h"
 #include "kube/api/ingress.h"
+#include "kube/api/network_attachments.h"
 #include "kube/api/network_policy.h"
 #include "kube/api/signature_policies.h"
 #include "net/gateway/warden.h"
@@ -166,6 +167,14 @@ std::vector<AddOnRow> add_on_table(const Options& options, const Layout& layout,
                   .make = controllers::make_runtime_class_installer,
                   .wakes = controllers::enables_runtime_class,
                   .waking_kinds = 1});
+
+  rows.push_back({.name = "runtimes",
+                  .prepare = [](auto& client, auto&) { return controllers::install_common_runtime_classes(client); }});
+
+  // Secondary networks of pods. With CNI plugins for the pod network, they are left to Multus.
+  rows.push_back({.name = "network-attachments", .any_definition = true});
+  if (!options.has("flannel-backend") || options.text("flannel-backend") != "none")
+    rows.back().kinds = {api::network_attachments::gvr()};
 
   // Changes made on site.
   rows.push_back({.name = "on-site",

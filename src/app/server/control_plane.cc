@@ -43,6 +43,7 @@
 #include "lib/base/ip_families.h"
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
+#include "lib/base/time_zone.h"
 #include "lib/os/memory_limit.h"
 #include "net/podnet/tunnels.h"
 #include "store/store/epochs.h"
@@ -322,6 +323,8 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   manager.api_addresses = api_addresses(advertise, p->cluster_);
   manager.api_port = p->port_;
   manager.cluster_cidrs = texts_of(p->cluster_.cluster_cidrs);
+  manager.cron_time_zone = options.text("cron-time-zone");
+  manager.server_time_zone = host_time_zone;
   manager.network_backend = options.text("flannel-backend");
   manager.node_cidr_bits = TRY(networks(options)).node_bits;
   manager.nodes.grace = options.duration("node-monitor-grace-period");

@@ -11,6 +11,7 @@
 #include "app/config/module_settings.h"
 #include "app/config/settings.h"
 #include "app/node/data_check.h"
+#include "app/node/duplicate.h"
 #include "app/node/follow_address.h"
 #include "app/node/lifecycle.h"
 #include "app/node/memory.h"
@@ -135,6 +136,7 @@ class ServerProcess {
   // Changed by agree() and what it calls alone: by one thread, the one that starts, then upkeep_'s. Destroyed the other
   // way round, as the node's client leads into the control plane.
   Trouble trouble_;
+  os::HostWatch host_;
   identity::TimeFloor floor_{layout_.server_dir() + "/last-known-time",
                              parse_rfc3339(embedded::kCommitDate).value_or(WallTime())};
   std::string ip_;                                     // what all below have been told
@@ -181,7 +183,7 @@ Status ServerProcess::start() {
   upkeep_ = std::make_unique<os::Upkeep>(
       clock_, [this] { return agree(); },
       [this] { return !control_plane_ || control_plane_->wants_upkeep() || uplink_.refused(); });
-  follow_ = std::make_unique<FollowAddress>(options_, layout_, pods, ip, [this](const std::string& now) {
+  follow_ = std::make_unique<FollowAddress>(host_, options_, layout_, pods, ip, [this](const std::string& now) {
     *address_.lock() = now;
     upkeep_->look_now();
   });
@@ -204,6 +206,7 @@ Status ServerProcess::begin_to_serve() {
   if (with_node_) take_identity(TRY(started->node_identity(name_, identity_, clock_)));
   TRY(api_address_.announce(started->known_servers()));
   note_advertised_address(options_, layout_);
+  store_node_name(options_);
   control_plane_ = std::move(started);
   if (with_node_) uplink_.serves(control_plane_->node_client(name_));
   serving_ = control_plane_.get();
@@ -228,11 +231,17 @@ Status ServerProcess::start_node() {
   config.uplink_state = [this, several = store_kind(cluster_options(options_), layout_) != StoreKind::kSqlite] {
     return uplink_.reachable() ? Uplink{true, std::chrono::nanoseconds(0)} : Uplink{false, std::nullopt, several};
   };
+  // The clone of a single server is a cluster of its own.
+  if (store_kind(cluster_options(options_), layout_) != StoreKind::kSqlite)
+    config.on_duplicate = [this] {
+      uplink_.close();
+      stop_as_duplicate(layout_, name_);
+    };
   config.servers = [this](const std::vector<std::string>& urls) {
     uplink_.set_servers(urls);
     save_server_urls(layout_, urls);
   };
-  node_ = TRY(NodeProcess::start(options_, layout_, std::move(config), uplink_, clock_));
+  node_ = TRY(NodeProcess::start(options_, layout_, std::move(config), uplink_, host_, clock_));
   shown_ = identity_.serving.cert_pem;
   return {};
 }
@@ -302,10 +311,11 @@ Result<Ending> serve_server(const Options& options) {
   TRY(replace_failed_server(options, layout, clock, random));
   learns_of_replacement(options, layout);  // before any pod starts
   TRY(retire_if_replaced(layout));
+  TRY(retire_if_duplicate(layout, node_name(options)));
   ServerProcess server(options, layout, clock, random);
   TRY(server.start());
   const Ending ending = serve_until_stopped(layout, [&] { return server.ready(); });
-  if (machine_goes_down()) {
+  if (is_duplicate(layout, node_name(options)) || machine_goes_down()) {
     const ShutdownHold for_grace_periods;
     server.shut_down();
   }
@@ -321,6 +331,7 @@ Result<Ending> serve_or_retire_server(const Options& options) {
   const Layout layout = layout_of(options);
   if (!ending) learns_of_replacement(options, layout);  // It was removed from the members.
   TRY(retire_if_replaced(layout));
+  TRY(retire_if_duplicate(layout, node_name(options)));
   return ending;
 }
 

@@ -5,10 +5,11 @@
 namespace skerry::apiserver {
 
 std::string crd_requested_by_helm(const api::Request& request) {
-  if (!request.user_agent.starts_with("Helm/") || request.gvr != api::kCustomResourceDefinitions ||
-      !request.subresource.empty())
+  if (!request.subresource.empty() ||
+      (request.gvr != api::kCustomResourceDefinitions && request.gvr != api::kRuntimeClasses))
     return "";
   const bool creates = request.verb == api::Verb::kCreate;
+  if (!request.user_agent.starts_with("Helm/") && !(creates && request.gvr == api::kRuntimeClasses)) return "";
   if (!creates && request.patch_type != api::PatchType::kApply && request.verb != api::Verb::kGet) return "";
   std::string name = creates ? json::str(request.body, {"metadata", "name"}) : request.name;
   return name.ends_with(".skerry.io") || name.ends_with(".k8s.io") ? "" : name;
@@ -17,8 +18,12 @@ std::string crd_requested_by_helm(const api::Request& request) {
 Status yield_to_helm(const api::Object& existing, api::Request& request) {
   const api::Meta& meta = existing.meta();
   const std::string* mark = api::find_label(meta.labels, "skerry.io/built-in");  // see app/server/definitions.h
-  if (mark == nullptr || !mark->ends_with("." + std::to_string(meta.generation)) ||
-      api::find_label(meta.labels, "app.kubernetes.io/managed-by") != nullptr)
+  const auto is_changed = [&](const std::string& as_installed) {
+    if (request.gvr != api::kRuntimeClasses) return !as_installed.ends_with("." + std::to_string(meta.generation));
+    const Json runtime_class = existing.json();
+    return runtime_class.contains("scheduling") || runtime_class.contains("overhead");
+  };
+  if (mark == nullptr || is_changed(*mark) || api::find_label(meta.labels, "app.kubernetes.io/managed-by") != nullptr)
     return {};
   if (request.verb == api::Verb::kGet)
     return Error(Reason::kNotFound, request.gvr.group_resource() + " " + in_quotes(meta.name) + " not found");

@@ -3,6 +3,8 @@
 // Helm refuses a chart if one of its objects exists without the annotations of the release, and the release's name is
 // not known before. So for Helm, a CRD that nobody has changed does not exist, and creating it replaces it. Its custom
 // resources stay. CRDs of Skerry's own and of Kubernetes' groups are left out: charts look those up to detect features.
+//
+// The same holds for the built-in RuntimeClasses, which any client may create again.
 #pragma once
 
 #include "kube/api/request.h"

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "kube/api/apparmor.h"
+#include "kube/api/cron_zone.h"
 #include "kube/auth/default_roles.h"
 #include "kube/auth/pki.h"
 #include "lib/base/for_all.h"
@@ -50,7 +51,8 @@ std::optional<Json> take(const Json& wanted, const Json& existing) {
 Status ensure_namespaces(client::Client& client) {
   for (const std::string name : {"default", "kube-system", "kube-public", "kube-node-lease"}) {
     Json wanted = {{"apiVersion", "v1"}, {"kind", "Namespace"}, {"metadata", {{"name", name}}}};
-    if (name == "kube-system") wanted["metadata"]["annotations"][api::kAppArmorDefault] = "true";
+    if (name == "kube-system")
+      wanted["metadata"]["annotations"] = {{api::kAppArmorDefault, "true"}, {api::kCronTimeZone, api::kServerTimeZone}};
     TRY(ensure(client, api::kNamespaces, "", wanted, keep));
   }
   return {};

@@ -8,6 +8,7 @@
 #include "control/controllers/job_plan.h"
 #include "control/controllers/object_util.h"
 #include "control/controllers/runtime_classes.h"
+#include "kube/api/cron_zone.h"
 #include "kube/api/pod.h"
 #include "kube/client/server_away.h"
 #include "kube/health/jobs.h"
@@ -61,8 +62,12 @@ struct CronController::Run {
   }
 };
 
-CronController::CronController(Context& context)
-    : Part(context, "cronjob-controller", 2), events_(context.client, context.executor, "cronjob-controller") {
+CronController::CronController(Context& context, std::string zone_setting, std::function<std::string()> server_zone)
+    : Part(context, "cronjob-controller", 2),
+      events_(context.client, context.executor, "cronjob-controller"),
+      zone_setting_(std::move(zone_setting)),
+      server_zone_(std::move(server_zone)),
+      namespaces_(cache(api::kNamespaces)) {
   index_by_owner(cache(api::kJobs));
   retry_when_runtime_class_appears(context.caches, api::kCronJobs, queue_);
   cache(api::kCronJobs).add_handler([this](auto& before, auto& after) {
@@ -98,11 +103,20 @@ void CronController::take_noted_success(Run& run) {
     run.status["lastSuccessfulTime"] = last->second.time;
 }
 
+std::string CronController::default_zone() const {
+  std::string zone = zone_setting_;
+  if (const api::ObjectPtr system = namespaces_.get("kube-system"); zone.empty() && system)
+    zone = json::str(system->json(), {"metadata", "annotations", api::kCronTimeZone});
+  if (zone != api::kServerTimeZone) return zone;
+  return server_zone_ ? server_zone_() : "";
+}
+
 void CronController::watch_calendar() {
   const auto calendar = clock().now().time_since_epoch() - clock().mono().time_since_epoch();
   const auto by = calendar - calendar_;
   calendar_ = calendar;
-  if (by > -seconds(1) && by < seconds(1)) return;
+  const std::string zone_before = std::exchange(watched_zone_, default_zone());
+  if (by > -seconds(1) && by < seconds(1) && zone_before == watched_zone_) return;
   for (auto& cron_job : cache(api::kCronJobs).all()) queue_.enqueue(cron_job->key());
 }
 
@@ -140,7 +154,9 @@ Result<Outcome> CronController::reconcile(const Key& key) {
 // Where there can be none, the CronJob is like any other.
 Status CronController::find_standby(Run& run) {
   const auto complain = [&](const std::string& why) { events_.record(run.about(), "Warning", "NoStandby", why); };
-  const Result<Json> asked = wanted_standby(run.cron_job, run.meta);
+  Json with_zone = run.cron_job;  // The node may be in another zone.
+  if (const std::string zone = default_zone(); !zone.empty()) with_zone["spec"].emplace("timeZone", zone);
+  const Result<Json> asked = wanted_standby(with_zone, run.meta);
   if (!asked) complain(asked.error().message);
   const Json wanted = asked.value_or(Json());
   const api::ObjectPtr pod = cache(api::kPods).get(api::make_key(run.meta.ns, standby_name(run.meta)));
@@ -208,8 +224,8 @@ Status CronController::forget_missing(Run& run) {
 
 Result<Outcome> CronController::start_job(Run& run) {
   const Json& spec = json::find(run.cron_job, "spec");
-  const std::string zone_name = json::str(spec, "timeZone"), text = json::str(spec, "schedule");
-  const auto zone = zone_name.empty() ? std::optional(TimeZone()) : TimeZone::find(zone_name);
+  const std::string zone_name = json::str(spec, "timeZone", default_zone()), text = json::str(spec, "schedule");
+  const auto zone = TimeZone::from_name_or_rule(zone_name);
   if (!zone) {
     events_.record(run.about(), "Warning", "UnknownTimeZone",
                    "invalid timeZone: " + in_quotes(zone_name) + ": unknown time zone " + zone_name);

@@ -12,7 +12,8 @@ namespace skerry::controllers {
 
 class CronController final : public Part {
  public:
-  explicit CronController(Context& context);
+  // See ManagerOptions.
+  CronController(Context& context, std::string zone_setting, std::function<std::string()> server_zone);
   Result<Outcome> reconcile(const Key& key) override;
 
  private:
@@ -25,6 +26,7 @@ class CronController final : public Part {
   void take_noted_success(Run& run);
   // The calendar is what counts here, and it may be set: then the times of all are other ones.
   void watch_calendar();
+  std::string default_zone() const;
   Status follow_jobs(Run& run);
   Status forget_missing(Run& run);
   Status find_standby(Run& run);
@@ -35,6 +37,10 @@ class CronController final : public Part {
   Status note_rejected_run(const Run& run);
 
   client::EventRecorder events_;
+  const std::string zone_setting_;
+  const std::function<std::string()> server_zone_;
+  client::Cache& namespaces_;
+  std::string watched_zone_;
   std::chrono::nanoseconds calendar_{};  // the calendar less the steady clock, when it was looked at last
   Mutex mutex_;                          // guards the rest
   std::map<Key, int64_t> written_;       // the revision of the last status: older ones say less than is known

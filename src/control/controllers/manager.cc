@@ -105,7 +105,7 @@ Result<std::unique_ptr<Manager>> Manager::create(ManagerOptions options, client:
   add("pv-protection", std::make_unique<VolumeProtection>(c));
   add("vac-protection", std::make_unique<AttributesProtection>(c));
   add("job", std::make_unique<JobController>(c));
-  add("cronjob", std::make_unique<CronController>(c));
+  add("cronjob", std::make_unique<CronController>(c, options.cron_time_zone, options.server_time_zone));
   add("disruption", std::make_unique<DisruptionController>(c));
   if (options.metrics.ask_nodes) {
     add("horizontal-pod-autoscaler",

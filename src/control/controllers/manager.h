@@ -37,6 +37,8 @@ struct ManagerOptions {
   std::vector<int> node_cidr_bits = {24};
   std::string network_backend = "vxlan";
   size_t most_terminated_pods = 12500;
+  std::string cron_time_zone;                     // See kube/api/cron_zone.h.
+  std::function<std::string()> server_time_zone;  // If it is null, the server is in UTC.
   NodeMonitorOptions nodes;
   std::string version;  // of this Skerry; empty: those of nodes are not looked at
   // Asked when a namespace goes; null: no other server keeps anything.

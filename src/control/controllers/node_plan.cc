@@ -6,6 +6,7 @@
 #include "control/controllers/object_util.h"
 #include "kube/api/autonomy.h"
 #include "kube/api/node_affinity.h"
+#include "kube/api/node_faults.h"
 #include "kube/api/pod.h"
 #include "kube/api/toleration.h"
 
@@ -27,6 +28,7 @@ constexpr ConditionTaint kNoSchedule[] = {
     {"DiskPressure", "True", "node.kubernetes.io/disk-pressure"},
     {"PIDPressure", "True", "node.kubernetes.io/pid-pressure"},
     {"NetworkUnavailable", "True", "node.kubernetes.io/network-unavailable"},
+    {api::node_faults::kDiskCondition, "True", api::node_faults::kDiskTaint},
 };
 constexpr const char* kUnschedulable = "node.kubernetes.io/unschedulable";
 

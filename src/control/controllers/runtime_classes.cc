@@ -91,6 +91,18 @@ Json runtime_class_object(const classes::Class& runtime_class) {
   return object;
 }
 
+Status install_common_runtime_classes(client::Client& client) {
+  for (const char* name : {"crun", "nvidia", "nvidia-experimental"}) {
+    if (client.get(api::kRuntimeClasses, "", name)) continue;
+    Json object = {{"apiVersion", api::kRuntimeClasses.api_version()}, {"kind", "RuntimeClass"}, {"handler", name}};
+    object["metadata"]["name"] = name;
+    object["metadata"]["labels"]["skerry.io/built-in"] = "true";
+    const auto created = client.create(api::kRuntimeClasses, "", std::move(object));
+    if (!created && !created.error().is(Reason::kAlreadyExists)) return created.error();
+  }
+  return {};
+}
+
 bool enables_runtime_class(const api::Object& node) {
   return std::ranges::any_of(classes::kAll, [&](const classes::Class& one) { return has_class_label(&node, one); });
 }

@@ -22,4 +22,7 @@ Result<std::unique_ptr<client::AddOn>> make_runtime_class_installer(client::AddO
 // so long that the next retry is many minutes away. Call it before the caches start.
 void retry_when_runtime_class_appears(client::CacheSet& caches, const api::Gvr& workloads, client::Controller& queue);
 
+// Creates those that manifests for k3s expect, unless classes of these names exist.
+Status install_common_runtime_classes(client::Client& client);
+
 }  // namespace skerry::controllers

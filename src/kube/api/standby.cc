@@ -15,7 +15,7 @@ Json standby_rules(const Json& pod) {
 StandbyTimes standby_times(const Json& standby, WallTime last, WallTime now) {
   const Json rules = standby_rules(standby);
   const std::string zone_name = json::str(rules, "timeZone");
-  const auto zone = zone_name.empty() ? std::optional(TimeZone()) : TimeZone::find(zone_name);
+  const auto zone = TimeZone::from_name_or_rule(zone_name);
   const auto schedule = CronSchedule::parse(json::str(rules, "schedule"));
   const auto since = parse_rfc3339(json::str(standby, {"metadata", "annotations", kStandbySince}));
   if (!zone || !schedule || !since) return {};

@@ -211,6 +211,8 @@ Decision NodeAuthorizer::authorize(const Attributes& a) const {
       return no("node '" + node + "' cannot " + a.verb + " nodes but its own");
     }
   }
+  if (a.group == "k8s.cni.cncf.io" && r == "network-attachment-definitions" && is_read(a.verb) && !a.name.empty())
+    return kYes;
   if (a.group == "storage.k8s.io" && r == "volumeattachments") {
     if (a.verb != "get" || !a.subresource.empty()) return no("can only get individual resources of this type");
     std::shared_lock lock(mutex_);

@@ -5,6 +5,7 @@
 
 #include "kube/api/estate.h"
 #include "kube/api/node_backup_faults.h"
+#include "kube/api/node_faults.h"
 #include "kube/api/node_storage.h"
 #include "kube/api/object.h"
 #include "kube/api/pod.h"
@@ -94,6 +95,14 @@ Causes node_causes(const Json& node) {
     if (api::condition_is_true(node, type)) add(Severity::kWarning, reason::kNodePressure, "reports " + type, type);
   for (const std::string type : {"ServerEstranged", "UplinkBudgetUsedUp"})
     if (api::condition_is_true(node, type)) add(Severity::kWarning, type, "reports " + type, type);
+  if (const char* type = api::node_faults::kDiskCondition; api::condition_is_true(node, type))
+    add(Severity::kCritical, type, "has a failing or read-only disk", type);
+  if (json::find(node, {"metadata", "annotations"}).contains(api::node_faults::kDuplicateMachine))
+    causes.push_back(cause_about(node, "Node", Severity::kWarning, api::node_faults::kDuplicateReason,
+                                 "was also started on a second machine, which has stopped its pods",
+                                 "if the right one runs, confirm it with `kubectl annotate node " +
+                                     json::str(node, {"metadata", "name"}) + " " + api::node_faults::kDuplicateMachine +
+                                     "-`"));
   add_node_backup_causes(node, causes);
   if (const std::string path = json::str(node, {"metadata", "annotations", api::node_storage::kOrphanedCopy});
       !path.empty() && api::node_storage::reports_copies(node))

@@ -59,6 +59,18 @@ WallTime last_schedule_time(const Json& cron_job, WallTime now) {
   return parse_rfc3339(json::str(cron_job, {"status", "lastScheduleTime"}, created)).value_or(now);
 }
 
+// The default zone is the server's, and is not known here. A night with a change of the clocks has an hour more.
+bool is_late_in_every_zone(const api::CronSchedule& schedule, WallTime after, WallTime now) {
+  using std::chrono::hours, std::chrono::minutes;
+  for (minutes offset = -hours(12); offset <= hours(14); offset += minutes(15)) {
+    const auto local = schedule.next(after + offset, TimeZone());
+    if (!local) return false;
+    const WallTime due = *local - offset;
+    if (now < due + kPodGrace + hours(due - after > hours(1) ? 1 : 0)) return false;
+  }
+  return true;
+}
+
 bool has_late_run(const Json& cron_job, WallTime now) {
   const Json& spec = json::find(cron_job, "spec");
   const auto schedule = api::CronSchedule::parse(json::str(spec, "schedule"));
@@ -69,6 +81,7 @@ bool has_late_run(const Json& cron_job, WallTime now) {
   // Runs past their deadline are skipped on purpose. With an unknown time zone or a deadline of 0, none ever starts.
   if (const int64_t deadline = json::integer(spec, "startingDeadlineSeconds"); deadline > 0 && zone)
     after = std::max(after, now - seconds(std::min<int64_t>(deadline, INT32_MAX)));
+  if (zone_name.empty()) return is_late_in_every_zone(*schedule, after, now);
   const auto due = schedule->next(after, zone.value_or(TimeZone()));
   return due && now >= *due + kPodGrace;
 }

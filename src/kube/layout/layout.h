@@ -27,6 +27,8 @@ struct Layout {
   std::string ready_file() const { return run_dir + "/ready"; }      // the process' number, while it is ready
   std::string trouble_file() const { return run_dir + "/trouble"; }  // why the server does not serve, while it does not
   std::string api_socket() const { return run_dir + "/api.sock"; }   // see local_api.h
+  std::string cri_socket() const { return run_dir + "/cri.sock"; }
+  std::string conventional_names_marker() const { return agent_dir() + "/conventional-names"; }
   std::string upgrade_dir() const { return data_dir + "/upgrade"; }
   std::string public_socket() const { return run_dir + ".sock"; }  // the same, for those who are not root
   std::string lock_file() const { return data_dir + "/lock"; }

@@ -1,6 +1,7 @@
 #include "lib/base/time_zone.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <fstream>
 #include <iterator>
 
@@ -76,6 +77,26 @@ std::optional<TimeZone> TimeZone::find(const std::string& name) {
   const std::string bytes{std::istreambuf_iterator<char>(file), {}};
   auto zone = from_file(bytes);
   return zone ? zone : from_rule(rule_of(name));
+}
+
+std::optional<TimeZone> TimeZone::from_name_or_rule(const std::string& text) {
+  if (text.empty()) return TimeZone();
+  return is_time_zone(text) ? find(text) : from_rule(text);
+}
+
+std::string host_time_zone() {
+  const char* variable = std::getenv("TZ");
+  std::string given = variable == nullptr ? "/etc/localtime" : variable;
+  if (given.starts_with(':')) given.erase(0, 1);
+  if (!given.starts_with('/')) return TimeZone::from_name_or_rule(given) ? given : "";
+  std::ifstream file(given, std::ios::binary);
+  std::string rule;
+  for (std::string line; std::getline(file, line);) rule = line;
+  if (rule == "UTC0" || !TimeZone::from_rule(rule)) return "";
+  std::error_code ignored;
+  const std::string target = std::filesystem::canonical(given, ignored);
+  const std::string name = target.starts_with(kFiles) ? target.substr(std::string_view(kFiles).size()) : "";
+  return rule_of(name) == rule ? name : rule;  // In a container, another zone may be mounted over that file.
 }
 
 std::optional<TimeZone> TimeZone::from_rule(std::string_view text) {

@@ -21,6 +21,8 @@ class TimeZone {
   TimeZone() = default;  // UTC
   // "Europe/Berlin"; nothing if there is no such zone.
   static std::optional<TimeZone> find(const std::string& name);
+  // UTC for "", or else either a name or a rule.
+  static std::optional<TimeZone> from_name_or_rule(const std::string& text);
   // A rule as POSIX writes it for TZ, "CET-1CEST,M3.5.0,M10.5.0/3"; nothing if it cannot be read.
   static std::optional<TimeZone> from_rule(std::string_view rule);
   // The contents of a file of /usr/share/zoneinfo (RFC 9636, version 2 or later).
@@ -45,6 +47,9 @@ class TimeZone {
   std::vector<std::pair<int64_t, int32_t>> past_;  // since when which offset; after the last one: rule_
   Rule rule_;
 };
+
+// The zone of $TZ or /etc/localtime, for from_name_or_rule(). It is a name if the host has one for it.
+std::string host_time_zone();
 
 // The names that are built in.
 bool is_time_zone(std::string_view name);

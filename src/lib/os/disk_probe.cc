@@ -41,7 +41,7 @@ Status DiskProbe::run(MonoTime now, bool is_requested) {
   if (lacks_space && !allocated_) return allocated_;
   if (now >= next_write_) {
     TRY(write_block(fd.get(), now));
-    next_write_ = now + kWriteInterval;
+    next_write_ = now + write_interval_;
     next_read_ = now + kReadInterval;
   } else if (now >= next_read_) {
     TRY(read_block(fd.get()));

@@ -19,7 +19,8 @@ class DiskProbe {
   static constexpr seconds kReadInterval{300}, kWriteInterval{900}, kExtraWriteInterval{60};
 
   // The store's own file cannot be used, because closing a descriptor of it would release SQLite's locks.
-  explicit DiskProbe(std::string file) : file_(std::move(file)) {}
+  explicit DiskProbe(std::string file, seconds write_interval = kWriteInterval)
+      : file_(std::move(file)), write_interval_(write_interval) {}
 
   // Blocks while the disk hangs. A request, or a nearly full disk, causes an extra write. An access that has failed is
   // repeated in each run until it succeeds.
@@ -31,6 +32,7 @@ class DiskProbe {
   Status allocate_space(int fd) const;
 
   const std::string file_;
+  const seconds write_interval_;
   std::optional<MonoTime> next_read_, next_write_, next_extra_write_;  // Without a value, it is due.
   Status allocated_;                                                   // The result of the last allocate_space().
 };

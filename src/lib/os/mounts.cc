@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <sys/mount.h>
 
+#include <algorithm>
 #include <cerrno>
 
 #include "lib/base/strings.h"
@@ -87,8 +88,10 @@ Status mount_at(const std::string& source, const std::string& target, const std:
   return {};
 }
 
-Status bind_mount(const std::string& source, const std::string& target, bool recursive) {
-  return mount_at(source, target, "", MS_BIND | (recursive ? MS_REC : 0), "");
+Status bind_mount(const std::string& source, const std::string& target, bool recursive, BindPropagation propagation) {
+  const unsigned long extent = recursive ? MS_REC : 0;
+  TRY(mount_at(source, target, "", MS_BIND | extent, ""));
+  return propagation == BindPropagation::kBothWays ? Status() : mount_at("", target, "", MS_SLAVE | extent, "");
 }
 
 Status mount_overlay(const std::vector<std::string>& lower, const std::string& upper, const std::string& work,
@@ -121,12 +124,21 @@ Status unmount(const std::string& target) {
 Status unmount_below(const std::string& prefix) {
   std::vector<MountEntry> mounts = TRY(list_mounts());
   const std::string real = as_in_mount_table(prefix);
-  Status result;
-  for (auto it = mounts.rbegin(); it != mounts.rend(); ++it) {
-    const std::string& point = it->mount_point;
-    if (point != real && !starts_with(point, real + "/")) continue;
-    if (Status status = unmount(point); !status) result = status;
+  std::erase_if(mounts,
+                [&](const MountEntry& m) { return m.mount_point != real && !m.mount_point.starts_with(real + "/"); });
+  // An unmount propagates to the peers of the parent mount, and the source of a bind mount is such a peer.
+  for (const MountEntry& parent : mounts) {
+    const auto is_child = [below = parent.mount_point + "/"](const MountEntry& m) {
+      return m.mount_point.starts_with(below);
+    };
+    if (parent.shared && std::ranges::any_of(mounts, is_child) &&
+        ::mount(nullptr, parent.mount_point.c_str(), nullptr, MS_SLAVE | MS_REC, nullptr) != 0 && errno != EINVAL &&
+        errno != ENOENT)
+      return errno_error("stop the propagation from " + parent.mount_point, errno);
   }
+  Status result;
+  for (auto it = mounts.rbegin(); it != mounts.rend(); ++it)
+    if (Status status = unmount(it->mount_point); !status) result = status;
   return result;
 }
 

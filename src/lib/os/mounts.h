@@ -25,13 +25,19 @@ bool is_mount_point(const std::string& path);
 
 Status mount_at(const std::string& source, const std::string& target, const std::string& type, unsigned long flags,
                 const std::string& options);
-Status bind_mount(const std::string& source, const std::string& target, bool recursive = false);
+
+enum class BindPropagation {
+  kFromSource,  // Nothing that is mounted or unmounted at the target affects the source.
+  kBothWays,    // For `mountPropagation: Bidirectional`. Only unmount_below() may remove such a mount.
+};
+Status bind_mount(const std::string& source, const std::string& target, bool recursive = false,
+                  BindPropagation propagation = BindPropagation::kFromSource);
 // `lower` topmost first. With upper empty the mount is read-only.
 Status mount_overlay(const std::vector<std::string>& lower, const std::string& upper, const std::string& work,
                      const std::string& target, const std::string& more_options = "");
 // Lazily; fine if nothing is mounted there.
 Status unmount(const std::string& target);
-// Everything mounted at or below `prefix`, innermost first.
+// Everything mounted at or below `prefix`, innermost first. What is mounted below the source of a bind mount stays.
 Status unmount_below(const std::string& prefix);
 
 }  // namespace skerry::os

@@ -26,10 +26,10 @@ Status set_loopback_up() {
   return {};
 }
 
-Status pin_network_namespace(const std::string& path) {
+Status pin_network_namespace(const std::string& path, const std::string& source) {
   Fd fd(open(path.c_str(), O_RDONLY | O_CREAT | O_CLOEXEC, 0444));
   if (!fd) return errno_error("create " + path, errno);
-  return bind_mount("/proc/thread-self/ns/net", path);
+  return bind_mount(source, path);
 }
 
 Status unpin_namespace(const std::string& path) {

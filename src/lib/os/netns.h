@@ -9,8 +9,8 @@ namespace skerry::os {
 
 // Sets "lo" of the calling thread's network namespace up.
 Status set_loopback_up();
-// Binds the calling thread's network namespace to `path` (created), so that it outlives its processes.
-Status pin_network_namespace(const std::string& path);
+// Binds a network namespace to `path` (created), so that it outlives its processes.
+Status pin_network_namespace(const std::string& path, const std::string& source = "/proc/thread-self/ns/net");
 // Undoes pin_network_namespace(). Fine if there is none.
 Status unpin_namespace(const std::string& path);
 

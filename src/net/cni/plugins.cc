@@ -49,7 +49,7 @@ Result<Json> run_plugin(const Call& call, const std::string& command, const Json
   options.env = {"CNI_COMMAND=" + command,
                  "CNI_CONTAINERID=" + call.container,
                  "CNI_NETNS=" + call.netns,
-                 "CNI_IFNAME=eth0",
+                 "CNI_IFNAME=" + call.interface,
                  "CNI_ARGS=" + call.args,
                  "CNI_PATH=" + join(call.bin_dirs, ":"),
                  std::string("PATH=") + (path ? path : "/usr/sbin:/usr/bin:/sbin:/bin")};

@@ -27,6 +27,7 @@ struct Call {
   std::string container, netns, args;  // netns may be empty for DEL
   Json list, offers;
   std::chrono::milliseconds timeout = std::chrono::seconds(60);  // of each plugin
+  std::string interface = "eth0";
 };
 // Both block. add() returns the last plugin's result; after an Error remove() has to follow.
 Result<Json> add(const Call& call);

@@ -142,8 +142,11 @@ Status Bridge::connect(const std::string& veth, const std::string& netns_path,
   if (auto hairpin = links_.set_hairpin(port->index); !hairpin) LOG_DEBUG("network", hairpin.error().message);
   TRY(links_.set_up(port->index));
   TRY(inside.set_up(eth0->index));
+  const std::vector<RouteEntry> routes = TRY(inside.routes());
   for (size_t i = 0; i < addresses.size(); ++i) {
     TRY(inside.add_address(eth0->index, addresses[i], ranges_[i].bits));
+    // The pod may have a default route of its own, such as into a VPN.
+    if (std::ranges::count(routes, IpRange(addresses[i].first_of(0), 0), &RouteEntry::to) > 0) continue;
     TRY(inside.replace_route(
         {{addresses[i].first_of(0), 0}, ranges_[i].first().plus(1), eth0->index, 0, RTPROT_STATIC}));
   }

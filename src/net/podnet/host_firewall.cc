@@ -74,7 +74,9 @@ Status HostFirewall::start_watches(const std::string& instance) {
   };
   // Docker creates its bridge when it starts, which is also when it changes the policy of iptables-legacy.
   const auto is_foreign_link = [](uint16_t type, std::string_view payload) {
-    return type == RTM_NEWLINK && !parse_link(payload).name.starts_with("sk");
+    if (type != RTM_NEWLINK) return false;
+    const std::string name = parse_link(payload).name;
+    return !name.starts_with("sk") && !name.starts_with("veth");
   };
   if (!table_watch_) table_watch_ = TRY(watch_table(admission_table(instance), table_damaged_));
   if (!firewalld_watch_) firewalld_watch_ = TRY(watch_table("firewalld", firewalld_changed_));

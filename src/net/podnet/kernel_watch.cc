@@ -29,6 +29,7 @@ namespace {
 
 constexpr int64_t kBurstMs = 100;  // what comes within so long after a change is told with it
 constexpr int64_t kNotDue = INT64_MAX;
+constexpr int kPeerRoutes = -1;  // In the place of a netlink protocol.
 
 int64_t steady_ms() {
   return std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::steady_clock::now().time_since_epoch())
@@ -38,7 +39,8 @@ int64_t steady_ms() {
 // The kernel keeps back what would only wake the thread: every ARP answer, and Skerry's own transactions. A large one
 // of those would also overrun the socket, which counts as a change, and so be written again for ever.
 Result<int> open_listening(int protocol) {
-  const int fd = ::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, protocol);
+  const int fd =
+      ::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, protocol == kPeerRoutes ? NETLINK_ROUTE : protocol);
   const bool tables = protocol == NETLINK_NETFILTER;
   constexpr uint32_t kPortsFirstByte =
       offsetof(nlmsghdr, nlmsg_pid) + (std::endian::native == std::endian::big ? 0 : 3);
@@ -54,6 +56,10 @@ Result<int> open_listening(int protocol) {
     address.nl_groups = RTMGRP_LINK | RTMGRP_NEIGH | RTMGRP_IPV4_IFADDR | RTMGRP_IPV4_ROUTE | RTMGRP_IPV6_IFADDR |
                         RTMGRP_IPV6_ROUTE | RTMGRP_IPV4_RULE | 1u << (RTNLGRP_IPV6_RULE - 1) |
                         1u << (RTNLGRP_IPV4_NETCONF - 1) | 1u << (RTNLGRP_IPV6_NETCONF - 1);
+  if (const int on = 1; protocol == kPeerRoutes) {
+    address.nl_groups = RTMGRP_IPV4_ROUTE | RTMGRP_IPV6_ROUTE;
+    (void)setsockopt(fd, SOL_NETLINK, NETLINK_LISTEN_ALL_NSID, &on, sizeof on);
+  }
   if (fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program) == 0 &&
       ::bind(fd, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0)
     return fd;
@@ -93,14 +99,14 @@ class KernelWatch::Thread {
     stop_ = true;
     wake();
     if (thread_.joinable()) thread_.join();
-    for (int fd : {wake_, links_, tables_})
+    for (int fd : {wake_, links_, tables_, peer_routes_})
       if (fd >= 0) ::close(fd);
   }
 
   Status add(const std::shared_ptr<Listener>& listener) {
     std::lock_guard lock(mutex_);
     if (wake_ < 0) return internal_error("cannot create an eventfd");
-    int& fd = listener->protocol == NETLINK_ROUTE ? links_ : tables_;
+    int& fd = listener->protocol == NETLINK_ROUTE ? links_ : listener->protocol == kPeerRoutes ? peer_routes_ : tables_;
     if (fd < 0) fd = TRY(open_listening(listener->protocol));
     listeners_.push_back(listener);
     if (!thread_.joinable()) thread_ = std::thread([this] { run(); });
@@ -165,14 +171,15 @@ class KernelWatch::Thread {
     pthread_setname_np(pthread_self(), "network");
     while (!stop_) {
       std::unique_lock lock(mutex_);
-      pollfd fds[] = {{wake_, POLLIN, 0}, {links_, POLLIN, 0}, {tables_, POLLIN, 0}};
+      pollfd fds[] = {{wake_, POLLIN, 0}, {links_, POLLIN, 0}, {tables_, POLLIN, 0}, {peer_routes_, POLLIN, 0}};
       int64_t due = kNotDue;
       for (auto& listener : listeners_) due = std::min(due, listener->due_ms);
       lock.unlock();
-      ::poll(fds, 3, due == kNotDue ? -1 : static_cast<int>(std::max<int64_t>(0, due - steady_ms())));
+      ::poll(fds, std::size(fds), due == kNotDue ? -1 : static_cast<int>(std::max<int64_t>(0, due - steady_ms())));
       if (eventfd_t count = 0; fds[0].revents != 0) eventfd_read(wake_, &count);
       if (fds[1].revents != 0) hear(fds[1].fd, NETLINK_ROUTE);
       if (fds[2].revents != 0) hear(fds[2].fd, NETLINK_NETFILTER);
+      if (fds[3].revents != 0) hear(fds[3].fd, kPeerRoutes);
       call_those_due();
     }
   }
@@ -180,7 +187,7 @@ class KernelWatch::Thread {
   const int wake_ = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
   std::atomic<bool> stop_ = false;
   std::mutex mutex_;  // guards all below
-  int links_ = -1, tables_ = -1;
+  int links_ = -1, tables_ = -1, peer_routes_ = -1;
   Listeners listeners_;
   std::thread thread_;
 };
@@ -218,6 +225,10 @@ Result<std::unique_ptr<KernelWatch>> KernelWatch::rules(std::function<void()> ch
 
 Result<std::unique_ptr<KernelWatch>> KernelWatch::links(Matters matters, std::function<void()> changed) {
   return start(NETLINK_ROUTE, std::move(matters), std::move(changed));
+}
+
+Result<std::unique_ptr<KernelWatch>> KernelWatch::peer_routes(Matters matters, std::function<void()> changed) {
+  return start(kPeerRoutes, std::move(matters), std::move(changed));
 }
 
 void KernelWatch::again_in(int ms) { thread_->call_in(*listener_, ms); }

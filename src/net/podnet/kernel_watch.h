@@ -28,6 +28,8 @@ class KernelWatch {
   // Links, addresses, routes, rules and forwarding of both families, and deleted neighbours, whoever changed them.
   // `changed` is also called at the start, for what happened before anybody listened.
   static Result<std::unique_ptr<KernelWatch>> links(Matters matters, std::function<void()> changed);
+  // Routes, also of the namespaces at the other ends of veths.
+  static Result<std::unique_ptr<KernelWatch>> peer_routes(Matters matters, std::function<void()> changed);
 
   // Has `changed` called after so long, if nothing calls it sooner: for one that failed. From any thread.
   void again_in(int ms);

@@ -101,6 +101,11 @@ LinkInfo parse_link(std::string_view payload) {
   return out;
 }
 
+std::optional<RouteEntry> parse_main_route(std::string_view payload) {
+  const ParsedRoute route = parse_route(payload);
+  return route.listed ? std::optional(route.entry) : std::nullopt;
+}
+
 Result<Links> Links::open(const std::string& netns_path) {
   return Links(TRY(Netlink::open(NETLINK_ROUTE, netns_path)));
 }
@@ -333,6 +338,21 @@ Status Links::remove_route(const RouteEntry& route) {
   auto done = nl_.call(m, "remove route");
   if (!done && nl_.last_errno() == ESRCH) return {};
   return done;
+}
+
+Status Links::set_local_route(const IpAddress& address, bool present) {
+  constexpr uint32_t kLoopbackIndex = 1, kAfterKernelRoute = 1;
+  Message m(present ? RTM_NEWROUTE : RTM_DELROUTE, present ? kCreate : 0);
+  rtmsg r = route_head({IpRange(address), {}});
+  r.rtm_table = RT_TABLE_LOCAL;
+  r.rtm_type = RTN_LOCAL;
+  r.rtm_scope = RT_SCOPE_HOST;
+  m.fixed(r);
+  ip(m, RTA_DST, address);
+  m.u32(RTA_OIF, kLoopbackIndex);
+  m.u32(RTA_PRIORITY, kAfterKernelRoute);
+  auto done = nl_.call(m, "local route to " + address.str());
+  return !done && nl_.last_errno() == (present ? EEXIST : ESRCH) ? Status() : done;
 }
 
 Result<std::vector<RouteEntry>> Links::routes() {

@@ -33,6 +33,9 @@ struct RouteEntry {
   friend auto operator<=>(const RouteEntry&, const RouteEntry&) = default;
 };
 
+// Of RTM_NEWROUTE. Nothing unless the route is in the main table.
+std::optional<RouteEntry> parse_main_route(std::string_view payload);
+
 // Of ARP or NDP; or of a VXLAN device: frames for `mac` go to the machine `ip`.
 struct Neighbour {
   int index = 0;
@@ -80,6 +83,8 @@ class Links {
   // Without a gateway: scope link. `onlink` where the gateway is not in a network of the link. Replaces.
   Status replace_route(const RouteEntry& route, bool onlink = false);
   Status remove_route(const RouteEntry& route);
+  // Delivers packets for the address to this machine although no interface has it, or stops that. Idempotent.
+  Status set_local_route(const IpAddress& address, bool present);
   Result<std::vector<RouteEntry>> routes();  // of the main table
   // Those that were put there for good: of ARP and NDP, or the `forwarding` entries of VXLAN devices.
   Result<std::vector<Neighbour>> neighbours(bool forwarding);

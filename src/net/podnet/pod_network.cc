@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <charconv>
 #include <cstdio>
 #include <mutex>
 #include <set>
@@ -26,9 +27,11 @@
 #include "net/podnet/forwarder.h"
 #include "net/podnet/host_firewall.h"
 #include "net/podnet/host_networks.h"
+#include "net/podnet/host_port_flows.h"
 #include "net/podnet/inspector.h"
 #include "net/podnet/kernel_watch.h"
 #include "net/podnet/names.h"
+#include "net/podnet/own_routes.h"
 #include "net/podnet/pod_rules.h"
 
 namespace skerry::network {
@@ -99,6 +102,7 @@ class BridgeNetwork final : public PodNetwork, public Forwarder, public Inspecto
   }
 
   ~BridgeNetwork() override {
+    if (route_watch_) route_watch_->stop();
     if (table_watch_) table_watch_->stop();
     if (link_watch_) link_watch_->stop();
   }
@@ -109,11 +113,17 @@ class BridgeNetwork final : public PodNetwork, public Forwarder, public Inspecto
     TRY(take_ranges(config_.pod_cidr));
     TRY(find_overlaps());
     TRY(bridge_.set_up(ways_.ranges.own, 0));
-    link_watch_ = TRY(KernelWatch::links(std::bind_front(may_be_damage, veth_prefix(config_.instance)), [this] {
-      std::lock_guard lock(mutex_);
-      if (knows_nodes_) (void)mend();
-      follow_route_to_pods();
-    }));
+    link_watch_ = TRY(KernelWatch::links(
+        std::bind_front(may_be_damage, veth_prefix(config_.instance, config_.has_conventional_veths)), [this] {
+          std::lock_guard lock(mutex_);
+          if (knows_nodes_) (void)mend();
+          follow_route_to_pods();
+        }));
+    const auto is_news = [this](uint16_t type, std::string_view payload) {
+      const auto route = type == RTM_NEWROUTE ? parse_main_route(payload) : std::nullopt;
+      return route && route->protocol != kOwnRoutes && is_own_route(*route, config_.cluster_cidrs);
+    };
+    route_watch_ = TRY(KernelWatch::peer_routes(is_news, [this] { withdraw_shortcuts(); }));
     table_watch_ = TRY(KernelWatch::table(pod_table(config_.instance), [this] {
       std::lock_guard lock(mutex_);
       if (!written_) return;
@@ -122,6 +132,11 @@ class BridgeNetwork final : public PodNetwork, public Forwarder, public Inspecto
       if (!write_table()) link_watch_->again_in(kFirstRetryMs);
     }));
     return {};
+  }
+
+  void describe(const std::string& pod_uid, PodFacts facts) override {
+    std::lock_guard l(mutex_);
+    if (facts.manages_network) managing_network_.insert(pod_uid);
   }
 
   void known_as(const std::string& pod_uid, const IpAddress& address) override {
@@ -136,16 +151,15 @@ class BridgeNetwork final : public PodNetwork, public Forwarder, public Inspecto
     const std::vector<IpAddress> reserved = reserved_addresses();
     for (AddressPool& pool : pools_) pod.addresses.push_back(TRY(pool.take(pod_uid, reserved)));
     TRY(follow_forwards());
-    const std::string veth = veth_name(config_.instance, pod_uid);
+    const std::string veth = veth_of(pod_uid);
     if (auto done = bridge_.connect(veth, netns_path, pod.addresses); !done) {
       forget(pod_uid);
       (void)links_.remove(veth).has_value();
       return done.error();
     }
-    if (auto known = pods_.find(pod_uid); known == pods_.end() || known->second.cookie != pod.cookie) {
-      forget(pod_uid);
-      if (on_namespace_ && pod.cookie != 0) on_namespace_(pod.cookie, true);
-    }
+    if (auto known = pods_.find(pod_uid); known != pods_.end() && known->second.cookie != pod.cookie) forget(pod_uid);
+    pod.has_shortcut = !managing_network_.contains(pod_uid) && !has_own_routes(netns_path, config_.cluster_cidrs);
+    if (on_namespace_ && pod.cookie != 0) on_namespace_(pod.cookie, pod.has_shortcut);
     pods_[pod_uid] = pod;
     return texts_of(pod.addresses);
   }
@@ -156,9 +170,13 @@ class BridgeNetwork final : public PodNetwork, public Forwarder, public Inspecto
     l.unlock();
     // Deleting a link takes tens of milliseconds, for which pods that start must not wait.
     Links links = TRY(Links::open());
-    TRY(links.remove(veth_name(config_.instance, pod_uid)));
+    TRY(links.remove(veth_of(pod_uid)));
     l.lock();
-    if (host_ports_.erase(pod_uid) > 0) TRY(write_table());
+    managing_network_.erase(pod_uid);
+    if (const auto ports = host_ports_.extract(pod_uid)) {
+      TRY(write_table());
+      end_host_port_flows(nft_, links_, ports.mapped(), /*is_served=*/false);
+    }
     for (AddressPool& pool : pools_) TRY(pool.release(pod_uid));
     return follow_forwards();
   }
@@ -170,17 +188,19 @@ class BridgeNetwork final : public PodNetwork, public Forwarder, public Inspecto
     else host_ports_[pod_uid] = {TRY(parse_per_family<IpAddress>(pod_ip)), ports};
     const Status written = write_table();
     if (!written) host_ports_.erase(pod_uid);  // what the kernel refuses must not spoil every later change
+    else if (!ports.empty()) end_host_port_flows(nft_, links_, host_ports_[pod_uid], /*is_served=*/true);
     return written;
   }
 
   Status retain(const std::vector<std::string>& pod_uids) override {
     std::lock_guard l(mutex_);
     std::set<std::string> keep;
-    for (auto& uid : pod_uids) keep.insert(veth_name(config_.instance, uid));
+    for (auto& uid : pod_uids) keep.insert(veth_of(uid));
     for (auto it = pods_.begin(); it != pods_.end();)
-      if (const std::string uid = it++->first; !keep.contains(veth_name(config_.instance, uid))) forget(uid);
+      if (const std::string uid = it++->first; !keep.contains(veth_of(uid))) forget(uid);
     for (auto& link : links_.all())
-      if (link.name.starts_with(veth_prefix(config_.instance)) && !keep.contains(link.name))
+      if (link.name.starts_with(veth_prefix(config_.instance, config_.has_conventional_veths)) &&
+          !keep.contains(link.name))
         TRY(links_.remove(link.name));
     for (AddressPool& pool : pools_) TRY(pool.retain(pod_uids));
     return follow_forwards();
@@ -226,7 +246,7 @@ class BridgeNetwork final : public PodNetwork, public Forwarder, public Inspecto
     std::lock_guard l(mutex_);
     on_namespace_ = std::move(handler);
     for (auto& [uid, pod] : pods_)
-      if (on_namespace_ && pod.cookie != 0) on_namespace_(pod.cookie, true);
+      if (on_namespace_ && pod.cookie != 0) on_namespace_(pod.cookie, pod.has_shortcut);
   }
 
   std::string bridge_address() const override {
@@ -280,7 +300,21 @@ class BridgeNetwork final : public PodNetwork, public Forwarder, public Inspecto
     std::string netns_path;
     std::vector<IpAddress> addresses;
     uint64_t cookie = 0;
+    bool has_shortcut = true;
   };
+
+  std::string veth_of(const std::string& pod_uid) const {
+    return veth_name(config_.instance, pod_uid, config_.has_conventional_veths);
+  }
+
+  void withdraw_shortcuts() {
+    std::lock_guard l(mutex_);
+    for (auto& [uid, pod] : pods_) {
+      if (!pod.has_shortcut || !has_own_routes(pod.netns_path, config_.cluster_cidrs)) continue;
+      pod.has_shortcut = false;
+      if (on_namespace_ && pod.cookie != 0) on_namespace_(pod.cookie, false);
+    }
+  }
 
   // A node may get a second family while it runs; what it has stays.
   Status take_ranges(const std::string& text) {
@@ -385,7 +419,7 @@ class BridgeNetwork final : public PodNetwork, public Forwarder, public Inspecto
     if (const Status routed = bridge_.route_services(ways_.ranges.services); !routed)
       LOG_WARN("network", "the host may not reach cluster IPs: " << routed.error().message);
     for (auto& [uid, pod] : pods_) {
-      const std::string veth = veth_name(config_.instance, uid);
+      const std::string veth = veth_of(uid);
       const auto link = std::ranges::find(links, veth, &LinkInfo::name);
       if (link != links.end() && bridge_.holds(*link)) continue;
       // Its sandbox may just have ended.
@@ -430,6 +464,7 @@ class BridgeNetwork final : public PodNetwork, public Forwarder, public Inspecto
   bool knows_nodes_ = false;
   std::vector<AddressPool> pools_;   // of each of the node's ranges
   std::map<std::string, Pod> pods_;  // attached ones, by uid
+  std::set<std::string> managing_network_;
   std::map<std::string, PodPorts> host_ports_;
   Forwards forwards_;
   Translations translated_;  // as last written
@@ -438,14 +473,18 @@ class BridgeNetwork final : public PodNetwork, public Forwarder, public Inspecto
   std::vector<std::string> refused_;  // as last told
   std::string trouble_;
   int retry_ms_ = 0;
-  std::unique_ptr<KernelWatch> link_watch_, table_watch_;
+  std::unique_ptr<KernelWatch> link_watch_, table_watch_, route_watch_;
   HostFirewall firewall_;  // last, because its thread uses the members above
 };
 
 }  // namespace
 
-std::string veth_name(const std::string& instance, const std::string& pod_uid) {
+std::string veth_name(const std::string& instance, const std::string& pod_uid, bool is_conventional) {
   char buf[16];
+  if (is_conventional) {  // Six digits of base 36 fit after the longest prefix.
+    const auto digits = std::to_chars(std::begin(buf), std::end(buf), fnv(pod_uid) >> 1, 36);
+    return veth_prefix(instance, true) + std::string(buf, digits.ptr);
+  }
   std::snprintf(buf, sizeof buf, "%08x", fnv(pod_uid));
   return veth_prefix(instance) + buf;
 }
@@ -483,7 +522,8 @@ Status remove_all(const std::string& instance) {
   for (const RouteEntry& route : routes)
     if (last && route.protocol == kOwnRoutes) TRY(links.remove_route(route));
   for (auto& link : all)
-    if (link.name.starts_with(veth_prefix(instance))) TRY(links.remove(link.name));
+    if (link.name.starts_with(veth_prefix(instance)) || link.name.starts_with(veth_prefix(instance, true)))
+      TRY(links.remove(link.name));
   for (auto* name : {bridge_name, vxlan_name, vxlan6_name, wireguard_name}) TRY(links.remove(name(instance)));
   Netlink nft = TRY(Netlink::open(NETLINK_NETFILTER));
   const std::vector<BaseChain> chains = TRY(base_chains(nft));

@@ -30,6 +30,7 @@ struct PodNetworkConfig {
   std::vector<IpRange> service_cidrs;  // 10.43.0.0/16
   int path_mtu = 0;                    // the most that the network below carries; 0: what links and routers say
   bool adds_firewall_rules = true;
+  bool has_conventional_veths = false;  // See names.h.
 };
 
 struct HostPort {
@@ -41,6 +42,7 @@ struct HostPort {
 struct PodFacts {
   std::string ns, name;
   std::vector<HostPort> ports;
+  bool manages_network = false;  // It can have routes or firewall rules of its own (own_routes.h).
 };
 
 class PodNetwork {
@@ -68,6 +70,8 @@ class PodNetwork {
   virtual void admit_ports(const std::set<uint16_t>&) {}
   // Why the network is not as it should be; empty: it is.
   virtual std::string trouble() const { return ""; }
+  // Whether CNI plugins provide it. Secondary networks are then their job too.
+  virtual bool is_external() const { return false; }
   virtual bool takes_pods() const { return true; }  // else trouble() says why not
   // The namespaces of attached pods by their cookie (SO_NETNS_COOKIE), for the service proxy. The handler hears at once
   // of those there are, then of changes; on the caller's thread of attach and detach. One handler.

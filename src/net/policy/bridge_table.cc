@@ -56,7 +56,7 @@ network::Table bridge_table(const std::vector<PodPlan>& plan, const NodeWiring& 
       if (entry.filters[direction]) isolated[direction].elements.push_back({veth});
   }
 
-  const std::string pods = network::veth_prefix(wiring.instance) + "*";
+  const std::string pods = network::veth_prefix(wiring.instance, wiring.has_conventional_veths) + "*";
   network::Table table{network::policy_table(wiring.instance), {}, {}, true};
   const auto add = [&](const network::Rule& rule) { table.chains.back().rules.push_back(rule); };
 

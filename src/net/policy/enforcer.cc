@@ -40,7 +40,8 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
     for (auto& [key, value] : parts_.load_notes(kStateNote)) state_ = value;
     for (auto& [key, value] : parts_.load_notes(std::string(kPodNote))) {
       const std::string uid = key.substr(kPodNote.size());
-      if (if_nametoindex(network::veth_name(parts_.instance, uid).c_str()) == 0) parts_.save_note(key, std::nullopt);
+      if (if_nametoindex(network::veth_name(parts_.instance, uid, parts_.has_conventional_veths).c_str()) == 0)
+        parts_.save_note(key, std::nullopt);
       else add_pod(uid, json::parse_json(value).value_or(Json())).noted = true;
     }
     complete_ = active_ = state_ == kEnforced;
@@ -210,13 +211,14 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
 
   Status write(std::map<std::string, Party>& pods, uint64_t version) {
     NodeWiring wiring{parts_.instance, {}, static_cast<uint16_t>(dns_port_)};
+    wiring.has_conventional_veths = parts_.has_conventional_veths;
     std::vector<const Party*> parties;
     std::map<const Party*, std::string> uids;
     for (auto& [uid, party] : pods) {
       const api::ObjectPtr now = parts_.sources.source(api::kPods).get(api::make_key(party.ns, party.name));
       if (now && now->meta().uid == uid) party.labels = now->meta().labels;
       parties.push_back(&party);
-      wiring.veths[&party] = network::veth_name(parts_.instance, uid);
+      wiring.veths[&party] = network::veth_name(parts_.instance, uid, parts_.has_conventional_veths);
       uids[&party] = uid;
     }
     const std::vector<PodPlan> plan = view_.plan(parties);

@@ -22,6 +22,7 @@ class Enforcer {
   // What is referred to outlives it.
   struct Parts {
     std::string node, instance;
+    bool has_conventional_veths = false;
     std::vector<IpRange> pod_ranges;  // of the cluster
     std::vector<IpAddress> dns;       // as pods call it
     client::NodeSources& sources;

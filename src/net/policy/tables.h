@@ -16,6 +16,7 @@ struct NodeWiring {
   uint16_t dns_port = 0;        // at the bridge's addresses
   std::map<const Party*, std::string> veths{};
   bool bridged_is_filtered = true;  // else an isolated pod and its neighbours do not reach each other at all
+  bool has_conventional_veths = false;
 };
 
 // Every packet is judged by its connection's ends and port, in both directions and however old the connection is:

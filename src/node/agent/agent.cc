@@ -114,8 +114,9 @@ void Agent::create_volumes() {
                         [&driven] { driven.try_again(); }},
       *plugins_);
   driven.add_driver("csi", *csi_);
-  volumes_ = std::make_unique<Volumes>(options_.data_dir + "/pods", *tokens_, clock_, &driven, options_.metrics.get(),
-                                       KubeletPaths(options_.kubelet_dir, options_.data_dir));
+  volumes_ =
+      std::make_unique<Volumes>(options_.data_dir + "/pods", *tokens_, clock_, &driven, options_.metrics.get(),
+                                KubeletPaths(options_.kubelet_dir, options_.data_dir, options_.has_conventional_names));
 }
 
 void Agent::create_pods(SignatureGate* signatures) {

@@ -56,6 +56,9 @@ class Agent final : public KubeletApi {
   client::ObjectSource& source(const api::Gvr& gvr) { return core_.mirror().source(gvr); }
   // Returns the node's copies of a resource. Pods have their current status, which the server may not have yet.
   std::vector<api::ObjectPtr> copies(const api::Gvr& gvr) const;
+  PodManager& pod_manager() { return *pods_; }
+  Plugins& plugins() { return *plugins_; }
+  const Devices& devices() const { return *devices_; }
   StaticPods& static_pods() { return *static_pods_; }
   OwnParts own_parts(client::Client& uplink);
   void node_event(const NodeEvent& event);

@@ -6,6 +6,7 @@
 
 #include "kube/api/autonomy.h"
 #include "kube/api/heartbeat.h"
+#include "kube/api/node_faults.h"
 #include "kube/api/runtime_class_defaults.h"
 #include "lib/base/backoff.h"
 #include "lib/base/disk_info.h"
@@ -168,6 +169,10 @@ Json node_status(const AgentOptions& options, const NodeFacts& facts, const Node
   if (has_network_fault) add("PodNetworkFault", true, "SetupFailed", "pod network: " + health.network_trouble);
   else if (health.network_ready && !condition(before, "PodNetworkFault").empty())
     add("PodNetworkFault", false, "SetupSucceeded", "the pod network is set up");
+  if (health.disk_fault && !health.disk_fault->empty())
+    add(api::node_faults::kDiskCondition, true, "DiskNotWritable", *health.disk_fault);
+  else if (health.disk_fault && !condition(before, api::node_faults::kDiskCondition).empty())
+    add(api::node_faults::kDiskCondition, false, "DiskWritable", "the node's disks accept writes");
   const bool estranged = health.estrangement.why != Likeness::kSame;
   if (estranged || !condition(before, "ServerEstranged").empty())
     add("ServerEstranged", estranged,
@@ -249,6 +254,7 @@ struct Node::State : std::enable_shared_from_this<Node::State> {
   NodePressure pressure;
   std::optional<std::vector<std::string>> host_lacks;
   std::string network_trouble;
+  std::optional<std::string> disk_fault;
   std::optional<std::string> data_path_fault = std::string();
   bool forgotten = false, doubted = false;   // by the server: the Node object is gone; it took the node for silent
   std::optional<Estrangement> estrangement;  // none: not known yet
@@ -387,6 +393,7 @@ Status Node::State::send_status() {
     of_plugins = devices;
     if (std::exchange(resources_changed, false)) sent.clear();
     health.pressure = pressure;
+    health.disk_fault = disk_fault;
     health.shutting_down = shutting_down;
     lacks = host_lacks;
     health.network_trouble = network_trouble;
@@ -542,6 +549,17 @@ void Node::set_pressure(const NodePressure& pressure) {
   {
     std::lock_guard l(state_->mutex);
     state_->pressure = pressure;
+  }
+  state_->look_now();
+}
+
+void Node::set_disk_fault(std::string fault) {
+  {
+    std::lock_guard l(state_->mutex);
+    if (state_->disk_fault == fault) return;
+    if (!fault.empty()) LOG_ERROR("agent", "this node takes no new pods, because its disk has failed: " << fault);
+    state_->disk_fault = std::move(fault);
+    state_->resources_changed = true;  // The server may have the condition from an earlier run.
   }
   state_->look_now();
 }

@@ -46,6 +46,7 @@ struct NodeHealth {
   std::optional<std::vector<std::string>> host_lacks;  // what set_host_findings() was told; unset: not looked yet
   Estrangement estrangement;                           // the server is not the one whose pods run here
   std::optional<UplinkAccount::Standing> uplink{};     // unset: it is not metered
+  std::optional<std::string> disk_fault{};             // It is unset until the first probe.
   bool operator==(const NodeHealth&) const = default;
 };
 
@@ -86,6 +87,9 @@ class Node {
   void address_changed();
   void set_pressure(const NodePressure& pressure);
   void set_shutting_down();
+  void set_disk_fault(std::string fault);
+  // Another machine has overwritten the status.
+  void send_status_again() { server_has("Unknown"); }
   // What this machine lacks of what Skerry relies on, a line for each; becomes the condition HostDegraded.
   void set_host_findings(std::vector<std::string> lacks);
   // What the server has of this node, whenever it changes: its Ready condition; nothing: the Node object is gone.

@@ -11,6 +11,7 @@
 
 #include "kube/api/version.h"
 #include "lib/base/guarded.h"
+#include "lib/base/ip_address.h"
 #include "lib/base/uplink_allowance.h"
 #include "lib/json/json.h"
 #include "node/common/thresholds.h"
@@ -51,6 +52,10 @@ struct AgentOptions {
   std::string root_cgroup;            // Of the runtime; empty if it has none.
   std::string static_pod_dir;         // empty: none
   std::vector<std::string> cdi_dirs;  // with specifications of devices; the last wins
+  std::string instance;
+  bool has_conventional_names = false;  // For the interfaces and tmpfs mounts of pods, as with kubelet.
+  std::vector<IpRange> cluster_ranges;  // Of pods and Services.
+  std::vector<std::string> cni_bin_dirs{"/opt/cni/bin", "/usr/lib/cni"};
   std::vector<std::string> cluster_dns;
   std::string cluster_domain = "cluster.local";
   std::string resolv_conf = "/etc/resolv.conf";         // what pods with dnsPolicy Default get

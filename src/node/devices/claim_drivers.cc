@@ -197,6 +197,29 @@ void ClaimDrivers::ask(const DeviceAsk& ask, DeviceGrant& grant) {
   }
 }
 
+Json ClaimDrivers::assigned(const DeviceAsk& ask) const {
+  Json all = Json::array();
+  std::lock_guard l(mutex_);
+  for (const api::PodDeviceClaim& wanted : api::device_claims_of(ask.pod)) {
+    const std::vector<std::string> used = requests_used(ask, wanted.entry);
+    Json devices;
+    for (const auto& [key, p] : preparations_) {
+      if (!p.wanted.contains(ask.uid) || json::str(p.claim, "name") != wanted.name) continue;
+      for (const Json& device : json::array_or_empty(p.devices)) {
+        if (std::ranges::none_of(used, [&](const std::string& request) { return serves_request(device, request); }))
+          continue;
+        devices.push_back(
+            {{"driver", p.driver}, {"pool", json::str(device, "pool")}, {"device", json::str(device, "device")}});
+        for (const Json& name : json::list_of(device, "cdi")) devices.back()["cdi"].emplace_back()["name"] = name;
+      }
+    }
+    if (!devices.empty())
+      all.push_back(
+          {{"name", wanted.name}, {"namespace", json::str(ask.pod, {"metadata", "namespace"})}, {"devices", devices}});
+  }
+  return all;
+}
+
 void ClaimDrivers::release(const std::string& uid) {
   std::lock_guard l(mutex_);
   for (auto& [key, p] : preparations_)

@@ -31,6 +31,7 @@ class ClaimDrivers final : public client::Reconciler {
   void ask(const DeviceAsk& ask, DeviceGrant& grant);
   void release(const std::string& uid);
   std::set<std::string> pods() const;
+  Json assigned(const DeviceAsk& ask) const;
   void add_health(const Json& pod, Json& status) const;
 
   Result<client::Outcome> reconcile(const client::Key& driver) override;

@@ -323,4 +323,23 @@ Result<Json> DevicePlugins::call_for_container(const Plugin& plugin, const grpc:
   return containers.empty() ? Json() : containers.front();
 }
 
+Json DevicePlugins::assigned(const std::string& uid, const std::string& container) const {
+  Json all = Json::array();
+  std::lock_guard l(mutex_);
+  for (const auto& [name, resource] : resources_)
+    if (const auto user = resource.users.find(uid);
+        user != resource.users.end() && user->second.has.devices.contains(container))
+      all.push_back({{"resource", name}, {"ids", user->second.has.devices.at(container)}});
+  return all;
+}
+
+Json DevicePlugins::allocatable() const {
+  Json all = Json::array();
+  std::lock_guard l(mutex_);
+  for (const auto& [name, resource] : resources_)
+    for (const auto& [id, is_healthy] : resource.plugin.healthy)
+      if (is_healthy && resource.plugin.listed) all.push_back({{"resource", name}, {"ids", Json::array({id})}});
+  return all;
+}
+
 }  // namespace skerry::agent

@@ -31,6 +31,8 @@ class DevicePlugins final : public client::Reconciler {
   void release(const std::string& uid);
   std::set<std::string> pods() const;
   bool offers(const std::string& resource) const;  // or ever has
+  Json assigned(const std::string& uid, const std::string& container) const;
+  Json allocatable() const;
   // allocatedResourcesStatus of the containers in a pod's status.
   void add_health(const std::string& uid, Json& status) const;
 

@@ -89,4 +89,13 @@ Json Devices::without_their_resources(Json node) const {
   return node;
 }
 
+Json Devices::assigned(const Json& pod, const Json& container) const {
+  const std::string uid = json::str(pod, {"metadata", "uid"}), name = json::str(container, "name");
+  return {{"name", name},
+          {"devices", state_->plugins.assigned(uid, name)},
+          {"claims", state_->drivers.assigned({pod, container, uid, "", 0})}};
+}
+
+Json Devices::allocatable() const { return state_->plugins.allocatable(); }
+
 }  // namespace skerry::agent

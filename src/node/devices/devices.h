@@ -36,6 +36,9 @@ class Devices {
   void release(const std::string& uid);
   std::set<std::string> pods() const;  // that have asked, also in an earlier life, and are not released
   void add_health(const Json& pod, Json& pod_status) const;
+  // These two return messages of the PodResources API.
+  Json assigned(const Json& pod, const Json& container) const;
+  Json allocatable() const;
   // The Node as admission is to see it: for the resources of plugins a pod waits, and is not refused.
   Json without_their_resources(Json node) const;
 

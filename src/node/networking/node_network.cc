@@ -28,6 +28,7 @@ std::unique_ptr<policy::Enforcer> create_enforcer(const NetworkSettings& setting
   };
   return policy::Enforcer::make({.node = core.options().node_name,
                                  .instance = settings.layout.instance,
+                                 .has_conventional_veths = core.options().has_conventional_names,
                                  .pod_ranges = settings.cluster_cidrs,
                                  .dns = settings.cluster_dns,
                                  .sources = core.mirror(),
@@ -105,7 +106,8 @@ Result<network::PodNetwork*> NodeNetwork::create_pod_network(const std::string& 
                                          .cluster_cidrs = settings_.cluster_cidrs,
                                          .service_cidrs = settings_.service_cidrs,
                                          .path_mtu = settings_.path_mtu,
-                                         .adds_firewall_rules = settings_.adds_firewall_rules};
+                                         .adds_firewall_rules = settings_.adds_firewall_rules,
+                                         .has_conventional_veths = core_.options().has_conventional_names};
   std::error_code ignored;
   std::filesystem::create_directories(config.state_dir, ignored);
   uses_cni_ = should_use_cni();
@@ -133,9 +135,8 @@ Result<std::unique_ptr<network::PodNetwork>> NodeNetwork::create_built_in(const 
 Result<std::unique_ptr<network::PodNetwork>> NodeNetwork::create_with_cni(const network::PodNetworkConfig& config) {
   core_.status().set_data_path_fault("");
   network::filter_all_bridges(config.state_dir);
-  cni::Folders directories{settings_.cni_conf_dir, settings_.cni_bin_dirs};
+  cni::Folders directories{settings_.cni_conf_dir, core_.options().cni_bin_dirs};
   if (directories.configurations.empty()) directories.configurations = "/etc/cni/net.d";
-  if (directories.programs.empty()) directories.programs = {"/opt/cni/bin", "/usr/lib/cni"};
   return cni::make_external_network(config, std::move(directories));
 }
 

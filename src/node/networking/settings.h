@@ -20,9 +20,8 @@ struct NetworkSettings {
   std::vector<IpAddress> cluster_dns;
   int path_mtu = 0;  // If 0, the MTU is detected.
   bool adds_firewall_rules = true;
-  std::string cni_conf_dir;  // If set, CNI plugins provide the pod network whatever the cluster uses.
-  std::vector<std::string> cni_bin_dirs;
-  std::string proxy_mode, policy_engine;           // Each is "auto", "ebpf" or "nftables".
+  std::string cni_conf_dir;               // If set, CNI plugins provide the pod network whatever the cluster uses.
+  std::string proxy_mode, policy_engine;  // Each is "auto", "ebpf" or "nftables".
   std::shared_ptr<balancer::NodeFitness> fitness;  // The node reports to it. Required.
 };
 

@@ -29,7 +29,7 @@ Status share_mounts_below(const std::string& directory) {
   if (holder.shared) return {};
   if (holder.mount_point != path) {
     const os::Fd covered(::open(path.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
-    TRY(os::bind_mount(path, path, true));
+    TRY(os::bind_mount(path, path, true, os::BindPropagation::kBothWays));
     // The volumes of pods have been copied. Their covered originals would keep file systems and directories busy.
     for (auto& mount : mounts)
       if (lies_in_directory(mount.mount_point, path + "/pods"))

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "kube/api/pod.h"
+#include "lib/base/strings.h"
 #include "node/images/image_volumes.h"
 #include "node/pods/confinement.h"
 
@@ -152,8 +153,15 @@ Result<std::vector<runtime::Mount>> make_mounts(const ContainerInputs& in, const
     }
     mount.image = json::str(image_volume(in.pod, volume), "image");
     mount.relabel = may_relabel(in.pod, volume);
+    const std::string propagation = json::str(m, "mountPropagation");
+    const auto binding =
+        propagation == "Bidirectional" ? os::BindPropagation::kBothWays : os::BindPropagation::kFromSource;
     if (!mount.image.empty()) mount.image_sub_path = sub_path;
-    else if (!sub_path.empty()) mount.host_path = TRY(volumes.bind_sub_path(uid, name, index, it->second, sub_path));
+    else if (const auto stand_in = mounted.stand_ins.find(clean_path(it->second + "/" + sub_path));
+             stand_in != mounted.stand_ins.end())
+      mount.host_path = stand_in->second;
+    else if (!sub_path.empty())
+      mount.host_path = TRY(volumes.bind_sub_path(uid, name, index, it->second, sub_path, binding));
     ++index;
     mount.container_path = json::str(m, "mountPath");
     if (!mount.container_path.starts_with('/')) mount.container_path = "/" + mount.container_path;
@@ -161,7 +169,6 @@ Result<std::vector<runtime::Mount>> make_mounts(const ContainerInputs& in, const
     mount.read_only = asked_read_only || is_read_only_volume(in.pod, volume) || mounted.read_only.contains(volume);
     mount.recursive_read_only = asked_read_only && (json::str(m, "recursiveReadOnly") == "Enabled" ||
                                                     json::str(m, "recursiveReadOnly") == "IfPossible");
-    const std::string propagation = json::str(m, "mountPropagation");
     if (propagation == "HostToContainer") mount.propagation = runtime::Mount::Propagation::kHostToContainer;
     if (propagation == "Bidirectional") mount.propagation = runtime::Mount::Propagation::kBidirectional;
     out.push_back(std::move(mount));

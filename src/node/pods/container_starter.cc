@@ -17,6 +17,7 @@
 #include "node/pods/confinement.h"
 #include "node/pods/container_config.h"
 #include "node/pods/container_form.h"
+#include "node/pods/host_devices.h"
 #include "node/pods/machine_config.h"
 #include "node/pods/pod_setup.h"
 #include "node/pods/pull_failure.h"
@@ -193,9 +194,9 @@ std::optional<std::string> ContainerStarter::start(PodSync& sync, const std::str
   const std::optional<uint32_t> number = next_attempt_number(sync, name);
   if (!container.is_object() || !number) return std::nullopt;
   Attempt attempt{.name = name, .container = container, .volumes = volumes, .number = *number};
-  const bool ready = gather_devices(sync, attempt) && gather_images(sync, attempt) && check_services_known(sync) &&
-                     verify_images(sync, attempt) && check_remote_volumes(sync, attempt) &&
-                     gather_environment(sync, attempt);
+  const bool ready = gather_devices(sync, attempt) && gather_host_paths(sync, attempt) &&
+                     gather_images(sync, attempt) && check_services_known(sync) && verify_images(sync, attempt) &&
+                     check_remote_volumes(sync, attempt) && gather_environment(sync, attempt);
   if (!ready) return std::nullopt;
 
   const Result<std::string> id = launch(sync, attempt);
@@ -254,6 +255,18 @@ bool ContainerStarter::gather_devices(PodSync& sync, Attempt& attempt) {
     sync.waiting[attempt.name] = {"ContainerCreating", problem};
   }
   return attempt.devices.ready;
+}
+
+bool ContainerStarter::gather_host_paths(PodSync& sync, Attempt& attempt) {
+  auto devices = resolve_host_paths(sync, attempt.container, attempt.volumes);
+  if (devices) {
+    attempt.host_devices = std::move(*devices);
+    return true;
+  }
+  sync.record_event("Warning", "FailedMount", devices.error().message);
+  sync.waiting[attempt.name] = {"ContainerCreating", devices.error().message};
+  sync.requeue_after(seconds(5));
+  return false;
 }
 
 bool ContainerStarter::gather_images(PodSync& sync, Attempt& attempt) {
@@ -316,6 +329,7 @@ Result<runtime::ContainerConfig> ContainerStarter::configure(const PodSync& sync
                                .seccomp_default = options.seccomp_default};
   auto config = TRY(make_container_config(inputs));
   config.form = form;
+  if (!attempt.host_devices.empty()) config.labels[kHostDevicesLabel] = attempt.host_devices;
   config.mounts = TRY(make_mounts(inputs, attempt.volumes, sync.deps.volumes));
   // A tag can move to another image between its verification and the mount.
   for (const auto& [volume, verified] : attempt.volume_images)

@@ -37,16 +37,18 @@ class ContainerStarter {
   struct Attempt {
     const std::string& name;
     const Json& container;
-    const MountedVolumes& volumes;
+    MountedVolumes volumes;
     uint32_t number = 0;
     DeviceGrant devices{};
     runtime::ImageInfo image{};
     std::map<std::string, runtime::ImageInfo> volume_images{};  // The key is the name of the volume.
     std::optional<FairShares::Share> slot{};
     Environment environment{};
+    std::string host_devices{};
   };
 
   // Each of these returns false if the container has to wait.
+  static bool gather_host_paths(PodSync& sync, Attempt& attempt);
   bool pull_unverified(PodSync& sync, const Json& user, const std::string& waiter, runtime::ImageInfo& image);
   bool verify_image(PodSync& sync, const Json& user, const std::string& waiter, const runtime::ImageInfo& image);
   bool verify_images(PodSync& sync, const Attempt& attempt);

@@ -3,6 +3,7 @@
 #include "lib/base/ip_address.h"
 #include "node/pods/own/static_manifest.h"
 #include "node/pods/pod_status.h"
+#include "node/pods/secondary_networks.h"
 
 namespace skerry::agent {
 
@@ -19,7 +20,9 @@ void NetworkGate::set(network::PodNetwork* network) {
 Status NetworkGate::detach(const std::string& uid) const {
   network::PodNetwork* network = get();
   if (deps_.options.left_network) deps_.options.left_network(uid);
-  return network ? network->detach(uid) : Status();
+  Status secondary = detach_secondary_networks(deps_.options, [&](const std::string& other) { return other == uid; });
+  if (network) TRY(network->detach(uid));
+  return secondary;
 }
 
 void NetworkGate::wait_for_services() {

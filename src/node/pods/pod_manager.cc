@@ -165,6 +165,9 @@ void PodManager::sweep_volumes_and_addresses() {
   }
   network::PodNetwork* network = network_.get();
   deps_.volumes.retain(known);
+  const auto is_gone = [&](const std::string& uid) { return std::ranges::count(known, uid) == 0; };
+  if (const Status swept = detach_secondary_networks(deps_.options, is_gone); !swept)
+    LOG_WARN("agent", "cannot detach the secondary networks of removed pods: " << swept.error().message);
   if (const Status swept = network ? network->retain(known) : Status(); !swept)
     LOG_WARN("agent", "cannot release the addresses of removed pods: " << swept.error().message);
   MutexLock lock(mutex_);
@@ -189,6 +192,16 @@ void PodManager::refresh_volumes(const std::string& uid) {
   if (!worker) return;
   worker->record().mark_volumes_stale();
   enqueue(uid);
+}
+
+void PodManager::host_devices_changed() {
+  for (const PodRecord::Snapshot& record : snapshots())
+    if (record.pod->contains("\"hostPath\"")) enqueue(record.pod->meta().uid);
+}
+
+void PodManager::host_resolver_changed() {
+  for (const WorkerPtr& worker : all_workers()) worker->record().mark_network_files_stale();
+  enqueue_all();
 }
 
 void PodManager::set_network(network::PodNetwork* network) {

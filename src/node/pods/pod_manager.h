@@ -57,6 +57,8 @@ class PodManager final : public client::Reconciler {
   void enqueue_all() EXCLUDES_LOCK(mutex_);
   // Something that the pod's volumes contain has changed.
   void refresh_volumes(const std::string& uid);
+  void host_devices_changed();
+  void host_resolver_changed();
   // Pods that wait for the pod network continue.
   void set_network(network::PodNetwork* network);
   // DNS and the Service proxy are up, so containers may start.

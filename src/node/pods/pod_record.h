@@ -3,6 +3,7 @@
 // Thread-safe.
 #pragma once
 
+#include <atomic>
 #include <cassert>
 #include <utility>
 
@@ -55,7 +56,11 @@ class PodRecord {
     return std::exchange(volumes_stale_, false);
   }
 
+  void mark_network_files_stale() { network_files_stale_ = true; }
+  bool take_network_files_stale() { return network_files_stale_.exchange(false); }
+
  private:
+  std::atomic<bool> network_files_stale_{false};
   mutable Mutex mutex_;
   Snapshot current_ GUARDED_BY(mutex_);
   bool volumes_stale_ GUARDED_BY(mutex_) = true;

@@ -12,6 +12,7 @@
 #include "node/pods/confinement.h"
 #include "node/pods/container_config.h"
 #include "node/pods/container_form.h"
+#include "node/pods/network_file_writer.h"
 #include "node/pods/network_files.h"
 
 namespace skerry::agent {
@@ -24,12 +25,8 @@ constexpr seconds kNoNetworkEventDelay(10);
 
 Json without_unused_volumes(Json pod) {
   Json &spec = pod["spec"], used = Json::array();
-  for (const Json& volume : json::list_of(spec, "volumes")) {
-    bool is_used = false;
-    for (const char* list : {"initContainers", "containers", "ephemeralContainers"})
-      for (const Json& c : json::list_of(spec, list)) is_used = is_used || mounts_volume(c, json::str(volume, "name"));
-    if (is_used) used.push_back(volume);
-  }
+  for (const Json& volume : json::list_of(spec, "volumes"))
+    if (is_volume_used(pod, json::str(volume, "name"))) used.push_back(volume);
   spec["volumes"] = std::move(used);
   return pod;
 }
@@ -63,6 +60,10 @@ Result<runtime::SandboxInfo> run_pod_sandbox(const PodSync& sync, uint32_t attem
   auto config = make_sandbox_config(sync.pod, attempt, pod_hostname(sync.pod, options.cluster_domain), logs);
   config.handler = handler;
   TRY(check_sandbox(config));
+  if (!config.host_ipc)
+    config.shm_directory =
+        sync.deps.volumes.kubelet_paths().tmpfs_directory(sync.uid(), "shm-" + std::to_string(attempt));
+  note_requested_networks(sync.pod, config);
   if (options.pod_max_pids > 0) config.pod_resources.pids_limit = options.pod_max_pids;
   return sync.deps.runtime.run_sandbox(config);
 }
@@ -78,27 +79,19 @@ std::vector<network::HostPort> host_port_mappings(const Json& pod) {
   return ports;
 }
 
-Status write_network_files(const PodSync& sync) {
-  const AgentOptions& options = sync.deps.options;
-  const std::string directory = sync.deps.volumes.pod_directory(sync.uid());
-  TRY(make_directories(directory, 0750));
-  const auto host_file = [](const std::string& path) { return read_file(path, 1 << 20).value_or(std::string()); };
-  TRY(write_file_in_place(directory + "/hosts",
-                          render_hosts(sync.pod, sync.facts.pod_ips, options.cluster_domain, host_file("/etc/hosts"))));
-  const ClusterDns dns{options.cluster_dns, options.cluster_domain};
-  TRY(write_file_in_place(directory + "/resolv.conf",
-                          render_resolv_conf(sync.pod, dns, host_file(options.resolv_conf))));
-  const bool host_network = json::boolean(sync.pod, {"spec", "hostNetwork"});
-  const std::string hostname = host_network ? options.hostname : pod_hostname(sync.pod, options.cluster_domain);
-  return write_file_in_place(directory + "/hostname", hostname + "\n");
-}
-
 }  // namespace
 
 bool mounts_volume(const Json& container, const std::string& volume) {
   for (const char* list : {"volumeMounts", "volumeDevices"})
     for (const Json& entry : json::list_of(container, list))
       if (json::str(entry, "name") == volume) return true;
+  return false;
+}
+
+bool is_volume_used(const Json& pod, const std::string& volume) {
+  for (const char* list : {"initContainers", "containers", "ephemeralContainers"})
+    for (const Json& container : json::list_of(json::find(pod, "spec"), list))
+      if (mounts_volume(container, volume)) return true;
   return false;
 }
 
@@ -201,7 +194,13 @@ void SandboxSetup::wait_for_network(PodSync& sync) {
 
 bool SandboxSetup::attach(PodSync& sync) {
   assert(sync.seen.sandbox_ready());
-  if (attached_) return true;
+  if (has_lost_interface(sync)) attached_ = false;
+  if (attached_) {
+    if (files_stale_) files_stale_ = !write_network_files(sync);
+    if (files_stale_) sync.requeue_after(seconds(30));
+    network_status_.publish(sync);
+    return true;
+  }
   if (const runtime::SandboxInfo& sandbox = *sync.seen.sandbox; sandbox.config.host_network) {
     sync.set_pod_ips(sync.deps.options.node_ip.all());
     if (sandbox.ips.empty()) (void)sync.deps.runtime.set_sandbox_ips(sandbox.id, sync.facts.pod_ips);
@@ -212,7 +211,17 @@ bool SandboxSetup::attach(PodSync& sync) {
   }
   if (Status written = write_network_files(sync); !written) return fail(sync, written.error());
   attached_ = true;
+  network_status_.publish(sync);
   backoff_.reset();
+  return true;
+}
+
+// Whether it is too early to report a NetworkAttachmentDefinition as missing. Its arrival queues a sync.
+bool SandboxSetup::waits_for_definition(PodSync& sync) {
+  const MonoTime now = sync.deps.clock.mono();
+  if (!no_definition_since_) no_definition_since_ = now;
+  if (now - *no_definition_since_ >= kUnresolvedEventDelay) return false;
+  sync.requeue_after(kUnresolvedEventDelay);
   return true;
 }
 
@@ -225,7 +234,7 @@ Result<bool> SandboxSetup::join_pod_network(PodSync& sync) {
   }
   const runtime::SandboxInfo& sandbox = *sync.seen.sandbox;
   const std::vector<network::HostPort> ports = host_port_mappings(sync.pod);
-  network->describe(sync.uid(), {sync.model.ns, sync.model.name, ports});
+  network->describe(sync.uid(), {sync.model.ns, sync.model.name, ports, manages_own_network(sync)});
   reserve_pod_ips(*network, sync.pod);
   const auto ips = network->attach(sync.uid(), sandbox.netns_path);
   if (!ips) return internal_error("failed to setup network for sandbox: " + ips.error().message);
@@ -236,6 +245,11 @@ Result<bool> SandboxSetup::join_pod_network(PodSync& sync) {
   if (!*covered) {
     sync.requeue_after(milliseconds(50));
     return false;
+  }
+  if (!network->is_external()) {
+    Result<std::string> status = attach_secondary_networks(sync, *ips);
+    if (!status && status.error().is(Reason::kServiceUnavailable) && waits_for_definition(sync)) return false;
+    network_status_.set(TRY(std::move(status)));
   }
   if (*ips != sandbox.ips) TRY(sync.deps.runtime.set_sandbox_ips(sandbox.id, *ips));
   sync.set_pod_ips(*ips);

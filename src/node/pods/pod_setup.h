@@ -11,6 +11,7 @@
 #include "lib/base/backoff.h"
 #include "node/pods/network_gate.h"
 #include "node/pods/pod_sync.h"
+#include "node/pods/secondary_networks.h"
 #include "node/volumes/volumes.h"
 
 namespace skerry::agent {
@@ -56,21 +57,26 @@ class SandboxSetup {
   bool create(PodSync& sync, uint32_t attempt);
   // Gives a ready sandbox its addresses, host ports and network files, once in each run of the agent.
   bool attach(PodSync& sync);
+  // The host's name servers or hosts file have changed.
+  void mark_files_stale() { files_stale_ = true; }
   // Stops a ready sandbox and detaches it from the network.
   bool stop(PodSync& sync);
 
  private:
   void wait_for_network(PodSync& sync);
+  bool waits_for_definition(PodSync& sync);
   Result<bool> join_pod_network(PodSync& sync);
   bool fail(PodSync& sync, const Error& error);
 
   SetupBackoff& backoff_;
   const NetworkGate& network_;
-  std::optional<MonoTime> no_network_since_;
-  bool attached_ = false;
+  std::optional<MonoTime> no_network_since_, no_definition_since_;
+  NetworkStatus network_status_;
+  bool attached_ = false, files_stale_ = false;
 };
 
 // Whether the container uses the volume, as a mount or as a block device.
 bool mounts_volume(const Json& container, const std::string& volume);
+bool is_volume_used(const Json& pod, const std::string& volume);
 
 }  // namespace skerry::agent

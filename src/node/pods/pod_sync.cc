@@ -79,4 +79,8 @@ std::string pod_log_directory(const AgentOptions& options, const Json& pod) {
          json::str(pod, {"metadata", "name"}) + "_" + json::str(pod, {"metadata", "uid"});
 }
 
+bool has_containers_in_sandbox(const PodSync& sync) {
+  return std::ranges::count(sync.seen.containers, sync.seen.sandbox->id, &runtime::ContainerInfo::sandbox_id) > 0;
+}
+
 }  // namespace skerry::agent

@@ -69,4 +69,7 @@ void record_pod_event(client::EventRecorder& events, const Json& pod, std::strin
 
 std::string pod_log_directory(const AgentOptions& options, const Json& pod);
 
+// Whether a container has been created in the present sandbox, which must exist.
+bool has_containers_in_sandbox(const PodSync& sync);
+
 }  // namespace skerry::agent

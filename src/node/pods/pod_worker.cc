@@ -11,6 +11,7 @@
 #include "kube/api/pod_conditions.h"
 #include "kube/api/standby.h"
 #include "node/common/node_metrics.h"
+#include "node/pods/host_devices.h"
 #include "node/pods/pod_cleanup.h"
 #include "node/pods/standby.h"
 #include "node/pods/termination_message.h"
@@ -172,6 +173,7 @@ void PodWorker::replace_outdated(PodSync& sync) {
   for (Plan::Kill& kill : resize_.apply(sync)) kills.push_back(std::move(kill));
   for (Plan::Kill& kill : shared_.image_repair.outdated_containers(sync, restart_backoff_))
     kills.push_back(std::move(kill));
+  for (Plan::Kill& kill : with_replaced_devices(sync)) kills.push_back(std::move(kill));
   replacements_.replace(sync, kills, restart_backoff_);
   if (!kills.empty()) stopper_.stop(sync, kills);
 }
@@ -202,6 +204,7 @@ bool PodWorker::start_containers(PodSync& sync, const Plan& plan) {
     sync.requeue_after(seconds(1));
     return false;
   }
+  if (record_->take_network_files_stale()) sandbox_.mark_files_stale();
   if (!sync.seen.sandbox_ready() || !sandbox_.attach(sync)) return false;
   bool started = false;
   for (const std::string& name : plan.start) {

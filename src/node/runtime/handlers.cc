@@ -45,9 +45,21 @@ Result<Handlers> parse_handlers(const std::vector<std::string>& settings) {
 
 Handlers with_found_handlers(Handlers given) {
   for (const char* name : {"", "crun"}) given.emplace(name, "");
-  for (auto [name, program] : {std::pair{"runc", "runc"}, {"youki", "youki"}, {"nvidia", "nvidia-container-runtime"}})
-    if (const std::string path = os::path_of_tool(program); !path.empty()) given.emplace(name, path);
+  for (auto [name, program] : {std::pair{"runc", "runc"},
+                               {"youki", "youki"},
+                               {"nvidia", "nvidia-container-runtime"},
+                               {"nvidia-experimental", "nvidia-container-runtime-experimental"},
+                               {"nvidia-cdi", "nvidia-container-runtime.cdi"}}) {
+    std::string path = os::path_of_tool(program);
+    const std::string of_gpu_operator = std::string("/usr/local/nvidia/toolkit/") + program;
+    if (path.empty() && ::access(of_gpu_operator.c_str(), X_OK) == 0) path = of_gpu_operator;
+    if (!path.empty()) given.emplace(name, path);
+  }
   return given;
+}
+
+bool is_optional_default_handler(const std::string& name) {
+  return name == "runc" || name == "nvidia" || name == "nvidia-experimental" || name == "nvidia-cdi";
 }
 
 void name_cgroup_in_spec(Json& config, const std::string& path, const std::vector<std::string>& device_rules) {

@@ -16,6 +16,8 @@ using Handlers = std::map<std::string, std::string>;  // name -> program; empty:
 Result<Handlers> parse_handlers(const std::vector<std::string>& settings);
 // With "" and "crun", and the well-known ones that the machine has.
 Handlers with_found_handlers(Handlers given);
+// Whether crun serves while this default runtime is not installed. It isolates no less, and a pod may be the installer.
+bool is_optional_default_handler(const std::string& name);
 
 // Other runtimes cannot be told to leave control groups alone: they get ours, and our rules for devices.
 void name_cgroup_in_spec(Json& config, const std::string& path, const std::vector<std::string>& device_rules);

@@ -8,6 +8,7 @@
 #include "lib/base/log.h"
 #include "lib/os/file_system.h"
 #include "lib/os/files.h"
+#include "lib/os/links.h"
 #include "lib/os/mounts.h"
 #include "lib/os/process.h"
 #include "node/runtime/declared_volumes.h"
@@ -142,7 +143,7 @@ Result<Spec> LocalRuntime::make_bundle(Container& container, const SandboxConfig
     volume.host_path = TRY(staged.unmapped(volume.host_path));
     config.mounts.push_back(std::move(volume));
   }
-  const std::string shm = TRY(staged.mapped(sandbox_run(sandbox_id) + "/shm"));
+  const std::string shm = TRY(staged.mapped(os::real_path(sandbox_run(sandbox_id) + "/shm")));
   if (labelled) TRY(relabel(shm, labels.files));
 
   const std::string group = container_cgroup(sandbox, id);

@@ -33,6 +33,7 @@ struct RuntimeOptions {
       executable;    // what is re-executed as shim; empty: this very program, also after an upgrade replaced its file
   std::string crun;  // empty: the embedded one, put into <data-dir>/bin
   Handlers handlers;
+  std::string default_handler;             // For sandboxes that name none.
   std::vector<std::string> private_paths;  // Host programs see neither these nor the two directories above.
   RegistryOptions registries;
   std::string registries_file;   // registries.yaml, read again when it changes; empty: none

@@ -10,6 +10,7 @@
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
+#include "lib/os/links.h"
 #include "lib/os/mounts.h"
 #include "lib/os/netns.h"
 #include "lib/os/process.h"
@@ -56,9 +57,17 @@ Abilities LocalRuntime::abilities() const {
 }
 
 Status LocalRuntime::choose_isolation(SandboxConfig& config) {
-  const auto handler = options_.handlers.find(config.handler);
-  if (handler == options_.handlers.end())
-    return Error(Reason::kInvalid, "no runtime for " + in_quotes(config.handler) + " is configured" +
+  const std::string name = config.handler.empty() ? options_.default_handler : config.handler;
+  const Handlers handlers =
+      options_.handlers.contains(name) ? options_.handlers : with_found_handlers(options_.handlers);
+  auto handler = handlers.find(name);
+  if (handler == handlers.end() && config.handler.empty() && is_optional_default_handler(name)) {
+    LOG_WARN("runtime",
+             "default-runtime: " << name << " is not installed, so pod " << config.pod_name << " runs in crun");
+    handler = handlers.find("");
+  }
+  if (handler == handlers.end())
+    return Error(Reason::kInvalid, "no runtime for " + in_quotes(name) + " is configured" +
                                        (config.handler.starts_with("skerry-")
                                             ? ". Start the node with --enable-runtime " + config.handler.substr(7)
                                             : ""));
@@ -132,7 +141,8 @@ Status LocalRuntime::start_sandbox(Sandbox& s) {
   TRY(limit_pod(c, cgroup_limits(c.pod_resources)));
   if (!c.host_ipc) {
     std::string shm = sandbox_run(s.info.id) + "/shm";
-    TRY(os::make_dirs(shm, 0755));
+    if (c.shm_directory.empty()) TRY(os::make_dirs(shm, 0755));
+    else if (::symlink(c.shm_directory.c_str(), shm.c_str()) != 0) return errno_error("link " + shm, errno);
     TRY(os::mount_at("shm", shm, "tmpfs", MS_NOSUID | MS_NOEXEC | MS_NODEV, "mode=1777,size=65536k"));
   }
   ShimStart start;
@@ -212,7 +222,7 @@ void LocalRuntime::release_sandbox(const Sandbox& s) {
     kill(s.shim_pid, SIGKILL);
   if (!s.info.netns_path.empty()) (void)os::unpin_namespace(s.info.netns_path);
   (void)os::unmount(users_path(s.info.id));
-  (void)os::unmount(sandbox_run(s.info.id) + "/shm");
+  if (const std::string shm = os::real_path(sandbox_run(s.info.id) + "/shm"); os::unmount(shm)) ::rmdir(shm.c_str());
   (void)os::remove_tree(sandbox_run(s.info.id));
 }
 

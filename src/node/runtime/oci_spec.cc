@@ -297,8 +297,8 @@ Result<Spec> make_spec(const SpecInput& in) {
       TRY(capability_set(c.add_capabilities, c.drop_capabilities, c.privileged, in.capabilities));
 
   Spec spec;
-  spec.device_rules = {"c *:* m",   "b *:* m",   "c 1:3 rwm", "c 1:5 rwm", "c 1:7 rwm",  "c 1:8 rwm",
-                       "c 1:9 rwm", "c 5:0 rwm", "c 5:1 rwm", "c 5:2 rwm", "c 136:* rwm"};
+  spec.device_rules = {"c *:* m",   "b *:* m",   "c 1:3 rwm", "c 1:5 rwm", "c 1:7 rwm",   "c 1:8 rwm",
+                       "c 1:9 rwm", "c 5:0 rwm", "c 5:1 rwm", "c 5:2 rwm", "c 136:* rwm", "c 10:200 rwm"};
   Json devices = Json::array();
   if (c.privileged && !in.sandbox.own_users) host_devices("/dev", devices, 0);
   for (const Device& d : c.devices)

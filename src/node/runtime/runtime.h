@@ -95,6 +95,8 @@ struct SandboxConfig {
   // What run_sandbox() chose for these: the OCI runtime, unless it is the embedded one; who the pod's root is outside.
   std::string program;
   uint32_t first_host_id = 0;
+
+  std::string shm_directory{};  // Where /dev/shm is mounted on the host. If it is empty, in the run directory.
 };
 
 enum class SandboxState { kReady, kNotReady };

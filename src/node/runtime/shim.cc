@@ -22,17 +22,24 @@ namespace skerry::runtime {
 namespace {
 
 constexpr size_t kMostStrays = 4096;
+constexpr std::chrono::seconds kInitStopTimeout{90};
 constexpr int kLostExitCode = 255;
 constexpr int kShimIdleAfterMs = 1000;
 
 char g_packet[kMaxShimMessage];
 
+std::vector<pid_t> cgroup_members(const ShimContainer& container) {
+  std::string text = container.procs_files.empty() ? "" : os::read_file(container.procs_files[0]).value_or("");
+  std::vector<pid_t> pids;
+  char* at = text.data();
+  for (long pid; (pid = strtol(at, &at, 10)) > 0;) pids.push_back(static_cast<pid_t>(pid));
+  return pids;
+}
+
 // Without a pid namespace of its own, a container's other processes would outlive its first one.
 void kill_cgroup_members(const ShimContainer& container, const std::map<pid_t, ShimOperation>& spared = {}) {
-  const std::string pids = container.procs_files.empty() ? "" : os::read_file(container.procs_files[0]).value_or("");
-  char* at = const_cast<char*>(pids.c_str());
-  for (long pid; (pid = strtol(at, &at, 10)) > 0;)
-    if (!spared.contains(static_cast<pid_t>(pid))) kill(static_cast<pid_t>(pid), SIGKILL);
+  for (const pid_t pid : cgroup_members(container))
+    if (!spared.contains(pid)) kill(pid, SIGKILL);
 }
 
 }  // namespace
@@ -55,6 +62,7 @@ void Shim::set_up() {
   sigset_t child;
   sigemptyset(&child);
   sigaddset(&child, SIGCHLD);
+  sigaddset(&child, SIGTERM);
   sigprocmask(SIG_BLOCK, &child, nullptr);
   signals_ = os::Fd(signalfd(-1, &child, SFD_CLOEXEC | SFD_NONBLOCK));
   poller_.add(listener_.get(), EPOLLIN, &acceptor_);
@@ -81,7 +89,7 @@ int Shim::keep_deadline() {
 }
 
 int Shim::run() {
-  while (!done_) {
+  while (!done_ && !is_awaited_by_init()) {
     epoll_event event;  // one at a time: handling one may delete the target of another
     int timeout_ms = keep_deadline();
     if (has_started_container_ && (timeout_ms < 0 || timeout_ms > kShimIdleAfterMs)) timeout_ms = kShimIdleAfterMs;
@@ -111,7 +119,7 @@ void Shim::closed(ShimConnection& connection) {
   for (auto& [pid, process] : execs_) {
     if (process.connection != &connection) continue;
     process.connection = nullptr;
-    if (process.kill_with_connection) kill(pid, SIGKILL);
+    if (process.kill_with_connection) kill_exec(pid);
   }
   if (auto it = containers_.find(connection.attached_to); it != containers_.end()) {
     it->second->detach(&connection);
@@ -122,10 +130,27 @@ void Shim::closed(ShimConnection& connection) {
   connections_.erase(it);
 }
 
+// The OCI runtime makes the process a session leader. Its children may have process groups of their own.
+void Shim::kill_exec(pid_t pid) const {
+  kill(-pid, SIGKILL);
+  kill(pid, SIGKILL);
+  for (const auto& [id, container] : containers_)
+    for (const pid_t member : cgroup_members(*container))
+      if (getsid(member) == pid) kill(member, SIGKILL);
+}
+
+// At the end of a shutdown, the init system sends SIGTERM to all processes, and waits for them.
+bool Shim::is_awaited_by_init() const {
+  return std::chrono::steady_clock::now() < terminating_until_ && operations_.empty() &&
+         std::ranges::none_of(containers_,
+                              [](const auto& entry) { return entry.second->state == ShimContainer::State::kRunning; });
+}
+
 void Shim::reap() {
   signalfd_siginfo info;
-  while (read(signals_.get(), &info, sizeof info) == sizeof info) {
-  }
+  while (read(signals_.get(), &info, sizeof info) == sizeof info)
+    if (info.ssi_signo == SIGTERM && info.ssi_pid == 1)
+      terminating_until_ = std::chrono::steady_clock::now() + kInitStopTimeout;
   int status;
   for (pid_t pid; (pid = waitpid(-1, &status, WNOHANG)) > 0;)
     ended(pid, WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status));

@@ -52,6 +52,8 @@ class Shim {
   };
 
   int keep_deadline();
+  void kill_exec(pid_t pid) const;
+  bool is_awaited_by_init() const;
   void accept_one();
   void reap();
   void ended(pid_t pid, int code);
@@ -83,6 +85,7 @@ class Shim {
   std::map<ShimConnection*, std::unique_ptr<ShimConnection>> connections_;
   std::vector<std::unique_ptr<ShimConnection>> dead_connections_;
   pid_t init_pid_ = 0;
+  std::chrono::steady_clock::time_point terminating_until_;
   int64_t deadline_ns_ = 0;
   bool done_ = false;
   bool has_started_container_ = false;  // since the shim was last idle

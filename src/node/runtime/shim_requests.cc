@@ -49,7 +49,7 @@ std::string explain_failed_operation(const ShimOperation& operation, int code) {
   if (log && !log->empty()) return log->size() > 8192 ? log->substr(log->size() - 8192) : *log;
   if (code == kExitNoCgroup) return "enter the container's cgroup: it may have been removed";
   if (code == kExitNoBundle) return std::string("show the container its files at ") + kBundleInReach;
-  return "crun exited with code " + std::to_string(code) + " and no message";
+  return "the OCI runtime exited with code " + std::to_string(code) + " and no message";
 }
 
 }  // namespace
@@ -148,8 +148,8 @@ void Shim::create(ShimConnection& connection, ShimMessage& message) {
                                         "--bundle",
                                         c.bundle,
                                         "--pid-file",
-                                        operation.scratch + ".pid",
-                                        "--no-new-keyring"};
+                                        operation.scratch + ".pid"};
+  if (!args_.other_runtime) arguments.emplace_back("--no-new-keyring");  // gVisor does not know it.
   os::Fd in, out, err;
   if (c.tty) {
     auto console = listen_unix(operation.scratch + ".sock", SOCK_STREAM | SOCK_NONBLOCK);
@@ -267,7 +267,7 @@ void Shim::executed(ShimOperation& operation, int code) {
     if (master) fds.push_back(master.get());
     connection->answer(ShimOp::kOk, {std::to_string(pid)}, fds);
   } else if (kill_it) {
-    kill(pid, SIGKILL);
+    kill_exec(pid);
   }
   execs_[pid] = {connection, kill_it};
   if (auto exit_code = ended_before(pid)) process_ended(pid, *exit_code);

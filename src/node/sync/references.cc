@@ -1,6 +1,7 @@
 #include "node/sync/references.h"
 
 #include "kube/api/devices.h"
+#include "kube/api/network_attachments.h"
 #include "kube/api/replication.h"
 #include "kube/api/storage.h"
 #include "kube/auth/pod_references.h"
@@ -25,6 +26,9 @@ std::set<Reference> references_of(const api::Gvr& gvr, const Json& object) {
   const std::string ns = json::str(object, {"metadata", "namespace"});
   if (std::string name = json::str(object, {"spec", "runtimeClassName"}); !name.empty())
     found.insert({api::kRuntimeClasses, "", name});
+  if (const auto networks = api::network_attachments::parse(
+          json::str(object, {"metadata", "annotations", api::network_attachments::kNetworks}), ns))
+    for (const auto& network : *networks) found.insert({api::network_attachments::gvr(), network.ns, network.name});
   for (auto& reference : auth::references_of_pod(object))
     for (auto* kept : {&api::kConfigMaps, &api::kSecrets, &api::kPersistentVolumeClaims, &api::kResourceClaims})
       if (reference.resource == kept->resource && !reference.name.empty()) found.insert({*kept, ns, reference.name});

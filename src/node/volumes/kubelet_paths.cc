@@ -1,7 +1,6 @@
 #include "node/volumes/kubelet_paths.h"
 
 #include <fcntl.h>
-#include <sys/mount.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -65,9 +64,7 @@ Status clear_kubelet_place(const std::string& path) {
 
 Status bind_kubelet_place(const std::string& source, const std::string& path) {
   TRY(make_directories(path, 0750));
-  TRY(os::bind_mount(source, path));
-  // Otherwise, unmounting it would also unmount whatever has been mounted inside the volume itself.
-  return os::mount_at("", path, "", MS_SLAVE, "");
+  return os::bind_mount(source, path);
 }
 
 // Kubelet takes the volumes of pods that it does not know for orphans, and deletes the files in their emptyDirs.
@@ -112,6 +109,7 @@ void KubeletPaths::show(const std::string& pod_uid, const std::string& place, co
   if ((is_same_inode(source, path) && exists(records_ + "/" + pod_uid)) || belongs_to_kubelet(kubelet_dir_)) return;
   const auto make = [&]() -> Status {
     TRY(prepare(pod_uid, path));
+    TRY(clear_kubelet_place(path));
     if (!device) return bind_kubelet_place(source, path);
     return ::symlink(source.c_str(), path.c_str()) == 0 ? Status() : errno_error("link " + path, errno);
   };
@@ -124,8 +122,13 @@ Status KubeletPaths::prepare(const std::string& pod_uid, const std::string& plac
   for (const std::string& record : {records_ + "/" + kLastKubeletDir, records_ + "/" + pod_uid})
     if (read_file(record).value_or(std::string()) != kubelet_dir_) TRY(write_file_atomic(record, kubelet_dir_));
   TRY(make_directories(kubelet_dir_, 0755));
-  TRY(make_directories(place.substr(0, place.rfind('/')), 0750));  // Other users must not read Secrets.
-  return clear_kubelet_place(place);
+  return make_directories(place.substr(0, place.rfind('/')), 0750);  // Other users must not read Secrets.
+}
+
+std::string KubeletPaths::tmpfs_directory(const std::string& pod_uid, const std::string& name) const {
+  if (!holds_tmpfs_ || kubelet_dir_.empty() || belongs_to_kubelet(kubelet_dir_)) return "";
+  const std::string path = pod_directory(pod_uid) + "/tmpfs/" + name;
+  return prepare(pod_uid, path) && make_directories(path, 0700) ? path : "";
 }
 
 void KubeletPaths::withdraw(const VolumeUse& use) const {
@@ -142,6 +145,10 @@ void KubeletPaths::withdraw_own(const std::string& pod_uid) const {
 
 Status KubeletPaths::withdraw_plugins(const std::string& pod_uid, bool of_drivers) const {
   Status result;
+  if (const std::string tmpfs = pod_directory(pod_uid) + "/tmpfs"; exists(tmpfs)) {
+    result = unmount_below(tmpfs);
+    if (result) result = remove_tree(tmpfs);
+  }
   for (const KubeletPlugin& plugin : kKubeletPlugins)
     for (const bool device : {false, true}) {
       const std::string place = kubelet_place(plugin.kind, "", device);

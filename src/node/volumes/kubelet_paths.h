@@ -2,8 +2,10 @@
 //
 //   <kubelet-dir>/pods/<uid>/volumes/kubernetes.io~<plugin>/<name>         a bind mount of the volume
 //   <kubelet-dir>/pods/<uid>/volumeDevices/kubernetes.io~<plugin>/<name>   a link to a block volume's device
+//   <kubelet-dir>/pods/<uid>/tmpfs/                                        the pod's tmpfs mounts, which monitors skip
+//   here
 //
-// The data stays where it is and containers do not use these paths, so a failure here stops no pod. Only empty
+// Containers do not use the first two, and a tmpfs can be elsewhere, so a failure here stops no pod. Only empty
 // directories and links are ever removed. CSI drivers mount their file systems in the same tree themselves.
 //
 // <agent-dir>/kubelet-paths records what has been made, for `skerry killall`, which does not know the kubelet-dir.
@@ -22,12 +24,14 @@ namespace skerry::agent {
 class KubeletPaths {
  public:
   KubeletPaths() = default;  // shows nothing
-  KubeletPaths(std::string kubelet_dir, const std::string& agent_dir)
-      : kubelet_dir_(std::move(kubelet_dir)), records_(agent_dir + "/kubelet-paths") {}
+  KubeletPaths(std::string kubelet_dir, const std::string& agent_dir, bool holds_tmpfs = false)
+      : kubelet_dir_(std::move(kubelet_dir)), records_(agent_dir + "/kubelet-paths"), holds_tmpfs_(holds_tmpfs) {}
 
   // Volumes that are the pod's own. `kind` is the key in the pod's spec, such as "emptyDir". Idempotent.
   void publish(const std::string& pod_uid, const std::string& kind, const std::string& name,
                const std::string& directory) const;
+  // Creates a directory at or below which a tmpfs of the pod can be mounted. Empty if that is not possible.
+  std::string tmpfs_directory(const std::string& pod_uid, const std::string& name) const;
   void withdraw_own(const std::string& pod_uid) const;
   // Withdraws the volumes of all other pods than these.
   void retain(const std::vector<std::string>& pod_uids) const;
@@ -47,6 +51,7 @@ class KubeletPaths {
   void prune(const std::string& pod_uid) const;
 
   std::string kubelet_dir_, records_;
+  bool holds_tmpfs_ = false;
 };
 
 }  // namespace skerry::agent

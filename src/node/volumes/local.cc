@@ -96,7 +96,7 @@ std::string disk_file_fault(const std::string& path, const VolumeUse& use) {
 Status unmount_volume(const std::string& path, const VolumeUse& use) {
   std::error_code ignored;
   if (has_disk_file(path) || std::filesystem::read_symlink(path, ignored) == use.directory) remove_volume_link(path);
-  return unmount(use.directory);
+  return unmount_below(use.directory);
 }
 
 // It has a file for each use of a manual volume, which says what that pod was given. Pods outlive the agent.
@@ -241,7 +241,8 @@ Status LocalVolumes::mount_provisioned(const std::string& path, const VolumeUse&
     TRY(mount_from_disk_file(path, use));
   } else {
     TRY(limit(path, use));
-    if (!is_mount_point(use.directory)) TRY(os::bind_mount(path, use.directory));
+    if (!is_mount_point(use.directory))
+      TRY(os::bind_mount(path, use.directory, /*recursive=*/false, os::BindPropagation::kBothWays));
     TRY(use_directory(path, use));
   }
   return creates ? guard_.created(use, path, use.directory) : Status();

@@ -77,7 +77,8 @@ MountOptions parse_mount_options(const std::vector<std::string>& options) {
 Result<ReadyVolume> use_directory(const std::string& path, const VolumeUse& use) {
   const unsigned long flags = parse_mount_options(use.mount_options).flags;
   if (flags == 0) return ReadyVolume{path, true};
-  if (!is_mount_point(use.directory)) TRY(os::bind_mount(path, use.directory));
+  if (!is_mount_point(use.directory))
+    TRY(os::bind_mount(path, use.directory, /*recursive=*/false, os::BindPropagation::kBothWays));
   TRY(os::mount_at(path, use.directory, "", MS_REMOUNT | MS_BIND | flags, ""));
   return ReadyVolume{use.directory, true};
 }

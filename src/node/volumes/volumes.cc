@@ -80,38 +80,6 @@ Status own_directory(const std::string& path, mode_t mode, std::optional<int64_t
   return {};
 }
 
-Result<std::string> set_up_host_path(const Json& source) {
-  const std::string path = json::str(source, "path"), type = json::str(source, "type");
-  struct stat st {};
-  bool there = ::stat(path.c_str(), &st) == 0;
-  auto wrong = [&](const char* what) {
-    return Error(Reason::kInvalid, "hostPath type check failed: " + path + " is not " + what);
-  };
-  if (type.empty()) {
-    // The runtime creates a directory where nothing is.
-    if (!there) TRY(make_directories(path, 0755));
-  } else if (type == "DirectoryOrCreate") {
-    if (!there) TRY(make_directories(path, 0755));
-    else if (!S_ISDIR(st.st_mode)) return wrong("a directory");
-  } else if (type == "FileOrCreate") {
-    if (!there) TRY(write_file_atomic(path, "", 0644));
-    else if (!S_ISREG(st.st_mode)) return wrong("a file");
-  } else if (type == "Directory") {
-    if (!there || !S_ISDIR(st.st_mode)) return wrong("a directory");
-  } else if (type == "File") {
-    if (!there || !S_ISREG(st.st_mode)) return wrong("a file");
-  } else if (type == "Socket") {
-    if (!there || !S_ISSOCK(st.st_mode)) return wrong("a socket file");
-  } else if (type == "CharDevice") {
-    if (!there || !S_ISCHR(st.st_mode)) return wrong("a character device");
-  } else if (type == "BlockDevice") {
-    if (!there || !S_ISBLK(st.st_mode)) return wrong("a block device");
-  } else {
-    return Error(Reason::kInvalid, type + " is an invalid volume type");
-  }
-  return path;
-}
-
 int open_beneath(int root, const std::string& path, uint64_t flags) {
   open_how how{};
   how.flags = flags | O_CLOEXEC;
@@ -207,7 +175,7 @@ Result<std::string> Volumes::set_up_one(Context& context, const Json& volume) {
     return Error(Reason::kInvalid, "invalid volume name");
   if (volume.contains("image")) return std::string();  // the runtime mounts it for each container
   Payload payload;
-  if (const Json& s = json::find(volume, "hostPath"); s.is_object()) return set_up_host_path(s);
+  if (const Json& s = json::find(volume, "hostPath"); s.is_object()) return add_host_path(context, name, s);
   if (const Json& s = json::find(volume, "configMap"); s.is_object()) {
     TRY(add_object_files(context.ns, s, false, default_mode_of(s), context.lookup, payload));
     return set_up_files(context, name, payload);
@@ -229,10 +197,15 @@ Result<std::string> Volumes::set_up_one(Context& context, const Json& volume) {
   return set_up_empty_dir(context, name, json::find(volume, "emptyDir"));
 }
 
+std::string Volumes::add_host_path(Context& context, const std::string& name, const Json& source) {
+  context.out.host_paths[name] = {json::str(source, "path"), json::str(source, "type")};
+  return json::str(source, "path");
+}
+
 Result<std::string> Volumes::set_up_persistent(Context& context, const Json& volume) {
   VolumeUse use = TRY(use_of(context.pod, volume, context.lookup));
   if (use.read_only) context.out.read_only.insert(use.name);
-  if (use.kind == "hostPath") return set_up_host_path(use.source);
+  if (use.kind == "hostPath") return add_host_path(context, use.name, use.source);
   if (!driven_) return Error(Reason::kNotImplemented, "volumes of kind " + use.kind + " are not supported");
   return driven_->want(std::move(use));
 }
@@ -261,8 +234,18 @@ Status Volumes::add_projected(Context& context, const Json& projected, Payload& 
   return {};
 }
 
+// The path in the pod's directory stays valid, because earlier versions use it.
+std::string Volumes::place_for_tmpfs(const std::string& pod_uid, const std::string& name) const {
+  std::string path = pod_directory(pod_uid) + "/" + name;
+  if (::access(path.c_str(), F_OK) == 0) return path;
+  ::unlink(path.c_str());
+  if (const std::string target = kubelet_paths_.tmpfs_directory(pod_uid, name); !target.empty())
+    (void)!::symlink(target.c_str(), path.c_str());
+  return path;
+}
+
 Result<std::string> Volumes::set_up_files(Context& context, const std::string& name, const Payload& payload) {
-  const std::string memory = pod_directory(context.uid) + "/memory";
+  const std::string memory = place_for_tmpfs(context.uid, "memory");
   TRY(mount_tmpfs(memory, "mode=0755", 0755));
   const std::string path = memory + "/" + name;
   TRY(make_directories(path, 0755));
@@ -281,7 +264,7 @@ Result<std::string> Volumes::set_up_empty_dir(Context& context, const std::strin
         it != limits.end() && it->second.value() > 0 && (limit == 0 || it->second.value() < limit))
       limit = it->second.value();
     if (limit > 0) options += ",size=" + std::to_string(limit);
-    const std::string path = pod_directory(context.uid) + "/tmpfs/" + name;
+    const std::string path = place_for_tmpfs(context.uid, "tmpfs") + "/" + name;
     TRY(mount_tmpfs(path, options, 01777));
     // Only a new one: the pod may have changed the mode since.
     if (struct stat st{}; context.fs_group && ::stat(path.c_str(), &st) == 0 && (st.st_mode & 07777) == 01777)
@@ -342,7 +325,8 @@ void Volumes::retain(const std::vector<std::string>& pod_uids) {
 }
 
 Result<std::string> Volumes::bind_sub_path(const std::string& pod_uid, const std::string& container, size_t index,
-                                           const std::string& volume_path, const std::string& sub_path) {
+                                           const std::string& volume_path, const std::string& sub_path,
+                                           os::BindPropagation propagation) {
   os::Fd root(::open(volume_path.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
   if (root.get() < 0) return errno_error("open " + volume_path, errno);
   const std::string resolved = resolve_sub_path(root.get(), volume_path, sub_path);
@@ -363,8 +347,7 @@ Result<std::string> Volumes::bind_sub_path(const std::string& pod_uid, const std
   if (S_ISDIR(st.st_mode)) TRY(make_directories(place, 0755));
   else TRY(write_file_atomic(place, "", 0644));
   const std::string from = "/proc/self/fd/" + std::to_string(target.get());
-  if (::mount(from.c_str(), place.c_str(), nullptr, MS_BIND | MS_REC, nullptr) != 0)
-    return errno_error("bind subPath " + sub_path, errno);
+  TRY(os::bind_mount(from, place, /*recursive=*/true, propagation));
   return place;
 }
 

@@ -8,7 +8,7 @@
 //   <pods>/<uid>/containers/<c>/<n>   termination message files
 //
 // Persistent volumes lie and are mounted elsewhere (driven.h). All kinds are also shown at kubelet's paths
-// (kubelet_paths.h).
+// (kubelet_paths.h). Where those can be used, `memory` and `tmpfs` are links to them.
 //
 // Calls for one pod are made by its worker, one at a time.
 #pragma once
@@ -22,10 +22,12 @@
 
 #include "lib/base/clock.h"
 #include "lib/json/json.h"
+#include "lib/os/mounts.h"
 #include "node/common/pod_facts.h"
 #include "node/sync/mirror.h"
 #include "node/sync/tokens.h"
 #include "node/volumes/atomic_writer.h"
+#include "node/volumes/host_path.h"
 #include "node/volumes/kubelet_paths.h"
 
 namespace skerry::agent {
@@ -34,8 +36,11 @@ class DrivenVolumes;
 class NodeMetrics;
 
 struct MountedVolumes {
-  std::map<std::string, std::string> paths;  // volume name -> directory or file on the host
-  std::set<std::string> read_only{};         // whatever a container asks for
+  std::map<std::string, std::string> paths;      // volume name -> directory or file on the host
+  std::set<std::string> read_only{};             // whatever a container asks for
+  std::map<std::string, HostPath> host_paths{};  // Those of `paths` that each start of a container has to check.
+  std::map<std::string, std::string>
+      stand_ins{};  // The empty directories for missing devices, by host path with subPath.
 };
 
 class Volumes {
@@ -60,12 +65,16 @@ class Volumes {
   // `sub_path` below the volume, created if it is missing, never through a link that leaves it; bound to a place of its
   // own, whose path is returned.
   Result<std::string> bind_sub_path(const std::string& pod_uid, const std::string& container, size_t index,
-                                    const std::string& volume_path, const std::string& sub_path);
+                                    const std::string& volume_path, const std::string& sub_path,
+                                    os::BindPropagation propagation = os::BindPropagation::kFromSource);
+  const KubeletPaths& kubelet_paths() const { return kubelet_paths_; }
   std::string pod_directory(const std::string& pod_uid) const { return pods_directory_ + "/" + pod_uid; }
 
  private:
   struct Context;
+  std::string place_for_tmpfs(const std::string& pod_uid, const std::string& name) const;
   Result<std::string> set_up_one(Context& context, const Json& volume);
+  static std::string add_host_path(Context& context, const std::string& name, const Json& source);
   Result<std::string> set_up_persistent(Context& context, const Json& volume);
   Result<std::string> set_up_empty_dir(Context& context, const std::string& name, const Json& source);
   Result<std::string> set_up_files(Context& context, const std::string& name, const Payload& payload);

@@ -34,7 +34,9 @@ Status serve(Caller& caller, const std::vector<Route>& routes) {
     if (route == routes.end()) caller.session.refuse(stream, Code::kUnimplemented, "unknown method " + call.path);
     else if (auto answer = handle(*route, call))
       caller.session.answer(stream, api::encode_message(route->method.response, *answer));
-    else caller.session.refuse(stream, Code::kUnknown, answer.error().message);
+    else
+      caller.session.refuse(stream, answer.error().is(Reason::kNotFound) ? Code::kNotFound : Code::kUnknown,
+                            answer.error().message);
   }
   return {};
 }

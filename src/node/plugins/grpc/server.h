@@ -15,7 +15,7 @@ namespace skerry::grpc {
 
 struct Route {
   Method method;
-  // On the server's one thread: other callers wait meanwhile. An Error is answered with the code Unknown.
+  // On the server's one thread: other callers wait meanwhile. An Error is answered with the code NotFound or Unknown.
   std::function<Result<Json>(const Json& request)> handler;
 };
 
@@ -23,10 +23,10 @@ class Server {
  public:
   // What is at `path` is replaced.
   static Result<std::unique_ptr<Server>> listen(const std::string& path, std::vector<Route> routes);
+  Server(os::Fd listener, std::vector<Route> routes);
   ~Server() { cancel_.cancel(); }  // waits for a handler that runs
 
  private:
-  Server(os::Fd listener, std::vector<Route> routes);
   void run();
 
   const os::Fd listener_;

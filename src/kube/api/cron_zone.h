@@ -1,0 +1,11 @@
+// The time zone of CronJobs that name none.
+#pragma once
+
+namespace skerry::api {
+
+// An annotation of kube-system, which a cluster gets when it is created. Without it, the zone is UTC. The setting
+// cron-time-zone has the same values, and takes precedence.
+inline constexpr const char* kCronTimeZone = "skerry.io/cron-time-zone";
+inline constexpr const char* kServerTimeZone = "Local";
+
+}  // namespace skerry::api

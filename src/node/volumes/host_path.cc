@@ -1,0 +1,52 @@
+#include "node/volumes/host_path.h"
+
+#include <sys/stat.h>
+
+#include <algorithm>
+
+#include "lib/base/strings.h"
+#include "node/common/files.h"
+
+namespace skerry::agent {
+namespace {
+
+struct HostPathType {
+  std::string_view name;
+  mode_t format;
+  const char* description;
+};
+constexpr HostPathType kHostPathTypes[] = {
+    {"DirectoryOrCreate", S_IFDIR, "a directory"}, {"Directory", S_IFDIR, "a directory"},
+    {"FileOrCreate", S_IFREG, "a file"},           {"File", S_IFREG, "a file"},
+    {"Socket", S_IFSOCK, "a socket file"},         {"CharDevice", S_IFCHR, "a character device"},
+    {"BlockDevice", S_IFBLK, "a block device"}};
+
+}  // namespace
+
+Status check_host_path(const HostPath& source) {
+  if (source.type.empty()) return {};
+  const auto* type = std::ranges::find(kHostPathTypes, source.type, &HostPathType::name);
+  if (type == std::end(kHostPathTypes)) return Error(Reason::kInvalid, source.type + " is an invalid volume type");
+  struct stat st {};
+  if (::stat(source.path.c_str(), &st) != 0 && source.type.ends_with("OrCreate"))
+    return type->format == S_IFDIR ? make_directories(source.path, 0755) : write_file_atomic(source.path, "", 0644);
+  if ((st.st_mode & S_IFMT) == type->format) return {};
+  return Error(Reason::kInvalid, "hostPath type check failed: " + source.path + " is not " + type->description);
+}
+
+bool is_device_path(const std::string& path) {
+  const std::string clean = clean_path(path);
+  for (const char* of_programs : {"/dev/shm/", "/dev/mqueue/", "/dev/hugepages", "/dev/log/"})
+    if ((clean + "/").starts_with(of_programs)) return false;
+  struct stat st {};
+  return clean.starts_with("/dev/") || (::stat(path.c_str(), &st) == 0 && (S_ISCHR(st.st_mode) || S_ISBLK(st.st_mode)));
+}
+
+std::string device_identity(const std::string& path) {
+  struct stat st {};
+  if (::stat(path.c_str(), &st) != 0) return "";
+  if (S_ISCHR(st.st_mode) || S_ISBLK(st.st_mode)) return "device " + std::to_string(st.st_rdev);
+  return "inode " + std::to_string(st.st_ino);  // The bind mount keeps the number from being used again.
+}
+
+}  // namespace skerry::agent

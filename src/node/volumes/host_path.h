@@ -1,0 +1,23 @@
+// hostPath volumes. What is at such a path can change at any time, so it is checked at each start of a container.
+#pragma once
+
+#include <string>
+
+#include "lib/base/result.h"
+
+namespace skerry::agent {
+
+struct HostPath {
+  std::string path, type;
+};
+
+// Checks the type, and creates what it asks for. A volume without a type always passes, and nothing is created for it.
+Status check_host_path(const HostPath& source);
+
+// Whether udev or the kernel decides what is at the path.
+bool is_device_path(const std::string& path);
+
+// Differs when a bind mount of the path would lead to another device or directory. It is empty if nothing is there.
+std::string device_identity(const std::string& path);
+
+}  // namespace skerry::agent
