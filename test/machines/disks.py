@@ -20,7 +20,8 @@ PACKAGES = ["base-files", "dash", "coreutils", "diffutils", "findutils", "grep",
 # The initramfs loads only what finds the disk and the test's channels. udev and the kernel load the rest on demand.
 BOOT_MODULES = ["virtio_pci", "virtio_mmio", "virtio_blk", "virtio_console", "crc32c_generic", "ext4"]
 # Drivers for hardware that the machines lack are left out, which saves most of depmod's time.
-KEPT_DRIVERS = ["virtio/*", "block/*", "char/*", "char/hw_random/*", "rtc/*", "net/*", "net/vxlan/*", "net/wireguard/*"]
+KEPT_DRIVERS = ["virtio/*", "block/*", "char/*", "char/hw_random/*", "rtc/*", "net/*", "net/vxlan/*", "net/wireguard/*",
+                "net/ipvlan/*", "usb/common/*", "usb/core/*", "usb/host/*", "usb/serial/*"]
 USERS = {"root": 0, "messagebus": 101, "avahi": 102, "systemd-network": 103, "nobody": 65534}
 GROUPS = ["adm", "tty", "disk", "kmem", "dialout", "cdrom", "tape", "audio", "video", "lp", "utmp", "input", "kvm",
           "render", "sgx", "netdev", "systemd-journal"]

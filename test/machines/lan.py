@@ -113,17 +113,23 @@ class Lan:
             "-CAkey", self.work / "ca.key", "-addext", "basicConstraints=CA:FALSE",
             "-addext", f"subjectAltName=DNS:*.example.test,IP:{ROUTER}")
 
-    def start(self, name: str, *argv: str | Path) -> None:
+    def start(self, name: str, *argv: str | Path) -> subprocess.Popen[bytes]:
         with (self.work / f"{name}.log").open("w") as log:
             process = self.stack.enter_context(subprocess.Popen(argv, stdout=log, stderr=log))
         self.stack.callback(process.kill)
+        return process
 
-    def start_dnsmasq(self) -> None:
+    def stop_dnsmasq(self) -> None:
+        self.dnsmasq.kill()
+        self.dnsmasq.wait()
+
+    def start_dnsmasq(self, address_offset: int = 0) -> None:
         # It knows nothing about .local, so only mDNS can resolve such a name.
-        self.start("dnsmasq", "dnsmasq", "--no-daemon", "--conf-file=/dev/null", "--no-resolv", "--no-hosts",
-                   "--interface=lan", "--log-queries", "--local=/#/", "--leasefile-ro", "--no-ping", "--dhcp-authoritative",
-                   f"--host-record=registry.example.test,get.example.test,git.example.test,{ROUTER}",
-                   "--dhcp-range=192.168.77.0,static", *(f"--dhcp-host={mac(n)},{address(n)}" for n in self.machines))
+        self.dnsmasq = self.start(
+            "dnsmasq", "dnsmasq", "--no-daemon", "--conf-file=/dev/null", "--no-resolv", "--no-hosts",
+            "--interface=lan", "--log-queries", "--local=/#/", "--leasefile-ro", "--no-ping", "--dhcp-authoritative",
+            f"--host-record=registry.example.test,get.example.test,git.example.test,{ROUTER}",
+            "--dhcp-range=192.168.77.0,static", *(f"--dhcp-host={mac(n)},{address(n + address_offset)}" for n in self.machines))
 
     def start_registry(self, executable: Path) -> None:
         config = self.work / "registry.json"

@@ -1,5 +1,6 @@
 """One virtual machine in QEMU, and a root shell in it."""
 import base64
+import json
 import re
 import socket
 import subprocess
@@ -24,7 +25,7 @@ class Machine:
     """Its disk is an overlay in `work`. Its console and its journal are appended to log files there."""
 
     def __init__(self, name: str, number: int, host: Host, disk: Disk, work: Path) -> None:
-        self.name = name
+        self.name = self.host_name = name
         self.number = number
         self.address = lan.address(number)
         self.host = host
@@ -37,7 +38,7 @@ class Machine:
 
     def kernel_arguments(self, console: str) -> str:
         # The second line only saves emulation time.
-        arguments = [f"console={console}", "rw", "panic=-1", f"systemd.hostname={self.name}",
+        arguments = [f"console={console}", "rw", "panic=-1", f"systemd.hostname={self.host_name}",
                      "quiet", "mitigations=off", "cryptomgr.notests", "systemd.default_timeout_start_sec=600"]
         if not self.host.memory_controller:
             arguments.append("cgroup_disable=memory")
@@ -64,7 +65,18 @@ class Machine:
                 "-device", "virtconsole,chardev=journal",
                 "-chardev", f"socket,id=control,fd={theirs.fileno()}",
                 "-device", "virtserialport,chardev=control,name=control",
+                "-qmp", f"unix:{self.work}/{self.name}.qmp,server=on,wait=off", *(["-device", "qemu-xhci"] if self.host.usb else []),
             ], stdin=subprocess.DEVNULL, pass_fds=[theirs.fileno()])
+
+    def qmp(self, command: str, arguments: dict[str, object]) -> None:
+        """Changes the machine's hardware."""
+        with socket.socket(socket.AF_UNIX) as connection, connection.makefile() as lines:
+            connection.connect(f"{self.work}/{self.name}.qmp")
+            for request in ({"execute": "qmp_capabilities"}, {"execute": command, "arguments": arguments}):
+                connection.sendall(json.dumps(request).encode())
+                answer = next(message for message in map(json.loads, lines) if "return" in message or "error" in message)
+                if "error" in answer:
+                    raise Failure(f"QEMU's {command}: {answer}")
 
     def wait_for_boot(self) -> None:
         self.read_answer("booting")

@@ -11,11 +11,12 @@ import time
 from pathlib import Path
 
 import disks
+from changes import ChangingMachine
 from cluster import Cluster
 from failover import FailoverCluster, host_executable
 from lan import Lan
 from machine import BOARDS, Machine
-from platforms import SCENARIOS, FailoverScenario, Scenario
+from platforms import SCENARIOS, AnyScenario, ChangesScenario, FailoverScenario
 from scenario import ShopCluster
 from waiting import Failure
 
@@ -38,7 +39,7 @@ def parse_arguments() -> argparse.Namespace:
     return parser.parse_args()
 
 
-def check_prerequisites(scenarios: list[Scenario | FailoverScenario], dist: Path) -> None:
+def check_prerequisites(scenarios: list[AnyScenario], dist: Path) -> None:
     if os.geteuid() != 0:
         sys.exit("The test creates network namespaces and disk images: run it as root.")
     arches = {host.system.arch for scenario in scenarios for host in scenario.hosts.values()}
@@ -61,7 +62,7 @@ def hold(cluster: Cluster) -> None:
             print(failure, flush=True)
 
 
-def run_scenario(scenario: Scenario | FailoverScenario, options: argparse.Namespace) -> bool:
+def run_scenario(scenario: AnyScenario, options: argparse.Namespace) -> bool:
     if os.getpid() != 1:
         sys.exit("A scenario runs only in the namespaces that this program creates for it.")
     work = options.cache / "logs" / scenario.name
@@ -74,8 +75,13 @@ def run_scenario(scenario: Scenario | FailoverScenario, options: argparse.Namesp
             machines.append(Machine(name, number, host, disks.disk_of(host.system, options.cache), work))
             stack.callback(machines[-1].remove)
         kubectl = options.test_tools / "bin/kubectl"
-        cluster = (FailoverCluster(network, machines, kubectl, host_executable(options.dist))
-                   if isinstance(scenario, FailoverScenario) else ShopCluster(network, machines, kubectl))
+        cluster: Cluster
+        if isinstance(scenario, FailoverScenario):
+            cluster = FailoverCluster(network, machines, kubectl, host_executable(options.dist))
+        elif isinstance(scenario, ChangesScenario):
+            cluster = ChangingMachine(network, machines, kubectl)
+        else:
+            cluster = ShopCluster(network, machines, kubectl)
         for step in cluster.steps():
             name, start = step.__name__.replace("_", " "), time.monotonic()
             try:

@@ -8,6 +8,7 @@ import time
 from functools import cache
 from pathlib import Path
 
+from .host_state import HostState
 from .results import DOCTEST_TOTALS, Result, judge
 
 TESTS = Path(__file__).resolve().parent.parent
@@ -34,7 +35,7 @@ def own_mounts() -> list[str]:
 
 
 def environment(reports: Path) -> dict[str, str]:
-    variables = dict(os.environ)
+    variables = {**os.environ, "TZ": "Asia/Kathmandu"}  # Most hosts are not in UTC.
     variables["PYTHONPATH"] = ":".join(str(TESTS / directory) for directory in ("", "e2e/security", "e2e/net/network", "e2e/edge"))
     # A version manager's wrapper around python3 takes longer than many scripts do.
     variables["PATH"] = os.path.dirname(sys.executable) + ":" + variables.get("PATH", os.defpath)
@@ -57,9 +58,13 @@ class Program:
         self.timed_out = False
         self.status = 0
         self.seconds = self.cpu_seconds = 0.0
+        self.host = HostState()
+        self.host_changes: list[str] = []
         with open(self.log, "wb") as log:
             self.process = subprocess.Popen([*own_mounts(), "env", *command], stdin=subprocess.DEVNULL, stdout=log, stderr=subprocess.STDOUT,
                                             env=environment(self.reports), start_new_session=True)
+        if own_mounts():
+            self.host.follow(self.process.pid)
 
     def ended(self) -> bool:
         """Also ends a program whose time is up: first with SIGTERM, so that it can remove what it started."""
@@ -70,6 +75,7 @@ class Program:
             self.seconds, self.cpu_seconds = now - self.started, usage.ru_utime + usage.ru_stime
             with contextlib.suppress(ProcessLookupError):
                 os.killpg(pid, signal.SIGKILL)  # whatever it has left running
+            self.host_changes = self.host.changes()
         elif now > self.deadline:
             os.killpg(self.process.pid, signal.SIGKILL if self.timed_out else signal.SIGTERM)
             self.timed_out, self.deadline = True, now + SECONDS_TO_CLEAN_UP
@@ -89,6 +95,8 @@ class Program:
         elif self.name.startswith(("test_", "it_")) and not (filtered or result.failed or DOCTEST_TOTALS.search(self.output())):
             result.passed = 0
             result.fail("it ended before doctest's summary")
+        if self.host_changes and not result.failed:
+            result.fail("it changed the host: " + "; ".join(self.host_changes[:5]))
         if reports := sorted(self.reports.iterdir()):
             result.fail(f"a sanitizer wrote {len(reports)} reports:\n" + "\n".join(r.read_text(errors="replace")[:12000] for r in reports[:3]))
         return result

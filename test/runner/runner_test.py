@@ -57,6 +57,10 @@ def run(*programs, **settings):
 good, skips = script("good", "true"), script("skips", "echo 'skipped: no GPU here'; exit 77")
 check(run(good, skips)[:2] == (0, "1 passed, 0 failed, 1 skipped"), "a skip is neither a pass nor a failure")
 
+check("/sys was unmounted" in run(script("unmounts", "sleep 2; umount -l /sys"))[2], "a program that takes a mount of the host fails")
+check("is still mounted" in run(script("leaks", f"sleep 2; mkdir -p {work}/agent/pods/a; mount -t tmpfs none {work}/agent/pods/a"))[2],
+      "so does one that leaves a mount of a pod")
+
 listing = work / "list"
 listing.write_text("# a comment\r\nsk*: no GPU*\r\n")
 check(run(good, skips, ALLOWED_SKIPS=listing)[:2] == (0, "1 passed, 0 failed, 1 skipped"), "a listed skip is accepted")

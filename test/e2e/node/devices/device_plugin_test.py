@@ -12,13 +12,15 @@ API = rpc.Package(
     Ids="ids=1:[string]", IdsOfEach="containers=1:[Ids]", Choice="available=1:[string] must_include=2:[string] size=3:int32", Choices="containers=1:[Choice]",
     Mount="container_path=1 host_path=2 read_only=3:bool", Spec="container_path=1 host_path=2 permissions=3", Cdi="name=1",
     Answer="envs=1:{string} mounts=2:[Mount] devices=3:[Spec] annotations=4:{string} cdi_devices=5:[Cdi]", Answers="containers=1:[Answer]")
+RESOURCES = rpc.Package("v1", Empty="", Devices="resource=1 ids=2:[string]", Container="name=1 devices=2:[Devices]",
+                        Pod="name=1 containers=3:[Container]", Pods="pods=1:[Pod]", All="devices=1:[Devices]")
 SCANNER, NODE = "example.com/scanner", "/api/v1/nodes/node-1"
 
 s = Rig()
 FOLDER = s.kubelet + "/device-plugins/"
 os.makedirs(s.dir + "/firmware")
 os.makedirs(s.dir + "/out")
-os.mknod(s.dir + "/scanner", stat.S_IFCHR | 0o666, os.makedev(10, 200))  # tun: no container may open it by itself
+os.mknod(s.dir + "/scanner", stat.S_IFCHR | 0o666, os.makedev(10, 229))  # FUSE: no container may open it by itself
 
 
 def register(**request):
@@ -98,6 +100,12 @@ try:
     s.pod("till", staying(script, resources=wants(1), env=[{"name": "OWN", "value": "pod"}], volumeMounts=[{"name": "out", "mountPath": "/out"}]),
           staying("echo $IDS; ls /dev | grep scanner", name="other"), initContainers=[pods.shell("echo $IDS end", name="init", resources=wants(1))],
           volumes=[{"name": "out", "hostPath": {"path": s.dir + "/out"}}])
+    given, lister = s.output("till")[0], s.kubelet + "/pod-resources/kubelet.sock"
+    (till,) = [pod for pod in RESOURCES.call(lister, "PodResourcesLister/List", "Empty", "Pods", {})["pods"] if pod["name"] == "till"]
+    check({c["name"]: c.get("devices", []) for c in till["containers"]} == {"c": [{"resource": SCANNER, "ids": [given]}], "other": []},
+          "the PodResources API names each container's devices")
+    check([d["ids"] for d in RESOURCES.call(lister, "PodResourcesLister/GetAllocatableResources", "Empty", "All", {})["devices"]] == [["a"], ["b"], ["c"]],
+          "and those of the node")
     said = s.output("till")
     check(said == ["c", "pod", "cdi", "node", "Read-only", "0", "1"], "a container has the preferred device, to read only, with variables and mounts: %s" % said)
     check(s.output("till", "init") == ["c"] and s.output("till", "other") == [], "its init container had the same, its neighbour has none")
