@@ -110,7 +110,7 @@ class NodeProcess {
   std::unique_ptr<agent::KubeletServer> kubelet_;
   std::unique_ptr<agent::PodResources> pod_resources_;
   std::unique_ptr<agent::DiskHealth> disk_health_;
-  std::unique_ptr<agent::MachineClaim> machine_claim_;  // Null on a single server.
+  std::unique_ptr<agent::MachineClaim> machine_claim_;  // Null on a server.
   std::vector<os::HostWatch::Subscription> host_subscriptions_;
   std::unique_ptr<LocalApi> local_api_;
   std::unique_ptr<HostCheckThread> host_checks_;

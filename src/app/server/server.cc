@@ -11,7 +11,6 @@
 #include "app/config/module_settings.h"
 #include "app/config/settings.h"
 #include "app/node/data_check.h"
-#include "app/node/duplicate.h"
 #include "app/node/follow_address.h"
 #include "app/node/lifecycle.h"
 #include "app/node/memory.h"
@@ -231,12 +230,6 @@ Status ServerProcess::start_node() {
   config.uplink_state = [this, several = store_kind(cluster_options(options_), layout_) != StoreKind::kSqlite] {
     return uplink_.reachable() ? Uplink{true, std::chrono::nanoseconds(0)} : Uplink{false, std::nullopt, several};
   };
-  // The clone of a single server is a cluster of its own.
-  if (store_kind(cluster_options(options_), layout_) != StoreKind::kSqlite)
-    config.on_duplicate = [this] {
-      uplink_.close();
-      stop_as_duplicate(layout_, name_);
-    };
   config.servers = [this](const std::vector<std::string>& urls) {
     uplink_.set_servers(urls);
     save_server_urls(layout_, urls);
@@ -311,11 +304,10 @@ Result<Ending> serve_server(const Options& options) {
   TRY(replace_failed_server(options, layout, clock, random));
   learns_of_replacement(options, layout);  // before any pod starts
   TRY(retire_if_replaced(layout));
-  TRY(retire_if_duplicate(layout, node_name(options)));
   ServerProcess server(options, layout, clock, random);
   TRY(server.start());
   const Ending ending = serve_until_stopped(layout, [&] { return server.ready(); });
-  if (is_duplicate(layout, node_name(options)) || machine_goes_down()) {
+  if (machine_goes_down()) {
     const ShutdownHold for_grace_periods;
     server.shut_down();
   }
@@ -331,7 +323,6 @@ Result<Ending> serve_or_retire_server(const Options& options) {
   const Layout layout = layout_of(options);
   if (!ending) learns_of_replacement(options, layout);  // It was removed from the members.
   TRY(retire_if_replaced(layout));
-  TRY(retire_if_duplicate(layout, node_name(options)));
   return ending;
 }
 

@@ -55,7 +55,7 @@ Result<std::string> kubelet_path(const Route& route, const Json& pod, const http
   const std::string container = url_encode(TRY(choose_container(pod, query.get("container"))));
   if (route.subresource == "log") {
     for (const char* name : {"follow", "previous", "timestamps"})
-      if (query.flag(name)) add_parameter(parameters, name, "true");
+      if (query.has(name)) add_parameter(parameters, name, query.flag(name) ? "true" : "false");
     for (const char* name : {"sinceSeconds", "sinceTime", "tailLines", "limitBytes", "stream"})
       if (query.has(name)) add_parameter(parameters, name, query.get(name));
     return "/containerLogs/" + where + "/" + container + parameters;

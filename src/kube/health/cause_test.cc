@@ -167,10 +167,12 @@ TEST_CASE("causes: a CronJob whose Job cannot be created is overdue") {
         job_causes(yaml("[{metadata: {creationTimestamp: '2030-01-01T10:00:00Z'}, spec: {" + spec + "}}]"),
                    Json::array(), noon()));
   };
-  CHECK(reasons_with("schedule: '0 11 * * *'") == "CronJobOverdue");
-  CHECK(reasons_with("schedule: '59 11 * * *'").empty());
-  CHECK(reasons_with("schedule: '0 11 * * *', startingDeadlineSeconds: 600").empty());
-  CHECK(reasons_with("schedule: '0 11 * * *', startingDeadlineSeconds: 0") == "CronJobOverdue");
+  CHECK(reasons_with("schedule: '0 11 * * *', timeZone: UTC") == "CronJobOverdue");
+  CHECK(reasons_with("schedule: '0 * * * *'") == "CronJobOverdue");
+  CHECK(reasons_with("schedule: '0 11 * * *'").empty());  // It may be earlier in the server's zone.
+  CHECK(reasons_with("schedule: '59 11 * * *', timeZone: UTC").empty());
+  CHECK(reasons_with("schedule: '0 11 * * *', startingDeadlineSeconds: 600, timeZone: UTC").empty());
+  CHECK(reasons_with("schedule: '0 11 * * *', startingDeadlineSeconds: 0, timeZone: UTC") == "CronJobOverdue");
   CHECK(reasons_with("schedule: '0 11 * * *', startingDeadlineSeconds: 9, timeZone: No/Where") == "CronJobOverdue");
 }
 

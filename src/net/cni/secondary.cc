@@ -23,18 +23,17 @@ Result<Json> plan_secondary(const Json& definition, const Json& request, std::st
   Result<Json> list = configuration_of(definition);
   if (!list) return Error(Reason::kInvalid, "its spec.config is not a CNI configuration: " + list.error().message);
   if (const Json& more = json::find(request, "cni-args"); more.is_object())
-    for (Json& plugin : (*list)["plugins"]) plugin = json::apply_merge_patch(plugin, {{"args", {{"cni", more}}}});
+    for (Json& plugin : (*list)["plugins"]) plugin = json::apply_merge_patch(Json{{"args", {{"cni", more}}}}, plugin);
   Json record;
-  for (const char* capability : {"ips", "mac", "portMappings", "bandwidth"})
-    if (request.contains(capability)) record["offers"][capability] = request[capability];
-  // Plugins read these from their arguments if the configuration lacks the capability.
-  const std::string ips = join(json::strings(json::find(request, "ips")), ","), mac = json::str(request, "mac");
-  if ((ips + mac).find_first_not_of("0123456789abcdefABCDEF.:/,-") != std::string::npos ||
-      (ips.empty() && !json::find(request, "ips").empty()))
-    return Error(Reason::kInvalid, "ips must be a list of addresses, and mac a hardware address");
-  if (!ips.empty() && !has_capability(*list, "ips")) args += ";IP=" + ips;
-  if (!mac.empty() && !has_capability(*list, "mac")) args += ";MAC=" + mac;
-  record["args"] = args;
+  // Pod Security limits host ports, and does not see these.
+  if (request.contains("portMappings")) return Error(Reason::kInvalid, "portMappings is not supported");
+  for (const std::string capability : {"ips", "mac", "bandwidth"}) {
+    if (!request.contains(capability)) continue;
+    if (!has_capability(*list, capability))
+      return Error(Reason::kInvalid, "its spec.config lacks the capability " + capability);
+    record["offers"][capability] = request[capability];
+  }
+  record["args"] = std::move(args);
   record["list"] = std::move(*list);
   return record;
 }

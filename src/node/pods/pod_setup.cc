@@ -194,7 +194,7 @@ void SandboxSetup::wait_for_network(PodSync& sync) {
 
 bool SandboxSetup::attach(PodSync& sync) {
   assert(sync.seen.sandbox_ready());
-  if (has_lost_interface(sync)) attached_ = false;
+  if (has_lost_interface(sync) || lacks_interface_) attached_ = false;
   if (attached_) {
     if (files_stale_) files_stale_ = !write_network_files(sync);
     if (files_stale_) sync.requeue_after(seconds(30));
@@ -249,7 +249,10 @@ Result<bool> SandboxSetup::join_pod_network(PodSync& sync) {
   if (!network->is_external()) {
     Result<std::string> status = attach_secondary_networks(sync, *ips);
     if (!status && status.error().is(Reason::kServiceUnavailable) && waits_for_definition(sync)) return false;
-    network_status_.set(TRY(std::move(status)));
+    // An unplugged adapter must not keep the containers of a running pod from restarting.
+    lacks_interface_ = !status && has_containers_in_sandbox(sync);
+    if (lacks_interface_) sync.record_event("Warning", "NetworkNotReady", status.error().message);
+    else network_status_.set(TRY(std::move(status)));
   }
   if (*ips != sandbox.ips) TRY(sync.deps.runtime.set_sandbox_ips(sandbox.id, *ips));
   sync.set_pod_ips(*ips);

@@ -72,7 +72,7 @@ class SandboxSetup {
   const NetworkGate& network_;
   std::optional<MonoTime> no_network_since_, no_definition_since_;
   NetworkStatus network_status_;
-  bool attached_ = false, files_stale_ = false;
+  bool attached_ = false, files_stale_ = false, lacks_interface_ = false;
 };
 
 // Whether the container uses the volume, as a mount or as a block device.

@@ -35,7 +35,13 @@ Result<Json> attach_secondary(const PodSync& sync, const networks::Selection& ne
   const std::string& netns = sync.seen.sandbox->netns_path;
   const Json result =
       TRY(secondary_attachments(sync.deps.options).attach({sync.uid(), network.interface}, netns, plan));
-  if (is_new) TRY(cni::set_default_routes(netns, network.interface, network.options, sync.deps.options.cluster_ranges));
+  const Status routed =
+      is_new ? cni::set_default_routes(netns, network.interface, network.options, sync.deps.options.cluster_ranges)
+             : Status();
+  if (!routed) {
+    (void)secondary_attachments(sync.deps.options).detach({sync.uid(), network.interface});
+    return routed.error();
+  }
   return cni::secondary_status(network.ns + "/" + network.name, network.interface, result);
 }
 

@@ -14,7 +14,7 @@ namespace skerry::agent {
 namespace {
 
 constexpr size_t kPauseInput = 256 << 10, kResumeInput = 64 << 10;
-constexpr std::chrono::seconds kChannelsTimeout{30}, kStalledInputTimeout{300}, kExitAfterInputTimeout{30};
+constexpr std::chrono::seconds kChannelsTimeout{30}, kStalledInputTimeout{300};
 // Output may be held open by processes that the command left behind; after its exit only so much silence is waited out.
 constexpr int kQuietMs = 500;
 // Clients send the size of their terminal first of all, if they know it.
@@ -172,7 +172,7 @@ void RemoteSession::deliver_remaining_input(runtime::Session& session) {
       {event_fd_, POLLIN, 0}, {session.stdout_fd(), POLLIN, 0}, {session.stderr_fd(), POLLIN, 0}, {-1, POLLOUT, 0}};
   const SystemClock clock;
   MonoTime progress = clock.mono();
-  while (clock.mono() - progress < (in_open ? kStalledInputTimeout : kExitAfterInputTimeout) && !is_shutting_down()) {
+  while (clock.mono() - progress < kStalledInputTimeout && !is_shutting_down()) {
     {
       std::lock_guard l(mutex_);
       if (input_.exited || !input_.has_begun) return;

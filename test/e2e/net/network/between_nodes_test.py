@@ -55,7 +55,7 @@ def state():
 
 
 whole = state()
-veth = next(name for name in whole[0] if name.startswith(s.link(2, "-")))
+veth = next(name for name in whole[0] if name.startswith("veth"))
 for damage in ("nft flush ruleset", "nft flush chain inet skerry%s-pods postrouting" % s.agents[2].instance,
                "ip route flush proto 83; ip -6 route flush proto 83", "ip route flush dev " + bridge, "ip neigh flush nud permanent dev " + tunnel,
                "bridge fdb del %s dev %s" % (next(l for l in whole[1] if " dst 10.98.7.2 " in l).split()[0], tunnel),
@@ -90,7 +90,7 @@ if sh("nsenter", "--net=" + s.router.path, "ip", "link", "add", "wg", "type", "w
 
 s.agents[2].stop()
 two.run(SKERRY, "killall", *s.agents[2].own)
-left = two.run("sh", "-c", "ip -br link | grep ^sk; ip route show proto 83; ip -6 route show proto 83; nft list tables")
+left = two.run("sh", "-c", "ip -br link | grep -e ^sk -e ^veth; ip route show proto 83; ip -6 route show proto 83; nft list tables")
 check(left == "", "killall leaves nothing " + left)
 check((two.sysctl("ipv6/conf/all/forwarding"), two.sysctl("ipv6/conf/eth0/accept_ra")) == ("0", "1"), "and sets the kernel's settings back")
 done()

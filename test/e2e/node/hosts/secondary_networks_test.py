@@ -46,7 +46,7 @@ create(server, "mistyped", annotations={NETWORKS: "lan@eth0"})
 lan.until("a missing definition is an event", lambda: "cannot attach the network default/lan" in server.kubectl("get", "events"))
 lan.until("so is a wrong annotation", lambda: "already has an interface eth0" in server.kubectl("get", "events"))
 check("running" not in state(server, "home")["state"], "the pod does not start without its network")
-define("lan", type="macvlan", master="eth0", ipam={"type": "static"})
+define("lan", type="macvlan", master="eth0", ipam={"type": "static"}, capabilities={"ips": True, "mac": True})
 define("private", type="bridge", bridge="private", ipam={"type": "host-local", "subnet": "192.168.9.0/24", "dataDir": work})
 define("leased", cniVersion="1.0.0", type="macvlan", master="eth0", ipam={"type": "dhcp", "daemonSocketPath": work + "/dhcp.sock"})
 lan.until("with the definitions, the LAN reaches the pod", lambda: answers("10.98.7.77"))
@@ -58,6 +58,9 @@ check(leased == "10.98.7.200" and answers(leased), "another pod has an address f
 check("1 packets received" in run(server, "camera", "ping -c 1 " + addresses("home")["back0"]), "both share a bridge")
 check(len(published()) == 4, "the plugins find the namespaces in /run/netns")
 start(server, "routed", annotations={NETWORKS: json.dumps([{"name": "lan", "ips": ["10.98.7.78/24"], "default-route": ["10.98.7.1"]}])})
+
+create(server, "chosen", annotations={NETWORKS: json.dumps([{"name": "private", "mac": fixed[0]["mac"]}])})
+lan.until("a definition has to allow the choice of an address", lambda: "lacks the capability mac" in server.kubectl("get", "events"))
 
 interfaces = run(server, "home", "ip -o link")
 agent.stop()

@@ -38,7 +38,7 @@ def events(reason):
 
 
 def classes():
-    return {c["metadata"]["name"]: c for c in server.must("GET", CLASSES)["items"]}
+    return {c["metadata"]["name"]: c for c in server.must("GET", CLASSES)["items"] if c["handler"] not in ("crun", "nvidia", "nvidia-experimental")}
 
 
 def node():

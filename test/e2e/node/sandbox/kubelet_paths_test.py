@@ -68,9 +68,9 @@ check(on_node(second) == EXPECTED, "the claim keeps its data for the other pod")
 # The state that a release without these paths leaves.
 s.stop()
 for line in mounts().splitlines():
-    if line.split()[4].startswith(f"{KUBELET}/pods/{second}/"):
+    if line.split()[4].startswith(f"{KUBELET}/pods/{second}/volumes/"):
         sh("umount", line.split()[4])
-sh("rm", "-r", f"{KUBELET}/pods/{second}", s.dir + "/data/agent/kubelet-paths")
+sh("rm", "-r", f"{KUBELET}/pods/{second}/volumes", s.dir + "/data/agent/kubelet-paths")
 s.start()
 check(poll(lambda: on_node(second) == EXPECTED), "after an upgrade the volumes of running pods appear, with their data")
 
