@@ -56,9 +56,10 @@ class ChangingMachine(Cluster):
 
     def workload_starts(self) -> None:
         self.push_image("v1")
-        self.install(self.machine, "", "server")
         self.plug_stick()
-        workload = WORKLOAD.read_text().replace("UPLINK", self.machine.shell("ls /sys/class/net | grep ^e"))
+        stick = eventually(lambda: self.machine.shell("ls /dev/serial/by-id/* || ! dmesg | tail"))
+        self.install(self.machine, "", "server")
+        workload = WORKLOAD.read_text().replace("STICK", stick).replace("UPLINK", self.machine.shell("ls /sys/class/net | grep ^e"))
         self.machine.shell(f"echo {shlex.quote(workload)} | skerry kubectl apply -f -")
         self.wait_for_workload()
         self.kubectl("exec", "home", "--", "sh", "-c", "echo kept >/data/note; sync")

@@ -14,7 +14,7 @@ spec:
   terminationGracePeriodSeconds: 1
   volumes:
   - {name: data, persistentVolumeClaim: {claimName: home}}
-  - {name: radio, hostPath: {path: /dev/serial/by-id/usb-QEMU_QEMU_USB_SERIAL_radio-if00-port0, type: CharDevice}}
+  - {name: radio, hostPath: {path: STICK, type: CharDevice}}
   containers:
   - name: home
     image: registry.example.test:5000/shop:v1

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "lib/base/ip_families.h"
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
 
