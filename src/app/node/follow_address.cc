@@ -1,6 +1,7 @@
 #include "app/node/follow_address.h"
 
 #include "app/node/lifecycle.h"
+#include "lib/base/ip_families.h"
 #include "lib/base/log.h"
 #include "lib/base/thread.h"
 #include "net/podnet/held_addresses.h"
