@@ -32,6 +32,7 @@ class ChangingMachine(Cluster):
         self.machine.qmp("set_link", {"name": "lan", "up": plugged})
 
     def plug_stick(self) -> None:
+        self.machine.shell("udevadm trigger --action=add -s pci")  # To save time, the boot leaves out the USB controller.
         self.sticks += 1
         name = f"stick{self.sticks}"
         self.machine.qmp("chardev-add", {"id": name, "backend": {"type": "file", "data": {"out": str(self.lan.work / name)}}})
@@ -57,7 +58,7 @@ class ChangingMachine(Cluster):
     def workload_starts(self) -> None:
         self.push_image("v1")
         self.plug_stick()
-        stick = eventually(lambda: self.machine.shell("ls /dev/serial/by-id/* || ! dmesg | tail"))
+        stick = eventually(lambda: self.machine.shell("ls /dev/serial/by-id/*"))
         self.install(self.machine, "", "server")
         workload = WORKLOAD.read_text().replace("STICK", stick).replace("UPLINK", self.machine.shell("ls /sys/class/net | grep ^e"))
         self.machine.shell(f"echo {shlex.quote(workload)} | skerry kubectl apply -f -")

@@ -42,8 +42,6 @@ class Machine:
                      "quiet", "mitigations=off", "cryptomgr.notests", "systemd.default_timeout_start_sec=600"]
         if not self.host.memory_controller:
             arguments.append("cgroup_disable=memory")
-        if self.host.usb:
-            arguments.append("usbcore.autosuspend=-1")  # The emulated controller may not wake up for a new device.
         if self.host.forward_drop:
             arguments.append("test.forward_drop")
         return " ".join(arguments)
@@ -67,7 +65,7 @@ class Machine:
                 "-device", "virtconsole,chardev=journal",
                 "-chardev", f"socket,id=control,fd={theirs.fileno()}",
                 "-device", "virtserialport,chardev=control,name=control",
-                "-qmp", f"unix:{self.work}/{self.name}.qmp,server=on,wait=off", *(["-device", "piix3-usb-uhci"] if self.host.usb else []),
+                "-qmp", f"unix:{self.work}/{self.name}.qmp,server=on,wait=off", *(["-device", "qemu-xhci"] if self.host.usb else []),
             ], stdin=subprocess.DEVNULL, pass_fds=[theirs.fileno()])
 
     def qmp(self, command: str, arguments: dict[str, object]) -> None:
