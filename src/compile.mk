@@ -49,13 +49,15 @@ begun = $(eval BEGUN := $(BEGUN) x)[$(words $(BEGUN))/$(TOTAL)]
 
 # The target in the dependency file is written as $(OBJ)/..., so that ccache's copy fits every build root.
 DEPFLAGS = -MMD -MP -MF $(@:.o=.d) -MT '$$(OBJ)/$(patsubst $(OBJ)/%,%,$@)'
+# On Debian 13 that target comes out as $$(OBJ)/..., and make would then miss every change.
+UNESCAPE_TARGET = sed -i '1s/^[$$][$$]/$$/' $(@:.o=.d)
 define compile_cxx
 	@mkdir -p $(@D); echo "$(begun)  CXX  $<"
-	$(Q)$(CCACHE) $(cxx) $(DEPFLAGS) -c $< -o $@
+	$(Q)$(CCACHE) $(cxx) $(DEPFLAGS) -c $< -o $@ && $(UNESCAPE_TARGET)
 endef
 define compile_c
 	@mkdir -p $(@D); echo "$(begun)  CC   $<"
-	$(Q)$(CCACHE) $(CC) $(filter-out $(CXX_HEADERS:%=-isystem%),$(CPPFLAGS)) $(CFLAGS) $(DEPFLAGS) -c $< -o $@
+	$(Q)$(CCACHE) $(CC) $(filter-out $(CXX_HEADERS:%=-isystem%),$(CPPFLAGS)) $(CFLAGS) $(DEPFLAGS) -c $< -o $@ && $(UNESCAPE_TARGET)
 endef
 $(OBJ)/%.o: %.cc $(B)/flags $(PCHS)
 	$(compile_cxx)
