@@ -57,6 +57,16 @@ struct JournalFixture {
     }));
     return text;
   }
+  static std::string random_text(int seed) {
+    std::string text, digest = std::to_string(seed);
+    while (text.size() < 2000) text += base64_encode(digest = crypt::sha256(digest));
+    return text;
+  }
+  int64_t bytes_used() {
+    int64_t bytes = 0;
+    journal->write([&](Store& store) { return bytes = store.bytes_used().value(), Status(); });
+    return bytes;
+  }
   std::string last_reason() {
     std::string reason;
     REQUIRE(journal->read([&](Store& store) {
@@ -175,19 +185,16 @@ TEST_CASE_FIXTURE(JournalFixture, "journal: records of a burst read back, howeve
 
 TEST_CASE_FIXTURE(JournalFixture, "journal: in a burst, alike records get a base again after unlike ones") {
   journal->write([](Store& store) { return store.set_burst(true), Status(); });
-  const auto random_text = [](int seed) {
-    std::string text, digest = std::to_string(seed);
-    while (text.size() < 2000) text += base64_encode(digest = crypt::sha256(digest));
-    return text;
-  };
-  const auto bytes_used = [&] {
-    int64_t bytes = 0;
-    journal->write([&](Store& store) { return bytes = store.bytes_used().value(), Status(); });
-    return bytes;
-  };
   for (int seed = 0; seed < 100; ++seed) CHECK(text_at("a", put("a", random_text(seed))) == random_text(seed));
   const int64_t before = bytes_used();
   for (int i = 0; i < 1000; ++i) put("a", random_text(-1) + std::to_string(i));
+  CHECK(bytes_used() - before < 400'000);
+}
+
+TEST_CASE_FIXTURE(JournalFixture, "journal: a base that barely fits is not used for ever") {
+  put("a", random_text(1) + "first");
+  const int64_t before = bytes_used();
+  for (int i = 0; i < 1000; ++i) put("a", random_text(2) + random_text(1) + std::to_string(i));
   CHECK(bytes_used() - before < 400'000);
 }
 

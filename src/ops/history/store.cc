@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <map>
 #include <set>
 #include <span>
@@ -169,7 +170,7 @@ Result<Store::Family*> Store::family_named(std::string_view family) {
 // A base is good enough if the record takes at most three fifths of what it would take alone.
 Result<Store::Packed> Store::pack(std::string_view family, std::string_view text) {
   if (text.empty()) return Packed{};
-  auto& [bases, misfits] = *TRY(family_named(family));
+  auto& [bases, misfits, slow_fits] = *TRY(family_named(family));
   // Where new bases have not helped, only an occasional record tries whether that has changed.
   const bool are_unlike = is_burst_ && ++misfits > kMisfitsOfUnlikeRecords && misfits % kMisfitsPerNewBase != 0;
   for (auto base = bases.begin(); base != bases.end(); ++base) {
@@ -187,7 +188,10 @@ Result<Store::Packed> Store::pack(std::string_view family, std::string_view text
   const std::string alone = deflate_record(text, {});
   for (const Base& base : is_burst_ ? std::span<Base>() : bases) {
     Packed packed{base.id, deflate_record(text, base.text)};
-    if (packed.data.size() * 5 <= alone.size() * 3) return packed;
+    if (packed.data.size() * 5 > alone.size() * 3) continue;
+    // This search is many times slower than the one above, so a new base is tried at growing intervals.
+    if (++slow_fits > 1 && std::has_single_bit(slow_fits)) break;
+    return packed;
   }
   Statement insert = TRY(bound(db_, "INSERT INTO bases(family, data) VALUES(?, ?)", hash_of_name(family)));
   TRY(insert.bind_blob(2, alone).run());

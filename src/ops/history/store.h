@@ -135,6 +135,7 @@ class Store {
   struct Family {
     std::vector<Base> bases;  // the one used last first
     size_t misfits = 0;       // records in a row for which no base was good enough
+    size_t slow_fits = 0;     // records for which only zlib has found a base good enough
   };
   Status append_text(Stamp stamp, RecordType type, const Subject& subject, std::string_view family,
                      std::string_view text);
