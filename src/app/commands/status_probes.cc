@@ -210,6 +210,7 @@ void probe_server(const StatusInstance& instance, milliseconds timeout, status::
                                                         url_encode(health::kRestoreStateLabel)));
   reads.emplace_back(&facts.jobs, server.list("/apis/batch/v1/jobs"));
   reads.emplace_back(&facts.cron_jobs, server.list("/apis/batch/v1/cronjobs"));
+  reads.emplace_back(&facts.kube_system, server.object("/api/v1/namespaces/kube-system"));
   reads.emplace_back(&facts.nodes, server.list("/api/v1/nodes"));
   reads.emplace_back(&facts.pods, server.list("/api/v1/pods"));
   reads.emplace_back(&facts.deployments, server.list("/apis/apps/v1/deployments"));

@@ -12,6 +12,7 @@
 #include "kube/api/pod.h"
 #include "kube/client/server_away.h"
 #include "kube/health/jobs.h"
+#include "lib/base/log.h"
 #include "lib/base/strings.h"
 
 namespace skerry::controllers {
@@ -33,6 +34,7 @@ struct CronController::Run {
   Json cron_job;
   Json status;
   std::vector<Json> jobs;
+  std::string default_zone;
   // Of one that runs without the server (kube/api/standby.h).
   std::string node{};         // where its Jobs go
   bool waits = false;         // for its standby pod, or that pod's node, which may be doing the work
@@ -111,6 +113,16 @@ std::string CronController::default_zone() const {
   return server_zone_ ? server_zone_() : "";
 }
 
+Status CronController::publish_zone() {
+  const api::ObjectPtr system = namespaces_.get("kube-system");
+  if (!system || json::str(system->json(), {"metadata", "annotations", api::kCronTimeZoneInUse}) == watched_zone_)
+    return {};
+  Json patch;
+  patch["metadata"]["annotations"][api::kCronTimeZoneInUse] = watched_zone_.empty() ? Json() : Json(watched_zone_);
+  TRY(client().patch(api::kNamespaces, "", "kube-system", api::PatchType::kMerge, std::move(patch)));
+  return {};
+}
+
 void CronController::watch_calendar() {
   const auto calendar = clock().now().time_since_epoch() - clock().mono().time_since_epoch();
   const auto by = calendar - calendar_;
@@ -123,6 +135,8 @@ void CronController::watch_calendar() {
 Result<Outcome> CronController::reconcile(const Key& key) {
   if (key == kCalendar) {
     watch_calendar();
+    if (const Status published = publish_zone(); !published)
+      LOG_WARN("cronjob", "cannot record the time zone for the health checks: " << published.error().message);
     return Outcome{cache(api::kCronJobs).all().empty() ? seconds(0) : kLookAtCalendar};
   }
   const api::ObjectPtr object = cache(api::kCronJobs).get(key);
@@ -136,7 +150,7 @@ Result<Outcome> CronController::reconcile(const Key& key) {
     if (auto it = written_.find(key); it != written_.end() && it->second > cache(api::kCronJobs).revision())
       return Outcome{};  // what was written will wake this again
   }
-  Run run{*object, object->meta(), object->json(), {}, {}};
+  Run run{*object, object->meta(), object->json(), {}, {}, default_zone()};
   run.status = json::object_or_empty(json::find(run.cron_job, "status"));
   for (auto& job : owned_by(cache(api::kJobs), run.meta)) run.jobs.push_back(job->json());
   for (auto& job : beyond_history(run.cron_job, run.jobs)) TRY(remove_job(run, job));
@@ -155,7 +169,7 @@ Result<Outcome> CronController::reconcile(const Key& key) {
 Status CronController::find_standby(Run& run) {
   const auto complain = [&](const std::string& why) { events_.record(run.about(), "Warning", "NoStandby", why); };
   Json with_zone = run.cron_job;  // The node may be in another zone.
-  if (const std::string zone = default_zone(); !zone.empty()) with_zone["spec"].emplace("timeZone", zone);
+  if (!run.default_zone.empty()) with_zone["spec"].emplace("timeZone", run.default_zone);
   const Result<Json> asked = wanted_standby(with_zone, run.meta);
   if (!asked) complain(asked.error().message);
   const Json wanted = asked.value_or(Json());
@@ -224,7 +238,7 @@ Status CronController::forget_missing(Run& run) {
 
 Result<Outcome> CronController::start_job(Run& run) {
   const Json& spec = json::find(run.cron_job, "spec");
-  const std::string zone_name = json::str(spec, "timeZone", default_zone()), text = json::str(spec, "schedule");
+  const std::string zone_name = json::str(spec, "timeZone", run.default_zone), text = json::str(spec, "schedule");
   const auto zone = TimeZone::from_name_or_rule(zone_name);
   if (!zone) {
     events_.record(run.about(), "Warning", "UnknownTimeZone",

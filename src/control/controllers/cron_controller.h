@@ -27,6 +27,7 @@ class CronController final : public Part {
   // The calendar is what counts here, and it may be set: then the times of all are other ones.
   void watch_calendar();
   std::string default_zone() const;
+  Status publish_zone();
   Status follow_jobs(Run& run);
   Status forget_missing(Run& run);
   Status find_standby(Run& run);

@@ -7,5 +7,7 @@ namespace skerry::api {
 // cron-time-zone has the same values, and takes precedence.
 inline constexpr const char* kCronTimeZone = "skerry.io/cron-time-zone";
 inline constexpr const char* kServerTimeZone = "Local";
+// The controller writes the result to this annotation of kube-system, for the health checks. Without it, it is UTC.
+inline constexpr const char* kCronTimeZoneInUse = "skerry.io/cron-time-zone-in-use";
 
 }  // namespace skerry::api

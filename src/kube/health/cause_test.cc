@@ -155,34 +155,42 @@ TEST_CASE("causes: a CronJob is failing from a failed run until a success, with 
   };
   for (const auto& row : cases) {
     const Json cron_jobs = yaml("[{metadata: {uid: c}, status: {" + row.status + "}}]");
-    CHECK_MESSAGE(reasons_of(job_causes(cron_jobs, yaml("[" + row.jobs + "]"), noon())) == row.reasons, row.status,
-                  row.jobs);
+    CHECK_MESSAGE(reasons_of(job_causes(cron_jobs, yaml("[" + row.jobs + "]"), Json(), noon())) == row.reasons,
+                  row.status, row.jobs);
   }
-  CHECK(job_causes(yaml("[{spec: {suspend: true}, status: {" + ran + "}}]"), Json::array(), noon()).empty());
+  CHECK(job_causes(yaml("[{spec: {suspend: true}, status: {" + ran + "}}]"), Json::array(), Json(), noon()).empty());
 }
 
 TEST_CASE("causes: a CronJob whose Job cannot be created is overdue") {
   const auto reasons_with = [](const std::string& spec) {
     return reasons_of(
         job_causes(yaml("[{metadata: {creationTimestamp: '2030-01-01T10:00:00Z'}, spec: {" + spec + "}}]"),
-                   Json::array(), noon()));
+                   Json::array(), Json(), noon()));
   };
-  CHECK(reasons_with("schedule: '0 11 * * *', timeZone: UTC") == "CronJobOverdue");
-  CHECK(reasons_with("schedule: '0 * * * *'") == "CronJobOverdue");
-  CHECK(reasons_with("schedule: '0 11 * * *'").empty());  // It may be earlier in the server's zone.
-  CHECK(reasons_with("schedule: '59 11 * * *', timeZone: UTC").empty());
-  CHECK(reasons_with("schedule: '0 11 * * *', startingDeadlineSeconds: 600, timeZone: UTC").empty());
-  CHECK(reasons_with("schedule: '0 11 * * *', startingDeadlineSeconds: 0, timeZone: UTC") == "CronJobOverdue");
+  CHECK(reasons_with("schedule: '0 11 * * *'") == "CronJobOverdue");
+  CHECK(reasons_with("schedule: '59 11 * * *'").empty());
+  CHECK(reasons_with("schedule: '0 11 * * *', startingDeadlineSeconds: 600").empty());
+  CHECK(reasons_with("schedule: '0 11 * * *', startingDeadlineSeconds: 0") == "CronJobOverdue");
   CHECK(reasons_with("schedule: '0 11 * * *', startingDeadlineSeconds: 9, timeZone: No/Where") == "CronJobOverdue");
+}
+
+TEST_CASE("causes: a CronJob without a time zone is due in the cluster's") {
+  const auto reasons_in = [](const std::string& zone) {
+    return reasons_of(job_causes(
+        yaml("[{metadata: {creationTimestamp: '2030-01-01T10:00:00Z'}, spec: {schedule: '0 20 * * *'}}]"),
+        Json::array(), yaml("{metadata: {annotations: {skerry.io/cron-time-zone-in-use: " + zone + "}}}"), noon()));
+  };
+  CHECK(reasons_in("Asia/Tokyo") == "CronJobOverdue");
+  CHECK(reasons_in("Europe/Berlin").empty());
 }
 
 TEST_CASE("causes: a rejected run outlasts its deadline, until a run starts") {
   Json cron_jobs = yaml("[{spec: {schedule: '0 11 * * *', startingDeadlineSeconds: 10}, status: {active: [{}]}}]");
   cron_jobs[0]["metadata"]["annotations"][kRejectedRun] = "2030-01-01T11:00:00Z";
   cron_jobs[0]["status"]["lastScheduleTime"] = "2029-12-31T11:00:00Z";
-  CHECK(reasons_of(job_causes(cron_jobs, Json::array(), noon())) == "CronJobOverdue");
+  CHECK(reasons_of(job_causes(cron_jobs, Json::array(), Json(), noon())) == "CronJobOverdue");
   cron_jobs[0]["status"]["lastScheduleTime"] = "2030-01-01T11:00:00Z";
-  CHECK(job_causes(cron_jobs, Json::array(), noon()).empty());
+  CHECK(job_causes(cron_jobs, Json::array(), Json(), noon()).empty());
 }
 
 TEST_CASE("older nodes: the fencing deadline is read from the message only if the data is absent or stale") {

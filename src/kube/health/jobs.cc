@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "kube/api/cron_schedule.h"
+#include "kube/api/cron_zone.h"
 #include "kube/api/pod.h"
 #include "kube/health/workloads.h"
 
@@ -59,35 +60,21 @@ WallTime last_schedule_time(const Json& cron_job, WallTime now) {
   return parse_rfc3339(json::str(cron_job, {"status", "lastScheduleTime"}, created)).value_or(now);
 }
 
-// The default zone is the server's, and is not known here. A night with a change of the clocks has an hour more.
-bool is_late_in_every_zone(const api::CronSchedule& schedule, WallTime after, WallTime now) {
-  using std::chrono::hours, std::chrono::minutes;
-  for (minutes offset = -hours(12); offset <= hours(14); offset += minutes(15)) {
-    const auto local = schedule.next(after + offset, TimeZone());
-    if (!local) return false;
-    const WallTime due = *local - offset;
-    if (now < due + kPodGrace + hours(due - after > hours(1) ? 1 : 0)) return false;
-  }
-  return true;
-}
-
-bool has_late_run(const Json& cron_job, WallTime now) {
+bool has_late_run(const Json& cron_job, const std::string& default_zone, WallTime now) {
   const Json& spec = json::find(cron_job, "spec");
   const auto schedule = api::CronSchedule::parse(json::str(spec, "schedule"));
   if (!schedule || !json::find(cron_job, {"status", "active"}).empty()) return false;
-  const std::string zone_name = json::str(spec, "timeZone");
-  const auto zone = zone_name.empty() ? std::optional(TimeZone()) : TimeZone::find(zone_name);
+  const auto zone = TimeZone::from_name_or_rule(json::str(spec, "timeZone", default_zone));
   WallTime after = last_schedule_time(cron_job, now);
   // Runs past their deadline are skipped on purpose. With an unknown time zone or a deadline of 0, none ever starts.
   if (const int64_t deadline = json::integer(spec, "startingDeadlineSeconds"); deadline > 0 && zone)
     after = std::max(after, now - seconds(std::min<int64_t>(deadline, INT32_MAX)));
-  if (zone_name.empty()) return is_late_in_every_zone(*schedule, after, now);
   const auto due = schedule->next(after, zone.value_or(TimeZone()));
   return due && now >= *due + kPodGrace;
 }
 
-std::optional<Cause> overdue_run_cause(const Json& cron_job, WallTime now) {
-  if (!has_rejected_run(cron_job, now) && !has_late_run(cron_job, now)) return std::nullopt;
+std::optional<Cause> overdue_run_cause(const Json& cron_job, const std::string& default_zone, WallTime now) {
+  if (!has_rejected_run(cron_job, now) && !has_late_run(cron_job, default_zone, now)) return std::nullopt;
   Cause cause =
       cause_about(cron_job, "CronJob", Severity::kWarning, "CronJobOverdue", "has not started a run that is due");
   cause.may_be_brief = true;  // after a restart
@@ -95,10 +82,11 @@ std::optional<Cause> overdue_run_cause(const Json& cron_job, WallTime now) {
 }
 
 // The message names no Job, so that it does not change with each run.
-std::optional<Cause> cron_job_cause(const Json& cron_job, const std::vector<Json>& jobs, WallTime now) {
+std::optional<Cause> cron_job_cause(const Json& cron_job, const std::string& default_zone,
+                                    const std::vector<Json>& jobs, WallTime now) {
   if (is_ignored(cron_job) || json::boolean(cron_job, {"spec", "suspend"})) return std::nullopt;
   const auto since = failing_since(cron_job, jobs);
-  if (!since) return overdue_run_cause(cron_job, now);
+  if (!since) return overdue_run_cause(cron_job, default_zone, now);
   const std::string success = json::str(cron_job, {"status", "lastSuccessfulTime"});
   Cause cause =
       cause_about(cron_job, "CronJob", Severity::kWarning, "CronJobFailed",
@@ -133,7 +121,8 @@ std::optional<WallTime> failing_since(const Json& cron_job, const std::vector<Js
   return first;
 }
 
-Causes job_causes(const Json& cron_jobs, const Json& jobs, WallTime now) {
+Causes job_causes(const Json& cron_jobs, const Json& jobs, const Json& kube_system, WallTime now) {
+  const std::string default_zone = json::str(kube_system, {"metadata", "annotations", api::kCronTimeZoneInUse});
   Causes causes;
   std::map<std::string, std::vector<Json>> by_controller;
   for (const Json& job : jobs) {
@@ -141,7 +130,8 @@ Causes job_causes(const Json& cron_jobs, const Json& jobs, WallTime now) {
     if (const std::string uid = controller_uid(job); !uid.empty()) by_controller[uid].push_back(job);
   }
   for (const Json& cron_job : cron_jobs)
-    if (auto cause = cron_job_cause(cron_job, by_controller[json::str(cron_job, {"metadata", "uid"})], now))
+    if (auto cause =
+            cron_job_cause(cron_job, default_zone, by_controller[json::str(cron_job, {"metadata", "uid"})], now))
       causes.push_back(std::move(*cause));
   return causes;
 }

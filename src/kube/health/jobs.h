@@ -23,7 +23,8 @@ bool has_rejected_run(const Json& cron_job, WallTime now);
 // The time of the first known failure after the last success. `jobs` are the CronJob's own.
 std::optional<WallTime> failing_since(const Json& cron_job, const std::vector<Json>& jobs);
 
-// Both are arrays. A failed Job of an Application, of a Helm hook or of another controller is reported by its owner.
-Causes job_causes(const Json& cron_jobs, const Json& jobs, WallTime now);
+// The first two are arrays. A failed Job of an Application, of a Helm hook or of another controller is reported by its
+// owner. The Namespace `kube_system` names the default time zone.
+Causes job_causes(const Json& cron_jobs, const Json& jobs, const Json& kube_system, WallTime now);
 
 }  // namespace skerry::health

@@ -32,6 +32,7 @@ Facts healthy_server() {
   f.nodes = yaml("[{metadata: {name: a}, status: {conditions: [{type: Ready, status: 'True'}]}}]");
   f.pods = f.local_pods = f.sources = f.applications = f.sites = f.fleets = Json::array();
   f.deployments = f.services = f.claims = f.backup_schedules = f.restore_states = f.jobs = f.cron_jobs = Json::array();
+  f.kube_system = Json::object();
   f.datastore = Json::object();
   f.api_endpoints = f.upgrade_plans = f.site_status = Error(Reason::kNotFound, "");
   return f;

@@ -120,7 +120,9 @@ void check_objects(const Facts& facts, const Result<Json>& objects, const std::s
 
 void check_jobs(const Facts& facts, Section& section) {
   if (!was_read(facts, facts.jobs, "Jobs", section) || !was_read(facts, facts.cron_jobs, "CronJobs", section)) return;
-  for (const health::Cause& cause : health::job_causes(*facts.cron_jobs, *facts.jobs, facts.now))
+  const Json system =
+      was_read(facts, facts.kube_system, "the time zone of CronJobs", section) ? *facts.kube_system : Json();
+  for (const health::Cause& cause : health::job_causes(*facts.cron_jobs, *facts.jobs, system, facts.now))
     add_object_finding(facts, cause, section);
 }
 

@@ -84,7 +84,7 @@ struct Facts {
   Result<Json> pods = not_checked(), upgrade_plans = not_checked();
   Result<Json> deployments = not_checked(), services = not_checked();
   Result<Json> sources = not_checked(), applications = not_checked();
-  Result<Json> jobs = not_checked(), cron_jobs = not_checked();
+  Result<Json> jobs = not_checked(), cron_jobs = not_checked(), kube_system = not_checked();
   Result<Json> claims = not_checked(), backup_schedules = not_checked(), restore_states = not_checked();
   Result<Json> datastore = not_checked();  // the answer of health::kDatastorePath
   Result<Json> fleets = not_checked(), sites = not_checked();

@@ -105,12 +105,13 @@ HealthMonitor::HealthMonitor(client::AddOnContext& context, LogFilter log_filter
       services_(context.caches.of(api::kServices)),
       jobs_(context.caches.of(api::kJobs)),
       cron_jobs_(context.caches.of(api::kCronJobs)),
+      namespaces_(context.caches.of(api::kNamespaces)),
       api_endpoints_(context.client, context.prompt, api::kEndpointSlices, {"default", "", "metadata.name=kubernetes"}),
       tls_secrets_(context.client, context.prompt, api::kSecrets, {"", "", "type=kubernetes.io/tls"}),
       restore_states_(context.client, context.prompt, api::kConfigMaps,
                       {"kube-system", health::kRestoreStateLabel, ""}) {
   for (client::Cache* cache : {&nodes_, &pods_, &claims_, &applications_, &sources_, &deployments_, &services_, &jobs_,
-                               &cron_jobs_, &api_endpoints_, &tls_secrets_, &restore_states_})
+                               &cron_jobs_, &namespaces_, &api_endpoints_, &tls_secrets_, &restore_states_})
     cache->add_handler([this](const api::ObjectPtr&, const api::ObjectPtr&) { changed_(); });
 }
 
@@ -256,7 +257,9 @@ void HealthMonitor::assess_workloads(Assessment& out) {
   for (const api::ObjectPtr& deployment : deployments_.all())
     add_cause(out, health::deployment_cause(deployment->json()));
   for (const api::ObjectPtr& service : services_.all()) add_cause(out, health::service_cause(service->json()));
-  add_causes(out, health::job_causes(without_templates(cron_jobs_), without_templates(jobs_), context_.clock.now()));
+  const api::ObjectPtr system = namespaces_.get("kube-system");
+  add_causes(out, health::job_causes(without_templates(cron_jobs_), without_templates(jobs_),
+                                     system ? system->json() : Json(), context_.clock.now()));
 }
 
 // So far, `out` has only the causes of the hub's Applications and of those that were generated from them.

@@ -58,7 +58,8 @@ class HealthMonitor {
   client::AddOnContext& context_;
   const LogFilter log_filter_;
   const std::function<void()> changed_;
-  client::Cache &nodes_, &pods_, &claims_, &applications_, &sources_, &deployments_, &services_, &jobs_, &cron_jobs_;
+  client::Cache &nodes_, &pods_, &claims_, &applications_, &sources_, &deployments_, &services_, &jobs_, &cron_jobs_,
+      &namespaces_;
   client::Cache api_endpoints_, tls_secrets_, restore_states_;
   std::map<api::Gvr, std::unique_ptr<client::Cache>> optional_kinds_;
 

@@ -34,5 +34,6 @@ server.stop()
 server.argv += ["--cron-time-zone", "Asia/Kolkata"]
 server.start()
 check(scheduled_time("configured") == "21:30", "until the setting changes it")
+server.until("the health checks are told", lambda: "cron-time-zone-in-use: Asia/Kolkata" in server.kubectl("get", "namespace", "kube-system", "-o", "yaml"))
 check("skerry.io/data" not in server.must("GET", CORE + "persistentvolumeclaims/data")["metadata"]["annotations"], "an annotation that was removed from a claim stays away")
 done()
