@@ -8,6 +8,7 @@
 #include "kube/client/controller.h"
 #include "kube/client/events.h"
 #include "kube/client/machines.h"
+#include "lib/base/backoff.h"
 
 namespace skerry::balancer {
 namespace {
@@ -120,11 +121,12 @@ class Registrar final : public client::AddOn, client::Reconciler {
     const auto assignments = options_.enabled
                                  ? assign(candidates, machines_.all(), read_pools(), reserved, options_.floating)
                                  : std::vector<Assignment>(candidates.size());
+    next_attempt_ = {};
     Status result;  // one that cannot be written does not hold up the others
     for (size_t i = 0; i < objects.size(); ++i)
       if (Status done = write(*objects[i], std::move(candidates[i].service), assignments[i]); !done) result = done;
     TRY(result);
-    return client::Outcome{};
+    return client::Outcome{next_attempt_};
   }
 
   // Adds or removes the finalizer. Returns the Service as it is afterwards.
@@ -133,6 +135,21 @@ class Registrar final : public client::AddOn, client::Reconciler {
     if (!finalizers) return service;
     service["metadata"]["finalizers"] = *finalizers;
     return TRY(client_.update(api::kServices, ns, std::move(service)))->json();
+  }
+
+  // Another implementation may remove the addresses as fast as they are written.
+  bool postpones_rewrite(const api::Object& service) {
+    const MonoTime now = clock_.mono();
+    if (const milliseconds left = rewrites_.left(service.meta().uid, now); left.count() > 0) {
+      if (next_attempt_.count() == 0 || left < next_attempt_) next_attempt_ = left;
+      return true;
+    }
+    if (rewrites_.delay(service.meta().uid, now) > seconds(1))
+      events_.record(client::reference_to(api::kServices, "Service", service), "Warning", "LoadBalancerConflict",
+                     "Another controller keeps removing the addresses. To use a load balancer such as MetalLB, start "
+                     "the servers with --disable servicelb");
+    rewrites_.next(service.meta().uid, now);
+    return false;
   }
 
   // The finalizer belongs to whoever serves the Service: it comes with our condition, and goes before it.
@@ -146,6 +163,10 @@ class Registrar final : public client::AddOn, client::Reconciler {
     }
     Json status = status_with(service, assignment, format_rfc3339(clock_.now()));
     if (status == json::find(service, "status")) return {};
+    const bool was_cleared = !assignment.addresses.empty() &&
+                             json::find(service, {"status", "loadBalancer", "ingress"}).empty() &&
+                             json::find(service, {"status", "conditions"}) == json::find(status, "conditions");
+    if (was_cleared && postpones_rewrite(object)) return {};
     service["status"] = std::move(status);
     if (const auto done = client_.update_status(api::kServices, object.meta().ns, std::move(service)); !done)
       return done.error().is(Reason::kNotFound) ? Status() : done.error();
@@ -163,6 +184,8 @@ class Registrar final : public client::AddOn, client::Reconciler {
   client::Cache &services_, &slices_;
   client::Cache pools_;
   int64_t pools_revision_ = 0;  // whose problems have been told
+  Backoffs rewrites_{seconds(1), seconds(300)};
+  milliseconds next_attempt_{0};
   client::Machines machines_;
   client::EventRecorder events_;
   client::Controller controller_;
