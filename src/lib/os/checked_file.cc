@@ -1,5 +1,6 @@
 #include "lib/os/checked_file.h"
 
+#include <fcntl.h>
 #include <sys/stat.h>
 
 #include <algorithm>
@@ -47,6 +48,14 @@ std::optional<std::string> intact_copy(std::string_view twin) {
 // Whether the inode and the time are those in `twin`. The size is no evidence, because damage changes it too.
 bool is_unmodified(const std::string& heading, std::string_view twin) {
   return twin.substr(0, twin.find('\n') + 1).ends_with(heading.substr(heading.find(' ', 2)));
+}
+
+// Archives and reproducible builds can give each version of a file the same time, in whole seconds. The change time
+// then shows a write after the twin's. It is not used otherwise, because a chmod or a hard link changes it too.
+bool may_be_rewritten_with_its_time(const std::string& path, const struct stat& file) {
+  struct stat twin {};
+  return file.st_mtim.tv_nsec == 0 && ::stat(twin_of(path).c_str(), &twin) == 0 &&
+         std::pair(file.st_ctim.tv_sec, file.st_ctim.tv_nsec) > std::pair(twin.st_ctim.tv_sec, twin.st_ctim.tv_nsec);
 }
 
 // Whether what is left of a damaged twin shows that the unmodified file is damaged too.
@@ -110,9 +119,13 @@ Result<std::string> read_and_mend(const std::string& path, size_t bound, Occasio
   auto data = read_file(path, bound);
   const std::string heading = twin_heading(st);
   if (!there || ::stat(path.c_str(), &after) != 0 || twin_heading(after) != heading) return data;  // replaced just now
-  if (twin && data && *twin == twin_text(heading, *data)) return data;
+  if (twin && data && *twin == twin_text(heading, *data)) {
+    if (may_be_rewritten_with_its_time(path, st))
+      ::utimensat(AT_FDCWD, twin_of(path).c_str(), nullptr, 0);  // It was not.
+    return data;
+  }
 
-  const bool unmodified = twin && is_unmodified(heading, *twin);
+  const bool unmodified = twin && is_unmodified(heading, *twin) && !may_be_rewritten_with_its_time(path, st);
   const std::optional<std::string> copy = twin ? intact_copy(*twin) : std::nullopt;
   if (copy && copy->size() <= bound && (!data || *data != *copy)) {
     if (unmodified || (data && looks_damaged(*data, *copy))) {

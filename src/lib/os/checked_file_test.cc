@@ -62,6 +62,14 @@ TEST_CASE("checked files: damage of the file or its twin is mended, what somebod
   rot(twin, whole.size() * 8 - 2);
   CHECK(os::read_checked(path).error().is(Reason::kGone));
 
+  for (const std::string version : {"first", "other"}) {  // As `cp -p` installs them from a reproducible build.
+    ::usleep(20'000);                                     // The file system's clock has to advance.
+    REQUIRE(os::write_existing(path, version + "\n"));
+    const timespec times[] = {{1, 0}, {1, 0}};
+    REQUIRE(::utimensat(AT_FDCWD, path.c_str(), times, 0) == 0);
+    CHECK(os::read_checked(path).value_or("") == version + "\n");
+  }
+
   REQUIRE(os::write_file_atomic(path, "secreT"));
   REQUIRE(os::write_file_atomic(folder + "/other", "of an earlier version"));
   os::check_files_in(folder);
