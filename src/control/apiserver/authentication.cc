@@ -4,6 +4,7 @@
 
 #include "control/apiserver/join_credentials.h"
 #include "control/apiserver/node_names.h"
+#include "control/apiserver/watch_socket.h"
 #include "kube/api/node.h"
 #include "lib/base/strings.h"
 
@@ -80,9 +81,8 @@ Result<api::UserInfo> Authentication::authenticate(const http::Request& request)
   }
   // A kubelet's stream in a WebSocket cannot always set Authorization; a token may come as a subprotocol.
   for (auto protocol : request.headers.tokens("Sec-WebSocket-Protocol")) {
-    constexpr std::string_view prefix = "base64url.bearer.authorization.k8s.io.";
-    if (!starts_with(protocol, prefix)) continue;
-    auto token = base64url_decode(protocol.substr(prefix.size()));
+    if (!starts_with(protocol, kBearerProtocol)) continue;
+    auto token = base64url_decode(protocol.substr(kBearerProtocol.size()));
     if (!token) return unauthorized();
     return owner_of(*token);
   }

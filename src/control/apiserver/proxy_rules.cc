@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "control/apiserver/watch_socket.h"
 #include "kube/api/node.h"
 #include "lib/base/ip_address.h"
 #include "lib/base/machine_address.h"
@@ -31,7 +32,6 @@ Status check_pod_address(const Json& pod, const Json& node, const std::string& t
 }
 
 void leave_out_credentials(const http::Request& request, http::ProxyOptions& options) {
-  constexpr std::string_view bearer = "base64url.bearer.authorization.k8s.io.";
   options.remove_headers = {"Authorization", "Cookie", "Sec-WebSocket-Protocol"};
   for (const auto& [name, value] : request.headers) {
     std::string plain = to_lower(name);
@@ -40,7 +40,7 @@ void leave_out_credentials(const http::Request& request, http::ProxyOptions& opt
   }
   std::string protocols;
   for (auto protocol : request.headers.tokens("Sec-WebSocket-Protocol"))
-    if (!starts_with(protocol, bearer)) protocols += (protocols.empty() ? "" : ", ") + std::string(protocol);
+    if (!starts_with(protocol, kBearerProtocol)) protocols += (protocols.empty() ? "" : ", ") + std::string(protocol);
   if (!protocols.empty()) options.set_headers.set("Sec-WebSocket-Protocol", protocols);
 }
 

@@ -47,7 +47,7 @@ Result<std::shared_ptr<http::ResponseStream>> accept_watch_socket(const http::Re
   // A browser passes its token as one subprotocol, and needs another one confirmed, whatever its name.
   std::vector<std::string> protocols{""};
   for (const auto& offered : request.headers.tokens("Sec-WebSocket-Protocol"))
-    if (!offered.starts_with("base64url.bearer.authorization.k8s.io.")) protocols.emplace_back(offered);
+    if (!offered.starts_with(kBearerProtocol)) protocols.emplace_back(offered);
   auto socket = TRY(http::WebSocket::accept(request, writer, protocols));
   return std::shared_ptr<http::ResponseStream>(std::make_shared<WatchSocket>(std::move(socket), is_protobuf));
 }

@@ -157,7 +157,8 @@ bool WebSocket::wanted(const Request& request) {
 }
 
 Result<std::shared_ptr<WebSocket>> WebSocket::accept(const Request& request, ResponseWriter& writer,
-                                                     const std::vector<std::string>& protocols, size_t max_pending) {
+                                                     const std::vector<std::string>& protocols, size_t max_pending,
+                                                     size_t max_message) {
   auto key = base64_decode(request.headers.get("Sec-WebSocket-Key"));
   if (!wanted(request) || request.method != "GET" || !key || key->size() != 16) {
     return Error(Reason::kBadRequest, "malformed WebSocket handshake");
@@ -179,7 +180,7 @@ Result<std::shared_ptr<WebSocket>> WebSocket::accept(const Request& request, Res
   writer.headers().set("Upgrade", "websocket");
   writer.headers().set("Sec-WebSocket-Accept", ws_accept_key(request.headers.get("Sec-WebSocket-Key")));
   if (!chosen->empty()) writer.headers().set("Sec-WebSocket-Protocol", *chosen);
-  auto socket = std::make_shared<WebSocket>(writer.upgrade(max_pending), WsRole::kServer, *chosen);
+  auto socket = std::make_shared<WebSocket>(writer.upgrade(max_pending), WsRole::kServer, *chosen, max_message);
   return socket;
 }
 

@@ -76,10 +76,11 @@ class WebSocket : public std::enable_shared_from_this<WebSocket> {
   // list accepts a client that offers none. BadRequest, unanswered, if the handshake is wrong or nothing fits.
   static Result<std::shared_ptr<WebSocket>> accept(const Request& request, ResponseWriter& writer,
                                                    const std::vector<std::string>& protocols,
-                                                   size_t max_pending = 8 << 20);
+                                                   size_t max_pending = 8 << 20, size_t max_message = 4 << 20);
 
-  explicit WebSocket(std::shared_ptr<ByteStream> stream, WsRole role = WsRole::kServer, std::string protocol = "")
-      : stream_(std::move(stream)), role_(role), protocol_(std::move(protocol)), parser_(4 << 20, role) {}
+  explicit WebSocket(std::shared_ptr<ByteStream> stream, WsRole role = WsRole::kServer, std::string protocol = "",
+                     size_t max_message = 4 << 20)
+      : stream_(std::move(stream)), role_(role), protocol_(std::move(protocol)), parser_(max_message, role) {}
   const std::string& protocol() const { return protocol_; }
 
   void start(Callbacks callbacks);

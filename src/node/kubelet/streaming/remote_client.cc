@@ -251,8 +251,11 @@ Result<std::shared_ptr<RemoteClient>> RemoteClient::accept(const http::Request& 
                                                         "channel.k8s.io",
                                                         "base64.channel.k8s.io",
                                                         ""};
-    auto remote = std::make_shared<WsRemote>(TRY(http::WebSocket::accept(request, writer, kProtocols)), options,
-                                             std::move(callbacks));
+    // Python programs send a whole archive as one message.
+    constexpr size_t kMostPending = 8 << 20, kLargestInput = 32 << 20;
+    auto remote = std::make_shared<WsRemote>(
+        TRY(http::WebSocket::accept(request, writer, kProtocols, kMostPending, kLargestInput)), options,
+        std::move(callbacks));
     remote->start();
     return std::shared_ptr<RemoteClient>(remote);
   }

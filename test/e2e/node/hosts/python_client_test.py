@@ -38,6 +38,10 @@ for size, reader in ((10, "cat"), (3_000_000, "cat"), (200_000, "sleep 2; echo l
     server.until(f"`{reader}` gets all {size} bytes that were sent before the close",
                  lambda data=data: run(server, "till", "sha256sum /copy").startswith(hashlib.sha256(data).hexdigest()))
 
+session = execute("head -c 20000000 | wc -c", stdin=True, _preload_content=False)
+session.write_stdin(bytes(20_000_000))
+check(session.readline_stdout(60) == "20000000", "one message can have 20 MB")
+
 with stream.portforward(api.connect_get_namespaced_pod_portforward, "till", "default", ports="8080").socket(8080).makefile("rwb", 0) as forwarded:
     forwarded.write(b"GET /more HTTP/1.0\r\n\r\n")
     check(b" 200 " in forwarded.readline(), "a port can be forwarded")
