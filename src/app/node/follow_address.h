@@ -10,6 +10,7 @@
 #include "kube/layout/layout.h"
 #include "lib/base/ip_address.h"
 #include "lib/os/host_watch.h"
+#include "net/podnet/links.h"
 
 namespace skerry::app {
 
@@ -22,12 +23,14 @@ class FollowAddress {
 
  private:
   void look();
+  bool is_virtual_ip(const std::string& ip) const;
   void hold(const std::string& ip) const;
 
   const Options& options_;
   const Layout layout_;
   const std::vector<IpRange> pods_;  // the cluster's: an address of each of their families is followed
   std::string ip_;                   // used by the watch's thread alone
+  network::LinkAddress last_seen_;   // likewise: the first address of ip_
   const std::function<void(const std::string&)> moved_;
   os::HostWatch::Subscription subscription_;
 };

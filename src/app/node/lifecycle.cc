@@ -126,9 +126,18 @@ void store_node_name(const Options& options) {
 namespace {
 bool is_bridge(const std::string& name) { return ::access(("/sys/class/net/" + name + "/bridge").c_str(), F_OK) == 0; }
 
+// WireGuard and tun devices (Tailscale, OpenVPN) have no link layer.
+bool is_vpn_interface(const std::string& link) {
+  ifreq request{};
+  link.copy(request.ifr_name, IFNAMSIZ - 1);
+  const os::Fd fd(::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  return ::ioctl(fd.get(), SIOCGIFHWADDR, &request) == 0 && request.ifr_hwaddr.sa_family == ARPHRD_NONE;
+}
+
 struct OwnAddress {
   std::string link;
   IpAddress ip;
+  bool is_single = false;  // It has no subnet, like that of a VPN or a virtual IP.
 };
 
 // A floating address may be all that an interface has left when its DHCP lease ends. It must not become the node's.
@@ -150,7 +159,9 @@ std::vector<OwnAddress> own_addresses() {
     if (network::is_skerry_link(name) || network::is_pod_veth(name)) continue;
     const char* bytes = reinterpret_cast<const char*>(i->ifa_addr);
     if (i->ifa_addr->sa_family == AF_INET)
-      all.push_back({name, IpAddress::from_bytes({bytes + offsetof(sockaddr_in, sin_addr), 4})});
+      all.push_back(
+          {name, IpAddress::from_bytes({bytes + offsetof(sockaddr_in, sin_addr), 4}),
+           i->ifa_netmask != nullptr && reinterpret_cast<sockaddr_in*>(i->ifa_netmask)->sin_addr.s_addr == UINT32_MAX});
     else if (i->ifa_addr->sa_family == AF_INET6 && reinterpret_cast<sockaddr_in6*>(i->ifa_addr)->sin6_scope_id == 0)
       all.push_back({name, IpAddress::from_bytes({bytes + offsetof(sockaddr_in6, sin6_addr), 16})});
   }
@@ -181,17 +192,26 @@ IpAddress source_to_outside(bool v4) {
   return useless || is_floating(source) ? IpAddress() : source;
 }
 
+// A DHCP client may take a link-local address when its lease ends.
+bool is_dhcp_fallback(const IpAddress& ip, const IpAddress& before) {
+  const IpRange link_local = *IpRange::parse("169.254.0.0/16");
+  return before && link_local.contains(ip) && !link_local.contains(before);
+}
+
 // For a network without a gateway: that of the first interface that has one. `before`, the address of the last time, if
 // any has that; where it has gone, that of a bridge (Docker's) is no successor.
 IpAddress first_address(bool v4, const IpAddress& before) {
   IpAddress found;
-  for (const OwnAddress& own : own_addresses())
-    if (own.ip.is_v4() == v4 && (own.ip == before || (!found && (!before || !is_bridge(own.link))))) found = own.ip;
+  for (const OwnAddress& own : own_addresses()) {
+    const bool may_succeed = !before || (!is_bridge(own.link) && !own.is_single && !is_vpn_interface(own.link) &&
+                                         !is_dhcp_fallback(own.ip, before));
+    if (own.ip.is_v4() == v4 && (own.ip == before || (!found && may_succeed))) found = own.ip;
+  }
   return found;
 }
 
 IpAddress address_of_family(bool v4, const IpAddress& before) {
-  if (const IpAddress ip = source_to_outside(v4)) return ip;
+  if (const IpAddress ip = source_to_outside(v4); ip && !is_dhcp_fallback(ip, before)) return ip;
   const IpAddress ip = first_address(v4, before);
   // Booted without its network: pods run all the same.
   if (!ip && before) LOG_WARN("app", "this machine has no network; continuing with its last address, " << before.str());
@@ -226,14 +246,6 @@ Result<std::vector<IpAddress>> addresses_on_interface(const std::string& link, c
   return before;
 }
 
-// WireGuard and tun devices (Tailscale, OpenVPN) have no link layer.
-bool is_vpn_interface(const std::string& link) {
-  ifreq request{};
-  link.copy(request.ifr_name, IFNAMSIZ - 1);
-  const os::Fd fd(::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
-  return ::ioctl(fd.get(), SIOCGIFHWADDR, &request) == 0 && request.ifr_hwaddr.sa_family == ARPHRD_NONE;
-}
-
 // Traffic between nodes follows node-ip, so it would bypass the VPN that flannel-iface asks for.
 Status check_stays_in_vpn(const std::string& link, const std::vector<IpAddress>& node_ips) {
   if (link.empty() || !is_vpn_interface(link)) return {};
@@ -252,7 +264,8 @@ std::vector<IpAddress> addresses_in_setting(const Options& options, const std::s
 }
 }  // namespace
 
-Result<std::string> node_ip(const Options& options, const Layout& layout, const std::vector<IpRange>& pods) {
+Result<std::string> node_ip(const Options& options, const Layout& layout, const std::vector<IpRange>& pods,
+                            const std::function<bool(const std::string&)>& is_unfit) {
   const std::string record = layout.agent_dir() + "/node-ip";
   std::vector<IpAddress> before, now;
   if (auto text = os::read_file(record, 128)) before = parse_per_family<IpAddress>(trim(*text)).value_or(before);
@@ -287,6 +300,7 @@ Result<std::string> node_ip(const Options& options, const Layout& layout, const 
     if (now.empty()) return Error(Reason::kServiceUnavailable, "this machine has no address; set one with --node-ip");
   }
   const std::string text = join(texts_of(now), ",");
+  if (is_unfit && is_unfit(text)) return Error(Reason::kServiceUnavailable, text + " cannot be the node's address");
   if (remember && now != before)
     if (auto kept = os::write_file_atomic(record, text + "\n", 0600); !kept) LOG_WARN("app", kept.error().message);
   return text;

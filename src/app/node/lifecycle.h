@@ -31,7 +31,8 @@ void store_node_name(const Options& options);
 // --node-ip, or the address of the route to the outside. Without such a route: the address of the last time, so that a
 // node starts its pods when its network does not come up; or that of the first interface. ServiceUnavailable where
 // there is none. One for each family of `pods` that the machine has, with a comma.
-Result<std::string> node_ip(const Options& options, const Layout& layout, const std::vector<IpRange>& pods = {});
+Result<std::string> node_ip(const Options& options, const Layout& layout, const std::vector<IpRange>& pods = {},
+                            const std::function<bool(const std::string&)>& is_unfit = nullptr);
 
 // Remembers advertise-address if this machine has it. One that it never had may belong to a NAT router.
 void note_advertised_address(const Options& options, const Layout& layout);

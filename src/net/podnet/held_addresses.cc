@@ -31,12 +31,14 @@ Status restrict_arp(const std::string& run_dir, bool restricted) {
 
 }  // namespace
 
-Status hold_missing_addresses(const std::string& run_dir, std::vector<IpAddress> addresses) {
+Status hold_missing_addresses(const std::string& run_dir, std::vector<IpAddress> addresses, int link) {
   const std::vector<IpAddress> before = held_addresses(run_dir);
   Links links = TRY(Links::open());
   const std::vector<LinkAddress> present = TRY(links.own_addresses());
   for (const LinkAddress& own : present)
-    std::erase_if(addresses, [&](const IpAddress& ip) { return own.range.contains(ip); });
+    std::erase_if(addresses, [&](const IpAddress& ip) {
+      return link == 0 || own.index == link ? own.range.contains(ip) : own.range.address == ip;
+    });
   if (before.empty() && addresses.empty()) return {};
   for (const IpAddress& ip : before)
     if (std::ranges::count(addresses, ip) == 0) TRY(links.set_local_route(ip, /*present=*/false));

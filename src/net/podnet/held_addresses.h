@@ -13,9 +13,9 @@
 namespace skerry::network {
 
 // Holds those of the addresses to whose subnet the host is not connected, and releases all others. In a subnet of the
-// host, the address is either present or may belong to another machine. `run_dir` has the record, which outlives a
-// crash.
-Status hold_missing_addresses(const std::string& run_dir, std::vector<IpAddress> addresses);
+// host, the address is either present or may belong to another machine. With `link`, only the subnets of that interface
+// count. `run_dir` has the record, which outlives a crash.
+Status hold_missing_addresses(const std::string& run_dir, std::vector<IpAddress> addresses, int link = 0);
 
 bool is_address_held(const std::string& run_dir, const IpAddress& address);
 

@@ -41,10 +41,19 @@ def answers_arp():
 
 
 check(answers_arp(), "with its lease, the machine answers for its address")
+for other in ("10.98.7.99/32", "169.254.7.7/16"):  # of kube-vip and of dhcpcd
+    sh("ip", "-batch", "-", input=f"addr add {other} dev eth0\naddr del {IP}/24 dev eth0\nroute replace default dev eth0\n")
+    works_inside(f"with only {other} left")
+    check(IP in server.kubectl("get", "nodes", "-o", "wide"), "the node does not take that address")
+    check(Path(server.dir, "data/agent/node-ip").read_text() == IP + "\n", "nor does it store it")
+    sh("ip", "-batch", "-", input=f"addr add {IP}/24 dev eth0\naddr del {other} dev eth0\nroute replace default via 10.98.7.1\n")
+    server.until("the lease is back", lambda: Path("/proc/sys/net/ipv4/conf/all/arp_ignore").read_text() == "0\n")
+sh("ip", "-batch", "-", input="link add vpn up type veth peer name vpn-end\naddr add 100.64.0.5/32 dev vpn\n")
 sh("ip", "addr", "flush", "dev", "eth0")
 resolv_conf.write_text("")
 works_inside("without an address")
 check(not answers_arp(), "it does not answer on the LAN for an address that it has lost")
+check(IP in server.kubectl("get", "nodes", "-o", "wide"), "nor does the node take the address of a VPN")
 server.kill()
 server.start()
 works_inside("after a crash")
@@ -64,4 +73,11 @@ server.until("the node follows a new lease", lambda: "10.98.7.50" in server.kube
 works_inside("with the new address")
 check("dev eth0" in sh("ip", "route", "get", IP).stdout, "the old address leads to its new owner")
 check(Path("/proc/sys/net/ipv4/conf/all/arp_ignore").read_text() == "0\n", "the host's ARP setting is restored")
+
+server.stop()
+server.argv += ["--node-ip", "10.98.7.50"]
+server.start()
+works_inside("with a fixed address")
+sh("ip", "-batch", "-", input="addr add 10.98.7.51/24 dev vpn\naddr flush dev eth0\n")
+works_inside("without it, but with another interface in its subnet")
 done()
