@@ -30,6 +30,7 @@
 #include "net/selftest/data_path_monitor.h"
 #include "node/runtime/local_runtime.h"
 #include "node/volumes/csi/mount_list.h"
+#include "node/volumes/host_path.h"
 #include "node/volumes/kubelet_paths.h"
 #include "node/volumes/synchronous.h"
 
@@ -226,6 +227,7 @@ void take_down_node(const Layout& layout, Complaints& complaints) {
   if (const std::string volumes = std::filesystem::canonical(layout.agent_dir() + "/volumes", ignored);
       !volumes.empty())
     complaints.add(os::unmount_below(volumes));
+  complaints.add(os::remove_tree(layout.run_dir + agent::kMissingDevicesDirectory));
   complaints.add(os::remove_file(layout.ready_file()));
   complaints.add(os::remove_file(exit_error_file(layout)));
   complaints.add(os::remove_file(data_path_file(layout)));

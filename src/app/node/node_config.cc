@@ -34,6 +34,7 @@ Result<agent::AgentOptions> node_agent_options(const Options& options, const Lay
   o.external_ips = texts_of(network::addresses_in(options.text("node-external-ip")));
   o.hostname = config.name;
   o.data_dir = layout.agent_dir();
+  o.run_dir = layout.run_dir;
   o.log_dir = options.text("log-dir");
   o.root_cgroup = runtime::root_cgroup(layout.runtime_instance());
   const std::string usual_kubelet_dir = layout.instance.empty() ? "/var/lib/kubelet" : layout.data_dir + "/kubelet";

@@ -27,30 +27,37 @@ Result<Json> plan_secondary(const Json& definition, const Json& request, std::st
   Json record;
   // Pod Security limits host ports, and does not see these.
   if (request.contains("portMappings")) return Error(Reason::kInvalid, "portMappings is not supported");
-  for (const std::string capability : {"ips", "mac", "bandwidth"}) {
-    if (!request.contains(capability)) continue;
-    if (!has_capability(*list, capability))
-      return Error(Reason::kInvalid, "its spec.config lacks the capability " + capability);
-    record["offers"][capability] = request[capability];
-  }
+  for (const char* capability : {"ips", "mac", "bandwidth"})
+    if (request.contains(capability)) record["offers"][capability] = request[capability];
+  // Plugins read these from their arguments if the configuration lacks the capability.
+  const std::string ips = join(json::strings(json::find(request, "ips")), ","), mac = json::str(request, "mac");
+  if ((ips + mac).find_first_not_of("0123456789abcdefABCDEF.:/,-") != std::string::npos ||
+      (ips.empty() && !json::find(request, "ips").empty()))
+    return Error(Reason::kInvalid, "ips must be a list of addresses, and mac a hardware address");
+  if (!ips.empty() && !has_capability(*list, "ips")) args += ";IP=" + ips;
+  if (!mac.empty() && !has_capability(*list, "mac")) args += ";MAC=" + mac;
   record["args"] = std::move(args);
   record["list"] = std::move(*list);
   return record;
 }
 
-Status set_default_routes(const std::string& netns_path, const std::string& interface, const Json& request,
-                          const std::vector<IpRange>& cluster_ranges) {
+Status keep_ranges_on_eth0(const std::string& netns_path, const std::vector<IpRange>& ranges) {
+  network::Links inside = TRY(network::Links::open(netns_path));
+  const int eth0 = inside.find("eth0").value_or(network::LinkInfo()).index;
+  const std::vector<network::RouteEntry> routes = TRY(inside.routes());
+  for (const network::RouteEntry& route : routes)
+    for (const IpRange& range : ranges)
+      if (route.to.bits == 0 && route.index == eth0 && route.to.contains(range.address) &&
+          std::ranges::count(routes, range, &network::RouteEntry::to) == 0)
+        TRY(inside.replace_route({range, route.gateway, eth0}));
+  return {};
+}
+
+Status set_default_routes(const std::string& netns_path, const std::string& interface, const Json& request) {
   for (const std::string& text : json::strings(json::find(request, "default-route"))) {
     const auto gateway = IpAddress::parse(text);
     if (!gateway) return Error(Reason::kInvalid, "default-route: " + in_quotes(text) + " is not an address");
     network::Links inside = TRY(network::Links::open(netns_path));
-    const int eth0 = inside.find("eth0").value_or(network::LinkInfo()).index;
-    const std::vector<network::RouteEntry> routes = TRY(inside.routes());
-    for (const network::RouteEntry& route : routes)
-      for (const IpRange& range : cluster_ranges)
-        if (route.to.bits == 0 && route.index == eth0 && route.to.contains(range.address) &&
-            std::ranges::count(routes, range, &network::RouteEntry::to) == 0)
-          TRY(inside.replace_route({range, route.gateway, eth0}));
     TRY(inside.replace_route(
         {{gateway->first_of(0), 0}, *gateway, inside.find(interface).value_or(network::LinkInfo()).index}));
   }

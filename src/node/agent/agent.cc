@@ -14,6 +14,7 @@
 #include "node/common/qos.h"
 #include "node/images/housekeeping.h"
 #include "node/kubelet/stats/meter.h"
+#include "node/pods/secondary_networks.h"
 #include "node/volumes/csi/mounter.h"
 #include "node/volumes/storage.h"
 
@@ -181,10 +182,12 @@ void Agent::set_guest(Guest& guest) {
 void Agent::start_eviction() {
   source(api::kPods).add_handler([this](const api::ObjectPtr&, const api::ObjectPtr&) { evictor_->watch(); });
   evictor_->look_if_idle();
+  if (core_.mirror().fresh(api::kPods))  // A plugin may fail to release an address while its adapter is unplugged.
+    (void)detach_secondary_networks(options_, [this](const std::string& uid) { return !pods_->knows(uid); });
 }
 
 void Agent::shut_down() {
-  LOG_INFO("agent", "the host is shutting down: stopping the pods");
+  LOG_INFO("agent", "the node is shutting down: stopping the pods");
   node_event({"Normal", "Shutdown", "Shutdown manager detected shutdown event"});
   core_.status().set_shutting_down();
   pods_->shut_down(/*critical=*/false, options_.shutdown_grace * 2 / 3);

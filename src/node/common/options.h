@@ -47,6 +47,7 @@ struct AgentOptions {
   std::vector<std::string> external_ips;
   std::string hostname;
   std::string data_dir;               // <data-dir>/agent: mirror.db, pods/, seccomp/ (created, 0700)
+  std::string run_dir;                // It is empty after a boot.
   std::string log_dir = "/var/log";   // pods/ and containers/ stand there
   std::string kubelet_dir;            // where plugins look for their node (plugins.h); empty: there are none
   std::string root_cgroup;            // Of the runtime; empty if it has none.

@@ -1,11 +1,12 @@
 #include "node/cri/messages.h"
 
 #include "lib/base/strings.h"
+#include "node/runtime/state_json.h"
 
 namespace skerry::cri {
 namespace {
 
-int64_t nanoseconds_of(WallTime time) { return time.time_since_epoch().count(); }
+using runtime::to_ns;
 
 Json with_pod_labels(Json labels, const runtime::SandboxConfig& sandbox) {
   labels["io.kubernetes.pod.name"] = sandbox.pod_name;
@@ -29,7 +30,7 @@ Json describe(const runtime::SandboxInfo& sandbox, const Json& pod) {
   const runtime::SandboxConfig& config = sandbox.config;
   Json out = {{"id", sandbox.id},
               {"state", static_cast<int>(sandbox.state)},
-              {"created", nanoseconds_of(sandbox.created_at)},
+              {"created", to_ns(sandbox.created_at)},
               {"handler", config.handler},
               {"labels", with_pod_labels(json::find(pod, {"metadata", "labels"}), config)},
               {"annotations", json::object_or_empty(json::find(pod, {"metadata", "annotations"}))}};
@@ -48,9 +49,9 @@ Json describe(const runtime::ContainerInfo& container, const runtime::SandboxCon
   Json out = {{"id", container.id},
               {"sandbox", container.sandbox_id},
               {"state", static_cast<int>(container.state)},
-              {"created", nanoseconds_of(container.created_at)},
-              {"started", nanoseconds_of(container.started_at)},
-              {"finished", nanoseconds_of(container.finished_at)},
+              {"created", to_ns(container.created_at)},
+              {"started", to_ns(container.started_at)},
+              {"finished", to_ns(container.finished_at)},
               {"exitCode", container.exit_code},
               {"reason", container.reason},
               {"message", container.message},
@@ -84,9 +85,9 @@ Json describe(const runtime::ImageInfo& image) {
 Json describe(const runtime::Stats& stats, const Json& container) {
   Json out;
   out["attributes"] = container;
-  out["cpu"]["time"] = nanoseconds_of(stats.at);
+  out["cpu"]["time"] = to_ns(stats.at);
   out["cpu"]["nanoseconds"]["value"] = stats.cpu_usage_ns;
-  out["memory"]["time"] = nanoseconds_of(stats.at);
+  out["memory"]["time"] = to_ns(stats.at);
   out["memory"]["workingSet"]["value"] = stats.memory_working_set_bytes;
   out["memory"]["usage"]["value"] = stats.memory_usage_bytes;
   out["memory"]["rss"]["value"] = stats.memory_rss_bytes;

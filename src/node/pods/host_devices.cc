@@ -14,6 +14,10 @@ Json host_devices_of(const runtime::ContainerInfo* container) {
   return json::parse_json(container->config.labels.at(kHostDevicesLabel)).value_or(Json::object());
 }
 
+Error volume_error(const std::string& volume, const Error& cause) {
+  return {Reason::kInvalid, "MountVolume.SetUp failed for volume " + in_quotes(volume) + " : " + cause.message};
+}
+
 }  // namespace
 
 Result<std::string> resolve_host_paths(const PodSync& sync, const Json& container, MountedVolumes& volumes) {
@@ -24,8 +28,7 @@ Result<std::string> resolve_host_paths(const PodSync& sync, const Json& containe
   for (const auto& [name, source] : volumes.host_paths) {
     if (!is_first && !mounts_volume(container, name)) continue;
     if (const Status checked = check_host_path(source); !checked && is_volume_used(sync.pod, name))
-      return Error(Reason::kInvalid,
-                   "MountVolume.SetUp failed for volume " + in_quotes(name) + " : " + checked.error().message);
+      return volume_error(name, checked.error());
   }
   for (const Json& mount : json::list_of(container, "volumeMounts")) {
     const auto source = volumes.host_paths.find(json::str(mount, "name"));
@@ -36,10 +39,11 @@ Result<std::string> resolve_host_paths(const PodSync& sync, const Json& containe
       const std::string identity = device_identity(path);
       devices[path] = identity;
       if (!identity.empty()) continue;
-      needed = volumes.stand_ins[path] =
-          sync.deps.volumes.pod_directory(sync.uid()) + "/missing-devices/" + source->first;
+      // Pods that use such a path as a directory share it. A flat name cannot lead through another pod's link.
+      needed = volumes.stand_ins[path] = sync.deps.options.run_dir + kMissingDevicesDirectory + "/" + url_encode(path);
     }
-    if (::access(needed.c_str(), F_OK) != 0) TRY(make_directories(needed, 0755));
+    if (::access(needed.c_str(), F_OK) == 0) continue;
+    if (const Status made = make_directories(needed, 0755); !made) return volume_error(source->first, made.error());
   }
   return devices.empty() ? "" : json::dump(devices);
 }

@@ -194,7 +194,9 @@ void SandboxSetup::wait_for_network(PodSync& sync) {
 
 bool SandboxSetup::attach(PodSync& sync) {
   assert(sync.seen.sandbox_ready());
-  if (has_lost_interface(sync) || lacks_interface_) attached_ = false;
+  const network::PodNetwork* network = network_.get();
+  if (network != nullptr && !network->is_external() && (has_lost_interface(sync) || !network_fault_.empty()))
+    attached_ = false;
   if (attached_) {
     if (files_stale_) files_stale_ = !write_network_files(sync);
     if (files_stale_) sync.requeue_after(seconds(30));
@@ -250,8 +252,8 @@ Result<bool> SandboxSetup::join_pod_network(PodSync& sync) {
     Result<std::string> status = attach_secondary_networks(sync, *ips);
     if (!status && status.error().is(Reason::kServiceUnavailable) && waits_for_definition(sync)) return false;
     // An unplugged adapter must not keep the containers of a running pod from restarting.
-    lacks_interface_ = !status && has_containers_in_sandbox(sync);
-    if (lacks_interface_) sync.record_event("Warning", "NetworkNotReady", status.error().message);
+    network_fault_ = !status && has_containers_in_sandbox(sync) ? status.error().message : "";
+    if (!network_fault_.empty()) sync.record_event("Warning", "NetworkNotReady", network_fault_);
     else network_status_.set(TRY(std::move(status)));
   }
   if (*ips != sandbox.ips) TRY(sync.deps.runtime.set_sandbox_ips(sandbox.id, *ips));

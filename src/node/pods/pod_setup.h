@@ -59,6 +59,8 @@ class SandboxSetup {
   bool attach(PodSync& sync);
   // The host's name servers or hosts file have changed.
   void mark_files_stale() { files_stale_ = true; }
+  // Why a running pod lacks one of its secondary networks, or "".
+  const std::string& network_fault() const { return network_fault_; }
   // Stops a ready sandbox and detaches it from the network.
   bool stop(PodSync& sync);
 
@@ -72,7 +74,8 @@ class SandboxSetup {
   const NetworkGate& network_;
   std::optional<MonoTime> no_network_since_, no_definition_since_;
   NetworkStatus network_status_;
-  bool attached_ = false, files_stale_ = false, lacks_interface_ = false;
+  bool attached_ = false, files_stale_ = false;
+  std::string network_fault_;
 };
 
 // Whether the container uses the volume, as a mount or as a block device.

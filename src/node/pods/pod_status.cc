@@ -302,6 +302,11 @@ class StatusMaker {
       message = "containers with unready status: " + list_of(unready);
     }
     Json containers_ready = condition("ContainersReady", ready, reason, message);
+    if (ready && !in_.network_fault.empty()) {
+      ready = false;
+      reason = "NetworkNotReady";
+      message = in_.network_fault;
+    }
     if (ready) {
       std::string gates;
       for (auto& gate : json::array_or_empty(json::find(in_.pod, {"spec", "readinessGates"}))) {

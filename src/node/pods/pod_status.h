@@ -32,6 +32,7 @@ struct StatusInput {
   // The termination message of an ended container.
   std::function<std::string(const runtime::ContainerInfo&, const Json& container)> message_of;
   bool recursive_read_only = false;  // whether the node can mount so
+  std::string network_fault{};       // It makes the pod unready.
 };
 
 Json make_status(const StatusInput& in);

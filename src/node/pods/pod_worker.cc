@@ -258,7 +258,8 @@ Json PodWorker::build_status(const PodSync& sync, const Plan& plan) const {
                              .init_failed = plan.init_failed,
                              .failure = failure_,
                              .message_of = message_of,
-                             .recursive_read_only = shared_.abilities.recursive_read_only});
+                             .recursive_read_only = shared_.abilities.recursive_read_only,
+                             .network_fault = sandbox_.network_fault()});
   sync.deps.devices.add_health(sync.pod, status);
   resize_.add_status(sync, status);
   StopRequests::add_status(sync, failure_, status);

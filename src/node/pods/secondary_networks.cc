@@ -28,6 +28,7 @@ Result<Json> attach_secondary(const PodSync& sync, const networks::Selection& ne
   bool is_new = !has_containers_in_sandbox(sync);
   const auto plan = [&]() -> Result<Json> {
     is_new = true;
+    TRY(cni::keep_ranges_on_eth0(sync.seen.sandbox->netns_path, sync.deps.options.cluster_ranges));
     const api::ObjectPtr definition = TRY(sync.deps.mirror.lookup({networks::gvr(), network.ns, network.name}));
     return cni::plan_secondary(definition->json(), network.options,
                                cni::pod_arguments(sync.model.ns, sync.model.name, sync.uid()));
@@ -35,9 +36,7 @@ Result<Json> attach_secondary(const PodSync& sync, const networks::Selection& ne
   const std::string& netns = sync.seen.sandbox->netns_path;
   const Json result =
       TRY(secondary_attachments(sync.deps.options).attach({sync.uid(), network.interface}, netns, plan));
-  const Status routed =
-      is_new ? cni::set_default_routes(netns, network.interface, network.options, sync.deps.options.cluster_ranges)
-             : Status();
+  const Status routed = is_new ? cni::set_default_routes(netns, network.interface, network.options) : Status();
   if (!routed) {
     (void)secondary_attachments(sync.deps.options).detach({sync.uid(), network.interface});
     return routed.error();
@@ -65,13 +64,15 @@ Result<std::string> attach_secondary_networks(const PodSync& sync, const std::ve
   const auto selected = TRY(networks::parse(labels.at(networks::kNetworks), sync.model.ns));
   Json status = Json::array();
   status.push_back({{"name", "skerry"}, {"interface", "eth0"}, {"ips", pod_ips}, {"default", true}});
+  Status result;  // One missing adapter does not hold up the other networks.
   for (const networks::Selection& network : selected) {
     Result<Json> attached = attach_secondary(sync, network);
-    if (!attached)
-      return Error(attached.error().reason,
-                   "cannot attach the network " + network.ns + "/" + network.name + ": " + attached.error().message);
-    status.push_back(std::move(*attached));
+    if (attached) status.push_back(std::move(*attached));
+    else if (result)
+      result = Error(attached.error().reason,
+                     "cannot attach the network " + network.ns + "/" + network.name + ": " + attached.error().message);
   }
+  TRY(std::move(result));
   return json::dump(status);
 }
 

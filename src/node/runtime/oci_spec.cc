@@ -196,6 +196,13 @@ Result<Json> mounts(const SpecInput& in, std::string& rootfs_propagation) {
   const std::string shm = in.sandbox.host_ipc ? "/dev/shm" : in.shm_directory;
   const bool adds_shm = !taken.contains("/dev/shm");
   if (adds_shm) binds.insert(binds.begin(), {.host_path = shm, .container_path = "/dev/shm", .relabel = true});
+  // These two would propagate to the host, cover its files, and outlive the pod.
+  const bool shares_dev = std::ranges::any_of(c.mounts, [](const Mount& m) {
+    return clean_path(m.container_path) == "/dev" && m.propagation == Mount::Propagation::kBidirectional;
+  });
+  std::erase_if(binds, [&](const Mount& m) {
+    return shares_dev && (m.container_path == "/dev/termination-log" || (adds_shm && m.container_path == "/dev/shm"));
+  });
   for (const Mount& m : binds)
     if (m.container_path.empty() || m.container_path[0] != '/')
       return Error(Reason::kInvalid, "mount path \"" + m.container_path + "\" is not absolute");

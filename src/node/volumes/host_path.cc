@@ -42,6 +42,13 @@ bool is_device_path(const std::string& path) {
   return clean.starts_with("/dev/") || (::stat(path.c_str(), &st) == 0 && (S_ISCHR(st.st_mode) || S_ISBLK(st.st_mode)));
 }
 
+bool is_udev_directory(const std::string& path) {
+  const std::string directory = clean_path(path) + "/";
+  for (const std::string name : {"bus", "disk", "dri", "input", "serial", "snd", "v4l"})
+    if (directory.starts_with("/dev/" + name + "/")) return true;
+  return directory == "/dev/";
+}
+
 std::string device_identity(const std::string& path) {
   struct stat st {};
   if (::stat(path.c_str(), &st) != 0) return "";

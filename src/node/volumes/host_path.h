@@ -7,6 +7,9 @@
 
 namespace skerry::agent {
 
+// In the run directory. It has the directories that containers get in place of missing devices.
+inline constexpr const char* kMissingDevicesDirectory = "/missing-devices";
+
 struct HostPath {
   std::string path, type;
 };
@@ -16,6 +19,8 @@ Status check_host_path(const HostPath& source);
 
 // Whether udev or the kernel decides what is at the path.
 bool is_device_path(const std::string& path);
+// Whether it is /dev, or lies in one of the directories that udev fills.
+bool is_udev_directory(const std::string& path);
 
 // Differs when a bind mount of the path would lead to another device or directory. It is empty if nothing is there.
 std::string device_identity(const std::string& path);

@@ -332,8 +332,9 @@ Result<std::string> Volumes::bind_sub_path(const std::string& pod_uid, const std
   const std::string resolved = resolve_sub_path(root.get(), volume_path, sub_path);
   os::Fd target(open_beneath(root.get(), resolved, O_PATH));
   if (target.get() < 0 && errno == ENOENT) {
-    if (clean_path(volume_path) == "/dev" && is_device_path("/dev/" + resolved))
-      return Error(Reason::kInvalid, "the device /dev/" + resolved + " does not exist");
+    if (const std::string path = clean_path(volume_path + "/" + resolved);
+        is_udev_directory(volume_path) && is_device_path(path))
+      return Error(Reason::kInvalid, "the device " + path + " does not exist");
     TRY(create_beneath(root.get(), resolved));
     target = os::Fd(open_beneath(root.get(), resolved, O_PATH));
   }

@@ -60,4 +60,7 @@ check(state(server, "unaware")["restartCount"] == 1, "the others restart once fo
 absent = "/dev/logger-" + server.instance
 start(server, "optional", **with_radio("", absent))
 check(not os.path.lexists(absent), "no directory is created in /dev")
+start(server, "sharing", **with_radio("", absent))
+run(server, "optional", "echo shared >/dev/radio/file")
+check(run(server, "sharing", "cat /dev/radio/file") == "shared", "pods can still share such a directory")
 done()

@@ -16,7 +16,7 @@ server = lan.machine().run("server")
 agent = lan.agent(server, "--cni-bin-dir", PLUGINS)
 for command in ([*agent.inside, PLUGINS + "/dhcp", "daemon", "-socketpath", work + "/dhcp.sock"],
                 ["dnsmasq", "--no-daemon", "--conf-file=/dev/null", "--port=0", "--interface=eth0", "--no-ping", "--leasefile-ro",
-                 "--dhcp-range=10.98.7.200,10.98.7.200", "--dhcp-option=option:router"]):
+                 "--dhcp-range=10.98.7.200,10.98.7.200"]):
     atexit.register(subprocess.Popen(command).kill)
 
 
@@ -55,12 +55,14 @@ lan.until("it still reaches the API", lambda: run(server, "home", "timeout 5 nc 
 start(server, "camera", annotations={NETWORKS: "leased, default/private@back0"})
 leased = addresses("camera")["net1"]
 check(leased == "10.98.7.200" and answers(leased), "another pod has an address from the LAN's DHCP server")
+lan.until("which names a router, but the pod keeps cluster DNS", lambda: "10.43.0.1" in run(server, "camera", "nslookup -type=a kubernetes.default.svc.cluster.local"))
 check("1 packets received" in run(server, "camera", "ping -c 1 " + addresses("home")["back0"]), "both share a bridge")
 check(len(published()) == 4, "the plugins find the namespaces in /run/netns")
 start(server, "routed", annotations={NETWORKS: json.dumps([{"name": "lan", "ips": ["10.98.7.78/24"], "default-route": ["10.98.7.1"]}])})
 
-create(server, "chosen", annotations={NETWORKS: json.dumps([{"name": "private", "mac": fixed[0]["mac"]}])})
-lan.until("a definition has to allow the choice of an address", lambda: "lacks the capability mac" in server.kubectl("get", "events"))
+start(server, "chosen", annotations={NETWORKS: json.dumps([{"name": "private", "ips": ["192.168.9.99"]}])})
+check(addresses("chosen")["net1"] == "192.168.9.99", "as with Multus, the choice of an address needs no capability")
+delete(server, "chosen")
 
 interfaces = run(server, "home", "ip -o link")
 agent.stop()
@@ -73,6 +75,21 @@ lan.until("which leaves the cluster reachable", lambda: "10.43.0.1" in run(serve
 uid = server.must("GET", PODS + "routed")["metadata"]["uid"]
 sh("ip", "-n", next(name for name in published() if uid in name), "link", "delete", "net1")
 lan.until("an interface that vanishes returns with its route", lambda: run(server, "routed", "ip route").startswith("default via 10.98.7.1 dev net1"))
+
+
+def readiness(pod):
+    return next(condition for condition in server.must("GET", PODS + pod)["status"]["conditions"] if condition["type"] == "Ready")
+
+
+plug = [*agent.inside, "ip", "link", "add", "usb0", "up", "type", "bridge"]
+sh(*plug)
+define("usb", type="macvlan", master="usb0", ipam={"type": "static", "addresses": [{"address": "192.168.8.2/24"}]})
+start(server, "meter", annotations={NETWORKS: "usb"})
+sh(*agent.inside, "ip", "link", "delete", "usb0")
+lan.until("without its adapter, a pod is not ready", lambda: readiness("meter").get("reason") == "NetworkNotReady")
+sh(*plug)
+lan.until("with it, the pod is ready again", lambda: readiness("meter")["status"] == "True")
+delete(server, "meter")
 
 server.stop()
 agent.lose_power()

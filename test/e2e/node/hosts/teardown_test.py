@@ -38,6 +38,13 @@ for propagation in ("None", "HostToContainer", "Bidirectional"):
     delete(server, "player")
     check(all(map(os.path.ismount, disks)), "the host's disks stay mounted")
 
+os.mkdir(pool + "/dev")
+sh("mknod", "-m", "666", pool + "/dev/null", "c", "1", "3")
+start(server, "driver", container={"volumeMounts": [{"name": "dev", "mountPath": "/dev", "mountPropagation": "Bidirectional"}], "securityContext": {"privileged": True}},
+      volumes=[{"name": "dev", "hostPath": {"path": pool + "/dev"}}])
+check(pool + "/dev/" not in Path("/proc/self/mounts").read_text(), "a Bidirectional /dev gets none of the pod's own mounts")
+delete(server, "driver")
+
 probe = {"exec": {"command": ["sh", "-c", "echo >>/probes; sleep 777 || exit 1"]}, "periodSeconds": 1}
 start(server, "probed", container={"readinessProbe": probe, "securityContext": {"capabilities": {"add": ["NET_ADMIN"]}}},
       volumes=[{"name": "scratch", "emptyDir": {"medium": "Memory"}}])
