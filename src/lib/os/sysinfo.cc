@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <cstdlib>
+#include <filesystem>
 
 #include "lib/base/architecture.h"
 #include "lib/base/strings.h"
@@ -35,6 +36,11 @@ std::string os_image() {
 }  // namespace
 
 std::string boot_id() { return first_line("/proc/sys/kernel/random/boot_id"); }
+
+std::string running_machine_id() {
+  std::error_code ignored;
+  return boot_id() + " " + std::filesystem::read_symlink("/proc/self/ns/net", ignored).string();
+}
 
 SystemInfo system_info() {
   SystemInfo info;

@@ -22,6 +22,9 @@ struct SystemInfo {
 
 SystemInfo system_info();
 std::string boot_id();
+// Differs between two live machines, and survives a restart of Skerry. Containers share the boot ID of their host, but
+// not the network namespace.
+std::string running_machine_id();
 
 struct MemoryInfo {
   uint64_t total = 0, available = 0;

@@ -68,6 +68,7 @@ void Heartbeats::on_message(LinkId link, const std::string& id, const Message& m
   const auto peer = peers_.find(from->node);
   if (peer == peers_.end() || peer->second.link != link) return;
   if (message.type == MessageType::kRejected) newer_term_ = std::max(newer_term_, message.term);
+  if (message.type == MessageType::kRejected && message.attached) refused_until_ = now + kPeerTimeout;
   if (message.type != MessageType::kPong) return;
   peer->second.answered_at = now;
   const MonoTime sent_at{std::chrono::nanoseconds(message.sequence)};
@@ -128,6 +129,11 @@ bool Heartbeats::has_lease_from(const std::string& node) const {
 bool Heartbeats::has_lease(MonoTime now) const {
   return view_.primary && newer_term_ <= view_.term &&
          std::ranges::all_of(view_.required, [&](const std::string& node) { return has_lease_from(node, now); });
+}
+
+bool Heartbeats::is_refused() const {
+  const MutexLock lock(mutex_);
+  return clock_.mono() < refused_until_;
 }
 
 uint64_t Heartbeats::newer_term() const {

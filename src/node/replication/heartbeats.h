@@ -48,6 +48,8 @@ class Heartbeats final : public LinkHandler {
   bool has_lease_from(const std::string& node) const;
   // The highest term with which a ping was rejected.
   uint64_t newer_term() const;
+  // Whether a copy has lately refused this machine for another one with the same identity (peer_machines.h).
+  bool is_refused() const;
   // Whether another copy may still run its pods under a lease that this one has granted.
   bool has_granted_lease() const;
   // Returns false while this copy has no lease, or another may still have one.
@@ -75,7 +77,7 @@ class Heartbeats final : public LinkHandler {
   const Clock& clock_;
   mutable Mutex mutex_;  // Guards all that follows.
   View view_;
-  MonoTime view_set_at_{}, attached_at_{};
+  MonoTime view_set_at_{}, attached_at_{}, refused_until_ = MonoTime::min();
   std::map<std::string, Peer> peers_;  // By node. Empty unless this copy is the primary.
   std::vector<LinkId> to_close_;
   std::map<std::string, MonoTime> pinged_at_, granted_at_;  // By node.

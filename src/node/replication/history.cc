@@ -11,6 +11,9 @@ namespace skerry::replication {
 namespace {
 
 constexpr size_t kMostGenerations = 128;
+constexpr int kStepBits = 24;
+
+uint64_t without_step(uint64_t generation) { return generation >> kStepBits; }
 
 uint64_t generation_at(std::string_view bytes, size_t offset) {
   uint64_t number = 0;
@@ -28,6 +31,12 @@ void append_generation(std::string& out, uint64_t number) {
 void History::begin_generation(std::string_view seed) {
   generations.push_back(generation_at(crypt::sha256(encode().append(seed)), 0) | 1);
   if (generations.size() > kMostGenerations) generations.erase(generations.begin());
+}
+
+bool History::step_generation() {
+  if (generations.empty() || without_step(generations.back() + 1) != without_step(generations.back())) return false;
+  ++generations.back();
+  return true;
 }
 
 std::string History::encode() const {
@@ -50,9 +59,10 @@ Result<History> History::decode(std::string_view bytes) {
 Ancestry ancestry_of(const History& own, const History& other) {
   bool lacks_writes = false;
   for (auto it = own.generations.rbegin(); it != own.generations.rend(); ++it) {
-    if (std::ranges::count(other.generations, *it) > 0)
-      return lacks_writes ? Ancestry::kDiverged : Ancestry::kContained;
-    lacks_writes |= *it == own.acknowledged;
+    const auto common = std::ranges::find(other.generations, without_step(*it), without_step);
+    const bool is_common = common != other.generations.end();
+    if (without_step(*it) == without_step(own.acknowledged)) lacks_writes = !is_common || *common < own.acknowledged;
+    if (is_common) return lacks_writes ? Ancestry::kDiverged : Ancestry::kContained;
   }
   return Ancestry::kUnknown;
 }

@@ -11,11 +11,14 @@
 namespace skerry::replication {
 
 struct History {
+  // The lowest 24 bits of a generation count its steps, from a random start.
   std::vector<uint64_t> generations{};  // Unique numbers, oldest first. Only the last 128 are kept.
   uint64_t acknowledged = 0;            // The last in which a pod's flush may have completed, or zero.
 
   // `seed` must differ from that of every other generation of the volume.
   void begin_generation(std::string_view seed);
+  // Only the primary that began the last generation may call it. Returns false if that has no step left.
+  bool step_generation();
   std::string encode() const;
   static Result<History> decode(std::string_view bytes);
   bool operator==(const History&) const = default;

@@ -28,7 +28,7 @@ enum class MessageType : uint8_t {
   kResize = 7,      // length.
   // The answers.
   kWelcome = 8,   // era: the last common checkpoint, length: its size, payload: a bit per extent written since.
-  kRejected = 9,  // term: the highest that it has seen. Also answers kPing.
+  kRejected = 9,  // term: the highest that it has seen. Also answers kPing. attached: it prefers another machine.
   kFlushed = 10,  // sequence.
   kHashes = 11,   // offset, length, payload.
   // On the heartbeat connection. kPong repeats the fields of kPing.

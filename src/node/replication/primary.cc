@@ -63,7 +63,7 @@ void Primary::forward(const Message& message) {
 Status Primary::prepare_change(uint64_t offset, uint64_t length) {
   copy_.stamp(offset, length, era_);
   TRY(copy_.save_stamps());
-  needs_flush_ = true;
+  needs_flush_ = needs_step_ = true;
   verifier_.note_write(offset, length);
   if (!checkpoint_due_) checkpoint_due_ = clock_.mono() + kCheckpointInterval;
   return {};
@@ -110,7 +110,7 @@ uint64_t Primary::start_flush() {
 
 uint64_t Primary::flushed() {
   continue_generation();
-  if (generation_ == Generation::kEstablished) flushed_ = durable();
+  if (generation_ == Generation::kEstablished || is_stepping_) flushed_ = durable();
   return flushed_;
 }
 
@@ -123,7 +123,7 @@ void Primary::continue_generation() {
     if (generation_ == Generation::kEstablished) return;
     CopyState state = copy_.state();
     if (generation_ == Generation::kAcknowledging) state.history.acknowledged = state.history.generations.back();
-    else
+    else if (!is_stepping_ || !state.history.step_generation())
       state.history.begin_generation(node_ + " " + std::to_string(era_) + " " +
                                      std::to_string(clock_.mono().time_since_epoch().count()));
     if (!copy_.update(std::move(state))) {
@@ -180,6 +180,7 @@ void Primary::disconnect(Peer& peer) {
   if (peer.phase == Phase::kCurrent) {
     peer.behind_since = clock_.mono();
     generation_ = Generation::kNeeded;
+    is_stepping_ = false;
     if (!copy_.state().flushes_checksums) checkpoint_soon();
   }
   if (peer.phase >= Phase::kCatchingUp) verifier_.restart();
@@ -193,6 +194,7 @@ void Primary::tick(bool attached) {
   follow_record();
   for (auto& [node, peer] : peers_) tend(peer, attached);
   continue_checkpoint();
+  if (is_stepping_) continue_generation();
   scrub_.tick();
   const bool is_damaged = copy_.state().scrub.damaged_blocks > 0;
   if (std::exchange(was_damaged_, is_damaged) != is_damaged) checkpoint_soon();  // It tells the other copies.
@@ -335,6 +337,11 @@ void Primary::continue_checkpoint() {
   CopyState state = copy_.state();
   state.checkpoint = reached.era;
   if (!copy_.update(std::move(state))) return;
+  // Writes since the checkpoint's flush have scheduled another one.
+  if (generation_ == Generation::kEstablished && std::exchange(needs_step_, checkpoint_due_.has_value())) {
+    generation_ = Generation::kNeeded;
+    is_stepping_ = true;
+  }
   for (const auto& [node, peer] : peers_)
     if (peer.phase == Phase::kCurrent && peer.first_flush <= reached.flush)
       links_.send(peer.link, {.type = MessageType::kCheckpoint,

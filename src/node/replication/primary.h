@@ -108,7 +108,9 @@ class Primary {
   std::optional<Checkpoint> checkpoint_;  // It waits for its flush.
   std::optional<uint64_t> rejected_with_;
   Generation generation_ = Generation::kNeeded;
-  uint64_t generation_flush_ = 0;  // The flush that completes its present step.
+  uint64_t generation_flush_ = 0;  // The flush that completes its present phase.
+  bool is_stepping_ = false;       // generation_ is about a step of an established generation, which delays no flush.
+  bool needs_step_ = false;
   bool has_served_ = false, was_damaged_ = false;
   Verifier verifier_{copy_, links_};
   Scrub scrub_{copy_, verifier_, clock_};

@@ -13,10 +13,12 @@
 #include <iostream>
 #include <utility>
 
+#include "lib/base/checksum.h"
 #include "lib/base/guarded.h"
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
 #include "lib/os/sandbox.h"
+#include "lib/os/sysinfo.h"
 #include "node/replication/control.h"
 #include "node/replication/copy_host.h"
 #include "node/replication/file_disk.h"
@@ -96,8 +98,8 @@ class CopyProcess {
         host_(std::move(host)),
         port_(listeners.port),
         disk_(std::move(copy.disk)),
-        data_links_(identity_, std::move(listeners.data), 0, clock_),
-        heartbeat_links_(identity_, std::move(listeners.heartbeats), 1, clock_),
+        data_links_(identity_, machines_, std::move(listeners.data), 0, clock_),
+        heartbeat_links_(identity_, machines_, std::move(listeners.heartbeats), 1, clock_),
         heartbeats_(heartbeat_links_, clock_),
         replica_({node, identity_.id(), *disk_, data_links_, heartbeats_, clock_}, std::move(copy.stored)),
         control_listener_(std::move(control_listener)),
@@ -121,6 +123,7 @@ class CopyProcess {
   const CopyHost host_;
   const uint16_t port_;
   const std::unique_ptr<FileDisk> disk_;
+  PeerMachines machines_{std::to_string(crc_of(os::running_machine_id()))};
   TlsLinks data_links_, heartbeat_links_;
   Heartbeats heartbeats_;
   Replica replica_;
@@ -248,6 +251,7 @@ void CopyProcess::execute(const Command& command) {
   if (const std::string& ip = command.node_ip; !ip.empty())
     replica_.set_address((ip.find(':') == std::string::npos ? ip : "[" + ip + "]") + ":" + std::to_string(port_));
   if (command.record) replica_.set_record(*command.record);
+  machines_.set_record(replica_.record());
   if (!command.scrub.empty()) replica_.request_scrub(command.scrub);
   if (command.formatted) replica_.mark_formatted();
   if (command.detach) replica_.detach();

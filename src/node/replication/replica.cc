@@ -32,6 +32,10 @@ void Replica::set_record(const Record& record) {
     state.is_partial = false;
   }
   if (record.term != state.record.term) term_began_ = parts_.clock.mono();
+  // The primary could not ping a new address until now.
+  if (const Copy* own = record.find(parts_.node), *before = state.record.find(parts_.node);
+      own != nullptr && before != nullptr && own->address != before->address)
+    term_began_ = parts_.clock.mono();
   if (!record.is_in_sync(parts_.node) || record.lineage != state.record.lineage) is_rolled_back_ = false;
   state.record = record;
   state.proposed.clear();  // They were proposed for an earlier version, so this record has the outcome.
@@ -169,7 +173,8 @@ void Replica::detach() {
 }
 
 std::optional<Record> Replica::proposal() const {
-  if (address_.empty()) return std::nullopt;
+  const Copy* own = record().find(parts_.node);
+  if (address_.empty() || own == nullptr || parts_.heartbeats.is_refused()) return std::nullopt;
   const auto is_silent = [&](const std::string& node, milliseconds time) {
     const MonoTime heard = std::max(term_began_, parts_.heartbeats.last_ping_from(node).value_or(term_began_));
     return parts_.clock.mono() - heard > time;
@@ -184,7 +189,7 @@ std::optional<Record> Replica::proposal() const {
                       .term = copy_.state().term,
                       .wants_attachment = attachment_ == Attachment::kWaiting || attachment_ == Attachment::kServing,
                       .has_formatted = has_formatted_,
-                      .primary_is_silent = is_silent(record().primary, kPrimaryTimeout),
+                      .primary_is_silent = own->address == address_ && is_silent(record().primary, kPrimaryTimeout),
                       .all_are_silent = all_are_silent,
                       .peers = primary_ ? std::optional(primary_->peer_changes()) : std::nullopt});
 }
@@ -195,6 +200,7 @@ std::string Replica::explanation() const {
   const Copy* own = record().find(parts_.node);
   if (own == nullptr || own->removing) return "this node has no copy of the volume";
   if (!problem().empty()) return "this node's copy failed: " + problem();
+  if (parts_.heartbeats.is_refused()) return "another machine with a clone of this node's disk is using the volume";
   if (record().formatted && (!own->in_sync || own->id != parts_.id))
     return own->problem.empty() ? "this node's copy is not in sync" : "this node's copy failed: " + own->problem;
   if (!primary_ && record().attached && record().primary != parts_.node)

@@ -55,13 +55,15 @@ struct TlsLinks::Link {
   os::Fd socket;
   std::unique_ptr<SSL, decltype(&SSL_free)> tls{nullptr, SSL_free};
   bool accepted = false;
-  std::string id{};  // Of the peer. An accepted connection has none before the handshake.
+  std::string id{};             // Of the peer. An accepted connection has none before the handshake.
+  std::string machine{}, ip{};  // Of the peer of an accepted connection.
   MonoTime began{};
   State state = State::kHandshake;
   std::string in{}, out{};
   size_t written = 0;        // Of `out`.
   bool wants_write = false;  // The socket is full, or not connected yet.
   bool has_more_input = false;
+  bool is_refused = false;  // Each message gets a rejection, so that the peer does not take this copy for dead.
 
   bool has_ended() const { return state >= State::kFailed; }
   // After a call of OpenSSL that did not succeed.
@@ -85,8 +87,13 @@ struct TlsLinks::Link {
   }
 };
 
-TlsLinks::TlsLinks(const Identity& identity, os::Fd listener, uint16_t port_offset, const Clock& clock)
-    : identity_(identity), listener_(std::move(listener)), port_offset_(port_offset), clock_(clock) {}
+TlsLinks::TlsLinks(const Identity& identity, PeerMachines& machines, os::Fd listener, uint16_t port_offset,
+                   const Clock& clock)
+    : identity_(identity),
+      machines_(machines),
+      listener_(std::move(listener)),
+      port_offset_(port_offset),
+      clock_(clock) {}
 
 TlsLinks::~TlsLinks() = default;
 
@@ -108,6 +115,7 @@ LinkId TlsLinks::add(os::Fd socket, std::string expected_id) {
   } else {
     set_socket_option(link->socket, IPPROTO_TCP, TCP_NODELAY, 1);
     (link->accepted ? SSL_set_accept_state : SSL_set_connect_state)(link->tls.get());
+    if (!link->accepted) (void)SSL_set_tlsext_host_name(link->tls.get(), machines_.own().c_str());
   }
   links_[++last_id_] = std::move(link);
   return last_id_;
@@ -121,14 +129,16 @@ LinkId TlsLinks::connect(const Copy& to) {
 }
 
 void TlsLinks::accept() {
-  os::Fd socket(::accept4(listener_.get(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC));
+  os::SocketAddress from;
+  socklen_t size = from.size();
+  os::Fd socket(::accept4(listener_.get(), from.get(), &size, SOCK_NONBLOCK | SOCK_CLOEXEC));
   if (!socket) return;
   const auto is_unauthenticated = [](const auto& entry) {
     return entry.second->accepted && entry.second->state == Link::State::kHandshake;
   };
   if (static_cast<size_t>(std::ranges::count_if(links_, is_unauthenticated)) >= kMostHandshakes)
     close(std::ranges::find_if(links_, is_unauthenticated)->first);
-  add(std::move(socket), "");
+  links_.at(add(std::move(socket), ""))->ip = from.ip().str();
 }
 
 void TlsLinks::send(LinkId id, const Message& message) {
@@ -156,13 +166,18 @@ void TlsLinks::shake_hands(Link& link, const LinkHandler& handler) {
   const int result = SSL_do_handshake(link.tls.get());
   if (result != 1) return link.note_result(result);
   const std::string id = Identity::peer_id(link.tls.get());
+  if (const char* name = SSL_get_servername(link.tls.get(), TLSEXT_NAMETYPE_host_name);
+      link.accepted && name != nullptr)
+    link.machine = name;
   if (id.empty() || !(link.accepted ? handler.knows(id) : id == link.id)) {
     link.state = Link::State::kFailed;
     return;
   }
+  link.is_refused = link.accepted && !machines_.admits(id, link.machine, link.ip, clock_.mono());
   // A copy has one connection to this port at a time. An older one is left from before a partition or a power cut.
   for (auto& [other_id, other] : links_)
-    if (link.accepted && other->accepted && other->state == Link::State::kOpen && other->id == id)
+    if (link.accepted && other->accepted && other->state == Link::State::kOpen && other->id == id &&
+        other->is_refused == link.is_refused)
       other->state = Link::State::kFailed;
   link.id = id;
   link.state = Link::State::kOpen;
@@ -176,14 +191,19 @@ void TlsLinks::receive(LinkId id, Link& link, LinkHandler& handler) {
     char record[kTlsRecordBytes];
     const int result = SSL_read(link.tls.get(), record, sizeof record);
     if (result <= 0) return link.note_result(result);
+    if (records == 0 && link.accepted &&
+        machines_.admits(link.id, link.machine, link.ip, clock_.mono()) == link.is_refused)
+      link.state = Link::State::kFailed;  // The choice has changed.
     link.in.append(record, static_cast<size_t>(result));
     std::string_view unread = link.in;
     while (link.state == Link::State::kOpen) {
       const auto message = take_message(unread);
       if (!message) link.state = Link::State::kFailed;
       if (!message || !*message) break;
-      handler.on_message(id, link.id, **message);
+      if (!link.is_refused) handler.on_message(id, link.id, **message);
+      else if (link.out.empty()) append_message(link.out, {.type = MessageType::kRejected, .attached = true});
     }
+    if (link.is_refused) link.write_out();
     link.in.erase(0, link.in.size() - unread.size());
     if (SSL_has_pending(link.tls.get()) == 0 && static_cast<size_t>(result) < sizeof record) return;
   }

@@ -16,6 +16,7 @@
 #include "lib/os/fd.h"
 #include "node/replication/identity.h"
 #include "node/replication/messages.h"
+#include "node/replication/peer_machines.h"
 
 namespace skerry::replication {
 
@@ -25,7 +26,7 @@ Result<os::Fd> listen_on_port(uint16_t port);
 class TlsLinks final : public Links {
  public:
   // It connects to the port of a copy's address plus `port_offset`.
-  TlsLinks(const Identity& identity, os::Fd listener, uint16_t port_offset, const Clock& clock);
+  TlsLinks(const Identity& identity, PeerMachines& machines, os::Fd listener, uint16_t port_offset, const Clock& clock);
   ~TlsLinks() override;
 
   LinkId connect(const Copy& to) override;
@@ -47,6 +48,7 @@ class TlsLinks final : public Links {
   void remove_ended(LinkHandler& handler);
 
   const Identity& identity_;
+  PeerMachines& machines_;
   const os::Fd listener_;
   const uint16_t port_offset_;
   const Clock& clock_;

@@ -49,7 +49,8 @@ struct LinkedCopy final : LinkHandler {
   StoppedLinkClock clock;
   const Identity identity;
   uint16_t port = 0;
-  TlsLinks links{identity, listen_on_loopback(port), 0, clock};
+  PeerMachines machines{"machine"};
+  TlsLinks links{identity, machines, listen_on_loopback(port), 0, clock};
   std::set<std::string> listed;
   std::vector<std::string> payloads;
   std::string sender;

@@ -116,7 +116,9 @@ void Machine::tick_main() {
   if (process_->replica.has_diverged() && host.powered) {
     world_.log("the copy " + disk.id() + " is set aside");
     const Copy* own = site_.server.record().find(host.name);
-    if (!site_.may_diverge && site_.server.record().lineage == 1 && !own->removing)
+    // A copy that has lost its state cannot tell a stale record from before the formatting from a restored one.
+    const bool is_misled = process_->replica.record().version == 0 && !mirror_.formatted;
+    if (!site_.may_diverge && site_.server.record().lineage == 1 && !own->removing && !is_misled)
       world_.fail("a copy is set aside although the volume has one history");
     process_.reset();
     disk.set_aside();

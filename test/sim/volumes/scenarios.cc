@@ -34,6 +34,21 @@ void await_drop(Cluster& cluster, const Machine& absent) {
   cluster.expect(seconds(4), "a copy that is gone stays in sync", [&] { return !cluster.has_data(absent); });
 }
 
+// All machines are off, and `stale` lacks the write `tag`.
+void expect_others_set_aside(Cluster& cluster, Machine& stale, Tag tag) {
+  cluster.site.may_diverge = true;
+  stale.power_on();
+  cluster.move_pod_to(stale);
+  cluster.expect(seconds(20), "the stale copy does not serve", [&] { return stale.runs_pod(); });
+  cluster.settle();
+  for (const Machine* machine : cluster.holders()) {
+    const auto& images = machine->disk.images_set_aside;
+    if (machine != &stale && (images.empty() || images.back().at(region_offset(0) / kSectorBytes).durable != tag))
+      cluster.world.fail("an acknowledged write on " + machine->host.name + " was overwritten");
+  }
+  cluster.site.may_diverge = false;
+}
+
 void fail_over(Cluster& cluster, Machine& primary) {
   World& world = cluster.world;
   world.log("scenario: failover");
@@ -190,6 +205,19 @@ void restore_primary_from_image(Cluster& cluster, Machine& primary) {
   cluster.restored_machine = nullptr;
 }
 
+void promote_secondary_from_image(Cluster& cluster, Machine& primary) {
+  cluster.world.log("scenario: after a power cut, a secondary that was restored from an image starts alone");
+  Machine& restored = *cluster.world.pick(cluster.secondaries());
+  write_and_flush(cluster, primary, region_offset(0));
+  const auto restore = restored.disk.take_image();
+  const Tag tag = write_and_flush(cluster, primary, region_offset(0));
+  await_checkpoint(cluster);
+  for (Machine* machine : cluster.holders()) machine->cut_power();
+  cluster.site.ledger.forget();
+  restore();
+  expect_others_set_aside(cluster, restored, tag);
+}
+
 void promote_by_force(Cluster& cluster, Machine& /*primary*/) {
   World& world = cluster.world;
   world.log("scenario: a stale copy is promoted");
@@ -297,16 +325,7 @@ void restore_server_beside_stale_copy(Cluster& cluster, Machine& primary) {
   cluster.site.may_diverge = true;
   snapshot.version = cluster.record().version + 1;  // The restored record has overtaken the lost one.
   cluster.site.server.roll_back_to(snapshot);
-  stale.power_on();
-  cluster.move_pod_to(stale);
-  cluster.expect(seconds(20), "the stale copy does not serve", [&] { return stale.runs_pod(); });
-  cluster.settle();
-  for (const Machine* machine : cluster.holders()) {
-    const auto& images = machine->disk.images_set_aside;
-    if (machine != &stale && (images.empty() || images.back().at(region_offset(0) / kSectorBytes).durable != tag))
-      world.fail("an acknowledged write on " + machine->host.name + " was overwritten");
-  }
-  cluster.site.may_diverge = false;
+  expect_others_set_aside(cluster, stale, tag);
 }
 
 }  // namespace
@@ -315,7 +334,8 @@ void run_scenario(Cluster& cluster, Machine& primary) {
   cluster.world.pick<void (*)(Cluster&, Machine&)>(
       {fail_over, move_cleanly, stay_idle, return_after_absence, roll_back_server, promote_by_force,
        restart_without_server, hand_over_twice, restore_primary_from_image, interrupt_catching_up, flip_bit,
-       flip_bit_on_last_copy, read_flipped_bit_alone, restore_server_beside_stale_copy})(cluster, primary);
+       flip_bit_on_last_copy, read_flipped_bit_alone, restore_server_beside_stale_copy, promote_secondary_from_image})(
+      cluster, primary);
 }
 
 }  // namespace skerry::volume_sim
