@@ -110,8 +110,8 @@ void print_estates_here(const std::string& dir, const estate::Holding& holding, 
       std::printf("keeps %s: %dMi, made %s\n", member.key().c_str(), static_cast<int>(shelf.bytes() >> 20),
                   made_ago(head->says, now).c_str());
     for (const Json& entry : estate::RestorePoints(dir + "/kept/" + member.key()).entries())
-      std::printf("  restore point %s:%s, made %s\n", holding.name().c_str(), estate::backup_number(entry).c_str(),
-                  made_ago(entry, now).c_str());
+      std::printf("  restore point %s:%s, made %s%s\n", holding.name().c_str(), estate::backup_number(entry).c_str(),
+                  made_ago(entry, now).c_str(), estate::is_before_failed_upload(entry) ? ", does not expire" : "");
   }
 }
 

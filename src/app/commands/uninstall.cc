@@ -16,6 +16,7 @@
 #include "app/commands/retained_data.h"
 #include "app/commands/take_down.h"
 #include "app/config/options.h"
+#include "app/node/duplicate.h"
 #include "control/cluster/datastore.h"
 #include "control/cluster/member_files.h"
 #include "lib/base/strings.h"
@@ -297,12 +298,15 @@ int uninstall(const Targets& found, const Args& args, const Witnesses& witnesses
     const auto evidence =
         has_options ? gather_datastore_evidence(options) : DatastoreEvidence{target.settings.node_name};
     take_down(target, complaints);
-    if (has_options) (void)report_uninstalled(options);  // Otherwise its server only keeps more than it has to.
+    // The Node and the member of a duplicate are those of the other machine.
+    const bool is_clone = os::exists(duplicate_marker(target.settings.layout));
+    if (has_options && !is_clone)
+      (void)report_uninstalled(options);  // Otherwise its server only keeps more than it has to.
     const Layout& layout = target.settings.layout;
     if (os::exists(layout.server_dir()) || std::ranges::count(target.services, "server", &Service::command) > 0)
       kubeconfigs.insert(target.settings.kubeconfig);
     remove.empty_folder(layout.data_dir + "/storage", false);
-    if (is_member(layout) && check_not_removed(layout))
+    if (!is_clone && is_member(layout) && check_not_removed(layout))
       std::cout << "this server is a member: if its cluster has others, run `skerry member remove NAME` on one of them"
                 << std::endl;
     if (const auto in_place = keep_last_datastore(layout, evidence)) remove.retain(*in_place);

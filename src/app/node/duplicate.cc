@@ -11,12 +11,14 @@
 namespace skerry::app {
 namespace {
 
-std::string duplicate_marker(const Layout& layout) { return layout.agent_dir() + "/duplicate"; }
 std::string volatile_duplicate_marker(const Layout& layout) { return layout.run_dir + "/duplicate"; }
 
 }  // namespace
 
+std::string duplicate_marker(const Layout& layout) { return layout.agent_dir() + "/duplicate"; }
+
 void stop_as_duplicate(const Layout& layout, const std::string& node) {
+  (void)os::make_dirs(layout.agent_dir(), 0700);  // A server may have no node.
   // The second marker ends the pods even if the disk is full or read-only.
   for (const std::string& marker : {duplicate_marker(layout), volatile_duplicate_marker(layout)})
     if (const Status marked = os::write_file_atomic(marker, node, 0600); !marked)

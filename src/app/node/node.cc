@@ -26,6 +26,7 @@
 #include "kube/client/metrics.h"
 #include "lib/base/log.h"
 #include "lib/os/files.h"
+#include "lib/os/sysinfo.h"
 #include "net/podnet/modules.h"
 #include "node/common/kubelet_routes.h"
 #include "node/peers/routes.h"
@@ -43,6 +44,15 @@ neighbours::Credentials node_peer_credentials(const NodeIdentity& identity) {
 
 http::ServerTls kubelet_api_tls(const NodeIdentity& identity) {
   return {identity.serving.cert_pem, identity.serving.key_pem, identity.kubelet_ca_pem};
+}
+
+std::unique_ptr<agent::MachineClaim> make_machine_claim(const NodeConfig& config, client::Client& uplink,
+                                                        const Clock& clock) {
+  if (!config.on_duplicate) return nullptr;
+  return std::make_unique<agent::MachineClaim>(
+      uplink, clock,
+      agent::MachineClaim::Options{config.name, os::running_machine_id(), config.is_outranked, config.on_duplicate,
+                                   config.is_impaired});
 }
 
 }  // namespace
@@ -66,8 +76,15 @@ Result<std::unique_ptr<NodeProcess>> NodeProcess::start(const Options& options, 
 
 NodeProcess::NodeProcess(const Options& options, const Layout& layout, NodeConfig config, client::Client& uplink,
                          os::HostWatch& host, const Clock& clock)
-    : options_(options), layout_(layout), config_(std::move(config)), uplink_(uplink), host_(host), clock_(clock) {
+    : options_(options),
+      layout_(layout),
+      config_(std::move(config)),
+      machine_claim_(make_machine_claim(config_, uplink, clock)),
+      uplink_(machine_claim_ ? *machine_claim_ : uplink),
+      host_(host),
+      clock_(clock) {
   assert(config_.uplink_state && config_.servers);
+  if (machine_claim_) machine_claim_->set_address(config_.ip);
 }
 
 Status NodeProcess::prepare_host() const {
@@ -113,7 +130,7 @@ Status NodeProcess::create_components() {
                                                          [this] { return agent_->pod_manager().list(); });
   disk_health_ = std::make_unique<agent::DiskHealth>(
       *core_, std::vector{layout_.data_dir + "/containers", layout_.data_dir + "/images"});
-  if (config_.on_duplicate) machine_claim_ = std::make_unique<agent::MachineClaim>(*core_, config_.on_duplicate);
+  if (machine_claim_) claim_watcher_ = std::make_unique<agent::MachineClaimWatcher>(*core_, *machine_claim_);
   host_checks_ = std::make_unique<HostCheckThread>(options_, core_->status());
   return {};
 }
@@ -136,7 +153,7 @@ Status NodeProcess::start_components() {
   list.add_stop("PodResources API", [this] { pod_resources_->stop(); });
   agent_->add_to(list);
   list.add("host changes", std::bind_front(&NodeProcess::watch_host, this), [this] { host_subscriptions_.clear(); });
-  if (machine_claim_) list.add("machine claim", *machine_claim_);
+  if (claim_watcher_) list.add("machine claim", *claim_watcher_);
 
   // These need the loaded mirror.
   if (local_changes_) list.add("local changes", *local_changes_);
@@ -228,9 +245,10 @@ void NodeProcess::create_node_backup() {
   const auto is_connected = [&status = core_->status(), uplink_state = config_.uplink_state] {
     return status.registered() && uplink_state().reachable;
   };
-  node_backup_ = std::make_unique<estate::Steward>(estate::Steward::Parts{
-      config_.name, layout_.data_dir, core_->options().kubelet_port, options_.has("https-listen-port"), *agent_,
-      uplink_, clock_, is_connected, stop_as_replaced});
+  node_backup_ = std::make_unique<estate::Steward>(
+      estate::Steward::Parts{config_.name, layout_.data_dir, core_->options().kubelet_port,
+                             options_.has("https-listen-port"), *agent_, uplink_, clock_, is_connected,
+                             stop_as_replaced, [this] { return machine_claim_ && machine_claim_->is_disputed(); }});
 }
 
 void NodeProcess::create_local_changes() {
@@ -288,6 +306,11 @@ void NodeProcess::start_upgrades() {
   upgrades_ = std::make_unique<upgrade::Follower>(machine_to_upgrade(options_, layout_), config_.name,
                                                   core_->mirror().source(api::kNodes), uplink_, clock_,
                                                   core_->options().uplink_allowance);
+}
+
+void NodeProcess::set_ip(const std::string& ip) {
+  if (machine_claim_) machine_claim_->set_address(ip);
+  agent_->set_node_ip(ip);
 }
 
 void NodeProcess::shut_down() {

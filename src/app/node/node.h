@@ -19,7 +19,7 @@
 #include "lib/os/host_watch.h"
 #include "node/agent/agent.h"
 #include "node/agent/disk_health.h"
-#include "node/agent/machine_claim.h"
+#include "node/agent/machine_claim_watcher.h"
 #include "node/agent/node_core.h"
 #include "node/common/component_list.h"
 #include "node/common/node_metrics.h"
@@ -58,7 +58,7 @@ class NodeProcess {
   uint16_t endpoint_port() const { return kubelet_->port(); }
   runtime::Runtime& container_runtime() { return *runtime_; }
   agent::KubeletApi& kubelet_api() { return *agent_; }
-  void set_ip(const std::string& ip) { agent_->set_node_ip(ip); }
+  void set_ip(const std::string& ip);
   // Passes renewed certificates to the components that use them.
   Status renew(const NodeIdentity& identity);
   void record_renewal_error() { metrics_->record_renewal_error(); }
@@ -88,6 +88,7 @@ class NodeProcess {
   const Options& options_;
   const Layout layout_;
   const NodeConfig config_;
+  const std::unique_ptr<agent::MachineClaim> machine_claim_;  // Null on a single server.
   client::Client& uplink_;
   os::HostWatch& host_;
   const Clock& clock_;
@@ -110,7 +111,7 @@ class NodeProcess {
   std::unique_ptr<agent::KubeletServer> kubelet_;
   std::unique_ptr<agent::PodResources> pod_resources_;
   std::unique_ptr<agent::DiskHealth> disk_health_;
-  std::unique_ptr<agent::MachineClaim> machine_claim_;  // Null on a server.
+  std::unique_ptr<agent::MachineClaimWatcher> claim_watcher_;
   std::vector<os::HostWatch::Subscription> host_subscriptions_;
   std::unique_ptr<LocalApi> local_api_;
   std::unique_ptr<HostCheckThread> host_checks_;

@@ -37,6 +37,7 @@ struct NodeConfig {
   std::function<Result<milliseconds>()> beat = nullptr;  // See RemoteClient::beat().
   std::function<uint64_t()> wire_bytes = nullptr;        // See RemoteClient::wire_bytes().
   std::function<void()> on_duplicate = nullptr;          // If it is set, the node has a MachineClaim.
+  std::function<bool()> is_outranked = [] { return false; }, is_impaired = [] { return false; };
 };
 
 // Also creates the default directory for static pods.

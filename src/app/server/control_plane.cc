@@ -28,6 +28,7 @@
 #include "control/apiserver/usage/node_inquiry.h"
 #include "control/cluster/among_servers.h"
 #include "control/cluster/cluster_identity.h"
+#include "control/cluster/duplicate_members.h"
 #include "control/cluster/etcd_datastore.h"
 #include "control/cluster/membership.h"
 #include "control/cluster/other_servers.h"
@@ -395,6 +396,7 @@ void ControlPlaneProcess::make_presence(KnownServer self, const Clock& clock, st
     registry_->note_majority(reached);
     if (registry_->cut_off()) control_plane_->pipeline().tunnels().end_all();  // like the watches
     if (majority) majority(reached);
+    if (reached && membership_) report_duplicates();
   };
   handlers.changed = [this, name = self.name](const std::vector<KnownServer>& servers) {
     std::vector<std::string> addresses, urls;
@@ -411,6 +413,8 @@ void ControlPlaneProcess::make_presence(KnownServer self, const Clock& clock, st
     work_->set_api_addresses(std::move(addresses), join(urls, ","));
   };
   if (membership_) {
+    member_client_ = control_plane_->client("system:skerry-server");
+    member_events_ = std::make_unique<client::EventRecorder>(*member_client_, *housekeeping_, "skerry-members");
     self.member = std::to_string(membership_->node().status().identity.id);
     handlers.disk_fault = [this] { return datastore_probe_->poll_disk(); };
     handlers.has_member = [this](const std::string& id) {
@@ -422,6 +426,20 @@ void ControlPlaneProcess::make_presence(KnownServer self, const Clock& clock, st
   server_->add_health_check({"majority", [this] { return check_presence(); }});
   presence_->start();
 }
+
+void ControlPlaneProcess::report_duplicates() {
+  for (const raft::Peer& duplicate : membership_->transport().take_duplicates())
+    executor_->post([this, duplicate] {
+      report_duplicate_member(duplicate, membership_->node().members(), *member_client_, *member_events_);
+    });
+}
+
+void ControlPlaneProcess::retire_as_duplicate() {
+  if (membership_) membership_->transport().retire();
+}
+
+bool ControlPlaneProcess::is_outranked() const { return membership_ && membership_->transport().is_outranked(); }
+bool ControlPlaneProcess::is_duplicate() const { return membership_ && membership_->transport().report().is_duplicate; }
 
 Status ControlPlaneProcess::check_presence() const {
   if (!presence_->in_touch())
@@ -626,6 +644,7 @@ ControlPlaneProcess::~ControlPlaneProcess() {
   page_.reset();
   recorder_.reset();
   if (control_plane_) control_plane_->follow();
+  if (member_events_) member_events_->stop();
   if (snapshot_events_) snapshot_events_->stop();
   if (housekeeping_) housekeeping_->stop();
   snapshot_keeper_.lock()->reset();

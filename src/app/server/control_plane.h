@@ -50,6 +50,11 @@ class ControlPlaneProcess {
   // It has tried to reach the majority of several servers, and failed.
   bool cut_off() const { return registry_->cut_off(); }
 
+  // Whether the other Raft members prefer another machine with its identity, and whether they have told it to stop.
+  bool is_outranked() const;
+  bool is_duplicate() const;
+  void retire_as_duplicate();
+
   // The servers that share its store, whether they serve or not. Empty for a single server.
   std::vector<KnownServer> known_servers() const;
 
@@ -82,6 +87,7 @@ class ControlPlaneProcess {
   Status keep_snapshots();
   std::string identity() const;
   void make_presence(KnownServer self, const Clock& clock, std::function<void(bool)> majority);
+  void report_duplicates();
   Status check_presence() const;
   Json check_datastore(bool is_requested) const;
 
@@ -105,6 +111,8 @@ class ControlPlaneProcess {
   std::unique_ptr<auth::Pki> pki_;
   std::unique_ptr<apiserver::ControlPlane> control_plane_;
   std::unique_ptr<ClusterWork> work_;
+  std::unique_ptr<client::Client> member_client_;  // These two are null without Raft.
+  std::unique_ptr<client::EventRecorder> member_events_;
   std::unique_ptr<Presence> presence_;           // null: it is the only server
   std::unique_ptr<web::Page> page_;              // may be null
   std::shared_ptr<history::Recorder> recorder_;  // may be null

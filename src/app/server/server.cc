@@ -11,6 +11,7 @@
 #include "app/config/module_settings.h"
 #include "app/config/settings.h"
 #include "app/node/data_check.h"
+#include "app/node/duplicate.h"
 #include "app/node/follow_address.h"
 #include "app/node/lifecycle.h"
 #include "app/node/memory.h"
@@ -181,7 +182,9 @@ Status ServerProcess::start() {
   }
   upkeep_ = std::make_unique<os::Upkeep>(
       clock_, [this] { return agree(); },
-      [this] { return !control_plane_ || control_plane_->wants_upkeep() || uplink_.refused(); });
+      [this] {
+        return !control_plane_ || control_plane_->wants_upkeep() || control_plane_->is_duplicate() || uplink_.refused();
+      });
   follow_ = std::make_unique<FollowAddress>(host_, options_, layout_, pods, ip, [this](const std::string& now) {
     *address_.lock() = now;
     upkeep_->look_now();
@@ -230,6 +233,14 @@ Status ServerProcess::start_node() {
   config.uplink_state = [this, several = store_kind(cluster_options(options_), layout_) != StoreKind::kSqlite] {
     return uplink_.reachable() ? Uplink{true, std::chrono::nanoseconds(0)} : Uplink{false, std::nullopt, several};
   };
+  // The clone of a single server is a cluster of its own.
+  if (store_kind(cluster_options(options_), layout_) != StoreKind::kSqlite)
+    config.on_duplicate = [this] {
+      if (has_served()) serving_.load()->retire_as_duplicate();
+      stop_as_duplicate(layout_, name_);
+    };
+  config.is_impaired = [this] { return !has_served(); };
+  config.is_outranked = [this] { return has_served() && serving_.load()->is_outranked(); };
   config.servers = [this](const std::vector<std::string>& urls) {
     uplink_.set_servers(urls);
     save_server_urls(layout_, urls);
@@ -248,6 +259,8 @@ bool ServerProcess::agree() {
     LOG_WARN("server", what << ": " << done.error().message);
     all = false;
   };
+  if (control_plane_ && control_plane_->is_duplicate() && !is_duplicate(layout_, name_))
+    stop_as_duplicate(layout_, name_);
   if (uplink_.refused() && learns_of_replacement(options_, layout_)) stop_as_replaced();
   floor_.learn_if_synchronized(clock_);
   const std::string before = std::exchange(ip_, *address_.lock());
@@ -304,10 +317,11 @@ Result<Ending> serve_server(const Options& options) {
   TRY(replace_failed_server(options, layout, clock, random));
   learns_of_replacement(options, layout);  // before any pod starts
   TRY(retire_if_replaced(layout));
+  TRY(retire_if_duplicate(layout, node_name(options)));
   ServerProcess server(options, layout, clock, random);
   TRY(server.start());
   const Ending ending = serve_until_stopped(layout, [&] { return server.ready(); });
-  if (machine_goes_down()) {
+  if (is_duplicate(layout, node_name(options)) || machine_goes_down()) {
     const ShutdownHold for_grace_periods;
     server.shut_down();
   }
@@ -323,6 +337,7 @@ Result<Ending> serve_or_retire_server(const Options& options) {
   const Layout layout = layout_of(options);
   if (!ending) learns_of_replacement(options, layout);  // It was removed from the members.
   TRY(retire_if_replaced(layout));
+  TRY(retire_if_duplicate(layout, node_name(options)));
   return ending;
 }
 

@@ -10,6 +10,7 @@
 #include "lib/base/thread.h"
 #include "lib/os/files.h"
 #include "lib/os/signals.h"
+#include "lib/os/sysinfo.h"
 #include "store/raft_transport/wire.h"
 #include "store/store/snapshots.h"
 
@@ -88,6 +89,7 @@ class MemberOpening {
     peers::TlsTransport::Options own;
     own.credentials = TRY(peers::issue_credentials(authority, {identity.cluster, identity.id}));
     own.address = self_.address;
+    own.machine = os::running_machine_id();
     OpenMember member;
     member.transport = TRY(peers::TlsTransport::start(std::move(listener), std::move(own), parts_.clock));
     member.store = TRY(replica::open_replicated_store(options_, *member.transport, parts_.clock));

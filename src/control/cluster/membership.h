@@ -30,6 +30,7 @@ class Membership {
 
   replica::ReplicatedStore& store() { return *member_.store; }
   raft::Node& node() const { return member_.store->node(); }
+  peers::TlsTransport& transport() const { return *member_.transport; }
 
   void start_lan_discovery();  // at most once
 

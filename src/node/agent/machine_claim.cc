@@ -1,106 +1,170 @@
 #include "node/agent/machine_claim.h"
 
-#include <filesystem>
+#include <algorithm>
 #include <utility>
 
 #include "kube/api/node_faults.h"
+#include "kube/api/pod.h"
+#include "kube/client/server_away.h"
+#include "lib/base/log.h"
 #include "lib/base/random.h"
+#include "lib/base/shutdown.h"
 #include "lib/base/strings.h"
-#include "lib/os/sysinfo.h"
 
 namespace skerry::agent {
 namespace {
 
 namespace faults = api::node_faults;
 
-constexpr seconds kClaimAnswerTimeout{30};
-
-// It survives a restart of Skerry. Containers share the boot ID of their host, but not the network namespace.
-std::string this_machine() {
-  std::error_code ignored;
-  return os::boot_id() + " " + std::filesystem::read_symlink("/proc/self/ns/net", ignored).string();
-}
+constexpr milliseconds kClaimAnswerTimeout{30'000}, kClaimPollPeriod{500};
+// A holder needs three round trips to answer, and they are assumed to be like this machine's.
+constexpr milliseconds kShortestObjectionWait{2000}, kLongestObjectionWait{10'000};
+constexpr int kObjectionRoundTrips = 5, kMostFailedUpdates = 4;
 
 std::string claim_annotation(const Json& node, const char* key) {
   return json::str(node, {"metadata", "annotations", key});
 }
 
+bool may_get_objection(const Json& node) {
+  const Json& ready = api::find_condition(node, "Ready");
+  const bool is_gone = json::str(ready, "status") == "Unknown" || json::str(ready, "message") == faults::kShuttingDown;
+  return !is_gone || !claim_annotation(node, faults::kMachineClaim).empty();
+}
+
+Error disputed_error() { return {Reason::kServiceUnavailable, "another machine may be running as this node"}; }
+
 }  // namespace
 
-MachineClaim::MachineClaim(NodeCore& core, std::function<void()> on_duplicate)
-    : core_(core),
-      on_duplicate_(std::move(on_duplicate)),
-      machine_(this_machine()),
-      queue_("machine-claim", *this, core.uplink_work()) {
-  core.mirror().on_fresh([this](const api::Gvr& gvr) {
-    if (gvr == api::kNodes) queue_.enqueue(core_.options().node_name);
-  });
-  core.mirror().source(api::kNodes).add_handler([this](const api::ObjectPtr&, const api::ObjectPtr& node) {
-    if (node && node->meta().name == core_.options().node_name) queue_.enqueue(node->meta().name);
-  });
+Result<api::Response> MachineClaim::send(api::Request request) {
+  if (request.verb != api::Verb::kList) TRY(wait_for_objection());
+  if (is_excluded()) return disputed_error();
+  Result<api::Response> response = uplink_.send(std::move(request));
+  if (!response && client::try_later(response.error())) note_failed_request();
+  else offline_since_ = MonoTime::max();
+  return response;
 }
 
-void MachineClaim::start() {
-  on_return_.emplace(core_.uplink(), [this] {
-    was_interrupted_ = true;
-    queue_.enqueue(core_.options().node_name);
-  });
-  queue_.start();
+// During a long outage, another machine may become the holder.
+void MachineClaim::note_failed_request() {
+  const MonoTime now = clock_.mono();
+  offline_since_ = std::min(offline_since_.load(), now);
+  State acting = State::kActing;
+  if (now - offline_since_.load() >= kClaimAnswerTimeout / 2) state_.compare_exchange_strong(acting, State::kWaiting);
 }
 
-void MachineClaim::stop() {
-  on_return_.reset();
-  queue_.stop();
+bool MachineClaim::is_disputed() {
+  (void)wait_for_objection();
+  return is_excluded();
 }
 
-Result<client::Outcome> MachineClaim::reconcile(const client::Key& name) {
-  const api::ObjectPtr mirrored = core_.mirror().source(api::kNodes).get(name);
-  if (!mirrored || !core_.mirror().fresh(api::kNodes)) return client::Outcome{};
-  if (const Json node = mirrored->json();
-      claim_annotation(node, faults::kMachine) == machine_ && claim_annotation(node, faults::kMachineClaim).empty()) {
-    restore_status(node);
-    return client::Outcome{};
+bool MachineClaim::is_settled(const Json& node) const {
+  return claim_annotation(node, faults::kMachine) == options_.machine &&
+         claim_annotation(node, faults::kMachineClaim).empty();
+}
+
+Result<milliseconds> MachineClaim::advance() {
+  const MutexLock lock(mutex_);
+  return step();
+}
+
+std::string MachineClaim::take_rejected() {
+  const MutexLock lock(mutex_);
+  return std::exchange(rejected_, "");
+}
+
+Status MachineClaim::wait_for_objection() {
+  if (state_ != State::kWaiting) return {};
+  const MonoTime began = clock_.mono();
+  const MutexLock lock(mutex_);
+  if (failed_at_ > began) return failure_;  // Otherwise the timeouts of all waiting requests would add up.
+  while (state_ == State::kWaiting) {
+    if (is_shutting_down()) return disputed_error();
+    TRY(step());
+    if (state_ == State::kWaiting) sleep_for(kClaimPollPeriod);
   }
-  auto outcome = contend(name);
-  if (outcome || outcome.error().is(Reason::kConflict)) return outcome;
-  was_interrupted_ = true;
-  return client::Outcome{kClaimAnswerTimeout / 3};
+  return {};
 }
 
-Result<client::Outcome> MachineClaim::contend(const std::string& name) {
-  const Json node = TRY(core_.uplink().get(api::kNodes, "", name))->json();
+Result<milliseconds> MachineClaim::step() {
+  if (is_excluded()) return disputed_error();
+  const Result<api::ObjectPtr> node = uplink_.get(api::kNodes, "", options_.node);
+  if (is_excluded()) return disputed_error();
+  if (!node && client::try_later(node.error())) {
+    note_outage();
+    failed_at_ = clock_.mono();
+    return failure_ = node.error();
+  }
+  offline_since_ = MonoTime::max();
+  if (node) {
+    Result<milliseconds> acted = act_on((*node)->json());
+    failed_updates_ = acted ? 0 : failed_updates_ + 1;
+    if (acted) return acted;
+    LOG_DEBUG("agent", "cannot claim this node: " << acted.error().message);
+    if (failed_updates_ < kMostFailedUpdates) return kClaimPollPeriod;
+  }
+  // The Node is not registered, or a full datastore or a webhook refuses the claim. The remedy may need this node.
+  state_ = State::kActing;
+  return kClaimAnswerTimeout / 3;
+}
+
+Result<milliseconds> MachineClaim::act_on(const Json& node) {
   const std::string holder = claim_annotation(node, faults::kMachine),
                     claim = claim_annotation(node, faults::kMachineClaim);
-  const MonoTime now = core_.clock().mono();
-  const bool was_interrupted = was_interrupted_.exchange(false);
-  // A rejection from before an outage does not prove that the holder is running now.
-  if (was_interrupted || claim_.empty())
-    claim_ = hex_encode(SystemRandom().bytes(8)) + " " + core_.options().node_ip.get();
-  if (was_interrupted || unanswered_ != holder + claim) unanswered_since_ = now;
-  unanswered_ = holder + claim;
-  const auto left = std::chrono::ceil<milliseconds>(unanswered_since_ + kClaimAnswerTimeout - now);
+  const bool is_new_holder = std::exchange(holder_, holder) != holder;
+  const bool is_rejected = !claim_.empty() && claim_annotation(node, faults::kDuplicateMachine) == claim_;
+  if (was_interrupted_.exchange(false) || is_new_holder) claim_.clear();
+  const bool has_claim = !claim_.empty();
 
-  if (holder == machine_) {
-    if (!claim.empty()) TRY(reject(node, claim));
-  } else if (claim_annotation(node, faults::kDuplicateMachine) == claim_) {
-    on_duplicate_();
-  } else if (holder.empty() || (!claim.empty() && left.count() <= 0)) {
-    TRY(annotate(node, {{faults::kMachine, machine_}, {faults::kMachineClaim, nullptr}}));
-  } else if (claim.empty()) {
-    TRY(annotate(node, {{faults::kMachineClaim, claim_}}));
-  } else {
-    return client::Outcome{left};
+  if (holder == options_.machine) {
+    state_ = State::kActing;
+    if (!claim.empty()) TRY(reject_claim(node));
+    return milliseconds(0);
   }
-  return client::Outcome{};
+  if (has_claim && is_rejected) {
+    state_ = State::kDuplicate;
+    options_.on_duplicate();
+    return milliseconds(0);
+  }
+  if (holder.empty() || (has_claim && claim == claim_ && clock_.mono() >= holds_at_)) {
+    state_ = State::kActing;
+    TRY(annotate(node, {{faults::kMachine, options_.machine}, {faults::kMachineClaim, nullptr}}));
+    holder_ = options_.machine;
+    claim_.clear();
+    return milliseconds(0);
+  }
+
+  const bool is_replaced = has_claim && !claim.empty() && claim != claim_;
+  const bool gives_way = is_replaced && options_.is_impaired() && !std::exchange(has_given_way_, true);
+  if (is_new_holder || is_rejected || gives_way) {
+    state_ = State::kWaiting;
+    acts_at_ = MonoTime::max();
+  }
+  if (!has_claim || claim.empty() || gives_way) TRY(add_claim(node));
+  else if (is_replaced) TRY(reject_claim(node));
+  if (clock_.mono() >= acts_at_) state_ = State::kActing;
+  return std::max(kClaimPollPeriod, std::chrono::ceil<milliseconds>(holds_at_ - clock_.mono()));
 }
 
-Status MachineClaim::reject(const Json& node, const std::string& claim) {
-  TRY(annotate(node, {{faults::kDuplicateMachine, claim}, {faults::kMachineClaim, nullptr}}));
-  core_.events().record_for_node(
-      "Warning", faults::kDuplicateReason,
-      "A second machine, at " + claim.substr(claim.find(' ') + 1) +
-          ", has this node's identity, probably from a cloned disk. It stops its pods, and the machine at " +
-          core_.options().node_ip.get() + " continues");
+// It replaces any other claim, which may be of this machine's previous boot.
+Status MachineClaim::add_claim(const Json& node) {
+  claim_.clear();
+  std::string claim = hex_encode(SystemRandom().bytes(8)) + " " + *address_.lock();
+  const MonoTime sent = clock_.mono();
+  TRY(annotate(node, {{faults::kMachineClaim, claim}}));
+  claim_ = std::move(claim);
+  const MonoTime now = clock_.mono();
+  const milliseconds wait = std::clamp(kObjectionRoundTrips * std::chrono::ceil<milliseconds>(now - sent),
+                                       kShortestObjectionWait, kLongestObjectionWait);
+  acts_at_ = std::min(acts_at_, may_get_objection(node) ? now + wait : now);  // A flapping link does not prolong it.
+  holds_at_ = now + kClaimAnswerTimeout;
+  return {};
+}
+
+Status MachineClaim::reject_claim(const Json& node) {
+  const std::string claim = claim_annotation(node, faults::kMachineClaim);
+  const Json own = claim_.empty() ? Json() : Json(claim_);
+  TRY(annotate(node, {{faults::kDuplicateMachine, claim}, {faults::kMachineClaim, own}}));
+  rejected_ = claim.substr(claim.find(' ') + 1);
   return {};
 }
 
@@ -108,17 +172,8 @@ Status MachineClaim::annotate(const Json& node, Json annotations) {
   Json patch;
   patch["metadata"]["annotations"] = std::move(annotations);
   patch["metadata"]["resourceVersion"] = json::str(node, {"metadata", "resourceVersion"});
-  TRY(core_.uplink().patch(api::kNodes, "", core_.options().node_name, api::PatchType::kMerge, std::move(patch)));
+  TRY(uplink_.patch(api::kNodes, "", options_.node, api::PatchType::kMerge, std::move(patch)));
   return {};
-}
-
-// The other machine may have written its own status until it stopped.
-void MachineClaim::restore_status(const Json& node) {
-  if (claim_annotation(node, faults::kDuplicateMachine).empty()) return;
-  const Json& addresses = json::list_of(json::find(node, "status"), "addresses");
-  if (addresses.empty() || json::str(addresses[0], "address") != core_.options().node_ip.get() ||
-      json::str(node, {"status", "nodeInfo", "bootID"}) != os::boot_id())
-    core_.status().send_status_again();
 }
 
 }  // namespace skerry::agent

@@ -150,7 +150,7 @@ Json node_status(const AgentOptions& options, const NodeFacts& facts, const Node
   // Of an older state of its own cluster the node still runs the pods: they are not to be evicted.
   const bool serves_another = health.estrangement.why == Likeness::kOtherCluster;
   if (serves_another) add("Ready", false, "OtherCluster", health.estrangement.message);
-  else if (health.shutting_down) add("Ready", false, "KubeletNotReady", "node is shutting down");
+  else if (health.shutting_down) add("Ready", false, "KubeletNotReady", api::node_faults::kShuttingDown);
   else
     add("Ready", health.network_ready, health.network_ready ? "KubeletReady" : "KubeletNotReady",
         health.network_ready

@@ -267,7 +267,8 @@ TEST_CASE("estate: a keeper hears the newest deed alone, within its room, and ke
     }
     CHECK(keeper.set_aside("").size() == 8);
     const std::vector<Json> points = keeper.restore_points("");
-    REQUIRE(points.size() == 32);
+    REQUIRE(points.size() == 33);
+    CHECK(is_before_failed_upload(points.front()));  // It follows the "forget" above, and does not count.
     CHECK(json::integer(points.back(), "serial") == 97);
   }
   SUBCASE("a restore point is kept") {
@@ -300,8 +301,39 @@ TEST_CASE("estate: a keeper hears the newest deed alone, within its room, and ke
     CHECK(keeper.set_aside("").empty());
     CHECK(ask(visitor, "get", {{"id", id}}) == "chunk");
   }
+  SUBCASE("no backup before a failed upload goes without a decision") {
+    std::string answer;
+    int restarts = 0;
+    for (; answer.empty() && restarts < 100; ++restarts) {
+      CHECK(hello(a, "10.0.0.2", 10 + 2 * restarts) == "");
+      CHECK(ask(a, "forget", Json::object()) == "");
+      answer = commit(11 + 2 * restarts, "");
+    }
+    CHECK(answer == "Conflict");
+    const RestorePoints points(dir + "/kept/a");
+    points.age_by(std::chrono::days(31));
+    points.shrink_to(0);
+    CHECK(!points.discard_oldest());
+    CHECK(keeper.restore_points("").size() + keeper.set_aside("").size() == restarts - 1);
+    CHECK(ask(visitor, "get", {{"id", id}}) == "chunk");
+    keeper.restore_points("2");
+    CHECK(ask(visitor, "get", {{"id", id}}) == "NotFound");
+  }
+  SUBCASE("a restore point does not expire") {
+    CHECK(commit(6, id) == "");
+    CHECK(hello(a, "10.0.0.2", 7) == "");
+    CHECK(commit(8, "") == "");
+    SUBCASE("if the node reports a missing volume") { keeper.note_missing_volume("a"); }
+    SUBCASE("if its entry is damaged") {
+      CHECK(os::write_file_atomic(dir + "/kept/a/restore-points/6/entry.json", "{"));
+    }
+    RestorePoints(dir + "/kept/a").age_by(std::chrono::days(31));
+    CHECK(keeper.restore_points("").size() == 1);
+    CHECK(keeper.restore_points("6").empty());
+  }
   SUBCASE("a restore point stays") {
     RestorePoints(dir + "/kept/a").note_commit();  // It undoes the "forget" above.
+    keeper.set_holding(holding);
     CHECK(hello(a, "10.0.0.2", 6) == "");
     CHECK(commit(7, "") == "");
     const RestorePoints points(dir + "/kept/a");

@@ -18,6 +18,7 @@ namespace {
 
 // Pods are evicted at 5 %. What is vital, a mirror or a manifest, still fits where a volume has filled the room.
 constexpr uint64_t kReservePercent = 10, kVitalReservePercent = 7, kRoomForVital = 32 << 20;
+constexpr seconds kHelloSilence{25};  // Without the server, a node greets every 10 s.
 constexpr int kMostPostponedCommits = 2;
 // For a node that cannot store receipts. Its further restarts leave restore points, so that its backups continue.
 constexpr size_t kMostSetAsideWithoutEvidence = kMostSetAside / 2;
@@ -126,9 +127,20 @@ Status Keeper::note_restart(const Statement& hello, Member& from) const {
   return is_suspect ? from.guard.suspect(*head) : Status();
 }
 
+// Without the server nothing stops a clone, and the two would keep setting each other's backups aside.
+Status Keeper::refuse_clone(const Statement& hello, Member& from) const {
+  const std::string address = json::str(hello.says, "address");
+  const auto verdict =
+      from.machines.hear(address, address, parts_.listed_address(hello.deed.name), parts_.clock.mono(), kHelloSilence);
+  if (verdict == MachineChoice::Verdict::kChosen || verdict == MachineChoice::Verdict::kOutranked) return {};
+  if (json::str(from.note, "address") == address) from.note["serial"] = 0;  // The original's greeting is older.
+  return Error(Reason::kConflict, "another machine is running as node " + hello.deed.name);
+}
+
 Status Keeper::take_in(const Statement& hello, Member& from) {
   const std::string address = json::str(hello.says, "address"), &name = hello.deed.name;
   if (hello.deed.epoch == 0 || !parse_per_family<IpAddress>(address)) return Error(Reason::kBadRequest, "no hello");
+  TRY(refuse_clone(hello, from));
   const int64_t serial = json::integer(hello.says, "serial");
   const bool is_heir = hello.deed.follows(noted_deed(from.note));
   if (!is_heir && serial < json::integer(from.note, "serial")) {  // A replay, or older files and a slow clock.
@@ -212,6 +224,10 @@ Json Keeper::set_aside(const std::string& discarded) {
   for (const auto& [name, one] : members_) {
     if (const auto number = parse_int(discarded)) one.guard.discard(*number);
     for (const Json& entry : one.guard.entries()) entries.push_back(entry);
+    if (!is_disk_full()) continue;
+    // New backups need their space.
+    for (const Json& entry : one.restore_points.entries())
+      if (is_before_failed_upload(entry)) entries.push_back(entry);
   }
   return entries;
 }
@@ -230,11 +246,19 @@ std::vector<Json> Keeper::restore_points(const std::string& discarded) {
   return entries;
 }
 
+void Keeper::note_missing_volume(const std::string& name) {
+  const std::lock_guard held(mutex_);
+  const Member& one = member(name);
+  if (const auto head = Statement::read(one.shelf.head().value_or("")); head && is_unguarded(*head))
+    one.restore_points.pin_newest();
+}
+
+bool Keeper::is_disk_full() const {
+  const auto disk = disk_info(parts_.dir);
+  return disk && disk->available < disk->total / 100 * kReservePercent + 2 * kLargestSealed;
+}
+
 void Keeper::free_disk_space() const {
-  const auto is_disk_full = [&] {
-    const auto disk = disk_info(parts_.dir);
-    return disk && disk->available < disk->total / 100 * kReservePercent + 2 * kLargestSealed;
-  };
   for (bool has_freed = true; has_freed && is_disk_full();) {
     has_freed = false;
     for (const auto& [name, one] : members_) has_freed = one.restore_points.discard_oldest() || has_freed;
@@ -341,7 +365,9 @@ Status Keeper::keep_restore_point(const Statement& before, std::string_view ids,
   const Status added = from.restore_points.add(before);
   if (added) return {};
   LOG_WARN("estate", "cannot keep a restore point: " << added.error().message);
-  if (from.guard.entries().size() >= kMostSetAsideWithoutEvidence) return {};
+  if (from.guard.entries().size() >= kMostSetAsideWithoutEvidence && !from.restore_points.has_failed_upload() &&
+      !from.restore_points.is_full())
+    return {};
   TRY(from.guard.suspect(before));
   return from.guard.examine(before, ids, std::nullopt);
 }

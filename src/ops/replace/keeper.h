@@ -9,6 +9,7 @@
 #include <string>
 
 #include "lib/base/clock.h"
+#include "lib/base/machine_choice.h"
 #include "lib/base/thread.h"
 #include "ops/replace/holding.h"
 #include "ops/replace/peer_guard.h"
@@ -64,6 +65,8 @@ class Keeper {
   Json set_aside(const std::string& discarded);
   // Likewise for restore points. It also drops those that have expired, or that take space on a nearly full disk.
   std::vector<Json> restore_points(const std::string& discarded);
+  // That member reports a volume that it could not copy.
+  void note_missing_volume(const std::string& name);
 
  private:
   struct Member {
@@ -71,6 +74,7 @@ class Keeper {
     Shelf shelf;
     PeerGuard guard;
     RestorePoints restore_points;
+    MachineChoice machines{};
     bool answers = false;
     std::string kept{};
     int64_t hello_serial = 0;  // It changes when the member restarts.
@@ -90,10 +94,12 @@ class Keeper {
   static Status keep_restore_point(const Statement& before, std::string_view ids, const Member& from);
   Status guard_upgrade(const Statement& before, const Statement& head, const Statement& asked,
                        const Member& from) const;
+  bool is_disk_full() const;
   void free_disk_space() const;
   Result<uint64_t> room() const;
   Neighbour endpoint_of(const std::string& name);
   std::string commit_note_path(const Deed& deed) const { return parts_.dir + "/kept/" + deed.name + "/commit.json"; }
+  Status refuse_clone(const Statement& hello, Member& from) const;
   Status take_in(const Statement& hello, Member& from);
   Json hello_locked(Member& to);
   Result<std::string> serve(const Statement& asked, Member& from, Json& says);

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "lib/base/log.h"
+#include "lib/base/strings.h"
 #include "lib/os/files.h"
 #include "ops/replace/chunks.h"
 #include "ops/replace/lineage.h"
@@ -15,6 +16,7 @@ namespace skerry::estate {
 namespace {
 
 constexpr size_t kMostRestorePoints = 32;
+constexpr int kMostBeforeFailedUploads = 64;  // All entries must fit in one Statement.
 
 }  // namespace
 
@@ -22,30 +24,51 @@ std::vector<std::string> RestorePoints::numbers() const {
   return os::list_directory(path_of("")).value_or(std::vector<std::string>());
 }
 
-void RestorePoints::note_failed_upload() const {
+bool RestorePoints::has_failed_upload() const { return has_failed_upload_ || os::exists(failure_path()); }
+
+void RestorePoints::note_failed_upload() {
+  has_failed_upload_ = true;
   if (!os::exists(failure_path())) (void)os::write_file_atomic(failure_path(), "", 0600);
 }
 
-void RestorePoints::note_commit() const {
+void RestorePoints::note_commit() {
+  has_failed_upload_ = false;
   if (os::exists(failure_path())) (void)os::remove_file(failure_path());
+}
+
+void RestorePoints::pin_newest() const {
+  std::vector<Json> all = entries();
+  if (all.empty() || is_before_failed_upload(all.back())) return;
+  all.back()["beforeFailedUpload"] = true;
+  (void)os::write_file_atomic(path_of(backup_number(all.back())) + "/entry.json", json::dump(all.back()), 0600);
+}
+
+bool RestorePoints::is_full() const {
+  return std::ranges::count_if(entries(), is_before_failed_upload) >= kMostBeforeFailedUploads;
 }
 
 Status RestorePoints::add(const Statement& head) const {
   Json entry = aside_entry(head);
-  if (os::exists(failure_path())) entry["beforeFailedUpload"] = true;
+  if (is_full()) return Error(Reason::kConflict, "too many were followed by an incomplete backup");
+  if (has_failed_upload()) entry["beforeFailedUpload"] = true;
   const std::string path = path_of(backup_number(entry));
   TRY(Shelf(shelf_).link_chunks(path));
   TRY(os::write_file_atomic(path + "/entry.json", json::dump(entry), 0600));
   TRY(os::sync_directory(path_of("")));
-  if (entries().size() > kMostRestorePoints) discard_oldest();
+  if (evictable().size() >= kMostRestorePoints) discard_oldest();
   return {};
 }
 
 std::vector<Json> RestorePoints::entries() const {
   std::vector<Json> all;
-  for (const std::string& number : numbers())
-    if (auto entry = json::parse_json(os::read_file(path_of(number) + "/entry.json").value_or("")))
-      all.push_back(std::move(*entry));
+  for (const std::string& number : numbers()) {
+    const auto text = os::read_file(path_of(number) + "/entry.json");
+    if (!text && text.error().is(Reason::kNotFound)) continue;
+    Json entry = json::parse_json(text.value_or("")).value_or(Json());
+    // A damaged entry must not release its objects.
+    if (!entry.is_object()) entry = {{"serial", parse_int(number).value_or(0)}, {"beforeFailedUpload", true}};
+    all.push_back(std::move(entry));
+  }
   // A replacement can have lower serials.
   std::ranges::sort(all, {}, [](const Json& entry) {
     return std::pair(head_of_entry(entry).deed.epoch, json::integer(entry, "serial"));
@@ -72,6 +95,7 @@ void RestorePoints::age_by(std::chrono::hours elapsed) const {
     const auto text = os::read_file(path);
     if (!text && !text.error().is(Reason::kNotFound)) continue;
     Json entry = json::parse_json(text.value_or("")).value_or(Json());
+    if (is_before_failed_upload(entry) || (text && !entry.is_object())) continue;
     const auto age = std::chrono::hours(json::integer(entry, "hours")) + elapsed;
     if (!entry.is_object()) {
       (void)os::remove_tree(path_of(number));
@@ -87,8 +111,7 @@ void RestorePoints::age_by(std::chrono::hours elapsed) const {
 std::vector<Json> RestorePoints::evictable() const {
   std::vector<Json> all = entries();
   if (!all.empty()) all.pop_back();
-  const auto spared = std::ranges::find_if(all, [](const Json& entry) { return entry.contains("beforeFailedUpload"); });
-  if (spared != all.end()) all.erase(spared);
+  std::erase_if(all, is_before_failed_upload);
   return all;
 }
 

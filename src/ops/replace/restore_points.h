@@ -18,13 +18,20 @@ namespace skerry::estate {
 
 inline constexpr std::chrono::days kRestorePointLifetime{30};
 
+// The backup after such a restore point lacks a part, so it may have the only copy of a volume. Only a person discards
+// it, and it does not count against the limit of their number.
+inline bool is_before_failed_upload(const Json& entry) { return entry.contains("beforeFailedUpload"); }
+
 class RestorePoints {
  public:
   explicit RestorePoints(std::string shelf_directory) : shelf_(std::move(shelf_directory)) {}
 
-  // The next generation will lack a part, so a restore point before it may have the only copy of a volume.
-  void note_failed_upload() const;
-  void note_commit() const;
+  void note_failed_upload();
+  bool has_failed_upload() const;  // since the last commit
+  void note_commit();
+  // The node has reported a failure that the peer could not see, so the newest one counts as before a failed upload.
+  void pin_newest() const;
+  bool is_full() const;  // of those that only a person discards
   // Call it before a commit replaces the generation `head`.
   Status add(const Statement& head) const;
   // The oldest comes first.
@@ -35,7 +42,7 @@ class RestorePoints {
   // Removes those that expire, and those that were never completed. The age is the peer's running time, because its
   // clock may jump by decades.
   void age_by(std::chrono::hours elapsed) const;
-  // These two spare the newest one, and the oldest one that a failed upload has followed.
+  // These two spare the newest one.
   bool discard_oldest() const;
   // `bytes`: how many they may need in addition to the shelf's.
   void shrink_to(uint64_t bytes) const;
@@ -47,6 +54,7 @@ class RestorePoints {
   std::string failure_path() const { return shelf_ + "/failed-upload"; }
 
   std::string shelf_;
+  bool has_failed_upload_ = false;  // The disk may be too full for the file that says so.
 };
 
 }  // namespace skerry::estate

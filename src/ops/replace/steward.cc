@@ -6,6 +6,7 @@
 #include "kube/api/copied_volumes.h"
 #include "kube/api/estate.h"
 #include "kube/api/node_backup_faults.h"
+#include "kube/api/node_faults.h"
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
@@ -24,6 +25,7 @@ constexpr size_t kKeepers = 2, kMostNamedClaims = 3;
 constexpr int kIntervalsToReword = 10;
 constexpr int kIntervalsWhenFull = 50;  // Added to the pause, because each attempt fills the peer's flash again.
 constexpr seconds kGreetAgain{10}, kGreetAtRest{3600}, kToAnswerHello{5}, kAskServerAgain{5};
+constexpr milliseconds kLeadOverClone{60'000};
 constexpr Watchdog::Limits kStallLimits{.blocked = seconds(180), .attempt = seconds(3600)};
 constexpr const char* kBehindSince = "behind since ";
 constexpr const char* kStallMessage = "it is blocked or very slow: check the node's disks";
@@ -363,7 +365,16 @@ Status Steward::greet(Keeper& keeper, const Holding& holding, const Neighbour& m
   return keeper.meet(*answer);
 }
 
+// A clone of this node may have told the peers its own address, with a serial from its own clock.
+void Steward::note_duplicate() {
+  const std::string duplicate = own_annotation(api::node_faults::kDuplicateMachine);
+  if (std::exchange(known_duplicate_, duplicate).value_or(duplicate) == duplicate || duplicate.empty()) return;
+  ledger_["serial"] = json::integer(next_whereabouts(), "serial") + kLeadOverClone.count();
+  greeted_all_ = {};
+}
+
 void Steward::greet(Keeper& keeper, const Holding& holding) {
+  note_duplicate();
   const MonoTime now = parts_.clock.mono();
   if (greeted_all_ == MonoTime{} || json::str(ledger_, "address") != parts_.agent.node_ip()) {
     for (const std::string& name :
@@ -393,6 +404,7 @@ void Steward::greet(Keeper& keeper, const Holding& holding) {
 }
 
 Status Steward::deposit(Keeper& keeper, const Holding& holding) {
+  if (parts_.is_disputed()) return Error(Reason::kConflict, "another machine is running as this node");
   // A card that has just spoiled the mirror may die next: then an heir needs the generation before.
   if (!parts_.agent.source(api::kNodes).get(parts_.node_name))
     return Error(Reason::kServiceUnavailable,
@@ -468,13 +480,23 @@ Status Steward::deposit(Keeper& keeper, const Holding& holding) {
 }
 
 void Steward::announce_restore_points(Keeper& keeper, const Holding& holding) {
+  for (const auto& member : holding.members().items()) {
+    // Release 7a9bd3d9 reports it only with these words in its state.
+    const api::ObjectPtr node = parts_.agent.source(api::kNodes).get(member.key());
+    if (node && member.key() != parts_.node_name &&
+        json::str(node->json(), {"metadata", "annotations", api::estate::kState}).find("volumes of namespace ") !=
+            std::string::npos)
+      keeper.note_missing_volume(member.key());
+  }
   std::set<std::string> numbers;
   for (const Json& entry : keeper.restore_points(own_annotation(kDiscardBackup))) {
     numbers.insert(backup_number(entry));
     if (announced_restore_points_.contains(backup_number(entry))) continue;
+    const std::string expiry = is_before_failed_upload(entry)
+                                   ? "It does not expire, because the next backup was incomplete"
+                                   : "It expires after " + std::to_string(kRestorePointLifetime.count()) + " days";
     const std::string message = "if you have restored older files on a node of an earlier version, " +
-                                describe_unique_backup(parts_.node_name, entry, holding) + ". It expires after " +
-                                std::to_string(kRestorePointLifetime.count()) + " days";
+                                describe_unique_backup(parts_.node_name, entry, holding) + ". " + expiry;
     LOG_INFO("estate", message);
     parts_.agent.node_event({"Normal", "BackupRestorePoint", message});
   }

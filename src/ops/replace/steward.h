@@ -10,6 +10,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "lib/http/server.h"
@@ -30,8 +31,9 @@ class Steward {
     agent::Agent& agent;
     client::Client& uplink;
     const Clock& clock;
-    std::function<bool()> in_touch;  // with the server, which takes this box for the node
-    std::function<void()> replaced;  // it is noted (holding.h): the node has to end
+    std::function<bool()> in_touch;     // with the server, which takes this box for the node
+    std::function<void()> replaced;     // it is noted (holding.h): the node has to end
+    std::function<bool()> is_disputed;  // Another live machine is this node. It may wait for the server.
   };
   explicit Steward(Parts parts);  // before the agent starts
   ~Steward() { stop(); }
@@ -49,6 +51,7 @@ class Steward {
   void run();
   Status annotate_as_enabled(const Holding& holding);
   Status follow_server();
+  void note_duplicate();
   void greet(Keeper& keeper, const Holding& holding);
   Status greet(Keeper& keeper, const Holding& holding, const Neighbour& member);
   Status deposit(Keeper& keeper, const Holding& holding);
@@ -83,6 +86,7 @@ class Steward {
   std::vector<std::string> unverified_;     // Peers that were too slow at the last verification.
   std::map<std::string, MonoTime> failed_;  // keepers that had to be left out of a deposit
   std::map<std::string, int64_t> hello_serials_;
+  std::optional<std::string> known_duplicate_;
   std::set<std::string> announced_restore_points_;
 
   mutable Mutex mutex_;  // guards all below

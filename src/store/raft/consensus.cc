@@ -166,6 +166,10 @@ void Consensus::tell_transport() {
     if (peer == peers.end()) peers.push_back({known.id, known.address});
     else if (known.sure) peer->address = known.address;
   }
+  std::vector<Peer> recorded;
+  for (const Member& member : members_) recorded.push_back({member.id, member.address});
+  transport_.set_last_index(log_.last());
+  transport_.set_recorded_addresses(recorded);
   transport_.set_peers(std::move(peers));
 }
 

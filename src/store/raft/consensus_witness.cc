@@ -35,6 +35,7 @@ witness::Progress Consensus::progress_of_servers() const {
 }
 
 void Consensus::heed_witness(uint64_t now) {
+  transport_.set_last_index(log_.last());
   if (!stand_in_.witness()) return;
   const MemberId from = stand_in_.witness()->id;
   const auto words = stand_in_.advance({MonoTime(milliseconds(now)), term(), is_leader(), leader() != 0,

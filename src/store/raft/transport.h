@@ -50,6 +50,13 @@ class Transport {
 
   // All others, after each change. Called like send().
   virtual void set_peers(std::vector<Peer> peers) = 0;
+
+  // For a transport that detects clones: all members' addresses as the log has them, and the log's last index. Both are
+  // called like send().
+  virtual void set_recorded_addresses(const std::vector<Peer>&) {}
+  virtual void set_last_index(uint64_t) {}
+  // Whether a peer prefers another live machine with this member's identity. Called like send().
+  virtual bool is_outranked() const { return false; }
 };
 
 }  // namespace skerry::raft

@@ -4,6 +4,7 @@
 #include <sys/eventfd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cerrno>
 #include <csignal>
 #include <list>
@@ -11,6 +12,7 @@
 
 #include "lib/base/bind_error.h"
 #include "lib/base/log.h"
+#include "lib/base/machine_choice.h"
 #include "lib/base/thread.h"
 #include "lib/os/socket_address.h"
 #include "store/raft_transport/connection.h"
@@ -55,6 +57,7 @@ struct Route {
   std::string told;  // where it was last reached or says it is; the log learns of a move only later
   unsigned failures = 0;
   std::string complaint;  // the last that was logged
+  MachineChoice machines;
   Lane lanes[raft::kChannels];
 
   void prefer(const std::string& address) {
@@ -69,6 +72,7 @@ struct Caller {
   FrameReader reader;
   size_t bound = kMaxHelloBytes;
   std::optional<Channel> channel;  // once he has said hello
+  std::string machine, address;    // from the hello
   bool refused = false;
   MonoTime due{};
 };
@@ -81,6 +85,7 @@ class Peers final : public TlsTransport {
         self_(self),
         tls_(std::move(tls)),
         silence_(options.silence),
+        machine_(std::move(options.machine)),
         clock_(clock),
         address_(std::move(options.address)),
         thread_("peers", [this] { run(); }) {}
@@ -124,6 +129,16 @@ class Peers final : public TlsTransport {
     wake();
   }
 
+  void set_recorded_addresses(const std::vector<raft::Peer>& members) override {
+    std::lock_guard lock(mutex_);
+    recorded_ = members;
+    if (const std::string& own = recorded_address(self_.id); own != address_ && parse_endpoint(own))
+      to_clone_.named = own;
+    wake();
+  }
+
+  void set_last_index(uint64_t index) override { last_index_ = index; }
+
   void set_address(std::string address) override {
     std::lock_guard lock(mutex_);
     address_ = std::move(address);
@@ -131,6 +146,7 @@ class Peers final : public TlsTransport {
 
   void suggest(MemberId id, std::string address) override {
     std::lock_guard lock(mutex_);
+    if (id == self_.id && address != address_) to_clone_.suggested = address;
     if (Route* route = find(id)) route->suggested = std::move(address);
   }
 
@@ -147,6 +163,22 @@ class Peers final : public TlsTransport {
     return route == routes_.end() ? MonoTime::min() : route->heard;
   }
 
+  void retire() override {
+    std::lock_guard lock(mutex_);
+    report_.is_duplicate = true;
+    wake();
+  }
+
+  bool is_outranked() const override {
+    std::lock_guard lock(mutex_);
+    return report_.is_duplicate || clock_.mono() < outranked_until_;
+  }
+
+  std::vector<raft::Peer> take_duplicates() override {
+    std::lock_guard lock(mutex_);
+    return std::exchange(duplicates_, {});
+  }
+
   Report report() const override {
     const MonoTime lately = clock_.mono() - silence_;
     std::lock_guard lock(mutex_);
@@ -160,7 +192,7 @@ class Peers final : public TlsTransport {
   }
 
  private:
-  // These four with the lock held.
+  // These with the lock held.
   Route* find(MemberId id) {
     for (Route& route : routes_)
       if (route.id == id) return &route;
@@ -170,6 +202,20 @@ class Peers final : public TlsTransport {
     if (Route* route = find(id)) return *route;
     routes_.emplace_back().id = id;
     return routes_.back();
+  }
+  const std::string& recorded_address(MemberId id) const {
+    static const std::string kNone;
+    const auto member = std::ranges::find(recorded_, id, &raft::Peer::id);
+    return member == recorded_.end() ? kNone : member->address;
+  }
+  int64_t seniority() const { return static_cast<int64_t>(2 * last_index_) + (address_ == recorded_address(self_.id)); }
+  // Otherwise the other members choose between the two.
+  bool looks_for_clone() const {
+    return !routes_.empty() && !(to_clone_.named.empty() && to_clone_.suggested.empty()) &&
+           std::ranges::none_of(routes_, [this](const Route& route) { return route.heard > now_ - silence_; });
+  }
+  void note_duplicate(raft::Peer machine) {
+    if (duplicates_.size() < kMaxPeers) duplicates_.push_back(std::move(machine));
   }
   void wake() {
     const uint64_t one = 1;
@@ -188,17 +234,22 @@ class Peers final : public TlsTransport {
   void tend(Route& route, size_t channel, bool greets);
   Status dial(Route& route, Lane& lane);
   Status hear_back(Route& route, size_t channel);
+  const char* take_refusal(MemberId from, const std::string& address, Refusal why);
   void give_up(Route& route, Lane& lane, const Error& why);
   void accept_callers();
   bool listen_to(Caller& caller);
   bool take_frame(Caller& caller, std::string_view frame);
+  bool admit_machine(Caller& caller);
+  void meet_clone(Caller& caller, const Hello& hello);
   void turn_away(Caller& caller, Refusal why);
 
   const os::Fd listener_, wake_;
   const PeerName self_;
   const TlsContexts tls_;
   const milliseconds silence_;
+  const std::string machine_;
   const Clock& clock_;
+  std::atomic<uint64_t> last_index_{0};
 
   Mutex receiving_;  // held while one is called
   Receiver receivers_[raft::kChannels];
@@ -207,7 +258,11 @@ class Peers final : public TlsTransport {
   std::list<Route> routes_;  // only the thread takes any away
   std::vector<MemberId> removed_;
   std::string address_;
+  std::vector<raft::Peer> recorded_;
+  Route to_clone_;  // The other addresses at which this member has been seen.
   Report report_;
+  MonoTime outranked_until_ = MonoTime::min(), wins_tie_until_ = MonoTime::min();
+  std::vector<raft::Peer> duplicates_;
   bool sleeps_ = false, stopping_ = false;
   bool polls_ = false;  // The thread uses neither connections nor buffer_ before it has taken the lock again.
 
@@ -222,6 +277,7 @@ class Peers final : public TlsTransport {
 };
 
 void Peers::run() {
+  to_clone_.id = self_.id;
   while (begin_round()) {
     const bool greets = now_ >= next_greeting_;
     if (greets) next_greeting_ = now_ + kGreeting;
@@ -242,6 +298,8 @@ bool Peers::begin_round() {
   routes_.remove_if([this](const Route& route) { return route.named.empty() && route.heard < now_ - kForgotten; });
   known_.clear();
   for (Route& route : routes_) known_.push_back(&route);
+  if (looks_for_clone()) known_.push_back(&to_clone_);
+  else to_clone_.lanes[0].connection.close();
   sleeps_ = true;  // who sends from now on may come too late for this round
   return !stopping_;
 }
@@ -297,9 +355,11 @@ void Peers::tend(Route& route, size_t channel, bool greets) {
   {
     std::lock_guard lock(mutex_);
     if (connection.stage() == Stage::kOpen && lane.announced != address_) connection.close();
+    if (report_.is_duplicate) return connection.close();
     // Also between followers, so that an election begins without a handshake.
-    if (route.named.empty()) greets = greets && connection.stage() == Stage::kOpen;
-    else greets = greets && (channel == 0 || lane.used);
+    if (route.named.empty() && &route != &to_clone_) greets = greets && connection.stage() == Stage::kOpen;
+    else if (channel == 0) greets = greets || !lane.used;  // A clone has to be refused before its first election.
+    else greets = greets && lane.used;
     wanted = greets || !lane.waiting.empty();
     if (connection.stage() == Stage::kOpen && connection.flushed()) {
       next.swap(lane.waiting);
@@ -346,11 +406,7 @@ Status Peers::hear_back(Route& route, size_t channel) {
   if (connection.stage() == Stage::kOpen) {
     const std::string_view said = TRY(connection.read(buffer_));
     if (said.empty()) return {};
-    if (said[0] != static_cast<char>(Refusal::kRemoved))
-      return Error(Reason::kForbidden, "it does not support this protocol version");
-    std::lock_guard lock(mutex_);
-    report_.removed_by = route.id;
-    return Error(Reason::kForbidden, "it says that this member was removed");
+    return Error(Reason::kForbidden, take_refusal(route.id, lane.dialled, static_cast<Refusal>(said[0])));
   }
   if (connection.stage() == Stage::kConnecting) lane.due = now_ + kToShakeHands;
   TRY(connection.shake_hands());
@@ -358,16 +414,34 @@ Status Peers::hear_back(Route& route, size_t channel) {
   if (connection.other().id != route.id) return Error(Reason::kForbidden, "another member is at its address");
   std::lock_guard lock(mutex_);
   if (connection.other().cluster != self_.cluster) {
-    report_.reset = route.id;
+    if (&route != &to_clone_) report_.reset = route.id;
     return Error(Reason::kForbidden, "it was reset and continues without this member");
   }
-  route.prefer(lane.dialled);
+  if (&route != &to_clone_) route.prefer(lane.dialled);
   lane.announced = address_;
   lane.due = now_;
-  connection.push_frame(make_bytes(encode_hello({static_cast<Channel>(channel), address_})));
+  connection.push_frame(make_bytes(encode_hello({static_cast<Channel>(channel), address_, machine_, seniority()})));
   wake();
   if (!std::exchange(route.complaint, "").empty()) LOG_INFO("peers", "member " << id_text(route.id) << " is reached");
   return {};
+}
+
+// Returns the cause for the log.
+const char* Peers::take_refusal(MemberId from, const std::string& address, Refusal why) {
+  std::lock_guard lock(mutex_);
+  if (why == Refusal::kRemoved) {
+    report_.removed_by = from;
+    return "it says that this member was removed";
+  }
+  if (why == Refusal::kYields) {
+    note_duplicate({from, address});
+    return "it is a duplicate of this member, and stops";
+  }
+  if (why != Refusal::kOutranked && why != Refusal::kDuplicate) return "it does not support this protocol version";
+  if (from == self_.id && now_ < wins_tie_until_) return "it is a duplicate of this member, and stops";
+  outranked_until_ = now_ + silence_;
+  if (why == Refusal::kDuplicate) report_.is_duplicate = true;
+  return "it has just heard from another machine with this member's identity";
 }
 
 // What waits is dropped with the connection: by the time of the next one it is stale, and is sent again if it matters.
@@ -381,6 +455,7 @@ void Peers::give_up(Route& route, Lane& lane, const Error& why) {
   lane.waiting.clear();
   lane.waiting_bytes = 0;
   if (&lane != &route.lanes[0]) lane.used = false;
+  if (&route == &to_clone_) return;
   if (route.named.empty() || (!route.complaint.empty() && !why.is(Reason::kForbidden))) return;
   if (std::exchange(route.complaint, why.message) != why.message)
     LOG_WARN("peers", "member " << id_text(route.id) << " at " << route.named << ": " << why.message);
@@ -419,7 +494,7 @@ bool Peers::listen_to(Caller& caller) {
   if (connection.stage() != Stage::kOpen) {
     const bool fine = connection.shake_hands().has_value();
     if (fine && connection.stage() != Stage::kOpen) return true;
-    if (!fine || connection.other().cluster != self_.cluster || connection.other().id == self_.id) {
+    if (!fine || connection.other().cluster != self_.cluster) {
       std::lock_guard lock(mutex_);
       ++report_.refused;
       return false;
@@ -440,6 +515,7 @@ bool Peers::listen_to(Caller& caller) {
     if (!bytes) return false;
     if (bytes->empty()) break;
     all += bytes->size();
+    if (caller.channel && !caller.refused) (void)admit_machine(caller);
     // Who is refused is read on: closing over unread bytes would destroy the refusal on its way.
     if (!caller.refused && !caller.reader.take(*bytes, caller.bound, take)) return caller.refused;
   }
@@ -461,12 +537,15 @@ bool Peers::take_frame(Caller& caller, std::string_view frame) {
   }
   auto hello = parse_hello(frame);
   if (!hello) return turn_away(caller, Refusal::kNotUnderstood), false;
+  if (id == self_.id) return meet_clone(caller, *hello), false;
+  caller.machine = hello->machine;
+  caller.address = hello->address;
+  if (!admit_machine(caller)) return false;
   for (Caller& other : callers_)
     if (other.channel == hello->channel && other.connection.other().id == id) other.due = {};  // he has given it up
   caller.channel = hello->channel;
   caller.bound = raft::kMaxMessageBytes;
   std::lock_guard lock(mutex_);
-  if (!find(id) && routes_.size() >= kMaxPeers) return false;
   Route& route = find_or_add(id);
   route.heard = now_;
   if (route.told != hello->address) {
@@ -474,6 +553,32 @@ bool Peers::take_frame(Caller& caller, std::string_view frame) {
     route.failures = 0;
   }
   return true;
+}
+
+bool Peers::admit_machine(Caller& caller) {
+  using Verdict = MachineChoice::Verdict;
+  const MemberId id = caller.connection.other().id;
+  std::unique_lock lock(mutex_);
+  if (!find(id) && routes_.size() >= kMaxPeers) return false;
+  Route& route = find_or_add(id);
+  const Verdict verdict = route.machines.hear(caller.machine, caller.address, recorded_address(id), now_, silence_);
+  if (verdict == Verdict::kChosen) return true;
+  if (verdict == Verdict::kNewDuplicate) note_duplicate({id, caller.address});
+  lock.unlock();
+  turn_away(caller, verdict == Verdict::kOutranked ? Refusal::kOutranked : Refusal::kDuplicate);
+  return false;
+}
+
+void Peers::meet_clone(Caller& caller, const Hello& hello) {
+  std::unique_lock lock(mutex_);
+  if (hello.machine == machine_ || recorded_.empty() || report_.is_duplicate) return;
+  const bool yields = hello.seniority > seniority();
+  if (yields) report_.is_duplicate = true;
+  else note_duplicate({self_.id, hello.address});
+  // If the two hellos cross, each machine may tell the other to stop.
+  if (!yields && machine_ > hello.machine) wins_tie_until_ = now_ + silence_;
+  lock.unlock();
+  turn_away(caller, yields ? Refusal::kYields : Refusal::kDuplicate);
 }
 
 void Peers::turn_away(Caller& caller, Refusal why) {

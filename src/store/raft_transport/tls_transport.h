@@ -24,6 +24,7 @@ class TlsTransport : public raft::Transport {
     // What is sent and not acknowledged for so long ends its connection: a new one does not wait for TCP's pauses,
     // which double. A peer that says nothing for so long counts as silent.
     milliseconds silence{3000};
+    std::string machine{};  // See os::running_machine_id().
   };
   // It runs at once; what arrives for a channel without a receiver is dropped. `clock` outlives it.
   static Result<std::unique_ptr<TlsTransport>> start(os::Fd listener, Options options, const Clock& clock);
@@ -35,16 +36,22 @@ class TlsTransport : public raft::Transport {
   // He is no member any more, for certain: he is told so, now and whenever he comes again.
   virtual void refuse(raft::MemberId id) = 0;
 
+  // This machine is a duplicate. It falls silent, or the other one could be told to stop too.
+  virtual void retire() = 0;
+
   struct Report {
     std::vector<raft::MemberId> heard;      // lately; all greet each other every second
     std::vector<raft::MemberId> strangers;  // those of them whom set_peers() has not named
     raft::MemberId removed_by = 0;          // who has said that this one is no member any more
     raft::MemberId reset = 0;               // a peer who, when last dialled, had gone on as another incarnation
+    bool is_duplicate = false;              // Another machine is this member, so this one has to stop.
     uint64_t bytes_sent = 0, bytes_received = 0;
     uint64_t dropped = 0;  // messages
     uint64_t refused = 0;  // connections
   };
   virtual Report report() const = 0;
+  // The machines that this one has told to stop since the last call.
+  virtual std::vector<raft::Peer> take_duplicates() = 0;
   virtual MonoTime last_heard(raft::MemberId id) const = 0;  // MonoTime::min() if never
 };
 

@@ -173,7 +173,10 @@ TEST_CASE("peers: addresses, hellos, frames") {
 
   const std::string hello = encode_hello({Channel::kSnapshot, "192.0.2.1:6444"});
   CHECK(parse_hello(hello + "what a later version adds")->address == "192.0.2.1:6444");
-  CHECK_FALSE(parse_hello(hello.substr(0, hello.size() - 1)));
+  const std::string of_last_release = hello.substr(0, hello.find("6444") + 4);
+  CHECK(parse_hello(of_last_release)->machine.empty());
+  CHECK(parse_hello(encode_hello({Channel::kRaft, "", "machine", 12}))->seniority == 12);
+  CHECK_FALSE(parse_hello(of_last_release.substr(0, of_last_release.size() - 1)));
   CHECK_FALSE(parse_hello("\2" + hello.substr(1)));
   CHECK_FALSE(parse_hello(encode_hello({static_cast<Channel>(raft::kChannels), ""})));
 

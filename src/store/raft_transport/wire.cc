@@ -17,18 +17,31 @@ size_t length_in(std::string_view head) {
   return length;
 }
 
+std::string take_field(std::string_view& rest) {
+  if (rest.empty()) return "";
+  std::string field(rest.substr(1, static_cast<uint8_t>(rest[0])));
+  rest.remove_prefix(1 + field.size());
+  return field;
+}
+
 }  // namespace
 
 std::string encode_hello(const Hello& hello) {
-  return std::string{kWireVersion, static_cast<char>(hello.channel), static_cast<char>(hello.address.size())} +
-         hello.address;
+  std::string frame{kWireVersion, static_cast<char>(hello.channel)};
+  for (const std::string& field : {hello.address, hello.machine, std::to_string(hello.seniority)})
+    frame += static_cast<char>(field.size()) + field;
+  return frame;
 }
 
 std::optional<Hello> parse_hello(std::string_view frame) {
   if (frame.size() < 3 || frame[0] != kWireVersion) return std::nullopt;
   const size_t channel = static_cast<uint8_t>(frame[1]), length = static_cast<uint8_t>(frame[2]);
   if (channel >= raft::kChannels || frame.size() < 3 + length) return std::nullopt;
-  return Hello{static_cast<raft::Channel>(channel), std::string(frame.substr(3, length))};
+  frame.remove_prefix(2);
+  Hello hello{static_cast<raft::Channel>(channel), take_field(frame)};
+  hello.machine = take_field(frame);
+  hello.seniority = parse_int(take_field(frame)).value_or(0);
+  return hello;
 }
 
 std::optional<Endpoint> parse_endpoint(std::string_view address) {

@@ -21,13 +21,22 @@ inline constexpr size_t kMaxHelloBytes = 1024;
 enum class Refusal : char {
   kRemoved = 'R',
   kNotUnderstood = 'V',  // a version or a channel of a later program
+  // See lib/base/machine_choice.h. Only a caller that names its machine gets these.
+  kOutranked = 'O',
+  kDuplicate = 'D',
+  kYields = 'Y',  // The receiver is a duplicate of the caller, and stops.
 };
 
 struct Hello {
   raft::Channel channel = raft::Channel::kRaft;
-  std::string address;  // where the sender listens
+  std::string address;    // where the sender listens
+  std::string machine{};  // Release 7a9bd3d9 neither sends nor reads it.
+  // Of two machines of one member that meet, the higher one continues. It is twice the last index of the log, plus one
+  // if the log has the address above.
+  int64_t seniority = 0;
 };
-// Version (1), channel, length of the address, the address; what follows is for later versions, and is ignored.
+// Version (1), channel, and then the address, the machine and the decimal seniority, each after a byte for its length.
+// What follows is for later versions, and is ignored.
 std::string encode_hello(const Hello& hello);
 std::optional<Hello> parse_hello(std::string_view frame);
 

@@ -71,7 +71,9 @@ Request StandIn::request(Ask ask, uint64_t term, uint64_t last_term) const {
 }
 
 void StandIn::ask_for_vote(bool pre, uint64_t term, uint64_t last_term) {
-  if (errands_) errands_->send(request(pre ? Ask::kPreVote : Ask::kVote, term, last_term));
+  // The witness cannot tell a clone from its original, and would give it a majority of its own.
+  if (errands_ && !transport_.is_outranked())
+    errands_->send(request(pre ? Ask::kPreVote : Ask::kVote, term, last_term));
 }
 
 StandIn::Words StandIn::advance(const Sight& sight) {
@@ -80,7 +82,7 @@ StandIn::Words StandIn::advance(const Sight& sight) {
   if (lead_ && (!sight.leads || lead_->term != sight.term)) lead_.reset();
   if (sight.leads && !lead_) lead_ = Lead{sight.term, Pace(sight.now, options_.patience)};
   if (const auto done = errands_->take(); done && done->answer) take_answer(*done, sight, words);
-  if (lead_) lead(sight, words);
+  if (lead_ && !transport_.is_outranked()) lead(sight, words);
   if (sight.has_leader) stale_.clear();
   tell_others(sight.now);
   return words;

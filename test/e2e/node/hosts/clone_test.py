@@ -2,6 +2,7 @@
 """An agent's disk is cloned into a second machine."""
 import re
 import shlex
+import subprocess
 
 from e2e.node.hosts.workloads import PODS, run, start
 from lib import SKERRY, Lan, check, done, sh
@@ -39,12 +40,17 @@ first.start()
 lan.until("it runs the pod again", lambda: has_pods(first) and serves(first))
 run(server, "ledger", "touch /untouched")
 
+watches = [subprocess.Popen(server.command("get", kind, "--watch", "-o", "jsonpath={.status}{'\\n'}"), stdout=subprocess.PIPE, text=True) for kind in ("nodes", "pods")]
+check(all(first.host in watch.stdout.readline() for watch in watches), "the statuses have its address")
 second.run("agent", "--server", server.url)
 lan.until("the clone exits", lambda: not second.alive())
 check(not has_pods(second), "it runs no pods")
 lan.until("an event names it", lambda: f"A second machine, at {second.host}" in server.kubectl("get", "events", "-A"))
 lan.until("the API shows the first machine again", lambda: serves(first))
 check(run(server, "ledger", "ls /untouched") == "/untouched", "whose container was not disturbed")
+for watch in watches:
+    watch.kill()
+    check(second.host not in watch.stdout.read(), "the clone has written no status")
 
 
 def report():
