@@ -19,7 +19,11 @@ void Heartbeats::set_view(View view) {
     return !stays;
   });
   if (view.primary)
-    for (const Copy& copy : view.others) peers_[copy.node].copy = copy;
+    for (const Copy& copy : view.others) {
+      Peer& peer = peers_[copy.node];
+      if (peer.link != 0 && peer.copy.address != copy.address) to_close_.push_back(std::exchange(peer.link, 0));
+      peer.copy = copy;
+    }
   // The others forget a lease when they hear that the volume is detached.
   if (!view.attached)
     for (auto& [node, peer] : peers_) peer.lease_from.reset();
@@ -68,9 +72,10 @@ void Heartbeats::on_message(LinkId link, const std::string& id, const Message& m
   const auto peer = peers_.find(from->node);
   if (peer == peers_.end() || peer->second.link != link) return;
   if (message.type == MessageType::kRejected) newer_term_ = std::max(newer_term_, message.term);
-  if (message.type == MessageType::kRejected && message.attached) refused_until_ = now + kPeerTimeout;
+  if (message.type == MessageType::kRejected && message.attached) peer->second.refuses_until = now + kRefusalTimeout;
   if (message.type != MessageType::kPong) return;
   peer->second.answered_at = now;
+  peer->second.refuses_until = MonoTime::min();
   const MonoTime sent_at{std::chrono::nanoseconds(message.sequence)};
   // A ping of an earlier attachment may have been followed by one that ended its lease.
   if (message.attached && view_.attached && sent_at >= attached_at_) peer->second.lease_from = std::min(sent_at, now);
@@ -133,7 +138,8 @@ bool Heartbeats::has_lease(MonoTime now) const {
 
 bool Heartbeats::is_refused() const {
   const MutexLock lock(mutex_);
-  return clock_.mono() < refused_until_;
+  return std::ranges::any_of(peers_,
+                             [now = clock_.mono()](const auto& peer) { return now < peer.second.refuses_until; });
 }
 
 uint64_t Heartbeats::newer_term() const {

@@ -62,7 +62,7 @@ class Heartbeats final : public LinkHandler {
   struct Peer {
     Copy copy;
     LinkId link = 0;
-    MonoTime connected_at{}, ping_due{};
+    MonoTime connected_at{}, ping_due{}, refuses_until = MonoTime::min();
     bool told_attached = false;
     std::optional<MonoTime> answered_at{}, lease_from{};
   };
@@ -77,7 +77,7 @@ class Heartbeats final : public LinkHandler {
   const Clock& clock_;
   mutable Mutex mutex_;  // Guards all that follows.
   View view_;
-  MonoTime view_set_at_{}, attached_at_{}, refused_until_ = MonoTime::min();
+  MonoTime view_set_at_{}, attached_at_{};
   std::map<std::string, Peer> peers_;  // By node. Empty unless this copy is the primary.
   std::vector<LinkId> to_close_;
   std::map<std::string, MonoTime> pinged_at_, granted_at_;  // By node.

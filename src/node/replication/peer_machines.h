@@ -31,7 +31,9 @@ class PeerMachines {
   bool admits(const std::string& copy_id, const std::string& machine, const std::string& ip, MonoTime now) {
     auto peers = peers_.lock();
     Peer& peer = (*peers)[copy_id];
-    return peer.choice.hear(machine, ip, peer.recorded_ip, now, kPrimaryTimeout) == MachineChoice::Verdict::kChosen;
+    const auto verdict = peer.choice.hear(machine.empty() ? ip : machine, ip, peer.recorded_ip, now, kPrimaryTimeout);
+    // Release 7a9bd3d9 does not understand a refusal, and a quick reboot must not cause a failover.
+    return verdict == MachineChoice::Verdict::kChosen || machine.empty() || ip == peer.recorded_ip;
   }
 
  private:

@@ -63,7 +63,8 @@ void Primary::forward(const Message& message) {
 Status Primary::prepare_change(uint64_t offset, uint64_t length) {
   copy_.stamp(offset, length, era_);
   TRY(copy_.save_stamps());
-  needs_flush_ = needs_step_ = true;
+  needs_flush_ = true;
+  has_new_writes_ = has_served_;
   verifier_.note_write(offset, length);
   if (!checkpoint_due_) checkpoint_due_ = clock_.mono() + kCheckpointInterval;
   return {};
@@ -135,6 +136,14 @@ void Primary::continue_generation() {
   }
 }
 
+void Primary::continue_step() {
+  if (generation_ == Generation::kEstablished) {
+    is_stepping_ = std::exchange(needs_step_, false);
+    if (is_stepping_) generation_ = Generation::kNeeded;
+  }
+  if (is_stepping_ || needs_step_) continue_generation();
+}
+
 void Primary::send_history(const Peer& peer) {
   if (peer.phase == Phase::kCurrent && peer.has_checksums)
     links_.send(peer.link, {.type = MessageType::kHistory, .payload = copy_.state().history.encode()});
@@ -167,6 +176,7 @@ void Primary::follow_record() {
   const MonoTime now = clock_.mono();
   for (const Copy& copy : others) {
     Peer& peer = peers_.try_emplace(copy.node, Peer{copy, now, now}).first->second;
+    if (peer.copy.address != copy.address) disconnect(peer);  // It may be another machine.
     peer.copy = copy;
     peer.was_in_sync |= copy.in_sync;
   }
@@ -180,7 +190,7 @@ void Primary::disconnect(Peer& peer) {
   if (peer.phase == Phase::kCurrent) {
     peer.behind_since = clock_.mono();
     generation_ = Generation::kNeeded;
-    is_stepping_ = false;
+    needs_step_ |= std::exchange(is_stepping_, false);
     if (!copy_.state().flushes_checksums) checkpoint_soon();
   }
   if (peer.phase >= Phase::kCatchingUp) verifier_.restart();
@@ -194,7 +204,7 @@ void Primary::tick(bool attached) {
   follow_record();
   for (auto& [node, peer] : peers_) tend(peer, attached);
   continue_checkpoint();
-  if (is_stepping_) continue_generation();
+  continue_step();
   scrub_.tick();
   const bool is_damaged = copy_.state().scrub.damaged_blocks > 0;
   if (std::exchange(was_damaged_, is_damaged) != is_damaged) checkpoint_soon();  // It tells the other copies.
@@ -338,10 +348,8 @@ void Primary::continue_checkpoint() {
   state.checkpoint = reached.era;
   if (!copy_.update(std::move(state))) return;
   // Writes since the checkpoint's flush have scheduled another one.
-  if (generation_ == Generation::kEstablished && std::exchange(needs_step_, checkpoint_due_.has_value())) {
-    generation_ = Generation::kNeeded;
-    is_stepping_ = true;
-  }
+  needs_step_ |= has_new_writes_;
+  has_new_writes_ &= checkpoint_due_.has_value();
   for (const auto& [node, peer] : peers_)
     if (peer.phase == Phase::kCurrent && peer.first_flush <= reached.flush)
       links_.send(peer.link, {.type = MessageType::kCheckpoint,

@@ -90,6 +90,7 @@ class Primary {
   void continue_checkpoint();
   uint64_t durable();
   void continue_generation();
+  void continue_step();
   void send_history(const Peer& peer);
   Currency currency_of(const Peer& peer) const;
   void continue_verifying();
@@ -109,8 +110,8 @@ class Primary {
   std::optional<uint64_t> rejected_with_;
   Generation generation_ = Generation::kNeeded;
   uint64_t generation_flush_ = 0;  // The flush that completes its present phase.
-  bool is_stepping_ = false;       // generation_ is about a step of an established generation, which delays no flush.
-  bool needs_step_ = false;
+  bool is_stepping_ = false;       // generation_ is the phase of a step, which delays no flush.
+  bool has_new_writes_ = false, needs_step_ = false;
   bool has_served_ = false, was_damaged_ = false;
   Verifier verifier_{copy_, links_};
   Scrub scrub_{copy_, verifier_, clock_};

@@ -172,9 +172,19 @@ void Replica::detach() {
   tick();
 }
 
+// A primary that starts at another address first gives the other copies time to refuse it.
+bool Replica::may_be_clone(const Copy& own) const {
+  if (parts_.heartbeats.is_refused()) return true;
+  if (!primary_ || own.address == address_ || parts_.clock.mono() - term_began_ >= kLease) return false;
+  const std::vector<Copy> others = other_copies(record(), parts_.node);
+  return !others.empty() && std::ranges::none_of(others, [&](const Copy& copy) {
+    return parts_.heartbeats.last_answer_of(copy.node).has_value();
+  });
+}
+
 std::optional<Record> Replica::proposal() const {
   const Copy* own = record().find(parts_.node);
-  if (address_.empty() || own == nullptr || parts_.heartbeats.is_refused()) return std::nullopt;
+  if (address_.empty() || own == nullptr || may_be_clone(*own)) return std::nullopt;
   const auto is_silent = [&](const std::string& node, milliseconds time) {
     const MonoTime heard = std::max(term_began_, parts_.heartbeats.last_ping_from(node).value_or(term_began_));
     return parts_.clock.mono() - heard > time;

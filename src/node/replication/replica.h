@@ -79,6 +79,7 @@ class Replica final : public LinkHandler {
  private:
   bool is_serving() const;
   bool may_be_primary() const;
+  bool may_be_clone(const Copy& own) const;
   std::string problem() const;
   void learn_term(uint64_t term);
   void update_role();

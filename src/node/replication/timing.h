@@ -17,6 +17,8 @@ inline constexpr milliseconds kLease{7000}, kTakeover{8000};
 inline constexpr milliseconds kStallTimeout{10'000};
 // A copy that has heard of a term which the record lacks waits this long for a sign of that term's primary.
 inline constexpr milliseconds kLostTermTimeout{60'000};
+// A primary that a copy has refused as a clone proposes nothing for this long, unless that copy accepts it.
+inline constexpr milliseconds kRefusalTimeout{60'000};
 // After a crash, the copies compare the extents that were written since the last checkpoint.
 inline constexpr milliseconds kCheckpointInterval{30'000};
 // A scrub that follows a restart leaves this time to the pods that are starting.

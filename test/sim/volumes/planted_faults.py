@@ -67,7 +67,7 @@ FAULTS = [
     Fault("a restored record trusts the snapshot", "record_changes", "copy = *later;", "copy.in_sync |= later->in_sync;"),
     Fault("a primary whose disk was rolled back is accepted", "secondary", " || is_rolled_back", ""),
     Fault("a dropped copy begins no generation", "primary", "clock_.mono();\n    generation_ = Generation::kNeeded;", "clock_.mono();"),
-    Fault("a generation makes no steps", "primary", "needs_flush_ = needs_step_ = true;", "needs_flush_ = true;"),
+    Fault("a generation makes no steps", "primary", "needs_step_ |= has_new_writes_;", ""),
     Fault("checksums are trusted after a crash", "block_checksums", "is_doubted ? BlockState::kDoubtful : ", ""),
     Fault("catching up trusts the primary's block", "catch_up", "verifier_.request(own.offset + i * kBlockBytes);", ""),
     Fault("catching up reads all extents", "catch_up", ">= welcome.era", ">= 1"),

@@ -44,4 +44,15 @@ original.stop()  # Its pod and its copy continue, as during an upgrade.
 server.start()
 lan.until("without an objection, the clone acts as the node", lambda: "a clone of this node's disk" in server.kubectl("get", "events"))
 check(len(synchronous.in_sync(server, "data")) == 3 and writes(), "but it does not take the volume")
+
+clone.stop()  # On one kernel, its killall would follow the copied process IDs to the original's pod.
+original.start()
+peers[0].stop()
+clone = lan.machine(peers[0].name)
+sh("cp", "-ax", peers[0].data + "/.", clone.data)
+lan.until("the pod writes again", lambda: run_in(original, "db", "echo only-after-the-copy >/data/late; sync; echo written"))
+clone.run("agent", "--server", server.url)
+image = Path(synchronous.copy_directory(clone, synchronous.volume_of(server, "data")), "data.img")
+lan.until("the clone of a secondary catches up when it records its address", lambda: b"only-after-the-copy" in image.read_bytes())
+check(synchronous.primary(server, "data", nodes) is original and writes(), "it does not replace the primary")
 done()
