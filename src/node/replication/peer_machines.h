@@ -32,13 +32,14 @@ class PeerMachines {
     auto peers = peers_.lock();
     Peer& peer = (*peers)[copy_id];
     const auto verdict = peer.choice.hear(machine.empty() ? ip : machine, ip, peer.recorded_ip, now, kPrimaryTimeout);
-    // Release 7a9bd3d9 does not understand a refusal, and a quick reboot must not cause a failover.
-    return verdict == MachineChoice::Verdict::kChosen || machine.empty() || ip == peer.recorded_ip;
+    if (verdict == MachineChoice::Verdict::kChosen) peer.chosen_ip = ip;
+    // Release 7a9bd3d9 does not understand a refusal, and a quick reboot or upgrade must not cause a failover.
+    return ip == peer.chosen_ip || machine.empty() || ip == peer.recorded_ip;
   }
 
  private:
   struct Peer {
-    std::string recorded_ip;
+    std::string recorded_ip, chosen_ip;
     MachineChoice choice;
   };
   const std::string own_;

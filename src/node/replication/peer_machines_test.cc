@@ -19,6 +19,7 @@ TEST_CASE("peer machines: a clone is refused while the machine at the recorded a
   CHECK(!machines.admits("key", "clone", "2001:db8::2", start));
   CHECK(machines.admits("key", "rebooted", "2001:db8::1", start + seconds(1)));
   CHECK(machines.admits("key", "clone", "2001:db8::2", start + seconds(7)));
+  CHECK(machines.admits("key", "upgraded", "2001:db8::2", start + seconds(8)));
 }
 
 }  // namespace

@@ -33,9 +33,11 @@ void Replica::set_record(const Record& record) {
   }
   if (record.term != state.record.term) term_began_ = parts_.clock.mono();
   // The primary could not ping a new address until now.
-  if (const Copy* own = record.find(parts_.node), *before = state.record.find(parts_.node);
-      own != nullptr && before != nullptr && own->address != before->address)
-    term_began_ = parts_.clock.mono();
+  for (const Copy& copy : record.copies) {
+    const Copy* before = state.record.find(copy.node);
+    if ((primary_ || copy.node == parts_.node) && before != nullptr && before->address != copy.address)
+      term_began_ = parts_.clock.mono();
+  }
   if (!record.is_in_sync(parts_.node) || record.lineage != state.record.lineage) is_rolled_back_ = false;
   state.record = record;
   state.proposed.clear();  // They were proposed for an earlier version, so this record has the outcome.
@@ -176,9 +178,8 @@ void Replica::detach() {
 bool Replica::may_be_clone(const Copy& own) const {
   if (parts_.heartbeats.is_refused()) return true;
   if (!primary_ || own.address == address_ || parts_.clock.mono() - term_began_ >= kLease) return false;
-  const std::vector<Copy> others = other_copies(record(), parts_.node);
-  return !others.empty() && std::ranges::none_of(others, [&](const Copy& copy) {
-    return parts_.heartbeats.last_answer_of(copy.node).has_value();
+  return std::ranges::any_of(other_copies(record(), parts_.node), [&](const Copy& copy) {
+    return copy.in_sync && !parts_.heartbeats.last_answer_of(copy.node);
   });
 }
 

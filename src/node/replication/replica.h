@@ -95,7 +95,7 @@ class Replica final : public LinkHandler {
   Secondary secondary_;
   std::unique_ptr<Primary> primary_;
   std::string address_;
-  MonoTime term_began_;          // When this process learned of the latest term.
+  MonoTime term_began_;          // When this process learned of the latest term or address.
   bool is_rolled_back_ = false;  // Another copy has checkpoints of this primary that it lacks itself.
   bool has_diverged_ = false;
   std::string retired_for_, scrub_request_;
