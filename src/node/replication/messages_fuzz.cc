@@ -24,6 +24,7 @@ struct Surroundings final : Disk, Links, Clock {
     return access(first * kBlockBytes, checksums.size() * kBlockBytes);
   }
   Status sync_checksums() override { return {}; }
+  Status keep_block(uint64_t offset, std::string_view block) override { return access(offset, block.size()); }
   Status grow(uint64_t to) override {
     assert(to >= size && to <= api::replication::kLargestVolume);
     if (to > 64 * kExtentBytes) return internal_error("the disk is full");
