@@ -64,6 +64,7 @@ class Hosts:
 
     def close(self):
         self.shell.terminate()
+        self.shell.stdin.close()  # If the signal arrives just before `read`, bash runs its trap only when that returns.
         self.shell.wait()
 
 
