@@ -88,6 +88,8 @@ def finish_pods(server: Server) -> list[str]:
         metadata = pod["metadata"]
         if change == "ADDED" and "result" in metadata.get("labels", {}) and pod["status"]["phase"] == "Pending":
             runs.append(metadata["labels"]["job-name"])
+            if metadata["labels"]["result"] == "Pending":
+                return  # A patch could undo the phase that the test sets.
             path = "/api/v1/namespaces/{namespace}/pods/{name}/status".format(**metadata)
             server.admin("PATCH", path, {"status": {"phase": metadata["labels"]["result"]}}, headers=MERGE)
     watch(server, "/api/v1/pods", finish)
