@@ -164,15 +164,11 @@ std::string kernel_remedy(const HostCheck& check) {
 
 // Control groups of checks that were killed half-way.
 void remove_leftovers() {
-  constexpr std::string_view kOurs = "skerry-check-";
   const std::string mounts = os::read_file("/proc/self/mountinfo").value_or(std::string());
   const os::Cgroups groups("", mounts);
   for (auto& hierarchy : groups.hierarchies())
-    for (const std::string& name : os::list_directory(hierarchy.mount_point).value_or(std::vector<std::string>())) {
-      if (!starts_with(name, kOurs)) continue;
-      const std::string pid = name.substr(kOurs.size(), name.find('-', kOurs.size()) - kOurs.size());
-      if (!os::exists("/proc/" + pid)) (void)os::Cgroups(name, mounts).remove("");
-    }
+    for (const std::string& name : os::list_directory(hierarchy.mount_point).value_or(std::vector<std::string>()))
+      if (probes::is_abandoned_cgroup(name)) (void)os::Cgroups(name, mounts).remove("");
 }
 
 }  // namespace

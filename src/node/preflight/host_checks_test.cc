@@ -38,6 +38,15 @@ struct Place {
 
 }  // namespace
 
+TEST_CASE("host checks: a cgroup is abandoned only if its process is known to have ended") {
+  const std::string own = probes::own_cgroup_name(), ended = "skerry-check-99999999";
+  CHECK_FALSE(probes::is_abandoned_cgroup(own));
+  CHECK_FALSE(probes::is_abandoned_cgroup(ended + "-ns1"));
+  CHECK_FALSE(probes::is_abandoned_cgroup("system.slice"));
+  CHECK(probes::is_abandoned_cgroup(ended + own.substr(own.find("-ns")) + "-bpf"));
+  CHECK(probes::is_abandoned_cgroup(ended));
+}
+
 TEST_CASE("host checks: every row says what it is for and how to get it, and stands under its heading") {
   std::set<std::string_view> names, headings;
   std::string_view heading;

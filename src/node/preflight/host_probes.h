@@ -20,6 +20,10 @@ inline Probe missing(std::string detail, std::string remedy = "") {
 Probe apart(int namespaces, const std::function<Probe()>& probe);
 
 // host_probes_kernel.cc
+// "skerry-check-PID-nsNAMESPACE", because processes in different PID namespaces can share a cgroup hierarchy.
+std::string own_cgroup_name();
+// Whether it is the cgroup of a check whose process is known to have ended.
+bool is_abandoned_cgroup(const std::string& name);
 Probe privileges(const HostContext&);
 Probe namespaces(const HostContext&);
 Probe safe_paths(const HostContext&);

@@ -9,6 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <sys/stat.h>
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
@@ -27,10 +28,18 @@ namespace {
 
 std::string why(const std::string& what, int err) { return errno_error(what, err).message; }
 
+constexpr std::string_view kCgroupPrefix = "skerry-check-";
+
+std::string pid_namespace_suffix() {
+  struct stat own {};
+  (void)::stat("/proc/self/ns/pid", &own);
+  return "-ns" + std::to_string(own.st_ino);
+}
+
 // A control group of our own, gone again at the end.
 class Group {
  public:
-  explicit Group(const HostContext& context) : cgroups_("skerry-check-" + std::to_string(getpid()), mountinfo()) {
+  explicit Group(const HostContext& context) : cgroups_(own_cgroup_name(), mountinfo()) {
     root_ = "";
     for (auto& h : cgroups_.hierarchies())
       if (h.name.empty()) root_ = h.mount_point;
@@ -88,6 +97,16 @@ Probe apart(int namespaces, const std::function<Probe()>& probe) {
     out = probe();
   }).join();
   return out;
+}
+
+std::string own_cgroup_name() { return std::string(kCgroupPrefix) + std::to_string(getpid()) + pid_namespace_suffix(); }
+
+bool is_abandoned_cgroup(const std::string& name) {
+  if (!name.starts_with(kCgroupPrefix)) return false;
+  // Release 7a9bd3d9 names no namespace.
+  if (name.find("-ns") != std::string::npos && name.find(pid_namespace_suffix()) == std::string::npos) return false;
+  const std::string rest = name.substr(kCgroupPrefix.size());
+  return !os::exists("/proc/" + rest.substr(0, rest.find('-')));
 }
 
 Probe privileges(const HostContext&) {

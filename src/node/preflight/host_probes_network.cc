@@ -123,11 +123,10 @@ Probe service_ebpf(const HostContext& context) {
     const std::string place = "/tmp";
     if (mount("skerry-check", place.c_str(), "tmpfs", 0, "mode=0700,size=1m") != 0)
       return missing(errno_error("mount tmpfs", errno).message);
-    os::Cgroups cgroups("skerry-check-" + std::to_string(getpid()) + "-bpf",
-                        os::read_file("/proc/self/mountinfo").value_or(std::string()));
+    os::Cgroups cgroups(own_cgroup_name() + "-bpf", os::read_file("/proc/self/mountinfo").value_or(std::string()));
     std::string group;
     for (auto& h : cgroups.hierarchies())
-      if (h.name.empty()) group = h.mount_point + "/skerry-check-" + std::to_string(getpid()) + "-bpf";
+      if (h.name.empty()) group = h.mount_point + "/" + own_cgroup_name() + "-bpf";
     if (group.empty())
       return missing("cgroup v2 is not mounted",
                      "mkdir -p /sys/fs/cgroup/unified && mount -t cgroup2 none /sys/fs/cgroup/unified");
