@@ -15,6 +15,7 @@
 #include "node/pods/pod_cleanup.h"
 #include "node/pods/standby.h"
 #include "node/pods/termination_message.h"
+#include "node/runtime/mount_order.h"
 
 namespace skerry::agent {
 namespace {
@@ -42,6 +43,9 @@ std::vector<std::string> sandbox_ips(const runtime::SandboxInfo& sandbox, const 
 std::string read_termination_message(const PodSync& sync, const runtime::ContainerInfo& exited, const Json& spec) {
   const std::string attempt = exited.config.name + "/" + std::to_string(exited.config.attempt);
   TerminationFiles files{.message = sync.deps.volumes.pod_directory(sync.uid()) + "/containers/" + attempt, .log = ""};
+  const auto dev = std::ranges::find_if(exited.config.mounts, runtime::is_shared_dev);
+  if (dev != exited.config.mounts.end() && json::str(spec, "terminationMessagePath") == "/dev/termination-log")
+    files.message = take_shared_termination_log(dev->host_path, files.message);
   if (json::str(spec, "terminationMessagePolicy") == "FallbackToLogsOnError" && exited.exit_code != 0)
     files.log = sync.log_directory() + "/" + attempt + ".log";
   return termination_message(files, termination_share(sync.pod));

@@ -8,6 +8,7 @@
 
 #include "lib/base/strings.h"
 #include "lib/os/fd.h"
+#include "lib/os/files.h"
 #include "node/runtime/cri_log.h"
 
 namespace skerry::agent {
@@ -62,6 +63,17 @@ std::string termination_message(const TerminationFiles& files, size_t share) {
   if (text.empty() && !files.log.empty()) text = log_tail(files.log);
   if (text.size() > share) text.resize(share);
   return text;
+}
+
+std::string take_shared_termination_log(const std::string& dev, const std::string& message) {
+  const std::string shared = dev + "/termination-log";
+  std::string own = message + ".shared";
+  if (os::exists(own)) return own;
+  const std::string text = read_end(shared, kMostMessage);
+  // It is emptied and not deleted, because it may be a mount point in another container.
+  if (os::write_file_atomic(own, text, 0644) && !text.empty())
+    os::Fd(::open(shared.c_str(), O_WRONLY | O_TRUNC | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)).reset();
+  return own;
 }
 
 size_t termination_share(const Json& pod) {

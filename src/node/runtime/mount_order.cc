@@ -100,4 +100,8 @@ Result<std::vector<Mount>> order_mounts(std::vector<Mount> mounts, const std::st
   return ordered;
 }
 
+bool is_shared_dev(const Mount& mount) {
+  return clean_path(mount.container_path) == "/dev" && mount.propagation == Mount::Propagation::kBidirectional;
+}
+
 }  // namespace skerry::runtime

@@ -16,4 +16,7 @@ namespace skerry::runtime {
 // writable and outlives the pod, because what is meant for it would be lost.
 Result<std::vector<Mount>> order_mounts(std::vector<Mount> mounts, const std::string& rootfs);
 
+// Whether it is a /dev whose submounts would propagate to the host.
+bool is_shared_dev(const Mount& mount);
+
 }  // namespace skerry::runtime

@@ -197,9 +197,7 @@ Result<Json> mounts(const SpecInput& in, std::string& rootfs_propagation) {
   const bool adds_shm = !taken.contains("/dev/shm");
   if (adds_shm) binds.insert(binds.begin(), {.host_path = shm, .container_path = "/dev/shm", .relabel = true});
   // These two would propagate to the host, cover its files, and outlive the pod.
-  const bool shares_dev = std::ranges::any_of(c.mounts, [](const Mount& m) {
-    return clean_path(m.container_path) == "/dev" && m.propagation == Mount::Propagation::kBidirectional;
-  });
+  const bool shares_dev = std::ranges::any_of(c.mounts, is_shared_dev);
   std::erase_if(binds, [&](const Mount& m) {
     return shares_dev && (m.container_path == "/dev/termination-log" || (adds_shm && m.container_path == "/dev/shm"));
   });

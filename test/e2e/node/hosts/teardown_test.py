@@ -5,7 +5,7 @@ import signal
 import struct
 from pathlib import Path
 
-from e2e.node.hosts.workloads import delete, run, start
+from e2e.node.hosts.workloads import delete, run, start, state
 from lib import SKERRY, Server, check, done, libc, sh, temp_dir
 
 SI_QUEUE, PIDFD_SEND_SIGNAL = -1, 424
@@ -40,9 +40,13 @@ for propagation in ("None", "HostToContainer", "Bidirectional"):
 
 os.mkdir(pool + "/dev")
 sh("mknod", "-m", "666", pool + "/dev/null", "c", "1", "3")
-start(server, "driver", container={"volumeMounts": [{"name": "dev", "mountPath": "/dev", "mountPropagation": "Bidirectional"}], "securityContext": {"privileged": True}},
+start(server, "driver", "until [ -e /fail ]; do sleep 0.2; done; sleep 2; exit 1",
+      container={"volumeMounts": [{"name": "dev", "mountPath": "/dev", "mountPropagation": "Bidirectional"}], "securityContext": {"privileged": True}},
       volumes=[{"name": "dev", "hostPath": {"path": pool + "/dev"}}])
 check(pool + "/dev/" not in Path("/proc/self/mounts").read_text(), "a Bidirectional /dev gets none of the pod's own mounts")
+run(server, "driver", "echo -n no disks >/dev/termination-log; touch /fail")
+server.until("its termination message is reported", lambda: state(server, "driver").get("lastState", {}).get("terminated", {}).get("message") == "no disks")
+check(Path(pool, "dev/termination-log").read_text() == "", "and is not left for the next container")
 delete(server, "driver")
 
 probe = {"exec": {"command": ["sh", "-c", "echo >>/probes; sleep 777 || exit 1"]}, "periodSeconds": 1}
