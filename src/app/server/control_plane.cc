@@ -249,6 +249,7 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
     p->control_plane_->pipeline().set_epoch_check(
         std::bind_front(&RollbackDetector::check, std::make_shared<RollbackDetector>(*p->store_, clock, raft_cluster)));
   p->control_plane_->start();
+  p->own_client_ = p->control_plane_->client("system:skerry-server");
   if (alone) TRY(p->control_plane_->lead());  // before anybody asks
   if (alone && !options.flag("disable-agent"))
     if (Status kept = p->keep_own_name(node_name(options), layout, random); !kept)
@@ -413,8 +414,7 @@ void ControlPlaneProcess::make_presence(KnownServer self, const Clock& clock, st
     work_->set_api_addresses(std::move(addresses), join(urls, ","));
   };
   if (membership_) {
-    member_client_ = control_plane_->client("system:skerry-server");
-    member_events_ = std::make_unique<client::EventRecorder>(*member_client_, *housekeeping_, "skerry-members");
+    member_events_ = std::make_unique<client::EventRecorder>(*own_client_, *housekeeping_, "skerry-members");
     self.member = std::to_string(membership_->node().status().identity.id);
     handlers.disk_fault = [this] { return datastore_probe_->poll_disk(); };
     handlers.has_member = [this](const std::string& id) {
@@ -430,7 +430,7 @@ void ControlPlaneProcess::make_presence(KnownServer self, const Clock& clock, st
 void ControlPlaneProcess::report_duplicates() {
   for (const raft::Peer& duplicate : membership_->transport().take_duplicates())
     executor_->post([this, duplicate] {
-      report_duplicate_member(duplicate, membership_->node().members(), *member_client_, *member_events_);
+      report_duplicate_member(duplicate, membership_->node().members(), *own_client_, *member_events_);
     });
 }
 
@@ -493,8 +493,7 @@ Status ControlPlaneProcess::open_store(const Layout& layout, const std::string& 
 }
 
 Status ControlPlaneProcess::keep_snapshots() {
-  snapshot_client_ = control_plane_->client("system:skerry-server");
-  snapshot_events_ = std::make_unique<client::EventRecorder>(*snapshot_client_, *housekeeping_, "skerry-snapshots");
+  snapshot_events_ = std::make_unique<client::EventRecorder>(*own_client_, *housekeeping_, "skerry-snapshots");
   const auto warn = [this](const char* reason, const std::string& message) {
     snapshot_events_->record({"v1", "Namespace", "", "kube-system", identity(), "", ""}, "Warning", reason, message);
   };
@@ -554,7 +553,6 @@ Status ControlPlaneProcess::keep_own_name(const std::string& name, const Layout&
 
 // A node may not give itself a role; the server gives it to the node beside it.
 void ControlPlaneProcess::label_own_node(const std::string& name) {
-  own_client_ = control_plane_->client("system:skerry-server");
   own_node_ = std::make_unique<client::Cache>(*own_client_, *executor_, api::kNodes,
                                               client::CacheOptions{"", "", "metadata.name=" + name});
   own_node_->add_handler([this, name](const api::ObjectPtr&, const api::ObjectPtr& after) {

@@ -111,18 +111,16 @@ class ControlPlaneProcess {
   std::unique_ptr<auth::Pki> pki_;
   std::unique_ptr<apiserver::ControlPlane> control_plane_;
   std::unique_ptr<ClusterWork> work_;
-  std::unique_ptr<client::Client> member_client_;  // These two are null without Raft.
-  std::unique_ptr<client::EventRecorder> member_events_;
-  std::unique_ptr<Presence> presence_;           // null: it is the only server
-  std::unique_ptr<web::Page> page_;              // may be null
-  std::shared_ptr<history::Recorder> recorder_;  // may be null
+  std::unique_ptr<client::Client> own_client_;
+  std::unique_ptr<client::EventRecorder> member_events_;  // Null without Raft.
+  std::unique_ptr<Presence> presence_;                    // null: it is the only server
+  std::unique_ptr<web::Page> page_;                       // may be null
+  std::shared_ptr<history::Recorder> recorder_;           // may be null
   std::unique_ptr<apiserver::Server> server_;
   std::shared_ptr<WebhookListener> webhooks_;  // may be null
   std::unique_ptr<lan::Responder> lan_;        // may be null
-  std::unique_ptr<client::Client> snapshot_client_;
   std::unique_ptr<client::EventRecorder> snapshot_events_;
   Guarded<std::unique_ptr<backup::SnapshotKeeper>> snapshot_keeper_;  // Probes may come before it exists.
-  std::unique_ptr<client::Client> own_client_;
   std::unique_ptr<client::Cache> own_node_;
 };
 
