@@ -221,10 +221,12 @@ void Keeper::issue_missing_receipts() {
 Json Keeper::set_aside(const std::string& discarded) {
   const std::lock_guard held(mutex_);
   Json entries = Json::array();
+  if (const auto number = parse_int(discarded))
+    for (const auto& [name, one] : members_) one.guard.discard(*number);
+  const bool is_full = is_disk_full();
   for (const auto& [name, one] : members_) {
-    if (const auto number = parse_int(discarded)) one.guard.discard(*number);
     for (const Json& entry : one.guard.entries()) entries.push_back(entry);
-    if (!is_disk_full()) continue;
+    if (!is_full) continue;
     // New backups need their space.
     for (const Json& entry : one.restore_points.entries())
       if (is_before_failed_upload(entry)) entries.push_back(entry);

@@ -480,12 +480,12 @@ Status Steward::deposit(Keeper& keeper, const Holding& holding) {
 }
 
 void Steward::announce_restore_points(Keeper& keeper, const Holding& holding) {
+  // Release 7a9bd3d9 reports a missing volume only with these words in its state.
+  constexpr std::string_view kMissing = "volumes of namespace ";
   for (const auto& member : holding.members().items()) {
-    // Release 7a9bd3d9 reports it only with these words in its state.
     const api::ObjectPtr node = parts_.agent.source(api::kNodes).get(member.key());
-    if (node && member.key() != parts_.node_name &&
-        json::str(node->json(), {"metadata", "annotations", api::estate::kState}).find("volumes of namespace ") !=
-            std::string::npos)
+    if (!node || member.key() == parts_.node_name || !node->contains(kMissing)) continue;
+    if (json::str(node->json(), {"metadata", "annotations", api::estate::kState}).find(kMissing) != std::string::npos)
       keeper.note_missing_volume(member.key());
   }
   std::set<std::string> numbers;
