@@ -50,6 +50,21 @@ def measure_rates(api: Machine) -> None:
                 print(f"volumes_pgbench_{clients}_clients_{name}_share {share:.1f} %", flush=True)
 
 
+def measure_periodic_rate(api: Machine) -> None:
+    volume = synchronous.volume_of(api, "synchronous")
+    api.kubectl("annotate", "pv", volume, "skerry.io/restore-detection=periodic")
+    compare_rates(api, "periodic")
+    api.kubectl("annotate", "pv", volume, "skerry.io/restore-detection-")
+
+
+def compare_rates(api: Machine, name: str) -> None:
+    rounds = [(pgbench(api, "local-path", 8), pgbench(api, "synchronous", 8)) for _ in range(ROUNDS)]
+    assert len(synchronous.in_sync(api, "synchronous")) == 3
+    local, replicated = (statistics.median(rates) for rates in zip(*rounds, strict=True))
+    print(f"volumes_{name}_local_tps {local:.0f} tps\nvolumes_{name}_three_copies_tps {replicated:.0f} tps")
+    print(f"volumes_{name}_three_copies_share {100 * replicated / local:.0f} %", flush=True)
+
+
 def connection_time(machine: Machine) -> float:
     began = time.monotonic()
     with socket.create_connection((machine.host, 6443)):
@@ -61,11 +76,7 @@ def measure_delayed_rate(api: Machine, machines: list[Machine]) -> None:
     assert primary
     with delayed(primary, 0.001):
         print(f"volumes_delayed_round_trip_ms {1000 * statistics.median(connection_time(primary) for _ in range(21)):.1f} ms")
-        rounds = [(pgbench(api, "local-path", 8), pgbench(api, "synchronous", 8)) for _ in range(ROUNDS)]
-        assert len(synchronous.in_sync(api, "synchronous")) == 3
-    local, replicated = (statistics.median(rates) for rates in zip(*rounds, strict=True))
-    print(f"volumes_delayed_local_tps {local:.0f} tps\nvolumes_delayed_three_copies_tps {replicated:.0f} tps")
-    print(f"volumes_delayed_three_copies_share {100 * replicated / local:.0f} %", flush=True)
+        compare_rates(api, "delayed")
 
 
 def replication_bytes(machine: Machine) -> int:
@@ -131,6 +142,7 @@ def main() -> None:
     wait_for_copies(api, "synchronous", 3)
     measure_rates(api)
     wait_for_copies(api, "synchronous", 3)
+    measure_periodic_rate(api)
     measure_delayed_rate(api, machines)
     if "--rates" not in sys.argv:
         measure_idle(api, machines)

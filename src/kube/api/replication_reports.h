@@ -20,6 +20,8 @@ inline constexpr const char* kReports = "skerry.io/copy-reports";
 inline constexpr const char* kRestored = "skerry.io/record-restored";
 // Each new value starts a scrub.
 inline constexpr const char* kScrub = "skerry.io/scrub";
+// With "periodic", a busy volume records its flushes only once a second.
+inline constexpr const char* kRestoreDetection = "skerry.io/restore-detection";
 
 // Conditions of a claim, which are either true or absent.
 inline constexpr const char* kCopySetAside = "CopySetAside";

@@ -28,6 +28,7 @@ std::string encode(const Command& command) {
                 {"detach", command.detach},
                 {"formatted", command.formatted},
                 {"exit", command.exit}};
+  if (command.has_periodic_steps) value["periodicSteps"] = *command.has_periodic_steps;
   if (!command.scrub.empty()) value["scrub"] = command.scrub;
   if (command.record) value["record"] = to_json(*command.record);
   if (const auto& attach = command.attach)
@@ -47,6 +48,8 @@ Result<Command> decode_command(const std::string& packet) {
   command.detach = json::boolean(value, "detach");
   command.formatted = json::boolean(value, "formatted");
   command.exit = json::boolean(value, "exit");
+  if (json::find(value, "periodicSteps").is_boolean())
+    command.has_periodic_steps = json::boolean(value, "periodicSteps");
   command.scrub = json::str(value, "scrub");
   return command;
 }

@@ -36,6 +36,7 @@ struct Command {
   std::optional<AttachRequest> attach{};
   bool detach = false, formatted = false, exit = false;
   std::string scrub{};  // The annotation that requests one. Empty: unchanged.
+  std::optional<bool> has_periodic_steps{};
 };
 
 struct ProcessState {

@@ -15,7 +15,8 @@ namespace skerry::replication {
 namespace {
 
 // In the order of CopyDirectory::File.
-constexpr std::array kCopyFileNames{"/data.img", "/stamps", "/checksums", "/state.json", "/key", "/data.img.new"};
+constexpr std::array kCopyFileNames{"/data.img", "/stamps",       "/checksums", "/state.json",
+                                    "/key",      "/data.img.new", "/step"};
 
 Result<os::SocketMessage> open_copy_file(const std::string& path, int flags) {
   os::Fd file(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | flags, 0600));

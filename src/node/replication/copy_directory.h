@@ -11,7 +11,7 @@ namespace skerry::replication {
 
 class CopyDirectory {
  public:
-  enum class File : uint8_t { kData, kStamps, kChecksums, kState, kKey, kDraft };
+  enum class File : uint8_t { kData, kStamps, kChecksums, kState, kKey, kDraft, kStep };
   struct FileStatus {
     uint64_t device = 0, inode = 0, size = 0;
   };

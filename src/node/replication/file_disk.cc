@@ -53,6 +53,11 @@ int write_fully(int fd, std::string_view bytes, uint64_t offset) {
   return 0;
 }
 
+int write_and_sync(int fd, std::string_view bytes, uint64_t offset) {
+  const int error = write_fully(fd, bytes, offset);
+  return error == 0 && ::fdatasync(fd) != 0 ? errno : error;
+}
+
 Error damaged_copy(const std::string& why) { return {Reason::kInvalid, why}; }
 
 }  // namespace
@@ -131,6 +136,7 @@ Result<FileDisk::Opened> FileDisk::open(const std::string& directory) {
   TRY(disk.open_file(disk.data_, File::kData));
   TRY(disk.open_file(disk.stamps_, File::kStamps));
   TRY(disk.open_file(disk.checksums_, File::kChecksums));
+  TRY(disk.open_file(disk.step_, File::kStep));
   // The file system on top does its own read-ahead.
   (void)::posix_fadvise(disk.data_.get(), 0, 0, POSIX_FADV_RANDOM);
 
@@ -162,6 +168,7 @@ Result<StoredCopy> FileDisk::load() const {
   const std::string text = TRY(directory_.read(File::kState));
   StoredCopy stored;
   stored.state = TRY(state_from_json(json::parse_json(text).value_or(Json())));
+  stored.state.history.apply_step(TRY(directory_.read(File::kStep)));
   const uint64_t size = TRY(data_size());
   const std::string stamps = TRY(directory_.read(File::kStamps));
   stored.stamps.resize(extents_in(stored.state.size));
@@ -287,16 +294,31 @@ Status FileDisk::grow(uint64_t size) {
 Status FileDisk::save_stamps(size_t first, std::span<const Era> stamps) {
   std::vector<Era> stored(stamps.size());
   std::ranges::transform(stamps, stored.begin(), [](Era era) { return htole64(era); });
-  int error = write_fully(stamps_.get(), {reinterpret_cast<const char*>(stored.data()), stored.size() * sizeof(Era)},
-                          first * sizeof(Era));
-  if (error == 0 && ::fdatasync(stamps_.get()) != 0) error = errno;
+  const int error = write_and_sync(
+      stamps_.get(), {reinterpret_cast<const char*>(stored.data()), stored.size() * sizeof(Era)}, first * sizeof(Era));
   return error == 0 ? Status() : errno_error("write " + directory_.path_of(File::kStamps), error);
 }
 
 // This fails once the directory has been deleted, which the writes to the open data.img would not show.
 Status FileDisk::save_state(const CopyState& state) {
   if (is_image_deleted()) return data_error("write", ENOENT);
-  return directory_.replace(File::kState, json::dump(state_to_json(state)));
+  if (!saved_state_ || *saved_state_ == state) return replace_state(state);
+  const std::string step = state.history.encode_step();
+  CopyState stepped = *saved_state_;
+  stepped.history.apply_step(step);
+  return stepped == state ? save_step(step) : replace_state(state);
+}
+
+Status FileDisk::replace_state(const CopyState& state) {
+  saved_state_.reset();
+  TRY(directory_.replace(File::kState, json::dump(state_to_json(state))));
+  saved_state_ = state;
+  return {};
+}
+
+Status FileDisk::save_step(const std::string& step) {
+  const int error = write_and_sync(step_.get(), step, 0);
+  return error == 0 ? Status() : errno_error("write " + directory_.path_of(File::kStep), error);
 }
 
 Status FileDisk::recover() {
@@ -334,12 +356,15 @@ Status FileDisk::restore_checksums() {
 Status FileDisk::restore_metadata(uint64_t size, const std::function<StoredCopy()>& stored) {
   if (!is_file_in_place(File::kChecksums, checksums_.get(), 0)) TRY(restore_checksums());
   if (is_file_in_place(File::kStamps, stamps_.get(), uint64_t{extents_in(size)} * sizeof(Era)) &&
+      is_file_in_place(File::kStep, step_.get(), 0) &&
       directory_.stat(File::kState).value_or(CopyDirectory::FileStatus()).size > 0 &&
       directory_.read(File::kKey).value_or("") == key_)
     return {};
   const StoredCopy copy = stored();
   TRY(open_file(stamps_, File::kStamps));
   TRY(save_stamps(0, copy.stamps));
+  TRY(open_file(step_, File::kStep));
+  saved_state_.reset();
   TRY(save_state(copy.state));
   return directory_.replace(File::kKey, key_);
 }
@@ -368,7 +393,7 @@ Status FileDisk::restore_image(const StoredCopy& stored) {
   TRY(directory_.remove(File::kDraft));
   TRY(std::move(filled));
   data_ = std::move(file);
-  TRY(save_state(stored.state));
+  TRY(replace_state(stored.state));
   return restore_metadata(stored.state.size, [&] { return stored; });
 }
 

@@ -4,6 +4,7 @@
 //   stamps       eight little-endian bytes for each extent
 //   checksums    four little-endian bytes for each block. If it is missing, a scrub computes it again
 //   state.json   the CopyState
+//   step         History::encode_step(), which changes too often to replace state.json for it
 //   key          the private key. It is written last, so it vouches for the other files
 //
 // If another file is missing or damaged, the copy gets a new key. The record then does not count it as in sync, and it
@@ -12,6 +13,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "lib/os/fd.h"
@@ -67,6 +69,8 @@ class FileDisk final : public Disk {
   Result<StoredCopy> load() const;
   Result<StoredCopy> start_over();
   Status restore_checksums();
+  Status replace_state(const CopyState& state);
+  Status save_step(const std::string& step);
   Result<uint64_t> data_size() const;
   Status open_file(os::Fd& fd, File name) const;
   bool is_file_in_place(File name, int fd, uint64_t size) const;
@@ -75,7 +79,8 @@ class FileDisk final : public Disk {
 
   CopyDirectory directory_;
   std::string key_;
-  os::Fd data_, stamps_, checksums_;
+  os::Fd data_, stamps_, checksums_, step_;
+  std::optional<CopyState> saved_state_;  // What state.json is known to hold.
   uint64_t bytes_until_space_check_ = 0;
   bool uses_reserve_ = false;
 };

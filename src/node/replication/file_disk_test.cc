@@ -49,6 +49,46 @@ struct CopyOnDisk {
   std::string key;
 };
 
+TEST_CASE_FIXTURE(CopyOnDisk, "file disk: a step is saved without replacing the state") {
+  const FileDisk::Opened opened = open();
+  CopyState begun = state;
+  begun.history.begin_generation("a");
+  begun.history.acknowledged = begun.history.generations.back();
+  REQUIRE(opened.disk->save_state(begun));
+  const std::string text = os::read_file(directory / "state.json").value();
+  CopyState expected = begun;
+  REQUIRE(expected.history.step_generation());
+  REQUIRE(opened.disk->save_state(expected));
+  CHECK(open().stored.state == expected);
+  ++expected.history.acknowledged;
+  REQUIRE(opened.disk->save_state(expected));
+  CHECK(os::read_file(directory / "state.json").value() == text);
+
+  SUBCASE("it is read back") {}
+  SUBCASE("a later step is saved with another change") {
+    REQUIRE(expected.history.step_generation());
+    ++expected.checkpoint;
+    REQUIRE(opened.disk->save_state(expected));
+  }
+  SUBCASE("it belongs to an earlier generation") {
+    expected.history.begin_generation("b");
+    REQUIRE(opened.disk->save_state(expected));
+  }
+  SUBCASE("its file is deleted while the copy runs") {
+    std::filesystem::remove(directory / "step");
+    REQUIRE(opened.disk->restore_metadata(state.size, [&] { return StoredCopy{expected, stamps}; }));
+    REQUIRE(expected.history.step_generation());
+    REQUIRE(opened.disk->save_state(expected));
+  }
+  SUBCASE("a damaged one claims nothing") {
+    std::string step = os::read_file(directory / "step").value();
+    step[1] ^= 1;
+    REQUIRE(os::write_file_atomic(directory / "step", step));
+    expected = begun;
+  }
+  CHECK(open().stored.state == expected);
+}
+
 TEST_CASE_FIXTURE(CopyOnDisk, "file disk: a copy is opened as it was left") {
   const FileDisk::Opened opened = open();
   CHECK(opened.key == key);

@@ -11,14 +11,19 @@
 namespace skerry::replication {
 
 struct History {
-  // The lowest 24 bits of a generation count its steps, from a random start.
-  std::vector<uint64_t> generations{};  // Unique numbers, oldest first. Only the last 128 are kept.
+  // The lowest 32 bits of a generation count its steps, from a random start.
+  std::vector<uint64_t> generations{};  // Unique numbers, oldest first.
   uint64_t acknowledged = 0;            // The last in which a pod's flush may have completed, or zero.
 
-  // `seed` must differ from that of every other generation of the volume.
-  void begin_generation(std::string_view seed);
+  // `seed` must differ from that of every other generation of the volume. It keeps the last 128, or the last 2048 while
+  // a copy is away.
+  void begin_generation(std::string_view seed, bool is_copy_away = false);
   // Only the primary that began the last generation may call it. Returns false if that has no step left.
   bool step_generation();
+  // The last generation and `acknowledged`, which are all that a step changes, with a checksum.
+  std::string encode_step() const;
+  // Ignores a step that is damaged, older, or of another generation.
+  void apply_step(std::string_view bytes);
   std::string encode() const;
   static Result<History> decode(std::string_view bytes);
   bool operator==(const History&) const = default;
@@ -26,8 +31,8 @@ struct History {
 
 enum class Ancestry {
   kContained,  // The other copy has all acknowledged writes of this one.
-  kDiverged,
-  kUnknown,  // The histories have nothing in common.
+  kDiverged,   // It may lack some.
+  kUnknown,    // The histories have nothing in common, and neither was shortened.
 };
 Ancestry ancestry_of(const History& own, const History& other);
 

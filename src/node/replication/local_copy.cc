@@ -11,9 +11,6 @@ namespace {
 
 // Keeps each sync short enough for an SD card to finish it within kStallTimeout.
 constexpr uint64_t kMostUnsyncedBytes = 8 << 20;
-// Checksums are synced with the data this many times in a row, and then once a second, so a busy volume does not pay
-// for two syncs in each flush.
-constexpr int kMostRecentChecksumSyncs = 16;
 
 }  // namespace
 
@@ -190,9 +187,7 @@ Status LocalCopy::sync_checksums_if_allowed() {
   if (!has_unsynced_checksums_) return {};
   // No majority can correct the last copy that is in sync, but its checksums let a stale copy do so.
   const bool is_degraded = state_.record.count_in_sync() == 1 && state_.record.copies.size() > 1;
-  if (recent_checksum_syncs_ < kMostRecentChecksumSyncs) {
-    ++recent_checksum_syncs_;
-  } else if (!is_degraded) {
+  if (!checksum_budget_.take() && !is_degraded) {
     if (!state_.flushes_checksums) return {};
     CopyState state = state_;
     state.flushes_checksums = false;
@@ -203,10 +198,7 @@ Status LocalCopy::sync_checksums_if_allowed() {
 }
 
 void LocalCopy::tick(MonoTime now) {
-  if (now - ticked_at_ < seconds(1) || recent_checksum_syncs_ == 0) return;
-  ticked_at_ = now;
-  --recent_checksum_syncs_;
-  if (unsynced_bytes_ == 0 && failure_.empty()) (void)sync_checksums_if_allowed();
+  if (checksum_budget_.refill(now) && unsynced_bytes_ == 0 && failure_.empty()) (void)sync_checksums_if_allowed();
 }
 
 }  // namespace skerry::replication

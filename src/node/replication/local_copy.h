@@ -12,6 +12,7 @@
 
 #include "lib/base/clock.h"
 #include "node/replication/block_checksums.h"
+#include "node/replication/sync_budget.h"
 
 namespace skerry::replication {
 
@@ -80,8 +81,7 @@ class LocalCopy {
   uint64_t unsynced_bytes_ = 0, unsaved_repairs_ = 0, uninspected_bytes_ = 0;
   std::string failure_;
   bool has_unsynced_checksums_ = false;
-  int recent_checksum_syncs_ = 0;
-  MonoTime ticked_at_{};
+  SyncBudget checksum_budget_;
 };
 
 }  // namespace skerry::replication

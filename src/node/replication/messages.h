@@ -22,7 +22,7 @@ enum class MessageType : uint8_t {
       1,  // term, lineage, era: its last checkpoint, length: its size, sequence: its revision, payload: its History.
   kWrite = 2,       // era, offset, payload.
   kZero = 3,        // era, offset, length.
-  kFlush = 4,       // sequence.
+  kFlush = 4,       // sequence. With a payload, it need only make that step of the History durable.
   kCheckpoint = 5,  // era, sequence: its revision, length: the number of blocks without a good copy.
   kCompare = 6,     // offset, length, era: the primary's stamp of that extent.
   kResize = 7,      // length.

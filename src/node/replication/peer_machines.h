@@ -9,6 +9,7 @@
 #include "kube/api/replication.h"
 #include "lib/base/guarded.h"
 #include "lib/base/machine_choice.h"
+#include "node/replication/copy_address.h"
 #include "node/replication/timing.h"
 
 namespace skerry::replication {
@@ -21,10 +22,8 @@ class PeerMachines {
 
   void set_record(const api::replication::Record& record) {
     auto peers = peers_.lock();
-    for (const api::replication::Copy& copy : record.copies) {
-      std::string& ip = (*peers)[copy.id].recorded_ip = copy.address.substr(0, copy.address.rfind(':'));
-      std::erase_if(ip, [](char c) { return c == '[' || c == ']'; });
-    }
+    for (const api::replication::Copy& copy : record.copies)
+      (*peers)[copy.id].recorded_ip = CopyAddress::parse(copy.address).ip;
   }
 
   // Notes a sign of life.

@@ -94,17 +94,28 @@ Status Primary::grow(uint64_t size) {
   return {};
 }
 
-uint64_t Primary::flush() { return needs_flush_ ? start_flush() : last_flush_; }
+uint64_t Primary::flush() {
+  if (needs_flush_) start_flush();
+  if (std::exchange(has_new_writes_, false)) {
+    needs_step_ = true;
+    if (!has_periodic_steps_ || step_budget_.take()) held_flushes_.push_back(last_flush_);
+  }
+  return last_flush_;
+}
 
-uint64_t Primary::start_flush() {
-  needs_flush_ = false;
+void Primary::send_flush(std::string_view step) {
   for (auto& [node, peer] : peers_) {
     if (peer.phase != Phase::kCurrent) continue;
     if (peer.last_flushed == last_flush_) peer.progress_at = clock_.mono();
-    links_.send(peer.link, {.type = MessageType::kFlush, .sequence = last_flush_ + 1});
+    links_.send(peer.link, {.type = MessageType::kFlush, .sequence = last_flush_ + 1, .payload = step});
   }
   ++last_flush_;
   links_.push();  // All disks work at the same time.
+}
+
+uint64_t Primary::start_flush() {
+  needs_flush_ = false;
+  send_flush({});
   if (copy_.sync()) flushed_here_ = last_flush_;
   return last_flush_;
 }
@@ -112,36 +123,54 @@ uint64_t Primary::start_flush() {
 uint64_t Primary::flushed() {
   continue_generation();
   if (generation_ == Generation::kEstablished || is_stepping_) flushed_ = durable();
-  return flushed_;
+  return held_flushes_.empty() ? flushed_ : std::min(flushed_, held_flushes_.front() - 1);
 }
 
 // Every copy that could succeed this one lists the generation before any copy calls it acknowledged. Otherwise an
 // ordinary failover could look like a divergence.
 void Primary::continue_generation() {
-  while (generation_ != Generation::kEstablished) {
+  while (generation_ != Generation::kEstablished || begin_step()) {
     if (generation_ != Generation::kNeeded && durable() < generation_flush_) return;
     generation_ = static_cast<Generation>(static_cast<int>(generation_) + 1);
-    if (generation_ == Generation::kEstablished) return;
-    CopyState state = copy_.state();
-    if (generation_ == Generation::kAcknowledging) state.history.acknowledged = state.history.generations.back();
-    else if (!is_stepping_ || !state.history.step_generation())
-      state.history.begin_generation(node_ + " " + std::to_string(era_) + " " +
-                                     std::to_string(clock_.mono().time_since_epoch().count()));
-    if (!copy_.update(std::move(state))) {
+    if (generation_ == Generation::kEstablished) {
+      std::erase_if(held_flushes_, [&](uint64_t flush) { return flush <= announced_after_; });
+    } else if (!start_generation_phase()) {
       generation_ = Generation::kNeeded;
       return;
     }
-    for (const auto& [node, peer] : peers_) send_history(peer);
-    generation_flush_ = start_flush();
   }
 }
 
-void Primary::continue_step() {
-  if (generation_ == Generation::kEstablished) {
-    is_stepping_ = std::exchange(needs_step_, false);
-    if (is_stepping_) generation_ = Generation::kNeeded;
+Status Primary::start_generation_phase() {
+  CopyState state = copy_.state();
+  if (generation_ == Generation::kAcknowledging) {
+    state.history.acknowledged = state.history.generations.back();
+  } else {
+    announced_after_ = last_flush_;
+    is_stepping_ = is_stepping_ && state.history.step_generation();
+    if (!is_stepping_)
+      state.history.begin_generation(
+          node_ + " " + std::to_string(era_) + " " + std::to_string(clock_.mono().time_since_epoch().count()),
+          state.record.count_in_sync() < state.record.copies.size());
   }
-  if (is_stepping_ || needs_step_) continue_generation();
+  if (is_stepping_ && copy_.failure().empty()) {
+    send_flush(state.history.encode_step());
+    TRY(copy_.update(std::move(state)));
+    generation_flush_ = flushed_here_ = last_flush_;
+    return {};
+  }
+  TRY(copy_.update(std::move(state)));
+  for (const auto& [node, peer] : peers_) send_history(peer);
+  generation_flush_ = start_flush();
+  return {};
+}
+
+bool Primary::begin_step() {
+  is_stepping_ = !held_flushes_.empty() || (needs_step_ && step_budget_.take());
+  if (!is_stepping_) return false;
+  needs_step_ = false;
+  generation_ = Generation::kNeeded;
+  return true;
 }
 
 void Primary::send_history(const Peer& peer) {
@@ -204,7 +233,8 @@ void Primary::tick(bool attached) {
   follow_record();
   for (auto& [node, peer] : peers_) tend(peer, attached);
   continue_checkpoint();
-  continue_step();
+  step_budget_.refill(clock_.mono());
+  if (is_stepping_ || needs_step_ || generation_ != Generation::kNeeded) continue_generation();
   scrub_.tick();
   const bool is_damaged = copy_.state().scrub.damaged_blocks > 0;
   if (std::exchange(was_damaged_, is_damaged) != is_damaged) checkpoint_soon();  // It tells the other copies.
@@ -297,7 +327,7 @@ void Primary::continue_verifying() {
     if (verifier_.can_finish()) {
       const Verifier::Repairs repairs = verifier_.finish().value_or(Verifier::Repairs());
       for (const auto& [offset, block] : repairs) (void)write(offset, block);
-      if (has_served_ && !repairs.empty()) repair_flush_ = flush();
+      if (has_served_ && !repairs.empty()) repair_flush_ = start_flush();
     }
     // Alone, a scrub would accept each doubtful block that a returning copy could repair.
     if (!has_peer(Phase::kCatchingUp) && (has_peer(Phase::kCurrent) || peers_.empty() || !copy_.has_doubts()))
@@ -347,9 +377,6 @@ void Primary::continue_checkpoint() {
   CopyState state = copy_.state();
   state.checkpoint = reached.era;
   if (!copy_.update(std::move(state))) return;
-  // Writes since the checkpoint's flush have scheduled another one.
-  needs_step_ |= has_new_writes_;
-  has_new_writes_ &= checkpoint_due_.has_value();
   for (const auto& [node, peer] : peers_)
     if (peer.phase == Phase::kCurrent && peer.first_flush <= reached.flush)
       links_.send(peer.link, {.type = MessageType::kCheckpoint,

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
 #include <set>
@@ -51,6 +52,8 @@ class Primary {
   // Starts a flush and returns its number. It has completed once flushed() is not lower.
   uint64_t flush();
   uint64_t flushed();
+  // Lets the flushes of a busy volume complete without a step (README.md).
+  void set_periodic_steps(bool is_periodic) { has_periodic_steps_ = is_periodic; }
   void checkpoint_soon() { checkpoint_due_ = clock_.mono(); }
 
   // Follows the record and the time. `attached`: a copy may join only if it has granted the lease.
@@ -86,11 +89,13 @@ class Primary {
   Status handle(Peer& peer, const Message& message);
   void forward(const Message& message);
   Status prepare_change(uint64_t offset, uint64_t length);
+  void send_flush(std::string_view step);
   uint64_t start_flush();
   void continue_checkpoint();
   uint64_t durable();
   void continue_generation();
-  void continue_step();
+  bool begin_step();
+  Status start_generation_phase();
   void send_history(const Peer& peer);
   Currency currency_of(const Peer& peer) const;
   void continue_verifying();
@@ -110,8 +115,12 @@ class Primary {
   std::optional<uint64_t> rejected_with_;
   Generation generation_ = Generation::kNeeded;
   uint64_t generation_flush_ = 0;  // The flush that completes its present phase.
-  bool is_stepping_ = false;       // generation_ is the phase of a step, which delays no flush.
-  bool has_new_writes_ = false, needs_step_ = false;
+  bool is_stepping_ = false;       // generation_ is the phase of a step, which delays only held_flushes_.
+  bool has_new_writes_ = false;    // Since the last flush().
+  bool needs_step_ = false, has_periodic_steps_ = false;
+  uint64_t announced_after_ = 0;       // The last flush before the present generation or step.
+  std::deque<uint64_t> held_flushes_;  // Each waits for a step that follows it.
+  SyncBudget step_budget_;
   bool has_served_ = false, was_damaged_ = false;
   Verifier verifier_{copy_, links_};
   Scrub scrub_{copy_, verifier_, clock_};

@@ -20,6 +20,7 @@
 #include "lib/os/sandbox.h"
 #include "lib/os/sysinfo.h"
 #include "node/replication/control.h"
+#include "node/replication/copy_address.h"
 #include "node/replication/copy_host.h"
 #include "node/replication/file_disk.h"
 #include "node/replication/fuse_file.h"
@@ -70,9 +71,9 @@ Status listen_at(uint16_t port, Listeners& listeners) {
 
 // It prefers the ports that the record names, because a change of address needs the server.
 Status find_ports(const Copy* own, Listeners& listeners) {
-  const auto previous = own == nullptr ? std::nullopt : parse_int(own->address.substr(own->address.rfind(':') + 1));
-  if (previous && *previous >= kFirstPort && *previous < kLastPort)
-    if (listen_at(static_cast<uint16_t>(*previous), listeners)) return {};
+  const int64_t previous = own == nullptr ? 0 : CopyAddress::parse(own->address).port;
+  if (previous >= kFirstPort && previous < kLastPort && listen_at(static_cast<uint16_t>(previous), listeners))
+    return {};
   for (uint16_t port = kFirstPort; port < kLastPort; port += 2)
     if (listen_at(port, listeners)) return {};
   return internal_error("no TCP ports from " + std::to_string(kFirstPort) + " to " + std::to_string(kLastPort) +
@@ -248,11 +249,11 @@ void CopyProcess::receive_commands() {
 void CopyProcess::execute(const Command& command) {
   serial_ = command.serial;
   if (command.exit && replica_.attachment() != Attachment::kServing) _exit(0);
-  if (const std::string& ip = command.node_ip; !ip.empty())
-    replica_.set_address((ip.find(':') == std::string::npos ? ip : "[" + ip + "]") + ":" + std::to_string(port_));
+  if (!command.node_ip.empty()) replica_.set_address(CopyAddress{command.node_ip, port_}.text());
   if (command.record) replica_.set_record(*command.record);
   machines_.set_record(replica_.record());
   if (!command.scrub.empty()) replica_.request_scrub(command.scrub);
+  if (command.has_periodic_steps) replica_.set_periodic_steps(*command.has_periodic_steps);
   if (command.formatted) replica_.mark_formatted();
   if (command.detach) replica_.detach();
   follow_attachment();  // A file that was fenced must be gone before the volume is attached again.

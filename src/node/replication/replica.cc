@@ -137,6 +137,7 @@ void Replica::tick() {
     if (copy_.update(std::move(state)) && primary_) primary_->scrub_now();
   }
   if (!primary_) return;
+  primary_->set_periodic_steps(has_periodic_steps_);
   primary_->tick(attachment_ == Attachment::kWaiting || attachment_ == Attachment::kServing);
   update_role();
   if (primary_) continue_attaching();
@@ -232,7 +233,8 @@ bool Replica::admits(LinkId link, const Message& hello) {
   if (hello.term < state.term || copy_.is_blank() || !would_lose_writes_to(history, hello.lineage, state, parts_.node))
     return true;
   const bool knows_term = static_cast<uint64_t>(record().term) == hello.term;
-  if (knows_term && record().is_in_sync(parts_.node)) {  // So the primary is the one that lacks writes.
+  // A copy that is in sync has the volume's data, unless it is from an image that is older than the primary's history.
+  if (knows_term && record().is_in_sync(parts_.node) && state.checkpoint >= hello.era) {
     parts_.links.send(link, {.type = MessageType::kRejected, .term = hello.term});
     parts_.links.push();
     return false;

@@ -66,6 +66,7 @@ class Replica final : public LinkHandler {
   StoredCopy stored() const { return {copy_.state(), copy_.stamps()}; }
   // A value that differs from the last one starts a scrub.
   void request_scrub(std::string request) { scrub_request_ = std::move(request); }
+  void set_periodic_steps(bool is_periodic) { has_periodic_steps_ = is_periodic; }  // See Primary.
   api::replication::Report report() const;
 
   // Call it several times a second.
@@ -97,7 +98,7 @@ class Replica final : public LinkHandler {
   std::string address_;
   MonoTime term_began_;          // When this process learned of the latest term or address.
   bool is_rolled_back_ = false;  // Another copy has checkpoints of this primary that it lacks itself.
-  bool has_diverged_ = false;
+  bool has_diverged_ = false, has_periodic_steps_ = false;
   std::string retired_for_, scrub_request_;
 
   Attachment attachment_ = Attachment::kDetached;

@@ -80,9 +80,7 @@ Status Secondary::apply(const Message& message) {
       return {};
     }
     case MessageType::kFlush:
-      // Catching up may have raised stamps without writing anything.
-      TRY(copy_.save_stamps());
-      TRY(copy_.sync());
+      TRY(flush(message));
       links_.send(link_, {.type = MessageType::kFlushed, .sequence = message.sequence});
       return {};
     case MessageType::kCheckpoint: {
@@ -126,6 +124,18 @@ Status Secondary::change(const Message& message) {
     return Error(Reason::kConflict, "a damaged block would replace a good one");
   }
   return copy_.write_marked(message.offset, message.payload, BlockState::kLost, message.era);
+}
+
+Status Secondary::flush(const Message& message) {
+  if (!message.payload.empty()) {
+    CopyState state = copy_.state();
+    state.history.apply_step(message.payload);
+    return copy_.update(std::move(state));
+  }
+  // Catching up may have raised stamps without writing anything.
+  TRY(copy_.save_stamps());
+  TRY(copy_.sync());
+  return {};
 }
 
 Status Secondary::adopt_history(const Message& message) {

@@ -29,6 +29,7 @@ class Secondary {
   Status apply(const Message& message);
   Status compare(const Message& request);
   Status change(const Message& message);
+  Status flush(const Message& message);
   Status adopt_history(const Message& message);
 
   const std::string node_;

@@ -11,6 +11,7 @@
 
 #include "lib/base/strings.h"
 #include "lib/os/socket_address.h"
+#include "node/replication/copy_address.h"
 
 namespace skerry::replication {
 namespace {
@@ -23,12 +24,10 @@ constexpr size_t kTlsRecordBytes = 16 << 10, kPushAtBytes = 64 << 10;
 constexpr int kMostRecordsAtOnce = 32;
 
 std::optional<os::SocketAddress> parse_copy_address(const std::string& text, uint16_t port_offset) {
-  const size_t colon = text.rfind(':');
-  if (colon == std::string::npos || colon < 2) return std::nullopt;
-  const auto ip = IpAddress::parse(text[0] == '[' ? text.substr(1, colon - 2) : text.substr(0, colon));
-  const auto port = parse_int(text.substr(colon + 1));
-  if (!ip || !port || *port < 1 || *port > 65535 - port_offset) return std::nullopt;
-  return os::SocketAddress(*ip, static_cast<uint16_t>(*port + port_offset));
+  const CopyAddress address = CopyAddress::parse(text);
+  const auto ip = IpAddress::parse(address.ip);
+  if (!ip || address.port < 1 || address.port > 65535 - port_offset) return std::nullopt;
+  return os::SocketAddress(*ip, static_cast<uint16_t>(address.port + port_offset));
 }
 
 void set_socket_option(const os::Fd& socket, int level, int name, int value) {

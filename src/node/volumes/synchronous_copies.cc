@@ -150,6 +150,8 @@ Status SynchronousCopies::sync(const std::string& volume) {
   const api::ObjectPtr mirrored = parts_.mirror.lookup({api::kPersistentVolumes, "", volume}).value_or(nullptr);
   replication::Command command;
   const Json value = mirrored ? mirrored->json() : Json();
+  command.has_periodic_steps =
+      json::str(value, {"metadata", "annotations", api::replication::kRestoreDetection}) == "periodic";
   command.scrub = json::str(value, {"metadata", "annotations", api::replication::kScrub});
   if (auto record = api::replication::record_of(value)) command.record = *record;
   const replication::Copy* own = command.record ? command.record->find(parts_.options.node_name) : nullptr;

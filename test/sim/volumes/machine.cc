@@ -100,6 +100,7 @@ void Machine::start_process() {
   world_.log("the process of " + disk.id() + " starts");
   process_ = std::make_unique<Process>(site_.network, host, disk, std::move(*stored));
   process_->replica.set_address(host.name);
+  process_->replica.set_periodic_steps(world_.chance(30));
   process_->data_links.listen(process_->replica, [this] { after_main_event(); });
   process_->heartbeat_links.listen(process_->heartbeats, [] {});
   world_.after({}, process_->lifetime, [this] { tick_main(); });

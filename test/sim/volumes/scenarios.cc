@@ -1,6 +1,7 @@
 #include "sim/volumes/scenarios.h"
 
 #include <algorithm>
+#include <functional>
 
 #include "node/replication/timing.h"
 
@@ -191,12 +192,23 @@ void roll_back_server(Cluster& cluster, Machine& /*primary*/) {
   cluster.expect(seconds(5), "the record is not restored", [&] { return !server.is_rolled_back(); });
 }
 
+// Acknowledges a write after the image, and returns as soon as a restore of the image must be detected.
+Tag write_after_image(Cluster& cluster, Machine& primary, Machine& imaged, std::function<void()>& restore) {
+  const bool is_busy = cluster.world.chance(70), is_periodic = cluster.world.chance(50);
+  primary.replica()->set_periodic_steps(is_periodic);
+  cluster.world.run_for(seconds(5));
+  for (int i = 0; i < (is_busy ? 2 * replication::SyncBudget::kBurst : 1); ++i)
+    write_and_flush(cluster, primary, region_offset(0));
+  restore = imaged.disk.take_image();
+  const Tag tag = write_and_flush(cluster, primary, region_offset(0));
+  if (is_busy && is_periodic) cluster.world.run_for(seconds(2));
+  return tag;
+}
+
 void restore_primary_from_image(Cluster& cluster, Machine& primary) {
   cluster.world.log("scenario: the primary's disk is restored from an image");
-  const auto restore = primary.disk.take_image();
-  cluster.site.pod_pause = milliseconds(500);
-  primary.pod()->write(region_offset(0), kSectorBytes);
-  await_checkpoint(cluster);
+  std::function<void()> restore;
+  write_after_image(cluster, primary, primary, restore);
   primary.cut_power();
   cluster.restored_machine = &primary;
   restore();
@@ -208,14 +220,52 @@ void restore_primary_from_image(Cluster& cluster, Machine& primary) {
 void promote_secondary_from_image(Cluster& cluster, Machine& primary) {
   cluster.world.log("scenario: after a power cut, a secondary that was restored from an image starts alone");
   Machine& restored = *cluster.world.pick(cluster.secondaries());
-  write_and_flush(cluster, primary, region_offset(0));
-  const auto restore = restored.disk.take_image();
-  const Tag tag = write_and_flush(cluster, primary, region_offset(0));
-  await_checkpoint(cluster);
+  std::function<void()> restore;
+  const Tag tag = write_after_image(cluster, primary, restored, restore);
   for (Machine* machine : cluster.holders()) machine->cut_power();
   cluster.site.ledger.forget();
   restore();
   expect_others_set_aside(cluster, restored, tag);
+}
+
+// Each clean move begins a generation.
+void move_many_times(Cluster& cluster, Machine& one, Machine& other) {
+  for (int moves = 0; moves < 140; ++moves) {
+    Machine& target = moves % 2 == 0 ? other : one;
+    cluster.move_pod_to(target);
+    cluster.expect(kFailoverLimit, "a pod does not move", [&] { return target.runs_pod(); });
+  }
+}
+
+void outlast_history(Cluster& cluster, Machine& primary) {
+  if (cluster.world.chance(70)) return;  // It takes long.
+  const std::vector<Machine*> others = cluster.secondaries();
+  Machine& old = *others.back();
+  write_and_flush(cluster, primary, region_offset(0));
+  if (others.size() > 1 && cluster.world.chance(50)) {
+    cluster.world.log("scenario: a copy is away for many generations");
+    old.cut_power();
+    await_drop(cluster, old);
+    return move_many_times(cluster, primary, *others.front());
+  }
+  cluster.world.log("scenario: an image is restored after many generations");
+  const auto restore = old.disk.take_image();
+  move_many_times(cluster, primary, *others.front());
+  const Tag tag = write_and_flush(cluster, primary, region_offset(0));
+  for (Machine* machine : cluster.holders()) machine->cut_power();
+  cluster.restored_machine = &old;
+  restore();
+  if (cluster.world.chance(50)) {
+    cluster.site.ledger.forget();
+    expect_others_set_aside(cluster, old, tag);
+  } else {
+    cluster.site.may_diverge = true;
+    for (Machine* machine : cluster.holders()) machine->power_on();
+    cluster.expect(seconds(20), "an old image displaces the primary", [&] { return primary.runs_pod(); });
+    cluster.settle();
+    cluster.site.may_diverge = false;
+  }
+  cluster.restored_machine = nullptr;
 }
 
 void promote_by_force(Cluster& cluster, Machine& /*primary*/) {
@@ -250,6 +300,7 @@ void flip_bit(Cluster& cluster, Machine& primary) {
   world.log("scenario: a bit flips");
   await_scrub(cluster);
   const uint64_t offset = region_offset(world.below(3));
+  primary.pod()->write(offset, replication::kBlockBytes);  // An earlier crash may have left the block unproven.
   const Tag tag = write_and_flush(cluster, primary, offset);
   if (world.chance(50)) await_checkpoint(cluster);
   Machine& victim = *world.pick(cluster.holders());
@@ -334,8 +385,8 @@ void run_scenario(Cluster& cluster, Machine& primary) {
   cluster.world.pick<void (*)(Cluster&, Machine&)>(
       {fail_over, move_cleanly, stay_idle, return_after_absence, roll_back_server, promote_by_force,
        restart_without_server, hand_over_twice, restore_primary_from_image, interrupt_catching_up, flip_bit,
-       flip_bit_on_last_copy, read_flipped_bit_alone, restore_server_beside_stale_copy, promote_secondary_from_image})(
-      cluster, primary);
+       flip_bit_on_last_copy, read_flipped_bit_alone, restore_server_beside_stale_copy, promote_secondary_from_image,
+       outlast_history})(cluster, primary);
 }
 
 }  // namespace skerry::volume_sim
