@@ -182,8 +182,6 @@ void Agent::set_guest(Guest& guest) {
 void Agent::start_eviction() {
   source(api::kPods).add_handler([this](const api::ObjectPtr&, const api::ObjectPtr&) { evictor_->watch(); });
   evictor_->look_if_idle();
-  if (core_.mirror().fresh(api::kPods))  // A plugin may fail to release an address while its adapter is unplugged.
-    (void)detach_secondary_networks(options_, [this](const std::string& uid) { return !pods_->knows(uid); });
 }
 
 void Agent::shut_down() {
@@ -239,6 +237,8 @@ void Agent::run_housekeeping() {
       disk_used_percent(options_.data_dir) >= options_.image_gc_high_percent)
     evictor_->collect_images(options_.image_gc_low_percent);
   evictor_->look_if_idle();
+  if (core_.mirror().fresh(api::kPods))  // A plugin may fail to release an address while its adapter is unplugged.
+    (void)detach_secondary_networks(options_, [this](const std::string& uid) { return !pods_->knows(uid); });
   tokens_->check_clock();
   if (guest_ != nullptr) guest_->keep_house();
   node_watcher_->update_routes();

@@ -44,7 +44,8 @@ std::string read_termination_message(const PodSync& sync, const runtime::Contain
   const std::string attempt = exited.config.name + "/" + std::to_string(exited.config.attempt);
   TerminationFiles files{.message = sync.deps.volumes.pod_directory(sync.uid()) + "/containers/" + attempt, .log = ""};
   const auto dev = std::ranges::find_if(exited.config.mounts, runtime::is_shared_dev);
-  if (dev != exited.config.mounts.end() && json::str(spec, "terminationMessagePath") == "/dev/termination-log")
+  if (dev != exited.config.mounts.end() &&
+      json::str(spec, "terminationMessagePath", "/dev/termination-log") == "/dev/termination-log")
     files.message = take_shared_termination_log(dev->host_path, files.message);
   if (json::str(spec, "terminationMessagePolicy") == "FallbackToLogsOnError" && exited.exit_code != 0)
     files.log = sync.log_directory() + "/" + attempt + ".log";

@@ -41,6 +41,10 @@ below["container"]["volumeMounts"][0]["subPath"] = link.name
 start(server, "below", **below)
 start(server, "once", **with_radio("CharDevice"), restartPolicy="Never")
 
+create(server, "expanded", volumes=[{"name": "dev", "hostPath": {"path": "/dev"}}], container={
+    "env": [{"name": "PORT", "value": "ttyAbsent0"}], "volumeMounts": [{"name": "dev", "mountPath": "/radio", "subPathExpr": "$(PORT)"}]})
+server.until("a subPathExpr waits for its device", lambda: "the device /dev/ttyAbsent0 does not exist" in str(state(server, "expanded")))
+
 link.unlink()
 for pod in ("typed", "untyped", "below"):
     server.kubectl("exec", pod, "--", "touch", "/lost", check=False)  # The container's exit may end the command.

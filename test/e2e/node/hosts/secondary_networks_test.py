@@ -64,6 +64,17 @@ start(server, "chosen", annotations={NETWORKS: json.dumps([{"name": "private", "
 check(addresses("chosen")["net1"] == "192.168.9.99", "as with Multus, the choice of an address needs no capability")
 delete(server, "chosen")
 
+leases = Path(work, "flaky")
+define("flaky", type="bridge", bridge="flaky", ipam={"type": "host-local", "subnet": "192.168.7.0/24", "dataDir": work})
+start(server, "leaving", annotations={NETWORKS: "flaky"})
+leases.rename(work + "/away")
+leases.touch()
+delete(server, "leaving")
+check(list(Path(work, "away").glob("192.*")), "a plugin that cannot release an address does not hold up the deletion")
+leases.unlink()
+Path(work, "away").rename(leases)
+lan.until("it is asked again", lambda: not list(leases.glob("192.*")))
+
 interfaces = run(server, "home", "ip -o link")
 agent.stop()
 agent.start()
