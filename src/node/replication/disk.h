@@ -48,9 +48,10 @@ struct CopyState {
 
   // Earlier versions drop the following when they save the state, so the defaults claim nothing.
   History history{};
-  Era checksum_era = 0;         // The checksums of extents with a lower stamp are durable.
-  int64_t in_sync_version = 0;  // Of the last record in which this copy was in sync.
-  bool is_partial = false;      // It has begun to catch up, and has not finished.
+  bool is_history_shared = false;  // All copies that could become the primary keep the history too.
+  Era checksum_era = 0;            // The checksums of extents with a lower stamp are durable.
+  int64_t in_sync_version = 0;     // Of the last record in which this copy was in sync.
+  bool is_partial = false;         // It has begun to catch up, and has not finished.
   ScrubState scrub{};
   // No checksum is older than its block's last flush, so any content that matches it is correct after a crash.
   bool flushes_checksums = false;

@@ -11,14 +11,22 @@ bool follows_forced_promotion(uint64_t lineage, const CopyState& own) { return l
 // A copy that has lost its state has seen no record.
 bool may_have_file_system(const CopyState& own) { return own.record.formatted || own.record.version == 0; }
 
+History history_in(const Message& hello) { return History::decode(hello.payload).value_or(History()); }
+
 }  // namespace
 
-bool would_lose_writes_to(const History& primary, uint64_t lineage, const CopyState& own, const std::string& node) {
-  const Ancestry ancestry = ancestry_of(own.history, primary);
+bool would_lose_writes_to(const Message& hello, const CopyState& own, const std::string& node) {
+  const Ancestry ancestry = ancestry_of(own.history, history_in(hello));
   if (!may_have_file_system(own) || ancestry == Ancestry::kContained) return false;
   if (ancestry == Ancestry::kDiverged) return true;
-  const bool is_confirmed = static_cast<uint64_t>(own.record.lineage) == lineage && own.record.is_in_sync(node);
-  return follows_forced_promotion(lineage, own) && !is_confirmed;
+  const bool is_confirmed = static_cast<uint64_t>(own.record.lineage) == hello.lineage && own.record.is_in_sync(node);
+  // A rollback of Skerry drops the primary's history, but not its checkpoint.
+  if (own.is_history_shared && own.history.acknowledged != 0) return !is_confirmed || own.checkpoint != hello.era;
+  return follows_forced_promotion(hello.lineage, own) && !is_confirmed;
+}
+
+bool lacks_writes_of(const Message& hello, const CopyState& own) {
+  return ancestry_of(history_in(hello), own.history) == Ancestry::kDiverged;
 }
 
 bool would_lose_writes_by(const Record& next, const CopyState& own, const std::string& node) {

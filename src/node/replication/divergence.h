@@ -8,11 +8,13 @@
 
 namespace skerry::replication {
 
-// Both are for a copy that is not blank.
+// The first two are for a copy that is not blank.
 
-// If it caught up with a primary of this history and lineage.
-bool would_lose_writes_to(const History& primary, uint64_t lineage, const CopyState& own, const std::string& node);
+// If it caught up with the primary that has sent this kHello.
+bool would_lose_writes_to(const Message& hello, const CopyState& own, const std::string& node);
 // If it followed this record, which may format the volume again or remove the copy.
 bool would_lose_writes_by(const Record& next, const CopyState& own, const std::string& node);
+// Whether the primary has acknowledged writes that this copy lacks.
+bool lacks_writes_of(const Message& hello, const CopyState& own);
 
 }  // namespace skerry::replication

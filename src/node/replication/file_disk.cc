@@ -71,6 +71,7 @@ Json state_to_json(const CopyState& state) {
                 {"checkpoint", state.checkpoint},
                 {"size", state.size},
                 {"history", base64_encode(state.history.encode())},
+                {"historyShared", state.is_history_shared},
                 {"checksumEra", state.checksum_era},
                 {"inSyncVersion", state.in_sync_version},
                 {"flushesChecksums", state.flushes_checksums},
@@ -99,6 +100,7 @@ Result<CopyState> state_from_json(const Json& file) {
   state.checkpoint = number("checkpoint");
   state.size = number("size");
   state.history = TRY(History::decode(base64_decode(json::str(value, "history")).value_or("")));
+  state.is_history_shared = json::boolean(value, "historyShared");
   state.checksum_era = number("checksumEra");
   state.in_sync_version = json::integer(value, "inSyncVersion");
   state.flushes_checksums = json::boolean(value, "flushesChecksums");
@@ -168,7 +170,11 @@ Result<StoredCopy> FileDisk::load() const {
   const std::string text = TRY(directory_.read(File::kState));
   StoredCopy stored;
   stored.state = TRY(state_from_json(json::parse_json(text).value_or(Json())));
-  stored.state.history.apply_step(TRY(directory_.read(File::kStep)));
+  const std::string steps = TRY(directory_.read(File::kStep));
+  const std::string digest = crypt::sha256(text);
+  for (size_t at = 0; at < steps.size(); at += kBlockBytes)
+    if (const std::string_view block = std::string_view(steps).substr(at); block.starts_with(digest))
+      stored.state.history.apply_step(block.substr(digest.size()));
   const uint64_t size = TRY(data_size());
   const std::string stamps = TRY(directory_.read(File::kStamps));
   stored.stamps.resize(extents_in(stored.state.size));
@@ -311,13 +317,16 @@ Status FileDisk::save_state(const CopyState& state) {
 
 Status FileDisk::replace_state(const CopyState& state) {
   saved_state_.reset();
-  TRY(directory_.replace(File::kState, json::dump(state_to_json(state))));
+  const std::string text = json::dump(state_to_json(state));
+  TRY(directory_.replace(File::kState, text));
+  state_digest_ = crypt::sha256(text);
   saved_state_ = state;
   return {};
 }
 
 Status FileDisk::save_step(const std::string& step) {
-  const int error = write_and_sync(step_.get(), step, 0);
+  const int error = write_and_sync(step_.get(), state_digest_ + step, step_offset_);
+  if (error == 0) step_offset_ ^= kBlockBytes;
   return error == 0 ? Status() : errno_error("write " + directory_.path_of(File::kStep), error);
 }
 

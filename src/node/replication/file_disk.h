@@ -4,7 +4,8 @@
 //   stamps       eight little-endian bytes for each extent
 //   checksums    four little-endian bytes for each block. If it is missing, a scrub computes it again
 //   state.json   the CopyState
-//   step         History::encode_step(), which changes too often to replace state.json for it
+//   step         History::encode_step(), which changes too often to replace state.json for it. Two blocks take turns,
+//                in case a write is torn. Each begins with the SHA-256 of the state.json that it continues
 //   key          the private key. It is written last, so it vouches for the other files
 //
 // If another file is missing or damaged, the copy gets a new key. The record then does not count it as in sync, and it
@@ -81,6 +82,8 @@ class FileDisk final : public Disk {
   std::string key_;
   os::Fd data_, stamps_, checksums_, step_;
   std::optional<CopyState> saved_state_;  // What state.json is known to hold.
+  std::string state_digest_;
+  uint64_t step_offset_ = 0;
   uint64_t bytes_until_space_check_ = 0;
   bool uses_reserve_ = false;
 };

@@ -80,11 +80,16 @@ TEST_CASE_FIXTURE(CopyOnDisk, "file disk: a step is saved without replacing the 
     REQUIRE(expected.history.step_generation());
     REQUIRE(opened.disk->save_state(expected));
   }
-  SUBCASE("a damaged one claims nothing") {
+  SUBCASE("a torn write leaves the one before it") {
     std::string step = os::read_file(directory / "step").value();
-    step[1] ^= 1;
+    step[step.size() - 15] ^= 1;
     REQUIRE(os::write_file_atomic(directory / "step", step));
+    --expected.history.acknowledged;
+  }
+  SUBCASE("an earlier step replaces it") {
     expected = begun;
+    ++expected.checkpoint;
+    REQUIRE(opened.disk->save_state(expected));
   }
   CHECK(open().stored.state == expected);
 }

@@ -86,8 +86,7 @@ Ancestry ancestry_of(const History& own, const History& other) {
     if (without_step(*it) == without_step(own.acknowledged)) lacks_writes = !is_common || *common < own.acknowledged;
     if (is_common) return lacks_writes ? Ancestry::kDiverged : Ancestry::kContained;
   }
-  const bool is_shortened = std::max(own.generations.size(), other.generations.size()) >= kUsualGenerations;
-  return is_shortened && own.acknowledged != 0 && !other.generations.empty() ? Ancestry::kDiverged : Ancestry::kUnknown;
+  return Ancestry::kUnknown;
 }
 
 }  // namespace skerry::replication

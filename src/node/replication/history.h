@@ -31,8 +31,8 @@ struct History {
 
 enum class Ancestry {
   kContained,  // The other copy has all acknowledged writes of this one.
-  kDiverged,   // It may lack some.
-  kUnknown,    // The histories have nothing in common, and neither was shortened.
+  kDiverged,
+  kUnknown,  // The histories have nothing in common.
 };
 Ancestry ancestry_of(const History& own, const History& other);
 

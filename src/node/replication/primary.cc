@@ -132,36 +132,51 @@ void Primary::continue_generation() {
   while (generation_ != Generation::kEstablished || begin_step()) {
     if (generation_ != Generation::kNeeded && durable() < generation_flush_) return;
     generation_ = static_cast<Generation>(static_cast<int>(generation_) + 1);
+    if (generation_ == Generation::kAnnounced) announced_after_ = last_flush_;
     if (generation_ == Generation::kEstablished) {
       std::erase_if(held_flushes_, [&](uint64_t flush) { return flush <= announced_after_; });
-    } else if (!start_generation_phase()) {
+    } else if (!(is_stepping_ ? start_step_phase() : start_generation_phase())) {
       generation_ = Generation::kNeeded;
       return;
     }
   }
 }
 
+void Primary::require_generation() {
+  generation_ = Generation::kNeeded;
+  needs_step_ |= std::exchange(is_stepping_, false);
+}
+
 Status Primary::start_generation_phase() {
   CopyState state = copy_.state();
   if (generation_ == Generation::kAcknowledging) {
     state.history.acknowledged = state.history.generations.back();
+    state.is_history_shared = std::ranges::all_of(
+        peers_, [](const auto& entry) { return entry.second.phase != Phase::kCurrent || entry.second.has_checksums; });
   } else {
-    announced_after_ = last_flush_;
-    is_stepping_ = is_stepping_ && state.history.step_generation();
-    if (!is_stepping_)
-      state.history.begin_generation(
-          node_ + " " + std::to_string(era_) + " " + std::to_string(clock_.mono().time_since_epoch().count()),
-          state.record.count_in_sync() < state.record.copies.size());
-  }
-  if (is_stepping_ && copy_.failure().empty()) {
-    send_flush(state.history.encode_step());
-    TRY(copy_.update(std::move(state)));
-    generation_flush_ = flushed_here_ = last_flush_;
-    return {};
+    state.history.begin_generation(
+        node_ + " " + std::to_string(era_) + " " + std::to_string(clock_.mono().time_since_epoch().count()),
+        state.record.count_in_sync() < state.record.copies.size());
   }
   TRY(copy_.update(std::move(state)));
   for (const auto& [node, peer] : peers_) send_history(peer);
   generation_flush_ = start_flush();
+  return {};
+}
+
+// This copy lists the step only once the others have. Otherwise a machine that is resumed from a snapshot with its
+// memory could use the number of a step that it has lost.
+Status Primary::start_step_phase() {
+  if (!copy_.failure().empty()) return internal_error(copy_.failure());
+  CopyState state = copy_.state();
+  is_stepping_ = state.history.step_generation();
+  if (!is_stepping_) return start_generation_phase();
+  if (generation_ == Generation::kAcknowledging) {
+    state.history.acknowledged = state.history.generations.back();
+    TRY(copy_.update(state));
+  }
+  send_flush(state.history.encode_step());
+  generation_flush_ = flushed_here_ = last_flush_;
   return {};
 }
 
@@ -175,7 +190,9 @@ bool Primary::begin_step() {
 
 void Primary::send_history(const Peer& peer) {
   if (peer.phase == Phase::kCurrent && peer.has_checksums)
-    links_.send(peer.link, {.type = MessageType::kHistory, .payload = copy_.state().history.encode()});
+    links_.send(peer.link, {.type = MessageType::kHistory,
+                            .attached = copy_.state().is_history_shared,
+                            .payload = copy_.state().history.encode()});
 }
 
 uint64_t Primary::durable() {
@@ -218,8 +235,7 @@ bool Primary::is_silent(const Peer& peer) const {
 void Primary::disconnect(Peer& peer) {
   if (peer.phase == Phase::kCurrent) {
     peer.behind_since = clock_.mono();
-    generation_ = Generation::kNeeded;
-    needs_step_ |= std::exchange(is_stepping_, false);
+    require_generation();
     if (!copy_.state().flushes_checksums) checkpoint_soon();
   }
   if (peer.phase >= Phase::kCatchingUp) verifier_.restart();
@@ -315,7 +331,7 @@ Primary::Read Primary::read(uint64_t offset, size_t length, std::string& out) {
 
 Currency Primary::currency_of(const Peer& peer) const {
   if (peer.phase == Phase::kCurrent) return Currency::kEqual;
-  return peer.was_in_sync && peer.has_checkpoint && !has_served_ ? Currency::kFlushed : Currency::kStale;
+  return peer.was_in_sync && peer.has_flushed_writes && !has_served_ ? Currency::kFlushed : Currency::kStale;
 }
 
 void Primary::continue_verifying() {
@@ -359,6 +375,8 @@ void Primary::advance() {
     peer.catch_up.reset();
     peer.phase = Phase::kCurrent;
     send_history(peer);
+    require_generation();
+    needs_step_ |= !peer.has_checksums && copy_.state().is_history_shared;  // That must end even on an idle volume.
     peer.last_flushed = 0;
     peer.first_flush = start_flush();
     checkpoint_soon();
@@ -410,14 +428,16 @@ Status Primary::handle(Peer& peer, const Message& message) {
     TRY(grow(message.length));
     links_.send(peer.link, {.type = MessageType::kResize, .length = copy_.state().size});
     peer.has_checksums = message.sequence >= kProtocolRevision;
-    peer.has_checkpoint = message.era >= copy_.state().checkpoint;
+    peer.has_flushed_writes = message.era >= copy_.state().checkpoint && !message.attached;
     if (message.offset != 0 || copy_.state().scrub.damaged_blocks > 0) scrub_.schedule(kScrubDelay);
     verifier_.retry_beyond_repair();
     peer.catch_up.emplace(copy_, verifier_, links_, peer.link, message);
     peer.phase = Phase::kCatchingUp;
     return {};
   }
-  if (message.type == MessageType::kRejected && message.term >= term_) rejected_with_ = message.term;
+  // A diverged copy that has been dropped cannot take over. It sets itself aside once it has the record.
+  const bool is_dropped = message.sequence >= kProtocolRevision && !peer.copy.in_sync;
+  if (message.type == MessageType::kRejected && message.term >= term_ && !is_dropped) rejected_with_ = message.term;
   return Error(Reason::kBadRequest, "unexpected message");
 }
 

@@ -72,9 +72,9 @@ class Primary {
     Phase phase = Phase::kDisconnected;
     LinkId link = 0;
     std::optional<CatchUp> catch_up{};
-    uint64_t first_flush = 0, last_flushed = 0;          // Of the flushes since it became current.
-    bool was_in_sync = false;                            // At some time since this primary began.
-    bool has_checkpoint = false, has_checksums = false;  // According to its kWelcome.
+    uint64_t first_flush = 0, last_flushed = 0;              // Of the flushes since it became current.
+    bool was_in_sync = false;                                // At some time since this primary began.
+    bool has_flushed_writes = false, has_checksums = false;  // According to its kWelcome.
   };
   enum class Generation { kNeeded, kAnnounced, kAcknowledging, kEstablished };
   struct Checkpoint {
@@ -95,7 +95,9 @@ class Primary {
   uint64_t durable();
   void continue_generation();
   bool begin_step();
+  void require_generation();
   Status start_generation_phase();
+  Status start_step_phase();
   void send_history(const Peer& peer);
   Currency currency_of(const Peer& peer) const;
   void continue_verifying();

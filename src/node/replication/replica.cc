@@ -229,13 +229,11 @@ bool Replica::knows(const std::string& id) const {
 // Whether the primary that has sent this may overwrite the copy. If not, it has been answered.
 bool Replica::admits(LinkId link, const Message& hello) {
   const CopyState& state = copy_.state();
-  const History history = History::decode(hello.payload).value_or(History());
-  if (hello.term < state.term || copy_.is_blank() || !would_lose_writes_to(history, hello.lineage, state, parts_.node))
-    return true;
+  if (hello.term < state.term || copy_.is_blank() || !would_lose_writes_to(hello, state, parts_.node)) return true;
   const bool knows_term = static_cast<uint64_t>(record().term) == hello.term;
   // A copy that is in sync has the volume's data, unless it is from an image that is older than the primary's history.
   if (knows_term && record().is_in_sync(parts_.node) && state.checkpoint >= hello.era) {
-    parts_.links.send(link, {.type = MessageType::kRejected, .term = hello.term});
+    parts_.links.send(link, {.type = MessageType::kRejected, .term = hello.term, .sequence = kProtocolRevision});
     parts_.links.push();
     return false;
   }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "node/replication/block_vote.h"
+#include "node/replication/divergence.h"
 #include "node/replication/verifier.h"
 
 namespace skerry::replication {
@@ -56,6 +57,7 @@ Status Secondary::greet(LinkId link, const Message& hello) {
   for (size_t extent = 0; extent < stamps.size(); ++extent)
     if (stamps[extent] >= common) changed[extent / 8] |= static_cast<char>(1 << (extent % 8));
   links_.send(link, {.type = MessageType::kWelcome,
+                     .attached = lacks_writes_of(hello, state),
                      .era = common,
                      .offset = copy_.needs_scrub() ? 1U : 0U,
                      .length = copy_.state().size,
@@ -142,6 +144,7 @@ Status Secondary::adopt_history(const Message& message) {
   if (!std::exchange(is_current_, true)) TRY(copy_.sync());
   CopyState state = copy_.state();
   state.history = TRY(History::decode(message.payload));
+  state.is_history_shared = message.attached;
   state.is_partial = false;
   return copy_.update(std::move(state));
 }

@@ -105,6 +105,9 @@ void SynchronousCopies::on_process(const std::string& volume) {
 
 void SynchronousCopies::watch_volumes() {
   const std::set<std::string> volumes = placed_.lock()->value_or(std::set<std::string>());
+  // After a power cut without the server, only the mirrored Node says that a new copy must run.
+  if (std::ranges::any_of(volumes, [&](const std::string& volume) { return !exists(directory_of(volume)); }))
+    (void)parts_.mirror.sync();
   std::set<Reference> references;
   for (const std::string& volume : volumes) references.insert({api::kPersistentVolumes, "", volume});
   const auto enqueue_all = [this, volumes] {

@@ -69,10 +69,11 @@ void SimulatedDisk::flip_bit(uint64_t offset, bool in_checksum) {
   sector.cached = sector.durable ^= Tag{1} << (24 + host_.name[0] - 'a');
 }
 
-std::function<void()> SimulatedDisk::take_image() {
-  return [this, stored = stored_, sectors = sectors_, checksums = checksums_] {
+std::function<void()> SimulatedDisk::take_image(bool with_history) {
+  return [this, with_history, stored = stored_, sectors = sectors_, checksums = checksums_] {
     checksums_ = checksums;
     stored_ = stored;
+    if (!with_history) stored_.state.history = {};
     sectors_ = sectors;
     lose_power();
   };

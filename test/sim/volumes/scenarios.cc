@@ -228,6 +228,37 @@ void promote_secondary_from_image(Cluster& cluster, Machine& primary) {
   expect_others_set_aside(cluster, restored, tag);
 }
 
+void restore_all_secondaries(Cluster& cluster, Machine& primary) {
+  cluster.world.log("scenario: after a power cut, secondaries that were restored from images start with the primary");
+  primary.replica()->set_periodic_steps(false);
+  for (int i = 0; i < 2 * replication::SyncBudget::kBurst; ++i) write_and_flush(cluster, primary, region_offset(0));
+  std::vector<std::function<void()>> restores;
+  for (Machine* other : cluster.secondaries()) restores.push_back(other->disk.take_image());
+  const Tag tag = write_and_flush(cluster, primary, region_offset(0));
+  for (Machine* machine : cluster.holders()) machine->cut_power();
+  cluster.site.ledger.forget();
+  cluster.site.may_diverge = true;  // The primary may have lost the checksum.
+  for (const auto& restore : restores) restore();
+  for (Machine* machine : cluster.holders()) machine->power_on();
+  cluster.expect(seconds(20), "the primary does not serve", [&] { return primary.runs_pod(); });
+  if (primary.disk.sectors().at(region_offset(0) / kSectorBytes).durable != tag)
+    cluster.world.fail("restored copies have outvoted an acknowledged write");
+  cluster.settle();
+  cluster.site.may_diverge = false;
+}
+
+void promote_image_without_history(Cluster& cluster, Machine& primary) {
+  cluster.world.log("scenario: an image from before the upgrade starts alone");
+  Machine& restored = *cluster.world.pick(cluster.secondaries());
+  const auto restore = restored.disk.take_image(/*with_history=*/false);
+  const Tag tag = write_and_flush(cluster, primary, region_offset(0));
+  await_checkpoint(cluster);
+  for (Machine* machine : cluster.holders()) machine->cut_power();
+  cluster.site.ledger.forget();
+  restore();
+  expect_others_set_aside(cluster, restored, tag);
+}
+
 // Each clean move begins a generation.
 void move_many_times(Cluster& cluster, Machine& one, Machine& other) {
   for (int moves = 0; moves < 140; ++moves) {
@@ -386,7 +417,7 @@ void run_scenario(Cluster& cluster, Machine& primary) {
       {fail_over, move_cleanly, stay_idle, return_after_absence, roll_back_server, promote_by_force,
        restart_without_server, hand_over_twice, restore_primary_from_image, interrupt_catching_up, flip_bit,
        flip_bit_on_last_copy, read_flipped_bit_alone, restore_server_beside_stale_copy, promote_secondary_from_image,
-       outlast_history})(cluster, primary);
+       outlast_history, restore_all_secondaries, promote_image_without_history})(cluster, primary);
 }
 
 }  // namespace skerry::volume_sim

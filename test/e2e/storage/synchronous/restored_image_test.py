@@ -1,0 +1,101 @@
+#!/usr/bin/env python3
+"""A copy of a busy volume is restored from an image that was taken just before the last write and a power cut."""
+import glob
+import os
+import shutil
+import signal
+import struct
+from pathlib import Path
+
+from lib import Lan, check, done, failover, ledger, own_mounts, power, require, sh, synchronous, temp_dir
+
+synchronous.require_kernel()
+own_mounts()
+lan = Lan()
+api = lan.machine("server").run("server")
+machines = [lan.machine(name) for name in ("till-1", "till-2")]
+disks = {machine: power.Disk(machine, 512) for machine in machines}
+for machine in machines:
+    machine.run("agent", "--server", api.url, "--token", api.join_token(), "--images-dir", ledger.image_dir())
+lan.until("both nodes are ready", lambda: all(api.is_ready(machine) for machine in machines))
+db = ledger.Ledger("sqlite", machines)
+api.must("POST", ledger.STATEFUL_SETS, db.stateful_set())
+
+
+def until(text, holds):
+    return require(text, holds, explain=lambda: api.explain() + lan.explain() + api.kubectl("describe", "pv,pvc", check=False))
+
+
+def whole():
+    until("both copies are in sync", lambda: len(synchronous.in_sync(api, db.claim)) == 2)
+    primary = until("one is the primary", lambda: synchronous.primary(api, db.claim, machines))
+    return primary, next(machine for machine in machines if machine != primary)
+
+
+def in_pod(script):
+    return api.kubectl("exec", db.pod, "--", "sh", "-c", script).strip()
+
+
+def write(text, times=1):
+    script = f"for i in $(seq {times}); do echo {text} | dd of=/data/account bs=4096 conv=sync,notrunc,fsync 2>/dev/null || exit; done; echo done"
+    until(f"the pod writes {text}", lambda: in_pod(script) == "done")
+
+
+def balance():
+    return until("the pod reads the account", lambda: in_pod("head -1 /data/account"))
+
+
+def lose_last_write(machine, text):
+    """Leaves all machines off."""
+    image, directory = temp_dir() + "/image", synchronous.copy_directory(machine, volume)
+    write("balance=old", times=40)
+    process = synchronous.copy_process(machine, volume)
+    os.kill(process, signal.SIGSTOP)
+    sh("cp", "-a", directory, image)
+    os.kill(process, signal.SIGCONT)
+    whole()
+    write(text)
+    for one in machines:
+        failover.unplug(one)
+    for disk in disks.values():
+        disk.cut_power()
+    shutil.rmtree(directory)
+    sh("cp", "-a", image, directory)
+
+
+def switch_on(machine):
+    power.plug_in(machine)
+    machine.start()
+
+
+def steps_for_300_flushes():
+    step = Path(synchronous.copy_directory(whole()[0], volume), "step")
+    before = struct.unpack_from("<Q", step.read_bytes(), 32)[0]
+    write("balance=busy", times=300)
+    return abs(struct.unpack_from("<Q", step.read_bytes(), 32)[0] - before)
+
+
+write("balance=0")
+volume = synchronous.volume_of(api, db.claim)
+restored, other = whole()
+lose_last_write(restored, "balance=1000")
+api.stop()  # So neither copy can drop the other while it starts.
+for machine in machines:
+    switch_on(machine)
+until("the restored primary is rejected", lambda: "restored from an image" in lan.explain())
+api.start()
+check(balance() == "balance=1000", "the volume continues with the last write")
+
+other, restored = whole()
+lose_last_write(restored, "balance=2000")
+switch_on(restored)
+until("a restored secondary takes over alone", lambda: synchronous.in_sync(api, db.claim) == {restored.name})
+switch_on(other)
+images = until("the newer copy is set aside", lambda: glob.glob(other.data + "/storage/synchronous/set_aside/**/data.img", recursive=True))
+check(sh("grep", "-qa", "balance=2000", *images, check=False).returncode == 0, "it has the last write")
+until("the claim reports it", lambda: "CopySetAside" in api.kubectl("describe", "pvc", db.claim))
+
+check(steps_for_300_flushes() >= 299, "each flush is recorded")
+api.kubectl("annotate", "pv", volume, "skerry.io/restore-detection=periodic")
+until("with the annotation, few are", lambda: steps_for_300_flushes() < 150)
+done()
