@@ -20,8 +20,10 @@ bool would_lose_writes_to(const Message& hello, const CopyState& own, const std:
   if (!may_have_file_system(own) || ancestry == Ancestry::kContained) return false;
   if (ancestry == Ancestry::kDiverged) return true;
   const bool is_confirmed = static_cast<uint64_t>(own.record.lineage) == hello.lineage && own.record.is_in_sync(node);
-  // A rollback of Skerry drops the primary's history, but not its checkpoint.
-  if (own.is_history_shared && own.history.acknowledged != 0) return !is_confirmed || own.checkpoint != hello.era;
+  // A rollback of Skerry drops the primary's history, but not its checkpoint, which may have been on its way here.
+  const bool is_rollback = is_confirmed && history_in(hello).acknowledged == 0 &&
+                           (hello.era == own.checkpoint || hello.era == own.checkpoint + 1);
+  if (own.is_history_shared && own.history.acknowledged != 0) return !is_rollback;
   return follows_forced_promotion(hello.lineage, own) && !is_confirmed;
 }
 

@@ -36,7 +36,7 @@ enum class MessageType : uint8_t {
   kPong = 13,
   // On the data connection, between copies of kProtocolRevision. kWelcome has the revision in `sequence`, and an
   // `offset` of 1 if the copy needs a scrub, and is `attached` if it lacks acknowledged writes. kRejected has the
-  // revision if the histories have diverged.
+  // revision if the histories have diverged, and then the version of the copy's record in `offset`.
   kHistory = 14,    // payload, attached: is_history_shared. The copy has all that the primary has sent so far.
   kWriteLost = 15,  // era, offset, payload: one block that is known to be damaged.
   kVerify = 16,     // offset: of a chunk, sequence, payload: the primary's hashes.

@@ -9,6 +9,8 @@ namespace skerry::replication {
 namespace {
 
 constexpr size_t kMostQueuedBytes = 1 << 20;
+// An image from before the upgrade then does not reach the same checkpoints, which would make it look like a rollback.
+constexpr Era kErasSkippedByUpgrade = 1 << 20;
 constexpr int kMostVerificationsAtOnce = 8;
 constexpr milliseconds kReconnectDelay{250}, kIncompleteCatchUpDelay{120'000};
 // A shorter catch-up is not worth a change of the record.
@@ -31,6 +33,7 @@ Primary::Primary(std::string node, LocalCopy& copy, Links& links, const Heartbea
       term_(copy.state().term),
       era_(std::max(first_era_of(term_), copy.state().checkpoint)) {
   for (const Era stamp : copy.stamps()) era_ = std::max(era_, stamp);
+  if (copy.state().history.generations.empty() && era_ - first_era_of(term_) < INT32_MAX) era_ += kErasSkippedByUpgrade;
   ++era_;
   follow_record();
 }
@@ -376,7 +379,7 @@ void Primary::advance() {
     peer.phase = Phase::kCurrent;
     send_history(peer);
     require_generation();
-    needs_step_ |= !peer.has_checksums && copy_.state().is_history_shared;  // That must end even on an idle volume.
+    needs_step_ |= has_served_ || (!peer.has_checksums && copy_.state().is_history_shared);  // Even if it is idle.
     peer.last_flushed = 0;
     peer.first_flush = start_flush();
     checkpoint_soon();
@@ -389,6 +392,7 @@ void Primary::continue_checkpoint() {
     checkpoint_due_.reset();
     ++era_;
     checkpoint_ = Checkpoint{era_, start_flush()};
+    needs_step_ |= has_new_writes_;
   }
   if (!checkpoint_ || durable() < checkpoint_->flush) return;
   const Checkpoint reached = *std::exchange(checkpoint_, std::nullopt);
@@ -436,7 +440,8 @@ Status Primary::handle(Peer& peer, const Message& message) {
     return {};
   }
   // A diverged copy that has been dropped cannot take over. It sets itself aside once it has the record.
-  const bool is_dropped = message.sequence >= kProtocolRevision && !peer.copy.in_sync;
+  const bool is_dropped = message.sequence >= kProtocolRevision && !peer.copy.in_sync &&
+                          std::cmp_less_equal(message.offset, copy_.state().record.version);
   if (message.type == MessageType::kRejected && message.term >= term_ && !is_dropped) rejected_with_ = message.term;
   return Error(Reason::kBadRequest, "unexpected message");
 }

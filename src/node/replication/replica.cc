@@ -38,7 +38,10 @@ void Replica::set_record(const Record& record) {
     if ((primary_ || copy.node == parts_.node) && before != nullptr && before->address != copy.address)
       term_began_ = parts_.clock.mono();
   }
-  if (!record.is_in_sync(parts_.node) || record.lineage != state.record.lineage) is_rolled_back_ = false;
+  // The copy that has rejected this one may have been dropped just before, and cannot take over then.
+  const bool becomes_last = record.count_in_sync() == 1 && state.record.count_in_sync() > 1;
+  if (!record.is_in_sync(parts_.node) || record.lineage != state.record.lineage || becomes_last)
+    is_rolled_back_ = false;
   state.record = record;
   state.proposed.clear();  // They were proposed for an earlier version, so this record has the outcome.
   state.term = std::max(state.term, static_cast<uint64_t>(record.term));
@@ -233,7 +236,10 @@ bool Replica::admits(LinkId link, const Message& hello) {
   const bool knows_term = static_cast<uint64_t>(record().term) == hello.term;
   // A copy that is in sync has the volume's data, unless it is from an image that is older than the primary's history.
   if (knows_term && record().is_in_sync(parts_.node) && state.checkpoint >= hello.era) {
-    parts_.links.send(link, {.type = MessageType::kRejected, .term = hello.term, .sequence = kProtocolRevision});
+    parts_.links.send(link, {.type = MessageType::kRejected,
+                             .term = hello.term,
+                             .offset = static_cast<uint64_t>(record().version),
+                             .sequence = kProtocolRevision});
     parts_.links.push();
     return false;
   }

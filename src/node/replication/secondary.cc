@@ -32,10 +32,13 @@ void Secondary::on_message(LinkId link, const Message& message) {
 Status Secondary::greet(LinkId link, const Message& hello) {
   TRY(require_valid(hello.length <= api::replication::kLargestVolume && hello.length % kBlockBytes == 0));
   CopyState state = copy_.state();
-  // A primary saves each checkpoint before it sends it. If it lacks one of its own, its disk was rolled back.
+  // A primary saves each checkpoint before it sends it. If it lacks one of its own, its disk was rolled back. With
+  // histories, the Replica has already found that it lacks no write.
   const bool is_rolled_back =
       hello.lineage == state.lineage && term_of_era(state.checkpoint) == hello.term && state.checkpoint > hello.era;
-  if (hello.term < state.term || is_rolled_back) {
+  const bool has_histories =
+      hello.sequence >= kProtocolRevision && state.history.acknowledged != 0 && state.is_history_shared;
+  if (hello.term < state.term || (is_rolled_back && !has_histories)) {
     links_.send(link, {.type = MessageType::kRejected, .term = state.term});
     return {};
   }
@@ -43,7 +46,7 @@ Status Secondary::greet(LinkId link, const Message& hello) {
   // This primary's pods may read a block whose checksum is outdated here.
   if (copy_.has_doubts()) state.flushes_checksums = false;
   if (hello.sequence < kProtocolRevision) state.history = {};  // This primary does not continue it.
-  if (std::exchange(state.lineage, hello.lineage) != hello.lineage) state.checkpoint = 0;
+  if (std::exchange(state.lineage, hello.lineage) != hello.lineage || is_rolled_back) state.checkpoint = 0;
   TRY(copy_.update(state));
   TRY(copy_.grow(hello.length));
   if (link_ != link) links_.close(link_);

@@ -65,7 +65,7 @@ FAULTS = [
           "std::min(state.checkpoint, hello.era)", "std::max(state.checkpoint, hello.era)"),
     Fault("a new lineage keeps the old checkpoint", "secondary", "!= hello.lineage) state.checkpoint = 0;", "!= hello.lineage) {}"),
     Fault("a restored record trusts the snapshot", "record_changes", "copy = *later;", "copy.in_sync |= later->in_sync;"),
-    Fault("a primary whose disk was rolled back is accepted", "secondary", " || is_rolled_back", ""),
+    Fault("a restored primary that lacks no write is rejected", "secondary", " && !has_histories", ""),
     Fault("a dropped copy begins no generation", "primary", "clock_.mono();\n    require_generation();", "clock_.mono();"),
     Fault("a busy volume makes no last step", "primary", "needs_step_ = true;", ""),
     Fault("a busy volume's flush waits for no step", "primary", "!has_periodic_steps_ || ", ""),

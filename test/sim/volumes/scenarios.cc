@@ -228,6 +228,25 @@ void promote_secondary_from_image(Cluster& cluster, Machine& primary) {
   expect_others_set_aside(cluster, restored, tag);
 }
 
+void start_restored_primary_alone(Cluster& cluster, Machine& primary) {
+  cluster.world.log("scenario: a primary that was restored from an image starts alone");
+  write_and_flush(cluster, primary, region_offset(0));
+  cluster.world.run_for(seconds(3));
+  const auto restore = primary.disk.take_image();
+  const bool loses_write = cluster.world.chance(50);
+  const Tag tag = loses_write ? write_and_flush(cluster, primary, region_offset(0)) : Tag();
+  await_checkpoint(cluster);
+  for (Machine* machine : cluster.holders()) machine->cut_power();
+  if (loses_write) cluster.site.ledger.forget();
+  restore();
+  if (loses_write) return expect_others_set_aside(cluster, primary, tag);
+  primary.power_on();
+  cluster.expect(seconds(20), "the restored copy does not serve", [&] { return primary.runs_pod(); });
+  cluster.end_faults();
+  cluster.expect(seconds(20), "the other copies do not accept a primary that has all writes",
+                 [&] { return std::ranges::all_of(cluster.record().copies, &Copy::in_sync); });
+}
+
 void restore_all_secondaries(Cluster& cluster, Machine& primary) {
   cluster.world.log("scenario: after a power cut, secondaries that were restored from images start with the primary");
   primary.replica()->set_periodic_steps(false);
@@ -417,7 +436,8 @@ void run_scenario(Cluster& cluster, Machine& primary) {
       {fail_over, move_cleanly, stay_idle, return_after_absence, roll_back_server, promote_by_force,
        restart_without_server, hand_over_twice, restore_primary_from_image, interrupt_catching_up, flip_bit,
        flip_bit_on_last_copy, read_flipped_bit_alone, restore_server_beside_stale_copy, promote_secondary_from_image,
-       outlast_history, restore_all_secondaries, promote_image_without_history})(cluster, primary);
+       outlast_history, restore_all_secondaries, promote_image_without_history, start_restored_primary_alone})(cluster,
+                                                                                                               primary);
 }
 
 }  // namespace skerry::volume_sim
