@@ -30,7 +30,7 @@ cxx = $(if $(filter $(QUICK),$(@:$(OBJ)/%=%)),$(QUICK_CXX) -include-pch $(PCH)/q
   $(HEAP) $(if $(UNIT),-Wno-subobject-linkage) $(if $(filter release,$(V)),-include $(PCH)/$(if $(findstring $(SMALL),$(CXXFLAGS)),small,fast).h))
 pch_sum = { echo '$(subst ','"'"',$1)'; $1 -x c++-header -P -E $<; } | sha256sum >$@.sum
 # They are made anew when a package of what is in them was updated, whose files may well be older than they are.
-$(call remember,$(B)/system,$(COMMON_HEADERS) $(shell stat -c %Y /usr/include/c++/*/vector 2>/dev/null))
+$(call remember,$(B)/system,$(COMMON_HEADERS) $(shell stat -c %Y /usr/include/c++/*/vector /usr/include/limits.h 2>/dev/null))
 $(B)/system: ;
 $(PCH)/%.h: $(B)/flags $(B)/system $(SYSROOT)/.made src/lib/json/value.h
 	@mkdir -p $(@D); printf '#include <%s>\n' $(COMMON_HEADERS) >$@
