@@ -9,12 +9,13 @@ namespace skerry::replication {
 namespace {
 
 constexpr size_t kMostQueuedBytes = 1 << 20;
-// An image from before the upgrade then does not reach the same checkpoints, which would make it look like a rollback.
-constexpr Era kErasSkippedByUpgrade = 1 << 20;
 constexpr int kMostVerificationsAtOnce = 8;
 constexpr milliseconds kReconnectDelay{250}, kIncompleteCatchUpDelay{120'000};
 // A shorter catch-up is not worth a change of the record.
 constexpr milliseconds kReportSyncingAfter{1000};
+
+// An era that a primary which is restored from an image does not reach by making checkpoints.
+Era much_later_than(Era era) { return era - first_era_of(term_of_era(era)) < INT32_MAX ? era + (1 << 16) : era; }
 
 }  // namespace
 
@@ -33,7 +34,8 @@ Primary::Primary(std::string node, LocalCopy& copy, Links& links, const Heartbea
       term_(copy.state().term),
       era_(std::max(first_era_of(term_), copy.state().checkpoint)) {
   for (const Era stamp : copy.stamps()) era_ = std::max(era_, stamp);
-  if (copy.state().history.generations.empty() && era_ - first_era_of(term_) < INT32_MAX) era_ += kErasSkippedByUpgrade;
+  // With the same checkpoint, an image from before the upgrade would look like a rollback of Skerry.
+  if (copy.state().history.generations.empty()) era_ = much_later_than(era_);
   ++era_;
   follow_record();
 }
@@ -309,7 +311,10 @@ PeerChanges Primary::peer_changes() const {
 }
 
 void Primary::begin_serving() {
-  if (!std::exchange(has_served_, true)) verifier_.restart();
+  if (std::exchange(has_served_, true)) return;
+  verifier_.restart();
+  // If this disk is from an image, an absent copy may have later checkpoints, which must not hide the pods' writes.
+  era_ = much_later_than(era_);
 }
 
 Primary::Read Primary::read(uint64_t offset, size_t length, std::string& out) {
@@ -442,7 +447,8 @@ Status Primary::handle(Peer& peer, const Message& message) {
   // A diverged copy that has been dropped cannot take over. It sets itself aside once it has the record.
   const bool is_dropped = message.sequence >= kProtocolRevision && !peer.copy.in_sync &&
                           std::cmp_less_equal(message.offset, copy_.state().record.version);
-  if (message.type == MessageType::kRejected && message.term >= term_ && !is_dropped) rejected_with_ = message.term;
+  if (message.type == MessageType::kRejected && message.term >= term_ && !is_dropped)
+    rejection_ = Rejection{message.term, message.sequence >= kProtocolRevision};
   return Error(Reason::kBadRequest, "unexpected message");
 }
 

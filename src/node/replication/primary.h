@@ -33,8 +33,12 @@ class Primary {
 
   uint64_t term() const { return term_; }
   std::set<std::string> required() const;
-  // The term with which another copy has rejected this primary.
-  std::optional<uint64_t> rejected_with() const { return rejected_with_; }
+  struct Rejection {
+    uint64_t term;
+    bool is_by_history;  // That copy sets itself aside if it is dropped.
+  };
+  // Why another copy has rejected this primary.
+  std::optional<Rejection> rejection() const { return rejection_; }
   PeerChanges peer_changes() const;
 
   // Pods may use the volume from now on, so another copy's data counts only once that has caught up.
@@ -114,7 +118,7 @@ class Primary {
   uint64_t last_flush_ = 0, repair_flush_ = 0, flushed_here_ = 0, durable_ = 0, flushed_ = 0;
   std::optional<MonoTime> checkpoint_due_;
   std::optional<Checkpoint> checkpoint_;  // It waits for its flush.
-  std::optional<uint64_t> rejected_with_;
+  std::optional<Rejection> rejection_;
   Generation generation_ = Generation::kNeeded;
   uint64_t generation_flush_ = 0;  // The flush that completes its present phase.
   bool is_stepping_ = false;       // generation_ is the phase of a step, which delays only held_flushes_.

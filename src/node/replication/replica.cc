@@ -39,8 +39,8 @@ void Replica::set_record(const Record& record) {
       term_began_ = parts_.clock.mono();
   }
   // The copy that has rejected this one may have been dropped just before, and cannot take over then.
-  const bool becomes_last = record.count_in_sync() == 1 && state.record.count_in_sync() > 1;
-  if (!record.is_in_sync(parts_.node) || record.lineage != state.record.lineage || becomes_last)
+  const bool must_continue = record.count_in_sync() == 1 && is_rejected_by_history_;
+  if (!record.is_in_sync(parts_.node) || record.lineage != state.record.lineage || must_continue)
     is_rolled_back_ = false;
   state.record = record;
   state.proposed.clear();  // They were proposed for an earlier version, so this record has the outcome.
@@ -86,9 +86,10 @@ void Replica::fence(std::string reason) {
 
 void Replica::update_role() {
   learn_term(parts_.heartbeats.newer_term());
-  if (const auto term = primary_ ? primary_->rejected_with() : std::nullopt) {
-    is_rolled_back_ = *term == primary_->term();
-    learn_term(*term);
+  if (const auto rejection = primary_ ? primary_->rejection() : std::nullopt) {
+    is_rolled_back_ = rejection->term == primary_->term();
+    is_rejected_by_history_ = rejection->is_by_history;
+    learn_term(rejection->term);
   }
   secondary_.check_session();
   if (primary_ && (!may_be_primary() || primary_->term() != copy_.state().term)) {
@@ -266,7 +267,7 @@ api::replication::Report Replica::report() const {
 
 void Replica::on_message(LinkId link, const std::string& id, const Message& message) {
   if (primary_ && primary_->on_message(link, message)) {
-    if (primary_->rejected_with()) update_role();
+    if (primary_->rejection()) update_role();
     return;
   }
   if (!knows(id) || !retired_for_.empty()) return parts_.links.close(link);

@@ -98,6 +98,7 @@ class Replica final : public LinkHandler {
   std::string address_;
   MonoTime term_began_;          // When this process learned of the latest term or address.
   bool is_rolled_back_ = false;  // Another copy has checkpoints of this primary that it lacks itself.
+  bool is_rejected_by_history_ = false;
   bool has_diverged_ = false, has_periodic_steps_ = false;
   std::string retired_for_, scrub_request_;
 

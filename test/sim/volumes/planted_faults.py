@@ -71,6 +71,7 @@ FAULTS = [
     Fault("a busy volume's flush waits for no step", "primary", "!has_periodic_steps_ || ", ""),
     Fault("the history is shortened while a copy is away", "history", "is_copy_away ? kMostGenerations : ", ""),
     Fault("an unrelated history proves nothing", "divergence", "own.is_history_shared && ", "false && "),
+    Fault("a restored primary uses eras again", "primary", "era + (1 << 16)", "era"),
     Fault("a restored secondary votes", "primary", " && !message.attached", ""),
     Fault("an image that is older than the history rejects the primary", "replica", " && state.checkpoint >= hello.era", ""),
     Fault("checksums are trusted after a crash", "block_checksums", "is_doubted ? BlockState::kDoubtful : ", ""),

@@ -247,6 +247,25 @@ void start_restored_primary_alone(Cluster& cluster, Machine& primary) {
                  [&] { return std::ranges::all_of(cluster.record().copies, &Copy::in_sync); });
 }
 
+void restore_detached_primary(Cluster& cluster, Machine& primary) {
+  cluster.world.log("scenario: a primary is restored from an image that lacks only checkpoints, and writes alone");
+  primary.wants_volume = false;
+  await_scrub(cluster);
+  const auto restore = primary.disk.take_image();
+  primary.cut_power();
+  primary.power_on();
+  await_scrub(cluster);
+  for (Machine* machine : cluster.holders()) machine->cut_power();
+  restore();
+  primary.power_on();
+  primary.wants_volume = true;
+  cluster.expect(seconds(20), "the restored copy does not serve", [&] { return primary.runs_pod(); });
+  for (const uint64_t region : {0, 2, 2, 2}) {
+    write_and_flush(cluster, primary, region_offset(region));
+    await_checkpoint(cluster);
+  }
+}
+
 void restore_all_secondaries(Cluster& cluster, Machine& primary) {
   cluster.world.log("scenario: after a power cut, secondaries that were restored from images start with the primary");
   primary.replica()->set_periodic_steps(false);
@@ -432,12 +451,26 @@ void restore_server_beside_stale_copy(Cluster& cluster, Machine& primary) {
 }  // namespace
 
 void run_scenario(Cluster& cluster, Machine& primary) {
-  cluster.world.pick<void (*)(Cluster&, Machine&)>(
-      {fail_over, move_cleanly, stay_idle, return_after_absence, roll_back_server, promote_by_force,
-       restart_without_server, hand_over_twice, restore_primary_from_image, interrupt_catching_up, flip_bit,
-       flip_bit_on_last_copy, read_flipped_bit_alone, restore_server_beside_stale_copy, promote_secondary_from_image,
-       outlast_history, restore_all_secondaries, promote_image_without_history, start_restored_primary_alone})(cluster,
-                                                                                                               primary);
+  cluster.world.pick<void (*)(Cluster&, Machine&)>({fail_over,
+                                                    move_cleanly,
+                                                    stay_idle,
+                                                    return_after_absence,
+                                                    roll_back_server,
+                                                    promote_by_force,
+                                                    restart_without_server,
+                                                    hand_over_twice,
+                                                    restore_primary_from_image,
+                                                    interrupt_catching_up,
+                                                    flip_bit,
+                                                    flip_bit_on_last_copy,
+                                                    read_flipped_bit_alone,
+                                                    restore_server_beside_stale_copy,
+                                                    promote_secondary_from_image,
+                                                    outlast_history,
+                                                    restore_all_secondaries,
+                                                    promote_image_without_history,
+                                                    start_restored_primary_alone,
+                                                    restore_detached_primary})(cluster, primary);
 }
 
 }  // namespace skerry::volume_sim
