@@ -32,6 +32,7 @@ Primary::Primary(std::string node, LocalCopy& copy, Links& links, const Heartbea
       heartbeats_(heartbeats),
       clock_(clock),
       term_(copy.state().term),
+      had_older_peer_(copy.state().history.acknowledged != 0 && !copy.state().is_history_shared),
       era_(std::max(first_era_of(term_), copy.state().checkpoint)) {
   for (const Era stamp : copy.stamps()) era_ = std::max(era_, stamp);
   // With the same checkpoint, an image from before the upgrade would look like a rollback of Skerry.
@@ -314,7 +315,8 @@ void Primary::begin_serving() {
   if (std::exchange(has_served_, true)) return;
   verifier_.restart();
   // If this disk is from an image, an absent copy may have later checkpoints, which must not hide the pods' writes.
-  era_ = much_later_than(era_);
+  // But they are all by which a copy of an earlier version detects the image.
+  if (!had_older_peer_) era_ = much_later_than(era_);
 }
 
 Primary::Read Primary::read(uint64_t offset, size_t length, std::string& out) {

@@ -112,6 +112,7 @@ class Primary {
   const Heartbeats& heartbeats_;
   const Clock& clock_;
   const uint64_t term_;
+  const bool had_older_peer_;  // A copy of an earlier version took part in the last generation.
   Era era_;
   std::map<std::string, Peer> peers_;  // By node.
   bool needs_flush_ = true;
