@@ -95,6 +95,9 @@ s.make("Application", "new", source="new", path="all", targetNamespace="kube-pub
 s.becomes("a new Source is applied without the submodule", "Synced", name="new")
 check(s.value("stays", "kube-public"), "and has the other objects")
 check("lacks a Git submodule" in sh(SKERRY, "status", *s.own, "--config", "/dev/null", check=False).stdout, "skerry status reports it")
+s.must("DELETE", OWN % "kube-system" + "applications/new")  # It would compete with `all` for the submodule's claim.
+s.until("its Application is deleted", lambda: not s.get(OWN % "kube-system" + "applications/new"))
+s.must("DELETE", OWN % "kube-system" + "sources/new")
 s.patch(OWN % "kube-system" + "applications/app", {"spec": {"path": "all"}})
 s.becomes("a new path that leads to the submodule defers pruning too", "PruneDeferred", name="app")
 s.patch(OWN % "kube-system" + "applications/app", {"spec": {"path": "app"}})
@@ -118,7 +121,6 @@ s.push({"overlay/kustomization.yaml": f"namePrefix: base-\nresources:\n- {git.ur
 s.until("nor does it stop a remote base", lambda: s.value("base-app"))
 pathlib.Path(git.folder("hidden")).rename(git.root + "/late.git")
 s.until("it is fetched when it is back, without a commit", lambda: s.value("late"))
-s.patch(OWN % "kube-system" + "sources/new", {"metadata": {"annotations": {"skerry.io/sync": "back"}}})
 s.becomes("the wait ends", "Synced", name="data")
 s.until("as does the deletion", lambda: not s.get(CLAIMS + "whole"))
 check(s.get(CLAIMS + "moves")["metadata"]["uid"] == moved, "the claim that has moved was never deleted")
