@@ -10,14 +10,10 @@
 
 #include "kube/api/replication.h"
 #include "lib/base/result.h"
+#include "node/replication/checkpoint_log.h"
 #include "node/replication/history.h"
 
 namespace skerry::replication {
-
-// An era is the time between two checkpoints. Its number has the primary's term in the upper half, so it only rises.
-using Era = uint64_t;
-constexpr Era first_era_of(uint64_t term) { return term << 32; }
-constexpr uint64_t term_of_era(Era era) { return era >> 32; }
 
 // The unit of change tracking. It is part of the disk and wire formats.
 inline constexpr uint64_t kExtentBytes = 8 << 20;
@@ -42,11 +38,11 @@ struct CopyState {
   uint64_t term = 0;         // The highest that it has seen.
   uint64_t served_term = 0;  // The last in which it was attached.
   uint64_t lineage = 0;
-  // The data is what all copies had at the start of this era, except in extents whose stamp is not lower.
-  Era checkpoint = 0;
+  Era checkpoint = 0;  // The last that it has made or received.
   uint64_t size = 0;
 
   // Earlier versions drop the following when they save the state, so the defaults claim nothing.
+  CheckpointLog checkpoints{};
   History history{};
   bool is_history_shared = false;  // All copies that could become the primary keep the history too.
   Era checksum_era = 0;            // The checksums of extents with a lower stamp are durable.
@@ -80,11 +76,13 @@ class Disk {
   virtual Status sync_checksums() = 0;
   // A hint that the next read of the range should come from the medium.
   virtual void evict(uint64_t /*offset*/, uint64_t /*length*/) {}
-  // These four are durable when they return. The first saves a block outside the volume before it is overwritten.
+  // These five are durable when they return. The first saves a block outside the volume before it is overwritten.
   virtual Status keep_block(uint64_t offset, std::string_view block) = 0;
   virtual Status grow(uint64_t size) = 0;
   virtual Status save_stamps(size_t first, std::span<const Era> stamps) = 0;
   virtual Status save_state(const CopyState& state) = 0;
+  // The state differs from the saved one only by History::apply_step().
+  virtual Status save_step(const CopyState& state) { return save_state(state); }
   // After an error: checks that the disk is usable, and discards cached data that may not have reached it.
   virtual Status recover() = 0;
 };

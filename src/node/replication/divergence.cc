@@ -11,7 +11,7 @@ bool follows_forced_promotion(uint64_t lineage, const CopyState& own) { return l
 // A copy that has lost its state has seen no record.
 bool may_have_file_system(const CopyState& own) { return own.record.formatted || own.record.version == 0; }
 
-History history_in(const Message& hello) { return History::decode(hello.payload).value_or(History()); }
+History history_in(const Message& hello) { return History::decode(split_hello(hello).history).value_or(History()); }
 
 }  // namespace
 

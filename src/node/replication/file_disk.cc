@@ -70,6 +70,7 @@ Json state_to_json(const CopyState& state) {
                 {"lineage", state.lineage},
                 {"checkpoint", state.checkpoint},
                 {"size", state.size},
+                {"checkpoints", base64_encode(state.checkpoints.encode())},
                 {"history", base64_encode(state.history.encode())},
                 {"historyShared", state.is_history_shared},
                 {"checksumEra", state.checksum_era},
@@ -99,6 +100,8 @@ Result<CopyState> state_from_json(const Json& file) {
   state.lineage = number("lineage");
   state.checkpoint = number("checkpoint");
   state.size = number("size");
+  state.checkpoints =
+      TRY(CheckpointLog::decode(base64_decode(json::str(value, "checkpoints")).value_or(""), state.checkpoint));
   state.history = TRY(History::decode(base64_decode(json::str(value, "history")).value_or("")));
   state.is_history_shared = json::boolean(value, "historyShared");
   state.checksum_era = number("checksumEra");
@@ -308,24 +311,16 @@ Status FileDisk::save_stamps(size_t first, std::span<const Era> stamps) {
 // This fails once the directory has been deleted, which the writes to the open data.img would not show.
 Status FileDisk::save_state(const CopyState& state) {
   if (is_image_deleted()) return data_error("write", ENOENT);
-  if (!saved_state_ || *saved_state_ == state) return replace_state(state);
-  const std::string step = state.history.encode_step();
-  CopyState stepped = *saved_state_;
-  stepped.history.apply_step(step);
-  return stepped == state ? save_step(step) : replace_state(state);
-}
-
-Status FileDisk::replace_state(const CopyState& state) {
-  saved_state_.reset();
+  state_digest_.clear();
   const std::string text = json::dump(state_to_json(state));
   TRY(directory_.replace(File::kState, text));
   state_digest_ = crypt::sha256(text);
-  saved_state_ = state;
   return {};
 }
 
-Status FileDisk::save_step(const std::string& step) {
-  const int error = write_and_sync(step_.get(), state_digest_ + step, step_offset_);
+Status FileDisk::save_step(const CopyState& state) {
+  if (state_digest_.empty() || is_image_deleted()) return save_state(state);
+  const int error = write_and_sync(step_.get(), state_digest_ + state.history.encode_step(), step_offset_);
   if (error == 0) step_offset_ ^= kBlockBytes;
   return error == 0 ? Status() : errno_error("write " + directory_.path_of(File::kStep), error);
 }
@@ -373,7 +368,6 @@ Status FileDisk::restore_metadata(uint64_t size, const std::function<StoredCopy(
   TRY(open_file(stamps_, File::kStamps));
   TRY(save_stamps(0, copy.stamps));
   TRY(open_file(step_, File::kStep));
-  saved_state_.reset();
   TRY(save_state(copy.state));
   return directory_.replace(File::kKey, key_);
 }
@@ -402,7 +396,7 @@ Status FileDisk::restore_image(const StoredCopy& stored) {
   TRY(directory_.remove(File::kDraft));
   TRY(std::move(filled));
   data_ = std::move(file);
-  TRY(replace_state(stored.state));
+  TRY(save_state(stored.state));
   return restore_metadata(stored.state.size, [&] { return stored; });
 }
 

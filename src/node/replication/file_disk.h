@@ -14,7 +14,6 @@
 
 #include <functional>
 #include <memory>
-#include <optional>
 #include <string>
 
 #include "lib/os/fd.h"
@@ -51,6 +50,7 @@ class FileDisk final : public Disk {
   Status grow(uint64_t size) override;
   Status save_stamps(size_t first, std::span<const Era> stamps) override;
   Status save_state(const CopyState& state) override;
+  Status save_step(const CopyState& state) override;
   Status recover() override;
 
   // Open files stay usable when somebody deletes or replaces them, so only these checks show that.
@@ -70,8 +70,6 @@ class FileDisk final : public Disk {
   Result<StoredCopy> load() const;
   Result<StoredCopy> start_over();
   Status restore_checksums();
-  Status replace_state(const CopyState& state);
-  Status save_step(const std::string& step);
   Result<uint64_t> data_size() const;
   Status open_file(os::Fd& fd, File name) const;
   bool is_file_in_place(File name, int fd, uint64_t size) const;
@@ -81,8 +79,7 @@ class FileDisk final : public Disk {
   CopyDirectory directory_;
   std::string key_;
   os::Fd data_, stamps_, checksums_, step_;
-  std::optional<CopyState> saved_state_;  // What state.json is known to hold.
-  std::string state_digest_;
+  std::string state_digest_;  // Empty unless the content of state.json is known.
   uint64_t step_offset_ = 0;
   uint64_t bytes_until_space_check_ = 0;
   bool uses_reserve_ = false;

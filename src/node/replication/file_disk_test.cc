@@ -57,17 +57,17 @@ TEST_CASE_FIXTURE(CopyOnDisk, "file disk: a step is saved without replacing the 
   REQUIRE(opened.disk->save_state(begun));
   const std::string text = os::read_file(directory / "state.json").value();
   CopyState expected = begun;
-  REQUIRE(expected.history.step_generation());
-  REQUIRE(opened.disk->save_state(expected));
+  ++expected.history.generations.back();
+  REQUIRE(opened.disk->save_step(expected));
   CHECK(open().stored.state == expected);
   ++expected.history.acknowledged;
-  REQUIRE(opened.disk->save_state(expected));
+  REQUIRE(opened.disk->save_step(expected));
   CHECK(os::read_file(directory / "state.json").value() == text);
 
   SUBCASE("it is read back") {}
   SUBCASE("a later step is saved with another change") {
-    REQUIRE(expected.history.step_generation());
-    ++expected.checkpoint;
+    ++expected.history.generations.back();
+    expected.checkpoints.append(++expected.checkpoint, "a");
     REQUIRE(opened.disk->save_state(expected));
   }
   SUBCASE("it belongs to an earlier generation") {
@@ -77,8 +77,8 @@ TEST_CASE_FIXTURE(CopyOnDisk, "file disk: a step is saved without replacing the 
   SUBCASE("its file is deleted while the copy runs") {
     std::filesystem::remove(directory / "step");
     REQUIRE(opened.disk->restore_metadata(state.size, [&] { return StoredCopy{expected, stamps}; }));
-    REQUIRE(expected.history.step_generation());
-    REQUIRE(opened.disk->save_state(expected));
+    ++expected.history.generations.back();
+    REQUIRE(opened.disk->save_step(expected));
   }
   SUBCASE("a torn write leaves the one before it") {
     std::string step = os::read_file(directory / "step").value();

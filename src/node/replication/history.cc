@@ -1,70 +1,60 @@
 #include "node/replication/history.h"
 
-#include <endian.h>
-
 #include <algorithm>
-#include <cstring>
 
 #include "lib/base/checksum.h"
 #include "lib/crypto/sha256.h"
+#include "node/replication/little_endian.h"
 
 namespace skerry::replication {
 namespace {
 
-constexpr size_t kUsualGenerations = 128, kMostGenerations = 2048, kNumberBytes = sizeof(uint64_t);
+constexpr size_t kUsualGenerations = 128, kMostGenerations = 2048;
 constexpr int kStepBits = 32;
 
 uint64_t without_step(uint64_t generation) { return generation >> kStepBits; }
 
-uint64_t generation_at(std::string_view bytes, size_t offset) {
-  uint64_t number = 0;
-  std::memcpy(&number, bytes.data() + offset, sizeof number);
-  return le64toh(number);
-}
-
-void append_generation(std::string& out, uint64_t number) {
-  number = htole64(number);
-  out.append(reinterpret_cast<const char*>(&number), sizeof number);
+std::string step_of(uint64_t generation, uint64_t acknowledged) {
+  std::string out;
+  append_number(out, generation);
+  append_number(out, acknowledged);
+  append_number(out, crc_of(out));
+  return out;
 }
 
 }  // namespace
 
 void History::begin_generation(std::string_view seed, bool is_copy_away) {
-  generations.push_back(generation_at(crypt::sha256(encode().append(seed)), 0) | 1);
+  generations.push_back(number_at(crypt::sha256(encode().append(seed)), 0) | 1);
   while (generations.size() > (is_copy_away ? kMostGenerations : kUsualGenerations))
     generations.erase(generations.begin());
 }
 
-bool History::step_generation() {
-  if (generations.empty() || without_step(generations.back() + 1) != without_step(generations.back())) return false;
-  ++generations.back();
-  return true;
+std::optional<std::string> History::next_step(bool is_acknowledged) const {
+  if (generations.empty()) return std::nullopt;
+  const uint64_t next = generations.back() + 1;
+  if (without_step(next) != without_step(generations.back())) return std::nullopt;
+  return step_of(next, is_acknowledged ? next : acknowledged);
 }
 
-std::string History::encode_step() const {
-  std::string out;
-  append_generation(out, generations.empty() ? 0 : generations.back());
-  append_generation(out, acknowledged);
-  append_generation(out, crc_of(out));
-  return out;
-}
+std::string History::encode_step() const { return step_of(generations.empty() ? 0 : generations.back(), acknowledged); }
 
 void History::apply_step(std::string_view bytes) {
   if (generations.empty() || bytes.size() < 3 * kNumberBytes ||
-      generation_at(bytes, 2 * kNumberBytes) != crc_of(bytes.substr(0, 2 * kNumberBytes)))
+      number_at(bytes, 2 * kNumberBytes) != crc_of(bytes.substr(0, 2 * kNumberBytes)))
     return;
   const auto raise = [](uint64_t& number, uint64_t to) {
     if (without_step(number) == without_step(to)) number = std::max(number, to);
   };
-  if (without_step(generations.back()) != without_step(generation_at(bytes, 0))) return;
-  raise(generations.back(), generation_at(bytes, 0));
-  raise(acknowledged, generation_at(bytes, kNumberBytes));
+  if (without_step(generations.back()) != without_step(number_at(bytes, 0))) return;
+  raise(generations.back(), number_at(bytes, 0));
+  raise(acknowledged, number_at(bytes, kNumberBytes));
 }
 
 std::string History::encode() const {
   std::string out;
-  append_generation(out, acknowledged);
-  for (const uint64_t generation : generations) append_generation(out, generation);
+  append_number(out, acknowledged);
+  for (const uint64_t generation : generations) append_number(out, generation);
   return out;
 }
 
@@ -72,9 +62,9 @@ Result<History> History::decode(std::string_view bytes) {
   if (bytes.size() % kNumberBytes != 0 || bytes.size() > (kMostGenerations + 1) * kNumberBytes)
     return Error(Reason::kInvalid, "the copy's history has a wrong length");
   History history;
-  if (!bytes.empty()) history.acknowledged = generation_at(bytes, 0);
+  if (!bytes.empty()) history.acknowledged = number_at(bytes, 0);
   for (size_t at = kNumberBytes; at < bytes.size(); at += kNumberBytes)
-    history.generations.push_back(generation_at(bytes, at));
+    history.generations.push_back(number_at(bytes, at));
   return history;
 }
 

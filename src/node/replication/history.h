@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -18,8 +19,8 @@ struct History {
   // `seed` must differ from that of every other generation of the volume. It keeps the last 128, or the last 2048 while
   // a copy is away.
   void begin_generation(std::string_view seed, bool is_copy_away = false);
-  // Only the primary that began the last generation may call it. Returns false if that has no step left.
-  bool step_generation();
+  // For the primary that began the last generation, in the form of encode_step(). Nothing if that has no step left.
+  std::optional<std::string> next_step(bool is_acknowledged) const;
   // The last generation and `acknowledged`, which are all that a step changes, with a checksum.
   std::string encode_step() const;
   // Ignores a step that is damaged, older, or of another generation.

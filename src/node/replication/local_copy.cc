@@ -52,9 +52,18 @@ Status LocalCopy::update(CopyState state) {
   Status saved = save_stamps();
   if (saved && state.checkpoint > state_.checkpoint) saved = raise_checksum_era(state);
   if (saved) saved = note(disk_.save_state(state));
-  if (!saved) state.checkpoint = std::min(state.checkpoint, state_.checkpoint);
+  if (!saved) {
+    state.checkpoint = std::min(state.checkpoint, state_.checkpoint);
+    state.checkpoints.truncate_to_common(state_.checkpoints);
+  }
   state_ = std::move(state);
   return saved;
+}
+
+Status LocalCopy::apply_step(std::string_view step) {
+  TRY(save_stamps());
+  state_.history.apply_step(step);
+  return note(disk_.save_step(state_));
 }
 
 Status LocalCopy::raise_checksum_era(CopyState& state) {

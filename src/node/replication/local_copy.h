@@ -36,6 +36,8 @@ class LocalCopy {
 
   // The new state applies even if it cannot be saved, as the copy then does nothing but report its failure.
   Status update(CopyState state);
+  // An update by History::apply_step().
+  Status apply_step(std::string_view step);
   // Never shrinks it.
   Status grow(uint64_t size);
   Status recover();

@@ -2,6 +2,7 @@
 
 #include <endian.h>
 
+#include <algorithm>
 #include <cassert>
 #include <cstring>
 
@@ -18,6 +19,12 @@ struct WireHeader {
 static_assert(sizeof(WireHeader) == 56);
 
 }  // namespace
+
+HelloPayload split_hello(const Message& hello) {
+  const size_t size = hello.payload.size();
+  const size_t history_bytes = size - static_cast<size_t>(std::min<uint64_t>(size, hello.offset));
+  return {hello.payload.substr(0, history_bytes), hello.payload.substr(history_bytes)};
+}
 
 void append_message(std::string& out, const Message& m) {
   assert(m.payload.size() <= kLargestPayload);

@@ -18,12 +18,11 @@ using Record = api::replication::Record;
 // The numbers are part of the wire format. Each comment names the fields that the message uses.
 enum class MessageType : uint8_t {
   // From the primary, on the data connection.
-  kHello =
-      1,  // term, lineage, era: its last checkpoint, length: its size, sequence: its revision, payload: its History.
+  kHello = 1,       // term, lineage, era: its last checkpoint, length: its size, sequence: its revision, HelloPayload.
   kWrite = 2,       // era, offset, payload.
   kZero = 3,        // era, offset, length.
   kFlush = 4,       // sequence. With a payload, it need only make that step of the History durable.
-  kCheckpoint = 5,  // era, sequence: its revision, length: the number of blocks without a good copy.
+  kCheckpoint = 5,  // era, sequence: its revision, length: the blocks without a good copy, payload: its CheckpointLog.
   kCompare = 6,     // offset, length, era: the primary's stamp of that extent.
   kResize = 7,      // length.
   // The answers.
@@ -50,6 +49,12 @@ struct Message {
   uint64_t term = 0, lineage = 0, era = 0, offset = 0, length = 0, sequence = 0;
   std::string_view payload{};
 };
+
+// The payload of a kHello is a History, followed by `offset` bytes of CheckpointLog.
+struct HelloPayload {
+  std::string_view history, checkpoints;
+};
+HelloPayload split_hello(const Message& hello);
 
 // Copies without checksums and histories send zero.
 inline constexpr uint64_t kProtocolRevision = 1;

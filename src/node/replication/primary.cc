@@ -13,9 +13,7 @@ constexpr int kMostVerificationsAtOnce = 8;
 constexpr milliseconds kReconnectDelay{250}, kIncompleteCatchUpDelay{120'000};
 // A shorter catch-up is not worth a change of the record.
 constexpr milliseconds kReportSyncingAfter{1000};
-
-// An era that a primary which is restored from an image does not reach by making checkpoints.
-Era much_later_than(Era era) { return era - first_era_of(term_of_era(era)) < INT32_MAX ? era + (1 << 16) : era; }
+constexpr Era kErasSkippedByUpgrade = 1 << 16;
 
 }  // namespace
 
@@ -32,11 +30,10 @@ Primary::Primary(std::string node, LocalCopy& copy, Links& links, const Heartbea
       heartbeats_(heartbeats),
       clock_(clock),
       term_(copy.state().term),
-      had_older_peer_(copy.state().history.acknowledged != 0 && !copy.state().is_history_shared),
       era_(std::max(first_era_of(term_), copy.state().checkpoint)) {
   for (const Era stamp : copy.stamps()) era_ = std::max(era_, stamp);
   // With the same checkpoint, an image from before the upgrade would look like a rollback of Skerry.
-  if (copy.state().history.generations.empty()) era_ = much_later_than(era_);
+  if (copy.state().history.generations.empty() && era_ - first_era_of(term_) < INT32_MAX) era_ += kErasSkippedByUpgrade;
   ++era_;
   follow_record();
 }
@@ -102,10 +99,7 @@ Status Primary::grow(uint64_t size) {
 
 uint64_t Primary::flush() {
   if (needs_flush_) start_flush();
-  if (std::exchange(has_new_writes_, false)) {
-    needs_step_ = true;
-    if (!has_periodic_steps_ || step_budget_.take()) held_flushes_.push_back(last_flush_);
-  }
+  if (std::exchange(has_new_writes_, false)) generations_.on_flush_of_new_writes(last_flush_);
   return last_flush_;
 }
 
@@ -126,72 +120,25 @@ uint64_t Primary::start_flush() {
   return last_flush_;
 }
 
-uint64_t Primary::flushed() {
-  continue_generation();
-  if (generation_ == Generation::kEstablished || is_stepping_) flushed_ = durable();
-  return held_flushes_.empty() ? flushed_ : std::min(flushed_, held_flushes_.front() - 1);
-}
-
-// Every copy that could succeed this one lists the generation before any copy calls it acknowledged. Otherwise an
-// ordinary failover could look like a divergence.
-void Primary::continue_generation() {
-  while (generation_ != Generation::kEstablished || begin_step()) {
-    if (generation_ != Generation::kNeeded && durable() < generation_flush_) return;
-    generation_ = static_cast<Generation>(static_cast<int>(generation_) + 1);
-    if (generation_ == Generation::kAnnounced) announced_after_ = last_flush_;
-    if (generation_ == Generation::kEstablished) {
-      std::erase_if(held_flushes_, [&](uint64_t flush) { return flush <= announced_after_; });
-    } else if (!(is_stepping_ ? start_step_phase() : start_generation_phase())) {
-      generation_ = Generation::kNeeded;
-      return;
-    }
-  }
-}
-
-void Primary::require_generation() {
-  generation_ = Generation::kNeeded;
-  needs_step_ |= std::exchange(is_stepping_, false);
-}
-
-Status Primary::start_generation_phase() {
-  CopyState state = copy_.state();
-  if (generation_ == Generation::kAcknowledging) {
-    state.history.acknowledged = state.history.generations.back();
-    state.is_history_shared = std::ranges::all_of(
-        peers_, [](const auto& entry) { return entry.second.phase != Phase::kCurrent || entry.second.has_checksums; });
-  } else {
-    state.history.begin_generation(
-        node_ + " " + std::to_string(era_) + " " + std::to_string(clock_.mono().time_since_epoch().count()),
-        state.record.count_in_sync() < state.record.copies.size());
-  }
-  TRY(copy_.update(std::move(state)));
+uint64_t Primary::flush_history() {
   for (const auto& [node, peer] : peers_) send_history(peer);
-  generation_flush_ = start_flush();
-  return {};
+  return start_flush();
 }
 
-// This copy lists the step only once the others have. Otherwise a machine that is resumed from a snapshot with its
-// memory could use the number of a step that it has lost.
-Status Primary::start_step_phase() {
-  if (!copy_.failure().empty()) return internal_error(copy_.failure());
-  CopyState state = copy_.state();
-  is_stepping_ = state.history.step_generation();
-  if (!is_stepping_) return start_generation_phase();
-  if (generation_ == Generation::kAcknowledging) {
-    state.history.acknowledged = state.history.generations.back();
-    TRY(copy_.update(state));
-  }
-  send_flush(state.history.encode_step());
-  generation_flush_ = flushed_here_ = last_flush_;
-  return {};
+uint64_t Primary::flush_step(std::string_view step) {
+  send_flush(step);
+  flushed_here_ = last_flush_;
+  return last_flush_;
 }
 
-bool Primary::begin_step() {
-  is_stepping_ = !held_flushes_.empty() || (needs_step_ && step_budget_.take());
-  if (!is_stepping_) return false;
-  needs_step_ = false;
-  generation_ = Generation::kNeeded;
-  return true;
+bool Primary::all_keep_history() const {
+  return std::ranges::all_of(
+      peers_, [](const auto& entry) { return entry.second.phase != Phase::kCurrent || entry.second.has_checksums; });
+}
+
+std::string Primary::unique_seed() const {
+  return node_ + " " + std::to_string(era_) + " " + std::to_string(clock_.mono().time_since_epoch().count()) + " " +
+         std::to_string(clock_.now().time_since_epoch().count());
 }
 
 void Primary::send_history(const Peer& peer) {
@@ -241,7 +188,7 @@ bool Primary::is_silent(const Peer& peer) const {
 void Primary::disconnect(Peer& peer) {
   if (peer.phase == Phase::kCurrent) {
     peer.behind_since = clock_.mono();
-    require_generation();
+    generations_.require_generation();
     if (!copy_.state().flushes_checksums) checkpoint_soon();
   }
   if (peer.phase >= Phase::kCatchingUp) verifier_.restart();
@@ -255,8 +202,7 @@ void Primary::tick(bool attached) {
   follow_record();
   for (auto& [node, peer] : peers_) tend(peer, attached);
   continue_checkpoint();
-  step_budget_.refill(clock_.mono());
-  if (is_stepping_ || needs_step_ || generation_ != Generation::kNeeded) continue_generation();
+  generations_.tick(clock_.mono());
   scrub_.tick();
   const bool is_damaged = copy_.state().scrub.damaged_blocks > 0;
   if (std::exchange(was_damaged_, is_damaged) != is_damaged) checkpoint_soon();  // It tells the other copies.
@@ -270,14 +216,16 @@ void Primary::tend(Peer& peer, bool attached) {
   if (peer.phase == Phase::kDisconnected) {
     if (!is_reachable || now < peer.connect_at) return;
     const CopyState& state = copy_.state();
+    const std::string checkpoints = state.checkpoints.encode();
     peer.link = links_.connect(peer.copy);
     links_.send(peer.link, {.type = MessageType::kHello,
                             .term = term_,
                             .lineage = state.lineage,
                             .era = state.checkpoint,
+                            .offset = checkpoints.size(),
                             .length = state.size,
                             .sequence = kProtocolRevision,
-                            .payload = state.history.encode()});
+                            .payload = state.history.encode() + checkpoints});
     peer.phase = Phase::kGreeting;
     peer.progress_at = now;
     return;
@@ -312,11 +260,7 @@ PeerChanges Primary::peer_changes() const {
 }
 
 void Primary::begin_serving() {
-  if (std::exchange(has_served_, true)) return;
-  verifier_.restart();
-  // If this disk is from an image, an absent copy may have later checkpoints, which must not hide the pods' writes.
-  // But they are all by which a copy of an earlier version detects the image.
-  if (!had_older_peer_) era_ = much_later_than(era_);
+  if (!std::exchange(has_served_, true)) verifier_.restart();
 }
 
 Primary::Read Primary::read(uint64_t offset, size_t length, std::string& out) {
@@ -385,8 +329,9 @@ void Primary::advance() {
     peer.catch_up.reset();
     peer.phase = Phase::kCurrent;
     send_history(peer);
-    require_generation();
-    needs_step_ |= has_served_ || (!peer.has_checksums && copy_.state().is_history_shared);  // Even if it is idle.
+    generations_.require_generation();
+    // A volume without a pod must also record that a copy has been upgraded or rolled back.
+    if (has_served_ || peer.has_checksums != copy_.state().is_history_shared) generations_.require_step();
     peer.last_flushed = 0;
     peer.first_flush = start_flush();
     checkpoint_soon();
@@ -399,19 +344,21 @@ void Primary::continue_checkpoint() {
     checkpoint_due_.reset();
     ++era_;
     checkpoint_ = Checkpoint{era_, start_flush()};
-    needs_step_ |= has_new_writes_;
+    if (has_new_writes_) generations_.require_step();
   }
   if (!checkpoint_ || durable() < checkpoint_->flush) return;
   const Checkpoint reached = *std::exchange(checkpoint_, std::nullopt);
   CopyState state = copy_.state();
   state.checkpoint = reached.era;
+  state.checkpoints.append(reached.era, unique_seed());
   if (!copy_.update(std::move(state))) return;
   for (const auto& [node, peer] : peers_)
     if (peer.phase == Phase::kCurrent && peer.first_flush <= reached.flush)
       links_.send(peer.link, {.type = MessageType::kCheckpoint,
                               .era = reached.era,
                               .length = copy_.state().scrub.damaged_blocks,
-                              .sequence = kProtocolRevision});
+                              .sequence = kProtocolRevision,
+                              .payload = copy_.state().checkpoints.encode()});
 }
 
 bool Primary::on_message(LinkId link, const Message& message) {

@@ -6,7 +6,6 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <optional>
 #include <set>
@@ -15,6 +14,7 @@
 
 #include "lib/base/clock.h"
 #include "node/replication/catch_up.h"
+#include "node/replication/generations.h"
 #include "node/replication/heartbeats.h"
 #include "node/replication/record_changes.h"
 #include "node/replication/scrub.h"
@@ -24,10 +24,10 @@ namespace skerry::replication {
 // The copies other than that of `node` which can be connected to.
 std::vector<Copy> other_copies(const Record& record, const std::string& node);
 
-class Primary {
+class Primary final : private CurrentCopies {
  public:
   Primary(std::string node, LocalCopy& copy, Links& links, const Heartbeats& heartbeats, const Clock& clock);
-  ~Primary();
+  ~Primary() override;
   Primary(const Primary&) = delete;
   Primary& operator=(const Primary&) = delete;
 
@@ -55,9 +55,8 @@ class Primary {
   Status grow(uint64_t size);
   // Starts a flush and returns its number. It has completed once flushed() is not lower.
   uint64_t flush();
-  uint64_t flushed();
-  // Lets the flushes of a busy volume complete without a step (README.md).
-  void set_periodic_steps(bool is_periodic) { has_periodic_steps_ = is_periodic; }
+  uint64_t flushed() { return generations_.flushed(); }
+  void set_periodic_steps(bool is_periodic) { generations_.set_periodic_steps(is_periodic); }
   void checkpoint_soon() { checkpoint_due_ = clock_.mono(); }
 
   // Follows the record and the time. `attached`: a copy may join only if it has granted the lease.
@@ -80,11 +79,17 @@ class Primary {
     bool was_in_sync = false;                                // At some time since this primary began.
     bool has_flushed_writes = false, has_checksums = false;  // According to its kWelcome.
   };
-  enum class Generation { kNeeded, kAnnounced, kAcknowledging, kEstablished };
   struct Checkpoint {
     Era era;
     uint64_t flush;
   };
+
+  uint64_t last_flush() const override { return last_flush_; }
+  uint64_t durable() override;
+  uint64_t flush_history() override;
+  uint64_t flush_step(std::string_view step) override;
+  bool all_keep_history() const override;
+  std::string unique_seed() const override;
 
   void follow_record();
   void tend(Peer& peer, bool attached);
@@ -96,12 +101,6 @@ class Primary {
   void send_flush(std::string_view step);
   uint64_t start_flush();
   void continue_checkpoint();
-  uint64_t durable();
-  void continue_generation();
-  bool begin_step();
-  void require_generation();
-  Status start_generation_phase();
-  Status start_step_phase();
   void send_history(const Peer& peer);
   Currency currency_of(const Peer& peer) const;
   void continue_verifying();
@@ -112,23 +111,16 @@ class Primary {
   const Heartbeats& heartbeats_;
   const Clock& clock_;
   const uint64_t term_;
-  const bool had_older_peer_;  // A copy of an earlier version took part in the last generation.
   Era era_;
   std::map<std::string, Peer> peers_;  // By node.
   bool needs_flush_ = true;
-  uint64_t last_flush_ = 0, repair_flush_ = 0, flushed_here_ = 0, durable_ = 0, flushed_ = 0;
+  uint64_t last_flush_ = 0, repair_flush_ = 0, flushed_here_ = 0, durable_ = 0;
   std::optional<MonoTime> checkpoint_due_;
   std::optional<Checkpoint> checkpoint_;  // It waits for its flush.
   std::optional<Rejection> rejection_;
-  Generation generation_ = Generation::kNeeded;
-  uint64_t generation_flush_ = 0;  // The flush that completes its present phase.
-  bool is_stepping_ = false;       // generation_ is the phase of a step, which delays only held_flushes_.
-  bool has_new_writes_ = false;    // Since the last flush().
-  bool needs_step_ = false, has_periodic_steps_ = false;
-  uint64_t announced_after_ = 0;       // The last flush before the present generation or step.
-  std::deque<uint64_t> held_flushes_;  // Each waits for a step that follows it.
-  SyncBudget step_budget_;
+  bool has_new_writes_ = false;  // Since the last flush().
   bool has_served_ = false, was_damaged_ = false;
+  Generations generations_{copy_, *this};
   Verifier verifier_{copy_, links_};
   Scrub scrub_{copy_, verifier_, clock_};
 };

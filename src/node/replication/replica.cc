@@ -39,9 +39,8 @@ void Replica::set_record(const Record& record) {
       term_began_ = parts_.clock.mono();
   }
   // The copy that has rejected this one may have been dropped just before, and cannot take over then.
-  const bool must_continue = record.count_in_sync() == 1 && is_rejected_by_history_;
-  if (!record.is_in_sync(parts_.node) || record.lineage != state.record.lineage || must_continue)
-    is_rolled_back_ = false;
+  const bool must_continue = record.count_in_sync() == 1 && rejection_ && rejection_->is_by_history;
+  if (!record.is_in_sync(parts_.node) || record.lineage != state.record.lineage || must_continue) rejection_.reset();
   state.record = record;
   state.proposed.clear();  // They were proposed for an earlier version, so this record has the outcome.
   state.term = std::max(state.term, static_cast<uint64_t>(record.term));
@@ -64,7 +63,7 @@ void Replica::learn_term(uint64_t term) {
 }
 
 std::string Replica::problem() const {
-  if (is_rolled_back_) return "its data is older than it should be, as if its disk had been restored from an image";
+  if (rejection_) return "its data is older than it should be, as if its disk had been restored from an image";
   return retired_for_.empty() ? copy_.failure() : retired_for_;
 }
 
@@ -87,8 +86,7 @@ void Replica::fence(std::string reason) {
 void Replica::update_role() {
   learn_term(parts_.heartbeats.newer_term());
   if (const auto rejection = primary_ ? primary_->rejection() : std::nullopt) {
-    is_rolled_back_ = rejection->term == primary_->term();
-    is_rejected_by_history_ = rejection->is_by_history;
+    if (rejection->term == primary_->term()) rejection_ = rejection;
     learn_term(rejection->term);
   }
   secondary_.check_session();

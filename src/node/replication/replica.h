@@ -66,7 +66,7 @@ class Replica final : public LinkHandler {
   StoredCopy stored() const { return {copy_.state(), copy_.stamps()}; }
   // A value that differs from the last one starts a scrub.
   void request_scrub(std::string request) { scrub_request_ = std::move(request); }
-  void set_periodic_steps(bool is_periodic) { has_periodic_steps_ = is_periodic; }  // See Primary.
+  void set_periodic_steps(bool is_periodic) { has_periodic_steps_ = is_periodic; }  // See Generations.
   api::replication::Report report() const;
 
   // Call it several times a second.
@@ -96,9 +96,8 @@ class Replica final : public LinkHandler {
   Secondary secondary_;
   std::unique_ptr<Primary> primary_;
   std::string address_;
-  MonoTime term_began_;          // When this process learned of the latest term or address.
-  bool is_rolled_back_ = false;  // Another copy has checkpoints of this primary that it lacks itself.
-  bool is_rejected_by_history_ = false;
+  MonoTime term_began_;                          // When this process learned of the latest term or address.
+  std::optional<Primary::Rejection> rejection_;  // Another copy has writes or checkpoints that this primary has lost.
   bool has_diverged_ = false, has_periodic_steps_ = false;
   std::string retired_for_, scrub_request_;
 

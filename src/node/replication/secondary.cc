@@ -46,7 +46,12 @@ Status Secondary::greet(LinkId link, const Message& hello) {
   // This primary's pods may read a block whose checksum is outdated here.
   if (copy_.has_doubts()) state.flushes_checksums = false;
   if (hello.sequence < kProtocolRevision) state.history = {};  // This primary does not continue it.
-  if (std::exchange(state.lineage, hello.lineage) != hello.lineage || is_rolled_back) state.checkpoint = 0;
+  if (std::exchange(state.lineage, hello.lineage) != hello.lineage || is_rolled_back) {
+    state.checkpoint = 0;
+    state.checkpoints = {};
+  }
+  const CheckpointLog of_primary = TRY(CheckpointLog::decode(split_hello(hello).checkpoints, hello.era));
+  state.checkpoints.truncate_to_common(of_primary);
   TRY(copy_.update(state));
   TRY(copy_.grow(hello.length));
   if (link_ != link) links_.close(link_);
@@ -54,7 +59,7 @@ Status Secondary::greet(LinkId link, const Message& hello) {
   term_ = hello.term;
   is_current_ = false;
 
-  const Era common = std::max<Era>(1, std::min(state.checkpoint, hello.era));
+  const Era common = std::max<Era>(1, state.checkpoints.last());
   const std::vector<Era>& stamps = copy_.stamps();
   std::string changed((stamps.size() + 7) / 8, '\0');
   for (size_t extent = 0; extent < stamps.size(); ++extent)
@@ -91,6 +96,7 @@ Status Secondary::apply(const Message& message) {
     case MessageType::kCheckpoint: {
       CopyState state = copy_.state();
       state.checkpoint = message.era;
+      state.checkpoints = TRY(CheckpointLog::decode(message.payload, message.era));
       if (message.sequence >= kProtocolRevision) state.scrub.damaged_blocks = message.length;
       return copy_.update(std::move(state));
     }
@@ -132,11 +138,7 @@ Status Secondary::change(const Message& message) {
 }
 
 Status Secondary::flush(const Message& message) {
-  if (!message.payload.empty()) {
-    CopyState state = copy_.state();
-    state.history.apply_step(message.payload);
-    return copy_.update(std::move(state));
-  }
+  if (!message.payload.empty()) return copy_.apply_step(message.payload);
   // Catching up may have raised stamps without writing anything.
   TRY(copy_.save_stamps());
   TRY(copy_.sync());

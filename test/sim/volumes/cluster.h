@@ -38,6 +38,7 @@ class Cluster {
   World& world;
   Site site{world};
   std::vector<std::unique_ptr<Machine>> machines;
+  std::vector<std::unique_ptr<Machine>> clones;  // Each has taken the place of a machine for a while.
   const size_t wanted_copies;
   // Its disk was damaged or restored from an image, which the record cannot know at once.
   const Machine* restored_machine = nullptr;

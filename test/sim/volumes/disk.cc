@@ -73,10 +73,22 @@ std::function<void()> SimulatedDisk::take_image(bool with_history) {
   return [this, with_history, stored = stored_, sectors = sectors_, checksums = checksums_] {
     checksums_ = checksums;
     stored_ = stored;
-    if (!with_history) stored_.state.history = {};
+    if (!with_history) {
+      stored_.state.history = {};
+      stored_.state.is_history_shared = false;
+      stored_.state.checkpoints = replication::CheckpointLog(stored_.state.checkpoint);
+    }
     sectors_ = sectors;
     lose_power();
   };
+}
+
+void SimulatedDisk::copy_from(const SimulatedDisk& other) {
+  id_ = other.id_;
+  stored_ = other.stored_;
+  file_size_ = other.file_size_;
+  sectors_ = other.sectors_;
+  checksums_ = other.checksums_;
 }
 
 SimulatedDisk::Outcome SimulatedDisk::begin_change(bool fails_in_this_health) {

@@ -43,6 +43,7 @@ class SimulatedDisk final : public replication::Disk {
   void wipe();
   // Returns a function that puts back what is on the disk now. The host must be off when that is called.
   std::function<void()> take_image(bool with_history = true);
+  void copy_from(const SimulatedDisk& other);
   // The copy loses its identity and its state, but keeps its data.
   void damage_metadata() { id_.clear(); }
   // In the sector at this offset, or in the checksum of its block.

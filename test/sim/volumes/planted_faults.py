@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 SOURCES = Path("src/node/replication")
-PROTOCOL = ["block_checksums", "block_vote", "divergence", "history", "scrub", "verifier",
+PROTOCOL = ["block_checksums", "block_vote", "checkpoint_log", "divergence", "generations", "history", "scrub", "verifier",
             "catch_up", "heartbeats", "local_copy", "messages", "primary", "record_changes", "replica", "secondary"]
 MOST_SEEDS = 600
 
@@ -61,17 +61,16 @@ FAULTS = [
     Fault("a checkpoint goes to a copy that is catching up", "primary",
           "peer.phase == Phase::kCurrent && peer.first_flush <= reached.flush", "peer.phase >= Phase::kCatchingUp"),
     Fault("catching up ignores what the other copy wrote", "catch_up", "changed_there || copy.stamps()", "copy.stamps()"),
-    Fault("catching up starts from the later checkpoint", "secondary",
-          "std::min(state.checkpoint, hello.era)", "std::max(state.checkpoint, hello.era)"),
-    Fault("a new lineage keeps the old checkpoint", "secondary", "!= hello.lineage || ", "== UINT64_MAX || "),
+    Fault("catching up starts from the secondary's checkpoint", "secondary", "state.checkpoints.truncate_to_common(of_primary);", ""),
     Fault("a restored record trusts the snapshot", "record_changes", "copy = *later;", "copy.in_sync |= later->in_sync;"),
     Fault("a restored primary that lacks no write is rejected", "secondary", " && !has_histories", ""),
-    Fault("a dropped copy begins no generation", "primary", "clock_.mono();\n    require_generation();", "clock_.mono();"),
-    Fault("a busy volume makes no last step", "primary", "needs_step_ = true;", ""),
-    Fault("a busy volume's flush waits for no step", "primary", "!has_periodic_steps_ || ", ""),
+    Fault("a dropped copy begins no generation", "primary", "clock_.mono();\n    generations_.require_generation();", "clock_.mono();"),
+    Fault("a busy volume makes no last step", "generations", "needs_step_ = true;", ""),
+    Fault("a busy volume's flush waits for no step", "generations", "!has_periodic_steps_ || ", ""),
     Fault("the history is shortened while a copy is away", "history", "is_copy_away ? kMostGenerations : ", ""),
     Fault("an unrelated history proves nothing", "divergence", "own.is_history_shared && ", "false && "),
-    Fault("a restored primary uses eras again", "primary", "era + (1 << 16)", "era"),
+    Fault("the older checkpoint counts as common", "secondary", "state.checkpoints.last()", "std::min(state.checkpoint, hello.era)"),
+    Fault("an upgrade without a pod begins no history", "primary", " || peer.has_checksums != copy_.state().is_history_shared", ""),
     Fault("a restored secondary votes", "primary", " && !message.attached", ""),
     Fault("an image that is older than the history rejects the primary", "replica", " && state.checkpoint >= hello.era", ""),
     Fault("checksums are trusted after a crash", "block_checksums", "is_doubted ? BlockState::kDoubtful : ", ""),

@@ -1,54 +1,14 @@
 #include "sim/volumes/scenarios.h"
 
 #include <algorithm>
-#include <functional>
 
 #include "node/replication/timing.h"
+#include "sim/volumes/image_scenarios.h"
 
 namespace skerry::volume_sim {
 namespace {
 
-constexpr seconds kFailoverLimit{10}, kMoveLimit{2};
-
-void write_for_a_while(Cluster& cluster, Duration longest) {
-  cluster.site.pod_pause = milliseconds(300);
-  cluster.world.run_for(cluster.world.up_to(longest));
-}
-
-void await_checkpoint(Cluster& cluster) { cluster.world.run_for(replication::kCheckpointInterval + seconds(2)); }
-
-void await_scrub(Cluster& cluster) {
-  cluster.world.run_for(replication::kScrubDelay + seconds(15));
-  await_checkpoint(cluster);
-}
-
-// Returns the tag of the sector.
-Tag write_and_flush(Cluster& cluster, Machine& primary, uint64_t offset) {
-  primary.pod()->write(offset, kSectorBytes);
-  primary.pod()->flush();
-  cluster.expect(seconds(5), "a flush does not complete",
-                 [&] { return primary.runs_pod() && !primary.pod()->is_flushing(); });
-  return primary.disk.sectors().at(offset / kSectorBytes).durable;
-}
-
-void await_drop(Cluster& cluster, const Machine& absent) {
-  cluster.expect(seconds(4), "a copy that is gone stays in sync", [&] { return !cluster.has_data(absent); });
-}
-
-// All machines are off, and `stale` lacks the write `tag`.
-void expect_others_set_aside(Cluster& cluster, Machine& stale, Tag tag) {
-  cluster.site.may_diverge = true;
-  stale.power_on();
-  cluster.move_pod_to(stale);
-  cluster.expect(seconds(20), "the stale copy does not serve", [&] { return stale.runs_pod(); });
-  cluster.settle();
-  for (const Machine* machine : cluster.holders()) {
-    const auto& images = machine->disk.images_set_aside;
-    if (machine != &stale && (images.empty() || images.back().at(region_offset(0) / kSectorBytes).durable != tag))
-      cluster.world.fail("an acknowledged write on " + machine->host.name + " was overwritten");
-  }
-  cluster.site.may_diverge = false;
-}
+constexpr seconds kMoveLimit{2};
 
 void fail_over(Cluster& cluster, Machine& primary) {
   World& world = cluster.world;
@@ -192,151 +152,6 @@ void roll_back_server(Cluster& cluster, Machine& /*primary*/) {
   cluster.expect(seconds(5), "the record is not restored", [&] { return !server.is_rolled_back(); });
 }
 
-// Acknowledges a write after the image, and returns as soon as a restore of the image must be detected.
-Tag write_after_image(Cluster& cluster, Machine& primary, Machine& imaged, std::function<void()>& restore) {
-  const bool is_busy = cluster.world.chance(70), is_periodic = cluster.world.chance(50);
-  primary.replica()->set_periodic_steps(is_periodic);
-  cluster.world.run_for(seconds(5));
-  for (int i = 0; i < (is_busy ? 2 * replication::SyncBudget::kBurst : 1); ++i)
-    write_and_flush(cluster, primary, region_offset(0));
-  restore = imaged.disk.take_image();
-  const Tag tag = write_and_flush(cluster, primary, region_offset(0));
-  if (is_busy && is_periodic) cluster.world.run_for(seconds(2));
-  return tag;
-}
-
-void restore_primary_from_image(Cluster& cluster, Machine& primary) {
-  cluster.world.log("scenario: the primary's disk is restored from an image");
-  std::function<void()> restore;
-  write_after_image(cluster, primary, primary, restore);
-  primary.cut_power();
-  cluster.restored_machine = &primary;
-  restore();
-  primary.power_on();
-  cluster.expect(seconds(4), "a primary with old data stays in sync", [&] { return !cluster.has_data(primary); });
-  cluster.restored_machine = nullptr;
-}
-
-void promote_secondary_from_image(Cluster& cluster, Machine& primary) {
-  cluster.world.log("scenario: after a power cut, a secondary that was restored from an image starts alone");
-  Machine& restored = *cluster.world.pick(cluster.secondaries());
-  std::function<void()> restore;
-  const Tag tag = write_after_image(cluster, primary, restored, restore);
-  for (Machine* machine : cluster.holders()) machine->cut_power();
-  cluster.site.ledger.forget();
-  restore();
-  expect_others_set_aside(cluster, restored, tag);
-}
-
-void start_restored_primary_alone(Cluster& cluster, Machine& primary) {
-  cluster.world.log("scenario: a primary that was restored from an image starts alone");
-  write_and_flush(cluster, primary, region_offset(0));
-  cluster.world.run_for(seconds(3));
-  const auto restore = primary.disk.take_image();
-  const bool loses_write = cluster.world.chance(50);
-  const Tag tag = loses_write ? write_and_flush(cluster, primary, region_offset(0)) : Tag();
-  await_checkpoint(cluster);
-  for (Machine* machine : cluster.holders()) machine->cut_power();
-  if (loses_write) cluster.site.ledger.forget();
-  restore();
-  if (loses_write) return expect_others_set_aside(cluster, primary, tag);
-  primary.power_on();
-  cluster.expect(seconds(20), "the restored copy does not serve", [&] { return primary.runs_pod(); });
-  cluster.end_faults();
-  cluster.expect(seconds(20), "the other copies do not accept a primary that has all writes",
-                 [&] { return std::ranges::all_of(cluster.record().copies, &Copy::in_sync); });
-}
-
-void restore_detached_primary(Cluster& cluster, Machine& primary) {
-  cluster.world.log("scenario: a primary is restored from an image that lacks only checkpoints, and writes alone");
-  primary.wants_volume = false;
-  await_scrub(cluster);
-  const auto restore = primary.disk.take_image();
-  primary.cut_power();
-  primary.power_on();
-  await_scrub(cluster);
-  for (Machine* machine : cluster.holders()) machine->cut_power();
-  restore();
-  primary.power_on();
-  primary.wants_volume = true;
-  cluster.expect(seconds(20), "the restored copy does not serve", [&] { return primary.runs_pod(); });
-  for (const uint64_t region : {0, 2, 2, 2}) {
-    write_and_flush(cluster, primary, region_offset(region));
-    await_checkpoint(cluster);
-  }
-}
-
-void restore_all_secondaries(Cluster& cluster, Machine& primary) {
-  cluster.world.log("scenario: after a power cut, secondaries that were restored from images start with the primary");
-  primary.replica()->set_periodic_steps(false);
-  for (int i = 0; i < 2 * replication::SyncBudget::kBurst; ++i) write_and_flush(cluster, primary, region_offset(0));
-  std::vector<std::function<void()>> restores;
-  for (Machine* other : cluster.secondaries()) restores.push_back(other->disk.take_image());
-  const Tag tag = write_and_flush(cluster, primary, region_offset(0));
-  for (Machine* machine : cluster.holders()) machine->cut_power();
-  cluster.site.ledger.forget();
-  cluster.site.may_diverge = true;  // The primary may have lost the checksum.
-  for (const auto& restore : restores) restore();
-  for (Machine* machine : cluster.holders()) machine->power_on();
-  cluster.expect(seconds(20), "the primary does not serve", [&] { return primary.runs_pod(); });
-  if (primary.disk.sectors().at(region_offset(0) / kSectorBytes).durable != tag)
-    cluster.world.fail("restored copies have outvoted an acknowledged write");
-  cluster.settle();
-  cluster.site.may_diverge = false;
-}
-
-void promote_image_without_history(Cluster& cluster, Machine& primary) {
-  cluster.world.log("scenario: an image from before the upgrade starts alone");
-  Machine& restored = *cluster.world.pick(cluster.secondaries());
-  const auto restore = restored.disk.take_image(/*with_history=*/false);
-  const Tag tag = write_and_flush(cluster, primary, region_offset(0));
-  await_checkpoint(cluster);
-  for (Machine* machine : cluster.holders()) machine->cut_power();
-  cluster.site.ledger.forget();
-  restore();
-  expect_others_set_aside(cluster, restored, tag);
-}
-
-// Each clean move begins a generation.
-void move_many_times(Cluster& cluster, Machine& one, Machine& other) {
-  for (int moves = 0; moves < 140; ++moves) {
-    Machine& target = moves % 2 == 0 ? other : one;
-    cluster.move_pod_to(target);
-    cluster.expect(kFailoverLimit, "a pod does not move", [&] { return target.runs_pod(); });
-  }
-}
-
-void outlast_history(Cluster& cluster, Machine& primary) {
-  if (cluster.world.chance(70)) return;  // It takes long.
-  const std::vector<Machine*> others = cluster.secondaries();
-  Machine& old = *others.back();
-  write_and_flush(cluster, primary, region_offset(0));
-  if (others.size() > 1 && cluster.world.chance(50)) {
-    cluster.world.log("scenario: a copy is away for many generations");
-    old.cut_power();
-    await_drop(cluster, old);
-    return move_many_times(cluster, primary, *others.front());
-  }
-  cluster.world.log("scenario: an image is restored after many generations");
-  const auto restore = old.disk.take_image();
-  move_many_times(cluster, primary, *others.front());
-  const Tag tag = write_and_flush(cluster, primary, region_offset(0));
-  for (Machine* machine : cluster.holders()) machine->cut_power();
-  cluster.restored_machine = &old;
-  restore();
-  if (cluster.world.chance(50)) {
-    cluster.site.ledger.forget();
-    expect_others_set_aside(cluster, old, tag);
-  } else {
-    cluster.site.may_diverge = true;
-    for (Machine* machine : cluster.holders()) machine->power_on();
-    cluster.expect(seconds(20), "an old image displaces the primary", [&] { return primary.runs_pod(); });
-    cluster.settle();
-    cluster.site.may_diverge = false;
-  }
-  cluster.restored_machine = nullptr;
-}
-
 void promote_by_force(Cluster& cluster, Machine& /*primary*/) {
   World& world = cluster.world;
   world.log("scenario: a stale copy is promoted");
@@ -437,6 +252,13 @@ void restore_server_beside_stale_copy(Cluster& cluster, Machine& primary) {
   world.log("scenario: a stale copy continues from a restored record");
   Record snapshot = cluster.record();
   Machine& stale = *world.pick(cluster.secondaries());
+  if (world.chance(50)) {
+    // No step follows the last write, so only a new generation shows that the stale copy lacks it.
+    primary.replica()->set_periodic_steps(true);
+    for (int i = 0; i < 2 * replication::SyncBudget::kBurst; ++i) write_and_flush(cluster, primary, region_offset(0));
+    stale.kill_process();
+    cluster.site.server.edit([&](Record& next) { next.find(stale.host.name)->in_sync = false; });
+  }
   stale.cut_power();
   await_drop(cluster, stale);
   const Tag tag = write_and_flush(cluster, primary, region_offset(0));
@@ -451,26 +273,11 @@ void restore_server_beside_stale_copy(Cluster& cluster, Machine& primary) {
 }  // namespace
 
 void run_scenario(Cluster& cluster, Machine& primary) {
-  cluster.world.pick<void (*)(Cluster&, Machine&)>({fail_over,
-                                                    move_cleanly,
-                                                    stay_idle,
-                                                    return_after_absence,
-                                                    roll_back_server,
-                                                    promote_by_force,
-                                                    restart_without_server,
-                                                    hand_over_twice,
-                                                    restore_primary_from_image,
-                                                    interrupt_catching_up,
-                                                    flip_bit,
-                                                    flip_bit_on_last_copy,
-                                                    read_flipped_bit_alone,
-                                                    restore_server_beside_stale_copy,
-                                                    promote_secondary_from_image,
-                                                    outlast_history,
-                                                    restore_all_secondaries,
-                                                    promote_image_without_history,
-                                                    start_restored_primary_alone,
-                                                    restore_detached_primary})(cluster, primary);
+  std::vector<Scenario> all = image_scenarios();
+  all.insert(all.end(), {fail_over, move_cleanly, stay_idle, return_after_absence, roll_back_server, promote_by_force,
+                         restart_without_server, hand_over_twice, interrupt_catching_up, flip_bit,
+                         flip_bit_on_last_copy, read_flipped_bit_alone, restore_server_beside_stale_copy});
+  cluster.world.pick(all)(cluster, primary);
 }
 
 }  // namespace skerry::volume_sim
