@@ -6,35 +6,14 @@ import os
 import re
 import shutil
 
-from lib import SKERRY, Lan, check, done, ledger, own_mounts, power, require, sh, synchronous, temp_dir
+from lib import SKERRY, check, done, ledger, power, sh, synchronous, temp_dir
+from two_copies import TwoCopies
 
-synchronous.require_kernel()
-own_mounts()
-lan = Lan()
 BACKUPS = ["--backup-dir", temp_dir(), "--s3-passphrase", "sesame"]
 SCHEDULES = "/apis/skerry.io/v1/namespaces/default/backupschedules"
-api = lan.machine("server").run("server", *BACKUPS)
-machines = [lan.machine(name) for name in ("till-1", "till-2")]
-disks = {machine: power.Disk(machine, 512) for machine in machines}
-for machine in machines:
-    machine.run("agent", "--server", api.url, "--token", api.join_token(), "--images-dir", ledger.image_dir())
-lan.until("both nodes are ready", lambda: all(api.is_ready(machine) for machine in machines))
-db = ledger.Ledger("sqlite", machines)
-api.must("POST", ledger.STATEFUL_SETS, db.stateful_set())
-
-
-def until(text, holds):
-    return require(text, holds, explain=lambda: api.explain() + lan.explain() + api.kubectl("describe", "pv,pvc,backupschedules", check=False))
-
-
-def whole():
-    until("both copies are in sync", lambda: len(synchronous.in_sync(api, db.claim)) == 2)
-    primary = until("one is the primary", lambda: synchronous.primary(api, db.claim, machines))
-    return primary, next(machine for machine in machines if machine != primary)
-
-
-def in_pod(script):
-    return api.kubectl("exec", db.pod, "--", "sh", "-c", script).strip()
+site = TwoCopies(*BACKUPS)
+api, machines, disks, db = site.api, site.machines, site.disks, site.db
+until, whole, in_pod = site.until, site.whole, site.in_pod
 
 
 def write(name, text):
