@@ -12,7 +12,7 @@
 
 namespace skerry::replication {
 
-// An era is the time between two checkpoints. Its number has the primary's term in the upper half, so it only rises.
+// An era is the time between two checkpoints. Its number has the primary's term in the upper half.
 using Era = uint64_t;
 constexpr Era first_era_of(uint64_t term) { return term << 32; }
 constexpr uint64_t term_of_era(Era era) { return era >> 32; }

@@ -38,13 +38,14 @@ struct CopyState {
   uint64_t term = 0;         // The highest that it has seen.
   uint64_t served_term = 0;  // The last in which it was attached.
   uint64_t lineage = 0;
-  Era checkpoint = 0;  // The last that it has made or received.
+  Era checkpoint = 0;  // The last that it has made or received, even if `checkpoints` has been truncated since.
   uint64_t size = 0;
 
   // Earlier versions drop the following when they save the state, so the defaults claim nothing.
   CheckpointLog checkpoints{};
   History history{};
   bool is_history_shared = false;  // All copies that could become the primary keep the history too.
+  bool was_alone = false;          // No other copy took part in its last acknowledged generation.
   Era checksum_era = 0;            // The checksums of extents with a lower stamp are durable.
   int64_t in_sync_version = 0;     // Of the last record in which this copy was in sync.
   bool is_partial = false;         // It has begun to catch up, and has not finished.

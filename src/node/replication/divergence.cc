@@ -17,8 +17,10 @@ History history_in(const Message& hello) { return History::decode(split_hello(he
 
 bool would_lose_writes_to(const Message& hello, const CopyState& own, const std::string& node) {
   const Ancestry ancestry = ancestry_of(own.history, history_in(hello));
-  if (!may_have_file_system(own) || ancestry == Ancestry::kContained) return false;
-  if (ancestry == Ancestry::kDiverged) return true;
+  if (!may_have_file_system(own)) return false;
+  // A snapshot with memory continues alone with the numbers of the steps that it has lost, so these prove nothing.
+  if (own.was_alone || ancestry == Ancestry::kDiverged) return true;
+  if (ancestry == Ancestry::kContained) return false;
   const bool is_confirmed = static_cast<uint64_t>(own.record.lineage) == hello.lineage && own.record.is_in_sync(node);
   // A rollback of Skerry drops the primary's history, but not its checkpoint, which may have been on its way here.
   const bool is_rollback = is_confirmed && history_in(hello).acknowledged == 0 &&

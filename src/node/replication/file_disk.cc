@@ -73,6 +73,7 @@ Json state_to_json(const CopyState& state) {
                 {"checkpoints", base64_encode(state.checkpoints.encode())},
                 {"history", base64_encode(state.history.encode())},
                 {"historyShared", state.is_history_shared},
+                {"wasAlone", state.was_alone},
                 {"checksumEra", state.checksum_era},
                 {"inSyncVersion", state.in_sync_version},
                 {"flushesChecksums", state.flushes_checksums},
@@ -104,6 +105,7 @@ Result<CopyState> state_from_json(const Json& file) {
       TRY(CheckpointLog::decode(base64_decode(json::str(value, "checkpoints")).value_or(""), state.checkpoint));
   state.history = TRY(History::decode(base64_decode(json::str(value, "history")).value_or("")));
   state.is_history_shared = json::boolean(value, "historyShared");
+  state.was_alone = json::boolean(value, "wasAlone");
   state.checksum_era = number("checksumEra");
   state.in_sync_version = json::integer(value, "inSyncVersion");
   state.flushes_checksums = json::boolean(value, "flushesChecksums");

@@ -44,7 +44,8 @@ struct CopyOnDisk {
                         .served_term = 2,
                         .lineage = 1,
                         .checkpoint = first_era_of(2) + 1,
-                        .size = 2 * kExtentBytes};
+                        .size = 2 * kExtentBytes,
+                        .was_alone = true};
   const std::vector<Era> stamps{0, first_era_of(2) + 1};
   std::string key;
 };

@@ -17,7 +17,7 @@ void Generations::on_flush_of_new_writes(uint64_t flush) {
 
 uint64_t Generations::flushed() {
   advance();
-  if (phase_ == Phase::kEstablished || is_stepping_) flushed_ = copies_.durable();
+  if (is_established()) flushed_ = copies_.durable();
   return held_flushes_.empty() ? flushed_ : std::min(flushed_, held_flushes_.front() - 1);
 }
 
@@ -54,6 +54,7 @@ Status Generations::start_generation_phase() {
   CopyState state = copy_.state();
   if (phase_ == Phase::kAcknowledging) {
     state.history.acknowledged = state.history.generations.back();
+    state.was_alone = copies_.is_alone();
     state.is_history_shared = copies_.all_keep_history();
   } else {
     state.history.begin_generation(copies_.unique_seed(), state.record.count_in_sync() < state.record.copies.size());

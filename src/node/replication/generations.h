@@ -21,6 +21,7 @@ class CurrentCopies {
   // These two return the flush that makes it durable.
   virtual uint64_t flush_history() = 0;
   virtual uint64_t flush_step(std::string_view step) = 0;
+  virtual bool is_alone() const = 0;
   virtual bool all_keep_history() const = 0;
   virtual std::string unique_seed() const = 0;
 };
@@ -38,6 +39,7 @@ class Generations {
   void on_flush_of_new_writes(uint64_t flush);
   // The last flush that a pod may see completed.
   uint64_t flushed();
+  bool is_established() const { return phase_ == Phase::kEstablished || is_stepping_; }
   void tick(MonoTime now);
 
  private:

@@ -181,6 +181,10 @@ void Primary::follow_record() {
   }
 }
 
+bool Primary::has_peer(Phase phase) const {
+  return std::ranges::any_of(peers_, [&](const auto& entry) { return entry.second.phase == phase; });
+}
+
 bool Primary::is_silent(const Peer& peer) const {
   return clock_.mono() - heartbeats_.last_answer_of(peer.copy.node).value_or(peer.added_at) > kPeerTimeout;
 }
@@ -238,6 +242,8 @@ void Primary::tend(Peer& peer, bool attached) {
   const bool may_join = peer.phase == Phase::kCurrent && peer.last_flushed >= peer.first_flush &&
                         !heartbeats_.has_granted_lease() && (!attached || heartbeats_.has_lease_from(peer.copy.node));
   if (!may_join || peer.copy.in_sync) return;
+  // A snapshot of this machine's memory would use the steps again that it has made without that copy.
+  if (!generations_.is_established()) return generations_.require_step();
   CopyState state = copy_.state();
   state.proposed.insert(peer.copy.node);
   (void)copy_.update(std::move(state));  // After a failure, the Replica ends this primary and proposes nothing of it.
@@ -289,9 +295,6 @@ Currency Primary::currency_of(const Peer& peer) const {
 }
 
 void Primary::continue_verifying() {
-  const auto has_peer = [&](Phase phase) {
-    return std::ranges::any_of(peers_, [&](const auto& entry) { return entry.second.phase == phase; });
-  };
   // Without other copies, a verification ends at once. Pods must not wait for many of those.
   for (int rounds = 0; rounds < kMostVerificationsAtOnce && copy_.failure().empty(); ++rounds) {
     if (verifier_.can_finish()) {
@@ -380,25 +383,32 @@ Status Primary::handle(Peer& peer, const Message& message) {
   if (message.type == MessageType::kHashes && peer.phase == Phase::kCatchingUp)
     return peer.catch_up->on_hashes(message, currency_of(peer));
   if (message.type == MessageType::kVerified) return verifier_.on_answer(peer.link, message);
-  if (message.type == MessageType::kWelcome && peer.phase == Phase::kGreeting &&
-      message.length <= api::replication::kLargestVolume && message.length % kBlockBytes == 0) {
-    // An earlier primary may have grown only that copy, and this one may have grown since its greeting.
-    TRY(grow(message.length));
-    links_.send(peer.link, {.type = MessageType::kResize, .length = copy_.state().size});
-    peer.has_checksums = message.sequence >= kProtocolRevision;
-    peer.has_flushed_writes = message.era >= copy_.state().checkpoint && !message.attached;
-    if (message.offset != 0 || copy_.state().scrub.damaged_blocks > 0) scrub_.schedule(kScrubDelay);
-    verifier_.retry_beyond_repair();
-    peer.catch_up.emplace(copy_, verifier_, links_, peer.link, message);
-    peer.phase = Phase::kCatchingUp;
-    return {};
-  }
+  if (message.type == MessageType::kWelcome && peer.phase == Phase::kGreeting) return begin_catch_up(peer, message);
   // A diverged copy that has been dropped cannot take over. It sets itself aside once it has the record.
   const bool is_dropped = message.sequence >= kProtocolRevision && !peer.copy.in_sync &&
                           std::cmp_less_equal(message.offset, copy_.state().record.version);
   if (message.type == MessageType::kRejected && message.term >= term_ && !is_dropped)
     rejection_ = Rejection{message.term, message.sequence >= kProtocolRevision};
   return Error(Reason::kBadRequest, "unexpected message");
+}
+
+Status Primary::begin_catch_up(Peer& peer, Message welcome) {
+  if (welcome.length > api::replication::kLargestVolume || welcome.length % kBlockBytes != 0)
+    return Error(Reason::kBadRequest, "unexpected size");
+  // An earlier primary may have grown only that copy, and this one may have grown since its greeting.
+  TRY(grow(welcome.length));
+  links_.send(peer.link, {.type = MessageType::kResize, .length = copy_.state().size});
+  peer.has_checksums = welcome.sequence >= kProtocolRevision;
+  // An earlier version knows no checkpoint IDs, and this disk may have been restored while that copy was away.
+  // Era 0 also compares the extents that only it has written. From era 1, it has listed those itself.
+  const bool was_away = !peer.copy.in_sync || copy_.state().was_alone;
+  if (!peer.has_checksums && was_away && welcome.era > 1) welcome.era = 0;
+  peer.has_flushed_writes = welcome.era >= copy_.state().checkpoint && !welcome.attached;
+  if (welcome.offset != 0 || copy_.state().scrub.damaged_blocks > 0) scrub_.schedule(kScrubDelay);
+  verifier_.retry_beyond_repair();
+  peer.catch_up.emplace(copy_, verifier_, links_, peer.link, welcome);
+  peer.phase = Phase::kCatchingUp;
+  return {};
 }
 
 void Primary::on_closed(LinkId link) {

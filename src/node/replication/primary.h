@@ -88,14 +88,17 @@ class Primary final : private CurrentCopies {
   uint64_t durable() override;
   uint64_t flush_history() override;
   uint64_t flush_step(std::string_view step) override;
+  bool is_alone() const override { return !has_peer(Phase::kCurrent); }
   bool all_keep_history() const override;
   std::string unique_seed() const override;
 
   void follow_record();
   void tend(Peer& peer, bool attached);
+  bool has_peer(Phase phase) const;
   bool is_silent(const Peer& peer) const;
   void disconnect(Peer& peer);
   Status handle(Peer& peer, const Message& message);
+  Status begin_catch_up(Peer& peer, Message welcome);
   void forward(const Message& message);
   Status prepare_change(uint64_t offset, uint64_t length);
   void send_flush(std::string_view step);

@@ -43,9 +43,13 @@ Status Secondary::greet(LinkId link, const Message& hello) {
     return {};
   }
   state.term = hello.term;
+  state.was_alone = false;
   // This primary's pods may read a block whose checksum is outdated here.
   if (copy_.has_doubts()) state.flushes_checksums = false;
-  if (hello.sequence < kProtocolRevision) state.history = {};  // This primary does not continue it.
+  if (hello.sequence < kProtocolRevision) {
+    state.history = {};  // This primary does not continue it.
+    state.is_history_shared = false;
+  }
   if (std::exchange(state.lineage, hello.lineage) != hello.lineage || is_rolled_back) {
     state.checkpoint = 0;
     state.checkpoints = {};

@@ -1,0 +1,133 @@
+#include "node/replication/replica.h"
+
+#include <doctest/doctest.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "lib/base/testing/temp_dir.h"
+#include "node/replication/file_disk.h"
+
+namespace skerry::replication {
+namespace {
+
+// The copy on node a, whose first extent was written before its checkpoint. The test plays the copy on node b.
+struct CopyWithPeer : Links, Clock {
+  static constexpr LinkId kLink = 1;
+  static constexpr Era kCheckpoint = first_era_of(1) + 20;
+
+  void start(const std::string& primary, bool is_peer_in_sync) {
+    REQUIRE(opened.disk->grow(kExtentBytes));
+    CopyState state{.term = 1,
+                    .served_term = 1,
+                    .lineage = 1,
+                    .checkpoint = kCheckpoint,
+                    .size = kExtentBytes,
+                    .checkpoints = CheckpointLog(kCheckpoint),
+                    .history = {{7}, 7},
+                    .is_history_shared = true};
+    state.record = {1, 1, 1, primary, true, true, {{"a", "id-a", "a:1", true}, {"b", "id-b", "b:1", is_peer_in_sync}}};
+    replica = std::make_unique<Replica>(Replica::Parts{"a", "id-a", *opened.disk, *this, heartbeats, *this},
+                                        StoredCopy{state, {kCheckpoint - 9}});
+    replica->set_address("a:1");
+    replica->tick();
+  }
+  void receive(const Message& message) const { replica->on_message(kLink, "id-b", message); }
+  bool has_sent(MessageType type) const { return std::ranges::count(sent, type, &Message::type) > 0; }
+  bool has_failed() const { return !replica->proposal().value_or(replica->record()).find("a")->problem.empty(); }
+
+  LinkId connect(const Copy& /*to*/) override { return kLink; }
+  void send(LinkId /*link*/, const Message& message) override { sent.emplace_back(message).payload = {}; }
+  void push() override {}
+  size_t queued_bytes(LinkId /*link*/) const override { return 0; }
+  void close(LinkId /*link*/) override {}
+  WallTime now() const override { return {}; }
+  MonoTime mono() const override { return MonoTime(seconds(100)); }
+
+  const test_support::TempDir directory;
+  FileDisk::Opened opened = FileDisk::open(directory.path()).value();
+  std::vector<Message> sent;
+  Heartbeats heartbeats{*this, *this};
+  std::unique_ptr<Replica> replica;
+};
+
+TEST_CASE_FIXTURE(CopyWithPeer, "replica: the checkpoint of an earlier version counts only while its copy is in sync") {
+  for (const bool is_in_sync : {true, false}) {
+    start("a", is_in_sync);
+    receive({.type = MessageType::kWelcome, .era = kCheckpoint - 1, .length = kExtentBytes});
+    CHECK(has_sent(MessageType::kCompare) != is_in_sync);
+  }
+}
+
+TEST_CASE_FIXTURE(CopyWithPeer, "replica: a primary of an earlier version ends the shared history") {
+  start("b", true);
+  receive({.type = MessageType::kHello, .term = 1, .lineage = 1, .era = kCheckpoint, .length = kExtentBytes});
+  REQUIRE(has_sent(MessageType::kWelcome));
+  CHECK(sent.back().era == kCheckpoint);
+  CHECK_FALSE(replica->stored().state.is_history_shared);
+}
+
+TEST_CASE_FIXTURE(CopyWithPeer, "replica: a checkpoint without an ID does not count in another lineage") {
+  start("b", true);
+  const std::string history = replica->stored().state.history.encode();
+  receive({.type = MessageType::kHello,
+           .term = 2,
+           .lineage = 2,
+           .era = first_era_of(2),
+           .length = kExtentBytes,
+           .sequence = kProtocolRevision,
+           .payload = history});
+  REQUIRE(has_sent(MessageType::kWelcome));
+  CHECK(sent.back().era == 1);
+}
+
+TEST_CASE_FIXTURE(CopyWithPeer, "replica: a copy returns only after a new generation, also without a pod") {
+  start("a", false);
+  receive({.type = MessageType::kWelcome, .era = kCheckpoint, .length = kExtentBytes, .sequence = kProtocolRevision});
+  for (int ticks = 0; !replica->stored().state.proposed.contains("b"); ++ticks) {
+    REQUIRE(ticks < 10);
+    for (const Message& message : std::exchange(sent, {}))
+      if (message.type == MessageType::kFlush) receive({.type = MessageType::kFlushed, .sequence = message.sequence});
+    replica->tick();
+  }
+  const History with_reused_steps{{1000}, 1000};
+  CHECK(ancestry_of(replica->stored().state.history, with_reused_steps) == Ancestry::kDiverged);
+}
+
+TEST_CASE_FIXTURE(CopyWithPeer, "replica: steps that it made alone are not taken for those of a lost run") {
+  start("a", false);
+  replica->attach(kExtentBytes);
+  Primary* primary = replica->primary();
+  REQUIRE(primary != nullptr);
+  History lost = replica->stored().state.history;
+  lost.generations.back() += 100;
+  lost.begin_generation("b returns");
+  REQUIRE(primary->write(0, std::string(kBlockBytes, 'x')));
+  const uint64_t flush = primary->flush();
+  REQUIRE(primary->flushed() >= flush);
+
+  replica->set_record({9, 2, 1, "b", true, true, {{"a", "id-a", "a:1", false}, {"b", "id-b", "b:1", true}}});
+  receive({.type = MessageType::kHello,
+           .term = 2,
+           .lineage = 1,
+           .length = kExtentBytes,
+           .sequence = kProtocolRevision,
+           .payload = lost.encode()});
+  CHECK(replica->has_diverged());
+}
+
+TEST_CASE_FIXTURE(CopyWithPeer, "replica: a rejected primary continues if the other copy has just been dropped") {
+  start("a", true);
+  receive({.type = MessageType::kRejected, .term = 1, .offset = 1, .sequence = kProtocolRevision});
+  CHECK(has_failed());
+  Record next = replica->record();
+  ++next.version;
+  next.find("b")->in_sync = false;
+  replica->set_record(next);
+  CHECK_FALSE(has_failed());
+  receive({.type = MessageType::kRejected, .term = 1, .offset = 1, .sequence = kProtocolRevision});
+  CHECK_FALSE(has_failed());
+}
+
+}  // namespace
+}  // namespace skerry::replication
