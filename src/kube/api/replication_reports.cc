@@ -22,6 +22,8 @@ Json to_json(const Report& report) {
   if (!report.replaced_blocks.empty()) value["replacedBlocks"] = report.replaced_blocks;
   if (report.is_blank) value["blank"] = true;
   if (report.is_partial) value["partial"] = true;
+  if (!report.last_write.empty()) value["lastWrite"] = report.last_write;
+  if (!report.has_writes.empty()) value["hasWrites"] = report.has_writes;
   if (!report.restored.empty()) value["restored"] = report.restored;
   if (report.record) value["record"] = to_json(*report.record);
   return value;
@@ -33,8 +35,11 @@ Report report_from_json(const Json& value) {
                 .replaced_blocks = json::str(value, "replacedBlocks"),
                 .is_blank = json::boolean(value, "blank"),
                 .is_partial = json::boolean(value, "partial"),
+                .last_write = json::str(value, "lastWrite"),
                 .restored = json::str(value, "restored")};
   for (const auto& [key, member] : kReportNumbers) report.*member = json::integer(value, key);
+  for (const auto& entry : json::object_or_empty(json::find(value, "hasWrites")).items())
+    report.has_writes[entry.key()] = entry.value() == true;
   if (Result<Record> record = from_json(json::find(value, "record"))) report.record = std::move(*record);
   return report;
 }

@@ -38,10 +38,12 @@ struct Report {
   int64_t in_sync_version = 0;  // Of the last record that it has seen in which it was.
   int64_t checkpoint = 0;
   bool is_blank = false;
-  bool is_partial = false;  // It mixes old and new blocks, because it has begun to catch up.
+  bool is_partial = false;   // It mixes old and new blocks, because it has begun to catch up.
+  std::string last_write{};  // Only while it is being removed, which waits for the primary's answer.
   // Of the primary.
   int64_t scrubbed_at = 0;  // Unix time.
   int64_t repaired_blocks = 0, damaged_blocks = 0;
+  std::map<std::string, bool> has_writes{};  // By the last_write of another report.
   // The value of kRestored that it answers, and the newest record that the copy has seen.
   std::string restored{};
   std::optional<Record> record{};

@@ -29,6 +29,7 @@ std::string encode(const Command& command) {
                 {"formatted", command.formatted},
                 {"exit", command.exit}};
   if (command.has_periodic_steps) value["periodicSteps"] = *command.has_periodic_steps;
+  if (command.questioned_writes) value["questionedWrites"] = *command.questioned_writes;
   if (!command.scrub.empty()) value["scrub"] = command.scrub;
   if (command.record) value["record"] = to_json(*command.record);
   if (const auto& attach = command.attach)
@@ -50,6 +51,8 @@ Result<Command> decode_command(const std::string& packet) {
   command.exit = json::boolean(value, "exit");
   if (json::find(value, "periodicSteps").is_boolean())
     command.has_periodic_steps = json::boolean(value, "periodicSteps");
+  if (const Json& writes = json::find(value, "questionedWrites"); writes.is_array())
+    command.questioned_writes = json::strings(writes);
   command.scrub = json::str(value, "scrub");
   return command;
 }

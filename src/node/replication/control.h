@@ -37,6 +37,7 @@ struct Command {
   bool detach = false, formatted = false, exit = false;
   std::string scrub{};  // The annotation that requests one. Empty: unchanged.
   std::optional<bool> has_periodic_steps{};
+  std::optional<std::vector<std::string>> questioned_writes{};
 };
 
 struct ProcessState {

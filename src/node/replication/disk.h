@@ -45,7 +45,6 @@ struct CopyState {
   CheckpointLog checkpoints{};
   History history{};
   bool is_history_shared = false;  // All copies that could become the primary keep the history too.
-  bool was_alone = false;          // No other copy took part in its last acknowledged generation.
   Era checksum_era = 0;            // The checksums of extents with a lower stamp are durable.
   int64_t in_sync_version = 0;     // Of the last record in which this copy was in sync.
   bool is_partial = false;         // It has begun to catch up, and has not finished.
@@ -54,6 +53,8 @@ struct CopyState {
   bool flushes_checksums = false;
   // All its data has had checksums, so a block that lacks one has lost it in a crash.
   bool had_all_checksums = false;
+  // It has marked a block as unproven since all copies were last in sync, so an absent one may have a better version.
+  bool has_unproven_blocks = false;
 
   bool operator==(const CopyState&) const = default;
 };

@@ -73,11 +73,11 @@ Json state_to_json(const CopyState& state) {
                 {"checkpoints", base64_encode(state.checkpoints.encode())},
                 {"history", base64_encode(state.history.encode())},
                 {"historyShared", state.is_history_shared},
-                {"wasAlone", state.was_alone},
                 {"checksumEra", state.checksum_era},
                 {"inSyncVersion", state.in_sync_version},
                 {"flushesChecksums", state.flushes_checksums},
                 {"hadAllChecksums", state.had_all_checksums},
+                {"unprovenBlocks", state.has_unproven_blocks},
                 {"partial", state.is_partial},
                 {"scrubOffset", state.scrub.offset},
                 {"scrubbedAt", state.scrub.completed_at},
@@ -105,11 +105,11 @@ Result<CopyState> state_from_json(const Json& file) {
       TRY(CheckpointLog::decode(base64_decode(json::str(value, "checkpoints")).value_or(""), state.checkpoint));
   state.history = TRY(History::decode(base64_decode(json::str(value, "history")).value_or("")));
   state.is_history_shared = json::boolean(value, "historyShared");
-  state.was_alone = json::boolean(value, "wasAlone");
   state.checksum_era = number("checksumEra");
   state.in_sync_version = json::integer(value, "inSyncVersion");
   state.flushes_checksums = json::boolean(value, "flushesChecksums");
   state.had_all_checksums = json::boolean(value, "hadAllChecksums");
+  state.has_unproven_blocks = json::boolean(value, "unprovenBlocks");
   state.is_partial = json::boolean(value, "partial");
   state.scrub = {number("scrubOffset"), json::integer(value, "scrubbedAt"), number("repairedBlocks"),
                  number("damagedBlocks"), json::str(value, "scrubRequest")};

@@ -6,7 +6,7 @@
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace skerry;
-  replication::History{{1}, 1}.apply_step(std::string(data, data + size));
+  replication::History{{{.number = 1}}, 1}.apply_step(std::string(data, data + size));
   auto file = json::parse_json(std::string(data, data + size));
   if (!file) return 0;
   (void)replication::state_from_json(*file);

@@ -44,8 +44,7 @@ struct CopyOnDisk {
                         .served_term = 2,
                         .lineage = 1,
                         .checkpoint = first_era_of(2) + 1,
-                        .size = 2 * kExtentBytes,
-                        .was_alone = true};
+                        .size = 2 * kExtentBytes};
   const std::vector<Era> stamps{0, first_era_of(2) + 1};
   std::string key;
 };
@@ -54,11 +53,11 @@ TEST_CASE_FIXTURE(CopyOnDisk, "file disk: a step is saved without replacing the 
   const FileDisk::Opened opened = open();
   CopyState begun = state;
   begun.history.begin_generation("a");
-  begun.history.acknowledged = begun.history.generations.back();
+  begun.history.acknowledged = begun.history.generations.back().number;
   REQUIRE(opened.disk->save_state(begun));
   const std::string text = os::read_file(directory / "state.json").value();
   CopyState expected = begun;
-  ++expected.history.generations.back();
+  ++expected.history.generations.back().number;
   REQUIRE(opened.disk->save_step(expected));
   CHECK(open().stored.state == expected);
   ++expected.history.acknowledged;
@@ -67,7 +66,7 @@ TEST_CASE_FIXTURE(CopyOnDisk, "file disk: a step is saved without replacing the 
 
   SUBCASE("it is read back") {}
   SUBCASE("a later step is saved with another change") {
-    ++expected.history.generations.back();
+    ++expected.history.generations.back().number;
     expected.checkpoints.append(++expected.checkpoint, "a");
     REQUIRE(opened.disk->save_state(expected));
   }
@@ -78,7 +77,7 @@ TEST_CASE_FIXTURE(CopyOnDisk, "file disk: a step is saved without replacing the 
   SUBCASE("its file is deleted while the copy runs") {
     std::filesystem::remove(directory / "step");
     REQUIRE(opened.disk->restore_metadata(state.size, [&] { return StoredCopy{expected, stamps}; }));
-    ++expected.history.generations.back();
+    ++expected.history.generations.back().number;
     REQUIRE(opened.disk->save_step(expected));
   }
   SUBCASE("a torn write leaves the one before it") {

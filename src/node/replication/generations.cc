@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "lib/base/checksum.h"
+
 namespace skerry::replication {
 
 void Generations::require_generation() {
@@ -17,7 +19,7 @@ void Generations::on_flush_of_new_writes(uint64_t flush) {
 
 uint64_t Generations::flushed() {
   advance();
-  if (is_established()) flushed_ = copies_.durable();
+  if (phase_ == Phase::kEstablished || is_stepping_) flushed_ = copies_.durable();
   return held_flushes_.empty() ? flushed_ : std::min(flushed_, held_flushes_.front() - 1);
 }
 
@@ -53,8 +55,7 @@ bool Generations::begin_step() {
 Status Generations::start_generation_phase() {
   CopyState state = copy_.state();
   if (phase_ == Phase::kAcknowledging) {
-    state.history.acknowledged = state.history.generations.back();
-    state.was_alone = copies_.is_alone();
+    state.history.acknowledged = state.history.generations.back().number;
     state.is_history_shared = copies_.all_keep_history();
   } else {
     state.history.begin_generation(copies_.unique_seed(), state.record.count_in_sync() < state.record.copies.size());
@@ -64,11 +65,11 @@ Status Generations::start_generation_phase() {
   return {};
 }
 
-// This copy lists the step only once the others have. Otherwise a machine that is resumed from a snapshot with its
-// memory could use the number of a step that it has lost.
+// This copy saves the step only once, after the others have listed it.
 Status Generations::start_step_phase() {
   if (!copy_.failure().empty()) return internal_error(copy_.failure());
-  const std::optional<std::string> step = copy_.state().history.next_step(phase_ == Phase::kAcknowledging);
+  if (phase_ == Phase::kAnnounced) step_id_ = crc_of(copies_.unique_seed());
+  const std::optional<std::string> step = copy_.state().history.next_step(step_id_, phase_ == Phase::kAcknowledging);
   is_stepping_ = step.has_value();
   if (!step) return start_generation_phase();
   if (phase_ == Phase::kAcknowledging) TRY(copy_.apply_step(*step));

@@ -21,7 +21,6 @@ class CurrentCopies {
   // These two return the flush that makes it durable.
   virtual uint64_t flush_history() = 0;
   virtual uint64_t flush_step(std::string_view step) = 0;
-  virtual bool is_alone() const = 0;
   virtual bool all_keep_history() const = 0;
   virtual std::string unique_seed() const = 0;
 };
@@ -39,7 +38,6 @@ class Generations {
   void on_flush_of_new_writes(uint64_t flush);
   // The last flush that a pod may see completed.
   uint64_t flushed();
-  bool is_established() const { return phase_ == Phase::kEstablished || is_stepping_; }
   void tick(MonoTime now);
 
  private:
@@ -56,6 +54,7 @@ class Generations {
   uint64_t phase_flush_ = 0;  // The flush that completes the phase.
   bool is_stepping_ = false;  // The phase is that of a step, which delays only held_flushes_.
   bool needs_step_ = false, has_periodic_steps_ = false;
+  uint32_t step_id_ = 0;
   uint64_t flushed_ = 0;
   uint64_t announced_after_ = 0;       // The last flush before the present generation or step.
   std::deque<uint64_t> held_flushes_;  // Each waits for a step that follows it.

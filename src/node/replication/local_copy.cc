@@ -117,6 +117,7 @@ Blocks LocalCopy::inspect_chunk(uint64_t offset) {
 
 Status LocalCopy::confirm(const Blocks& chunk, uint32_t blocks, uint32_t unproven) {
   TRY(check_usable());
+  if (unproven != 0) TRY(note_unproven_block());
   const bool had_doubts = checksums_.has_doubts();
   TRY(note(checksums_.confirm(chunk, blocks, unproven)));
   // A pod may read the block now, so another crash must not bring its earlier checksum back.
@@ -131,6 +132,13 @@ Status LocalCopy::note_damage() {
   if (state_.scrub.damaged_blocks > 0) return {};
   CopyState state = state_;
   state.scrub.damaged_blocks = 1;
+  return update(std::move(state));
+}
+
+Status LocalCopy::note_unproven_block() {
+  if (state_.has_unproven_blocks) return {};
+  CopyState state = state_;
+  state.has_unproven_blocks = true;
   return update(std::move(state));
 }
 
@@ -170,6 +178,7 @@ Status LocalCopy::begin_change(uint64_t offset, uint64_t length, Era era) {
 Status LocalCopy::write_marked(uint64_t offset, std::string_view block, BlockState state, Era era) {
   TRY(begin_change(offset, block.size(), era));
   if (state == BlockState::kLost) TRY(note_damage());
+  if (state == BlockState::kUnproven) TRY(note_unproven_block());
   return note(checksums_.write_marked(offset, block, state));
 }
 

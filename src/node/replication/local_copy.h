@@ -70,6 +70,7 @@ class LocalCopy {
  private:
   Status check_usable() const;
   Status note(Status outcome);
+  Status note_unproven_block();
   void distrust_disk();
   Status begin_change(uint64_t offset, uint64_t length, Era era);
   Status sync_checksums_if_allowed();

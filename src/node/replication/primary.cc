@@ -178,6 +178,7 @@ void Primary::follow_record() {
     if (peer.copy.address != copy.address) disconnect(peer);  // It may be another machine.
     peer.copy = copy;
     peer.was_in_sync |= copy.in_sync;
+    peer.was_dropped = !copy.in_sync || (peer.was_dropped && peer.phase != Phase::kCurrent);
   }
 }
 
@@ -242,8 +243,6 @@ void Primary::tend(Peer& peer, bool attached) {
   const bool may_join = peer.phase == Phase::kCurrent && peer.last_flushed >= peer.first_flush &&
                         !heartbeats_.has_granted_lease() && (!attached || heartbeats_.has_lease_from(peer.copy.node));
   if (!may_join || peer.copy.in_sync) return;
-  // A snapshot of this machine's memory would use the steps again that it has made without that copy.
-  if (!generations_.is_established()) return generations_.require_step();
   CopyState state = copy_.state();
   state.proposed.insert(peer.copy.node);
   (void)copy_.update(std::move(state));  // After a failure, the Replica ends this primary and proposes nothing of it.
@@ -401,8 +400,7 @@ Status Primary::begin_catch_up(Peer& peer, Message welcome) {
   peer.has_checksums = welcome.sequence >= kProtocolRevision;
   // An earlier version knows no checkpoint IDs, and this disk may have been restored while that copy was away.
   // Era 0 also compares the extents that only it has written. From era 1, it has listed those itself.
-  const bool was_away = !peer.copy.in_sync || copy_.state().was_alone;
-  if (!peer.has_checksums && was_away && welcome.era > 1) welcome.era = 0;
+  if (!peer.has_checksums && peer.was_dropped && welcome.era > 1) welcome.era = 0;
   peer.has_flushed_writes = welcome.era >= copy_.state().checkpoint && !welcome.attached;
   if (welcome.offset != 0 || copy_.state().scrub.damaged_blocks > 0) scrub_.schedule(kScrubDelay);
   verifier_.retry_beyond_repair();

@@ -77,6 +77,7 @@ class Primary final : private CurrentCopies {
     std::optional<CatchUp> catch_up{};
     uint64_t first_flush = 0, last_flushed = 0;              // Of the flushes since it became current.
     bool was_in_sync = false;                                // At some time since this primary began.
+    bool was_dropped = false;                                // Since it was last current and in sync.
     bool has_flushed_writes = false, has_checksums = false;  // According to its kWelcome.
   };
   struct Checkpoint {
@@ -88,7 +89,6 @@ class Primary final : private CurrentCopies {
   uint64_t durable() override;
   uint64_t flush_history() override;
   uint64_t flush_step(std::string_view step) override;
-  bool is_alone() const override { return !has_peer(Phase::kCurrent); }
   bool all_keep_history() const override;
   std::string unique_seed() const override;
 

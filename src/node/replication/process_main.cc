@@ -254,6 +254,7 @@ void CopyProcess::execute(const Command& command) {
   machines_.set_record(replica_.record());
   if (!command.scrub.empty()) replica_.request_scrub(command.scrub);
   if (command.has_periodic_steps) replica_.set_periodic_steps(*command.has_periodic_steps);
+  if (command.questioned_writes) replica_.set_questioned_writes(*command.questioned_writes);
   if (command.formatted) replica_.mark_formatted();
   if (command.detach) replica_.detach();
   follow_attachment();  // A file that was fenced must be gone before the volume is attached again.

@@ -42,6 +42,7 @@ void Replica::set_record(const Record& record) {
   const bool must_continue = record.count_in_sync() == 1 && rejection_ && rejection_->is_by_history;
   if (!record.is_in_sync(parts_.node) || record.lineage != state.record.lineage || must_continue) rejection_.reset();
   state.record = record;
+  if (record.count_in_sync() == record.copies.size()) state.has_unproven_blocks = false;
   state.proposed.clear();  // They were proposed for an earlier version, so this record has the outcome.
   state.term = std::max(state.term, static_cast<uint64_t>(record.term));
   (void)copy_.update(std::move(state));
@@ -234,7 +235,7 @@ bool Replica::admits(LinkId link, const Message& hello) {
   if (hello.term < state.term || copy_.is_blank() || !would_lose_writes_to(hello, state, parts_.node)) return true;
   const bool knows_term = static_cast<uint64_t>(record().term) == hello.term;
   // A copy that is in sync has the volume's data, unless it is from an image that is older than the primary's history.
-  if (knows_term && record().is_in_sync(parts_.node) && state.checkpoint >= hello.era) {
+  if (knows_term && record().is_in_sync(parts_.node) && !is_older_than(hello, state)) {
     parts_.links.send(link, {.type = MessageType::kRejected,
                              .term = hello.term,
                              .offset = static_cast<uint64_t>(record().version),
@@ -254,11 +255,15 @@ api::replication::Report Replica::report() const {
     report.scrubbed_at = state.scrub.completed_at;
     report.repaired_blocks = static_cast<int64_t>(state.scrub.repaired_blocks);
     report.damaged_blocks = static_cast<int64_t>(state.scrub.damaged_blocks);
+    for (const std::string& write : questioned_writes_)
+      if (primary_) report.has_writes[write] = has_write(state, write);
   } else if (record().formatted && (!record().is_in_sync(parts_.node) || record().find(parts_.node)->id != parts_.id)) {
     report.in_sync_version = state.in_sync_version;
     report.checkpoint = static_cast<int64_t>(state.checkpoint);
     report.is_blank = copy_.is_blank();
     report.is_partial = state.is_partial;
+    if (const Copy* own = record().find(parts_.node); own != nullptr && own->removing && !copy_.is_blank())
+      report.last_write = last_write_of(state);
   }
   return report;
 }

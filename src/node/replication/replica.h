@@ -10,6 +10,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "kube/api/replication_reports.h"
 #include "lib/base/clock.h"
@@ -67,6 +68,8 @@ class Replica final : public LinkHandler {
   // A value that differs from the last one starts a scrub.
   void request_scrub(std::string request) { scrub_request_ = std::move(request); }
   void set_periodic_steps(bool is_periodic) { has_periodic_steps_ = is_periodic; }  // See Generations.
+  // The last writes of copies that are being removed. A primary reports whether it has them.
+  void set_questioned_writes(std::vector<std::string> writes) { questioned_writes_ = std::move(writes); }
   api::replication::Report report() const;
 
   // Call it several times a second.
@@ -100,6 +103,7 @@ class Replica final : public LinkHandler {
   std::optional<Primary::Rejection> rejection_;  // Another copy has writes or checkpoints that this primary has lost.
   bool has_diverged_ = false, has_periodic_steps_ = false;
   std::string retired_for_, scrub_request_;
+  std::vector<std::string> questioned_writes_;
 
   Attachment attachment_ = Attachment::kDetached;
   uint64_t wanted_size_ = 0;

@@ -3,7 +3,6 @@
 #include <doctest/doctest.h>
 
 #include <algorithm>
-#include <utility>
 
 #include "lib/base/testing/temp_dir.h"
 #include "node/replication/file_disk.h"
@@ -24,7 +23,7 @@ struct CopyWithPeer : Links, Clock {
                     .checkpoint = kCheckpoint,
                     .size = kExtentBytes,
                     .checkpoints = CheckpointLog(kCheckpoint),
-                    .history = {{7}, 7},
+                    .history = {{{.number = 7}}, 7},
                     .is_history_shared = true};
     state.record = {1, 1, 1, primary, true, true, {{"a", "id-a", "a:1", true}, {"b", "id-b", "b:1", is_peer_in_sync}}};
     replica = std::make_unique<Replica>(Replica::Parts{"a", "id-a", *opened.disk, *this, heartbeats, *this},
@@ -81,26 +80,18 @@ TEST_CASE_FIXTURE(CopyWithPeer, "replica: a checkpoint without an ID does not co
   CHECK(sent.back().era == 1);
 }
 
-TEST_CASE_FIXTURE(CopyWithPeer, "replica: a copy returns only after a new generation, also without a pod") {
-  start("a", false);
-  receive({.type = MessageType::kWelcome, .era = kCheckpoint, .length = kExtentBytes, .sequence = kProtocolRevision});
-  for (int ticks = 0; !replica->stored().state.proposed.contains("b"); ++ticks) {
-    REQUIRE(ticks < 10);
-    for (const Message& message : std::exchange(sent, {}))
-      if (message.type == MessageType::kFlush) receive({.type = MessageType::kFlushed, .sequence = message.sequence});
-    replica->tick();
-  }
-  const History with_reused_steps{{1000}, 1000};
-  CHECK(ancestry_of(replica->stored().state.history, with_reused_steps) == Ancestry::kDiverged);
-}
-
-TEST_CASE_FIXTURE(CopyWithPeer, "replica: steps that it made alone are not taken for those of a lost run") {
+TEST_CASE_FIXTURE(CopyWithPeer, "replica: the steps of a resumed snapshot are not taken for those of a lost run") {
   start("a", false);
   replica->attach(kExtentBytes);
   Primary* primary = replica->primary();
   REQUIRE(primary != nullptr);
   History lost = replica->stored().state.history;
-  lost.generations.back() += 100;
+  uint32_t lost_steps = 0;
+  SUBCASE("it has fewer steps") {}
+  SUBCASE("it has as many") { lost_steps = 1; }
+  SUBCASE("it has one more") { lost_steps = 2; }
+  SUBCASE("it has many more") { lost_steps = 100; }
+  for (uint32_t id = 0; id < lost_steps; ++id) lost.apply_step(lost.next_step(id, true).value());
   lost.begin_generation("b returns");
   REQUIRE(primary->write(0, std::string(kBlockBytes, 'x')));
   const uint64_t flush = primary->flush();

@@ -43,7 +43,6 @@ Status Secondary::greet(LinkId link, const Message& hello) {
     return {};
   }
   state.term = hello.term;
-  state.was_alone = false;
   // This primary's pods may read a block whose checksum is outdated here.
   if (copy_.has_doubts()) state.flushes_checksums = false;
   if (hello.sequence < kProtocolRevision) {

@@ -11,6 +11,7 @@
 #include "node/replication/pod_killer.h"
 #include "node/replication/record_changes.h"
 #include "node/replication/set_aside.h"
+#include "node/volumes/copy_removal.h"
 #include "node/volumes/directories.h"
 #include "node/volumes/image_copy.h"
 #include "node/volumes/swap_records.h"
@@ -157,6 +158,7 @@ Status SynchronousCopies::sync(const std::string& volume) {
       json::str(value, {"metadata", "annotations", api::replication::kRestoreDetection}) == "periodic";
   command.scrub = json::str(value, {"metadata", "annotations", api::replication::kScrub});
   if (auto record = api::replication::record_of(value)) command.record = *record;
+  if (command.record) command.questioned_writes = questioned_writes(value, *command.record);
   const replication::Copy* own = command.record ? command.record->find(parts_.options.node_name) : nullptr;
   const bool is_removing = own != nullptr && own->removing;
   if ((own == nullptr || is_removing) && !exists(directory_of(volume)))
@@ -165,7 +167,7 @@ Status SynchronousCopies::sync(const std::string& volume) {
   const auto state = processes_.send(volume, command);
   const bool is_hung = !state && state.error().is(Reason::kTimeout);
   if (is_hung && command.record && command.record->primary != parts_.options.node_name) fence_hung_process(volume);
-  if (!state && is_removing) return exchange_records(volume);
+  if (!state && is_removing) return failures_of(volume) < kFailuresToReport ? state.error() : exchange_records(volume);
   if (!state) return command.record ? report_problem(volume, *command.record, state.error()) : state.error();
   // The primary has saved it before a pod started, and writes may be waiting for a proposal.
   if (own != nullptr && !is_removing && !state->proposal) (void)SwapRecords(parts_.options).save(value);
@@ -195,7 +197,7 @@ Status SynchronousCopies::exchange_records(const std::string& name) {
     next = replication::restored_record(stored, state->record);
     if (!next) return internal_error("the server has an older record than this node, with other nodes in it");
   } else if (const auto* own = stored.find(parts_.options.node_name); own != nullptr && own->removing) {
-    return remove_copy(volume, stored, state && !state->report.id.empty());
+    return remove_copy(volume, stored, state ? &state->report : nullptr);
   }
   if (!next) return {};
   TRY(store(volume, *next));
@@ -247,17 +249,18 @@ Status SynchronousCopies::report_problem(const std::string& name, const Record& 
   return problem;
 }
 
-// `is_checked`: a process that knows the copy's history has accepted the record.
-Status SynchronousCopies::remove_copy(const Json& volume, Record record, bool is_checked) {
+// `report` is null if the copy has no process.
+Status SynchronousCopies::remove_copy(const Json& volume, Record record, const api::replication::Report* report) {
   const bool is_deleted = std::ranges::all_of(record.copies, &replication::Copy::removing);
   const std::string name = json::str(volume, {"metadata", "name"}), directory = directory_of(name);
   if (!uses_of(name).empty()) return Error(Reason::kServiceUnavailable, "a pod still has the volume");
   const SwapRecords swaps(parts_.options);
   if (is_deleted) TRY(swaps.check_deletion(volume));
+  const CopyRemoval removal = is_deleted ? CopyRemoval::kDelete : plan_copy_removal(volume, record, directory, report);
+  if (removal == CopyRemoval::kWait)
+    return Error(Reason::kServiceUnavailable, "it is replaced, but the primary has not confirmed its writes yet");
   TRY(processes_.end(name));
-  const bool may_be_unique =
-      (!is_checked && record.lineage > 1) || exists(replication::replaced_blocks_directory(directory));
-  if (exists(directory) && may_be_unique && !is_deleted) {
+  if (exists(directory) && removal == CopyRemoval::kSetAside) {
     TRY(replication::set_copy_aside(directory, parts_.work.clock().now()));
   } else if (exists(directory)) {
     TRY(remove_tree(directory));

@@ -60,7 +60,7 @@ class SynchronousCopies final : private client::Reconciler {
   api::replication::Report report_for(const Json& volume, const replication::ProcessState* state) const;
   Result<Json> store_report(Json volume, const replication::ProcessState* state);
   Status report_problem(const std::string& volume, const Record& known, const Error& problem);
-  Status remove_copy(const Json& volume, Record record, bool is_checked);
+  Status remove_copy(const Json& volume, Record record, const api::replication::Report* report);
   Result<Json> ask_server(const std::string& name, Json patch);
   int failures_of(const std::string& volume) const;
   Status store(const Json& volume, const Record& record);

@@ -75,7 +75,7 @@ std::function<void()> SimulatedDisk::take_image(bool with_history) {
     stored_ = stored;
     if (!with_history) {
       stored_.state.history = {};
-      stored_.state.is_history_shared = stored_.state.was_alone = false;
+      stored_.state.is_history_shared = false;
       stored_.state.checkpoints = replication::CheckpointLog(stored_.state.checkpoint);
     }
     sectors_ = sectors;

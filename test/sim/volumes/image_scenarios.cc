@@ -25,10 +25,13 @@ void restore_primary_from_image(Cluster& cluster, Machine& primary) {
   write_after_image(cluster, primary, primary, restore);
   primary.cut_power();
   cluster.restored_machine = &primary;
+  cluster.site.may_diverge = true;  // It may be more than one step behind.
   restore();
   primary.power_on();
   cluster.expect(seconds(4), "a primary with old data stays in sync", [&] { return !cluster.has_data(primary); });
   cluster.restored_machine = nullptr;
+  cluster.settle();
+  cluster.site.may_diverge = false;
 }
 
 void promote_secondary_from_image(Cluster& cluster, Machine& primary) {
@@ -136,6 +139,7 @@ void restore_all_secondaries(Cluster& cluster, Machine& primary) {
   for (int i = 0; i < 2 * replication::SyncBudget::kBurst; ++i) write_and_flush(cluster, primary, region_offset(0));
   std::vector<std::function<void()>> restores;
   for (Machine* other : cluster.secondaries()) restores.push_back(other->disk.take_image());
+  if (cluster.world.chance(40)) write_and_flush(cluster, primary, region_offset(0));
   const Tag tag = write_and_flush(cluster, primary, region_offset(0));
   for (Machine* machine : cluster.holders()) machine->cut_power();
   cluster.site.ledger.forget();

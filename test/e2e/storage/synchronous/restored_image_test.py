@@ -7,10 +7,11 @@ import signal
 import struct
 from pathlib import Path
 
-from lib import check, done, failover, power, sh, synchronous, temp_dir
+from lib import check, done, failover, ledger, power, sh, synchronous, temp_dir
 from two_copies import TwoCopies
 
-site = TwoCopies()
+SET_ASIDE = "/storage/synchronous/set_aside"
+site = TwoCopies(parameters={"copies": "2", "replaceAfter": "2s"})
 api, machines, disks, db = site.api, site.machines, site.disks, site.db
 until, whole, in_pod = site.until, site.whole, site.in_pod
 
@@ -38,6 +39,8 @@ def lose_last_write(machine, text):
         failover.unplug(one)
     for disk in disks.values():
         disk.cut_power()
+    for one in machines:
+        shutil.rmtree(one.data + SET_ASIDE, ignore_errors=True)
     shutil.rmtree(directory)
     sh("cp", "-a", image, directory)
 
@@ -45,6 +48,16 @@ def lose_last_write(machine, text):
 def switch_on(machine):
     power.plug_in(machine)
     machine.start()
+
+
+def expect_set_aside(machine, text):
+    images = until("the newer copy is set aside", lambda: glob.glob(machine.data + SET_ASIDE + "/**/data.img", recursive=True))
+    check(sh("grep", "-qa", text, *images, check=False).returncode == 0, "it has the last write")
+    until("the claim reports it", lambda: "CopySetAside" in api.kubectl("describe", "pvc", db.claim))
+
+
+def holders():
+    return {copy["node"] for copy in synchronous.record(api, db.claim)["copies"]}
 
 
 def steps_for_300_flushes():
@@ -70,11 +83,29 @@ lose_last_write(restored, "balance=2000")
 switch_on(restored)
 until("a restored secondary takes over alone", lambda: synchronous.in_sync(api, db.claim) == {restored.name})
 switch_on(other)
-images = until("the newer copy is set aside", lambda: glob.glob(other.data + "/storage/synchronous/set_aside/**/data.img", recursive=True))
-check(sh("grep", "-qa", "balance=2000", *images, check=False).returncode == 0, "it has the last write")
-until("the claim reports it", lambda: "CopySetAside" in api.kubectl("describe", "pvc", db.claim))
+expect_set_aside(other, "balance=2000")
 
 check(steps_for_300_flushes() >= 299, "each flush is recorded")
 api.kubectl("annotate", "pv", volume, "skerry.io/restore-detection=periodic")
 until("with the annotation, few are", lambda: steps_for_300_flushes() < 150)
+api.kubectl("annotate", "pv", volume, "skerry.io/restore-detection-")
+until("without it, all are again", lambda: steps_for_300_flushes() >= 299)
+
+restored, other = whole()
+lose_last_write(restored, "balance=3000")
+switch_on(restored)
+until("a restored primary continues alone", lambda: synchronous.in_sync(api, db.claim) == {restored.name} and api.is_ready(restored))
+spare = site.lan.machine("till-3").run("agent", "--server", api.url, "--token", api.join_token(), "--images-dir", ledger.image_dir())
+until("a spare node replaces the newer copy", lambda: synchronous.in_sync(api, db.claim) == {restored.name, spare.name})
+switch_on(other)
+expect_set_aside(other, "balance=3000")
+shutil.rmtree(other.data + SET_ASIDE)
+until("the removal ends when that is deleted", lambda: other.name not in holders())
+
+write("balance=4000")
+spare.lose_power()
+until("a copy without other writes is replaced", lambda: synchronous.in_sync(api, db.claim) == {restored.name, other.name})
+spare.start()
+until("and removed when its node returns", lambda: spare.name not in holders())
+check(not glob.glob(spare.data + "/storage/synchronous/**/data.img", recursive=True), "it is not set aside")
 done()

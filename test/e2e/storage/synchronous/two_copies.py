@@ -6,7 +6,7 @@ from lib import Lan, Machine, ledger, own_mounts, power, require, synchronous
 
 
 class TwoCopies:
-    def __init__(self, *server_flags: str) -> None:
+    def __init__(self, *server_flags: str, parameters: dict[str, str] | None = None) -> None:
         synchronous.require_kernel()
         own_mounts()
         self.lan = Lan()
@@ -17,7 +17,10 @@ class TwoCopies:
             machine.run("agent", "--server", self.api.url, "--token", self.api.join_token(), "--images-dir", ledger.image_dir())
         self.lan.until("both nodes are ready", lambda: all(self.api.is_ready(machine) for machine in self.machines))
         self.db = ledger.Ledger("sqlite", self.machines)
-        self.api.must("POST", ledger.STATEFUL_SETS, self.db.stateful_set())
+        if parameters:
+            self.api.must("POST", "/apis/storage.k8s.io/v1/storageclasses", {
+                "metadata": {"name": "custom"}, "provisioner": "synchronous.skerry.io", "volumeBindingMode": "WaitForFirstConsumer", "parameters": parameters})
+        self.api.must("POST", ledger.STATEFUL_SETS, self.db.stateful_set("custom" if parameters else "synchronous"))
 
     def explain(self) -> str:
         return self.api.explain() + self.lan.explain() + self.api.kubectl("describe", "pv,pvc,backupschedules", check=False)

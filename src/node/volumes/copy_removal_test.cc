@@ -1,0 +1,37 @@
+#include "node/volumes/copy_removal.h"
+
+#include <doctest/doctest.h>
+
+#include "lib/base/testing/temp_dir.h"
+#include "lib/os/files.h"
+
+namespace skerry::agent {
+namespace {
+
+TEST_CASE("copy removal: a replaced copy is deleted only when its data is known to live on") {
+  const test_support::TempDir directory;
+  api::replication::Record record{5, 1, 1, "a", true, true, {{"a", "id-a", "a:1", true}, {"b", "id-b"}, {"c"}}};
+  record.find("b")->removing = true;
+  api::replication::Report own{.id = "id-b", .last_write = "w"}, primary;
+  const auto plan = [&](const api::replication::Report* report) {
+    Json volume;
+    api::replication::set_reports(volume, {{"a", primary}, {"b", own}});
+    CHECK(questioned_writes(volume, record) == std::vector<std::string>{"w"});
+    return plan_copy_removal(volume, record, directory.path(), report);
+  };
+  CHECK(plan(nullptr) == CopyRemoval::kDelete);
+  REQUIRE(os::write_file_atomic(directory / "data.img", "data"));
+  CHECK(plan(nullptr) == CopyRemoval::kSetAside);
+  CHECK(plan(&own) == CopyRemoval::kWait);
+  primary.has_writes["w"] = false;
+  CHECK(plan(&own) == CopyRemoval::kSetAside);
+  primary.has_writes["w"] = true;
+  CHECK(plan(&own) == CopyRemoval::kDelete);
+  record.find("c")->syncing = true;
+  CHECK(plan(&own) == CopyRemoval::kWait);
+  const api::replication::Report without_state{.id = "new"};
+  CHECK(plan(&without_state) == CopyRemoval::kSetAside);
+}
+
+}  // namespace
+}  // namespace skerry::agent
