@@ -58,6 +58,17 @@ TEST_CASE_FIXTURE(CopyWithPeer, "replica: the checkpoint of an earlier version c
   }
 }
 
+TEST_CASE_FIXTURE(CopyWithPeer, "replica: a checkpoint waits for its flush, as an earlier version relies on that") {
+  start("a", true);
+  receive({.type = MessageType::kWelcome, .era = kCheckpoint, .length = kExtentBytes});
+  replica->tick();
+  CHECK(replica->stored().state.checkpoint == kCheckpoint);
+  REQUIRE(sent.back().type == MessageType::kFlush);
+  receive({.type = MessageType::kFlushed, .sequence = sent.back().sequence});
+  replica->tick();
+  CHECK(replica->stored().state.checkpoint > kCheckpoint);
+}
+
 TEST_CASE_FIXTURE(CopyWithPeer, "replica: a primary of an earlier version ends the shared history") {
   start("b", true);
   receive({.type = MessageType::kHello, .term = 1, .lineage = 1, .era = kCheckpoint, .length = kExtentBytes});

@@ -57,7 +57,6 @@ FAULTS = [
     Fault("a restart forgets the lease that it granted", "replica", "parts_.heartbeats.assume_lease_was_granted();", ";"),
     Fault("the lease never ends", "heartbeats", "now - *peer->second.lease_from < kLease", "now >= MonoTime()"),
     Fault("it serves before the first flush", "replica", "primary_->flushed() < flush || ", ""),
-    Fault("a checkpoint does not wait for its flush", "primary", " || durable() < checkpoint_->flush", ""),
     Fault("a checkpoint goes to a copy that is catching up", "primary",
           "peer.phase == Phase::kCurrent && peer.first_flush <= reached.flush", "peer.phase >= Phase::kCatchingUp"),
     Fault("catching up ignores what the other copy wrote", "catch_up", "changed_there || copy.stamps()", "copy.stamps()"),
