@@ -17,6 +17,13 @@ bool may_have_image(const std::string& directory) {
   return error ? error != std::errc::no_such_file_or_directory : size > 0;
 }
 
+// Filling it shows whether the primary can read all its blocks.
+bool awaits_new_copy(const api::replication::Record& record) {
+  return std::ranges::any_of(record.copies, [&](const Copy& copy) {
+    return copy.syncing || (record.count_in_sync() < 2 && !copy.in_sync && !copy.removing && copy.problem.empty());
+  });
+}
+
 }  // namespace
 
 std::vector<std::string> questioned_writes(const Json& volume, const api::replication::Record& record) {
@@ -38,9 +45,7 @@ CopyRemoval plan_copy_removal(const Json& volume, const api::replication::Record
   if (own->last_write.empty()) return CopyRemoval::kDelete;
   const api::replication::Report primary = api::replication::reports_of(volume)[record.primary];
   const auto answer = primary.has_writes.find(own->last_write);
-  // Filling the new copy shows whether the primary can read all its blocks.
-  if (answer == primary.has_writes.end() || std::ranges::any_of(record.copies, &Copy::syncing))
-    return CopyRemoval::kWait;
+  if (answer == primary.has_writes.end() || awaits_new_copy(record)) return CopyRemoval::kWait;
   return answer->second ? CopyRemoval::kDelete : CopyRemoval::kSetAside;
 }
 

@@ -10,7 +10,8 @@ namespace {
 
 TEST_CASE("copy removal: a replaced copy is deleted only when its data is known to live on") {
   const test_support::TempDir directory;
-  api::replication::Record record{5, 1, 1, "a", true, true, {{"a", "id-a", "a:1", true}, {"b", "id-b"}, {"c"}}};
+  api::replication::Record record{
+      5, 1, 1, "a", true, true, {{"a", "id-a", "a:1", true}, {"b", "id-b"}, {"c", "id-c", "c:1", true}}};
   record.find("b")->removing = true;
   api::replication::Report own{.id = "id-b", .last_write = "w"}, primary;
   const auto plan = [&](const api::replication::Report* report) {
@@ -27,8 +28,10 @@ TEST_CASE("copy removal: a replaced copy is deleted only when its data is known 
   CHECK(plan(&own) == CopyRemoval::kSetAside);
   primary.has_writes["w"] = true;
   CHECK(plan(&own) == CopyRemoval::kDelete);
-  record.find("c")->syncing = true;
+  record.find("c")->in_sync = false;
   CHECK(plan(&own) == CopyRemoval::kWait);
+  record.find("c")->problem = "the disk is full";  // This node may be the only one that can replace it.
+  CHECK(plan(&own) == CopyRemoval::kDelete);
   const api::replication::Report without_state{.id = "new"};
   CHECK(plan(&without_state) == CopyRemoval::kSetAside);
 }

@@ -128,12 +128,14 @@ Result<client::Outcome> SynchronousCopies::reconcile(const client::Key& key) {
   const bool polls = parts_.mirror.is_ahead_of_server();
   if (polls) compared_.lock()->erase(key);
   const Status done = sync(key);
+  const bool is_waiting = waiting_removals_.lock()->erase(key) > 0;
   const bool has_set_aside = !replication::copies_set_aside(directory_of(key)).empty() ||
                              exists(replication::replaced_blocks_directory(directory_of(key)));
   auto retries = retries_.lock();
   if (done) {
     retries->erase(key);
-    return client::Outcome{.requeue_after = has_set_aside || polls ? kCopyRecheckInterval : milliseconds(0)};
+    return client::Outcome{.requeue_after =
+                               has_set_aside || is_waiting || polls ? kCopyRecheckInterval : milliseconds(0)};
   }
   // Writes to the volume may be waiting for this, so the back-off stays short.
   Backoff& retry = retries->try_emplace(key, Backoff{milliseconds(50), seconds(2)}).first->second;
@@ -167,7 +169,7 @@ Status SynchronousCopies::sync(const std::string& volume) {
   const auto state = processes_.send(volume, command);
   const bool is_hung = !state && state.error().is(Reason::kTimeout);
   if (is_hung && command.record && command.record->primary != parts_.options.node_name) fence_hung_process(volume);
-  if (!state && is_removing) return failures_of(volume) < kFailuresToReport ? state.error() : exchange_records(volume);
+  if (!state && is_removing) return exchange_records(volume);
   if (!state) return command.record ? report_problem(volume, *command.record, state.error()) : state.error();
   // The primary has saved it before a pod started, and writes may be waiting for a proposal.
   if (own != nullptr && !is_removing && !state->proposal) (void)SwapRecords(parts_.options).save(value);
@@ -197,6 +199,7 @@ Status SynchronousCopies::exchange_records(const std::string& name) {
     next = replication::restored_record(stored, state->record);
     if (!next) return internal_error("the server has an older record than this node, with other nodes in it");
   } else if (const auto* own = stored.find(parts_.options.node_name); own != nullptr && own->removing) {
+    if (!state && exists(directory_of(name)) && failures_of(name) < kFailuresToReport) return state.error();
     return remove_copy(volume, stored, state ? &state->report : nullptr);
   }
   if (!next) return {};
@@ -257,8 +260,10 @@ Status SynchronousCopies::remove_copy(const Json& volume, Record record, const a
   const SwapRecords swaps(parts_.options);
   if (is_deleted) TRY(swaps.check_deletion(volume));
   const CopyRemoval removal = is_deleted ? CopyRemoval::kDelete : plan_copy_removal(volume, record, directory, report);
-  if (removal == CopyRemoval::kWait)
-    return Error(Reason::kServiceUnavailable, "it is replaced, but the primary has not confirmed its writes yet");
+  if (removal == CopyRemoval::kWait) {
+    waiting_removals_.lock()->insert(name);
+    return {};
+  }
   TRY(processes_.end(name));
   if (exists(directory) && removal == CopyRemoval::kSetAside) {
     TRY(replication::set_copy_aside(directory, parts_.work.clock().now()));

@@ -69,6 +69,7 @@ class SynchronousCopies final : private client::Reconciler {
   Guarded<std::optional<std::set<std::string>>> placed_;  // Unset until this node's Node is known.
   Guarded<std::map<std::string, Backoff>> retries_;       // Of the volumes whose last sync failed.
   Guarded<std::set<std::string>> compared_;  // The volumes whose record was read since the server was last away.
+  Guarded<std::set<std::string>> waiting_removals_;
   client::Controller queue_;
   CopyProcesses processes_;
   std::optional<client::OnReturn> on_return_;
