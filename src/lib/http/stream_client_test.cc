@@ -14,6 +14,7 @@
 #include "lib/http/client.h"
 #include "lib/http/server.h"
 #include "lib/http/test_certificates.h"
+#include "lib/os/fd.h"
 
 using namespace skerry;
 using namespace skerry::http;
@@ -227,6 +228,32 @@ TEST_CASE("stream client: watches that begin together do not wait for each other
     watches.push_back(client.start(f.request("/watch?" + name), {.on_head = [&](const ClientResponse&) { begun++; }}));
   eventually([&] { return begun == 3; });
   CHECK(f.connections() == 1);
+}
+
+TEST_CASE("stream client: requests time out behind a handshake that never ends") {
+  const os::Fd listener(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  sockaddr_in address{};
+  address.sin_family = AF_INET;
+  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  socklen_t size = sizeof address;
+  REQUIRE(::bind(listener.get(), reinterpret_cast<sockaddr*>(&address), size) == 0);
+  REQUIRE(::getsockname(listener.get(), reinterpret_cast<sockaddr*>(&address), &size) == 0);
+  REQUIRE(::listen(listener.get(), 8) == 0);
+  StreamClient client({.tls = {.insecure = true}});
+  ClientRequest request;
+  request.url = "https://127.0.0.1:" + std::to_string(ntohs(address.sin_port));
+  const auto connecting = client.start(request, {});
+  // It depends on timing whether a round reaches the case in curl-waiting-timeout.patch.
+  for (int round = 0; round < 10; ++round) {
+    std::atomic<int> failed{0};
+    std::vector<std::unique_ptr<StreamClient::Handle>> waiting;
+    for (int i = 0; i < 100; ++i) {
+      request.timeout = std::chrono::milliseconds(100 + 3 * i);
+      waiting.push_back(
+          client.start(request, {.on_end = [&](const Result<ClientResponse>& end) { failed += end ? 0 : 1; }}));
+    }
+    eventually([&] { return failed == 100; });
+  }
 }
 
 TEST_CASE("stream client: a cancelled stream ends at the server") {
