@@ -1026,7 +1026,12 @@ start_service() {
       mark_log
       as_root systemctl start --no-block "$name.service"
       ;;
-    openrc) as_root rc-service "$name" restart >"$work/start.log" 2>&1 || { cat "$work/start.log" >&2; return 1; } ;;
+    openrc)
+      # A failing service is respawned and logs until it is stopped. If this fails, the restart reports why.
+      as_root rc-service --ifstarted --nodeps "$name" stop >/dev/null 2>&1 || true
+      mark_log
+      as_root rc-service "$name" restart >"$work/start.log" 2>&1 || { cat "$work/start.log" >&2; return 1; }
+      ;;
   esac
 }
 
