@@ -80,6 +80,9 @@ box.kill()
 fill()
 open(box.out + "/end", "w").close()
 lan.until("a container's end is recorded all the same", lambda: any(open(f).read().startswith("0 ") for f in glob.glob(box.data + "/containers/*/exit")))
+ended = ["-o -lname */%s/exit" % f.split("/")[-2] for f in glob.glob(box.data + "/containers/*/exit")]
+lan.until("and the shim has closed that record, which it does after its sync",
+          lambda: not sh("find", *glob.glob("/proc/[0-9]*/fd"), "-false", *" ".join(ended).split(), check=False).stdout)
 box.cut_power()
 fill()
 box.start()
