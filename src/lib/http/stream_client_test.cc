@@ -14,7 +14,6 @@
 #include "lib/http/client.h"
 #include "lib/http/server.h"
 #include "lib/http/test_certificates.h"
-#include "lib/os/fd.h"
 
 using namespace skerry;
 using namespace skerry::http;
@@ -231,14 +230,14 @@ TEST_CASE("stream client: watches that begin together do not wait for each other
 }
 
 TEST_CASE("stream client: requests time out behind a handshake that never ends") {
-  const os::Fd listener(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  const int listener = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
   sockaddr_in address{};
   address.sin_family = AF_INET;
   address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
   socklen_t size = sizeof address;
-  REQUIRE(::bind(listener.get(), reinterpret_cast<sockaddr*>(&address), size) == 0);
-  REQUIRE(::getsockname(listener.get(), reinterpret_cast<sockaddr*>(&address), &size) == 0);
-  REQUIRE(::listen(listener.get(), 8) == 0);
+  REQUIRE(::bind(listener, reinterpret_cast<sockaddr*>(&address), size) == 0);
+  REQUIRE(::getsockname(listener, reinterpret_cast<sockaddr*>(&address), &size) == 0);
+  REQUIRE(::listen(listener, 8) == 0);
   StreamClient client({.tls = {.insecure = true}});
   ClientRequest request;
   request.url = "https://127.0.0.1:" + std::to_string(ntohs(address.sin_port));
@@ -254,6 +253,7 @@ TEST_CASE("stream client: requests time out behind a handshake that never ends")
     }
     eventually([&] { return failed == 100; });
   }
+  ::close(listener);
 }
 
 TEST_CASE("stream client: a cancelled stream ends at the server") {
