@@ -179,31 +179,32 @@ Status Registry::Impl::load_differences() {
   return {};
 }
 
-// Claims first, then objects that are at least as new: so a claim that no object makes has none.
-Result<std::vector<store::Operation>> Registry::Impl::claims_to_mend() const {
+// Objects and claims are of one revision, so concurrent writes do not look like differences.
+Result<std::vector<store::Operation>> Registry::Impl::claims_to_mend() {
   TRY(store.barrier());
-  const int64_t at = store.revision();  // the disk may be ahead of memory
+  TRY(reaches(store.revision()));
+  std::unique_lock still(applying);
+  const int64_t at = applied.load();
+  const std::vector<api::ObjectPtr> nodes = objects_in("nodes", ""), all_services = objects_in("services", "");
+  store::Transaction all;
+  for (const api::ObjectPtr& object : all_services) {  // of before there were IPAddresses
+    const Json service = object->json();
+    TRY(ip_addresses.add_to(all, {"services", object->key(), &service, nullptr}));
+  }
+  still.unlock();
   std::vector<store::Value> there;
   for (bool more = true; more;) {
     store::Page page = TRY(store.read(Claims::kPrefix, there.empty() ? "" : there.back().key, 1000, at));
     there.insert(there.end(), page.values.begin(), page.values.end());
     more = page.more;
   }
-  TRY(reaches(at));
   std::map<std::string, std::string> wanted;
-  for (const char* name : {"nodes", "services"}) {
-    const Collection* c = find_collection(name);
-    if (!c) continue;
-    for (const api::ObjectPtr& object : c->slice({}, "", 0, 0).items)
+  for (const auto& [name, objects] : {std::pair{"nodes", &nodes}, {"services", &all_services}})
+    for (const api::ObjectPtr& object : *objects)
       for (const std::string& claim : Claims::made_by(name, object->json()))
         wanted.emplace(claim, Claims::owner(name, object->key()));
-  }
-  store::Transaction all;
-  all.operations = Claims::differences(there, wanted);
-  for (const api::ObjectPtr& object : objects_in("services", "")) {  // of before there were IPAddresses
-    const Json service = object->json();
-    TRY(ip_addresses.add_to(all, {"services", object->key(), &service, nullptr}));
-  }
+  const std::vector<store::Operation> differences = Claims::differences(there, wanted);
+  all.operations.insert(all.operations.begin(), differences.begin(), differences.end());
   std::set<std::string> keys;  // two such Services may have one address
   std::erase_if(all.operations, [&](const store::Operation& op) { return !keys.insert(op.key).second; });
   return all.operations;

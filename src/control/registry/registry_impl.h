@@ -164,7 +164,7 @@ struct Registry::Impl {
   Status load_differences();
   // Null for an event that cannot be read, an Error for anything else.
   Result<api::ObjectPtr> read_object(const Collection& c, const store::Value& value) const;
-  Result<std::vector<store::Operation>> claims_to_mend() const;
+  Result<std::vector<store::Operation>> claims_to_mend();
   // Null: it is no object of ours.
   std::optional<Write> write_of(const store::Operation& operation, int64_t revision);
   void on_commit(int64_t revision, const store::Transaction& transaction);
