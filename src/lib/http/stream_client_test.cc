@@ -70,6 +70,17 @@ struct Fixture {
   }
 };
 
+sockaddr_in loopback(int port) { return {AF_INET, htons(static_cast<uint16_t>(port)), {htonl(INADDR_LOOPBACK)}, {}}; }
+
+sockaddr_in listen_on_loopback(int socket) {
+  sockaddr_in address = loopback(0);
+  socklen_t size = sizeof address;
+  REQUIRE(::bind(socket, reinterpret_cast<sockaddr*>(&address), size) == 0);
+  REQUIRE(::getsockname(socket, reinterpret_cast<sockaddr*>(&address), &size) == 0);
+  REQUIRE(::listen(socket, 8) == 0);
+  return address;
+}
+
 // Relays one connection in small segments through a small buffer, which keeps the client's socket full.
 class NarrowLink {
  public:
@@ -77,10 +88,7 @@ class NarrowLink {
     const int segment = 1400, buffer = 16 << 10;
     REQUIRE(setsockopt(listener_, IPPROTO_TCP, TCP_MAXSEG, &segment, sizeof segment) == 0);
     REQUIRE(setsockopt(listener_, SOL_SOCKET, SO_RCVBUF, &buffer, sizeof buffer) == 0);
-    socklen_t size = sizeof address_;
-    REQUIRE(::bind(listener_, reinterpret_cast<sockaddr*>(&address_), size) == 0);
-    REQUIRE(getsockname(listener_, reinterpret_cast<sockaddr*>(&address_), &size) == 0);
-    REQUIRE(::listen(listener_, 1) == 0);
+    address_ = listen_on_loopback(listener_);
     relay_ = std::thread([this, server_port] { relay(loopback(server_port)); });
   }
   ~NarrowLink() {
@@ -102,9 +110,6 @@ class NarrowLink {
   }
 
  private:
-  static sockaddr_in loopback(int port) {
-    return {AF_INET, htons(static_cast<uint16_t>(port)), {htonl(INADDR_LOOPBACK)}, {}};
-  }
   static void copy(int from, int to) {
     char bytes[512];
     for (ssize_t n = 0; (n = ::read(from, bytes, sizeof bytes)) > 0;)
@@ -123,7 +128,7 @@ class NarrowLink {
   }
 
   const int listener_;
-  sockaddr_in address_ = loopback(0);
+  sockaddr_in address_{};
   std::thread relay_;
 };
 
@@ -231,13 +236,7 @@ TEST_CASE("stream client: watches that begin together do not wait for each other
 
 TEST_CASE("stream client: requests time out behind a handshake that never ends") {
   const int listener = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  socklen_t size = sizeof address;
-  REQUIRE(::bind(listener, reinterpret_cast<sockaddr*>(&address), size) == 0);
-  REQUIRE(::getsockname(listener, reinterpret_cast<sockaddr*>(&address), &size) == 0);
-  REQUIRE(::listen(listener, 8) == 0);
+  const sockaddr_in address = listen_on_loopback(listener);
   StreamClient client({.tls = {.insecure = true}});
   ClientRequest request;
   request.url = "https://127.0.0.1:" + std::to_string(ntohs(address.sin_port));
