@@ -20,7 +20,7 @@ CatchUp::CatchUp(LocalCopy& copy, Verifier& verifier, Links& links, LinkId link,
       verifier_(verifier),
       links_(links),
       link_(link),
-      has_checksums_(welcome.sequence >= kProtocolRevision),
+      has_current_protocol_(welcome.sequence >= kProtocolRevision),
       may_differ_(copy.stamps().size()),
       end_(copy.state().size) {
   for (size_t extent = 0; extent < may_differ_.size(); ++extent) {
@@ -84,12 +84,12 @@ void CatchUp::send_differences(const Blocks& own, std::string_view hashes) {
   const auto classify = [&](size_t index) {
     if (hash_block(own, index) == hashes.substr(index * kHashBytes, kHashBytes)) return Block::kEqual;
     // A copy without checksums would take a damaged block for good, and may have the only good one.
-    has_skipped_block_ |= is_damaged(own.states[index]) && !has_checksums_;
-    if (is_damaged(own.states[index])) return has_checksums_ ? Block::kLost : Block::kEqual;
+    has_skipped_block_ |= is_damaged(own.states[index]) && !has_current_protocol_;
+    if (is_damaged(own.states[index])) return has_current_protocol_ ? Block::kLost : Block::kEqual;
     const bool is_zero = is_all_zeros(own.block(index));
     const bool lacks_checksum =
         own.states[index] == BlockState::kUnknown && !is_zero && copy_.state().had_all_checksums;
-    if ((own.states[index] == BlockState::kUnproven || lacks_checksum) && is_stale_ && has_checksums_)
+    if ((own.states[index] == BlockState::kUnproven || lacks_checksum) && is_stale_ && has_current_protocol_)
       return Block::kUnproven;
     return is_zero ? Block::kZero : Block::kData;
   };

@@ -33,7 +33,7 @@ class CatchUp {
   Verifier& verifier_;
   Links& links_;
   const LinkId link_;
-  const bool has_checksums_;
+  const bool has_current_protocol_;
   std::vector<bool> may_differ_;  // By extent.
   uint64_t next_offset_ = 0, end_;
   int open_requests_ = 0;

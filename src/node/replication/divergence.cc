@@ -34,7 +34,7 @@ bool is_older_than(const Message& hello, const CopyState& own) {
 }
 
 std::string last_write_of(const CopyState& own) {
-  if (!may_have_file_system(own) || !own.is_history_shared || own.history.acknowledged == 0) return "";
+  if (!may_have_file_system(own) || own.history.acknowledged == 0) return "";
   return base64_encode(own.history.only_acknowledged().encode());
 }
 

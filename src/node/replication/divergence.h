@@ -16,7 +16,7 @@ bool would_lose_writes_to(const Message& hello, const CopyState& own, const std:
 bool would_lose_writes_by(const Record& next, const CopyState& own, const std::string& node);
 // Whether this copy is the one that is from an image, if the two cannot both be right.
 bool is_older_than(const Message& hello, const CopyState& own);
-// A short text by which another copy can tell whether it has all acknowledged writes. Empty without a shared history.
+// A short text by which another copy can tell whether it has all acknowledged writes. Empty without a history.
 std::string last_write_of(const CopyState& own);
 // False also if the other copy may have the last good version of a block.
 bool has_write(const CopyState& own, const std::string& last_write);

@@ -36,7 +36,7 @@ TEST_CASE("divergence: a replaced copy's last write is confirmed only by a histo
     state.history.apply_step(state.history.next_step(id, true).value());
     return state;
   };
-  const CopyState image{.history = {{{.number = 7}}, 7}, .is_history_shared = true};
+  const CopyState image{.history = {{{.number = 7}}, 7}};
   const CopyState replaced = stepped(image, 1);
   const std::string write = last_write_of(replaced);
   CHECK(has_write(replaced, write));

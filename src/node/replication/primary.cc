@@ -132,8 +132,9 @@ uint64_t Primary::flush_step(std::string_view step) {
 }
 
 bool Primary::all_keep_history() const {
-  return std::ranges::all_of(
-      peers_, [](const auto& entry) { return entry.second.phase != Phase::kCurrent || entry.second.has_checksums; });
+  return std::ranges::all_of(peers_, [](const auto& entry) {
+    return entry.second.phase != Phase::kCurrent || entry.second.has_current_protocol;
+  });
 }
 
 std::string Primary::unique_seed() const {
@@ -142,7 +143,7 @@ std::string Primary::unique_seed() const {
 }
 
 void Primary::send_history(const Peer& peer) {
-  if (peer.phase == Phase::kCurrent && peer.has_checksums)
+  if (peer.phase == Phase::kCurrent && peer.has_current_protocol)
     links_.send(peer.link, {.type = MessageType::kHistory,
                             .attached = copy_.state().is_history_shared,
                             .payload = copy_.state().history.encode()});
@@ -308,7 +309,8 @@ void Primary::continue_verifying() {
     std::vector<Verifier::Peer> asked;
     for (const auto& [node, peer] : peers_) {
       if (peer.phase < Phase::kCatchingUp && peer.copy.in_sync) return;  // It either connects or is dropped.
-      if (peer.phase >= Phase::kCatchingUp && peer.has_checksums) asked.push_back({peer.link, currency_of(peer)});
+      if (peer.phase >= Phase::kCatchingUp && peer.has_current_protocol)
+        asked.push_back({peer.link, currency_of(peer)});
     }
     for (auto& [node, peer] : peers_)
       if (peer.phase == Phase::kCurrent && peer.last_flushed == last_flush_) peer.progress_at = clock_.mono();
@@ -333,7 +335,7 @@ void Primary::advance() {
     send_history(peer);
     generations_.require_generation();
     // A volume without a pod must also record that a copy has been upgraded or rolled back.
-    if (has_served_ || peer.has_checksums != copy_.state().is_history_shared) generations_.require_step();
+    if (has_served_ || peer.has_current_protocol != copy_.state().is_history_shared) generations_.require_step();
     peer.last_flushed = 0;
     peer.first_flush = start_flush();
     checkpoint_soon();
@@ -397,10 +399,10 @@ Status Primary::begin_catch_up(Peer& peer, Message welcome) {
   // An earlier primary may have grown only that copy, and this one may have grown since its greeting.
   TRY(grow(welcome.length));
   links_.send(peer.link, {.type = MessageType::kResize, .length = copy_.state().size});
-  peer.has_checksums = welcome.sequence >= kProtocolRevision;
+  peer.has_current_protocol = welcome.sequence >= kProtocolRevision;
   // An earlier version knows no checkpoint IDs, and this disk may have been restored while that copy was away.
   // Era 0 also compares the extents that only it has written. From era 1, it has listed those itself.
-  if (!peer.has_checksums && peer.was_dropped && welcome.era > 1) welcome.era = 0;
+  if (!peer.has_current_protocol && peer.was_dropped && welcome.era > 1) welcome.era = 0;
   peer.has_flushed_writes = welcome.era >= copy_.state().checkpoint && !welcome.attached;
   if (welcome.offset != 0 || copy_.state().scrub.damaged_blocks > 0) scrub_.schedule(kScrubDelay);
   verifier_.retry_beyond_repair();

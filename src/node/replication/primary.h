@@ -75,10 +75,10 @@ class Primary final : private CurrentCopies {
     Phase phase = Phase::kDisconnected;
     LinkId link = 0;
     std::optional<CatchUp> catch_up{};
-    uint64_t first_flush = 0, last_flushed = 0;              // Of the flushes since it became current.
-    bool was_in_sync = false;                                // At some time since this primary began.
-    bool was_dropped = false;                                // Since it was last current and in sync.
-    bool has_flushed_writes = false, has_checksums = false;  // According to its kWelcome.
+    uint64_t first_flush = 0, last_flushed = 0;                     // Of the flushes since it became current.
+    bool was_in_sync = false;                                       // At some time since this primary began.
+    bool was_dropped = false;                                       // Since it was last current and in sync.
+    bool has_flushed_writes = false, has_current_protocol = false;  // According to its kWelcome.
   };
   struct Checkpoint {
     Era era;

@@ -12,11 +12,18 @@ namespace {
 // A disk that fails again soon after it has recovered is left alone for twice as long.
 constexpr milliseconds kFirstDiskRetry{5000}, kLastDiskRetry{320'000};
 
+// A state that was written by 7a9bd3d9 has neither `is_partial` nor `in_sync_version`.
+StoredCopy with_partial_flag(StoredCopy stored, const std::string& node) {
+  const Copy* own = stored.state.record.find(node);
+  stored.state.is_partial |= stored.state.in_sync_version == 0 && own != nullptr && own->syncing;
+  return stored;
+}
+
 }  // namespace
 
 Replica::Replica(Parts parts, StoredCopy stored)
     : parts_(std::move(parts)),
-      copy_(parts_.disk, std::move(stored)),
+      copy_(parts_.disk, with_partial_flag(std::move(stored), parts_.node)),
       secondary_(parts_.node, copy_, parts_.links),
       term_began_(parts_.clock.mono()) {
   if (copy_.state().served_term != copy_.state().term) parts_.heartbeats.assume_lease_was_granted();

@@ -77,6 +77,18 @@ TEST_CASE_FIXTURE(CopyWithPeer, "replica: a primary of an earlier version ends t
   CHECK_FALSE(replica->stored().state.is_history_shared);
 }
 
+TEST_CASE_FIXTURE(CopyWithPeer, "replica: a copy that was catching up under an earlier version is partial") {
+  for (const bool was_syncing : {true, false}) {
+    CopyState state{.record = {1, 1, 1, "b", true, true, {{"a", "id-a", "a:1", false}, {"b", "id-b", "b:1", true}}}};
+    state.record.find("a")->syncing = was_syncing;
+    Replica upgraded({"a", "id-a", *opened.disk, *this, heartbeats, *this}, {state, {}});
+    state.record.revoke_primary();
+    ++state.record.version;
+    upgraded.set_record(state.record);
+    CHECK(upgraded.report().is_partial == was_syncing);
+  }
+}
+
 TEST_CASE_FIXTURE(CopyWithPeer, "replica: a checkpoint without an ID does not count in another lineage") {
   start("b", true);
   const std::string history = replica->stored().state.history.encode();

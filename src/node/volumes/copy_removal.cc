@@ -26,9 +26,10 @@ bool awaits_new_copy(const api::replication::Record& record) {
 
 }  // namespace
 
-std::vector<std::string> questioned_writes(const Json& volume, const api::replication::Record& record) {
+std::vector<std::string> questioned_writes(const api::replication::Reports& reports,
+                                           const api::replication::Record& record) {
   std::vector<std::string> writes;
-  for (const auto& [node, report] : api::replication::reports_of(volume))
+  for (const auto& [node, report] : reports)
     if (const auto* copy = record.find(node); copy != nullptr && copy->removing && !report.last_write.empty())
       writes.push_back(report.last_write);
   return writes;
@@ -37,12 +38,15 @@ std::vector<std::string> questioned_writes(const Json& volume, const api::replic
 CopyRemoval plan_copy_removal(const Json& volume, const api::replication::Record& record, const std::string& directory,
                               const api::replication::Report* own) {
   if (exists(replication::replaced_blocks_directory(directory))) return CopyRemoval::kSetAside;
-  if (own == nullptr) return may_have_image(directory) ? CopyRemoval::kSetAside : CopyRemoval::kDelete;
-  // A process of an earlier version does not notice a forced promotion.
-  if (own->id.empty() && record.lineage > 1) return CopyRemoval::kSetAside;
-  const bool has_lost_its_state = !own->id.empty() && std::ranges::count(record.copies, own->id, &Copy::id) == 0;
-  if (has_lost_its_state && !own->is_blank && record.formatted) return CopyRemoval::kSetAside;
-  if (own->last_write.empty()) return CopyRemoval::kDelete;
+  // A process of an earlier version reports nothing.
+  if (own == nullptr || own->id.empty())
+    return may_have_image(directory) ? CopyRemoval::kSetAside : CopyRemoval::kDelete;
+  if (own->is_blank || !record.formatted) return CopyRemoval::kDelete;
+  const bool has_lost_its_state = std::ranges::count(record.copies, own->id, &Copy::id) == 0;
+  if (has_lost_its_state) return CopyRemoval::kSetAside;
+  // It was last written by a primary of an earlier version, unless it has never caught up.
+  if (own->last_write.empty())
+    return own->is_partial && own->in_sync_version == 0 ? CopyRemoval::kDelete : CopyRemoval::kSetAside;
   const api::replication::Report primary = api::replication::reports_of(volume)[record.primary];
   const auto answer = primary.has_writes.find(own->last_write);
   if (answer == primary.has_writes.end() || awaits_new_copy(record)) return CopyRemoval::kWait;

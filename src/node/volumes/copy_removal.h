@@ -9,7 +9,8 @@
 namespace skerry::agent {
 
 // The last writes of replaced copies, which the primary has to confirm.
-std::vector<std::string> questioned_writes(const Json& volume, const api::replication::Record& record);
+std::vector<std::string> questioned_writes(const api::replication::Reports& reports,
+                                           const api::replication::Record& record);
 
 enum class CopyRemoval { kWait, kSetAside, kDelete };
 // `own` is the report of the copy's process, which has accepted the record, or null if there is no process.

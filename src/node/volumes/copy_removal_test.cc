@@ -17,7 +17,7 @@ TEST_CASE("copy removal: a replaced copy is deleted only when its data is known 
   const auto plan = [&](const api::replication::Report* report) {
     Json volume;
     api::replication::set_reports(volume, {{"a", primary}, {"b", own}});
-    CHECK(questioned_writes(volume, record) == std::vector<std::string>{"w"});
+    CHECK(questioned_writes(api::replication::reports_of(volume), record) == std::vector<std::string>{"w"});
     return plan_copy_removal(volume, record, directory.path(), report);
   };
   CHECK(plan(nullptr) == CopyRemoval::kDelete);
@@ -34,6 +34,12 @@ TEST_CASE("copy removal: a replaced copy is deleted only when its data is known 
   CHECK(plan(&own) == CopyRemoval::kDelete);
   const api::replication::Report without_state{.id = "new"};
   CHECK(plan(&without_state) == CopyRemoval::kSetAside);
+  const api::replication::Report of_old_process, without_history{.id = "id-b"};
+  CHECK(plan(&of_old_process) == CopyRemoval::kSetAside);
+  CHECK(plan(&without_history) == CopyRemoval::kSetAside);
+  const api::replication::Report blank{.id = "id-b", .is_blank = true}, never_filled{.id = "id-b", .is_partial = true};
+  CHECK(plan(&blank) == CopyRemoval::kDelete);
+  CHECK(plan(&never_filled) == CopyRemoval::kDelete);
 }
 
 }  // namespace

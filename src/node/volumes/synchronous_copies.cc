@@ -128,7 +128,7 @@ Result<client::Outcome> SynchronousCopies::reconcile(const client::Key& key) {
   const bool polls = parts_.mirror.is_ahead_of_server();
   if (polls) compared_.lock()->erase(key);
   const Status done = sync(key);
-  const bool is_waiting = waiting_removals_.lock()->erase(key) > 0;
+  const bool is_waiting = is_removal_pending(key);
   const bool has_set_aside = !replication::copies_set_aside(directory_of(key)).empty() ||
                              exists(replication::replaced_blocks_directory(directory_of(key)));
   auto retries = retries_.lock();
@@ -142,6 +142,13 @@ Result<client::Outcome> SynchronousCopies::reconcile(const client::Key& key) {
   if (retry.failures() == kFailuresToReport)
     LOG_WARN("volumes", "cannot update the copy of " << key << ": " << done.error().message);
   return client::Outcome{.requeue_after = retry.next()};
+}
+
+bool SynchronousCopies::is_removal_pending(const std::string& volume) const {
+  const api::ObjectPtr mirrored = parts_.mirror.lookup({api::kPersistentVolumes, "", volume}).value_or(nullptr);
+  const Result<Record> record = api::replication::record_of(mirrored ? mirrored->json() : Json());
+  const replication::Copy* own = record ? record->find(parts_.options.node_name) : nullptr;
+  return own != nullptr && own->removing;
 }
 
 Status SynchronousCopies::sync(const std::string& volume) {
@@ -160,7 +167,8 @@ Status SynchronousCopies::sync(const std::string& volume) {
       json::str(value, {"metadata", "annotations", api::replication::kRestoreDetection}) == "periodic";
   command.scrub = json::str(value, {"metadata", "annotations", api::replication::kScrub});
   if (auto record = api::replication::record_of(value)) command.record = *record;
-  if (command.record) command.questioned_writes = questioned_writes(value, *command.record);
+  api::replication::Reports reports = api::replication::reports_of(value);
+  if (command.record) command.questioned_writes = questioned_writes(reports, *command.record);
   const replication::Copy* own = command.record ? command.record->find(parts_.options.node_name) : nullptr;
   const bool is_removing = own != nullptr && own->removing;
   if ((own == nullptr || is_removing) && !exists(directory_of(volume)))
@@ -174,7 +182,7 @@ Status SynchronousCopies::sync(const std::string& volume) {
   // The primary has saved it before a pod started, and writes may be waiting for a proposal.
   if (own != nullptr && !is_removing && !state->proposal) (void)SwapRecords(parts_.options).save(value);
   const bool is_outdated = state->executable != replication::executable_identity();
-  const bool has_news = own != nullptr && api::replication::reports_of(value)[own->node] != report_for(value, &*state);
+  const bool has_news = own != nullptr && reports[own->node] != report_for(value, &*state);
   if (state->proposal || is_removing || (command.record && *command.record != state->record))
     return exchange_records(volume);
   // A server that returns may have been rolled back, which the mirror does not show. If it is still away, its return
@@ -260,10 +268,7 @@ Status SynchronousCopies::remove_copy(const Json& volume, Record record, const a
   const SwapRecords swaps(parts_.options);
   if (is_deleted) TRY(swaps.check_deletion(volume));
   const CopyRemoval removal = is_deleted ? CopyRemoval::kDelete : plan_copy_removal(volume, record, directory, report);
-  if (removal == CopyRemoval::kWait) {
-    waiting_removals_.lock()->insert(name);
-    return {};
-  }
+  if (removal == CopyRemoval::kWait) return {};
   TRY(processes_.end(name));
   if (exists(directory) && removal == CopyRemoval::kSetAside) {
     TRY(replication::set_copy_aside(directory, parts_.work.clock().now()));

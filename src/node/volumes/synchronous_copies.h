@@ -55,6 +55,7 @@ class SynchronousCopies final : private client::Reconciler {
   void on_process(const std::string& volume);
   void watch_volumes();
   std::string directory_of(const std::string& volume) const { return processes_.root() + "/" + volume; }
+  bool is_removal_pending(const std::string& volume) const;
   Status sync(const std::string& volume);
   Status exchange_records(const std::string& volume);
   api::replication::Report report_for(const Json& volume, const replication::ProcessState* state) const;
@@ -69,7 +70,6 @@ class SynchronousCopies final : private client::Reconciler {
   Guarded<std::optional<std::set<std::string>>> placed_;  // Unset until this node's Node is known.
   Guarded<std::map<std::string, Backoff>> retries_;       // Of the volumes whose last sync failed.
   Guarded<std::set<std::string>> compared_;  // The volumes whose record was read since the server was last away.
-  Guarded<std::set<std::string>> waiting_removals_;
   client::Controller queue_;
   CopyProcesses processes_;
   std::optional<client::OnReturn> on_return_;

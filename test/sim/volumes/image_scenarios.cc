@@ -76,7 +76,8 @@ void write_alone(Cluster& cluster, Machine& primary) {
 void restore_detached_primary(Cluster& cluster, Machine& primary) {
   cluster.world.log("scenario: a primary is restored from an image that lacks only checkpoints, and writes alone");
   await_scrub(cluster);
-  if (cluster.world.chance(50)) primary.pod()->write(region_offset(0), kSectorBytes);  // Each power cut may lose it.
+  const bool has_unflushed_write = cluster.world.chance(50);
+  if (has_unflushed_write) primary.pod()->write(region_offset(0), kSectorBytes);  // Each power cut may lose it.
   const auto restore = primary.disk.take_image();
   for (Machine* machine : cluster.holders()) machine->cut_power();
   primary.wants_volume = false;
@@ -86,7 +87,7 @@ void restore_detached_primary(Cluster& cluster, Machine& primary) {
   restore();
   primary.power_on();
   primary.wants_volume = true;
-  cluster.site.may_diverge = true;  // The primary may have lost the checksum.
+  cluster.site.may_diverge = has_unflushed_write;  // The primary may have lost the checksum.
   write_alone(cluster, primary);
   cluster.settle();
   cluster.site.may_diverge = false;
