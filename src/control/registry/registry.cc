@@ -213,7 +213,9 @@ Result<std::vector<store::Operation>> Registry::Impl::claims_to_mend() {
 Status Registry::mend_claims() {
   constexpr int kRounds = 10;
   for (int round = 1;; ++round) {
-    std::vector<store::Operation> missing = TRY(impl_->claims_to_mend());
+    Result<std::vector<store::Operation>> found = impl_->claims_to_mend();
+    if (!found && found.error().is(Reason::kExpired) && round < kRounds) continue;
+    std::vector<store::Operation> missing = TRY(std::move(found));
     if (missing.empty()) return {};
     for (size_t i = 0; i < missing.size(); i += store::Transaction::kBatch) {
       store::Transaction t;
