@@ -12,10 +12,12 @@ namespace {
 // A disk that fails again soon after it has recovered is left alone for twice as long.
 constexpr milliseconds kFirstDiskRetry{5000}, kLastDiskRetry{320'000};
 
-// A state that was written by 7a9bd3d9 has neither `is_partial` nor `in_sync_version`.
+// A state that was written by 7a9bd3d9 has neither `is_partial` nor `in_sync_version`. Without a checkpoint it is the
+// last choice anyway, and the flag would allow its deletion.
 StoredCopy with_partial_flag(StoredCopy stored, const std::string& node) {
   const Copy* own = stored.state.record.find(node);
-  stored.state.is_partial |= stored.state.in_sync_version == 0 && own != nullptr && own->syncing;
+  stored.state.is_partial |=
+      stored.state.in_sync_version == 0 && stored.state.checkpoint != 0 && own != nullptr && own->syncing;
   return stored;
 }
 

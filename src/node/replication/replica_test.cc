@@ -80,6 +80,7 @@ TEST_CASE_FIXTURE(CopyWithPeer, "replica: a primary of an earlier version ends t
 TEST_CASE_FIXTURE(CopyWithPeer, "replica: a copy that was catching up under an earlier version is partial") {
   for (const bool was_syncing : {true, false}) {
     CopyState state{.record = {1, 1, 1, "b", true, true, {{"a", "id-a", "a:1", false}, {"b", "id-b", "b:1", true}}}};
+    state.checkpoint = kCheckpoint;
     state.record.find("a")->syncing = was_syncing;
     Replica upgraded({"a", "id-a", *opened.disk, *this, heartbeats, *this}, {state, {}});
     state.record.revoke_primary();

@@ -113,14 +113,17 @@ Status Secondary::apply(const Message& message) {
   }
 }
 
+Status Secondary::mark_partial() {
+  if (is_current_ || copy_.state().is_partial || copy_.state().record.is_in_sync(node_)) return {};
+  CopyState state = copy_.state();
+  state.is_partial = true;
+  return copy_.update(std::move(state));
+}
+
 Status Secondary::change(const Message& message) {
   const uint64_t length = message.type == MessageType::kZero ? message.length : message.payload.size();
   TRY(require_valid(copy_.contains(message.offset, length)));
-  if (!is_current_ && !copy_.state().is_partial && !copy_.state().record.is_in_sync(node_)) {
-    CopyState state = copy_.state();
-    state.is_partial = true;
-    TRY(copy_.update(std::move(state)));
-  }
+  TRY(mark_partial());
   if (message.type == MessageType::kWrite) return copy_.write(message.offset, message.payload, message.era);
   if (message.type == MessageType::kZero) return copy_.zero(message.offset, length, message.era);
   TRY(require_valid(message.offset % kBlockBytes == 0 && length == kBlockBytes));
@@ -159,6 +162,7 @@ Status Secondary::adopt_history(const Message& message) {
 
 Status Secondary::compare(const Message& request) {
   TRY(require_valid(request.length <= kCompareBytes && copy_.contains(request.offset, request.length)));
+  if (!copy_.state().is_partial && copy_.is_blank()) TRY(mark_partial());
   // This copy may later help another to catch up, so it must know of all that the primary knows to have changed.
   copy_.stamp(request.offset, request.length, request.era);
   const Blocks blocks = TRY(copy_.read(request.offset, request.length));

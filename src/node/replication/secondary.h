@@ -28,6 +28,7 @@ class Secondary {
   Status greet(LinkId link, const Message& hello);
   Status apply(const Message& message);
   Status compare(const Message& request);
+  Status mark_partial();
   Status change(const Message& message);
   Status flush(const Message& message);
   Status adopt_history(const Message& message);

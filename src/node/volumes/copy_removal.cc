@@ -24,6 +24,11 @@ bool awaits_new_copy(const api::replication::Record& record) {
   });
 }
 
+bool has_new_copy_failed(const api::replication::Record& record) {
+  return record.count_in_sync() < 2 &&
+         std::ranges::any_of(record.copies, [](const Copy& copy) { return !copy.removing && !copy.problem.empty(); });
+}
+
 }  // namespace
 
 std::vector<std::string> questioned_writes(const api::replication::Reports& reports,
@@ -44,13 +49,13 @@ CopyRemoval plan_copy_removal(const Json& volume, const api::replication::Record
   if (own->is_blank || !record.formatted) return CopyRemoval::kDelete;
   const bool has_lost_its_state = std::ranges::count(record.copies, own->id, &Copy::id) == 0;
   if (has_lost_its_state) return CopyRemoval::kSetAside;
-  // It was last written by a primary of an earlier version, unless it has never caught up.
-  if (own->last_write.empty())
-    return own->is_partial && own->in_sync_version == 0 ? CopyRemoval::kDelete : CopyRemoval::kSetAside;
+  // Any other copy without a history was last written by a primary of an earlier version.
+  const bool was_never_filled = own->is_partial && own->in_sync_version == 0 && own->checkpoint == 0;
+  if (own->last_write.empty()) return was_never_filled ? CopyRemoval::kDelete : CopyRemoval::kSetAside;
   const api::replication::Report primary = api::replication::reports_of(volume)[record.primary];
   const auto answer = primary.has_writes.find(own->last_write);
   if (answer == primary.has_writes.end() || awaits_new_copy(record)) return CopyRemoval::kWait;
-  return answer->second ? CopyRemoval::kDelete : CopyRemoval::kSetAside;
+  return answer->second && !has_new_copy_failed(record) ? CopyRemoval::kDelete : CopyRemoval::kSetAside;
 }
 
 }  // namespace skerry::agent

@@ -30,8 +30,8 @@ TEST_CASE("copy removal: a replaced copy is deleted only when its data is known 
   CHECK(plan(&own) == CopyRemoval::kDelete);
   record.find("c")->in_sync = false;
   CHECK(plan(&own) == CopyRemoval::kWait);
-  record.find("c")->problem = "the disk is full";  // This node may be the only one that can replace it.
-  CHECK(plan(&own) == CopyRemoval::kDelete);
+  record.find("c")->problem = "the disk is full";
+  CHECK(plan(&own) == CopyRemoval::kSetAside);
   const api::replication::Report without_state{.id = "new"};
   CHECK(plan(&without_state) == CopyRemoval::kSetAside);
   const api::replication::Report of_old_process, without_history{.id = "id-b"};
@@ -40,6 +40,8 @@ TEST_CASE("copy removal: a replaced copy is deleted only when its data is known 
   const api::replication::Report blank{.id = "id-b", .is_blank = true}, never_filled{.id = "id-b", .is_partial = true};
   CHECK(plan(&blank) == CopyRemoval::kDelete);
   CHECK(plan(&never_filled) == CopyRemoval::kDelete);
+  const api::replication::Report once_filled{.id = "id-b", .checkpoint = 9, .is_partial = true};
+  CHECK(plan(&once_filled) == CopyRemoval::kSetAside);
 }
 
 }  // namespace

@@ -198,8 +198,8 @@ Status SynchronousCopies::exchange_records(const std::string& name) {
   const Record stored = TRY(api::replication::record_of(volume));
   const auto state = processes_.send(name, {.record = stored}, CopyProcesses::IfAbsent::kNotFound);
   std::optional<Record> next = state ? state->proposal : std::nullopt;
-  // Writes may be waiting for a proposal, so that goes first.
-  if (state && (!next || !api::replication::restore_of(volume).empty()))
+  // Writes may be waiting for a proposal, so that goes first. But a replaced copy must not see it with an old answer.
+  if (state && (!next || !state->report.has_writes.empty() || !api::replication::restore_of(volume).empty()))
     volume = TRY(store_report(std::move(volume), &*state));
   if (state && state->record.version < stored.version) return internal_error("its copy is not set aside yet");
   if (state && state->record != stored) {
