@@ -1,8 +1,11 @@
 #include <algorithm>
+#include <unordered_map>
 
 #include "kube/auth/openssl.h"
 #include "kube/auth/tokens.h"
+#include "lib/base/guarded.h"
 #include "lib/base/strings.h"
+#include "lib/crypto/sha256.h"
 
 namespace skerry::auth {
 namespace {
@@ -65,8 +68,37 @@ ServiceAccountClaims parse_claims(const Json& payload) {
 
 }  // namespace
 
+// The claims of tokens that were used in the last minute, by their SHA-256. The cache is emptied when it is full.
+class TokenSigner::VerifiedTokens {
+ public:
+  std::optional<ServiceAccountClaims> find(const std::string& digest, MonoTime now) {
+    auto cache = cache_.lock();
+    if (now >= cache->expires) *cache = {.expires = now + kLifetime};
+    const auto found = cache->claims.find(digest);
+    return found == cache->claims.end() ? std::nullopt : std::optional(found->second);
+  }
+
+  void add(const std::string& digest, const ServiceAccountClaims& claims, size_t token_bytes) {
+    auto cache = cache_.lock();
+    if (cache->bytes > kMaxBytes) *cache = {.expires = cache->expires};
+    cache->bytes += token_bytes + claims.audiences.size() * sizeof(std::string);
+    cache->claims.emplace(digest, claims);
+  }
+
+ private:
+  static constexpr seconds kLifetime{60};
+  static constexpr size_t kMaxBytes = 2 << 20;  // About 2,000 tokens.
+  struct Cache {
+    std::unordered_map<std::string, ServiceAccountClaims> claims{};
+    size_t bytes = 0;
+    MonoTime expires{};
+  };
+  Guarded<Cache> cache_;
+};
+
 Result<TokenSigner> TokenSigner::create(const std::string& private_key_pem, std::string issuer, TokenTrust trust) {
   TokenSigner signer;
+  signer.verified_ = std::make_shared<VerifiedTokens>();
   signer.signing_ = TRY(parse_private_key(private_key_pem));
   signer.keys_ = TRY(JwtKey::from_pem(private_key_pem));
   if (signer.keys_.front().algorithm() != "ES256") return internal_error("the token key is not a P-256 key");
@@ -108,24 +140,36 @@ bool TokenSigner::is_issuer(std::string_view issuer) const {
   return issuer == kSecretIssuer || std::find(issuers_.begin(), issuers_.end(), issuer) != issuers_.end();
 }
 
-Result<ServiceAccountClaims> TokenSigner::verify(std::string_view token, const std::vector<std::string>& audiences,
-                                                 const Clock& clock) const {
+Result<ServiceAccountClaims> TokenSigner::verify_signature(std::string_view token) const {
   const Jwt jwt = TRY(Jwt::parse(token));
   if (!is_issuer(jwt.issuer())) return refused("another issuer");
   if (!verified_by(keys_, jwt)) return refused("the signature is invalid");
 
   const bool is_old = jwt.issuer() == kSecretIssuer;
   ServiceAccountClaims claims = is_old ? parse_secret_claims(jwt.claims) : parse_claims(jwt.claims);
+  if (claims.ns.empty() || claims.name.empty()) return refused("it names no service account");
+  if (json::str(jwt.claims, "sub") != subject_of(claims)) return refused("its subject differs");
+  claims.audiences = is_old ? audiences_ : jwt.audiences();
+  return claims;
+}
+
+Result<ServiceAccountClaims> TokenSigner::verify(std::string_view token, const std::vector<std::string>& audiences,
+                                                 const Clock& clock) const {
+  const std::string digest = crypt::sha256(token);
+  std::optional<ServiceAccountClaims> known = verified_->find(digest, clock.mono());
+  if (!known) {
+    known = TRY(verify_signature(token));
+    verified_->add(digest, *known, token.size());
+  }
+  ServiceAccountClaims claims = std::move(*known);
   // "nbf" is when it was signed here, and tells nothing: where that is yet to come, the clock was set back.
   const int64_t now = std::chrono::floor<std::chrono::seconds>(clock.now().time_since_epoch()).count();
   if (claims.expires_at == 0 ? claims.secret_name.empty() : now > claims.expires_at + kLeewaySeconds)
     return refused("it has expired");
   const std::vector<std::string>& wanted = audiences.empty() ? audiences_ : audiences;
-  for (const auto& audience : is_old ? audiences_ : jwt.audiences())
-    if (std::find(wanted.begin(), wanted.end(), audience) != wanted.end()) claims.audiences.push_back(audience);
+  std::erase_if(claims.audiences,
+                [&](const std::string& audience) { return std::ranges::count(wanted, audience) == 0; });
   if (claims.audiences.empty()) return refused("it is for another audience");
-  if (claims.ns.empty() || claims.name.empty()) return refused("it names no service account");
-  if (json::str(jwt.claims, "sub") != subject_of(claims)) return refused("its subject differs");
   return claims;
 }
 

@@ -62,7 +62,7 @@ struct TokenTrust {
   std::string jwks_uri{};                // where others find the keys; empty: below the issuer
 };
 
-// Signs with one P-256 key (ES256), and verifies with that and others. Immutable, thread-safe.
+// Signs with one P-256 key (ES256), and verifies with that and others. Thread-safe.
 class TokenSigner {
  public:
   // `issuer`: "https://kubernetes.default.svc.<domain>", or whatever users choose.
@@ -83,7 +83,12 @@ class TokenSigner {
   Json openid_configuration() const;
 
  private:
+  class VerifiedTokens;
   TokenSigner() = default;
+  // All checks whose result cannot change. The claims have the token's own audiences.
+  Result<ServiceAccountClaims> verify_signature(std::string_view token) const;
+
+  std::shared_ptr<VerifiedTokens> verified_;
   std::shared_ptr<EVP_PKEY> signing_;
   std::vector<JwtKey> keys_;          // the signing one first
   std::vector<std::string> issuers_;  // likewise

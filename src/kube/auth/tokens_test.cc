@@ -88,6 +88,17 @@ TEST_CASE("service account tokens: what is signed verifies, and only that") {
   CHECK(!signer->verify(*token, {}, clock));
 }
 
+TEST_CASE("service account tokens: each use of one is checked against its own audiences") {
+  const FakeClock clock;
+  const TokenSigner signer = TokenSigner::create(make_private_key().value(), "https://issuer").value();
+  ServiceAccountClaims claims = claims_at(clock.seconds);
+  claims.audiences = {"vault", "queue"};
+  const std::string token = signer.sign(claims).value();
+  for (const std::string& audience : claims.audiences)
+    CHECK(signer.verify(token, {audience}, clock).value().audiences == std::vector{audience});
+  CHECK_FALSE(signer.verify(token, {}, clock));
+}
+
 TEST_CASE("service account tokens: end with their account and their pod") {
   FakeClock clock;
   auto signer = TokenSigner::create(*make_private_key(), "https://issuer");
