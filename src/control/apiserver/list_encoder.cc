@@ -70,7 +70,7 @@ Json ListEncoder::value_of(const api::Object& object) const {
   }
   if (is_metadata()) return api::partial_metadata(object.json_to_show(), form_.version);
   Json value = object.json_to_show();
-  if (!protobuf_ && !items_name_their_kind(row_))
+  if (!items_name_their_kind(row_))
     for (const char* key : {"apiVersion", "kind"}) value.erase(key);
   return value;
 }
@@ -82,7 +82,8 @@ Bytes ListEncoder::head(size_t count, size_t item_bytes) const {
 }
 
 Bytes ListEncoder::item(const api::Object& object) const {
-  if (protobuf_) return make_bytes(protobuf_->item(value_of(object)));
+  if (form_.is_protobuf_object()) return make_bytes(protobuf_->item(*object.bytes()));
+  if (protobuf_) return make_bytes(protobuf_->item(json::dump(value_of(object))));
   if (indented_) return make_bytes(indented_->element(value_of(object)));
   if (!form_.is_as_stored()) return make_bytes(json::dump(value_of(object)));
   if (items_name_their_kind(row_)) return object.bytes();

@@ -53,6 +53,8 @@ Result<Rendered> render(const api::Response& response, const api::Resource* row,
     out.parts = encoder.whole(response.list->items);
   } else if (form.is_as_stored() && response.object) {
     out.parts = {response.object->bytes(), kNewline};
+  } else if (form.is_protobuf_object() && response.object) {
+    out.parts = {make_bytes(TRY(api::text_to_protobuf(*response.object->bytes())))};
   } else if (response.object) {
     out.parts = {make_bytes(TRY(encode(TRY(value_of(response, row, form, table, now)), form)))};
   }
@@ -109,20 +111,10 @@ Json EventRenderer::transform(const api::WatchEvent& event) {
 void EventRenderer::render(std::span<const api::WatchEvent> events, std::vector<Bytes>& out) {
   for (const auto& event : events) {
     if (form_.encoding == Form::Encoding::kProtobuf) {
-      auto encoded = api::to_protobuf(transform(event));
-      if (!encoded) continue;
-      // meta.WatchEvent {1: type, 2: RawExtension {1: raw}} behind a big-endian length.
-      auto field = [](int number, const std::string& bytes) {
-        std::string text(1, static_cast<char>(number << 3 | 2));
-        size_t n = bytes.size();
-        for (; n >= 0x80; n >>= 7) text.push_back(static_cast<char>(n | 0x80));
-        text.push_back(static_cast<char>(n));
-        return text + bytes;
-      };
-      std::string message = field(1, std::string(api::event_type_name(event.type))) + field(2, field(1, *encoded));
-      std::string frame;
-      for (int shift = 24; shift >= 0; shift -= 8) frame.push_back(static_cast<char>(message.size() >> shift));
-      out.push_back(make_bytes(frame + message));
+      Bytes frame = frames_ != nullptr && form_.is_protobuf_object()
+                        ? frames_->frame_of(event)
+                        : protobuf_frame(event.type, json::dump(transform(event)));
+      if (frame) out.push_back(std::move(frame));
       continue;
     }
     out.push_back(event_head(event.type));

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "control/apiserver/media.h"
+#include "control/apiserver/protobuf_frames.h"
 #include "kube/api/request.h"
 #include "kube/api/resource.h"
 #include "kube/api/table.h"
@@ -34,8 +35,9 @@ void send_error(const http::Request& request, http::ResponseWriter& writer, cons
 class EventRenderer {
  public:
   // Not to be copied or moved: table_ refers into form_.
-  EventRenderer(const api::Resource* row, Form form, api::TableOptions table, const Clock& clock)
-      : row_(row), form_(std::move(form)), table_(table), clock_(clock) {
+  EventRenderer(const api::Resource* row, Form form, api::TableOptions table, const Clock& clock,
+                ProtobufFrames* frames = nullptr)
+      : row_(row), form_(std::move(form)), table_(table), clock_(clock), frames_(frames) {
     if (!form_.version.empty()) table_.version = form_.version;
   }
   EventRenderer(const EventRenderer&) = delete;
@@ -49,6 +51,7 @@ class EventRenderer {
   Form form_;
   api::TableOptions table_;
   const Clock& clock_;
+  ProtobufFrames* frames_;  // Null: the frames are not shared.
 };
 
 }  // namespace skerry::apiserver

@@ -199,9 +199,10 @@ Result<int> ResourcePaths::serve(const http::Request& request, http::ResponseWri
   return response.code;
 }
 
-WatchPlace ResourcePaths::place_for(const http::Party& client, bool as_stored) {
+WatchPlace ResourcePaths::place_for(const http::Party& client, bool is_shared) {
   using Job = std::function<void()>;
-  if (as_stored) return {deliveries_, [this, name = client.grouped()](Job job) { rounds_.post(name, std::move(job)); }};
+  if (is_shared)
+    return {deliveries_, [this, name = client.grouped()](Job job) { rounds_.post(name, std::move(job)); }, &frames_};
   return {rendering_, [this, client](Job job) { renderers_.run(client, [job = std::move(job)](auto&) { job(); }); }};
 }
 
@@ -223,8 +224,9 @@ Result<int> ResourcePaths::serve_watch(const http::Request& request, http::Respo
   const auto secret =
       of_node && asked.gvr == api::kSecrets ? std::make_shared<auth::Attributes>(auth::attributes_of(asked)) : nullptr;
   const bool as_stored = form.is_as_stored() && !registry::is_converted(*row);
+  const bool is_shared = as_stored || (form.is_protobuf_object() && !registry::is_converted(*row));
   auto session = std::make_shared<WatchSession>(
-      place_for(asker.party, as_stored), row, form, table, clock_, asked.options.allow_bookmarks,
+      place_for(asker.party, is_shared), row, form, table, clock_, asked.options.allow_bookmarks,
       [&pipeline = pipeline_, peer = request.peer, of_node, secret] {
         if (secret && !pipeline.authorizer().authorize(*secret).allowed()) return false;
         if (!peer || !peer->verified) return true;

@@ -11,6 +11,7 @@
 #include "control/apiserver/metrics.h"
 #include "control/apiserver/node_outlines.h"
 #include "control/apiserver/pipeline.h"
+#include "control/apiserver/protobuf_frames.h"
 #include "control/apiserver/rounds.h"
 #include "control/apiserver/route.h"
 #include "control/apiserver/unfinished_write.h"
@@ -34,6 +35,7 @@ class ResourcePaths {
         deliveries_(deliveries),
         rendering_(rendering),
         rounds_(deliveries),
+        frames_(deliveries),
         renderers_(2, 1, clock),
         lists_(pipeline.registry(), clock, memory_bytes),
         clock_(clock),
@@ -56,13 +58,14 @@ class ResourcePaths {
   Result<int> serve_watch(const http::Request& request, http::ResponseWriter& writer, api::Request asked,
                           const Asker& asker);
   // Where the work for a watch of this client runs.
-  WatchPlace place_for(const http::Party& client, bool as_stored);
+  WatchPlace place_for(const http::Party& client, bool is_shared);
 
   Pipeline& pipeline_;
-  // Events that are sent as they are stored go in rounds, on `deliveries_`. Others have to be made into another form
+  // Events whose encoding all watchers share go in rounds, on `deliveries_`. Others have to be made into another form
   // first, which may take long: by `renderers_`, of which one client gets one.
   Executor &deliveries_, &rendering_;
   Rounds rounds_;
+  ProtobufFrames frames_;
   http::Workers renderers_;
   ListStreams lists_;
   const Clock& clock_;

@@ -16,6 +16,7 @@ namespace skerry::apiserver {
 struct WatchPlace {
   Executor& executor;    // for its timers and its end
   WatchPump::Post post;  // for its events
+  ProtobufFrames* frames = nullptr;
 };
 
 class WatchSession : public std::enable_shared_from_this<WatchSession> {
@@ -26,7 +27,7 @@ class WatchSession : public std::enable_shared_from_this<WatchSession> {
       : executor_(place.executor),
         post_(std::move(place.post)),
         row_(std::move(row)),
-        renderer_(row_.get(), std::move(form), table, clock),
+        renderer_(row_.get(), std::move(form), table, clock, place.frames),
         bookmarks_(bookmarks),
         may_hear_(std::move(may_hear)) {}
 

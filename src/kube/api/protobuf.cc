@@ -33,23 +33,23 @@ const Schema* schema_of_kind(std::string_view api_version, std::string_view kind
   return find_schema("meta/v1." + std::string(kind));
 }
 
-Result<std::string> to_protobuf(const Json& object) { return to_protobuf(object, 0, nullptr); }
+Result<std::string> to_protobuf(const Json& object) { return text_to_protobuf(json::dump(object)); }
 
-Result<std::string> to_protobuf(const Json& list, size_t count, const std::function<Json(size_t)>& item) {
-  std::string api_version = json::str(list, "apiVersion"), kind = json::str(list, "kind");
+Result<std::string> text_to_protobuf(std::string_view text) {
+  const json::TextIndex index(text);
+  const json::TextValue object = index.root();
+  std::string buffer;
+  const std::string api_version(object.member("apiVersion").string(buffer)), kind(object.member("kind").string(buffer));
   const Schema* schema = schema_of_kind(api_version, kind);
   if (schema == nullptr || !has_message(*schema) || kind == "Table")
     return Error(Reason::kNotAcceptable, "object " + api_version + ", kind=" + kind + " has no protobuf encoding");
   std::string type_meta;
   wire::put_bytes(type_meta, 1, api_version);
   wire::put_bytes(type_meta, 2, kind);
-  std::string raw = encode_message(*schema, list), out(wire::kEnvelope);
-  if (const Field* items = count > 0 ? schema->find("items") : nullptr)
-    for (size_t i = 0; i < count; ++i)
-      wire::put_bytes(raw, items->number, encode_message(*items->schema->items, item(i)));
-  out.reserve(raw.size() + type_meta.size() + 64);
+  std::string out(wire::kEnvelope);
+  out.reserve(text.size());
   wire::put_bytes(out, 1, type_meta);
-  wire::put_bytes(out, 2, raw);
+  wire::put_nested(out, 2, [&] { append_message(out, *schema, object); });
   wire::put_bytes(out, 3, "");
   wire::put_bytes(out, 4, "");
   return out;

@@ -2,13 +2,13 @@
 // fields the tables know.
 #pragma once
 
-#include <functional>
 #include <string>
 #include <string_view>
 
 #include "kube/api/schema.h"
 #include "lib/base/result.h"
 #include "lib/json/json.h"
+#include "lib/json/text_index.h"
 
 namespace skerry::api {
 
@@ -18,8 +18,8 @@ const Schema* schema_of_kind(std::string_view api_version, std::string_view kind
 
 // With envelope. NotAcceptable for kinds that have no protobuf form.
 Result<std::string> to_protobuf(const Json& object);
-// The same of a list that has no items yet: they are asked for one at a time.
-Result<std::string> to_protobuf(const Json& list, size_t count, const std::function<Json(size_t)>& item);
+// The same from text that json::dump() has written.
+Result<std::string> text_to_protobuf(std::string_view text);
 // BadRequest on malformed bytes or unknown kinds, RequestEntityTooLarge for more than json::kMaxBodyValues values.
 Result<Json> from_protobuf(std::string_view bytes);
 
@@ -29,6 +29,7 @@ std::string watch_frame(std::string_view event_type, std::string_view object);
 
 // The message alone, without envelope.
 std::string encode_message(const Schema& schema, const Json& object);
+void append_message(std::string& out, const Schema& schema, const json::TextValue& object);
 Result<Json> decode_message(const Schema& schema, std::string_view bytes);
 
 }  // namespace skerry::api

@@ -1,3 +1,6 @@
+// Encodes JSON text as protobuf, byte for byte as Kubernetes does, without building a tree.
+#include <vector>
+
 #include "kube/api/protobuf.h"
 #include "kube/api/quantity.h"
 #include "kube/api/wire.h"
@@ -8,152 +11,186 @@
 namespace skerry::api {
 namespace {
 
-const Json kNothing;
+using json::TextChildren;
+using json::TextValue;
 
-std::string_view text_of(const Json& value) {
-  return value.is_string() ? std::string_view(value.get_ref<const std::string&>()) : std::string_view();
-}
+class MessageEncoder {
+ public:
+  explicit MessageEncoder(std::string& out) : out_(out) { members_.reserve(kUsualMembers); }
 
-int64_t number(const Json& value) {
-  return value.is_number() ? value.get<int64_t>() : value.is_boolean() && value.get<bool>() ? 1 : 0;
-}
-
-std::string timestamp(const Json& value, bool micro) {
-  auto time = value.is_string() ? parse_rfc3339_civil(text_of(value)) : std::nullopt;
-  std::string out;
-  if (!time) return out;  // the zero time is an empty message
-  wire::put_int(out, 1, time->unix_seconds);
-  wire::put_int(out, 2, micro ? time->nanos / 1000 * 1000 : 0);
-  return out;
-}
-
-std::string raw_message(const Json& value) {
-  std::string out;
-  if (!value.is_null()) wire::put_bytes(out, 1, json::dump(value));
-  return out;
-}
-
-// The four shapes "any JSON" takes in a CustomResourceDefinition's schema.
-std::string any_message(std::string_view field, const Json& value) {
-  const Schema* schema = find_schema("apiextensions/v1.JSONSchemaProps");
-  std::string out;
-  if (field == "additionalProperties" || field == "additionalItems") {
-    wire::put_int(out, 1, value.is_object() ? 1 : number(value));
-    if (value.is_object()) wire::put_bytes(out, 2, encode_message(*schema, value));
-  } else if (field == "items" || field == "dependencies") {
-    if (value.is_object()) wire::put_bytes(out, 1, encode_message(*schema, value));
-    for (const auto& v : json::array_or_empty(value))
-      wire::put_bytes(out, 2, field == "items" ? encode_message(*schema, v) : std::string(text_of(v)));
-  } else {
-    return raw_message(value);
-  }
-  return out;
-}
-
-// The bytes of a value whose wire type is kBytes. `schema`: of the field, or of what it holds.
-std::string payload(const Field& field, const Schema& schema, const Json& value) {
-  switch (schema.kind) {
-    case ValueKind::kObject:
-      return encode_message(schema, value);
-    case ValueKind::kString:
-      return std::string(text_of(value));
-    case ValueKind::kBytes:
-      return base64_decode(text_of(value)).value_or("");
-    case ValueKind::kQuantity: {
-      std::string out;
-      wire::put_bytes(out, 1, value.is_string() ? std::string(text_of(value)) : Quantity::from_json(value).to_string());
-      return out;
+  void put_message(const Schema& schema, const TextValue& object) {
+    Members own{.first = members_.size()};
+    for (TextChildren child(object); object.is_object() && child.next();) {
+      const std::string_view key = child.key.string(buffer_);
+      // No field's name needs an escape.
+      if (key.empty() || key.data() == buffer_.data()) continue;
+      members_.push_back({key, child.value});
+      own.filter |= filter_bit(key);
     }
-    case ValueKind::kIntOrString: {
-      std::string out;
-      wire::put_int(out, 1, value.is_string() ? 1 : 0);
-      wire::put_int(out, 2, number(value));
-      wire::put_bytes(out, 3, text_of(value));
-      return out;
-    }
-    case ValueKind::kTime:
-      return timestamp(value, false);
-    case ValueKind::kMicroTime:
-      return timestamp(value, true);
-    case ValueKind::kDuration: {
-      std::string out;
-      wire::put_int(out, 1, parse_duration(text_of(value)).value_or(std::chrono::nanoseconds(0)).count());
-      return out;
-    }
-    case ValueKind::kRaw:
-    case ValueKind::kFields:
-      return raw_message(value);
-    case ValueKind::kAny:
-      return any_message(field.name, value);
-    default:
-      return "";
+    put_fields(schema, own);
+    members_.resize(own.first);
   }
-}
 
-void put_value(std::string& out, const Field& field, const Schema& schema, uint32_t number_in_message,
-               const Json& value) {
-  switch (schema.kind) {
-    case ValueKind::kInt32:
-    case ValueKind::kInt64:
-    case ValueKind::kBool:
-      wire::put_int(out, number_in_message, number(value));
-      break;
-    case ValueKind::kDouble:
-      wire::put_double(out, number_in_message, value.is_number() ? value.get<double>() : 0);
-      break;
-    default:
-      wire::put_bytes(out, number_in_message, payload(field, schema, value));
+ private:
+  static constexpr size_t kUsualMembers = 48;
+  struct Member {
+    std::string_view key;
+    TextValue value;
+  };
+  // Of the innermost object. Most fields are absent, and the filter tells that without a search.
+  struct Members {
+    size_t first = 0;
+    uint64_t filter = 0;
+  };
+
+  static uint64_t filter_bit(std::string_view key) {
+    return uint64_t{1} << (key.size() * 5 + static_cast<unsigned char>(key.front())) % 64;
   }
-}
 
-// Lists that are a message of their own (metav1.Verbs).
-bool is_list_message(const Schema& owner, const Field& field) {
-  return owner.name == "meta/v1.APIResource" && field.name == "verbs";
-}
+  TextValue find(const Members& members, std::string_view key) const {
+    if ((members.filter & filter_bit(key)) == 0) return {};
+    for (const Member& member : std::span(members_).subspan(members.first))
+      if (member.key == key) return member.value;
+    return {};
+  }
 
-void put_list(std::string& out, const Field& field, const Schema& items, uint32_t number_in_message, const Json& list) {
-  for (const auto& element : json::array_or_empty(list)) put_value(out, field, items, number_in_message, element);
-}
+  template <class Write>
+  void put_nested(uint32_t number, Write write) {
+    wire::put_nested(out_, number, write);
+  }
 
-void put_field(std::string& out, const Schema& owner, const Field& field, const Json& value) {
-  const Schema& schema = *field.schema;
-  if (schema.kind == ValueKind::kList) {
-    if (!is_list_message(owner, field)) return put_list(out, field, *schema.items, field.number, value);
-    std::string items;
-    put_list(items, field, *schema.items, 1, value);
-    wire::put_bytes(out, field.number, items);
-  } else if (schema.kind == ValueKind::kMap) {
-    for (const auto& [key, element] : json::object_or_empty(value).items()) {
-      std::string entry, items;
-      wire::put_bytes(entry, 1, key);
-      if (schema.items->kind == ValueKind::kList) {  // a message of its own
-        put_list(items, field, *schema.items->items, 1, element);
-        wire::put_bytes(entry, 2, items);
-      } else {
-        put_value(entry, field, *schema.items, 2, element);
+  void put_fields(const Schema& schema, const Members& members) {
+    for (const Field& field : schema.fields) {  // They are in the order of their numbers.
+      if (field.number == 0) continue;
+      if (field.inlined) put_nested(field.number, [&] { put_fields(*field.schema, members); });
+      else put_field(schema, field, find(members, field.name));
+    }
+  }
+
+  void put_field(const Schema& owner, const Field& field, const TextValue& value) {
+    const Schema& schema = *field.schema;
+    if (schema.kind == ValueKind::kList) {
+      const bool is_message = field.name == "verbs" && owner.name == "meta/v1.APIResource";
+      if (is_message) put_value(field, schema, field.number, value);
+      else if (value.is_array()) put_elements(field, *schema.items, field.number, value);
+    } else if (schema.kind == ValueKind::kMap) {
+      if (value.is_object()) put_entries(field, value);
+    } else if (!value.is_null() ||
+               !(field.pointer || schema.kind == ValueKind::kBytes || schema.kind == ValueKind::kAny)) {
+      // Go leaves out only what can be nil.
+      put_value(field, schema, field.number, value);
+    }
+  }
+
+  void put_elements(const Field& field, const Schema& items, uint32_t number, const TextValue& list) {
+    for (TextChildren child(list); list.is_array() && child.next();) put_value(field, items, number, child.value);
+  }
+
+  void put_entries(const Field& field, const TextValue& map) {
+    for (TextChildren entry(map); entry.next();)
+      put_nested(field.number, [&] {
+        put_string(1, entry.key);
+        put_value(field, *field.schema->items, 2, entry.value);
+      });
+  }
+
+  void put_string(uint32_t number, const TextValue& value) { wire::put_bytes(out_, number, value.string(buffer_)); }
+  void put_number(uint32_t number, const TextValue& value) {
+    wire::put_int(out_, number, value.boolean() ? 1 : value.integer());
+  }
+
+  // `schema` is that of the field, or of what the field holds.
+  void put_value(const Field& field, const Schema& schema, uint32_t number, const TextValue& value) {
+    switch (schema.kind) {
+      case ValueKind::kString:
+        return put_string(number, value);
+      case ValueKind::kInt32:
+      case ValueKind::kInt64:
+      case ValueKind::kBool:
+        return put_number(number, value);
+      case ValueKind::kDouble: {
+        const Json parsed = value.to_json();
+        return wire::put_double(out_, number, parsed.is_number() ? parsed.get<double>() : 0);
       }
-      wire::put_bytes(out, field.number, entry);
+      case ValueKind::kBytes:
+        return wire::put_bytes(out_, number, base64_decode(value.string(buffer_)).value_or(""));
+      default:
+        return put_nested(number, [&] { put_as_message(field, schema, value); });
     }
-  } else {
-    // Go cannot leave out what is no pointer; byte strings are left out if nil.
-    if (value.is_null() && (field.pointer || schema.kind == ValueKind::kBytes || schema.kind == ValueKind::kAny))
-      return;
-    put_value(out, field, schema, field.number, value);
   }
-}
+
+  void put_as_message(const Field& field, const Schema& schema, const TextValue& value) {
+    switch (schema.kind) {
+      case ValueKind::kObject:
+        return put_message(schema, value);
+      case ValueKind::kList:
+        return put_elements(field, *schema.items, 1, value);
+      case ValueKind::kQuantity:
+        if (value.is_string()) return put_string(1, value);
+        return wire::put_bytes(out_, 1, Quantity::from_json(value.to_json()).to_string());
+      case ValueKind::kIntOrString:
+        wire::put_int(out_, 1, value.is_string() ? 1 : 0);
+        put_number(2, value);
+        return put_string(3, value);
+      case ValueKind::kTime:
+      case ValueKind::kMicroTime:
+        return put_time(value, schema.kind == ValueKind::kMicroTime);
+      case ValueKind::kDuration:
+        return wire::put_int(out_, 1,
+                             parse_duration(value.string(buffer_)).value_or(std::chrono::nanoseconds(0)).count());
+      case ValueKind::kRaw:
+      case ValueKind::kFields:
+        return put_raw(value);
+      case ValueKind::kAny:
+        return put_any(field, value);
+      default:
+        return;
+    }
+  }
+
+  // The zero time is an empty message.
+  void put_time(const TextValue& value, bool has_microseconds) {
+    const auto time = parse_rfc3339_civil(value.string(buffer_));
+    if (!time) return;
+    wire::put_int(out_, 1, time->unix_seconds);
+    wire::put_int(out_, 2, has_microseconds ? time->nanos / 1000 * 1000 : 0);
+  }
+
+  void put_raw(const TextValue& value) {
+    if (!value.is_null()) wire::put_bytes(out_, 1, value.text());
+  }
+
+  // The four shapes that "any JSON" takes in a CRD's schema.
+  void put_any(const Field& field, const TextValue& value) {
+    const Schema& properties = *find_schema("apiextensions/v1.JSONSchemaProps");
+    if (field.name == "additionalProperties" || field.name == "additionalItems") {
+      if (!value.is_object()) return put_number(1, value);
+      wire::put_int(out_, 1, 1);
+      put_value(field, properties, 2, value);
+    } else if (field.name == "items" || field.name == "dependencies") {
+      if (value.is_object()) put_value(field, properties, 1, value);
+      put_elements(field, field.name == "items" ? properties : Schema{.kind = ValueKind::kString}, 2, value);
+    } else {
+      put_raw(value);
+    }
+  }
+
+  std::string& out_;
+  std::string buffer_;           // For one string with escapes.
+  std::vector<Member> members_;  // Of all objects that are being encoded, the outermost first.
+};
 
 }  // namespace
 
+void append_message(std::string& out, const Schema& schema, const TextValue& object) {
+  MessageEncoder(out).put_message(schema, object);
+}
+
 std::string encode_message(const Schema& schema, const Json& object) {
+  const std::string text = json::dump(object);
+  const json::TextIndex index(text);
   std::string out;
-  for (const Field& field : schema.fields) {  // in the order of their numbers
-    if (field.number == 0) continue;
-    if (field.inlined) {
-      wire::put_bytes(out, field.number, encode_message(*field.schema, object));
-      continue;
-    }
-    put_field(out, schema, field, json::find(object, field.name));
-  }
+  append_message(out, schema, index.root());
   return out;
 }
 

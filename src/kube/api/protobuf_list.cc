@@ -32,9 +32,11 @@ std::string ProtobufList::head(size_t item_bytes) const {
   return out + metadata_;
 }
 
-std::string ProtobufList::item(const Json& object) const {
+std::string ProtobufList::item(std::string_view text) const {
+  const json::TextIndex index(text);
   std::string out;
-  wire::put_bytes(out, items_->number, encode_message(*items_->schema->items, object));
+  out.reserve(text.size());
+  wire::put_nested(out, items_->number, [&] { append_message(out, *items_->schema->items, index.root()); });
   return out;
 }
 

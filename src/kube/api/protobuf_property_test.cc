@@ -82,17 +82,14 @@ TEST_CASE("property: a list of any kind encodes the same whole and item by item"
       const Json items = Json::array({objects.object(*resource.schema, 3), objects.object(*resource.schema, 3)});
       Json list = {
           {"apiVersion", resource.api_version()}, {"kind", resource.list_kind}, {"metadata", {{"continue", "next"}}}};
-      const auto streamed = api::to_protobuf(list, items.size(), [&](size_t i) { return items[i]; });
       const auto parts = api::ProtobufList::of(list);
       REQUIRE(parts);
-      const std::string body = parts->item(items[0]) + parts->item(items[1]);
+      const std::string body = parts->item(json::dump(items[0])) + parts->item(json::dump(items[1]));
       list["items"] = items;
       const auto whole = api::to_protobuf(list);
-      REQUIRE(streamed);
       REQUIRE(whole);
-      REQUIRE(base64_encode(*streamed) == base64_encode(*whole));
       REQUIRE(base64_encode(parts->head(body.size()) + body + parts->tail()) == base64_encode(*whole));
-      const auto received = api::from_protobuf(*streamed);
+      const auto received = api::from_protobuf(*whole);
       REQUIRE(received);
       REQUIRE(first_lost_value(list, *received) == "");
     }

@@ -30,7 +30,22 @@ inline void put_int(std::string& out, uint32_t number, int64_t value) {
 inline void put_bytes(std::string& out, uint32_t number, std::string_view bytes) {
   put_tag(out, number, kBytes);
   put_varint(out, bytes.size());
-  out.append(bytes);
+  if (!bytes.empty()) out.append(bytes);
+}
+
+// A field whose bytes `write` appends to `out`.
+template <class Write>
+void put_nested(std::string& out, uint32_t number, Write write) {
+  put_tag(out, number, kBytes);
+  const size_t length_at = out.size();
+  out += '\0';
+  write();
+  const size_t length = out.size() - length_at - 1;
+  out[length_at] = static_cast<char>(length);
+  if (length < 0x80) return;
+  std::string varint;
+  put_varint(varint, length);
+  out.replace(length_at, 1, varint);
 }
 
 inline void put_double(std::string& out, uint32_t number, double value) {
