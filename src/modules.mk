@@ -46,7 +46,7 @@ NOT_FAST := $(addprefix lib/http/,auth_challenge blocking_connection channels di
     defaults join join_credentials join_tokens kept_tokens kubelet_endpoint kubelet_path left_over providers proxy_rules reviews \
     service_endpoints system_paths token_request tunnel_paths usage) \
   $(addprefix ops/history/,routes timeline usage) \
-  $(addprefix control/scheduler/,devices extension gangs planner planner_decisions preemption profile scheduler views volumes) \
+  $(addprefix control/scheduler/,devices extension gangs planner planner_decisions pod_demand preemption profile scheduler views volumes) \
   $(addprefix net/ingress/,access_log annotations backend client_tls doors entrance filtering hello password_checker passwords pod_tls \
     proxy proxy_protocol reception registrar relay setup sockets tcp_port translate udp_port)
 # Single files of other modules that each write passes.

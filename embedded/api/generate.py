@@ -7,6 +7,7 @@ only OpenAPI says of fields) and api_resources.cc (Resource rows). Nothing in th
 import re
 import sys
 from pathlib import Path
+from typing import Any
 
 HERE = Path(__file__).parent
 SCALARS = {
@@ -49,7 +50,7 @@ class Pool:
         return self.names[values]
 
 
-def read_types():
+def read_types() -> dict[str, Any]:
     types, current = {}, None
     for number, line in lines("types.txt"):
         words = line.split()
@@ -277,4 +278,5 @@ def main():
     write_resources(read_resources(), types, position, target / "api_resources.cc")
 
 
-main()
+if __name__ == "__main__":
+    main()

@@ -143,7 +143,8 @@ class GitopsCommand {
 
  private:
   bool is_followed(const api::Meta& source) const {
-    return source.ns == gitops::ObjectId::of(applications_[0]).ns && api::follows_source(applications_[0], source.name);
+    return source.ns == gitops::ObjectId::of(applications_[0]).ns &&
+           api::follows_source(json::View::of(applications_[0]), source.name);
   }
 
   static void say(const std::string& line) { std::puts(harmless_text(line).c_str()); }

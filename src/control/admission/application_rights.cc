@@ -43,7 +43,7 @@ class ApplicationRights final : public Plugin {
   Status check_followers(const Attempt& a, const std::string& source) const {
     if (may_act_as(a, "")) return {};
     for (const api::ObjectPtr& stored : reader_.list({"skerry.io", "v1", "applications"}, a.request.ns))
-      if (const Json application = stored->json(); api::follows_source(application, source)) TRY(check(a, application));
+      if (api::follows_source(api::untyped_view(*stored), source)) TRY(check(a, stored->json()));
     return {};
   }
 

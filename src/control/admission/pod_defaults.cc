@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "control/admission/plugins.h"
+#include "kube/api/schedulingv1.h"
 
 namespace skerry::admission {
 namespace {
@@ -25,13 +26,11 @@ class Priority final : public Plugin {
       preemption = json::str(value, "preemptionPolicy", preemption);
     } else {
       for (const auto& object : reader_.list(api::kPriorityClasses, "")) {
-        if (!object->contains(R"("globalDefault":true)")) continue;
-        const Json value = object->json();
-        if (!json::boolean(value, "globalDefault")) continue;
-        if (!name.empty() && json::integer(value, "value") > priority) continue;
+        const api::schedulingv1::PriorityClass candidate(*object);
+        if (!candidate.global_default() || (!name.empty() && candidate.value() > priority)) continue;
         name = object->meta().name;
-        priority = json::integer(value, "value");
-        preemption = json::str(value, "preemptionPolicy", preemption);
+        priority = candidate.value();
+        preemption = candidate.preemption_policy(preemption);
       }
       if (!name.empty()) spec["priorityClassName"] = name;
     }

@@ -20,6 +20,7 @@
 #include "control/apiserver/usage/node_inquiry.h"
 #include "kube/api/gateway.h"
 #include "kube/api/ingress.h"
+#include "kube/api/rbacv1.h"
 #include "kube/api/storage.h"
 #include "kube/auth/default_roles.h"
 #include "kube/auth/node_authorizer.h"
@@ -39,7 +40,7 @@ class Aggregator final : public client::Reconciler {
   Result<client::Outcome> reconcile(const client::Key&) override {
     const auto all = registry_.objects(api::kClusterRoles);
     for (const auto& object : all) {
-      if (!object->contains("\"aggregationRule\"")) continue;
+      if (!api::rbacv1::ClusterRole(*object).aggregation_rule()) continue;
       Json role = object->json();
       auto rules = auth::aggregate(role, all);
       if (!rules) continue;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kube/api/apiregistrationv1.h"
 #include "kube/api/catalog.h"
 
 namespace skerry::apiserver {
@@ -12,7 +13,7 @@ constexpr MetricSpec kApiServiceOutages{"aggregator_unavailable_apiservice_total
 
 std::optional<api::RemoteApi> read_remote(const api::ParsedObject& object) {
   // Nearly all are local: they need no parsing.
-  if (!object || !object->contains("\"service\":")) return std::nullopt;
+  if (!object || !api::apiregistrationv1::APIService(*object).spec().service()) return std::nullopt;
   auto remote = api::remote_api(object.value());
   if (!remote) return std::nullopt;
   const bool built_in = std::ranges::any_of(api::Catalog::builtin(), [&](const api::Resource& row) {

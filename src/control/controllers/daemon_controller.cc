@@ -75,8 +75,8 @@ Result<Outcome> DaemonController::reconcile(const Key& key) {
   std::vector<api::ObjectPtr> old_pods;
   std::set<std::string> in_use;
   for (auto& pod : found.pods) {
-    const Json p = pod->json();
-    in_use.insert(json::str(p, {"metadata", "labels", kRevisionHash}));
+    const api::corev1::Pod p(*pod);
+    in_use.insert(p.metadata().labels()[kRevisionHash]);
     DaemonPod d = daemon_pod(p, min_ready, min_ready > 0 ? pods_.now_beside_ready(key, p) : now_s(), history.present);
     look_again(seconds(d.available_in_s));
     if (d.failed) {

@@ -8,6 +8,7 @@
 #include "control/controllers/revisions.h"
 #include "kube/api/node_affinity.h"
 #include "kube/api/pod.h"
+#include "kube/api/pod_view.h"
 #include "kube/api/quantity.h"
 #include "kube/api/toleration.h"
 
@@ -32,14 +33,12 @@ void add_tolerations(Json& spec) {
 
 constexpr std::string_view kRequired = "requiredDuringSchedulingIgnoredDuringExecution";
 
-std::string target_node(const Json& pod) {
-  if (std::string node = json::str(pod, {"spec", "nodeName"}); !node.empty()) return node;
-  const Json& required = json::find(pod, {"spec", "affinity", "nodeAffinity", kRequired});
-  for (auto& term : json::array_or_empty(json::find(required, "nodeSelectorTerms")))
-    for (auto& field : json::array_or_empty(json::find(term, "matchFields")))
-      if (const Json& values = json::array_or_empty(json::find(field, "values"));
-          json::str(field, "key") == "metadata.name" && values.size() == 1 && values[0].is_string())
-        return values[0].get<std::string>();
+std::string target_node(const api::corev1::Pod& pod) {
+  if (std::string node = pod.spec().node_name(); !node.empty()) return node;
+  const auto required = pod.spec().affinity().node_affinity().required_during_scheduling_ignored_during_execution();
+  for (const auto& term : required.node_selector_terms())
+    for (const auto& field : term.match_fields())
+      if (field.key() == "metadata.name" && std::ranges::distance(field.values()) == 1) return field.values().front();
   return "";
 }
 
@@ -131,23 +130,23 @@ void surge(const std::vector<DaemonNode>& nodes, int64_t most_more, DaemonPlan& 
 
 }  // namespace
 
-DaemonPod daemon_pod(const Json& pod, int64_t min_ready_s, int64_t now_s, const std::set<std::string>& present) {
+DaemonPod daemon_pod(const api::corev1::Pod& pod, int64_t min_ready_s, int64_t now_s,
+                     const std::set<std::string>& present) {
   DaemonPod d;
-  d.name = json::str(pod, {"metadata", "name"});
-  d.uid = json::str(pod, {"metadata", "uid"});
+  d.name = pod.metadata().name();
+  d.uid = pod.metadata().uid();
   d.node = target_node(pod);
-  d.bound = !json::str(pod, {"spec", "nodeName"}).empty();
-  d.present = present.contains(json::str(pod, {"metadata", "labels", kRevisionHash}));
+  d.bound = !pod.spec().node_name().empty();
+  d.present = present.contains(pod.metadata().labels()[kRevisionHash]);
   d.deleting = api::is_pod_deleting(pod);
-  const std::string phase = json::str(pod, {"status", "phase"});
+  const std::string phase = pod.status().phase();
   d.failed = phase == "Failed";
   d.succeeded = phase == "Succeeded";
   d.ready = api::is_pod_ready(pod);
   d.available = api::is_pod_available(pod, min_ready_s, now_s);
   if (d.ready && !d.available)
-    d.available_in_s = std::max<int64_t>(
-        1, time_s(api::find_condition(pod, "Ready"), {"lastTransitionTime"}).value_or(now_s) + min_ready_s - now_s);
-  d.created = time_s(pod, {"metadata", "creationTimestamp"}).value_or(0);
+    d.available_in_s = std::max<int64_t>(1, api::ready_since_s(pod).value_or(now_s) + min_ready_s - now_s);
+  d.created = api::unix_seconds_of(pod.metadata().creation_timestamp()).value_or(0);
   return d;
 }
 

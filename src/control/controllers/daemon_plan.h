@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "control/controllers/node_plan.h"
+#include "kube/api/corev1.h"
 #include "lib/json/json.h"
 
 namespace skerry::controllers {
@@ -23,7 +24,8 @@ struct DaemonPod {
   bool has_to_wait = false;  // failed, and not to be replaced yet, as the last ones failed a moment ago
 };
 // `now_s` as it is beside the time since which the pod is ready (ages.h). `present`: see History.
-DaemonPod daemon_pod(const Json& pod, int64_t min_ready_s, int64_t now_s, const std::set<std::string>& present);
+DaemonPod daemon_pod(const api::corev1::Pod& pod, int64_t min_ready_s, int64_t now_s,
+                     const std::set<std::string>& present);
 
 // The template of a pod for this one node.
 Json daemon_template(const Json& daemon_set, const std::string& node, const std::string& hash);

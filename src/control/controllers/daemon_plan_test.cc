@@ -108,7 +108,7 @@ TEST_CASE("daemon set: a pod is for one node, says what it is made from, and sta
   CHECK(made["spec"]["tolerations"].size() == 6);
   CHECK(!api::pod_matches_node(made, *node("a")));
   CHECK(api::pod_matches_node(made, *node("b")));
-  const DaemonPod read = daemon_pod(made, 0, 0, {"h1"});
+  const DaemonPod read = daemon_pod(api::corev1::Pod(json::View::of(made)), 0, 0, {"h1"});
   CHECK(read.node == "b");
   CHECK(!read.bound);
   CHECK(read.present);

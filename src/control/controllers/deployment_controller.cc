@@ -8,6 +8,7 @@
 #include "control/controllers/object_util.h"
 #include "control/controllers/storage/volume_data.h"
 #include "kube/api/pod.h"
+#include "kube/api/pod_view.h"
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
 
@@ -429,7 +430,7 @@ Result<Outcome> DeploymentController::Rollout::recreate() {
 bool DeploymentController::Rollout::old_pods_left() {
   for (size_t i : old_indexes())
     for (auto& pod : pods_of(all[i]))
-      if (!api::is_pod_terminal(pod->json())) return true;
+      if (!api::is_pod_terminal(api::corev1::Pod(*pod))) return true;
   return false;
 }
 

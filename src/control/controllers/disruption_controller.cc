@@ -5,6 +5,7 @@
 #include "control/controllers/disruption_plan.h"
 #include "control/controllers/indexes.h"
 #include "control/controllers/object_util.h"
+#include "kube/api/corev1.h"
 #include "kube/api/selector.h"
 
 namespace skerry::controllers {
@@ -33,7 +34,8 @@ DisruptionController::DisruptionController(Context& context)
 
 void DisruptionController::on_pod(const api::ObjectPtr& before, const api::ObjectPtr& after) {
   for (auto& budget : selectors_.matching(before, after)) queue_.enqueue(budget);
-  if (after && after->contains("DisruptionTarget\"")) queue_.enqueue(std::string(kPodKey) + after->key());
+  if (after && api::condition_in(api::corev1::Pod(*after), "DisruptionTarget"))
+    queue_.enqueue(std::string(kPodKey) + after->key());
 }
 
 Result<Outcome> DisruptionController::reconcile(const Key& key) {

@@ -6,50 +6,54 @@
 
 #include "control/controllers/object_util.h"
 #include "kube/api/autonomy.h"
-#include "kube/api/pod.h"
+#include "kube/api/pod_view.h"
 
 namespace skerry::controllers {
 namespace {
 
 bool is_ipv6(std::string_view ip) { return ip.find(':') != std::string_view::npos; }
 
-std::string pod_ip(const Json& pod, std::string_view family) {
+std::string pod_ip(const api::corev1::Pod& pod, std::string_view family) {
   const bool six = family == "IPv6";
-  for (auto& ip : json::array_or_empty(json::find(pod, {"status", "podIPs"})))
-    if (std::string text = json::str(ip, "ip"); !text.empty() && is_ipv6(text) == six) return text;
-  std::string ip = json::str(pod, {"status", "podIP"});
+  for (const auto& ip : pod.status().pod_ips())
+    if (std::string text = ip.ip(); !text.empty() && is_ipv6(text) == six) return text;
+  std::string ip = pod.status().pod_ip();
   return !ip.empty() && is_ipv6(ip) == six ? ip : "";
 }
 
 // It would be ready if the server heard its node.
-bool serves_its_own_node(const Json& pod) {
-  return api::is_marked_disconnected(pod) && api::condition_is_true(pod, "ContainersReady") &&
-         std::ranges::all_of(json::list_of(json::find(pod, "spec"), "readinessGates"),
-                             [&](auto& gate) { return api::condition_is_true(pod, json::str(gate, "conditionType")); });
+bool serves_its_own_node(const api::corev1::Pod& pod) {
+  if (api::condition_in(pod, "Ready").reason() != api::kNodeDisconnected) return false;
+  std::set<std::string> met;
+  for (const auto& condition : pod.status().conditions())
+    if (condition.status() == "True") met.insert(condition.type());
+  return met.contains("ContainersReady") && std::ranges::all_of(pod.spec().readiness_gates(), [&](const auto& gate) {
+           return met.contains(gate.condition_type());
+         });
 }
 
-Json target_reference(const Json& pod) {
+Json target_reference(const api::corev1::Pod& pod) {
   return {{"kind", "Pod"},
-          {"namespace", json::str(pod, {"metadata", "namespace"})},
-          {"name", json::str(pod, {"metadata", "name"})},
-          {"uid", json::str(pod, {"metadata", "uid"})}};
+          {"namespace", pod.metadata().namespace_()},
+          {"name", pod.metadata().name()},
+          {"uid", pod.metadata().uid()}};
 }
 
 // The pod's own name within a headless Service's domain.
-std::string host_name(const Json& service, const Json& pod) {
-  if (json::str(pod, {"spec", "subdomain"}) != json::str(service, {"metadata", "name"})) return "";
-  return json::str(pod, {"spec", "hostname"});
+std::string host_name(const api::corev1::Service& service, const api::corev1::Pod& pod) {
+  if (pod.spec().subdomain() != service.metadata().name()) return "";
+  return pod.spec().hostname();
 }
 
-Json resolved_ports(const Json& service, const Json& pod, bool slice) {
+Json resolved_ports(const api::corev1::Service& service, const api::corev1::Pod& pod, bool slice) {
   Json ports = Json::array();
-  for (auto& p : json::array_or_empty(json::find(service, {"spec", "ports"}))) {
+  for (const auto& p : service.spec().ports()) {
     int64_t number = target_port(p, pod);
     if (number == 0) continue;
-    Json port = {{"port", number}, {"protocol", json::str(p, "protocol", "TCP")}};
-    std::string name = json::str(p, "name");
+    Json port = {{"port", number}, {"protocol", p.protocol("TCP")}};
+    std::string name = p.name();
     if (slice || !name.empty()) port["name"] = name;
-    if (std::string app = json::str(p, "appProtocol"); !app.empty()) port["appProtocol"] = app;
+    if (std::string app = p.app_protocol(); !app.empty()) port["appProtocol"] = app;
     ports.push_back(std::move(port));
   }
   return ports;
@@ -74,26 +78,20 @@ std::string endpoint_key(const Json& endpoint) {
 
 }  // namespace
 
-int64_t target_port(const Json& service_port, const Json& pod) {
-  const Json& target = json::find(service_port, "targetPort");
-  if (target.is_number_integer() && target.get<int64_t>() != 0) return target.get<int64_t>();
-  if (!target.is_string() || target.get_ref<const std::string&>().empty()) return json::integer(service_port, "port");
-  const std::string& name = target.get_ref<const std::string&>();
-  const std::string protocol = json::str(service_port, "protocol", "TCP");
-  for (auto list : {"containers", "initContainers"})
-    for (auto& c : json::array_or_empty(json::find(pod, {"spec", list}))) {
-      if (std::string_view(list) == "initContainers" && !api::is_sidecar(c)) continue;
-      for (auto& p : json::array_or_empty(json::find(c, "ports")))
-        if (json::str(p, "name") == name && json::str(p, "protocol", "TCP") == protocol)
-          return json::integer(p, "containerPort");
-    }
+int64_t target_port(const api::corev1::ServicePort& service_port, const api::corev1::Pod& pod) {
+  if (const auto number = service_port.target_port().as<int64_t>(); number != 0) return number;
+  const std::string name = service_port.target_port().as<std::string>(), protocol = service_port.protocol("TCP");
+  if (name.empty()) return service_port.port();
+  for (const auto& container : api::long_running_containers(pod.spec()))
+    for (const auto& port : container.ports())
+      if (port.name() == name && port.protocol("TCP") == protocol) return port.container_port();
   return 0;
 }
 
-std::vector<ServiceEndpoint> service_endpoints(const Json& service, const std::vector<Json>& pods,
-                                               std::string_view family,
+std::vector<ServiceEndpoint> service_endpoints(const api::corev1::Service& service,
+                                               const std::vector<api::corev1::Pod>& pods, std::string_view family,
                                                const std::function<std::string(const std::string&)>& zone_of) {
-  const bool publish_all = json::boolean(service, {"spec", "publishNotReadyAddresses"});
+  const bool publish_all = service.spec().publish_not_ready_addresses();
   std::vector<ServiceEndpoint> found;
   for (auto& pod : pods) {
     std::string ip = pod_ip(pod, family);
@@ -102,14 +100,14 @@ std::vector<ServiceEndpoint> service_endpoints(const Json& service, const std::v
     const bool serving = ready || (!terminating && serves_its_own_node(pod));
     ServiceEndpoint e;
     e.ip = ip;
-    e.uid = json::str(pod, {"metadata", "uid"});
+    e.uid = pod.metadata().uid();
     e.ports = resolved_ports(service, pod, true);
     e.endpoint = {
         {"addresses", Json::array({ip})},
         {"conditions",
          {{"ready", publish_all || (ready && !terminating)}, {"serving", serving}, {"terminating", terminating}}},
         {"targetRef", target_reference(pod)}};
-    if (std::string node = json::str(pod, {"spec", "nodeName"}); !node.empty()) {
+    if (std::string node = pod.spec().node_name(); !node.empty()) {
       e.endpoint["nodeName"] = node;
       if (std::string zone = zone_of(node); !zone.empty()) e.endpoint["zone"] = zone;
     }
@@ -206,11 +204,9 @@ SlicePlan plan_slices(const std::vector<ServiceEndpoint>& endpoints, const std::
   return plan;
 }
 
-Json endpoint_subsets(const Json& service, const std::vector<Json>& pods) {
-  const bool publish_all = json::boolean(service, {"spec", "publishNotReadyAddresses"});
-  std::string family = "IPv4";
-  if (const Json& f = json::find(service, {"spec", "ipFamilies"}); f.is_array() && !f.empty() && f[0].is_string())
-    family = f[0];
+Json endpoint_subsets(const api::corev1::Service& service, const std::vector<api::corev1::Pod>& pods) {
+  const bool publish_all = service.spec().publish_not_ready_addresses();
+  const std::string family = service.spec().ip_families().front();  // Anything but "IPv6" means IPv4.
   struct Subset {
     Json ports;
     std::map<std::string, Json> ready, not_ready;  // by ip and uid
@@ -221,15 +217,15 @@ Json endpoint_subsets(const Json& service, const std::vector<Json>& pods) {
     if (ip.empty() || api::is_pod_terminal(pod)) continue;
     if (!publish_all && api::is_pod_deleting(pod)) continue;
     Json address = {{"ip", ip}, {"targetRef", target_reference(pod)}};
-    if (std::string node = json::str(pod, {"spec", "nodeName"}); !node.empty()) address["nodeName"] = node;
+    if (std::string node = pod.spec().node_name(); !node.empty()) address["nodeName"] = node;
     if (std::string host = host_name(service, pod); !host.empty()) address["hostname"] = host;
     Json ports = resolved_ports(service, pod, false);
-    const bool headless_without_ports = json::array_or_empty(json::find(service, {"spec", "ports"})).empty();
+    const bool headless_without_ports = service.spec().ports().empty();
     if (ports.empty() && !headless_without_ports) continue;
     Subset& s = subsets[port_key(ports)];
     s.ports = ports;
     auto& where = publish_all || api::is_pod_ready(pod) ? s.ready : s.not_ready;
-    where[ip + "@" + json::str(pod, {"metadata", "uid"})] = std::move(address);
+    where[ip + "@" + pod.metadata().uid()] = std::move(address);
   }
   Json result = Json::array();
   for (auto& [key, s] : subsets) {

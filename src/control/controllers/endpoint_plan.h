@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "kube/api/corev1.h"
 #include "kube/api/object.h"
 #include "lib/json/json.h"
 
@@ -20,8 +21,8 @@ struct ServiceEndpoint {
 // Endpoints of one address family ("IPv4", "IPv6") that the pods give. `zone_of(node)` may be empty. Pods without
 // an address or that have ended give none. One of an autonomous node that is not heard is `serving` but not `ready`: no
 // other node sends to it, and its own knows by that that it may (node/sync/mirror.cc).
-std::vector<ServiceEndpoint> service_endpoints(const Json& service, const std::vector<Json>& pods,
-                                               std::string_view family,
+std::vector<ServiceEndpoint> service_endpoints(const api::corev1::Service& service,
+                                               const std::vector<api::corev1::Pod>& pods, std::string_view family,
                                                const std::function<std::string(const std::string&)>& zone_of);
 
 // What to do so that the slices hold the endpoints: existing ones keep their place, so that few slices change.
@@ -36,9 +37,9 @@ SlicePlan plan_slices(const std::vector<ServiceEndpoint>& endpoints, const std::
                       const Json& base, size_t most_per_slice = 100);
 
 // core/v1 Endpoints.subsets: addresses with equal ports together, sorted.
-Json endpoint_subsets(const Json& service, const std::vector<Json>& pods);
+Json endpoint_subsets(const api::corev1::Service& service, const std::vector<api::corev1::Pod>& pods);
 
 // The number of a Service's port at a pod; 0 if it names a port the pod does not have.
-int64_t target_port(const Json& service_port, const Json& pod);
+int64_t target_port(const api::corev1::ServicePort& service_port, const api::corev1::Pod& pod);
 
 }  // namespace skerry::controllers

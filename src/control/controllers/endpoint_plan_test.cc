@@ -11,7 +11,7 @@ using namespace skerry::controllers;
 
 namespace {
 
-Json pod(const std::string& name, const std::string& ip, bool ready, bool terminating = false) {
+api::corev1::Pod pod(const std::string& name, const std::string& ip, bool ready, bool terminating = false) {
   Json p = {{"metadata", {{"name", name}, {"namespace", "ns"}, {"uid", "u-" + name}}},
             {"spec",
              {{"nodeName", "n1"},
@@ -22,12 +22,13 @@ Json pod(const std::string& name, const std::string& ip, bool ready, bool termin
               {"podIP", ip},
               {"conditions", Json::array({{{"type", "Ready"}, {"status", ready ? "True" : "False"}}})}}}};
   if (terminating) p["metadata"]["deletionTimestamp"] = "2026-01-01T00:00:00Z";
-  return p;
+  return api::corev1::Pod(json::View::of(p));
 }
 
-Json service(Json ports) {
-  return {{"metadata", {{"name", "s"}, {"namespace", "ns"}}},
-          {"spec", {{"ports", std::move(ports)}, {"selector", {{"a", "b"}}}}}};
+api::corev1::Service service(Json ports, bool publishes_all = false) {
+  return api::corev1::Service(
+      json::View::of({{"metadata", {{"name", "s"}, {"namespace", "ns"}}},
+                      {"spec", {{"ports", std::move(ports)}, {"publishNotReadyAddresses", publishes_all}}}}));
 }
 
 const Json kWeb = Json::array({{{"name", "http"}, {"port", 80}, {"targetPort", "web"}, {"protocol", "TCP"}}});
@@ -41,7 +42,7 @@ ServiceEndpoint endpoint(int i, const Json& ports) {
 }  // namespace
 
 TEST_CASE("endpoints: ready, serving and terminating; named ports; pods that give none") {
-  Json s = service(kWeb);
+  auto s = service(kWeb);
   auto found = service_endpoints(
       s,
       {pod("a", "10.0.0.1", true), pod("b", "10.0.0.2", false), pod("c", "10.0.0.3", true, true), pod("d", "", true)},
@@ -53,16 +54,17 @@ TEST_CASE("endpoints: ready, serving and terminating; named ports; pods that giv
   CHECK(found[0].ports[0]["port"] == 8080);
   CHECK(found[0].ports[0]["name"] == "http");
   CHECK(service_endpoints(s, {pod("a", "10.0.0.1", true)}, "IPv6", no_zone).empty());
-  s["spec"]["publishNotReadyAddresses"] = true;
+  s = service(kWeb, /*publishes_all=*/true);
   CHECK(service_endpoints(s, {pod("b", "10.0.0.2", false)}, "IPv4", no_zone)[0].endpoint["conditions"]["ready"] ==
         true);
 }
 
 TEST_CASE("endpoints: subsets put equal ports together and separate what is not ready") {
-  Json other = pod("b", "10.0.0.2", true);
+  Json other = pod("b", "10.0.0.2", true).to_json();
   other["spec"]["containers"][0]["ports"][0]["containerPort"] = 9090;
-  Json subsets = endpoint_subsets(service(kWeb), {pod("c", "10.0.0.3", false), pod("a", "10.0.0.1", true), other,
-                                                  pod("t", "10.0.0.4", true, true)});
+  Json subsets =
+      endpoint_subsets(service(kWeb), {pod("c", "10.0.0.3", false), pod("a", "10.0.0.1", true),
+                                       api::corev1::Pod(json::View::of(other)), pod("t", "10.0.0.4", true, true)});
   REQUIRE(subsets.size() == 2);
   CHECK(subsets[0]["addresses"][0]["ip"] == "10.0.0.1");
   CHECK(subsets[0]["notReadyAddresses"][0]["ip"] == "10.0.0.3");

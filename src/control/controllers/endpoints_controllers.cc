@@ -27,7 +27,11 @@ api::LabelSelector selector_of_service(const Json& service) {
   return api::LabelSelector::from_map(json::find(service, {"spec", "selector"}));
 }
 // A pod without one is no endpoint.
-bool may_have_address(const api::ObjectPtr& pod) { return pod && pod->contains("podIP"); }
+bool may_have_address(const api::ObjectPtr& pod) {
+  if (!pod) return false;
+  const auto status = api::corev1::Pod(*pod).status();
+  return !status.pod_ip().empty() || !status.pod_ips().empty();
+}
 
 bool is_headless(const Json& service) { return json::str(service, {"spec", "clusterIP"}) == "None"; }
 
@@ -84,10 +88,10 @@ ServicePart::ServicePart(Context& context, std::string name)
   });
 }
 
-std::vector<Json> ServicePart::pods_of(const api::ObjectPtr& service, const Json& value) {
-  std::vector<Json> pods;
+std::vector<api::corev1::Pod> ServicePart::pods_of(const api::ObjectPtr& service, const Json& value) {
+  std::vector<api::corev1::Pod> pods;
   for (auto& pod : selectors_.selected(cache(api::kPods), service->key(), selector_of_service(value)))
-    if (may_have_address(pod)) pods.push_back(pod->json());
+    pods.emplace_back(*pod);
   return pods;
 }
 
@@ -129,7 +133,7 @@ Result<Outcome> EndpointSliceController::reconcile(const Key& key) {
   for (auto& family : families(value)) {
     base["addressType"] = family;
     const auto existing = decode(slices, family);
-    auto endpoints = service_endpoints(value, pods, family, zone_of);
+    auto endpoints = service_endpoints(api::corev1::Service(*service), pods, family, zone_of);
     add_hints(value, shares, endpoints);
     auto plan = plan_slices(endpoints, existing, base);
     if (!plan.create.empty() || !plan.update.empty() || !plan.remove.empty())
@@ -160,7 +164,7 @@ Result<Outcome> EndpointsController::reconcile(const Key& key) {
   Json value = service->json();
   if (service->meta().deleting || !has_selector(value) || json::str(value, {"spec", "type"}) == "ExternalName")
     return Outcome{};
-  Json subsets = endpoint_subsets(value, pods_of(service, value));
+  Json subsets = endpoint_subsets(api::corev1::Service(*service), pods_of(service, value));
   // More than Endpoints may hold: the first thousand, and it says so.
   bool truncated = false;
   size_t room = kMostAddresses;

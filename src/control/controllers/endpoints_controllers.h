@@ -7,6 +7,7 @@
 #include "control/controllers/part.h"
 #include "control/controllers/selectors.h"
 #include "control/controllers/slice_pace.h"
+#include "kube/api/corev1.h"
 
 namespace skerry::controllers {
 
@@ -15,7 +16,7 @@ class ServicePart : public Part {
  protected:
   ServicePart(Context& context, std::string name);
   // The pods of a Service, decoded.
-  std::vector<Json> pods_of(const api::ObjectPtr& service, const Json& value);
+  std::vector<api::corev1::Pod> pods_of(const api::ObjectPtr& service, const Json& value);
 
  private:
   Selectors selectors_;

@@ -99,7 +99,7 @@ std::vector<JobPod> JobController::pods_of(const Json& job, const OwnedPods::Fou
   for (auto* list : {&found.pods, &found.leaving})
     for (auto& object : *list) {
       const api::Meta& meta = object->meta();
-      JobPod pod = job_pod(job, object->json());
+      JobPod pod = job_pod(job, api::corev1::Pod(*object));
       if (!meta.controller()) pod.tracked = true;  // adopted a moment ago
       if (auto it = memory.released.find(meta.uid); it != memory.released.end() && meta.revision < it->second)
         pod.tracked = false;
@@ -213,7 +213,7 @@ Result<Outcome> JobController::look_after_finished(const api::Object& object, co
 // A pod that no Job will count any more.
 Status JobController::release_stray(const Key& key) {
   const api::ObjectPtr pod = cache(api::kPods).get(key);
-  if (!pod || !has_finalizer(pod->json(), kJobFinalizer)) return {};
+  if (!pod || !api::finalizers_in(*pod).contains(kJobFinalizer)) return {};
   const api::Meta& meta = pod->meta();
   if (const api::OwnerReference* owner = meta.controller()) {
     if (owner->kind != "Job" || owner->api_version != api::kJobs.api_version()) return {};

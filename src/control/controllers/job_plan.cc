@@ -4,6 +4,7 @@
 
 #include "control/controllers/object_util.h"
 #include "kube/api/pod.h"
+#include "kube/api/pod_view.h"
 #include "lib/base/backoff.h"
 #include "lib/base/strings.h"
 
@@ -23,16 +24,16 @@ std::optional<int64_t> optional_integer(const Json& object, std::string_view key
   return value.is_number_integer() ? std::optional(value.get<int64_t>()) : std::nullopt;
 }
 
-int64_t count_in(const Json& pod, const char* key) {
-  const auto count = parse_int(annotation(pod, key)).value_or(0);
+int64_t count_in(const api::corev1::Pod& pod, const char* key) {
+  const auto count = parse_int(pod.metadata().annotations()[key]).value_or(0);
   return count < 0 || count > INT32_MAX ? 0 : count;
 }
 
 // When the pod ended: its last container; else when it stopped being ready, was deleted, or was made.
-std::string ended_of(const Json& pod) {
+std::string ended_of(const api::corev1::Pod& pod) {
   std::string last;
-  for (auto& c : json::array_or_empty(json::find(pod, {"status", "containerStatuses"}))) {
-    const std::string at = json::str(c, {"state", "terminated", "finishedAt"});
+  for (const auto& c : pod.status().container_statuses()) {
+    const std::string at = c.state().terminated().finished_at();
     if (at.empty()) {
       last.clear();
       break;
@@ -40,11 +41,11 @@ std::string ended_of(const Json& pod) {
     last = std::max(last, at);
   }
   if (!last.empty()) return last;
-  if (const Json& ready = api::find_condition(pod, "Ready"); json::str(ready, "status") == "False")
-    if (std::string at = json::str(ready, "lastTransitionTime"); !at.empty()) return at;
-  if (auto due = parse_rfc3339(json::str(pod, {"metadata", "deletionTimestamp"})))
-    return format_rfc3339(*due - seconds(json::integer(pod, {"metadata", "deletionGracePeriodSeconds"})));
-  return json::str(pod, {"metadata", "creationTimestamp"});
+  if (const auto ready = api::condition_in(pod, "Ready"); ready.status() == "False")
+    if (std::string at = ready.last_transition_time(); !at.empty()) return at;
+  if (auto due = parse_rfc3339(pod.metadata().deletion_timestamp()))
+    return format_rfc3339(*due - seconds(pod.metadata().deletion_grace_period_seconds()));
+  return pod.metadata().creation_timestamp();
 }
 
 // Jobs' conditions say when they were looked at, too.
@@ -90,20 +91,18 @@ void tidy_uncounted(Json& status) {
 
 }  // namespace
 
-JobPod job_pod(const Json& job, const Json& pod) {
+JobPod job_pod(const Json& job, const api::corev1::Pod& pod) {
   JobPod p{.facts = pod_facts(pod, 0, 0, {})};
-  const std::string phase = json::str(pod, {"status", "phase"});
+  const std::string phase = pod.status().phase();
   p.succeeded = phase == "Succeeded";
   p.failed = phase == "Failed";
   p.deleting = api::is_pod_deleting(pod);
-  p.tracked = has_finalizer(pod, kJobFinalizer);
-  p.index = std::max<int64_t>(-1, parse_int(annotation(pod, kIndex)).value_or(-1));
+  p.tracked = pod.metadata().finalizers().contains(kJobFinalizer);
+  p.index = std::max<int64_t>(-1, parse_int(pod.metadata().annotations()[kIndex]).value_or(-1));
   p.failures = count_in(pod, kIndexFailures);
   p.ignored = count_in(pod, kIndexIgnored);
   if (phase == "Running" || phase == "Pending")
-    for (const char* list : {"initContainerStatuses", "containerStatuses"})
-      for (auto& c : json::array_or_empty(json::find(pod, {"status", list})))
-        p.restarts += json::integer(c, "restartCount");
+    for (const auto& c : api::all_container_statuses(pod)) p.restarts += c.restart_count();
   if (!p.succeeded) p.verdict = judge_failure(json::find(job, {"spec", "podFailurePolicy"}), pod);
   if (p.succeeded || p.failed || p.deleting) p.ended = ended_of(pod);
   return p;

@@ -16,6 +16,7 @@
 #include "control/controllers/job_policy.h"
 #include "control/controllers/pod_control.h"
 #include "control/controllers/replica_plan.h"
+#include "kube/api/corev1.h"
 #include "kube/api/index_set.h"
 #include "lib/base/clock.h"
 
@@ -41,7 +42,7 @@ struct JobPod {
   bool alive() const { return !succeeded && !failed && !deleting && !removed; }
   bool terminating() const { return !succeeded && !failed && (deleting || removed); }
 };
-JobPod job_pod(const Json& job, const Json& pod);
+JobPod job_pod(const Json& job, const api::corev1::Pod& pod);
 
 // The condition Complete or Failed, or null where the Job goes on.
 const Json* finished_condition(const Json& job);

@@ -45,7 +45,7 @@ Json exited(Json pod, int code) {
 JobPlan plan(const Json& job, const std::vector<Json>& pods, JobFailures failures = {}) {
   JobView view{.job = job, .pods = {}, .failures = failures, .now = kNoon, .now_text = kNow};
   for (auto& p : pods) {
-    view.pods.push_back(job_pod(job, p));
+    view.pods.push_back(job_pod(job, api::corev1::Pod(json::View::of(p))));
     view.pods.back().ended_at = kNoon - std::chrono::hours(1);
   }
   return JobPlan(std::move(view));
@@ -145,8 +145,9 @@ TEST_CASE("job: a policy says what a failure means") {
   CHECK(end_of(policy, {exited(pod("a", "Failed"), 7)}) == "");
   CHECK(end_of(policy, {exited(pod("a", "Failed"), 1)}) == "Failed: BackoffLimitExceeded");
   CHECK(end_of(policy, {exited(pod("a", "Failed"), 42)}) == "Failed: PodFailurePolicy");
-  CHECK(judge_failure(policy["spec"]["podFailurePolicy"], exited(pod("a", "Failed"), 42)).message ==
-        "Container c for pod ns/a failed with exit code 42 matching FailJob rule at index 1");
+  CHECK(judge_failure(policy["spec"]["podFailurePolicy"],
+                      api::corev1::Pod(json::View::of(exited(pod("a", "Failed"), 42))))
+            .message == "Container c for pod ns/a failed with exit code 42 matching FailJob rule at index 1");
 }
 
 TEST_CASE("job: of an indexed one each index has to succeed") {

@@ -1,4 +1,5 @@
 #include "control/controllers/job_policy.h"
+#include "kube/api/pod_view.h"
 
 #include <algorithm>
 
@@ -11,43 +12,40 @@ bool has_exit_code(const Json& requirement, int64_t code) {
   return listed == (json::str(requirement, "operator") == "In");
 }
 
-// The container that ended as the rule says, or null.
-const Json* container_of(const Json& pod, const Json& requirement) {
+// The container that ended as the rule says, or an absent one.
+api::corev1::ContainerStatus container_of(const api::corev1::Pod& pod, const Json& requirement) {
   const std::string wanted = json::str(requirement, "containerName");
-  for (const char* list : {"containerStatuses", "initContainerStatuses"})
-    for (auto& c : json::array_or_empty(json::find(pod, {"status", list}))) {
-      const int64_t code = json::integer(c, {"state", "terminated", "exitCode"});
-      if (code != 0 && (wanted.empty() || wanted == json::str(c, "name")) && has_exit_code(requirement, code))
-        return &c;
-    }
-  return nullptr;
+  for (const auto& c : api::all_container_statuses(pod)) {
+    const int64_t code = c.state().terminated().exit_code();
+    if (code != 0 && (wanted.empty() || wanted == c.name()) && has_exit_code(requirement, code)) return c;
+  }
+  return {};
 }
 
-const Json* condition_of(const Json& pod, const Json& patterns) {
-  for (auto& c : json::array_or_empty(json::find(pod, {"status", "conditions"})))
+api::corev1::PodCondition condition_of(const api::corev1::Pod& pod, const Json& patterns) {
+  for (const auto& c : pod.status().conditions())
     for (auto& pattern : patterns)
-      if (json::str(c, "type") == json::str(pattern, "type") && json::str(c, "status") == json::str(pattern, "status"))
-        return &c;
-  return nullptr;
+      if (c.type() == json::str(pattern, "type") && c.status() == json::str(pattern, "status")) return c;
+  return {};
 }
 
 }  // namespace
 
-FailureVerdict judge_failure(const Json& policy, const Json& pod) {
+FailureVerdict judge_failure(const Json& policy, const api::corev1::Pod& pod) {
   using Action = FailureVerdict::Action;
   const Json& rules = json::array_or_empty(json::find(policy, "rules"));
-  const std::string name = json::str(pod, {"metadata", "namespace"}) + "/" + json::str(pod, {"metadata", "name"});
+  const std::string name = pod.metadata().namespace_() + "/" + pod.metadata().name();
   for (size_t i = 0; i < rules.size(); ++i) {
     std::string what;
     if (const Json& codes = json::find(rules[i], "onExitCodes"); codes.is_object()) {
-      const Json* container = container_of(pod, codes);
+      const auto container = container_of(pod, codes);
       if (!container) continue;
-      what = "Container " + json::str(*container, "name") + " for pod " + name + " failed with exit code " +
-             std::to_string(json::integer(*container, {"state", "terminated", "exitCode"}));
+      what = "Container " + container.name() + " for pod " + name + " failed with exit code " +
+             std::to_string(container.state().terminated().exit_code());
     } else {
-      const Json* condition = condition_of(pod, json::array_or_empty(json::find(rules[i], "onPodConditions")));
+      const auto condition = condition_of(pod, json::array_or_empty(json::find(rules[i], "onPodConditions")));
       if (!condition) continue;
-      what = "Pod " + name + " has condition " + json::str(*condition, "type");
+      what = "Pod " + name + " has condition " + condition.type();
     }
     const std::string action = json::str(rules[i], "action");
     if (action == "Ignore") return {Action::kIgnore};

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string>
 
+#include "kube/api/corev1.h"
 #include "kube/api/index_set.h"
 #include "lib/json/json.h"
 
@@ -17,7 +18,7 @@ struct FailureVerdict {
   bool counts() const { return action != Action::kIgnore; }
 };
 // `pod` has failed. Without a policy, or a rule that matches, it counts.
-FailureVerdict judge_failure(const Json& policy, const Json& pod);
+FailureVerdict judge_failure(const Json& policy, const api::corev1::Pod& pod);
 
 // Which rule says that the Job has succeeded; empty if none does.
 std::string success_by_policy(const Json& policy, const api::IndexSet& succeeded, int64_t completions);

@@ -4,6 +4,7 @@
 
 #include "kube/api/heartbeat.h"
 #include "kube/api/pod.h"
+#include "kube/api/view.h"
 #include "lib/base/strings.h"
 
 namespace skerry::controllers {
@@ -53,9 +54,7 @@ void NodeMonitor::on_node(const api::ObjectPtr& before, const api::ObjectPtr& af
 void NodeMonitor::on_lease(const api::ObjectPtr& before, const api::ObjectPtr& after) {
   const api::Meta& lease = (after ? after : before)->meta();
   if (lease.ns != kLeaseNamespace) return;
-  const bool paced = after && after->contains(api::kBeatAnnotation);
-  const auto every =
-      paced ? parse_int(json::str(after->json(), {"metadata", "annotations", api::kBeatAnnotation})) : std::nullopt;
+  const auto every = after ? parse_int(api::annotations_in(*after)[api::kBeatAnnotation]) : std::nullopt;
   std::vector<std::string> changed;
   {
     std::lock_guard l(mutex_);

@@ -5,7 +5,6 @@
 #include "control/controllers/claim.h"
 #include "control/controllers/indexes.h"
 #include "control/controllers/object_util.h"
-#include "kube/api/pod.h"
 
 namespace skerry::controllers {
 namespace {
@@ -75,10 +74,9 @@ Result<OwnedPods::Found> OwnedPods::find(const api::Object& owner, const api::La
   return found;
 }
 
-int64_t OwnedPods::now_beside_ready(const Key& owner, const Json& pod) {
+int64_t OwnedPods::now_beside_ready(const Key& owner, const api::corev1::Pod& pod) {
   std::lock_guard l(mutex_);
-  return memory_[owner].ready.now_beside(json::str(pod, {"metadata", "uid"}),
-                                         json::str(api::find_condition(pod, "Ready"), "lastTransitionTime"),
+  return memory_[owner].ready.now_beside(pod.metadata().uid(), api::condition_in(pod, "Ready").last_transition_time(),
                                          context_.clock);
 }
 

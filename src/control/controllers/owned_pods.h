@@ -15,6 +15,7 @@
 #include "control/controllers/part.h"
 #include "control/controllers/pod_control.h"
 #include "control/controllers/selectors.h"
+#include "kube/api/corev1.h"
 #include "kube/api/selector.h"
 #include "lib/base/thread.h"
 
@@ -46,7 +47,7 @@ class OwnedPods {
   // Adopts and lets go by the owner's selector (claim.h).
   Result<Found> find(const api::Object& owner, const api::LabelSelector& selector);
   // Unix seconds on a clock that agreed with the time since which the pod is ready (ages.h).
-  int64_t now_beside_ready(const Key& owner, const Json& pod);
+  int64_t now_beside_ready(const Key& owner, const api::corev1::Pod& pod);
 
   // Several at the same time, so that they do not wait for the disk one after the other. Events about the owner tell of
   // each. create() makes them all, or a few and returns the first error where one fails; `pod` is called by several

@@ -6,6 +6,7 @@
 #include "control/controllers/indexes.h"
 #include "control/controllers/object_util.h"
 #include "kube/api/pod.h"
+#include "kube/api/pod_view.h"
 #include "lib/base/log.h"
 
 namespace skerry::controllers {
@@ -20,12 +21,9 @@ const Key kTerminated = "terminated";
 
 bool is_out_of_service(const api::Object& object) {
   constexpr std::string_view kTaint = "node.kubernetes.io/out-of-service";
-  if (!object.contains(kTaint)) return false;
-  const Json node = object.json();
-  const Json& taints = json::list_of(json::find(node, "spec"), "taints");
-  return json::str(api::find_condition(node, "Ready"), "status") != "True" &&
-         std::any_of(taints.begin(), taints.end(),
-                     [&](const Json& taint) { return json::str(taint, "key") == kTaint; });
+  const api::corev1::Node node(object);
+  return node.spec().taints().find([&](const auto& taint) { return taint.key() == kTaint; }) &&
+         api::condition_in(node, "Ready").status() != "True";
 }
 
 PodGc::PodGc(Context& context, size_t most_terminated)
@@ -84,7 +82,8 @@ Status PodGc::collect_terminated() {
     if ((phase == "Succeeded" || phase == "Failed") && !pod->meta().deleting) ended.emplace_back(0, pod);
   }
   if (ended.size() <= most_terminated_) return {};
-  for (auto& [created, pod] : ended) created = time_s(pod->json(), {"metadata", "creationTimestamp"}).value_or(0);
+  for (auto& [created, pod] : ended)
+    created = api::unix_seconds_of(api::corev1::Pod(*pod).metadata().creation_timestamp()).value_or(0);
   std::sort(ended.begin(), ended.end(), [](auto& a, auto& b) { return a.first < b.first; });
   for (size_t i = 0; i < ended.size() - most_terminated_; ++i) TRY(force_delete(ended[i].second, ""));
   return {};

@@ -6,6 +6,7 @@
 #include "control/controllers/object_util.h"
 #include "control/controllers/runtime_classes.h"
 #include "kube/api/pod.h"
+#include "kube/api/pod_view.h"
 
 namespace skerry::controllers {
 namespace {
@@ -59,7 +60,7 @@ Result<Outcome> ReplicaController::reconcile(const Key& key) {
   const int64_t min_ready = json::integer(value, {"spec", "minReadySeconds"});
   const Json& template_labels = json::find(value, {"spec", "template", "metadata", "labels"});
   const int64_t wanted = json::integer(value, {"spec", "replicas"}, 1);
-  // Pods are parsed only to choose among them, or to learn since when they are ready.
+  // Pods are read in full only to choose among them, or to learn since when they are ready.
   const bool only_counts = min_ready <= 0 && std::ssize(found.pods) <= wanted;
   std::vector<PodFacts> active;
   for (auto& pod : found.pods) {
@@ -67,8 +68,8 @@ Result<Outcome> ReplicaController::reconcile(const Key& key) {
       if (auto facts = facts_to_count(*pod, template_labels)) active.push_back(std::move(*facts));
       continue;
     }
-    const Json p = pod->json();
-    if (!api::is_pod_active(p)) continue;
+    const api::corev1::Pod p(*pod);
+    if (api::is_pod_terminal(p) || pod->meta().deleting) continue;
     active.push_back(pod_facts(p, min_ready, min_ready > 0 ? pods_.now_beside_ready(key, p) : 0, template_labels));
   }
   Status managed;

@@ -5,57 +5,36 @@
 
 #include "control/controllers/object_util.h"
 #include "kube/api/pod.h"
+#include "kube/api/pod_view.h"
 #include "kube/api/selector.h"
 #include "lib/base/strings.h"
-#include "lib/json/scan.h"
 
 namespace skerry::controllers {
 
-PodFacts pod_facts(const Json& pod, int64_t min_ready_s, int64_t now_s, const Json& template_labels) {
+PodFacts pod_facts(const api::corev1::Pod& pod, int64_t min_ready_s, int64_t now_s, const Json& template_labels) {
   PodFacts f;
-  f.name = json::str(pod, {"metadata", "name"});
-  f.uid = json::str(pod, {"metadata", "uid"});
-  f.node = json::str(pod, {"spec", "nodeName"});
-  const std::string phase = json::str(pod, {"status", "phase"});
+  f.name = pod.metadata().name();
+  f.uid = pod.metadata().uid();
+  f.node = pod.spec().node_name();
+  const std::string phase = pod.status().phase();
   f.phase = phase == "Running"   ? PodFacts::Phase::kRunning
             : phase == "Unknown" ? PodFacts::Phase::kUnknown
                                  : PodFacts::Phase::kPending;
   f.ready = api::is_pod_ready(pod);
   f.available = api::is_pod_available(pod, min_ready_s, now_s);
-  if (f.ready) f.ready_since = time_s(api::find_condition(pod, "Ready"), {"lastTransitionTime"}).value_or(0);
+  if (f.ready) f.ready_since = api::ready_since_s(pod).value_or(0);
   if (f.ready && !f.available) f.available_in_s = std::max<int64_t>(1, f.ready_since + min_ready_s - now_s);
-  f.created = time_s(pod, {"metadata", "creationTimestamp"}).value_or(0);
-  for (auto list : {"containerStatuses", "initContainerStatuses"})
-    for (auto& c : json::array_or_empty(json::find(pod, {"status", list})))
-      f.restarts = std::max(f.restarts, json::integer(c, "restartCount"));
-  f.deletion_cost = parse_int(annotation(pod, "controller.kubernetes.io/pod-deletion-cost")).value_or(0);
+  f.created = api::unix_seconds_of(pod.metadata().creation_timestamp()).value_or(0);
+  for (const auto& c : api::all_container_statuses(pod)) f.restarts = std::max(f.restarts, c.restart_count());
+  f.deletion_cost = parse_int(pod.metadata().annotations()["controller.kubernetes.io/pod-deletion-cost"]).value_or(0);
   f.labeled = true;
+  const auto labels = pod.metadata().labels();
   for (auto& [key, value] : json::object_or_empty(template_labels).items())
-    if (json::find(pod, {"metadata", "labels", key}) != value) f.labeled = false;
+    if (!labels.contains(key) || value != labels[key]) f.labeled = false;
   return f;
 }
 
-bool says_ready(const api::Object& pod) {
-  const Bytes bytes = pod.bytes();
-  const std::string_view text = *bytes;
-  const auto starts = [&](size_t at, std::string_view with) {
-    return at != text.npos && text.substr(at).starts_with(with);
-  };
-  if (text.find("Ready\"") == text.npos) return false;
-  const size_t status = json::find_value(text, "status");
-  const size_t conditions = starts(status, "{") ? json::find_value(text, "conditions", status) : text.npos;
-  if (!starts(conditions, "[")) return false;
-  for (json::Elements condition(text, conditions); condition.next();) {
-    if (!condition.value.starts_with('{')) continue;
-    bool is_ready = false, is_true = false;
-    for (json::Members member(condition.value); member.next();) {
-      is_ready |= member.key == "type" && member.value == "\"Ready\"";
-      is_true |= member.key == "status" && member.value == "\"True\"";
-    }
-    if (is_ready) return is_true;
-  }
-  return false;
-}
+bool says_ready(const api::Object& pod) { return api::is_pod_ready(api::corev1::Pod(pod)); }
 
 std::optional<PodFacts> facts_to_count(const api::Object& pod, const Json& template_labels) {
   const std::string phase = api::phase_of_pod(pod);

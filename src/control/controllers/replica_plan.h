@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "kube/api/corev1.h"
 #include "kube/api/object.h"
 #include "lib/json/json.h"
 
@@ -25,9 +26,9 @@ struct PodFacts {
   int64_t deletion_cost = 0;
 };
 // `now_s` as it is beside the time since which the pod is ready (ages.h).
-PodFacts pod_facts(const Json& pod, int64_t min_ready_s, int64_t now_s, const Json& template_labels);
+PodFacts pod_facts(const api::corev1::Pod& pod, int64_t min_ready_s, int64_t now_s, const Json& template_labels);
 
-// Without parsing the pod: whether it is ready, and what count_replicas() reads where minReadySeconds is zero. Nothing
+// Whether the pod is ready, and what count_replicas() reads where minReadySeconds is zero. Nothing
 // for a pod that has ended or is being deleted.
 bool says_ready(const api::Object& pod);
 std::optional<PodFacts> facts_to_count(const api::Object& pod, const Json& template_labels);

@@ -123,7 +123,7 @@ TEST_CASE("replicas: pods are counted alike whether they are parsed or not") {
     const auto quick = facts_to_count(*api::Object::from_json(pod), labels);
     REQUIRE(quick.has_value() == api::is_pod_active(pod));
     if (!quick) continue;
-    const PodFacts parsed = pod_facts(pod, 0, 0, labels);
+    const PodFacts parsed = pod_facts(api::corev1::Pod(json::View::of(pod)), 0, 0, labels);
     CHECK(quick->ready == parsed.ready);
     CHECK(quick->available == parsed.available);
     CHECK(quick->labeled == parsed.labeled);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "kube/api/batchv1.h"
 #include "kube/api/runtime_class_defaults.h"
 #include "kube/client/events.h"
 #include "lib/base/strings.h"
@@ -78,6 +79,14 @@ class RuntimeClassInstaller final : public client::AddOn, client::Reconciler {
   client::Controller queue_;
 };
 
+// All workloads but CronJobs have their template where a Job has it.
+bool names_runtime_class(const api::Object& workload) {
+  const json::View view = api::untyped_view(workload);
+  const auto of_cron_job = api::batchv1::CronJob(view).spec().job_template().spec();
+  const auto spec = of_cron_job ? of_cron_job : api::batchv1::Job(view).spec();
+  return !spec.template_().spec().runtime_class_name().empty();
+}
+
 }  // namespace
 
 Json runtime_class_object(const classes::Class& runtime_class) {
@@ -116,7 +125,7 @@ void retry_when_runtime_class_appears(client::CacheSet& caches, const api::Gvr& 
   caches.of(api::kRuntimeClasses).add_handler([&all, &queue](const api::ObjectPtr& before, const api::ObjectPtr&) {
     if (before) return;
     for (const api::ObjectPtr& workload : all.all())
-      if (workload->contains("\"runtimeClassName\"")) queue.enqueue(workload->key());
+      if (names_runtime_class(*workload)) queue.enqueue(workload->key());
   });
 }
 

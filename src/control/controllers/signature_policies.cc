@@ -5,6 +5,7 @@
 #include <string>
 
 #include "kube/api/signature_policies.h"
+#include "kube/api/view.h"
 #include "kube/client/controller.h"
 
 namespace skerry::controllers {
@@ -26,7 +27,7 @@ Result<int64_t> revision_awaited_by_pods(client::Client& client) {
   const api::List pods = TRY(client.list(api::kPods, "", pending));
   int64_t awaited = 0;
   for (const api::ObjectPtr& pod : pods.items)
-    if (pod->contains(signing::kRevisionAnnotation))
+    if (api::annotations_in(*pod).contains(signing::kRevisionAnnotation))
       awaited = std::max(awaited, signing::annotated_revision(pod->json()));
   return std::min<int64_t>(awaited, pods.revision);
 }

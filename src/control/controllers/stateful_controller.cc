@@ -66,13 +66,13 @@ Result<Outcome> StatefulController::reconcile(const Key& key) {
   int64_t next_s = 0;
   for (auto* list : {&found.pods, &found.leaving})
     for (auto& pod : *list) {
-      const Json value = pod->json();
+      const api::corev1::Pod value(*pod);
       StatefulPod p = stateful_pod(set, value, pods_.now_beside_ready(key, value));
       p.deleting = p.deleting || list == &found.leaving;
       in_use.insert(p.revision);
       if (p.available_in_s > 0) next_s = next_s == 0 ? p.available_in_s : std::min(next_s, p.available_in_s);
       if (p.pending && !p.deleting && !object->meta().deleting) TRY(make_claims(*object, set, p.ordinal));
-      TRY(keep_owners(*object, set, value));
+      TRY(keep_owners(*object, set, pod->meta()));
       if (p.revision != history.now.name && p.ordinal >= first_replaced) old_pods.push_back(pod);
       pods.push_back(std::move(p));
     }
@@ -142,8 +142,8 @@ Status StatefulController::make_claims(const api::Object& owner, const Json& set
   return {};
 }
 
-Status StatefulController::keep_owners(const api::Object& owner, const Json& set, const Json& pod) {
-  const int64_t ordinal = ordinal_of(owner.meta().name, json::str(pod, {"metadata", "name"}));
+Status StatefulController::keep_owners(const api::Object& owner, const Json& set, const api::Meta& pod) {
+  const int64_t ordinal = ordinal_of(owner.meta().name, pod.name);
   for (auto& wanted : claims_of_set(set, ordinal)) {
     const std::string name = json::str(wanted, {"metadata", "name"});
     const api::ObjectPtr there = cache(api::kPersistentVolumeClaims).get(api::make_key(owner.meta().ns, name));

@@ -5,6 +5,7 @@
 
 #include "control/controllers/object_util.h"
 #include "kube/api/pod.h"
+#include "kube/api/pod_view.h"
 #include "kube/api/quantity.h"
 #include "lib/base/strings.h"
 
@@ -115,22 +116,21 @@ int64_t ordinal_of(const std::string& set, const std::string& pod) {
   return ordinal && *ordinal >= 0 && std::to_string(*ordinal) == rest ? *ordinal : -1;
 }
 
-StatefulPod stateful_pod(const Json& set, const Json& pod, int64_t now_s) {
+StatefulPod stateful_pod(const Json& set, const api::corev1::Pod& pod, int64_t now_s) {
   StatefulPod p;
-  p.name = json::str(pod, {"metadata", "name"});
-  p.uid = json::str(pod, {"metadata", "uid"});
+  p.name = pod.metadata().name();
+  p.uid = pod.metadata().uid();
   p.ordinal = ordinal_of(json::str(set, {"metadata", "name"}), p.name);
-  p.revision = json::str(pod, {"metadata", "labels", kRevisionHash});
-  p.pending = json::str(pod, {"status", "phase"}) == "Pending";
+  p.revision = pod.metadata().labels()[kRevisionHash];
+  p.pending = pod.status().phase() == "Pending";
   p.ended = api::is_pod_terminal(pod);
   p.deleting = api::is_pod_deleting(pod);
-  p.ready = json::str(pod, {"status", "phase"}) == "Running" && api::is_pod_ready(pod);
+  p.ready = pod.status().phase() == "Running" && api::is_pod_ready(pod);
   const int64_t least = json::integer(set, {"spec", "minReadySeconds"});
   p.available = p.ready && api::is_pod_available(pod, least, now_s);
   if (p.ready && !p.available)
-    p.available_in_s = std::max<int64_t>(
-        1, time_s(api::find_condition(pod, "Ready"), {"lastTransitionTime"}).value_or(0) + least - now_s);
-  p.marked = json::str(pod, {"metadata", "labels", kNameLabel}) == p.name;
+    p.available_in_s = std::max<int64_t>(1, api::ready_since_s(pod).value_or(0) + least - now_s);
+  p.marked = pod.metadata().labels()[kNameLabel] == p.name;
   return p;
 }
 
@@ -226,11 +226,11 @@ std::vector<Json> claims_of_set(const Json& set, int64_t ordinal) {
   return claims;
 }
 
-std::optional<Json> owners_of_claim(const Json& set, const Json& pod, const Json& claim) {
+std::optional<Json> owners_of_claim(const Json& set, const api::Meta& pod, const Json& claim) {
   const Json& policy = json::find(set, {"spec", "persistentVolumeClaimRetentionPolicy"});
   const bool goes_with_set = json::str(policy, "whenDeleted") == "Delete";
   const bool goes_with_pod = json::str(policy, "whenScaled") == "Delete";
-  const std::string pod_name = json::str(pod, {"metadata", "name"}), set_name = json::str(set, {"metadata", "name"});
+  const std::string pod_name = pod.name, set_name = json::str(set, {"metadata", "name"});
   const bool is_surplus = !is_in_range(set, ordinal_of(set_name, pod_name));
   const Json& owners = json::array_or_empty(json::find(claim, {"metadata", "ownerReferences"}));
   Json wanted = Json::array();
@@ -240,14 +240,14 @@ std::optional<Json> owners_of_claim(const Json& set, const Json& pod, const Json
     const bool of_set = kind == "StatefulSet" && name == set_name, of_pod = kind == "Pod" && name == pod_name;
     if (of_set || of_pod) {
       // One of an earlier set or pod by that name: the claim goes with it, and is not touched.
-      if (json::str(owner, "uid") != json::str(of_set ? set : pod, {"metadata", "uid"})) return std::nullopt;
+      if (json::str(owner, "uid") != (of_set ? json::str(set, {"metadata", "uid"}) : pod.uid)) return std::nullopt;
       continue;
     }
     has_other = has_other || json::boolean(owner, "controller");
     wanted.push_back(owner);
   }
   if (!has_other || !(goes_with_set || goes_with_pod)) {
-    if (goes_with_pod && is_surplus) wanted.push_back(controller_reference("v1", "Pod", api::parse_meta(pod)));
+    if (goes_with_pod && is_surplus) wanted.push_back(controller_reference("v1", "Pod", pod));
     else if (goes_with_set) wanted.push_back(controller_reference("apps/v1", "StatefulSet", api::parse_meta(set)));
   }
   if (wanted == owners) return std::nullopt;

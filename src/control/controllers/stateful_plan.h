@@ -9,6 +9,7 @@
 
 #include "control/controllers/pod_control.h"
 #include "control/controllers/revisions.h"
+#include "kube/api/corev1.h"
 #include "lib/json/json.h"
 
 namespace skerry::controllers {
@@ -26,7 +27,7 @@ struct StatefulPod {
   bool marked = true;          // has the label with its name
 };
 // `now_s` as it is beside the time since which the pod is ready (ages.h).
-StatefulPod stateful_pod(const Json& set, const Json& pod, int64_t now_s);
+StatefulPod stateful_pod(const Json& set, const api::corev1::Pod& pod, int64_t now_s);
 
 struct StatefulPlan {
   std::vector<int64_t> create;  // ordinals
@@ -45,6 +46,6 @@ Json stateful_status(const Json& set, const std::vector<StatefulPod>& pods, cons
 std::vector<Json> claims_of_set(const Json& set, int64_t ordinal);
 // The owners that `claim` has to have, so that it goes when spec.persistentVolumeClaimRetentionPolicy says so; nothing
 // if they are right, or not ours to change.
-std::optional<Json> owners_of_claim(const Json& set, const Json& pod, const Json& claim);
+std::optional<Json> owners_of_claim(const Json& set, const api::Meta& pod, const Json& claim);
 
 }  // namespace skerry::controllers

@@ -126,7 +126,7 @@ TEST_CASE("stateful set: claims go with the set, with a pod that is too many, or
     std::string out;
     for (const char* name : {"web-0", "web-9"}) {
       const Json pod = {{"metadata", {{"name", name}, {"uid", name}}}};
-      const auto wanted = owners_of_claim(s, pod, {{"metadata", {{"name", "c"}}}});
+      const auto wanted = owners_of_claim(s, api::parse_meta(pod), {{"metadata", {{"name", "c"}}}});
       out += wanted ? json::str((*wanted)[0], "kind") : "none";
       out += " ";
     }
@@ -139,9 +139,9 @@ TEST_CASE("stateful set: claims go with the set, with a pod that is too many, or
   const Json pod = {{"metadata", {{"name", "web-0"}, {"uid", "web-0"}}}};
   const Json left = {
       {"metadata", {{"ownerReferences", Json::array({{{"kind", "Pod"}, {"name", "web-0"}, {"uid", "x"}}})}}}};
-  CHECK_FALSE(owners_of_claim(set(), pod, left));  // of an earlier web-0
+  CHECK_FALSE(owners_of_claim(set(), api::parse_meta(pod), left));  // of an earlier web-0
   const Json ours = {
       {"metadata", {{"ownerReferences", Json::array({{{"kind", "StatefulSet"}, {"name", "web"}, {"uid", "set"}}})}}}};
-  REQUIRE(owners_of_claim(set(), pod, ours));
-  CHECK(owners_of_claim(set(), pod, ours)->empty());
+  REQUIRE(owners_of_claim(set(), api::parse_meta(pod), ours));
+  CHECK(owners_of_claim(set(), api::parse_meta(pod), ours)->empty());
 }

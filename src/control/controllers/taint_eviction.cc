@@ -8,6 +8,7 @@
 #include "kube/api/autonomy.h"
 #include "kube/api/node_affinity.h"
 #include "kube/api/pod.h"
+#include "kube/api/pod_view.h"
 #include "kube/api/storage.h"
 
 namespace skerry::controllers {
@@ -92,7 +93,7 @@ Json TaintEviction::taints_now(const std::string& name) const {
 Status TaintEviction::mark_pods_not_ready(const std::string& node, const Seen& seen) {
   for (auto& pod : pods_of_node(cache(api::kPods), node)) {
     if (!is_lost(node)) return {};
-    if (seen.marked.contains(pod->meta().uid) || !api::is_pod_ready(pod->json())) continue;
+    if (seen.marked.contains(pod->meta().uid) || !api::is_pod_ready(api::corev1::Pod(*pod))) continue;
     Json condition = {{"type", "Ready"}, {"status", "False"}, {"lastTransitionTime", now_text()}};
     Json patch = {{"metadata", {{"uid", pod->meta().uid}}}, {"status", {{"conditions", Json::array({condition})}}}};
     auto patched = client().patch(api::kPods, pod->meta().ns, pod->meta().name, api::PatchType::kStrategic,

@@ -17,7 +17,7 @@ struct PackedObjects {
     CHECK(packed->size() == whole->size());
     CHECK(packed->json() == value);
     CHECK(packed->managed_fields() == whole->managed_fields());
-    CHECK(packed->contains("\"" + name + "\""));
+    CHECK(json::str(packed->json(), {"metadata", "name"}) == name);
     return packed;
   }
   std::string random_payload(size_t bytes = 1000) { return hex_encode(random.bytes(bytes / 2)); }

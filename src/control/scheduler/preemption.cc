@@ -1,4 +1,5 @@
 #include "control/scheduler/preemption.h"
+#include "kube/api/policyv1.h"
 
 #include <algorithm>
 #include <tuple>
@@ -84,13 +85,12 @@ Sacrifice sacrifice_on(const NodeInfo& info, Sieve& sieve, const Budgets& budget
 }  // namespace
 
 Budget parse_budget(const api::Object& object) {
-  const Json value = object.json();
+  const api::policyv1::PodDisruptionBudget value(object);
   Budget budget;
   budget.ns = object.meta().ns;
-  budget.selector = selector_or_nothing(json::find(value, {"spec", "selector"}));
-  budget.allowed = json::integer(value, {"status", "disruptionsAllowed"});
-  for (auto& [name, since] : json::object_or_empty(json::find(value, {"status", "disruptedPods"})).items())
-    budget.disrupted.insert(name);
+  budget.selector = selector_or_nothing(value.spec().selector().to_json());
+  budget.allowed = value.status().disruptions_allowed();
+  for (const auto& [name, since] : value.status().disrupted_pods()) budget.disrupted.insert(name);
   return budget;
 }
 

@@ -1,11 +1,12 @@
 #include <algorithm>
 
 #include "control/scheduler/framework.h"
+#include "control/scheduler/pod_demand.h"
 #include "kube/api/devices.h"
 #include "kube/api/pod.h"
+#include "kube/api/pod_view.h"
 #include "kube/api/runtime_classes.h"
 #include "lib/base/strings.h"
-#include "lib/json/scan.h"
 
 namespace skerry::scheduler {
 namespace {
@@ -38,117 +39,87 @@ size_t hash_of_image(std::string name) {
   return std::hash<std::string>()(name);
 }
 
-// Of a container or a pod: it counts with the most of what it asks for, was granted and has.
-void raise_to_status(Json& spec, const Json& status, bool infeasible) {
-  if (!status.contains("resources")) return;
-  if (infeasible)
-    for (Json& amounts : spec["resources"])
-      if (amounts.is_object())
-        for (const char* resource : {"cpu", "memory"}) amounts.erase(resource);
-  for (const Json* held : {&json::find(status, "allocatedResources"), &json::find(status, {"resources", "requests"})})
-    for (auto& [resource, amount] : json::object_or_empty(*held).items())
-      if (api::Quantity::from_json(json::find(spec, {"resources", "requests", resource})) <
-          api::Quantity::from_json(amount))
-        spec["resources"]["requests"][resource] = amount;
-}
-
-void count_resize(Json& pod) {
-  const bool infeasible = json::str(api::find_condition(pod, "PodResizePending"), "reason") == "Infeasible";
-  Json& spec = pod["spec"];
-  const Json& status = json::find(pod, "status");
-  std::map<std::string, const Json*> statuses;
-  for (const char* list : {"containerStatuses", "initContainerStatuses"})
-    for (const Json& one : json::list_of(status, list)) statuses[json::str(one, "name")] = &one;
-  for (const char* list : {"containers", "initContainers"})
-    for (Json& container : spec[list])
-      if (auto it = statuses.find(json::str(container, "name")); it != statuses.end())
-        raise_to_status(container, *it->second, infeasible);
-  if (!json::find(spec, "resources").empty()) raise_to_status(spec, status, infeasible);
-}
-
-int64_t amount_for_scoring(const Json& spec, std::string_view resource, int64_t requested, int64_t unasked) {
-  const auto asks = [&](const Json& who) { return !json::find(who, {"resources", "requests", resource}).is_null(); };
-  if (asks(spec)) return requested;
-  for (const Json& container : json::list_of(spec, "containers"))
-    if (!asks(container)) add_up_to_greatest(requested, unasked);
-  return requested;
-}
-
-std::vector<HostPort> host_ports_of(const Json& spec) {
+std::vector<HostPort> host_ports_of(const api::corev1::PodSpec& spec) {
   std::vector<HostPort> ports;
-  for (std::string_view list : {"containers", "initContainers"})
-    for (const auto& container : json::list_of(spec, list)) {
-      if (list == "initContainers" && !api::is_sidecar(container)) continue;
-      for (const auto& p : json::list_of(container, "ports"))
-        if (int64_t port = json::integer(p, "hostPort"); port > 0)
-          ports.push_back({json::str(p, "hostIP"), json::str(p, "protocol", "TCP"), static_cast<int>(port)});
-    }
+  for (const auto& container : api::long_running_containers(spec))
+    for (const auto& port : container.ports())
+      if (port.host_port() > 0)
+        ports.push_back({port.host_ip(), port.protocol("TCP"), static_cast<int>(port.host_port())});
   return ports;
 }
 
 // The server has put matchLabelKeys and mismatchLabelKeys into the selector when the pod was made.
-AffinityTerm parse_affinity_term(const Json& term, const std::string& ns, int64_t weight) {
+AffinityTerm parse_affinity_term(const api::corev1::PodAffinityTerm& term, const std::string& ns, int64_t weight) {
   AffinityTerm out;
-  out.selector = selector_or_nothing(json::find(term, "labelSelector"));
-  out.namespace_selector = selector_or_nothing(json::find(term, "namespaceSelector"));
-  for (std::string& name : json::strings(json::find(term, "namespaces"))) out.namespaces.insert(std::move(name));
-  if (out.namespaces.empty() && json::find(term, "namespaceSelector").is_null()) out.namespaces.insert(ns);
-  out.topology_key = json::str(term, "topologyKey");
+  out.selector = selector_or_nothing(term.label_selector().to_json());
+  out.namespace_selector = selector_or_nothing(term.namespace_selector().to_json());
+  for (const std::string& name : term.namespaces()) out.namespaces.insert(name);
+  if (out.namespaces.empty() && !term.namespace_selector()) out.namespaces.insert(ns);
+  out.topology_key = term.topology_key();
   out.weight = weight;
   return out;
 }
 
-std::shared_ptr<const Company> parse_company(const Json& affinity, const std::string& ns) {
+std::shared_ptr<const Company> parse_company(const api::corev1::Affinity& affinity, const std::string& ns) {
   static const auto kAny = std::make_shared<const Company>();
-  const Json &near = json::find(affinity, "podAffinity"), &far = json::find(affinity, "podAntiAffinity");
-  if (near.empty() && far.empty()) return kAny;
+  if (affinity.pod_affinity().empty() && affinity.pod_anti_affinity().empty()) return kAny;
   auto out = std::make_shared<Company>();
-  const auto read = [&](const Json& side, std::vector<AffinityTerm>& required, int sign) {
-    for (const Json& term : json::list_of(side, kRequiredTerms)) required.push_back(parse_affinity_term(term, ns, 0));
-    for (const Json& term : json::list_of(side, kPreferredTerms))
-      out->preferred.push_back(
-          parse_affinity_term(json::find(term, "podAffinityTerm"), ns, sign * json::integer(term, "weight")));
-    out->text += json::dump(side);
+  const auto read = [&](const auto& side, std::vector<AffinityTerm>& required, int sign) {
+    for (const auto& term : side.required_during_scheduling_ignored_during_execution())
+      required.push_back(parse_affinity_term(term, ns, 0));
+    for (const auto& term : side.preferred_during_scheduling_ignored_during_execution())
+      out->preferred.push_back(parse_affinity_term(term.pod_affinity_term(), ns, sign * term.weight()));
+    out->text += json::dump(side.to_json());
   };
-  read(near, out->wanted, 1);
-  read(far, out->refused, -1);
+  read(affinity.pod_affinity(), out->wanted, 1);
+  read(affinity.pod_anti_affinity(), out->refused, -1);
   return out;
 }
 
 api::LabelSelector selector_of_services(const std::vector<api::ObjectPtr>& services, const api::Labels& labels) {
   Json all = Json::object();
   for (const api::ObjectPtr& service : services) {
-    const Json selector = json::find(service->json(), {"spec", "selector"});
+    const Json selector = api::corev1::Service(*service).spec().selector().to_json();
     if (api::LabelSelector::from_map(selector).matches(labels)) all.update(selector);
   }
   return api::LabelSelector::from_map(all);
 }
 
 // A machine has the node selector and the overhead of its RuntimeClass.
-bool needs_kvm(const Json& pod) {
-  namespace classes = api::runtime_classes;
-  return !json::find(pod, {"spec", "nodeSelector", classes::kVm.node_label}).is_null() &&
-         !json::find(pod, {"spec", "overhead"}).is_null() &&
-         json::str(pod, {"metadata", "annotations", "vm.skerry.io/accelerator"}, "kvm") == "kvm";
+bool needs_kvm(const api::corev1::Pod& pod) {
+  constexpr std::string_view kAccelerator = "vm.skerry.io/accelerator";
+  if (!pod.spec().node_selector().contains(api::runtime_classes::kVm.node_label) || !pod.spec().overhead())
+    return false;
+  const auto annotations = pod.metadata().annotations();
+  return !annotations.contains(kAccelerator) || annotations[kAccelerator] == "kvm";
 }
 
-std::shared_ptr<PodView::Wishes> parse_wishes(const Json& pod, const api::Labels& labels) {
+bool awaits_device_claim(const api::corev1::Pod& pod) {
+  return pod.spec().resource_claims() &&
+         std::ranges::any_of(api::device_claims_of(pod.to_json()), [](auto& claim) { return claim.name.empty(); });
+}
+
+void read_progress(const api::corev1::Pod& pod, PodView& out) {
+  out.started = parse_rfc3339(pod.status().start_time()).value_or(out.started);
+  out.ended = api::is_pod_terminal(pod);
+  out.succeeded = pod.status().phase() == "Succeeded";
+}
+
+std::shared_ptr<PodView::Wishes> parse_wishes(const api::corev1::Pod& pod, const api::Labels& labels) {
   auto out = std::make_shared<PodView::Wishes>();
-  const Json& spec = json::find(pod, "spec");
-  out->scheduler = json::str(spec, "schedulerName", kDefaultScheduler);
-  out->nominated = json::str(pod, {"status", "nominatedNodeName"});
-  out->gated = !json::list_of(spec, "schedulingGates").empty() ||
-               std::ranges::any_of(api::device_claims_of(pod), [](auto& claim) { return claim.name.empty(); });
-  out->preempts = json::str(spec, "preemptionPolicy") != "Never";
-  if (const Json& selector = json::find(spec, "nodeSelector"); !selector.empty())
-    out->node_selector = api::LabelSelector::from_map(selector);
+  const auto spec = pod.spec();
+  out->scheduler = spec.scheduler_name(kDefaultScheduler);
+  out->nominated = pod.status().nominated_node_name();
+  out->gated = !spec.scheduling_gates().empty() || awaits_device_claim(pod);
+  out->preempts = spec.preemption_policy() != "Never";
+  if (const auto selector = spec.node_selector(); !selector.empty())
+    out->node_selector = api::LabelSelector::from_map(selector.to_json());
   out->needs_kvm = needs_kvm(pod);
-  out->node_affinity = json::find(spec, {"affinity", "nodeAffinity"});
-  out->tolerations = json::find(spec, "tolerations");
-  out->spread = json::list_of(spec, "topologySpreadConstraints");
-  for (const char* list : {"containers", "initContainers"})
-    for (const Json& container : json::list_of(spec, list))
-      out->images.push_back(hash_of_image(json::str(container, "image")));
+  out->node_affinity = spec.affinity().node_affinity().to_json();
+  out->tolerations = spec.tolerations().to_json();
+  out->spread = json::array_or_empty(spec.topology_spread_constraints().to_json());
+  for (const auto& list : {spec.containers(), spec.init_containers()})
+    for (const auto& container : list) out->images.push_back(hash_of_image(container.image()));
   if (const std::string* size = api::find_label(labels, kGangSizeLabel)) out->gang_size = parse_int(*size).value_or(0);
   return out;
 }
@@ -187,27 +158,26 @@ std::shared_ptr<PodView> parse_pod(const api::Object& object, const std::vector<
   const auto shape = std::make_shared<PodShape>();
   out->shape = shape;
   const api::Meta& meta = object.meta();
-  Json pod = object.json();
-  count_resize(pod);
-  const Json& spec = json::find(pod, "spec");
+  const api::corev1::Pod pod(object);
+  const auto spec = pod.spec();
   out->key = object.key();
   out->uid = meta.uid;
   shape->ns = meta.ns;
-  out->node = json::str(spec, "nodeName");
+  out->node = spec.node_name();
   shape->labels = meta.labels;
   if (const api::OwnerReference* owner = meta.controller()) shape->controller = owner->uid;
-  shape->requests = whole_amounts(api::pod_requests(pod));
-  shape->scoring_cpu = amount_for_scoring(spec, "cpu", shape->requests.cpu, kUnaskedMillicores);
-  shape->scoring_memory = amount_for_scoring(spec, "memory", shape->requests.memory, kUnaskedBytes);
+  const PodDemand demand = demand_of(pod);
+  shape->requests = whole_amounts(demand.requests);
+  shape->scoring_cpu = demand.containers_without_cpu * kUnaskedMillicores;
+  shape->scoring_memory = demand.containers_without_memory * kUnaskedBytes;
+  add_up_to_greatest(shape->scoring_cpu, shape->requests.cpu);
+  add_up_to_greatest(shape->scoring_memory, shape->requests.memory);
   shape->ports = host_ports_of(spec);
-  shape->company = parse_company(json::find(spec, "affinity"), meta.ns);
-  shape->priority = json::integer(spec, "priority");
-  if (auto started = parse_rfc3339(json::str(pod, {"status", "startTime"}))) out->started = *started;
+  shape->company = parse_company(spec.affinity(), meta.ns);
+  shape->priority = spec.priority();
   out->deleting = meta.deleting;
-  out->preempted =
-      meta.deleting && json::str(api::find_condition(pod, "DisruptionTarget"), "reason") == kPreemptedReason;
-  out->ended = api::is_pod_terminal(pod);
-  out->succeeded = json::str(pod, {"status", "phase"}) == "Succeeded";
+  out->preempted = meta.deleting && api::condition_in(pod, "DisruptionTarget").reason() == kPreemptedReason;
+  read_progress(pod, *out);
   if (const std::string* gang = api::find_label(meta.labels, kGangLabel)) shape->gang = api::make_key(meta.ns, *gang);
   if (!out->node.empty()) return out;
   auto wishes = parse_wishes(pod, meta.labels);
@@ -226,15 +196,7 @@ std::shared_ptr<PodView> advance_pod(const PodView& old, const api::Object& befo
   if (node.empty()) return nullptr;
   auto out =
       std::make_shared<PodView>(PodView{.key = old.key, .uid = old.uid, .node = std::move(node), .shape = old.shape});
-  const std::string phase = api::phase_of_pod(after);
-  out->succeeded = phase == "Succeeded";
-  out->ended = out->succeeded || phase == "Failed";
-  const Bytes bytes = after.bytes();
-  const std::string_view text = *bytes;
-  if (const size_t status = json::find_value(text, "status"); status != text.npos && text[status] == '{')
-    for (json::Members member(text, status); member.next();)
-      if (member.key == "startTime" && member.value.starts_with('"'))
-        out->started = parse_rfc3339(member.value.substr(1, member.value.size() - 2)).value_or(out->started);
+  read_progress(api::corev1::Pod(after), *out);
   return out;
 }
 
@@ -254,22 +216,21 @@ void RecentShapes::share(PodView& pod) {
 
 std::shared_ptr<const NodeView> parse_node(const api::Object& object) {
   auto out = std::make_shared<NodeView>();
-  Json node = object.json();
+  const api::corev1::Node node(object);
   out->name = object.meta().name;
   out->labels = object.meta().labels;
   out->identity = {
-      {"metadata", {{"name", out->name}, {"labels", json::object_or_empty(json::find(node, {"metadata", "labels"}))}}}};
-  out->allocatable = whole_amounts(api::amounts_from_json(json::find(node, {"status", "allocatable"})));
+      {"metadata", {{"name", out->name}, {"labels", json::object_or_empty(node.metadata().labels().to_json())}}}};
+  out->allocatable = whole_amounts(amounts_in(node.status().allocatable()));
   out->most_pods = out->allocatable.other("pods");
-  out->taints = json::array_or_empty(json::find(node, {"spec", "taints"}));
+  out->taints = json::array_or_empty(node.spec().taints().to_json());
   out->tainted = !out->taints.empty();
   out->discourages =
-      std::ranges::any_of(out->taints, [](const Json& t) { return json::str(t, "effect") == "PreferNoSchedule"; });
+      std::ranges::any_of(node.spec().taints(), [](const auto& taint) { return taint.effect() == "PreferNoSchedule"; });
   out->taints_text = json::dump(out->taints);
-  out->unschedulable = json::boolean(node, {"spec", "unschedulable"});
-  for (const auto& image : json::array_or_empty(json::find(node, {"status", "images"})))
-    for (std::string& name : json::strings(json::find(image, "names")))
-      out->images.emplace_back(hash_of_image(std::move(name)), json::integer(image, "sizeBytes"));
+  out->unschedulable = node.spec().unschedulable();
+  for (const auto& image : node.status().images())
+    for (std::string name : image.names()) out->images.emplace_back(hash_of_image(std::move(name)), image.size_bytes());
   std::sort(out->images.begin(), out->images.end());
   return out;
 }

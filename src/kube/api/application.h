@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "kube/api/view.h"
 #include "lib/json/json.h"
 
 namespace skerry::api {
@@ -14,10 +15,10 @@ inline std::string account_of_application(std::string_view ns, const Json& appli
 }
 
 // As spec.source or in spec.include.
-inline bool follows_source(const Json& application, const std::string& source) {
-  for (const Json& included : json::list_of(json::find(application, "spec"), "include"))
-    if (json::str(included, "source") == source) return true;
-  return json::str(application, {"spec", "source"}) == source;
+inline bool follows_source(const json::View& application, const std::string& source) {
+  const json::View spec = application.member("spec");
+  const auto names_it = [&](const json::View& entry) { return entry.member("source").as<std::string>() == source; };
+  return names_it(spec) || json::ListView<json::View>(spec.member("include")).find(names_it);
 }
 
 }  // namespace skerry::api

@@ -5,6 +5,7 @@
 #include "kube/api/pod.h"
 #include "kube/api/pod_conditions.h"
 #include "kube/api/toleration.h"
+#include "kube/api/view.h"
 #include "lib/base/duration.h"
 
 namespace skerry::api {
@@ -45,7 +46,7 @@ std::optional<Autonomy> autonomy_of(const Json& pod, const Json& node) {
   return parse_autonomy(stays ? "keep" : text);
 }
 
-bool may_speak_of_autonomy(const Object& object) { return object.contains(kAutonomy); }
+bool may_speak_of_autonomy(const Object& object) { return annotations_in(object).contains(kAutonomy); }
 
 bool is_marked_disconnected(const Json& pod) {
   return json::str(find_condition(pod, "Ready"), "reason") == kNodeDisconnected;

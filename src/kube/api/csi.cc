@@ -1,5 +1,6 @@
 #include "kube/api/csi.h"
 
+#include "kube/api/corev1.h"
 #include "lib/base/strings.h"
 #include "lib/crypto/sha256.h"
 
@@ -24,10 +25,10 @@ std::string CsiVolume::attachment(const std::string& node) const {
 
 NodeVolumes volumes_of_node(const Object* node) {
   NodeVolumes volumes;
-  if (!node || !node->contains(kCsiVolumePrefix)) return volumes;
-  const Json status = json::find(node->json(), "status");
-  for (auto& entry : json::list_of(status, "volumesAttached")) volumes.attached.insert(json::str(entry, "name"));
-  for (auto& name : json::strings(json::find(status, "volumesInUse"))) volumes.in_use.insert(name);
+  if (!node) return volumes;
+  const corev1::NodeStatus status = corev1::Node(*node).status();
+  for (const auto& entry : status.volumes_attached()) volumes.attached.insert(entry.name());
+  for (const auto& name : status.volumes_in_use()) volumes.in_use.insert(name);
   return volumes;
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "kube/api/corev1.h"
 #include "kube/api/pod_traits.h"
 
 namespace skerry::api {
@@ -26,8 +27,11 @@ std::vector<PodDeviceClaim> device_claims_of(const Json& pod) {
   return claims;
 }
 
-bool may_claim_devices(const Object& pod) {
-  return !is_known_to_lack(pod, PodTrait::kDeviceClaims) && pod.contains("esourceClaim");
+bool may_claim_devices(const Object& object) {
+  if (is_known_to_lack(object, PodTrait::kDeviceClaims)) return false;
+  const corev1::Pod pod(object);
+  return pod.spec().resource_claims() || pod.status().resource_claim_statuses() ||
+         pod.status().extended_resource_claim_status();
 }
 
 Status check_claim_owner(const PodDeviceClaim& wanted, const Meta& claim, const Meta& pod) {

@@ -1,9 +1,9 @@
 #include "kube/api/node_storage.h"
 
 #include "kube/api/pod.h"
+#include "kube/api/view.h"
 #include "kube/api/volume_recovery.h"
 #include "lib/base/strings.h"
-#include "lib/json/scan.h"
 
 namespace skerry::api::node_storage {
 
@@ -13,14 +13,7 @@ std::optional<int64_t> free_bytes(const Json& node) {
 }
 
 std::optional<int64_t> free_bytes(const Object& node) {
-  const Bytes held = node.bytes();
-  const std::string_view text = *held;
-  size_t at = 0;
-  for (const char* key : {"metadata", "annotations", kFree}) {
-    at = json::find_value(text, key, at);
-    if (at == std::string_view::npos) return std::nullopt;
-  }
-  const int64_t bytes = parse_int(text.substr(at + 1, text.find('"', at + 1) - at - 1)).value_or(-1);
+  const int64_t bytes = parse_int(annotations_in(node)[kFree]).value_or(-1);
   return bytes < 0 ? std::nullopt : std::optional(bytes);
 }
 

@@ -1,7 +1,6 @@
 #include "kube/api/object.h"
 
 #include <algorithm>
-#include <cstring>
 #include <mutex>
 
 #include "lib/base/strings.h"
@@ -136,11 +135,6 @@ Bytes Object::shared_bytes() const {
 void Object::append_bytes_to(std::string& out) const {
   if (delta_) append_from_delta({delta_.get(), delta_size_}, *bytes_, out);
   else out += *bytes_;
-}
-
-bool Object::contains(std::string_view text) const {
-  const Bytes own = bytes();
-  return memmem(own->data(), own->size(), text.data(), text.size()) != nullptr;
 }
 
 Json Object::json() const {

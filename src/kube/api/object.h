@@ -1,8 +1,9 @@
 // Object: an API object as encoded JSON plus a small parsed header; immutable and shared by everyone who holds it.
 //
-// Gets, lists and watches hand out the same bytes. Whoever needs more than the header calls json(), which parses
-// anew each time and belongs to the caller. It leaves out metadata.managedFields: they are a third of many objects, and
-// only who shows objects has a use for them. A write without them leaves them to the server.
+// Gets, lists and watches hand out the same bytes. To read more than the header, make a view (view.h). To change the
+// object, call json(), which parses anew each time and belongs to the caller. It leaves out metadata.managedFields:
+// they are a third of many objects, and only who shows objects has a use for them. A write without them leaves them to
+// the server.
 //
 // The server keeps an object as a delta if it is much like another one (control/registry/object_packer.h). Its text
 // then exists only while somebody holds the result of bytes().
@@ -81,10 +82,9 @@ class Object {
   Bytes shared_bytes() const;
   void append_bytes_to(std::string& out) const;
   size_t size() const { return size_; }  // of the text
-  bool contains(std::string_view text) const;
-  Json json() const;                   // a fresh value, without metadata.managedFields
-  Json json_to_show() const;           // with them
-  std::string managed_fields() const;  // as they are encoded; empty: none
+  Json json() const;                     // a fresh value, without metadata.managedFields
+  Json json_to_show() const;             // with them
+  std::string managed_fields() const;    // as they are encoded; empty: none
 
   // The last schema (CustomKind::since) in whose form this custom object was found as it is; 0: none. A note for
   // whoever shows it again: it is no part of the object.

@@ -98,21 +98,27 @@ ResourceAmounts amounts_from_json(const Json& map) {
 ResourceAmounts pod_requests(const Json& pod) { return pod_amounts(pod, "requests"); }
 ResourceAmounts pod_limits(const Json& pod) { return pod_amounts(pod, "limits"); }
 
+void ContainerTotal::add_init_step(ResourceAmounts step) {
+  for (auto& [name, amount] : step)
+    if (auto beside = running_.find(name); beside != running_.end()) amount += beside->second;
+  raise(peak_, step);
+}
+
+void ContainerTotal::add_long_running(const ResourceAmounts& amounts) { add(running_, amounts); }
+
+ResourceAmounts ContainerTotal::result() && {
+  raise(running_, peak_);
+  return std::move(running_);
+}
+
 ResourceAmounts containers_total(const Json& spec, std::string_view which) {
-  ResourceAmounts running, peak;
+  ContainerTotal total;
   for (const auto& c : json::list_of(spec, "initContainers")) {
-    ResourceAmounts step = container_amounts(c, which);
-    if (is_sidecar(c)) {
-      add(running, step);
-      continue;
-    }
-    for (auto& [name, amount] : step)
-      if (auto beside = running.find(name); beside != running.end()) amount += beside->second;
-    raise(peak, step);
+    if (is_sidecar(c)) total.add_long_running(container_amounts(c, which));
+    else total.add_init_step(container_amounts(c, which));
   }
-  for (const auto& c : json::list_of(spec, "containers")) add(running, container_amounts(c, which));
-  raise(running, peak);
-  return running;
+  for (const auto& c : json::list_of(spec, "containers")) total.add_long_running(container_amounts(c, which));
+  return std::move(total).result();
 }
 
 bool is_pod_level_resource(std::string_view name) {

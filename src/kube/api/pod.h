@@ -34,6 +34,16 @@ ResourceAmounts amounts_from_json(const Json& map);
 // What the scheduler counts: the larger of all running containers (with sidecars) and each init step, plus overhead.
 ResourceAmounts pod_requests(const Json& pod);
 ResourceAmounts pod_limits(const Json& pod);
+// Adds up a pod's containers in that way. The init containers come first, in their order.
+class ContainerTotal {
+ public:
+  void add_init_step(ResourceAmounts step);
+  void add_long_running(const ResourceAmounts& amounts);  // A container or a sidecar.
+  ResourceAmounts result() &&;
+
+ private:
+  ResourceAmounts running_, peak_;
+};
 // The same of the containers alone. `which`: "requests" or "limits".
 ResourceAmounts containers_total(const Json& spec, std::string_view which);
 // One that spec.resources may name.

@@ -7,6 +7,7 @@
 
 #include "kube/api/object.h"
 #include "kube/api/replication.h"
+#include "kube/api/view.h"
 
 namespace skerry::api::replication {
 
@@ -20,10 +21,7 @@ inline constexpr const char* kLastCopy = "LastCopy";  // Only one copy is in syn
 inline constexpr const char* kSyncing = "Syncing";
 
 // Whether the Node has the annotation kCapable. It is not parsed.
-inline bool is_capable(const Object& node) {
-  static const std::string member = std::string("\"") + kCapable + "\":\"true\"";
-  return node.contains(member);
-}
+inline bool is_capable(const Object& node) { return annotations_in(node)[kCapable] == "true"; }
 
 // The nodes that may mount the volume: those whose copy is in sync, or any with a copy while the volume is still blank.
 // A copy with a problem is among them only while it is mounted or no other is left.

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <tuple>
 
+#include "kube/api/corev1.h"
 #include "kube/api/pod_traits.h"
 #include "lib/base/strings.h"
-#include "lib/json/scan.h"
 
 namespace skerry::api::storage {
 namespace {
@@ -40,19 +40,6 @@ std::string unmet(const Volume& volume, const Terms& asked, bool in_any_class) {
   if (has.block != asked.block) return "incompatible volumeMode";
   const auto &offered = has.access_modes, &wanted = asked.access_modes;
   return std::includes(offered.begin(), offered.end(), wanted.begin(), wanted.end()) ? "" : "incompatible accessMode";
-}
-
-// Of an encoded object; empty: it has none.
-std::string_view encoded_member(std::string_view object, std::string_view key) {
-  if (!object.starts_with('{')) return {};
-  for (json::Members m(object); m.next();)
-    if (m.key == key) return m.value;
-  return {};
-}
-
-std::string decoded_text(std::string_view encoded) {
-  const auto value = json::parse_json(encoded);
-  return value && value->is_string() ? value->get<std::string>() : "";
 }
 
 }  // namespace
@@ -126,18 +113,11 @@ std::vector<std::string> claim_of_volume(const Object& volume) {
 
 std::vector<PodClaim> claims_of_pod(const Object& pod) {
   if (is_known_to_lack(pod, PodTrait::kVolumeClaims)) return {};
-  const Bytes bytes = pod.bytes();
-  const std::string_view text = *bytes;
-  if (text.find("VolumeClaim\"") == text.npos && text.find("ClaimTemplate\"") == text.npos) return {};
-  const std::string_view volumes = encoded_member(encoded_member(text, "spec"), "volumes");
-  if (!volumes.starts_with('[')) return {};
   std::vector<PodClaim> claims;
-  for (json::Elements volume(volumes); volume.next();) {
-    const std::string name = decoded_text(encoded_member(volume.value, "name"));
-    if (const auto source = encoded_member(volume.value, "persistentVolumeClaim"); source.starts_with('{'))
-      claims.push_back({name, decoded_text(encoded_member(source, "claimName")), false});
-    else if (encoded_member(volume.value, "ephemeral").starts_with('{'))
-      claims.push_back({name, pod.meta().name + "-" + name, true});
+  for (const auto& volume : corev1::Pod(pod).spec().volumes()) {
+    const std::string name = volume.name();
+    if (const auto source = volume.persistent_volume_claim()) claims.push_back({name, source.claim_name(), false});
+    else if (volume.ephemeral()) claims.push_back({name, pod.meta().name + "-" + name, true});
   }
   return claims;
 }

@@ -13,6 +13,7 @@
 #include "kube/api/pod.h"
 #include "kube/api/pod_traits.h"
 #include "kube/api/replication.h"
+#include "kube/api/view.h"
 #include "kube/auth/default_roles.h"
 #include "kube/auth/pod_references.h"
 #include "kube/auth/rbac.h"
@@ -35,7 +36,7 @@ const std::vector<PolicyRule>& static_rules() {
 }
 
 bool may_be_mirror_pod(const api::Object& pod) {
-  return !api::is_known_to_lack(pod, api::PodTrait::kMirror) && pod.contains(kMirrorPodAnnotation);
+  return !api::is_known_to_lack(pod, api::PodTrait::kMirror) && api::annotations_in(pod).contains(kMirrorPodAnnotation);
 }
 
 bool is_read(const std::string& verb) { return verb == "get" || verb == "list" || verb == "watch"; }

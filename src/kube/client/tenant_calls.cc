@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kube/api/pod_view.h"
 #include "lib/base/machine_address.h"
 #include "lib/base/strings.h"
 
@@ -29,22 +30,12 @@ bool is_public_address(const IpAddress& address) {
   return may_be_a_machine(address);
 }
 
-// Those that have `address` in their text, parsed. Most objects need not be.
-std::vector<Json> objects_mentioning(const api::List& list, const IpAddress& address) {
-  const std::string quoted = '"' + address.str() + '"';
-  std::vector<Json> found;
-  for (const api::ObjectPtr& object : list.items)
-    if (object->contains(quoted)) found.push_back(object->json());
-  return found;
-}
-
 // A pod that has ended still shows an address that may have been given to another.
-bool pod_holds_address(const Json& pod, const std::string& address) {
-  const Json& status = json::find(pod, "status");
-  const std::string phase = json::str(status, "phase");
-  if (phase == "Succeeded" || phase == "Failed" || json::boolean(pod, {"spec", "hostNetwork"})) return false;
-  const auto is_it = [&](const Json& entry) { return json::str(entry, "ip") == address; };
-  return json::str(status, "podIP") == address || std::ranges::any_of(json::list_of(status, "podIPs"), is_it);
+bool pod_holds_address(const api::corev1::Pod& pod, const std::string& address) {
+  const auto status = pod.status();
+  const auto is_it = [&](const auto& entry) { return entry.ip() == address; };
+  return (status.pod_ip() == address || status.pod_ips().find(is_it)) && !api::is_pod_terminal(pod) &&
+         !pod.spec().host_network();
 }
 
 }  // namespace
@@ -120,18 +111,17 @@ Result<api::ObjectPtr> CallGuard::service_named(const std::string& host) const {
 
 Result<Json> CallGuard::service_at(const IpAddress& address) const {
   const api::List services = TRY(client_->list(api::kServices));
-  for (Json& service : objects_mentioning(services, address))
-    if (std::ranges::count(json::strings(json::find(service, {"spec", "clusterIPs"})), address.str()) > 0)
-      return std::move(service);
+  for (const api::ObjectPtr& service : services.items)
+    if (api::corev1::Service(*service).spec().cluster_ips().contains(address.str())) return service->json();
   return Json();
 }
 
 Result<CallGuard::Owner> CallGuard::owner_of_pod_address(const IpAddress& address) const {
   bool own = false;
   const api::List pods = TRY(client_->list(api::kPods));
-  for (const Json& pod : objects_mentioning(pods, address)) {
-    if (!pod_holds_address(pod, address.str())) continue;
-    if (json::str(pod, {"metadata", "namespace"}) != ns_) return Owner::kOtherPod;
+  for (const api::ObjectPtr& pod : pods.items) {
+    if (!pod_holds_address(api::corev1::Pod(*pod), address.str())) continue;
+    if (pod->meta().ns != ns_) return Owner::kOtherPod;
     own = true;
   }
   if (own && may_be_a_machine(address)) return Owner::kOwnPod;

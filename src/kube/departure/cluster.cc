@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "kube/api/copied_volumes.h"
+#include "kube/api/corev1.h"
 #include "kube/api/estate.h"
 #include "kube/api/ingress.h"
 #include "kube/api/load_balancer.h"
@@ -39,10 +40,10 @@ std::vector<Voter> voters_in(const Json& members) {
 std::vector<Volume> volumes_in(const Objects& persistent_volumes) {
   std::vector<Volume> volumes;
   for (const api::ObjectPtr& object : persistent_volumes) {
-    if (!object->contains(api::replication::kDriver)) continue;
+    if (api::corev1::PersistentVolume(*object).spec().csi().driver() != api::replication::kDriver) continue;
     const Json volume = object->json();
     auto record = api::replication::record_of(volume);
-    if (!record || !api::replication::is_synchronous(volume)) continue;
+    if (!record) continue;
     const Json& claim = json::find(volume, {"spec", "claimRef"});
     volumes.push_back({object->meta().name,
                        claim.is_object() ? json::str(claim, "namespace") + "/" + json::str(claim, "name") : "",
@@ -58,11 +59,10 @@ std::vector<FloatingAddress> addresses_in(const Objects& services) {
       const api::IngressSettings settings = api::ingress_settings_in(object->json());
       if (settings.address) addresses.push_back({settings.address, settings.servers_hold_address});
     }
-    if (!object->contains(balancer::kFromPool)) continue;
-    const Json service = object->json();
-    if (json::str(api::find_condition(service, balancer::kCondition), "reason") != balancer::kFromPool) continue;
-    for (const Json& entry : json::list_of(json::find(service, {"status", "loadBalancer"}), "ingress"))
-      if (const auto address = IpAddress::parse(json::str(entry, "ip"))) addresses.push_back({*address});
+    const api::corev1::Service service(*object);
+    if (api::condition_in(service, balancer::kCondition).reason() != balancer::kFromPool) continue;
+    for (const auto& entry : service.status().load_balancer().ingress())
+      if (const auto address = IpAddress::parse(entry.ip())) addresses.push_back({*address});
   }
   return addresses;
 }

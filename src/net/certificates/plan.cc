@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kube/api/view.h"
 #include "lib/base/strings.h"
 
 namespace skerry::issuer {
@@ -23,8 +24,9 @@ std::string star_over(const std::string& host) {
 }  // namespace
 
 bool may_wish(const api::Object& object) {
+  const auto annotations = api::annotations_in(object);
   for (const char* note : {kIssuerNote, kTlsAcme, kManagersClusterIssuer, kManagersIssuer})
-    if (object.contains(note)) return true;
+    if (annotations.contains(note)) return true;
   return false;
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <atomic>
 
+#include "kube/api/corev1.h"
 #include "kube/api/gateway.h"
 #include "kube/api/ingress_references.h"
 #include "kube/api/machine.h"
@@ -279,8 +280,7 @@ class NodeEntrance final : public Entrance, client::Reconciler {
     }
     const std::string text = address.str();
     return std::ranges::any_of(services_.all(), [&](const api::ObjectPtr& service) {
-      return service->contains(text) &&
-             std::ranges::count(json::strings(json::find(service->json(), {"spec", "clusterIPs"})), text) > 0;
+      return api::corev1::Service(*service).spec().cluster_ips().contains(text);
     });
   }
 

@@ -18,7 +18,7 @@ constexpr const char* kBalancedIndex = "balanced";  // also its only value
 
 // Without parsing: it is asked at each change of an endpoint.
 bool may_follow_pods(const api::Object& service) {
-  return may_be_balanced(service) && std::string_view(*service.bytes()).find("\"Local\"") != std::string_view::npos;
+  return may_be_balanced(service) && api::corev1::Service(service).spec().external_traffic_policy() == "Local";
 }
 
 std::set<std::string> nodes_with_ready_pods(const api::ObjectPtr& slice) {

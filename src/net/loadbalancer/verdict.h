@@ -4,6 +4,7 @@
 
 #include <set>
 
+#include "kube/api/corev1.h"
 #include "kube/api/load_balancer.h"
 #include "kube/api/object.h"
 #include "kube/api/pod.h"
@@ -40,9 +41,10 @@ inline Mode mode_of(const Json& service) {
   return json::str(condition, "reason") == kOnNodes ? Mode::kNodes : Mode::kPool;
 }
 
-// Without parsing; it may say yes to others as well.
-inline bool may_be_balanced(const api::Object& service) {
-  return std::string_view(*service.bytes()).find("LoadBalancer\"") != std::string_view::npos;
+// It has the type LoadBalancer, or still has the condition from then.
+inline bool may_be_balanced(const api::Object& object) {
+  const api::corev1::Service service(object);
+  return service.spec().type() == "LoadBalancer" || api::condition_in(service, kCondition);
 }
 
 }  // namespace skerry::balancer

@@ -4,6 +4,7 @@
 #include <cassert>
 #include <chrono>
 
+#include "kube/api/corev1.h"
 #include "kube/api/pod.h"
 #include "lib/base/log.h"
 #include "node/common/qos.h"
@@ -196,7 +197,8 @@ void PodManager::refresh_volumes(const std::string& uid) {
 
 void PodManager::host_devices_changed() {
   for (const PodRecord::Snapshot& record : snapshots())
-    if (record.pod->contains("\"hostPath\"")) enqueue(record.pod->meta().uid);
+    if (api::corev1::Pod(*record.pod).spec().volumes().find([](const auto& volume) { return volume.host_path(); }))
+      enqueue(record.pod->meta().uid);
 }
 
 void PodManager::host_resolver_changed() {

@@ -4,6 +4,7 @@
 #include <atomic>
 #include <cassert>
 
+#include "kube/api/discoveryv1.h"
 #include "kube/api/node_outline.h"
 #include "kube/api/pod.h"
 #include "lib/base/log.h"
@@ -47,16 +48,19 @@ Json trim_own_node(Json node) {
 
 // An endpoint that serves, is not ready and does not end is one whose node the server does not hear
 // (control/controllers/endpoint_plan.h). That node goes on sending to it, and the others do not even as a last resort.
+bool is_on_disconnected_node(const api::discoveryv1::Endpoint& endpoint) {
+  const auto conditions = endpoint.conditions();
+  return !conditions.ready(/*fallback=*/true) && conditions.serving() && !conditions.terminating();
+}
+
 api::ObjectPtr with_own_endpoints(api::ObjectPtr object, const std::string& own_node) {
-  if (!object->contains(R"("ready":false,"serving":true,"terminating":false)")) return object;
+  const auto endpoints = api::discoveryv1::EndpointSlice(*object).endpoints();
+  if (!endpoints.find(is_on_disconnected_node)) return object;
   Json slice = object->json();
-  if (!json::find(slice, "endpoints").is_array()) return object;
-  for (Json& endpoint : slice["endpoints"]) {
-    if (json::boolean(endpoint, {"conditions", "ready"}, true) || !json::boolean(endpoint, {"conditions", "serving"}) ||
-        json::boolean(endpoint, {"conditions", "terminating"}))
-      continue;
-    const bool own = json::str(endpoint, "nodeName") == own_node;
-    endpoint["conditions"]["ready"] = endpoint["conditions"]["serving"] = own;
+  for (size_t index = 0; const auto& endpoint : endpoints) {
+    Json& changed = slice["endpoints"][index++];
+    if (is_on_disconnected_node(endpoint))
+      changed["conditions"]["ready"] = changed["conditions"]["serving"] = endpoint.node_name() == own_node;
   }
   return api::Object::from_json(slice);
 }

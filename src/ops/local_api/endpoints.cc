@@ -1,6 +1,7 @@
 #include "ops/local_api/endpoints.h"
 
 #include "control/controllers/endpoint_plan.h"
+#include "kube/api/discoveryv1.h"
 #include "kube/api/selector.h"
 
 namespace skerry::onsite {
@@ -21,7 +22,8 @@ void correct_service(const api::Object& object, const std::vector<api::ObjectPtr
   const auto selector = api::LabelSelector::from_map(json::find(service, {"spec", "selector"}));
   if (selector.matches_nothing()) return;
   std::set<std::string> said, true_now;
-  std::vector<Json> changed, selected;
+  std::vector<Json> changed;
+  std::vector<api::corev1::Pod> selected;
   for (const api::ObjectPtr& one : slices) {
     Json slice = one->json(), others = Json::array();
     for (const Json& endpoint : json::list_of(slice, "endpoints"))
@@ -34,11 +36,11 @@ void correct_service(const api::Object& object, const std::vector<api::ObjectPtr
   for (const Json& pod : pods)
     if (json::str(pod, {"metadata", "namespace"}) == meta.ns &&
         selector.matches_json(json::find(pod, {"metadata", "labels"})))
-      selected.push_back(pod);
+      selected.emplace_back(json::View::of(pod));
   size_t made = 0;
   for (const std::string& family : json::strings(json::find(service, {"spec", "ipFamilies"}))) {
-    const auto endpoints =
-        controllers::service_endpoints(service, selected, family, [](auto&) { return std::string(); });
+    const auto endpoints = controllers::service_endpoints(api::corev1::Service(object), selected, family,
+                                                          [](auto&) { return std::string(); });
     if (endpoints.empty()) continue;
     for (const controllers::ServiceEndpoint& one : endpoints) true_now.insert(gist_of(one.endpoint));
     Json base;
@@ -67,15 +69,15 @@ void add_stale_pods(const api::Object& object, const std::vector<api::ObjectPtr>
   const Json service = object.json();
   const auto selector = api::LabelSelector::from_map(json::find(service, {"spec", "selector"}));
   if (selector.matches_nothing()) return;
-  std::vector<Json> selected;
+  std::vector<api::corev1::Pod> selected;
   for (const Json& pod : pods.running)
     if (json::str(pod, {"metadata", "namespace"}) == object.meta().ns &&
         selector.matches_json(json::find(pod, {"metadata", "labels"})))
-      selected.push_back(pod);
+      selected.emplace_back(json::View::of(pod));
   GistsByPod actual, listed;
   for (const std::string& family : json::strings(json::find(service, {"spec", "ipFamilies"})))
-    for (const auto& one :
-         controllers::service_endpoints(service, selected, family, [](auto&) { return std::string(); }))
+    for (const auto& one : controllers::service_endpoints(api::corev1::Service(object), selected, family,
+                                                          [](auto&) { return std::string(); }))
       actual[one.uid].insert(gist_of(one.endpoint));
   std::set<std::string> terminating;
   for (const api::ObjectPtr& one : slices) {
@@ -97,7 +99,8 @@ void add_stale_pods(const api::Object& object, const std::vector<api::ObjectPtr>
 }  // namespace
 
 bool has_endpoint_on(const api::Object& slice, const std::string& node) {
-  return slice.contains(R"("nodeName":")" + node + '"');
+  return std::ranges::any_of(api::discoveryv1::EndpointSlice(slice).endpoints(),
+                             [&](const auto& endpoint) { return endpoint.node_name() == node; });
 }
 
 std::set<std::string> pods_with_stale_endpoints(const std::vector<api::ObjectPtr>& services,
@@ -127,8 +130,9 @@ std::map<std::string, api::ObjectPtr> corrected_slices(const std::vector<api::Ob
     const std::string* service = api::find_label(slice->meta().labels, kSliceOfService);
     if (service == nullptr) continue;
     by_service[api::make_key(slice->meta().ns, *service)].push_back(slice);
-    for (const std::string& uid : uids)
-      if (!namespaces.contains(slice->meta().ns) && slice->contains(uid)) namespaces.insert(slice->meta().ns);
+    if (namespaces.contains(slice->meta().ns)) continue;
+    for (const auto& endpoint : api::discoveryv1::EndpointSlice(*slice).endpoints())
+      if (uids.contains(endpoint.target_ref().uid())) namespaces.insert(slice->meta().ns);
   }
   for (const api::ObjectPtr& service : services)
     if (namespaces.contains(service->meta().ns)) correct_service(*service, by_service[service->key()], uids, pods, out);

@@ -6,6 +6,7 @@
 
 #include "kube/api/on_site.h"
 #include "kube/api/pod.h"
+#include "kube/api/view.h"
 #include "kube/auth/certificates.h"
 #include "kube/auth/rotation.h"
 #include "kube/client/controller.h"
@@ -279,7 +280,7 @@ class Keeper final : public client::AddOn, client::Reconciler {
 
 }  // namespace
 
-bool wants_book(const api::Object& node) { return node.contains(std::string("\"") + names::kWanted + "\":\"true\""); }
+bool wants_book(const api::Object& node) { return api::annotations_in(node)[names::kWanted] == "true"; }
 
 Result<std::unique_ptr<client::AddOn>> make_keeper(client::AddOnContext& context) {
   return std::unique_ptr<client::AddOn>(new Keeper(context));

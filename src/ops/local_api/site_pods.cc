@@ -3,6 +3,7 @@
 
 #include "control/controllers/deployment_plan.h"
 #include "control/controllers/object_util.h"
+#include "kube/api/corev1.h"
 #include "kube/api/pod.h"
 #include "kube/api/runtime_class_defaults.h"
 #include "lib/base/strings.h"
@@ -181,7 +182,9 @@ std::string Site::name_here(const std::string& ns, const std::string& name) cons
 void Site::tokens_changed(const std::string& pod_uid) {
   std::lock_guard l(mutex_);
   for (auto& [uid, own] : own_)
-    if (own.pod->contains(pod_uid)) parts_.pods.refresh_volumes(uid);
+    if (uid == pod_uid ||
+        api::untyped_view(*own.pod).member(agent::kTokensOf).member("uid").as<std::string>() == pod_uid)
+      parts_.pods.refresh_volumes(uid);
 }
 
 void Site::steer_all(Round& round) {
@@ -311,7 +314,8 @@ Goal Site::goal_of(const Steering& s, int64_t wanted) const {
   goal.exclusive = goal.exclusive || needs_host_port(s.workload.model);
   for (const client::Reference& reference : agent::references_of(api::kPods, s.workload.model))
     if (reference.gvr == api::kPersistentVolumeClaims)
-      if (const auto claim = parts_.mirror.lookup(reference); claim && (*claim)->contains("\"ReadWriteOncePod\"")) {
+      if (const auto claim = parts_.mirror.lookup(reference);
+          claim && api::corev1::PersistentVolumeClaim(**claim).spec().access_modes().contains("ReadWriteOncePod")) {
         goal.exclusive = true;
         goal.wanted = std::min<int64_t>(goal.wanted, 1);
       }

@@ -7,6 +7,7 @@
 #include "kube/api/estate.h"
 #include "kube/api/node_backup_faults.h"
 #include "kube/api/node_faults.h"
+#include "kube/api/view.h"
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
@@ -65,7 +66,7 @@ Steward::Steward(Parts parts)
   if (auto holding = Holding::load(dir_); holding && holding->name() == parts_.node_name) make_keeper(*holding);
   parts_.agent.source(api::kNodes).add_handler([this](const api::ObjectPtr&, const api::ObjectPtr& node) {
     if (node && node->meta().name == parts_.node_name &&
-        (is_enabled() || node->contains(in_quotes(api::estate::kEnabled))))
+        (is_enabled() || api::annotations_in(*node).contains(api::estate::kEnabled)))
       wake();
   });
 }
@@ -484,8 +485,8 @@ void Steward::announce_restore_points(Keeper& keeper, const Holding& holding) {
   constexpr std::string_view kMissing = "volumes of namespace ";
   for (const auto& member : holding.members().items()) {
     const api::ObjectPtr node = parts_.agent.source(api::kNodes).get(member.key());
-    if (!node || member.key() == parts_.node_name || !node->contains(kMissing)) continue;
-    if (json::str(node->json(), {"metadata", "annotations", api::estate::kState}).find(kMissing) != std::string::npos)
+    if (!node || member.key() == parts_.node_name) continue;
+    if (api::annotations_in(*node)[api::estate::kState].find(kMissing) != std::string::npos)
       keeper.note_missing_volume(member.key());
   }
   std::set<std::string> numbers;

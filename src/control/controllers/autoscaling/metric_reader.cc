@@ -4,6 +4,7 @@
 
 #include "control/controllers/object_util.h"
 #include "kube/api/pod.h"
+#include "kube/api/view.h"
 #include "lib/base/duration.h"
 #include "lib/base/strings.h"
 
@@ -15,8 +16,9 @@ Error no_metric(std::string why) { return Error(Reason::kServiceUnavailable, std
 bool adapter_knows(const Result<PodSamples>& answer) { return answer || !answer.error().is(Reason::kNotFound); }
 
 bool publishes_metrics(const api::Object& object) {
-  if (!object.contains("prometheus.io/port") || api::phase_of_pod(object) != "Running") return false;
-  return !object.meta().deleting && annotation(object.json(), "prometheus.io/scrape") != "false";
+  if (object.meta().deleting || api::phase_of_pod(object) != "Running") return false;
+  const auto annotations = api::annotations_in(object);
+  return annotations.contains("prometheus.io/port") && annotations["prometheus.io/scrape"] != "false";
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include "control/controllers/autoscaling/metric_reader.h"
 #include "control/controllers/object_util.h"
 #include "kube/api/pod.h"
+#include "kube/api/view.h"
 
 namespace skerry::controllers {
 namespace {
@@ -17,7 +18,8 @@ VerticalAutoscaler::VerticalAutoscaler(Context& context, milliseconds period)
       events_(context.client, context.executor, "vertical-autoscaler") {
   for (const api::Gvr* gvr : {&api::kDeployments, &api::kStatefulSets, &api::kDaemonSets})
     cache(*gvr).add_handler([this, gvr](auto&, const api::ObjectPtr& after) {
-      if (after && after->contains(kRequestsMode)) queue_.enqueue_after(gvr->resource + ":" + after->key(), period_);
+      if (after && api::annotations_in(*after).contains(kRequestsMode))
+        queue_.enqueue_after(gvr->resource + ":" + after->key(), period_);
     });
 }
 

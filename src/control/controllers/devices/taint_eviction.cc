@@ -3,20 +3,21 @@
 #include "control/controllers/devices/claim_plan.h"
 #include "control/controllers/object_util.h"
 #include "kube/api/pod.h"
+#include "kube/api/resourcev1.h"
 
 namespace skerry::controllers {
 namespace {
 
 constexpr const char* kByDevice = "device";
 
-// By id, of a slice that has any that evicts.
+// By id, of the devices that have one that evicts.
 std::map<std::string, Json> device_taints_in(const api::Object& slice) {
   std::map<std::string, Json> taints;
-  if (!slice.contains("NoExecute")) return taints;
-  const Json spec = json::find(slice.json(), "spec");
-  const std::string pool = json::str(spec, "driver") + "/" + json::str(spec, {"pool", "name"}) + "/";
-  for (const Json& device : json::list_of(spec, "devices"))
-    if (device.contains("taints")) taints[pool + json::str(device, "name")] = device["taints"];
+  const auto spec = api::resourcev1::ResourceSlice(slice).spec();
+  const std::string pool = spec.driver() + "/" + spec.pool().name() + "/";
+  for (const auto& device : spec.devices())
+    if (device.taints().find([](const auto& taint) { return taint.effect() == "NoExecute"; }))
+      taints[pool + device.name()] = device.taints().to_json();
   return taints;
 }
 

@@ -6,6 +6,7 @@
 #include "control/controllers/storage/data_source.h"
 #include "control/controllers/storage/local_path_plan.h"
 #include "kube/api/local_path.h"
+#include "kube/api/view.h"
 #include "lib/base/strings.h"
 
 namespace skerry::controllers {
@@ -149,7 +150,9 @@ LocalPathReclaimer::LocalPathReclaimer(Context& context)
     look_at(volumes.get(json::str(before->json(), {"spec", "volumeName"}, "pvc-" + before->meta().uid)));
   });
   cache(api::kNodes).add_handler([this](auto& before, auto& after) {
-    const auto asked = [](auto& node) { return node->contains(api::local_path::kReclaim); };
+    const auto asked = [](auto& node) {
+      return api::annotations_in(*node).has_key_with_prefix(api::local_path::kReclaim);
+    };
     if (!before || !after || asked(before) || asked(after)) queue_.enqueue((after ? after : before)->key());
   });
 }

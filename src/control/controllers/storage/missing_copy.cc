@@ -8,6 +8,7 @@
 #include "kube/api/estate.h"
 #include "kube/api/local_path.h"
 #include "kube/api/pod.h"
+#include "kube/api/view.h"
 #include "lib/base/strings.h"
 
 namespace skerry::controllers {
@@ -21,7 +22,8 @@ bool has_lost_its_peers(const api::ObjectPtr& node, std::string_view state, cons
   const bool is_reachable = is_available_peer(node);
   return std::ranges::none_of(peers, [&](const std::string& peer) {
     const api::ObjectPtr found = find_node(peer);
-    return is_reachable ? is_available_peer(found) : found && found->contains(in_quotes(api::estate::kEnabled));
+    return is_reachable ? is_available_peer(found)
+                        : found && api::annotations_in(*found).contains(api::estate::kEnabled);
   });
 }
 
@@ -60,7 +62,7 @@ bool is_replicated_class(const Json& storage_class) {
 }
 
 bool is_available_peer(const api::ObjectPtr& node) {
-  if (!node || !node->contains(in_quotes(api::estate::kEnabled))) return false;
+  if (!node || !api::annotations_in(*node).contains(api::estate::kEnabled)) return false;
   const Json value = node->json();
   return !annotation(value, api::estate::kEnabled).empty() &&
          json::str(api::find_condition(value, "Ready"), "status") != "Unknown";

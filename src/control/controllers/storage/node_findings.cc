@@ -8,6 +8,7 @@
 #include "kube/api/node_storage.h"
 #include "kube/api/pod.h"
 #include "kube/api/storage.h"
+#include "kube/api/view.h"
 #include "kube/api/volume_data.h"
 #include "kube/api/volume_generation.h"
 #include "kube/api/volume_inventory.h"
@@ -34,7 +35,7 @@ bool is_missing_from_inventory(const Json& volume, const Json& node) {
 
 std::vector<std::string> claims_saved_on(const api::Object& node) {
   std::vector<std::string> claims;
-  if (node.contains(volume_generation::kSaved))
+  if (api::annotations_in(node).has_key_with_prefix(volume_generation::kSaved))
     for (const auto& saved : volume_generation::saved_on(node.json()))
       if (std::ranges::count(claims, saved.claim_uid) == 0) claims.push_back(saved.claim_uid);
   return claims;
@@ -45,7 +46,7 @@ std::vector<volume_generation::SavedVolume> trusted_reports(const Json& volume,
   std::vector<volume_generation::SavedVolume> saved;
   std::vector<volume_generation::SavedVolume> second_hand;
   for (const api::ObjectPtr& node : nodes) {
-    if (volume.is_null() || !node->contains(volume_generation::kSaved)) continue;
+    if (volume.is_null() || !api::annotations_in(*node).has_key_with_prefix(volume_generation::kSaved)) continue;
     for (auto one : volume_generation::saved_on(node->json())) {
       const bool is_first_hand = one.node.empty();
       if (is_first_hand) one.node = node->key();

@@ -1,13 +1,16 @@
 #include "control/controllers/storage/synchronous_part.h"
 
 #include "control/controllers/storage/synchronous_volume.h"
+#include "kube/api/corev1.h"
 #include "kube/api/pod.h"
 #include "kube/api/replication_status.h"
 #include "kube/api/storage.h"
 
 namespace skerry::controllers {
 
-bool may_have_record(const api::ObjectPtr& volume) { return volume && volume->contains(api::replication::kDriver); }
+bool may_have_record(const api::ObjectPtr& volume) {
+  return volume && api::corev1::PersistentVolume(*volume).spec().csi().driver() == api::replication::kDriver;
+}
 
 CopyHosts copy_hosts(const client::Cache& nodes, const api::replication::Record& record, bool with_spares) {
   CopyHosts hosts;

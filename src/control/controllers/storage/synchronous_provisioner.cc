@@ -5,6 +5,7 @@
 
 #include "control/controllers/object_util.h"
 #include "control/controllers/storage/synchronous_volume.h"
+#include "kube/api/corev1.h"
 #include "kube/api/replication_status.h"
 #include "lib/base/strings.h"
 
@@ -24,7 +25,8 @@ SynchronousProvisioner::SynchronousProvisioner(Context& context) : SynchronousPa
   });
   nodes_.add_handler([this](auto& before, auto& after) {
     for (const api::ObjectPtr& volume : volumes_.by_index(kByCopy, (after ? after : before)->key()))
-      if (const auto claim = claims_.get(api::storage::Volume(volume).claim); claim && claim->contains(kResizeError))
+      if (const auto claim = claims_.get(api::storage::Volume(volume).claim);
+          claim && api::condition_in(api::corev1::PersistentVolumeClaim(*claim), kResizeError))
         queue_.enqueue(claim->key());
   });
   queue_.enqueue(kSynchronousClassKey);

@@ -9,6 +9,7 @@
 #include "control/controllers/storage/synchronous_volume.h"
 #include "kube/api/local_path.h"
 #include "kube/api/pod.h"
+#include "kube/api/view.h"
 #include "kube/api/volume_data.h"
 #include "kube/api/volume_snapshot.h"
 
@@ -148,7 +149,8 @@ CopyAnnotations::CopyAnnotations(Context& context) : SynchronousPart(context, "s
           for (const auto& copy : record->copies) queue_.enqueue(copy.node);
   });
   nodes_.add_handler([this](auto&, auto& after) {
-    if (after && (after->contains(api::replication::kHasCopy) || !volumes_.by_index(kByCopy, after->key()).empty()))
+    if (after && (api::annotations_in(*after).has_key_with_prefix(api::replication::kHasCopy) ||
+                  !volumes_.by_index(kByCopy, after->key()).empty()))
       queue_.enqueue(after->key());
   });
 }

@@ -5,6 +5,7 @@
 #include "control/controllers/object_util.h"
 #include "control/controllers/storage/missing_copy.h"
 #include "control/controllers/storage/node_findings.h"
+#include "kube/api/corev1.h"
 #include "kube/api/local_path.h"
 #include "kube/api/pod.h"
 #include "kube/api/volume_data.h"
@@ -29,8 +30,8 @@ std::vector<std::string> node_of_local_path(const api::Object& object) {
 }
 
 std::vector<api::volume_generation::SavedVolume> volumes_saved_on(const api::ObjectPtr& node) {
-  return api::volume_generation::saved_on(node && node->contains(api::volume_generation::kSaved) ? node->json()
-                                                                                                 : Json());
+  return api::volume_generation::saved_on(
+      node && api::annotations_in(*node).has_key_with_prefix(api::volume_generation::kSaved) ? node->json() : Json());
 }
 
 bool is_running_pod(const api::ObjectPtr& pod) {
@@ -85,8 +86,11 @@ void show_missing_volume(const Json& volume, const std::string& reason, Json& co
 }  // namespace
 
 bool may_lack_data(const api::ObjectPtr& claim) {
-  return claim && (claim->contains(volume_data::kUnavailable) || claim->contains(volume_data::kFileSystemFailed) ||
-                   claim->contains(kSuperseded) || claim->contains(api::volume_inventory::kMissing));
+  return claim && api::corev1::PersistentVolumeClaim(*claim).status().conditions().find([](const auto& condition) {
+    const std::string type = condition.type();
+    return type == volume_data::kUnavailable || type == volume_data::kFileSystemFailed || type == kSuperseded ||
+           type == api::volume_inventory::kMissing;
+  });
 }
 
 void show_unavailable_data(Json& status, const std::vector<api::ObjectPtr>& pods, client::Cache& claims,

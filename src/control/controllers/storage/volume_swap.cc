@@ -5,9 +5,11 @@
 #include "control/controllers/object_util.h"
 #include "control/controllers/storage/node_findings.h"
 #include "control/controllers/storage/returning_volume.h"
+#include "kube/api/corev1.h"
 #include "kube/api/estate.h"
 #include "kube/api/local_path.h"
 #include "kube/api/pod.h"
+#include "kube/api/view.h"
 #include "kube/api/volume_data.h"
 #include "kube/api/volume_generation.h"
 #include "kube/api/volume_recovery.h"
@@ -23,14 +25,14 @@ constexpr const char* kStagingByTarget = "staging-for";
 constexpr const char* kReturningByTarget = "returns-to";
 
 std::vector<std::string> target_of_staging(const api::Object& claim) {
-  const std::string name =
-      claim.contains(volume_data::kStagingFor) ? annotation(claim.json(), volume_data::kStagingFor) : "";
+  const std::string name = api::annotations_in(claim)[volume_data::kStagingFor];
   if (name.empty() || name == claim.meta().name) return {};
   return {api::make_key(claim.meta().ns, name)};
 }
 
 std::vector<std::string> target_of_returning(const api::Object& volume) {
-  if (!volume.contains(volume_generation::kReturnsTo)) return {};
+  if (!api::corev1::PersistentVolume(volume).spec().claim_ref().uid().starts_with(volume_generation::kReturnsTo))
+    return {};
   return {volume_generation::returns_to(volume.json())};
 }
 
@@ -62,14 +64,15 @@ VolumeSwap::VolumeSwap(Context& context)
   client::Cache& volumes = cache(api::kPersistentVolumes);
   volumes.add_index(kReturningByTarget, target_of_returning);
   volumes.add_handler([this](auto&, auto& after) {
-    if (after && (after->contains(volume_generation::kReturnsTo) || after->contains(volume_generation::kUseVolume)))
+    if (after &&
+        (!target_of_returning(*after).empty() || api::annotations_in(*after).contains(volume_generation::kUseVolume)))
       queue_.enqueue(after->key());
   });
   claims.add_handler([this, &claims, &volumes](auto&, auto& after) {
     if (!after) return;
     for (const api::ObjectPtr& volume : volumes.by_index(kReturningByTarget, after->meta().uid))
       queue_.enqueue(volume->key());
-    if (after->contains(volume_data::kStagingFor)) queue_.enqueue(after->key());
+    if (api::annotations_in(*after).contains(volume_data::kStagingFor)) queue_.enqueue(after->key());
     for (const api::ObjectPtr& staging : claims.by_index(kStagingByTarget, after->key()))
       queue_.enqueue(staging->key());
   });
@@ -212,7 +215,7 @@ int64_t VolumeSwap::next_generation(const Json& volume) {
   int64_t highest =
       std::max<int64_t>(clock().now().time_since_epoch() / seconds(1), volume_generation::generation_of(volume));
   for (const api::ObjectPtr& other : cache(api::kPersistentVolumes).all())
-    if (other->contains(volume_generation::kGeneration))
+    if (api::annotations_in(*other).contains(volume_generation::kGeneration))
       highest = std::max(highest, volume_generation::generation_of(other->json()));
   // The clock may be behind the one that gave a returning volume its generation.
   for (const auto& saved : trusted_reports(volume, cache(api::kNodes).all()))

@@ -6,6 +6,7 @@
 #include "control/scheduler/volumes/volumes.h"
 #include "kube/api/node_storage.h"
 #include "kube/api/replication_status.h"
+#include "kube/api/view.h"
 #include "kube/api/volume_snapshot.h"
 #include "lib/base/strings.h"
 
@@ -19,7 +20,8 @@ class VolumeBinding final : public StorageExtension {
     pods_.add_index(api::storage::kByClaim, api::storage::claim_keys_of_pod);
     nodes_.add_handler([this](auto& before, auto& after) {
       if (before && is_capable(after) && !is_capable(before)) parts_.waker.wake(*this);
-      if (before && before->contains(api::node_storage::kCannotMount)) parts_.waker.wake(*this);
+      if (before && api::annotations_in(*before).has_key_with_prefix(api::node_storage::kCannotMount))
+        parts_.waker.wake(*this);
     });
   }
   std::string_view name() const override { return "VolumeBinding"; }

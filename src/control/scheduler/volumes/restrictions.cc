@@ -4,6 +4,7 @@
 #include "control/scheduler/volumes/storage_extension.h"
 #include "control/scheduler/volumes/volumes.h"
 #include "kube/api/autonomy.h"
+#include "kube/api/corev1.h"
 #include "kube/api/replication.h"
 
 namespace skerry::scheduler {
@@ -13,10 +14,8 @@ using IscsiTargets = std::map<std::string, bool>;  // by IQN: whether it is writ
 
 IscsiTargets iscsi_targets(const api::ParsedObject& pod) {
   IscsiTargets targets;
-  if (!pod->contains("iscsi\"")) return targets;
-  for (const Json& volume : json::list_of(json::find(pod.value(), "spec"), "volumes"))
-    if (const Json& disk = json::find(volume, "iscsi"); disk.is_object())
-      targets[json::str(disk, "iqn")] |= !json::boolean(disk, "readOnly");
+  for (const auto& volume : api::corev1::Pod(*pod).spec().volumes())
+    if (const auto disk = volume.iscsi()) targets[disk.iqn()] |= !disk.read_only();
   return targets;
 }
 

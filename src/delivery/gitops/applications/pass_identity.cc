@@ -7,6 +7,7 @@
 #include "delivery/gitops/applications/prune.h"
 #include "delivery/gitops/restore/install_hooks.h"
 #include "delivery/gitops/restore/removed_applications.h"
+#include "kube/api/view.h"
 #include "kube/api/volume_data.h"
 
 namespace skerry::gitops {
@@ -296,9 +297,9 @@ Status ApplicationPass::inherit_job_results(const Release& release) {
   if (added.empty()) return {};
   const api::List applications = TRY(shared_.context.client.list(applications_gvr(), self_.ns));
   for (const api::ObjectPtr& application : applications.items) {
-    const auto is_mentioned = [&](const auto& job) { return application->contains(job.first); };
-    if (application->meta().uid == self_.uid || std::ranges::none_of(added, is_mentioned)) continue;
-    const JobResults theirs = JobResults::from_json(json::find(application->json(), {"status", "progress", "jobs"}));
+    if (application->meta().uid == self_.uid) continue;
+    const JobResults theirs = JobResults::from_json(
+        api::untyped_view(*application).member("status").member("progress").member("jobs").to_json());
     for (const auto& [digest, id] : added)
       if (record_.jobs.inherit(theirs, digest))
         tell(true, "JobSkipped",

@@ -83,8 +83,7 @@ class HelmCharts final : public client::AddOn, client::Reconciler {
     // Another Application that follows the Source might apply the chart with more rights.
     const api::List all = TRY(client_.list(applications_gvr(), chart.ns));
     for (const api::ObjectPtr& other : all.items)
-      if (!belongs_to_chart(*other, chart) && other->contains(wanted.name) &&
-          api::follows_source(other->json(), wanted.name))
+      if (!belongs_to_chart(*other, chart) && api::follows_source(api::untyped_view(*other), wanted.name))
         return Error(Reason::kAlreadyExists,
                      "the Application " + other->meta().name + " follows the Source " + wanted.name);
     if (wanted.source.contains("secretRef")) TRY(add_credentials(chart.ns, spec, wanted.secret));

@@ -46,10 +46,10 @@ Result<bool> projects_permit(client::Client& client, const Json& source, const s
   const ObjectId id = ObjectId::of(source);
   const api::List applications = TRY(client.list(applications_gvr(), id.ns));
   for (const api::ObjectPtr& stored : applications.items) {
-    if (!stored->contains(id.name)) continue;
+    if (!api::follows_source(api::untyped_view(*stored), id.name)) continue;
     const Json application = stored->json();
     const Json& project = json::find(application, {"spec", "argoCD", "project"});
-    if (project.is_null() || !api::follows_source(application, id.name)) continue;
+    if (project.is_null()) continue;
     // Argo CD names a registry of charts without the scheme.
     const std::string bare = url.starts_with("oci://") ? url.substr(url.find('/') + 2) : url;
     if (!check_project_sources(project, {url}) && !check_project_sources(project, {bare})) return false;

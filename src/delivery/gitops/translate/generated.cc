@@ -5,6 +5,7 @@
 #include "delivery/gitops/sources/sources.h"
 #include "delivery/gitops/translate/foreign_crds.h"
 #include "kube/api/application.h"
+#include "kube/api/view.h"
 #include "kube/client/tenant_calls.h"
 #include "lib/base/strings.h"
 
@@ -41,7 +42,7 @@ Result<std::vector<Generated::Owned>> Generated::owned() {
     for (const std::string& ns : std::set<std::string>{owner_.ns, kAdministratorsNamespace}) {
       const api::List all = TRY(client_.list(gvr, ns, options));
       for (const api::ObjectPtr& stored : all.items) {
-        if (!stored->contains(key)) continue;
+        if (api::annotations_in(*stored)[kTranslatedFrom].find(key) == std::string::npos) continue;
         Json object = TRY(lookup_.get(gvr, ns, stored->meta().name));
         if (annotation_lists(object, kTranslatedFrom, key)) found.push_back({gvr, std::move(object)});
       }

@@ -9,6 +9,7 @@
 #include "kube/api/finalizers.h"
 #include "kube/api/pod.h"
 #include "kube/api/translated_kind.h"
+#include "kube/api/view.h"
 #include "kube/client/tenant_calls.h"
 #include "lib/base/strings.h"
 
@@ -265,7 +266,8 @@ Status Translator::enqueue_leftovers(const Dialect& dialect) {
     if (const api::ResourcePtr row = context_.catalog.find_any_version(kind.group, kind.plural)) {
       const api::List all = TRY(context_.client.list(row->gvr()));
       for (const api::ObjectPtr& object : all.items)
-        if (object->contains(kTranslatorLabel)) controller_.enqueue(foreign_id(kind, object->meta()).key());
+        if (api::finalizers_in(*object).contains(kTranslatorLabel))
+          controller_.enqueue(foreign_id(kind, object->meta()).key());
     }
   return {};
 }

@@ -4,6 +4,7 @@
 
 #include "kube/api/pod.h"
 #include "kube/api/standby.h"
+#include "kube/api/view.h"
 #include "lib/base/strings.h"
 #include "node/pods/own/static_manifest.h"
 
@@ -16,8 +17,8 @@ constexpr milliseconds kStandbyMayReturn = seconds(600);  // as it does when its
 
 // Empty: the pod has nothing to do with it. Who writes these annotations himself reaches only his own namespace.
 client::Key cron_key_of(const api::ObjectPtr& pod) {
-  if (!pod || !pod->contains(api::kCronJobUid)) return "";
-  const std::string uid = json::str(pod->json(), {"metadata", "annotations", api::kCronJobUid});
+  if (!pod) return "";
+  const std::string uid = api::annotations_in(*pod)[api::kCronJobUid];
   return is_dns_label(uid) ? api::make_key(pod->meta().ns, uid) : "";
 }
 

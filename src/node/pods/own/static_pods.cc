@@ -7,6 +7,7 @@
 #include <algorithm>
 
 #include "kube/api/pod.h"
+#include "kube/api/view.h"
 #include "kube/auth/pod_references.h"
 #include "lib/base/log.h"
 #include "lib/os/files.h"
@@ -19,7 +20,7 @@ constexpr size_t kLongestManifest = 1 << 20;
 constexpr client::Outcome kMirrorPodLater{seconds(2)}, kMirrorPodRefused{seconds(60)};
 
 bool is_picture(const api::ObjectPtr& pod) {
-  return pod && pod->contains(auth::kMirrorPodAnnotation) && auth::is_mirror_pod(pod->json());
+  return pod && api::annotations_in(*pod).contains(auth::kMirrorPodAnnotation) && auth::is_mirror_pod(pod->json());
 }
 
 }  // namespace

@@ -73,6 +73,12 @@ Result<milliseconds> freeze_limit_of(const Json& snapshot_class) {
 
 }  // namespace
 
+std::vector<std::string> SnapshotController::host_of_content(const api::Object& content) {
+  const auto handle = handle_of_content(content.json());
+  if (!handle) return {};
+  return {handle->node};
+}
+
 Result<client::Outcome> SnapshotController::keep_content(Json content) {
   if (!volume_snapshot::is_built_in(json::str(content, {"spec", "driver"}))) return Outcome{};
   if (is_deleting(content)) return delete_content(std::move(content));

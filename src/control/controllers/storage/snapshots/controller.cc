@@ -5,6 +5,7 @@
 #include "control/controllers/object_util.h"
 #include "control/controllers/storage/data_source.h"
 #include "control/controllers/storage/snapshots/add_on.h"
+#include "kube/api/corev1.h"
 #include "kube/api/local_path.h"
 #include "kube/api/replication.h"
 #include "kube/api/snapshot_inventory.h"
@@ -15,11 +16,15 @@ namespace {
 
 constexpr size_t kMostToldOfSnapshots = 1000;
 
-bool mentions(const api::ObjectPtr& object, std::string_view text) { return object && object->contains(text); }
+// Whether the Node has a request or an answer for the content with this UID, or for any if it is empty.
+bool has_snapshot_message(const api::Object& node, const std::string& uid = "") {
+  const auto annotations = api::annotations_in(node);
+  return annotations.has_key_with_prefix(std::string(api::volume_snapshot::kRequest) + uid) ||
+         annotations.has_key_with_prefix(std::string(api::volume_snapshot::kAnswer) + uid);
+}
 
 std::string inventory_of_node(const api::ObjectPtr& node) {
-  return mentions(node, api::volume_snapshot::kInventory) ? annotation(node->json(), api::volume_snapshot::kInventory)
-                                                          : "";
+  return node ? api::annotations_in(*node)[api::volume_snapshot::kInventory] : "";
 }
 
 std::vector<std::string> key_beside(const api::Object& object, const std::string& name) {
@@ -36,7 +41,7 @@ std::vector<std::string> snapshot_of_claim(const api::Object& claim) {
 }
 
 std::vector<std::string> source_of_volume(const api::Object& volume) {
-  std::string handle = annotation(volume.json(), api::volume_snapshot::kSource);
+  std::string handle = api::annotations_in(volume)[api::volume_snapshot::kSource];
   if (handle.empty()) return {};
   return {std::move(handle)};
 }
@@ -49,10 +54,10 @@ std::vector<api::Gvr> volume_snapshot_kinds() {
 }
 
 bool needs_snapshot_controller(const api::Object& object) {
-  const Bytes bytes = object.bytes();
-  const std::string_view text = *bytes;
-  return text.find(api::volume_snapshot::kGroup) != text.npos || text.find("\"dataSource") != text.npos ||
-         text.find("skerry.io/volume-snapshot\"") != text.npos;
+  const api::corev1::PersistentVolumeClaim claim(object);
+  if (claim.api_version().starts_with(api::volume_snapshot::kGroup)) return true;  // It is of another kind.
+  return claim.spec().data_source() || claim.spec().data_source_ref() ||
+         claim.metadata().finalizers().contains(SnapshotController::kFinalizer);
 }
 
 Result<std::unique_ptr<client::AddOn>> make_snapshot_controller(client::AddOnContext& context) {
@@ -72,6 +77,7 @@ SnapshotController::SnapshotController(client::AddOnContext& context)
   cache(api::volume_snapshot::contents_gvr()).add_index(kByUid, [](const api::Object& one) {
     return std::vector{one.meta().uid};
   });
+  cache(api::volume_snapshot::contents_gvr()).add_index(kByHost, host_of_content);
   cache(api::kPersistentVolumeClaims).add_index(kBySource, snapshot_of_claim);
   cache(api::kPersistentVolumes).add_index(kBySource, source_of_volume);
   cache(api::volume_snapshot::classes_gvr());
@@ -92,7 +98,7 @@ void SnapshotController::watch() {
     enqueue(kContent, name);
     enqueue_indexed(kSnapshot, snapshots, kByContent, name);
     for (const api::ObjectPtr& node : cache(api::kNodes).all())
-      if (mentions(node, (after ? after : before)->meta().uid)) enqueue(kNode, node->key());
+      if (has_snapshot_message(*node, (after ? after : before)->meta().uid)) enqueue(kNode, node->key());
   });
   cache(api::kPersistentVolumeClaims).add_handler([this, snapshots](auto& before, auto& after) {
     const api::Object& claim = after ? *after : *before;
@@ -101,14 +107,12 @@ void SnapshotController::watch() {
     enqueue_indexed(kSnapshot, snapshots, kBySource, claim.key());
   });
   cache(api::kPersistentVolumes).add_handler([this](auto&, auto& after) {
-    if (mentions(after, api::volume_snapshot::kSource)) enqueue(kClaim, api::storage::Volume(after).claim);
+    if (after && !source_of_volume(*after).empty()) enqueue(kClaim, api::storage::Volume(after).claim);
   });
   cache(api::kNodes).add_handler([this](auto& before, auto& after) {
     if (!before || !after || inventory_of_node(before) != inventory_of_node(after))
-      for (const api::ObjectPtr& content : cache(api::volume_snapshot::contents_gvr()).all())
-        if (mentions(content, (after ? after : before)->key() + ":/")) enqueue(kContent, content->key());
-    if (mentions(after, api::volume_snapshot::kRequest) || mentions(after, api::volume_snapshot::kAnswer))
-      enqueue(kNode, after->key());
+      enqueue_indexed(kContent, api::volume_snapshot::contents_gvr(), kByHost, (after ? after : before)->key());
+    if (after && has_snapshot_message(*after)) enqueue(kNode, after->key());
   });
 }
 

@@ -20,6 +20,9 @@ namespace skerry::controllers {
 
 class SnapshotController final : public client::AddOn, client::Reconciler {
  public:
+  // On a snapshot, and on a claim while a snapshot is taken of it. Those of the snapshot-controller are its own.
+  static constexpr const char* kFinalizer = "skerry.io/volume-snapshot";
+
   explicit SnapshotController(client::AddOnContext& context);
   void start() override;
   void stop() override;
@@ -28,10 +31,8 @@ class SnapshotController final : public client::AddOn, client::Reconciler {
   // A key of the queue is one of these letters and then the object's key.
   enum Kind : char { kClasses = 'k', kSnapshot = 's', kContent = 'o', kClaim = 'c', kNode = 'n' };
   // Indexes: snapshots by source claim and by content, claims by source snapshot, volumes by source handle, and
-  // contents by UID.
-  static constexpr const char *kBySource = "source", *kByContent = "content", *kByUid = "uid";
-  // On a snapshot, and on a claim while a snapshot is taken of it. Those of the snapshot-controller are its own.
-  static constexpr const char* kFinalizer = "skerry.io/volume-snapshot";
+  // contents by UID and by node.
+  static constexpr const char *kBySource = "source", *kByContent = "content", *kByUid = "uid", *kByHost = "node";
   static constexpr const char* kCloneLabel = "skerry.io/clone";  // Of the temporary snapshot for a clone.
   static constexpr seconds kLookAgain{5};                        // At what waits for something without a handler.
   using Outcome = client::Outcome;
@@ -65,6 +66,7 @@ class SnapshotController final : public client::AddOn, client::Reconciler {
   bool may_be_foreign(const Json& snapshot);
 
   // contents.cc
+  static std::vector<std::string> host_of_content(const api::Object& content);
   Result<Outcome> keep_content(Json content);
   Status monitor_content(Json content);
   Result<Json> request_for(const Json& content);
