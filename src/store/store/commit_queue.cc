@@ -1,13 +1,16 @@
 #include "store/store/commit_queue.h"
 
 #include <algorithm>
+#include <cassert>
 
 namespace skerry::store {
 
 Status CommitQueue::submit(Pending& pending) {
-  std::unique_lock lock(mutex_);
+  MutexLock lock(mutex_);
   const std::shared_ptr<Group> group = TRY(join(pending));
-  wait_until_written(*group, std::move(lock));
+  const Wakeups wakeups = wait_until_written(*group, lock);
+  lock.unlock();
+  wakeups.send();
   return {};
 }
 
@@ -15,7 +18,7 @@ void CommitQueue::submit_then(Transaction transaction, Store::Done done) {
   auto member = std::make_unique<Unattended>();
   member->transaction = std::move(transaction);
   member->done = std::move(done);
-  std::unique_lock lock(mutex_);
+  MutexLock lock(mutex_);
   const auto joined = join(*member);
   if (!joined) {
     lock.unlock();
@@ -29,7 +32,9 @@ void CommitQueue::submit_then(Transaction transaction, Store::Done done) {
     if (is_ready) group.changed.notify_one();
     return;
   }
-  wait_until_written(group, std::move(lock));
+  const Wakeups wakeups = wait_until_written(group, lock);
+  lock.unlock();
+  wakeups.send();
   for (std::unique_ptr<Unattended>& written : group.unattended) {
     written->done(std::move(written->result));
     written.reset();
@@ -37,16 +42,18 @@ void CommitQueue::submit_then(Transaction transaction, Store::Done done) {
 }
 
 // The caller has just joined the group.
-void CommitQueue::wait_until_written(Group& group, std::unique_lock<Mutex> lock) {
+CommitQueue::Wakeups CommitQueue::wait_until_written(Group& group, MutexLock& lock) {
+  Wakeups wakeups;
   ++callers_;
   const bool keeps_time = group.members.size() == 1;  // One timer is enough for a group.
   while (!group.written) {
     const MonoTime now = SystemClock().mono();
-    if (can_write(group, now)) return write_first(lock);
-    if (keeps_time && now < group.due) group.changed.wait_until(lock, group.due);
-    else group.changed.wait(lock);
+    if (can_write(group, now)) wakeups = write_first(lock);
+    else if (keeps_time && now < group.due) group.changed.wait_until(lock.native(), group.due);
+    else group.changed.wait(lock.native());
   }
-  leave();
+  if (--callers_ == 0 && closed_) all_left_.notify_all();
+  return wakeups;
 }
 
 Result<std::shared_ptr<CommitQueue::Group>> CommitQueue::join(Pending& pending) {
@@ -73,15 +80,17 @@ bool CommitQueue::can_write(const Group& group, MonoTime now) const {
   return group.members.size() >= wanted_ || now >= group.due || closed_;
 }
 
-// The caller is a member of the first group. It returns without the lock.
-void CommitQueue::write_first(std::unique_lock<Mutex>& lock) noexcept {
+// The caller is a member of the first group. The lock is released during the write.
+CommitQueue::Wakeups CommitQueue::write_first(MutexLock& lock) noexcept {
   const std::shared_ptr<Group> group = std::move(groups_.front());
   groups_.pop_front();
+  assert(!writing_ && !group->written && waiting_ >= group->members.size());
   waiting_ -= group->members.size();
+  assert(groups_.empty() == (waiting_ == 0));
   writing_ = true;
-  lock.unlock();
+  lock.native().unlock();
   const bool synced = write_(group->members);
-  lock.lock();
+  lock.native().lock();
   writing_ = false;
   group->written = true;
   last_written_ = SystemClock().mono();
@@ -91,25 +100,24 @@ void CommitQueue::write_first(std::unique_lock<Mutex>& lock) noexcept {
   wanted_ = synced ? std::clamp<size_t>(writers * 7 / 8, 1, limits_.group) : 1;
   const std::shared_ptr<Group> next =
       !groups_.empty() && can_write(*groups_.front(), last_written_) ? groups_.front() : nullptr;
-  leave();
-  lock.unlock();
-  if (next) next->changed.notify_one();
-  group->changed.notify_all();
+  return {group, next};
 }
 
-void CommitQueue::leave() {
-  if (--callers_ == 0 && closed_) all_left_.notify_all();
+void CommitQueue::Wakeups::send() const {
+  if (next) next->changed.notify_one();
+  if (written) written->changed.notify_all();
 }
 
 void CommitQueue::close() {
-  std::unique_lock lock(mutex_);
+  MutexLock lock(mutex_);
   closed_ = true;
   if (!groups_.empty()) groups_.front()->changed.notify_one();
-  all_left_.wait(lock, [this] { return callers_ == 0; });
+  while (callers_ > 0) all_left_.wait(lock.native());
+  assert(groups_.empty() && !writing_);
 }
 
 size_t CommitQueue::waiting() const {
-  std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return waiting_;
 }
 

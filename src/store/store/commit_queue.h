@@ -59,22 +59,27 @@ class CommitQueue {
     ConditionVariable changed;
   };
 
-  Result<std::shared_ptr<Group>> join(Pending& pending);
-  void wait_until_written(Group& group, std::unique_lock<Mutex> lock);
-  bool can_write(const Group& group, MonoTime now) const;
-  void write_first(std::unique_lock<Mutex>& lock) noexcept;
-  void leave();
+  Result<std::shared_ptr<Group>> join(Pending& pending) REQUIRES_LOCK(mutex_);
+  // The groups to notify. That is done without the lock, so that their members do not wake up to wait for it.
+  struct Wakeups {
+    std::shared_ptr<Group> written{}, next{};
+    void send() const;
+  };
+  [[nodiscard]] Wakeups wait_until_written(Group& group, MutexLock& lock) REQUIRES_LOCK(mutex_);
+  bool can_write(const Group& group, MonoTime now) const REQUIRES_LOCK(mutex_);
+  Wakeups write_first(MutexLock& lock) noexcept REQUIRES_LOCK(mutex_);
 
   const Limits limits_;
   const Write write_;
 
-  mutable Mutex mutex_;  // guards all below, and the groups
-  std::deque<std::shared_ptr<Group>> groups_;
-  size_t waiting_ = 0;
-  size_t callers_ = 0;  // in wait_until_written()
-  size_t wanted_ = 1;   // members that the next group waits for
-  bool writing_ = false, closed_ = false;
-  MonoTime last_written_;
+  mutable Mutex mutex_;  // It also guards the groups.
+  std::deque<std::shared_ptr<Group>> groups_ GUARDED_BY(mutex_);
+  size_t waiting_ GUARDED_BY(mutex_) = 0;
+  size_t callers_ GUARDED_BY(mutex_) = 0;  // in wait_until_written()
+  size_t wanted_ GUARDED_BY(mutex_) = 1;   // members that the next group waits for
+  bool writing_ GUARDED_BY(mutex_) = false;
+  bool closed_ GUARDED_BY(mutex_) = false;
+  MonoTime last_written_ GUARDED_BY(mutex_);
   ConditionVariable all_left_;
 };
 
