@@ -24,11 +24,6 @@ bool awaits_new_copy(const api::replication::Record& record) {
   });
 }
 
-bool has_new_copy_failed(const api::replication::Record& record) {
-  return record.count_in_sync() < 2 &&
-         std::ranges::any_of(record.copies, [](const Copy& copy) { return !copy.removing && !copy.problem.empty(); });
-}
-
 }  // namespace
 
 std::vector<std::string> questioned_writes(const api::replication::Reports& reports,
@@ -55,7 +50,7 @@ CopyRemoval plan_copy_removal(const Json& volume, const api::replication::Record
   const api::replication::Report primary = api::replication::reports_of(volume)[record.primary];
   const auto answer = primary.has_writes.find(own->last_write);
   if (answer == primary.has_writes.end() || awaits_new_copy(record)) return CopyRemoval::kWait;
-  return answer->second && !has_new_copy_failed(record) ? CopyRemoval::kDelete : CopyRemoval::kSetAside;
+  return answer->second && record.count_in_sync() >= 2 ? CopyRemoval::kDelete : CopyRemoval::kSetAside;
 }
 
 }  // namespace skerry::agent

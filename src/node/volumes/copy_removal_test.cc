@@ -32,6 +32,8 @@ TEST_CASE("copy removal: a replaced copy is deleted only when its data is known 
   CHECK(plan(&own) == CopyRemoval::kWait);
   record.find("c")->problem = "the disk is full";
   CHECK(plan(&own) == CopyRemoval::kSetAside);
+  record.copies.pop_back();
+  CHECK(plan(&own) == CopyRemoval::kSetAside);
   const api::replication::Report without_state{.id = "new"};
   CHECK(plan(&without_state) == CopyRemoval::kSetAside);
   const api::replication::Report of_old_process, without_history{.id = "id-b"};
