@@ -27,6 +27,7 @@
 #include "lib/base/executor.h"
 #include "lib/base/guarded.h"
 #include "lib/base/random.h"
+#include "node/common/component_list.h"
 #include "node/join/join.h"
 #include "store/store/store.h"
 
@@ -79,7 +80,9 @@ class ControlPlaneProcess {
   Result<NodeIdentity> node_identity(const std::string& node_name, const NodeIdentity& now, const Clock& clock) const;
 
  private:
+  struct Startup;
   ControlPlaneProcess() = default;
+  std::vector<std::string> api_addresses(const std::string& own) const;
   void label_own_node(const std::string& name);
   void give_role(const std::string& node);
   Status write_files(const Options& options, const Layout& layout);
@@ -122,6 +125,7 @@ class ControlPlaneProcess {
   std::unique_ptr<client::EventRecorder> snapshot_events_;
   Guarded<std::unique_ptr<backup::SnapshotKeeper>> snapshot_keeper_;  // Probes may come before it exists.
   std::unique_ptr<client::Cache> own_node_;
+  agent::ComponentList components_{"server"};
 };
 
 // What every node of the cluster is told, as the settings say it.

@@ -20,7 +20,7 @@ Status ComponentList::start() {
   for (; started_ < components_.size(); ++started_) {
     const Component& component = components_[started_];
     if (!component.start) continue;
-    LOG_DEBUG("node", "starting: " << component.name);
+    LOG_DEBUG(log_name_, "starting: " << component.name);
     if (Status status = component.start(); !status) {
       stop();
       return status;
@@ -35,7 +35,7 @@ void ComponentList::stop() {
     const Component& component = components_.back();
     const bool is_running = !component.start || components_.size() <= started_;
     if (!is_running || !component.stop) continue;
-    LOG_DEBUG("node", "stopping: " << component.name);
+    LOG_DEBUG(log_name_, "stopping: " << component.name);
     component.stop();
   }
 }

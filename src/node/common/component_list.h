@@ -1,4 +1,5 @@
-// ComponentList: the components of a node, which start in the order of the list and stop in the reverse order.
+// ComponentList: the components of a node or a server, which start in the order of the list and stop in the reverse
+// order.
 //
 // The list owns nothing. Its owner constructs the components, adds them, and declares the list as its last member.
 // Every component, including every executor, has then stopped before the first one is destroyed, so posted work and
@@ -21,6 +22,7 @@ namespace skerry::agent {
 class ComponentList {
  public:
   ComponentList() = default;
+  explicit ComponentList(const char* log_name) : log_name_(log_name) {}
   ComponentList(const ComponentList&) = delete;
   ComponentList& operator=(const ComponentList&) = delete;
   ~ComponentList() { stop(); }
@@ -70,6 +72,7 @@ class ComponentList {
   };
   void append(Component component);
 
+  const char* log_name_ = "node";
   std::vector<Component> components_;
   size_t started_ = 0;   // The number of components that start() has passed.
   bool closed_ = false;  // Whether start() or stop() has been called.
