@@ -76,7 +76,8 @@ void normalize_line_endings(std::string& text) {
   text.resize(out);
 }
 
-// Returns the position of the first byte that is not valid UTF-8, or npos.
+}  // namespace
+
 size_t find_invalid_utf8(std::string_view text) {
   for (size_t at = 0; at < text.size();) {
     uint64_t word = 0;
@@ -93,8 +94,6 @@ size_t find_invalid_utf8(std::string_view text) {
   }
   return std::string_view::npos;
 }
-
-}  // namespace
 
 size_t utf8_character_size(std::string_view text) {
   if (text.empty()) return 0;

@@ -35,6 +35,8 @@ Result<std::string> decode_user_secret(std::string_view bytes);
 
 // Returns the length of the valid UTF-8 character at the start of `text`, or 0.
 size_t utf8_character_size(std::string_view text);
+// Returns the position of the first byte that is not valid UTF-8, or npos.
+size_t find_invalid_utf8(std::string_view text);
 
 // "line N: cause"
 Error error_at_line(size_t line, std::string_view cause);

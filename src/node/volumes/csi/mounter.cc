@@ -4,6 +4,7 @@
 
 #include "kube/api/storage.h"
 #include "lib/base/strings.h"
+#include "lib/base/user_text.h"
 #include "node/common/files.h"
 #include "node/plugins/grpc/status.h"
 #include "node/volumes/csi/mount_list.h"
@@ -176,7 +177,13 @@ Result<Json> Mounter::secrets_of(const VolumeUse& use, const char* reference) co
   const std::string ns = json::str(use.volume.is_null() ? json::find(use.pod, "metadata") : named, "namespace");
   const api::ObjectPtr secret = TRY(node_.mirror.lookup({api::kSecrets, ns, json::str(named, "name")}));
   const Json data = json::object_or_empty(json::find(secret->json(), "data"));
-  for (auto& entry : data.items()) secrets[entry.key()] = base64_decode(json::str(data, entry.key())).value_or("");
+  for (auto& entry : data.items()) {
+    const std::string value = base64_decode(json::str(data, entry.key())).value_or("");
+    if (find_invalid_utf8(value) != std::string_view::npos)
+      return Error(Reason::kInvalid, "the key " + in_quotes(entry.key()) + " of the Secret " + secret->key() +
+                                         " is not valid UTF-8, which CSI requires");
+    secrets[entry.key()] = value;
+  }
   return secrets;
 }
 
