@@ -22,8 +22,8 @@ struct Form {
   bool pretty = false;
 
   std::string_view content_type() const;
-  // JSON as the registry keeps it: nothing has to be made for it.
   bool is_protobuf_object() const { return encoding == Encoding::kProtobuf && as == As::kObject; }
+  // JSON as the registry keeps it: nothing has to be made for it.
   bool is_as_stored() const { return encoding == Encoding::kJson && as == As::kObject && !pretty; }
   bool is_indented() const { return encoding == Encoding::kYaml || (encoding == Encoding::kJson && pretty); }
 };

@@ -16,8 +16,9 @@ Bytes protobuf_frame(api::EventType type, std::string_view text);
 
 class ProtobufFrames {
  public:
-  // Of frames and their objects, beside the last one. The cache is emptied when it is full.
-  static constexpr size_t kMaxBytes = 2 << 20;
+  // Of frames and their objects, beside the last one. It is more than one watcher takes in its turn. The cache is
+  // emptied when it is full.
+  static constexpr size_t kMaxBytes = 6 << 20;
 
   // `executor` is stopped before this ends.
   explicit ProtobufFrames(Executor& executor) : executor_(executor) {}

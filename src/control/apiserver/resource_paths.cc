@@ -199,10 +199,12 @@ Result<int> ResourcePaths::serve(const http::Request& request, http::ResponseWri
   return response.code;
 }
 
-WatchPlace ResourcePaths::place_for(const http::Party& client, bool is_shared) {
+WatchPlace ResourcePaths::place_for(const http::Party& client, const Form& form, const api::Resource& row) {
   using Job = std::function<void()>;
-  if (is_shared)
-    return {deliveries_, [this, name = client.grouped()](Job job) { rounds_.post(name, std::move(job)); }, &frames_};
+  const auto post_to = [&](Rounds& rounds) { return std::bind_front(&Rounds::post, &rounds, client.grouped()); };
+  if (form.is_as_stored() && !registry::is_converted(row)) return {deliveries_, post_to(rounds_)};
+  if (form.is_protobuf_object() && !registry::is_converted(row))
+    return {rendering_, post_to(protobuf_rounds_), &frames_};
   return {rendering_, [this, client](Job job) { renderers_.run(client, [job = std::move(job)](auto&) { job(); }); }};
 }
 
@@ -224,9 +226,8 @@ Result<int> ResourcePaths::serve_watch(const http::Request& request, http::Respo
   const auto secret =
       of_node && asked.gvr == api::kSecrets ? std::make_shared<auth::Attributes>(auth::attributes_of(asked)) : nullptr;
   const bool as_stored = form.is_as_stored() && !registry::is_converted(*row);
-  const bool is_shared = as_stored || (form.is_protobuf_object() && !registry::is_converted(*row));
   auto session = std::make_shared<WatchSession>(
-      place_for(asker.party, is_shared), row, form, table, clock_, asked.options.allow_bookmarks,
+      place_for(asker.party, form, *row), row, form, table, clock_, asked.options.allow_bookmarks,
       [&pipeline = pipeline_, peer = request.peer, of_node, secret] {
         if (secret && !pipeline.authorizer().authorize(*secret).allowed()) return false;
         if (!peer || !peer->verified) return true;

@@ -35,7 +35,8 @@ class ResourcePaths {
         deliveries_(deliveries),
         rendering_(rendering),
         rounds_(deliveries),
-        frames_(deliveries),
+        protobuf_rounds_(rendering),
+        frames_(rendering),
         renderers_(2, 1, clock),
         lists_(pipeline.registry(), clock, memory_bytes),
         clock_(clock),
@@ -58,13 +59,14 @@ class ResourcePaths {
   Result<int> serve_watch(const http::Request& request, http::ResponseWriter& writer, api::Request asked,
                           const Asker& asker);
   // Where the work for a watch of this client runs.
-  WatchPlace place_for(const http::Party& client, bool is_shared);
+  WatchPlace place_for(const http::Party& client, const Form& form, const api::Resource& row);
 
   Pipeline& pipeline_;
-  // Events whose encoding all watchers share go in rounds, on `deliveries_`. Others have to be made into another form
-  // first, which may take long: by `renderers_`, of which one client gets one.
+  // Events that are sent as they are stored go in rounds on `deliveries_`. Protobuf has its own rounds on `rendering_`,
+  // so that its encoding delays no node. Other forms may take long, and are made by `renderers_`, of which one client
+  // gets one.
   Executor &deliveries_, &rendering_;
-  Rounds rounds_;
+  Rounds rounds_, protobuf_rounds_;
   ProtobufFrames frames_;
   http::Workers renderers_;
   ListStreams lists_;

@@ -28,7 +28,7 @@ class Pace {
 
 class Rounds {
  public:
-  // `executor` has one thread, and is stopped before this ends.
+  // It uses one thread of `executor` at a time, which is stopped before this ends.
   explicit Rounds(Executor& executor) : executor_(executor) {}
 
   // Any thread. The jobs of one client run in order.

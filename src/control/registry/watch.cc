@@ -129,12 +129,8 @@ class Stream final : public WatchStream {
       case Collection::ReadResult::kOk:
         break;
     }
-    for (const Event& event : events) {
-      // The cursor cannot stand inside a revision.
-      if (effort_ >= kEffortPerCall && event.revision != cursor_) break;
-      TRY(deliver(event, out));
-      cursor_ = event.revision;
-    }
+    for (const Event& event : events) TRY(deliver(event, out));
+    cursor_ = events.back().revision;
     return true;
   }
 

@@ -37,6 +37,7 @@ std::string ProtobufList::item(std::string_view text) const {
   std::string out;
   out.reserve(text.size());
   wire::put_nested(out, items_->number, [&] { append_message(out, *items_->schema->items, index.root()); });
+  out.shrink_to_fit();  // Lists count the size of what they keep.
   return out;
 }
 
