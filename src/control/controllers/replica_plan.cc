@@ -28,7 +28,8 @@ PodFacts pod_facts(const api::corev1::Pod& pod, int64_t min_ready_s, int64_t now
   for (const auto& c : api::all_container_statuses(pod)) f.restarts = std::max(f.restarts, c.restart_count());
   f.deletion_cost = parse_int(pod.metadata().annotations()["controller.kubernetes.io/pod-deletion-cost"]).value_or(0);
   f.labeled = true;
-  const auto labels = pod.metadata().labels();
+  std::map<std::string, std::string> labels;
+  for (const auto& label : pod.metadata().labels()) labels.insert(label);
   for (auto& [key, value] : json::object_or_empty(template_labels).items())
     if (!labels.contains(key) || value != labels[key]) f.labeled = false;
   return f;

@@ -43,6 +43,7 @@ TEST_CASE("typed view: a label or a value is not taken for an annotation") {
   CHECK_FALSE(annotations_in(*node).contains("a.example/x"));
   CHECK_FALSE(annotations_in(*node).has_key_with_prefix("a.example/"));
   CHECK(annotations_in(*node).has_key_with_prefix("b.example/"));
+  CHECK(annotations_in(Object({}, make_bytes(node->json().dump(2)))).contains("b.example/y"));
 }
 
 }  // namespace

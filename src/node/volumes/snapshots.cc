@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "kube/api/local_path.h"
+#include "kube/api/view.h"
 #include "kube/api/volume_copy.h"
 #include "lib/base/log.h"
 #include "lib/base/shutdown.h"
@@ -52,7 +53,7 @@ VolumeSnapshots::VolumeSnapshots(Parts parts)
 // Null if it has no request.
 Json VolumeSnapshots::own_node() const {
   const api::ObjectPtr self = parts_.mirror.source(api::kNodes).get(parts_.node_name);
-  return self && self->contains(volume_snapshot::kRequest) ? self->json() : Json();
+  return self && api::annotations_in(*self).has_key_with_prefix(volume_snapshot::kRequest) ? self->json() : Json();
 }
 
 void VolumeSnapshots::enqueue_requests() {

@@ -5,6 +5,7 @@
 
 #include "kube/api/node_storage.h"
 #include "kube/api/snapshot_inventory.h"
+#include "kube/api/view.h"
 #include "kube/client/server_away.h"
 #include "lib/base/disk_info.h"
 #include "lib/base/log.h"
@@ -50,7 +51,7 @@ Json orphaned_copy_on(const Json& node, const std::string& root) {
 
 // Only those that the node has itself. It may be null.
 std::vector<api::volume_generation::SavedVolume> swapped_volumes_of(const api::ObjectPtr& node) {
-  if (!node || !node->contains(api::volume_generation::kSaved)) return {};
+  if (!node || !api::annotations_in(*node).has_key_with_prefix(api::volume_generation::kSaved)) return {};
   auto volumes = api::volume_generation::saved_on(node->json());
   std::erase_if(volumes, [](const auto& saved) { return !saved.node.empty(); });
   for (auto& saved : volumes) saved.node = node->meta().name;

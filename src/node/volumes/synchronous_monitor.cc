@@ -1,6 +1,7 @@
 #include "node/volumes/synchronous_monitor.h"
 
 #include "kube/api/replication.h"
+#include "kube/api/view.h"
 #include "node/common/files.h"
 #include "node/volumes/directories.h"
 #include "node/volumes/disk_file.h"
@@ -21,7 +22,8 @@ SynchronousMonitor::SynchronousMonitor(const AgentOptions& options, Mirror& mirr
       volumes_(volumes),
       queue_("volume-monitor", *this, work) {
   mirror_.source(api::kNodes).add_handler([this](const api::ObjectPtr&, const api::ObjectPtr& node) {
-    if (node && node->meta().name == node_name_ && node->contains(api::replication::kHasCopy))
+    if (node && node->meta().name == node_name_ &&
+        api::annotations_in(*node).has_key_with_prefix(api::replication::kHasCopy))
       queue_.enqueue(node_name_);
   });
   queue_.start();
@@ -29,7 +31,7 @@ SynchronousMonitor::SynchronousMonitor(const AgentOptions& options, Mirror& mirr
 
 Result<client::Outcome> SynchronousMonitor::reconcile(const client::Key& node_name) {
   const api::ObjectPtr node = mirror_.source(api::kNodes).get(node_name);
-  if (!node || !node->contains(api::replication::kHasCopy)) return client::Outcome{};
+  if (!node || !api::annotations_in(*node).has_key_with_prefix(api::replication::kHasCopy)) return client::Outcome{};
   for (const VolumeUse& use : volumes_.uses(kSynchronousKind))
     if (volumes_.path_of(use.pod_uid, use.name) && !file_system_fault(use).empty()) volumes_.try_again(use.pod_uid);
   for (const std::string& name : list_directory(root_))

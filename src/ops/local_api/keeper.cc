@@ -280,7 +280,10 @@ class Keeper final : public client::AddOn, client::Reconciler {
 
 }  // namespace
 
-bool wants_book(const api::Object& node) { return api::annotations_in(node)[names::kWanted] == "true"; }
+bool wants_book(const api::Object& node) {
+  const std::string* label = api::find_label(node.meta().labels, names::kWanted);
+  return (label != nullptr && *label == "true") || api::annotations_in(node)[names::kWanted] == "true";
+}
 
 Result<std::unique_ptr<client::AddOn>> make_keeper(client::AddOnContext& context) {
   return std::unique_ptr<client::AddOn>(new Keeper(context));

@@ -182,7 +182,7 @@ std::string Site::name_here(const std::string& ns, const std::string& name) cons
 void Site::tokens_changed(const std::string& pod_uid) {
   std::lock_guard l(mutex_);
   for (auto& [uid, own] : own_)
-    if (uid == pod_uid ||
+    if (pod_uid.empty() || uid == pod_uid ||
         api::untyped_view(*own.pod).member(agent::kTokensOf).member("uid").as<std::string>() == pod_uid)
       parts_.pods.refresh_volumes(uid);
 }
