@@ -19,6 +19,12 @@ uint64_t partial_length(uint64_t offset, uint64_t length) {
   return rest == kBlockBytes && length >= kBlockBytes ? 0 : std::min(rest, length);
 }
 
+Blocks blank_blocks(uint64_t offset, uint64_t length) {
+  const auto count = static_cast<size_t>((offset % kBlockBytes + length + kBlockBytes - 1) / kBlockBytes);
+  return {offset - offset % kBlockBytes, std::string(count * kBlockBytes, '\0'), std::vector<uint32_t>(count),
+          std::vector(count, BlockState::kUnknown)};
+}
+
 }  // namespace
 
 bool is_all_zeros(std::string_view bytes) {
@@ -40,22 +46,47 @@ void BlockChecksums::doubt(const std::vector<Era>& stamps, Era since, uint64_t s
   }
 }
 
-Result<Blocks> BlockChecksums::read(uint64_t offset, uint64_t length) {
-  const auto count = static_cast<size_t>((offset % kBlockBytes + length + kBlockBytes - 1) / kBlockBytes);
-  Blocks blocks{offset - offset % kBlockBytes, std::string(count * kBlockBytes, '\0'), std::vector<uint32_t>(count),
-                std::vector(count, BlockState::kUnknown)};
-  TRY(disk_.read(blocks.offset, blocks.data));
-  TRY(disk_.read_checksums(offset / kBlockBytes, blocks.checksums));
-  for (size_t i = 0; i < count; ++i) {
+bool BlockChecksums::is_doubted(uint64_t offset) const {
+  return is_in_doubt(offset / kExtentBytes) && (doubted_[offset / kExtentBytes] & chunk_bit(offset)) != 0;
+}
+
+Status BlockChecksums::check(Blocks& blocks) {
+  TRY(disk_.read_checksums(blocks.offset / kBlockBytes, blocks.checksums));
+  for (size_t i = 0; i < blocks.count(); ++i) {
     if (blocks.checksums[i] == 0) continue;
     const uint32_t difference = blocks.checksums[i] ^ crc_of(blocks.block(i));
     const uint64_t at = blocks.offset + i * kBlockBytes;
-    const bool is_doubted = is_in_doubt(at / kExtentBytes) && (doubted_[at / kExtentBytes] & chunk_bit(at)) != 0;
     if (difference == 0) blocks.states[i] = BlockState::kGood;
     else if (difference == kLostMark) blocks.states[i] = BlockState::kLost;
     else if (difference == kUnprovenMark) blocks.states[i] = BlockState::kUnproven;
-    else blocks.states[i] = is_doubted ? BlockState::kDoubtful : BlockState::kBad;
+    else blocks.states[i] = is_doubted(at) ? BlockState::kDoubtful : BlockState::kBad;
   }
+  return {};
+}
+
+Result<Blocks> BlockChecksums::read(uint64_t offset, uint64_t length) {
+  Blocks blocks = blank_blocks(offset, length);
+  TRY(disk_.read(blocks.offset, blocks.data));
+  TRY(check(blocks));
+  return blocks;
+}
+
+Result<Blocks> BlockChecksums::read_around_errors(uint64_t offset, uint64_t length) {
+  Blocks blocks = blank_blocks(offset, length);
+  std::vector<size_t> unreadable;
+  for (size_t i = 0; i < blocks.count(); ++i) {
+    const std::span<char> block = std::span(blocks.data).subspan(i * kBlockBytes, kBlockBytes);
+    const Status read = disk_.read(blocks.offset + i * kBlockBytes, block);
+    if (read) continue;
+    if (!read.error().is(Reason::kInvalid)) return read.error();
+    std::ranges::fill(block, '\0');
+    unreadable.push_back(i);
+  }
+  TRY(check(blocks));
+  // With kBad, the checksum can identify the right content on a stale copy.
+  for (const size_t i : unreadable)
+    blocks.states[i] = blocks.checksums[i] == 0 || is_doubted(blocks.offset + i * kBlockBytes) ? BlockState::kUnreadable
+                                                                                               : BlockState::kBad;
   return blocks;
 }
 

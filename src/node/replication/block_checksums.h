@@ -56,6 +56,8 @@ class BlockChecksums {
 
   // Reads the whole blocks that the range touches.
   Result<Blocks> read(uint64_t offset, uint64_t length);
+  // Like read(), but one block at a time. A block that the medium cannot deliver is damaged, and holds zeros.
+  Result<Blocks> read_around_errors(uint64_t offset, uint64_t length);
   // A write to a part of a damaged block leaves it damaged.
   Status write(uint64_t offset, std::string_view bytes);
   Status zero(uint64_t offset, uint64_t length);
@@ -66,6 +68,8 @@ class BlockChecksums {
   Status confirm(const Blocks& chunk, uint32_t blocks, uint32_t unproven);
 
  private:
+  bool is_doubted(uint64_t offset) const;
+  Status check(Blocks& blocks);
   Status write_part(uint64_t offset, std::string_view bytes);
 
   Disk& disk_;

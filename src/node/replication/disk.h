@@ -67,6 +67,7 @@ struct StoredCopy {
 class Disk {
  public:
   virtual ~Disk() = default;
+  // The reason kInvalid means that the medium cannot be read there.
   virtual Status read(uint64_t offset, std::span<char> out) = 0;
   // A power cut may lose any part of these two until sync() has returned.
   virtual Status write(uint64_t offset, std::string_view bytes) = 0;

@@ -218,6 +218,7 @@ Status FileDisk::read(uint64_t offset, std::span<char> out) {
   while (!out.empty()) {
     const ssize_t count = ::pread(data_.get(), out.data(), out.size(), static_cast<off_t>(offset));
     if (count < 0 && errno == EINTR) continue;
+    if (count < 0 && errno == EIO) return damaged_copy(data_error("read", EIO).message);
     if (count <= 0) return data_error("read", count == 0 ? ENODATA : errno);
     out = out.subspan(static_cast<size_t>(count));
     offset += static_cast<uint64_t>(count);

@@ -98,10 +98,14 @@ Status LocalCopy::recover() {
   return {};
 }
 
-Result<Blocks> LocalCopy::read(uint64_t offset, uint64_t length) {
+Result<Blocks> LocalCopy::read(uint64_t offset, uint64_t length, BadSector bad_sector) {
   assert(contains(offset, length));
   TRY(check_usable());
   Result<Blocks> blocks = checksums_.read(offset, length);
+  if (!blocks && blocks.error().is(Reason::kInvalid) && bad_sector == BadSector::kFailsBlock) {
+    TRY(note(disk_.save_state(state_)));
+    blocks = checksums_.read_around_errors(offset, length);
+  }
   if (!blocks) failure_ = blocks.error().message;
   return blocks;
 }
@@ -111,6 +115,7 @@ Blocks LocalCopy::inspect_chunk(uint64_t offset) {
   uninspected_bytes_ -= std::min<uint64_t>(uninspected_bytes_, length);
   disk_.evict(offset, length);
   if (Result<Blocks> blocks = checksums_.read(offset, length)) return std::move(*blocks);
+  if (Result<Blocks> blocks = checksums_.read_around_errors(offset, length)) return std::move(*blocks);
   const size_t count = length / kBlockBytes;
   return {offset, std::string(length, '\0'), std::vector<uint32_t>(count), std::vector(count, BlockState::kUnreadable)};
 }

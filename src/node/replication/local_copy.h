@@ -42,8 +42,10 @@ class LocalCopy {
   Status grow(uint64_t size);
   Status recover();
 
+  // What an unreadable sector fails. A disk that cannot be written either always fails the copy.
+  enum class BadSector { kFailsBlock, kFailsCopy };
   // The ranges must lie within the volume.
-  Result<Blocks> read(uint64_t offset, uint64_t length);
+  Result<Blocks> read(uint64_t offset, uint64_t length, BadSector bad_sector = BadSector::kFailsBlock);
   // Raises the stamps of a range. They become durable before the next write or update.
   void stamp(uint64_t offset, uint64_t length, Era era);
   Status save_stamps();
@@ -53,7 +55,7 @@ class LocalCopy {
   // Call it several times a second.
   void tick(MonoTime now);
 
-  // Reads from the medium. An error only makes the blocks kUnreadable, as writing them again may cure it.
+  // Reads from the medium. An error only makes blocks count as damaged, as writing them again may cure it.
   Blocks inspect_chunk(uint64_t offset);
   // See BlockChecksums.
   Status confirm(const Blocks& chunk, uint32_t blocks, uint32_t unproven = 0);

@@ -272,7 +272,10 @@ void Primary::begin_serving() {
 Primary::Read Primary::read(uint64_t offset, size_t length, std::string& out) {
   // A file system takes what it reads to be durable.
   if (durable_ < repair_flush_ && durable() < repair_flush_) return Read::kWaiting;
-  Result<Blocks> blocks = copy_.read(offset, length);
+  // The pod leaves a failing disk if it can.
+  const bool can_fail_over = copy_.state().record.count_in_sync() > 1;
+  Result<Blocks> blocks =
+      copy_.read(offset, length, can_fail_over ? LocalCopy::BadSector::kFailsCopy : LocalCopy::BadSector::kFailsBlock);
   if (!blocks) return Read::kWaiting;
   bool waits = false;
   for (size_t i = 0; i < blocks->count(); ++i) {
@@ -318,7 +321,14 @@ void Primary::continue_verifying() {
   }
 }
 
+// A read of a bad sector takes seconds, which does not count against the other copies.
+void Primary::discount_time_since(MonoTime began) {
+  const MonoTime now = clock_.mono();
+  for (auto& [node, peer] : peers_) peer.progress_at = std::min(now, peer.progress_at + (now - began));
+}
+
 void Primary::advance() {
+  const MonoTime began = clock_.mono();
   continue_verifying();
   for (auto& [node, peer] : peers_) {
     if (peer.phase != Phase::kCatchingUp) continue;
@@ -340,6 +350,7 @@ void Primary::advance() {
     peer.first_flush = start_flush();
     checkpoint_soon();
   }
+  discount_time_since(began);
 }
 
 // The flush that separates two eras makes the older one durable on all current copies, which are then equal.
@@ -368,8 +379,8 @@ void Primary::continue_checkpoint() {
 bool Primary::on_message(LinkId link, const Message& message) {
   for (auto& [node, peer] : peers_) {
     if (peer.link != link) continue;
-    peer.progress_at = clock_.mono();
     if (!handle(peer, message)) disconnect(peer);
+    peer.progress_at = clock_.mono();
     advance();
     return true;
   }

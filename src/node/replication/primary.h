@@ -107,6 +107,7 @@ class Primary final : private CurrentCopies {
   void send_history(const Peer& peer);
   Currency currency_of(const Peer& peer) const;
   void continue_verifying();
+  void discount_time_since(MonoTime began);
 
   const std::string node_;
   LocalCopy& copy_;

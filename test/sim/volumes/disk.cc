@@ -109,7 +109,8 @@ bool SimulatedDisk::takes_effect(Outcome outcome) {
 
 Status SimulatedDisk::read(uint64_t offset, std::span<char> out) {
   assert(offset % kSectorBytes == 0 && offset + out.size() <= file_size_);
-  if (health == Health::kBroken) return disk_status(false);
+  if (health == Health::kBroken || (bad_sector >= offset && bad_sector < offset + out.size()))
+    return Error(Reason::kInvalid, "input/output error");
   extents_read.insert(offset / replication::kExtentBytes);
   std::memset(out.data(), 0, out.size());
   const auto end = sectors_.lower_bound((offset + out.size()) / kSectorBytes);
@@ -123,6 +124,7 @@ Status SimulatedDisk::write(uint64_t offset, std::string_view bytes) {
   const Outcome outcome = begin_change(health == Health::kFull);
   for (size_t at = 0; at < bytes.size(); at += kSectorBytes) {
     if (!takes_effect(outcome)) continue;
+    if (bad_sector == offset + at) bad_sector.reset();
     Sector& sector = sectors_[(offset + at) / kSectorBytes];
     sector.unsynced.push_back(sector.cached = tag_at(bytes, at));
   }

@@ -226,6 +226,37 @@ void flip_bit_on_last_copy(Cluster& cluster, Machine& primary) {
   cluster.restored_machine = nullptr;
 }
 
+void catch_up_past_bad_sector(Cluster& cluster, Machine& primary) {
+  World& world = cluster.world;
+  world.log("scenario: copies catch up while a sector cannot be read");
+  await_scrub(cluster);
+  // The first block is outside the pod's regions, and may never have been written.
+  const bool has_good_copy = world.chance(50);
+  const uint64_t offset = has_good_copy ? region_offset(0) : 0;
+  primary.pod()->write(region_offset(0), replication::kBlockBytes);
+  write_and_flush(cluster, primary, region_offset(0));
+  const std::vector<Machine*> others = cluster.secondaries();
+  await_checkpoint(cluster);
+  for (Machine* other : others) {
+    other->cut_power();
+    await_drop(cluster, *other);
+  }
+  write_and_flush(cluster, primary, region_offset(0) + replication::kBlockBytes);
+  SimulatedDisk& victim = world.pick(cluster.holders())->disk;
+  victim.bad_sector = offset;
+  cluster.end_faults();
+  cluster.expect(seconds(20), "a bad sector stops the copies from catching up",
+                 [&] { return std::ranges::all_of(cluster.record().copies, &Copy::in_sync); });
+  cluster.expect({}, "a bad sector fences the volume", [&] { return primary.runs_pod(); });
+  world.run_for(seconds(1));
+  const bool is_lost = !has_good_copy && &victim == &primary.disk;
+  if ((primary.replica()->report().damaged_blocks > 0) != is_lost) world.fail("the report of damage is wrong");
+  if (victim.bad_sector.has_value() != is_lost) world.fail("a bad sector is not written again");
+  if (is_lost) (void)primary.replica()->primary()->write(offset, std::string(replication::kBlockBytes, '\0'));
+  primary.replica()->request_scrub(std::to_string(world.now().count()));
+  await_scrub(cluster);
+}
+
 void read_flipped_bit_alone(Cluster& cluster, Machine& primary) {
   cluster.world.log("scenario: a bit flips in a power cut, and a pod reads it before the other copies return");
   await_scrub(cluster);
@@ -274,9 +305,10 @@ void restore_server_beside_stale_copy(Cluster& cluster, Machine& primary) {
 
 void run_scenario(Cluster& cluster, Machine& primary) {
   std::vector<Scenario> all = image_scenarios();
-  all.insert(all.end(), {fail_over, move_cleanly, stay_idle, return_after_absence, roll_back_server, promote_by_force,
-                         restart_without_server, hand_over_twice, interrupt_catching_up, flip_bit,
-                         flip_bit_on_last_copy, read_flipped_bit_alone, restore_server_beside_stale_copy});
+  all.insert(all.end(),
+             {fail_over, move_cleanly, stay_idle, return_after_absence, roll_back_server, promote_by_force,
+              restart_without_server, hand_over_twice, interrupt_catching_up, flip_bit, flip_bit_on_last_copy,
+              catch_up_past_bad_sector, read_flipped_bit_alone, restore_server_beside_stale_copy});
   cluster.world.pick(all)(cluster, primary);
 }
 
