@@ -1,6 +1,7 @@
 #include "control/controllers/storage/record_plan.h"
 
 #include <algorithm>
+#include <functional>
 #include <tuple>
 #include <utility>
 
@@ -24,11 +25,17 @@ class RecordPlanner {
       remove_all();
       drop_deleted_nodes();
     } else if (!awaits_source()) {
+      if (record_.formatted && !has_other_in_sync("", true)) keep_replaced_copies();
       recover();
       revoke_absent_primary();
       if (!is_data_lost(record_, hosts_)) {
+        // Nodes would take a record in which all copies are being removed for that of a deleted volume.
+        if (std::ranges::none_of(record_.copies,
+                                 [&](const Copy& copy) { return !copy.removing && hosts_.contains(copy.node); }))
+          keep_replaced_copies();
         drop_deleted_nodes();
         add_and_replace();
+        remove_surplus();
       }
     }
     if (!plan_.changes.empty()) ++record_.version;
@@ -59,6 +66,22 @@ class RecordPlanner {
     record_.revoke_primary();
     std::ranges::for_each(record_.copies, start_removal);
     note("VolumeDeleting", "The nodes are deleting the volume's copies");
+  }
+
+  size_t count_kept() const { return static_cast<size_t>(std::ranges::count(record_.copies, false, &Copy::removing)); }
+
+  bool lacks_copy() const { return count_kept() < facts_.wanted_copies; }
+
+  void cancel_removal(Copy& copy) {
+    copy.removing = false;
+    note("CopyKept", "Node " + copy.node + " keeps its copy, which was to be replaced");
+  }
+
+  // They may be all that is left. If all copies are being removed, the volume's deletion has begun.
+  void keep_replaced_copies() {
+    if (count_kept() == 0) return;
+    for (Copy& copy : record_.copies)
+      if (copy.removing && hosts_.contains(copy.node)) cancel_removal(copy);
   }
 
   void recover() {
@@ -113,9 +136,6 @@ class RecordPlanner {
   }
 
   void add_and_replace() {
-    const auto lacks_copy = [&] {
-      return std::cmp_less(std::ranges::count(record_.copies, false, &Copy::removing), facts_.wanted_copies);
-    };
     if (!lacks_copy() && facts_.overdue.empty()) return;
     for (const CopyHost* spare : spare_hosts(record_, hosts_, facts_.placement)) {
       if (!spare->ready || record_.copies.size() >= api::replication::kMostCopiesInRecord) break;
@@ -128,6 +148,36 @@ class RecordPlanner {
         break;
       }
       record_.copies.push_back({.node = spare->name});
+    }
+    reuse_replaced_copies();
+  }
+
+  // Without a spare node, a replaced copy that is still there can serve as one.
+  void reuse_replaced_copies() {
+    Record kept = record_;
+    if (std::erase_if(kept.copies, std::mem_fn(&Copy::removing)) == 0 || kept.copies.empty()) return;
+    for (const CopyHost* host : spare_hosts(kept, hosts_, facts_.placement)) {
+      if (!host->ready || record_.find(host->name) == nullptr || facts_.overdue.contains(host->name)) continue;
+      Copy& copy = *record_.find(host->name);
+      if (!lacks_copy()) {
+        Copy* old = replaceable_copy();
+        // Its problem may be outdated, but two copies that keep failing must not take turns.
+        if (old == nullptr || (!copy.problem.empty() && hosts_.at(old->node).ready)) continue;
+        start_removal(*old);
+        note("CopyReplaced", "The copy on node " + copy.node + " replaces the one on node " + old->node);
+      }
+      cancel_removal(copy);
+    }
+  }
+
+  // There is a surplus after keep_replaced_copies().
+  void remove_surplus() {
+    const auto is_usable = [&](const Copy& copy) { return copy.in_sync && !is_copy_failing(copy, hosts_); };
+    if (std::cmp_less(std::ranges::count_if(record_.copies, is_usable), facts_.wanted_copies)) return;
+    for (Copy& copy : record_.copies) {
+      if (copy.in_sync || copy.removing) continue;
+      start_removal(copy);
+      note("CopyRemoved", "The volume has enough copies without the one on node " + copy.node);
     }
   }
 
@@ -165,9 +215,13 @@ const Copy* surviving_copy(const Record& record, const CopyHosts& hosts, const a
     return std::tuple(!copy.syncing && !report.is_partial, hosts.at(copy.node).ready, report.checkpoint,
                       report.in_sync_version);
   };
+  const auto is_set_aside = [&](const Copy& copy) {
+    const auto report = reports.find(copy.node);
+    return report != reports.end() && report->second.id.empty() && !report->second.set_aside.empty();
+  };
   const Copy* best = nullptr;
   for (const Copy& copy : record.copies)
-    if (!copy.id.empty() && is_copy_intact(copy, hosts) && !report_of(copy).is_blank &&
+    if (!copy.id.empty() && is_copy_intact(copy, hosts) && !report_of(copy).is_blank && !is_set_aside(copy) &&
         (best == nullptr || rank(*best) < rank(copy)))
       best = &copy;
   // The last copy may have lost only its key or its state.

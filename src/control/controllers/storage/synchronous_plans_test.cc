@@ -3,6 +3,7 @@
 
 #include "control/controllers/storage/copy_report.h"
 #include "control/controllers/storage/failover_plan.h"
+#include "control/controllers/storage/failure_timers.h"
 #include "control/controllers/storage/record_plan.h"
 #include "control/controllers/storage/restored_record.h"
 #include "control/controllers/storage/synchronous_volume.h"
@@ -80,6 +81,7 @@ TEST_CASE("synchronous volumes: an accepted loss continues from the newest whole
   CHECK(survivor("a=! b c", {{"b", older}, {"c", {.id = "id", .in_sync_version = 6}}}) == "c id");
   CHECK(survivor("a=! b c", {{"b", {.id = "id", .in_sync_version = 6, .is_partial = true}}, {"c", older}}) == "c id");
   CHECK(survivor("a=! b", {{"a", {.id = "new", .is_blank = true}}, {"b", {.id = "id", .is_blank = true}}}) == "none");
+  CHECK(survivor("a=! b- c~", {{"b", {.set_aside = {"old"}}}}) == "c id");
   CHECK(survivor("a=!", {{"a", {.id = "new"}}}) == "a new");
 }
 
@@ -138,10 +140,23 @@ TEST_CASE("synchronous volumes: the server changes a record only where that lose
       {"a=PM b= c=", "a? b c d", {.users = {"a"}, .overdue = {"a"}}, "a=PM b= c="},
       {"a=P b= c=", "a? b c d", {.overdue = {"a"}}, "a- b= c= d+", 1},
       {"a= b c", "a? b? c d", {.overdue = {"a", "b"}}, "a= b c"},
+      // A replaced copy is needed again.
+      {"a=PM b-", "a b", {.wanted_copies = 2}, "a=PM b"},
+      {"a=PM b-", "a b?", {.wanted_copies = 2}, "a=PM b-"},
+      {"a=PM b- c", "a b c?", {.wanted_copies = 2, .overdue = {"c"}}, "a=PM b c-"},
+      {"a=PM b!- c", "a b c?", {.wanted_copies = 2, .overdue = {"c"}}, "a=PM b! c-"},
+      {"a=PM b!- c!", "a b c", {.wanted_copies = 2, .overdue = {"c"}}, "a=PM b!- c!"},
+      {"a=PM b-", "a b", {.placement = {.topologies = Json::array({Json::object()})}}, "a=PM b-"},
+      {"a=PM b- c~", "b c", {.wanted_copies = 2}, "a=PM b c~"},
+      {"a=P b- c=", "a? b? c?", {.wanted_copies = 2}, "a=P b c="},
+      {"a=P b c=", "a b? c", {.wanted_copies = 2}, "a=P b- c="},
+      {"blank b- c+", "b?", {}, "blank b"},
+      {"a- b-", "a b", {}, "a- b-"},
       // The user accepts a loss.
       {"a=PM b c", "a b c", {.loss_accepted = true}, "a=PM b c"},
       {"a=PM b~ c", "b c", {.loss_accepted = true}, "b c=", 1, 1},
-      {"a=!P b+ c-", "a b c", {.loss_accepted = true}, "blank a! b+ c-", 1, 1},
+      {"a=!P b+", "a b", {.loss_accepted = true}, "blank a! b+", 1, 1},
+      {"a=P b- c~", "b c", {.loss_accepted = true}, "b= c", 1, 1},
       {"a=P", "b c", {.loss_accepted = true}, "blank b+ c+", 1, 1},
       // The volume is deleted.
       {"a=PM b~ c=", "a b? d", {.to_delete = true}, "a- b-", 1},
@@ -159,6 +174,22 @@ TEST_CASE("synchronous volumes: the server changes a record only where that lose
     CHECK(api::replication::from_json(to_json(plan.record)).has_value());
     CHECK(plan_record(plan.record, hosts, one.facts).changes.empty());
   }
+}
+
+TEST_CASE("synchronous volumes: a copy's failures add up until it is in sync again") {
+  FailureTimers timers;
+  const auto time_left = [&](int now_s, const std::string& record) {
+    const auto [overdue, next] =
+        timers.update(sample_record(record), sample_hosts("a b"), MonoTime(seconds(now_s)), seconds(600));
+    return overdue.contains("b") ? -1 : next / seconds(1);
+  };
+  CHECK(time_left(0, "a= b!") == 600);
+  CHECK(time_left(320, "a= b~") == 0);
+  CHECK(time_left(5000, "a= b!") == 280);
+  CHECK(time_left(5280, "a= b!") == -1);
+  CHECK(time_left(5290, "a= b~") == 0);
+  CHECK(time_left(5300, "a= b=") == 0);
+  CHECK(time_left(5310, "a= b!") == 600);
 }
 
 TEST_CASE("synchronous volumes: a site is a zone, or else a LAN") {

@@ -25,7 +25,7 @@ Result<Outcome> SynchronousRecords::reconcile(const Key& name) {
   const Json value = object ? object->json() : Json();
   const auto record = api::replication::record_of(value);
   if (!record || !api::replication::is_synchronous(value)) {
-    failing_since_.erase(name);
+    failure_timers_.erase(name);
     return Outcome{};
   }
   const api::storage::Volume volume(object);
@@ -53,7 +53,8 @@ Result<Outcome> SynchronousRecords::reconcile(const Key& name) {
 
   const bool complete = record->count_in_sync() >= settings.copies;
   CopyHosts hosts = copy_hosts(nodes_, *record, false);
-  const milliseconds next = time_failures(name, *record, hosts, settings.replace_after, facts);
+  const auto [overdue, next] = failure_timers_[name].update(*record, hosts, clock().mono(), settings.replace_after);
+  facts.overdue = overdue;
   if (!complete || !facts.overdue.empty() || hosts.size() < record->copies.size())
     hosts = copy_hosts(nodes_, *record, true);
   const std::string restore = api::replication::restore_of(value);
@@ -66,7 +67,7 @@ Result<Outcome> SynchronousRecords::reconcile(const Key& name) {
       TRY(client().update(api::kPersistentVolumes, "", std::move(confirmed)));
       return Outcome{};
     }
-    failing_since_.erase(name);
+    failure_timers_.erase(name);
   }
   facts.reports = api::replication::reports_of(value);
   const RecordPlan plan = restore.empty() ? plan_record(*record, hosts, facts) : RecordPlan{*record};
@@ -74,21 +75,6 @@ Result<Outcome> SynchronousRecords::reconcile(const Key& name) {
   else if (claim && api::storage::Claim(claim).phase == "Bound")
     TRY(ignore_not_found(report(*claim, value, *record, hosts, settings.copies)));
   return Outcome{restore.empty() ? next : seconds(10)};
-}
-
-milliseconds SynchronousRecords::time_failures(const Key& name, const api::replication::Record& record,
-                                               const CopyHosts& hosts, milliseconds patience, RecordFacts& facts) {
-  const MonoTime now = clock().mono();
-  auto known = std::exchange(failing_since_[name], {});
-  milliseconds next{0};
-  for (const auto& copy : record.copies) {
-    if (copy.removing || !is_copy_failing(copy, hosts)) continue;
-    const MonoTime since = failing_since_[name][copy.node] = known.try_emplace(copy.node, now).first->second;
-    const milliseconds left = patience - std::chrono::floor<milliseconds>(now - since);
-    if (left.count() <= 0) facts.overdue.insert(copy.node);
-    else next = next.count() == 0 ? left : std::min(next, left);
-  }
-  return next;
 }
 
 // The update is conditional on the volume's resourceVersion, so a plan from a stale record is never stored.

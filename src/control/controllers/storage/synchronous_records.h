@@ -4,6 +4,7 @@
 #include <map>
 #include <string>
 
+#include "control/controllers/storage/failure_timers.h"
 #include "control/controllers/storage/record_plan.h"
 #include "control/controllers/storage/synchronous_part.h"
 #include "kube/api/storage.h"
@@ -19,16 +20,13 @@ class SynchronousRecords final : public SynchronousPart {
   std::string metrics() const;
 
  private:
-  // Adds the copies that have been failing for `patience` to facts.overdue. Returns the time until the next is, or 0.
-  milliseconds time_failures(const Key& name, const api::replication::Record& record, const CopyHosts& hosts,
-                             milliseconds patience, RecordFacts& facts);
   Status write_record(const api::storage::Volume& volume, const api::ObjectPtr& claim, const RecordPlan& plan);
   Status report(const api::Object& claim, const Json& volume, const api::replication::Record& record,
                 const CopyHosts& hosts, size_t wanted);
   Status release(const api::storage::Volume& volume);
 
-  // By volume and node. A new leader starts these timers again.
-  std::map<Key, std::map<std::string, MonoTime>> failing_since_;
+  // By volume. A new leader starts these timers again.
+  std::map<Key, FailureTimers> failure_timers_;
 };
 
 // Keeps the annotations api::replication::kHasCopy of each Node equal to the records. Keys are nodes.
