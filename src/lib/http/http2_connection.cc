@@ -2,12 +2,10 @@
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
-#include <nghttp2/nghttp2.h>
 #include <sys/socket.h>
 
 #include <algorithm>
 #include <cassert>
-#include <cstdlib>
 #include <cstring>
 #include <utility>
 
@@ -20,7 +18,6 @@ namespace skerry::http {
 namespace {
 
 constexpr size_t kWriteRoundBytes = 1 << 20;  // then others have their turn
-constexpr size_t kLargestFrame = (16 << 10) + 9;
 // What is read of a body before anybody knows whose it is: no more than a head may have.
 constexpr size_t kUnaskedBytes = 16 << 10;
 constexpr int32_t kConnectionWindow = 1 << 20, kBodyWindow = 1 << 20;
@@ -38,134 +35,12 @@ bool of_one_hop(std::string_view name) {
   return false;
 }
 
-nghttp2_nv header_line(std::string_view name, std::string_view value) {
+Http2Field header_line(std::string_view name, std::string_view value) {
   // What is new in every answer would only fill the table of headers that each connection keeps.
-  const bool always_new = equal_ignoring_case(name, "Date") || equal_ignoring_case(name, "Audit-Id");
-  const uint8_t flags = always_new ? NGHTTP2_NV_FLAG_NO_INDEX : NGHTTP2_NV_FLAG_NONE;
-  return {reinterpret_cast<uint8_t*>(const_cast<char*>(name.data())),
-          reinterpret_cast<uint8_t*>(const_cast<char*>(value.data())), name.size(), value.size(), flags};
+  return {name, value, !equal_ignoring_case(name, "Date") && !equal_ignoring_case(name, "Audit-Id")};
 }
 
 }  // namespace
-
-struct Http2Connection::Callbacks {
-  static Http2Connection& connection(void* self) { return *static_cast<Http2Connection*>(self); }
-  static Http2Exchange* exchange(nghttp2_session* session, int32_t id) {
-    return static_cast<Http2Exchange*>(nghttp2_session_get_stream_user_data(session, id));
-  }
-  static bool is_request(const nghttp2_frame* frame) {
-    return frame->hd.type == NGHTTP2_HEADERS && frame->headers.cat == NGHTTP2_HCAT_REQUEST;
-  }
-
-  static int begin_headers(nghttp2_session*, const nghttp2_frame* frame, void* self) {
-    connection(self).block_ = 0;
-    if (!is_request(frame) || connection(self).begin(frame->hd.stream_id)) return 0;
-    return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
-  }
-  static int header(nghttp2_session* session, const nghttp2_frame* frame, const uint8_t* name, size_t name_size,
-                    const uint8_t* value, size_t value_size, uint8_t, void* self) {
-    // The rest is decoded then, but no longer checked.
-    if (!connection(self).has_room_for(name_size + value_size)) return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
-    Http2Exchange* x = exchange(session, frame->hd.stream_id);
-    if (x && is_request(frame))  // not trailers
-      connection(self).header(*x, {reinterpret_cast<const char*>(name), name_size},
-                              {reinterpret_cast<const char*>(value), value_size});
-    return 0;
-  }
-  static int data(nghttp2_session* session, uint8_t, int32_t id, const uint8_t* bytes, size_t size, void* self) {
-    nghttp2_session_consume_connection(session, size);  // one body that waits does not stop the others
-    if (Http2Exchange* x = exchange(session, id))
-      connection(self).body(*x, {reinterpret_cast<const char*>(bytes), size});
-    return 0;
-  }
-  static int frame(nghttp2_session* session, const nghttp2_frame* frame, void* self) {
-    if (frame->hd.type == NGHTTP2_RST_STREAM) connection(self).count_cancellation();
-    Http2Exchange* x = exchange(session, frame->hd.stream_id);
-    if (!x) return 0;
-    if (is_request(frame)) connection(self).head_complete(*x);
-    const bool may_end = frame->hd.type == NGHTTP2_HEADERS || frame->hd.type == NGHTTP2_DATA;
-    if (may_end && (frame->hd.flags & NGHTTP2_FLAG_END_STREAM)) connection(self).request_ended(*x);
-    return 0;
-  }
-  static int frame_sent(nghttp2_session* session, const nghttp2_frame* frame, void*) {
-    const bool may_end = frame->hd.type == NGHTTP2_HEADERS || frame->hd.type == NGHTTP2_DATA;
-    Http2Exchange* x = exchange(session, frame->hd.stream_id);
-    // The answer did not wait for the end of its request: the rest need not be sent.
-    if (x && may_end && (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) && !x->whole_)
-      nghttp2_submit_rst_stream(session, NGHTTP2_FLAG_NONE, frame->hd.stream_id, NGHTTP2_NO_ERROR);
-    return 0;
-  }
-  static int closed(nghttp2_session*, int32_t id, uint32_t, void* self) {
-    connection(self).gone(id);
-    return 0;
-  }
-  static ssize_t take(nghttp2_session*, int32_t, uint8_t* to, size_t room, uint32_t* flags, nghttp2_data_source* source,
-                      void* self) {
-    auto& x = *static_cast<Http2Exchange*>(source->ptr);
-    bool last = false;
-    const size_t n = x.state_ == Http2Exchange::State::kClosed ? 0 : x.take(reinterpret_cast<char*>(to), room, last);
-    if (last) *flags |= NGHTTP2_DATA_FLAG_EOF;
-    if (last || n > 0) {
-      connection(self).list(x);
-      return static_cast<ssize_t>(n);
-    }
-    x.sleeping_ = true;
-    return NGHTTP2_ERR_DEFERRED;
-  }
-
-  // Both are the same for all sessions. nghttp2's own bounds on floods stay as they are: of settings (32 in one frame),
-  // answers owed to them and to pings (1,000), CONTINUATION frames (8).
-  static const nghttp2_session_callbacks* all() {
-    static const nghttp2_session_callbacks* const callbacks = [] {
-      nghttp2_session_callbacks* c = nullptr;
-      nghttp2_session_callbacks_new(&c);
-      nghttp2_session_callbacks_set_on_begin_headers_callback(c, begin_headers);
-      nghttp2_session_callbacks_set_on_header_callback(c, header);
-      nghttp2_session_callbacks_set_on_data_chunk_recv_callback(c, data);
-      nghttp2_session_callbacks_set_on_frame_recv_callback(c, frame);
-      nghttp2_session_callbacks_set_on_frame_send_callback(c, frame_sent);
-      nghttp2_session_callbacks_set_on_stream_close_callback(c, closed);
-      return c;
-    }();
-    return callbacks;
-  }
-  static const nghttp2_option* options() {
-    static const nghttp2_option* const options = [] {
-      nghttp2_option* o = nullptr;
-      nghttp2_option_new(&o);
-      nghttp2_option_set_no_auto_window_update(o, 1);
-      nghttp2_option_set_no_closed_streams(o, 1);
-      // count_cancellation() sets this limit, because nghttp2 goes on accepting streams until its GOAWAY is sent.
-      nghttp2_option_set_stream_reset_rate_limit(o, UINT64_MAX, 0);
-      nghttp2_option_set_max_deflate_dynamic_table_size(o, kHeaderTableBytes);
-      return o;
-    }();
-    return options;
-  }
-};
-
-// The standard library's, but for one thing: nghttp2 keeps room for the largest frame with each session, where it makes
-// the frame that is to be sent next. gather() takes frames away at once, and one thread has all sessions of a server:
-// they share one room, which saves 16 KiB for each connection.
-struct Http2Connection::Memory {
-  static constexpr size_t kRoom = kLargestFrame + 64;
-
-  static void* more(void* old, size_t size, void* self) {
-    Http2Connection& c = Callbacks::connection(self);
-    if (old || size < kLargestFrame || size > kRoom || std::exchange(c.shares_room_, true))
-      return std::realloc(old, size);
-    auto& room = c.shared_->frame_room;
-    if (!room) room = std::make_unique<char[]>(kRoom);
-    return room.get();
-  }
-  static void drop(void* old, void* self) {
-    if (old != Callbacks::connection(self).shared_->frame_room.get()) std::free(old);
-  }
-  static nghttp2_mem of(Http2Connection* self) {
-    return {self, [](size_t size, void*) { return std::malloc(size); }, drop,
-            [](size_t count, size_t size, void*) { return std::calloc(count, size); }, more};
-  }
-};
 
 Http2Connection::Http2Connection(std::shared_ptr<ServerShared> shared, Transport transport,
                                  std::shared_ptr<const PeerCertificate> peer, std::string remote, std::string local)
@@ -175,14 +50,15 @@ Http2Connection::Http2Connection(std::shared_ptr<ServerShared> shared, Transport
 void Http2Connection::open() {
   auto self = shared_from_this();
   idle_since_ = written_ = shared_->loop->now();
-  nghttp2_mem memory = Memory::of(this);
-  if (nghttp2_session_server_new3(&session_, Callbacks::all(), this, Callbacks::options(), &memory) != 0) return;
-  const nghttp2_settings_entry settings[] = {
-      {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, max_streams_},
-      {NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE, static_cast<uint32_t>(shared_->options.max_head_bytes)},
-      {NGHTTP2_SETTINGS_NO_RFC7540_PRIORITIES, 1}};  // streams take turns, and no tree of them is kept
-  nghttp2_submit_settings(session_, NGHTTP2_FLAG_NONE, settings, std::size(settings));
-  nghttp2_session_set_local_window_size(session_, NGHTTP2_FLAG_NONE, 0, kConnectionWindow);
+  // on_reset() limits resets, because nghttp2 goes on accepting streams until its GOAWAY is sent.
+  const Http2Session::Options options{.is_server = true,
+                                      .max_streams = max_streams_,
+                                      .max_header_list_bytes = static_cast<uint32_t>(shared_->options.max_head_bytes),
+                                      .connection_window = kConnectionWindow,
+                                      .header_table_bytes = kHeaderTableBytes,
+                                      .round_robin = true,
+                                      .limits_resets = false};
+  session_ = std::make_unique<Http2Session>(static_cast<Listener&>(*this), options);
   shared_->open.insert(this);
   events_ = EPOLLIN;
   shared_->loop->add(transport_.fd(), events_, self);
@@ -192,10 +68,17 @@ void Http2Connection::open() {
 
 // ---- what the client sends ------------------------------------------------------------------------------
 
-bool Http2Connection::begin(int32_t id) {
+Http2Exchange* Http2Connection::find(int32_t id) const {
+  const auto found = exchanges_.find(id);
+  return found == exchanges_.end() ? nullptr : found->second.get();
+}
+
+bool Http2Connection::on_headers_begin(int32_t id, bool opens_stream) {
+  block_ = 0;
+  if (!opens_stream) return true;
   // Who cancels his requests does not get more threads than who waits for them.
   if (shared_->draining || going_away_ || at_work_ >= 2 * max_streams_ || heads_ > max_streams_ * kMaxHeadsPerStream) {
-    nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, id, NGHTTP2_REFUSED_STREAM);
+    session_->reset(id, Http2Error::kRefusedStream);
     return false;
   }
   know_peer();
@@ -203,12 +86,24 @@ bool Http2Connection::begin(int32_t id) {
   exchange->since_ = shared_->loop->now();
   exchange->head_held_ = sizeof *exchange + sizeof *exchange->request_;
   heads_ += exchange->head_held_;
-  nghttp2_session_set_stream_user_data(session_, id, exchange.get());
-  const nghttp2_extpri turns{NGHTTP2_EXTPRI_DEFAULT_URGENCY, 1};
-  nghttp2_session_change_extpri_stream_priority(session_, id, &turns, 1);
   list(*exchange);
   exchanges_.emplace(id, std::move(exchange));
   return true;
+}
+
+bool Http2Connection::on_header(int32_t id, std::string_view name, std::string_view value) {
+  // The rest is decoded then, but no longer checked.
+  if (!has_room_for(name.size() + value.size())) return false;
+  if (Http2Exchange* x = find(id)) header(*x, name, value);
+  return true;
+}
+
+void Http2Connection::on_headers_end(int32_t id) {
+  if (Http2Exchange* x = find(id)) head_complete(*x);
+}
+
+void Http2Connection::on_data(int32_t id, std::string_view bytes) {
+  if (Http2Exchange* x = find(id)) body(*x, bytes);
 }
 
 // HPACK makes kilobytes of one byte, and each of them costs time.
@@ -256,15 +151,17 @@ void Http2Connection::body(Http2Exchange& x, std::string_view bytes) {
   list(x);
   if (x.gate_ == Http2Exchange::Gate::kAsked) return;  // the window bounds it
   if (x.body_.size() > shared_->options.max_body_bytes) return refuse(x, body_too_large());
-  if (x.gate_ == Http2Exchange::Gate::kPassed) nghttp2_session_consume_stream(session_, x.id_, bytes.size());
+  if (x.gate_ == Http2Exchange::Gate::kPassed) session_->consume(x.id_, bytes.size());
 }
 
-void Http2Connection::request_ended(Http2Exchange& x) {
-  x.whole_ = true;
-  if (x.state_ == Http2Exchange::State::kBody && x.gate_ != Http2Exchange::Gate::kAsked) dispatch(x);
+void Http2Connection::on_end_of_stream(int32_t id) {
+  Http2Exchange* x = find(id);
+  if (x == nullptr) return;
+  x->whole_ = true;
+  if (x->state_ == Http2Exchange::State::kBody && x->gate_ != Http2Exchange::Gate::kAsked) dispatch(*x);
 }
 
-void Http2Connection::gone(int32_t id) {
+void Http2Connection::on_stream_closed(int32_t id, Http2Error /*error*/) {
   auto found = exchanges_.find(id);
   if (found == exchanges_.end()) return;
   auto exchange = std::move(found->second);
@@ -274,17 +171,16 @@ void Http2Connection::gone(int32_t id) {
   idle_since_ = shared_->loop->now();
 }
 
-void Http2Connection::count_cancellation() {
+void Http2Connection::on_reset() {
   const MonoTime now = shared_->loop->now();
   cancellations_paid_at_ = std::max(cancellations_paid_at_, now) + kCancellationInterval;
-  if (cancellations_paid_at_ - now > kCancellationBurst * kCancellationInterval) go_away(NGHTTP2_ENHANCE_YOUR_CALM);
+  if (cancellations_paid_at_ - now > kCancellationBurst * kCancellationInterval) go_away(Http2Error::kEnhanceYourCalm);
 }
 
 // A client sends again whatever comes after the stream that the GOAWAY names, so none of that may reach a handler.
-void Http2Connection::go_away(uint32_t error_code) {
+void Http2Connection::go_away(Http2Error error) {
   if (std::exchange(going_away_, true)) return;
-  nghttp2_submit_goaway(session_, NGHTTP2_FLAG_NONE, nghttp2_session_get_last_proc_stream_id(session_), error_code,
-                        nullptr, 0);
+  session_->refuse_new_streams(error);
 }
 
 // ---- requests and answers -------------------------------------------------------------------------------
@@ -304,12 +200,10 @@ void Http2Connection::welcome_body(Http2Exchange& x) {
   x.since_ = shared_->loop->now();
   if (x.body_.size() > shared_->options.max_body_bytes) return refuse(x, body_too_large());
   if (x.whole_) return dispatch(x);
-  if (x.body_.empty() && equal_ignoring_case(x.request_->headers.get("Expect"), "100-continue")) {
-    const nghttp2_nv status = header_line(":status", "100");
-    nghttp2_submit_headers(session_, NGHTTP2_FLAG_NONE, x.id_, nullptr, &status, 1, nullptr);
-  }
-  nghttp2_session_set_local_window_size(session_, NGHTTP2_FLAG_NONE, x.id_, kBodyWindow);
-  nghttp2_session_consume_stream(session_, x.id_, x.body_.size());
+  if (x.body_.empty() && equal_ignoring_case(x.request_->headers.get("Expect"), "100-continue"))
+    session_->send_continue(x.id_);
+  session_->set_window(x.id_, kBodyWindow);
+  session_->consume(x.id_, x.body_.size());
 }
 
 void Http2Connection::dispatch(Http2Exchange& x) {
@@ -338,7 +232,7 @@ void Http2Connection::changed(std::shared_ptr<Http2Exchange> exchange) {
 
 void Http2Connection::look_at(Http2Exchange& x) {
   if (x.state_ == Http2Exchange::State::kClosed) return;
-  if (x.abort_wanted_) return reset(x, NGHTTP2_INTERNAL_ERROR);
+  if (x.abort_wanted_) return reset(x, Http2Error::kInternal);
   if (x.admitted_.exchange(false) && x.gate_ == Http2Exchange::Gate::kAsked) welcome_body(x);
   std::optional<Http2Exchange::Head> head;
   {
@@ -350,7 +244,7 @@ void Http2Connection::look_at(Http2Exchange& x) {
     x.forget_request();
     send_head(x, *head);
   } else if (std::exchange(x.sleeping_, false)) {
-    nghttp2_session_resume_data(session_, x.id_);
+    session_->resume(x.id_);
   }
   list(x);
 }
@@ -359,7 +253,9 @@ void Http2Connection::send_head(Http2Exchange& x, const Http2Exchange::Head& hea
   const std::string status = std::to_string(head.status), date = date_now();
   std::vector<std::string> values;  // the lines refer to them
   values.reserve(head.headers.size());
-  std::vector<nghttp2_nv> lines{header_line(":status", status)};
+  std::vector<Http2Field> lines;
+  lines.reserve(head.headers.size() + 2);
+  lines.push_back({":status", status});
   // "Keep-Alive: timeout=N" is how a handler says that this client is to be spared: the kernel asks it for a sign of
   // life only after so many seconds, and the answer has no date, which would be most of it.
   if (const std::string_view spare = head.headers.get("Keep-Alive");
@@ -373,11 +269,9 @@ void Http2Connection::send_head(Http2Exchange& x, const Http2Exchange::Head& hea
   }
   for (const auto& [name, value] : head.headers)
     if (!of_one_hop(name)) lines.push_back(header_line(name, values.emplace_back(one_line(value))));
-  nghttp2_data_provider body{{.ptr = &x}, &Callbacks::take};
-  if (nghttp2_submit_response(session_, x.id_, lines.data(), lines.size(), head.has_body ? &body : nullptr) != 0)
-    reset(x, NGHTTP2_INTERNAL_ERROR);
+  if (!session_->respond(x.id_, lines, head.has_body ? &x : nullptr)) reset(x, Http2Error::kInternal);
   // "Not here, and not soon": what has begun goes on, and the client's next connection may lead to another server.
-  if (head.status == 503 && head.headers.has_token("Connection", "close")) go_away(NGHTTP2_NO_ERROR);
+  if (head.status == 503 && head.headers.has_token("Connection", "close")) go_away(Http2Error::kNone);
 }
 
 // An answer of the server's own.
@@ -388,9 +282,9 @@ void Http2Connection::refuse(Http2Exchange& x, const Error& error) {
   x.answer(status, std::move(headers), x.is_head_ ? std::vector<Bytes>{} : std::vector<Bytes>{make_bytes(body)});
 }
 
-void Http2Connection::reset(Http2Exchange& x, uint32_t error_code) {
+void Http2Connection::reset(Http2Exchange& x, Http2Error error) {
   if (x.state_ == Http2Exchange::State::kClosed) return;
-  nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, x.id_, error_code);
+  session_->reset(x.id_, error);
   x.end();  // it stays ours until the frame has gone
 }
 
@@ -407,24 +301,24 @@ void Http2Connection::add_shares_of_bytes(std::vector<Share>& shares) {
 void Http2Connection::cut(Http2Exchange& x) {
   if (!session_) return;
   const bool may_refuse = x.state_ == Http2Exchange::State::kBody && x.gate_ != Http2Exchange::Gate::kAsked;
-  may_refuse ? refuse(x, too_many_requests()) : reset(x, NGHTTP2_ENHANCE_YOUR_CALM);
+  may_refuse ? refuse(x, too_many_requests()) : reset(x, Http2Error::kEnhanceYourCalm);
   shared_->loop->wake(shared_from_this());
 }
 
 void Http2Connection::cut() {
   if (!session_) return;
-  end(NGHTTP2_ENHANCE_YOUR_CALM);
+  end(Http2Error::kEnhanceYourCalm);
   if (flush()) close();
 }
 
 void Http2Connection::drain() {
   if (exchanges_.empty()) {
-    end(NGHTTP2_NO_ERROR);
+    end(Http2Error::kNone);
   } else {
     // Requests on their way after this may be sent again elsewhere; what has begun goes on.
-    go_away(NGHTTP2_NO_ERROR);
+    go_away(Http2Error::kNone);
     for (auto& [id, x] : exchanges_)
-      if (x->state_ != Http2Exchange::State::kAnswering) reset(*x, NGHTTP2_REFUSED_STREAM);
+      if (x->state_ != Http2Exchange::State::kAnswering) reset(*x, Http2Error::kRefusedStream);
   }
   advance();
 }
@@ -491,7 +385,7 @@ void Http2Connection::on_deadline() {
   const MonoTime now = shared_->loop->now();
   if (due() <= now) {
     if (waiting_ || ending_) return close();
-    end(NGHTTP2_NO_ERROR);
+    end(Http2Error::kNone);
   }
   for (auto& [id, x] : exchanges_) {
     if (due(*x) <= now) late(*x);
@@ -503,11 +397,11 @@ void Http2Connection::on_deadline() {
 
 void Http2Connection::late(Http2Exchange& x) {
   if (x.state_ == Http2Exchange::State::kHead)
-    return end(NGHTTP2_ENHANCE_YOUR_CALM);  // nothing else can come before it
+    return end(Http2Error::kEnhanceYourCalm);  // nothing else can come before it
   if (x.state_ == Http2Exchange::State::kBody) return refuse(x, request_late());
   // Its reader takes nothing; perhaps the whole client does not.
-  if (nghttp2_session_get_remote_window_size(session_) <= 0) return end(NGHTTP2_ENHANCE_YOUR_CALM);
-  reset(x, NGHTTP2_CANCEL);
+  if (session_->is_send_window_closed()) return end(Http2Error::kEnhanceYourCalm);
+  reset(x, Http2Error::kCancel);
 }
 
 // ---- the socket ---------------------------------------------------------------------------------------------
@@ -545,9 +439,9 @@ void Http2Connection::read() {
     if (io != Transport::Io::kDone) return close();
     round += n;
     if (ending_) continue;
-    if (nghttp2_session_mem_recv(session_, reinterpret_cast<uint8_t*>(scratch), n) < 0) return close();
+    if (const auto failure = session_->receive({scratch, n})) return close();
     // Somebody makes us answer more than he reads.
-    if (nghttp2_session_get_outbound_queue_size(session_) > kMostAnswersWaiting + 2 * max_streams_) return close();
+    if (session_->queued_frames() > kMostAnswersWaiting + 2 * max_streams_) return close();
     if (monsters_ > kMostMonsters) return close();
     if (!expects_more_input(n)) return;
   }
@@ -561,8 +455,8 @@ void Http2Connection::advance() {
   for (size_t i = 0; i < listed_.size(); i++) read_body(*listed_[i]);
   if (!flush()) return;
   for (auto& x : std::exchange(listed_, {})) settle(*x);
-  const bool more = nghttp2_session_want_write(session_) != 0 || !unsent_.empty();
-  ending_ = ending_ || (!more && nghttp2_session_want_read(session_) == 0);
+  const bool more = session_->wants_write() || !unsent_.empty();
+  ending_ = ending_ || (!more && !session_->wants_read());
   if (ending_ && !more && !std::exchange(lingering_, true)) {
     written_ = shared_->loop->now();
     transport_.shutdown_write();
@@ -576,14 +470,13 @@ void Http2Connection::advance() {
 int Http2Connection::gather() {
   char* const scratch = shared_->loop->scratch();
   size_t size = 0;
-  while (size + kLargestFrame <= EventLoop::kScratchBytes) {
-    const uint8_t* frame = nullptr;
-    const ssize_t n = nghttp2_session_mem_send(session_, &frame);
-    if (n < 0) return -1;
-    if (n == 0) break;
-    assert(static_cast<size_t>(n) <= kLargestFrame);
-    std::memcpy(scratch + size, frame, static_cast<size_t>(n));
-    size += static_cast<size_t>(n);
+  while (size + Http2Session::kMaxFrameBytes <= EventLoop::kScratchBytes) {
+    const auto frame = session_->next_frame();
+    if (!frame) return -1;
+    if (frame->empty()) break;
+    assert(frame->size() <= Http2Session::kMaxFrameBytes);
+    std::memcpy(scratch + size, frame->data(), frame->size());
+    size += frame->size();
   }
   return static_cast<int>(size);
 }
@@ -618,16 +511,16 @@ bool Http2Connection::flush() {
   return true;
 }
 
-void Http2Connection::end(uint32_t error_code) {
+void Http2Connection::end(Http2Error error) {
   ending_ = true;
   written_ = shared_->loop->now();
-  nghttp2_session_terminate_session(session_, error_code);
+  session_->terminate(error);
 }
 
 void Http2Connection::close() {
   if (!session_) return;
   auto self = shared_from_this();
-  nghttp2_session* const session = std::exchange(session_, nullptr);
+  session_.reset();
   {
     std::lock_guard l(mutex_);
     closed_ = true;
@@ -640,7 +533,6 @@ void Http2Connection::close() {
   std::string().swap(unsent_);
   end_exchanges();
   exchanges_.clear();
-  nghttp2_session_del(session);
 }
 
 void Http2Connection::end_exchanges() {

@@ -1,7 +1,7 @@
 // Http2Connection: an accepted connection that speaks HTTP/2, with any number of exchanges at once. Internal to http.
 //
-// nghttp2 parses and makes the frames; what they mean is decided here. Everything happens on the loop's thread except
-// what exchanges leave word of. However many of them have something to say, it goes out in one write.
+// Http2Session parses and makes the frames; what they mean is decided here. Everything happens on the loop's thread
+// except what exchanges leave word of. However many of them have something to say, it goes out in one write.
 #pragma once
 
 #include <atomic>
@@ -13,12 +13,11 @@
 
 #include "lib/http/connection.h"
 #include "lib/http/http2_exchange.h"
-
-struct nghttp2_session;
+#include "lib/http/http2_session.h"
 
 namespace skerry::http {
 
-class Http2Connection final : public Connection {
+class Http2Connection final : public Connection, Http2Session::Listener {
  public:
   // Streams open at once, as Kubernetes has it. A client whose certificate is good may have more: a node watches each
   // ConfigMap and Secret of its pods by itself, which for a full one is some hundreds.
@@ -37,24 +36,27 @@ class Http2Connection final : public Connection {
 
   // The loop's thread.
   void cut(Http2Exchange& exchange);
+  void list(Http2Exchange& exchange);
   void count_heads(ptrdiff_t bytes) { heads_ += static_cast<size_t>(bytes); }
   void drain() override;
   void add_shares_of_bytes(std::vector<Share>& shares) override;
   void cut() override;
 
  private:
-  struct Memory;     // nghttp2's
-  struct Callbacks;  // nghttp2's, which lead to the six that follow
-  bool begin(int32_t id);
+  bool on_headers_begin(int32_t id, bool opens_stream) override;
+  bool on_header(int32_t id, std::string_view name, std::string_view value) override;
+  void on_headers_end(int32_t id) override;
+  void on_data(int32_t id, std::string_view bytes) override;
+  void on_end_of_stream(int32_t id) override;
+  void on_reset() override;
+  void on_stream_closed(int32_t id, Http2Error error) override;
+
+  Http2Exchange* find(int32_t id) const;
   bool has_room_for(size_t header);  // in the head or the trailers that are being read
   void header(Http2Exchange& exchange, std::string_view name, std::string_view value);
   void head_complete(Http2Exchange& exchange);
   void body(Http2Exchange& exchange, std::string_view bytes);
-  void request_ended(Http2Exchange& exchange);
-  void gone(int32_t id);
-
-  void count_cancellation();
-  void go_away(uint32_t error_code);  // streams that have begun go on; later ones are refused
+  void go_away(Http2Error error);  // streams that have begun go on; later ones are refused
 
   void on_ready(uint32_t events) override;
   void on_wake() override;
@@ -71,8 +73,7 @@ class Http2Connection final : public Connection {
   void work(Http2Exchange& exchange, ExchangeJob job);
   void send_head(Http2Exchange& exchange, const Http2Exchange::Head& head);
   void refuse(Http2Exchange& exchange, const Error& error);
-  void reset(Http2Exchange& exchange, uint32_t error_code);
-  void list(Http2Exchange& exchange);
+  void reset(Http2Exchange& exchange, Http2Error error);
   void settle(Http2Exchange& exchange);
 
   void advance();
@@ -82,7 +83,7 @@ class Http2Connection final : public Connection {
   MonoTime due(const Http2Exchange& exchange) const;
   MonoTime due() const;  // for the connection itself
   void expect(MonoTime due);
-  void end(uint32_t error_code);  // says goodbye
+  void end(Http2Error error);  // says goodbye
   void close();
   void end_exchanges();
 
@@ -94,8 +95,7 @@ class Http2Connection final : public Connection {
   bool closed_ = false;
 
   // The loop's thread only.
-  nghttp2_session* session_ = nullptr;  // null: closed
-  bool shares_room_ = false;
+  std::unique_ptr<Http2Session> session_;  // null: closed
   std::map<int32_t, std::shared_ptr<Http2Exchange>> exchanges_;
   std::vector<std::shared_ptr<Http2Exchange>> listed_;  // to be looked at once everything due has been written
   std::string unsent_;                                  // frames that the socket did not take

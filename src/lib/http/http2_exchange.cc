@@ -126,12 +126,17 @@ bool Http2Exchange::ended_by_handler() const {
   return !stream_ || stream_->finished();
 }
 
-size_t Http2Exchange::take(char* to, size_t room, bool& last) {
-  last = ended_by_handler();  // asked before: what was written before the end is there, or has gone
-  const size_t n = out_.take(to, room);
-  last = last && out_.pending() == 0;
-  moved_ = moved_ || n > 0;
-  return n;
+Http2Body::Piece Http2Exchange::take(std::span<char> into) {
+  Piece piece;
+  if (state_ != State::kClosed) {
+    const bool ended = ended_by_handler();  // asked before: what was written before the end is there, or has gone
+    piece.bytes = out_.take(into.data(), into.size());
+    piece.is_last = ended && out_.pending() == 0;
+  }
+  moved_ = moved_ || piece.bytes > 0;
+  if (piece.is_last || piece.bytes > 0) connection_->list(*this);
+  else sleeping_ = true;
+  return piece;
 }
 
 void Http2Exchange::end() {

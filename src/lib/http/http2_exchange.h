@@ -11,12 +11,16 @@
 #include <string>
 
 #include "lib/http/exchange.h"
+#include "lib/http/http2_session.h"
 
 namespace skerry::http {
 
 class Http2Connection;
 
-class Http2Exchange final : public Exchange, public Holding, public std::enable_shared_from_this<Http2Exchange> {
+class Http2Exchange final : public Exchange,
+                            public Holding,
+                            public Http2Body,
+                            public std::enable_shared_from_this<Http2Exchange> {
  public:
   Http2Exchange(std::shared_ptr<Http2Connection> connection, int32_t id, Party party);
 
@@ -57,9 +61,9 @@ class Http2Exchange final : public Exchange, public Holding, public std::enable_
   // The loop's thread, like all below but end().
   size_t held() const;  // bytes, but for what waits to be written
   void forget_request();
-  bool ended_by_handler() const;                   // all of the answer is in out_, or has been
-  size_t take(char* to, size_t room, bool& last);  // of the answer's body
-  void end();                                      // nobody is there any more
+  bool ended_by_handler() const;  // all of the answer is in out_, or has been
+  Piece take(std::span<char> into) override;
+  void end();  // nobody is there any more
 
   const std::shared_ptr<Http2Connection> connection_;
   const int32_t id_;

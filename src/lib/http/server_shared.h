@@ -49,10 +49,9 @@ struct ServerShared {
   std::unordered_set<Connection*> open;
   size_t waiting_bytes = 0;  // of all of them; shared bytes count as often as they wait
   MonoTime next_relief{}, next_word{};
-  bool relief_missed = false;          // it was too soon after the last one
-  bool relief_due = false;             // the listener's deadline stands for it
-  EventSource* listener = nullptr;     // while running
-  std::unique_ptr<char[]> frame_room;  // see Http2Connection::Memory
+  bool relief_missed = false;       // it was too soon after the last one
+  bool relief_due = false;          // the listener's deadline stands for it
+  EventSource* listener = nullptr;  // while running
 
   // Whose requests are that come with this certificate from "10.0.0.7:40312", as of now: it may have been locked out.
   // Only where there is options.known.

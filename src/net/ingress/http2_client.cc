@@ -8,6 +8,8 @@
 namespace skerry::ingress {
 namespace {
 
+using http::Http2Session;
+
 // A head is written out as HTTP/1.1 and given to that parser: what passes here can be said there.
 struct Http2Head {
   std::string method, path, host, cookies, fields;
@@ -71,13 +73,14 @@ class ClientStream final : public Receiver {
   void before_writing() {
     if (head_whole && !std::exchange(started_, true)) start();
     if (exchange_.wants_body()) {
-      if (std::exchange(expects_, false) && !answered_) session_.go_on(id_);
+      if (std::exchange(expects_, false) && !answered_) session_.send_continue(id_);
       pass_body_on();
     }
     // Only now: gRPC tells an answer that is all head by its one frame.
     const bool all_head = out_.whole && out_.data.empty() && out_.trailers.size() == 0;
-    if (fields_.size() > 0) session_.answer(id_, std::exchange(fields_, {}), all_head ? nullptr : &out_);
-    else if (has_output()) session_.body_grew(id_);
+    if (fields_.size() > 0)
+      session_.respond(id_, http::http2_fields(std::exchange(fields_, {})), all_head ? nullptr : &out_);
+    else if (has_output()) session_.resume(id_);
     waiting_ = out_.data.size();
   }
 
@@ -91,7 +94,7 @@ class ClientStream final : public Receiver {
   size_t bytes_kept() const { return sizeof *this + 3 * head.bytes + body.size() + out_.data.capacity(); }
 
   void on_broken() override {
-    session_.reset(id_, NGHTTP2_INTERNAL_ERROR);
+    session_.reset(id_, http::Http2Error::kInternal);
     wire_.want_turn();
   }
 
@@ -101,7 +104,7 @@ class ClientStream final : public Receiver {
   void pass_body_on() {
     while (body.size() > 0 && exchange_.wants_body()) {
       const std::string piece = body.take_piece();
-      session_.consumed(id_, piece.size());
+      session_.consume(id_, piece.size());
       passed_on_ += piece.size();
       exchange_.send(piece);
     }
@@ -119,7 +122,7 @@ class ClientStream final : public Receiver {
     constexpr size_t kMostExtraBytes = 1 << 20;
     const size_t bytes = std::min({kMostExtraBytes, windows_of_connection_.left() / 2, windows_of_proxy_.left() / 4});
     window_leases_ = {windows_of_connection_.take(bytes), windows_of_proxy_.take(bytes)};
-    session_.widen_window(id_, bytes);
+    session_.set_window(id_, Http2Session::kInitialWindow + static_cast<int32_t>(bytes));
   }
 
   void start() {
@@ -169,7 +172,7 @@ class ClientStream final : public Receiver {
   const int32_t id_;
   MonoTime moved_;
   http::Headers fields_;  // of the answer, until they are sent
-  Http2Body out_;
+  http::Http2Buffer out_;
   size_t waiting_ = 0;
   bool started_ = false, expects_ = false, answered_ = false, with_body_ = false, had_output_ = false;
   Visit visit_;
@@ -179,16 +182,20 @@ class ClientStream final : public Receiver {
 class Http2ClientWire final : public Wire, Http2Session::Listener {
  public:
   Http2ClientWire(Switchboard& board, Visitor visitor)
-      : Wire(board.wires, {}), board_(board), visitor_(std::move(visitor)), idle_since_(now()), session_(*this, true) {}
+      : Wire(board.wires, {}),
+        board_(board),
+        visitor_(std::move(visitor)),
+        idle_since_(now()),
+        session_(*this, http2_options(/*is_server=*/true)) {}
 
  private:
   size_t work(std::string_view input) override {
     if (ended_ || broken_) return close(), 0;
     if (backed_up()) input = {};  // who does not read gets to ask no more
-    if (!session_.receive(input)) return close(), 0;
+    if (const auto failure = session_.receive(input)) return close(), 0;
     if (wires_.draining() && !std::exchange(announced_shutdown_, true)) session_.announce_shutdown();
     for (auto& [id, stream] : streams_) stream.before_writing();
-    if (!session_.write_to(out_)) {
+    if (!session_.write_to(out_, kBacklogBytes)) {
       streams_.clear();
       leave();
     }
@@ -201,21 +208,22 @@ class Http2ClientWire final : public Wire, Http2Session::Listener {
     return it == streams_.end() ? nullptr : &it->second;
   }
 
-  void on_field(int32_t id, std::string_view name, std::string_view value) override {
+  bool on_header(int32_t id, std::string_view name, std::string_view value) override {
     ClientStream& stream =
         streams_.try_emplace(id, *this, session_, id, board_, visitor_, upload_windows_).first->second;
     if (!stream.head_whole) stream.head.add(name, value);
+    return true;
   }
-  void on_fields_end(int32_t id) override {
+  void on_headers_end(int32_t id) override {
     if (ClientStream* stream = find(id)) stream->head_whole = true;
   }
-  void on_bytes(int32_t id, std::string_view data) override {
+  void on_data(int32_t id, std::string_view data) override {
     if (ClientStream* stream = find(id)) stream->body.append(data);
   }
-  void on_last(int32_t id) override {
+  void on_end_of_stream(int32_t id) override {
     if (ClientStream* stream = find(id)) stream->body_whole = true;
   }
-  void on_stream_closed(int32_t id, uint32_t) override {
+  void on_stream_closed(int32_t id, http::Http2Error) override {
     streams_.erase(id);
     idle_since_ = now();
   }
@@ -229,13 +237,13 @@ class Http2ClientWire final : public Wire, Http2Session::Listener {
 
   void on_late() override {
     if (!out_.empty()) return close();
-    if (streams_.empty()) session_.say_goodbye();
+    if (streams_.empty()) session_.terminate(http::Http2Error::kNone);
     for (auto& [id, stream] : streams_)
       if (stream.deadline() <= now()) stream.on_broken();
   }
 
   size_t bytes_kept() const override {
-    size_t bytes = Http2Session::kOwnBytes;
+    size_t bytes = Http2Session::kMemoryBytes;
     for (const auto& [id, stream] : streams_) bytes += stream.bytes_kept();
     return bytes;
   }

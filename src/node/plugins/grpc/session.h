@@ -1,25 +1,25 @@
-// Session: one end of a connection, free of I/O. nghttp2 makes and reads the frames of HTTP/2; gRPC's part is here:
+// Session: one end of a connection, free of I/O. Http2Session makes and reads the frames; gRPC's part is here:
 // messages behind five bytes of length, and a status in the trailers.
 #pragma once
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 
 #include "lib/base/clock.h"
 #include "lib/base/result.h"
+#include "lib/http/http2_session.h"
 #include "node/plugins/grpc/status.h"
-
-struct nghttp2_session;
 
 namespace skerry::grpc {
 
 // What may have come on a connection and not been taken yet; so also the longest message.
 inline constexpr size_t kMostUnread = 4 << 20;
 
-class Session {
+class Session final : http::Http2Session::Listener {
  public:
   // What the peer has said of one call.
   struct Call {
@@ -35,9 +35,6 @@ class Session {
 
   enum class Side { kClient, kServer };
   explicit Session(Side side, size_t most_unread = kMostUnread);
-  ~Session();
-  Session(const Session&) = delete;
-  Session& operator=(const Session&) = delete;
 
   // After an Error the connection is of no more use.
   Status feed(std::string_view bytes);
@@ -54,13 +51,18 @@ class Session {
   void refuse(int32_t stream, Code code, std::string_view description);
 
  private:
-  struct Callbacks;
+  bool on_headers_begin(int32_t stream, bool opens_stream) override;
+  bool on_header(int32_t stream, std::string_view name, std::string_view value) override;
+  void on_data(int32_t stream, std::string_view data) override;
+  void on_end_of_stream(int32_t stream) override;
+  void on_stream_closed(int32_t stream, http::Http2Error error) override;
+  Call* call_of(int32_t stream);
 
   const Side side_;
   const size_t most_unread_;
-  nghttp2_session* session_ = nullptr;
-  std::map<int32_t, Call> calls_;          // by stream
-  std::map<int32_t, std::string> unsent_;  // likewise
+  http::Http2Session session_;
+  std::map<int32_t, Call> calls_;                                 // by stream
+  std::map<int32_t, std::unique_ptr<http::Http2Buffer>> unsent_;  // likewise
   std::string output_;
 };
 
