@@ -50,7 +50,7 @@ Json trim_own_node(Json node) {
 // (control/controllers/endpoint_plan.h). That node goes on sending to it, and the others do not even as a last resort.
 bool is_on_disconnected_node(const api::discoveryv1::Endpoint& endpoint) {
   const auto conditions = endpoint.conditions();
-  return !conditions.ready(/*fallback=*/true) && conditions.serving() && !conditions.terminating();
+  return !conditions.ready(/*fallback=*/true) && conditions.serving() && !conditions.terminating(/*fallback=*/true);
 }
 
 api::ObjectPtr with_own_endpoints(api::ObjectPtr object, const std::string& own_node) {

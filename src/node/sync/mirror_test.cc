@@ -181,6 +181,25 @@ TEST_CASE("mirror: whoever listens hears at once what was there, and later only 
   CHECK(heard == std::vector<std::string>{"~changed", "+new", "-gone"});
 }
 
+TEST_CASE("mirror: only endpoints that the server has marked count as those of a disconnected node") {
+  Json slice = test_object("EndpointSlice", "default", "web")->json();
+  slice["endpoints"] =
+      Json::parse(R"([{"nodeName": "other", "conditions": {"ready": false, "serving": true, "terminating": false}},
+                                       {"nodeName": "other", "conditions": {"ready": false, "serving": true}}])");
+  TestFolder folder;
+  TestServer server;
+  server.objects = {{api::kNamespaces, {test_object("Namespace", "", "kube-system")}},
+                    {api::kEndpointSlices, {api::Object::from_json(slice)}}};
+  Json mirrored;
+  Life life(folder, server);
+  life.mirror->source(api::kEndpointSlices).add_handler([&](const api::ObjectPtr&, const api::ObjectPtr& after) {
+    mirrored = after->json();
+  });
+  REQUIRE(eventually([&] { return life.mirror->fresh(api::kEndpointSlices); }));
+  slice["endpoints"][0]["conditions"]["serving"] = false;
+  CHECK(mirrored["endpoints"] == slice["endpoints"]);
+}
+
 TEST_CASE("mirror: what a node and the server tell each other is no news to other nodes") {
   const auto outline = [](const std::string& annotations) {
     return api::node_outline(*json::parse_json(R"({"metadata":{"name":"b","annotations":{)" + annotations + "}}}"));
