@@ -27,7 +27,7 @@ int64_t TextValue::integer(int64_t fallback) const {
   if (error == std::errc::invalid_argument) return fallback;
   if (error == std::errc() && end == text_.end()) return whole;
   const Json value = to_json();
-  const bool fits = value.is_number_integer() || (value.is_number() && std::abs(value.get<double>()) < 0x1p63);
+  const bool fits = value.is_number_float() && std::abs(value.get<double>()) < 0x1p63;
   return fits ? value.get<int64_t>() : fallback;
 }
 

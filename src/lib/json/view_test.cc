@@ -25,9 +25,11 @@ TEST_CASE("JSON view: values are found behind containers, escapes and white spac
 }
 
 TEST_CASE("JSON view: a value of another type reads as absent") {
-  const View view = View::of({{"list", {1}}, {"map", {{"a", 1}}}, {"text", "1"}, {"huge", 1e30}});
+  const View view =
+      View::of({{"list", {1}}, {"map", {{"a", 1}}}, {"text", "1"}, {"huge", 1e30}, {"unsigned", UINT64_MAX}});
   CHECK(view.member("text").as<int64_t>() == 0);
   CHECK(view.member("huge").as<int64_t>() == 0);
+  CHECK(view.member("unsigned").as<int64_t>() == 0);
   CHECK(view.member("list").as<std::string>().empty());
   CHECK_FALSE(view.member("list").member(""));
   CHECK_FALSE(view.member("map").as<ListView<int64_t>>().contains(1));
