@@ -6,8 +6,6 @@ The cgroup holds the server, the shims, DNS and the ingress proxy from their sta
 their kernel memory, the run directory on a tmpfs, and the page cache of the executable and the data.
 """
 import atexit
-import http.client
-import json
 import os
 import shutil
 import threading
@@ -17,6 +15,7 @@ from pathlib import Path
 
 from e2e.delivery.gitops.git_server import GitServer
 from lib import IP, SKERRY, Lan, Machine, check, done, own_mounts, poll, require, sh, temp_dir
+from shop_applications import manifests, ready_pods, request
 
 MINUTES = float(os.environ.get("MINUTES", "60"))
 LIMIT_BYTES = 64_000_000
@@ -81,42 +80,6 @@ class Samples:
     anonymous: list[int] = field(default_factory=list)
 
 
-def manifests(number: int, version: int) -> dict[str, str]:
-    """The file of one application. Its pods serve for 3 s after SIGTERM, so that a rollout loses no request."""
-    name = f"web-{number}"
-    script = f"mkdir /w; echo {version} >/w/index.html; trap 'exec sleep 3' TERM; httpd -f -p 8080 -h /w & wait"
-    container = {"name": "web", "image": "skerry.local/busybox:1", "imagePullPolicy": "IfNotPresent", "command": ["sh", "-c", script],
-                 "readinessProbe": {"httpGet": {"port": 8080}}}
-    pod = {"metadata": {"labels": {"app": name}}, "spec": {"containers": [container]}}
-    path = {"path": "/", "pathType": "Prefix", "backend": {"service": {"name": name, "port": {"number": 8080}}}}
-    objects = [
-        ("apps/v1", "Deployment", {"replicas": REPLICAS, "selector": {"matchLabels": {"app": name}}, "template": pod,
-                                   "strategy": {"rollingUpdate": {"maxSurge": REPLICAS, "maxUnavailable": 0}}}),
-        ("v1", "Service", {"selector": {"app": name}, "ports": [{"port": 8080}]}),
-        ("networking.k8s.io/v1", "Ingress", {"rules": [{"host": f"{name}.example", "http": {"paths": [path]}}]}),
-    ]
-    documents = ({"apiVersion": api, "kind": kind, "metadata": {"name": name, "namespace": "default"}, "spec": spec} for api, kind, spec in objects)
-    return {f"{name}.yaml": "".join(f"---\n{json.dumps(document)}\n" for document in documents)}
-
-
-def request(server: Machine, number: int) -> str:
-    """The version that an application serves through the ingress, or the reason for the failure."""
-    connection = http.client.HTTPConnection(server.host, 80, timeout=5)
-    try:
-        connection.request("GET", "/", headers={"Host": f"web-{number}.example"})
-        response = connection.getresponse()
-        return response.read().decode().strip() if response.status == 200 else f"status {response.status}"
-    except (OSError, http.client.HTTPException) as error:
-        return repr(error)
-    finally:
-        connection.close()
-
-
-def ready_pods(server: Machine) -> int:
-    code, deployments = server.ask("GET", "/apis/apps/v1/namespaces/default/deployments")
-    return sum(item["status"].get("readyReplicas", 0) for item in deployments["items"]) if code == 200 else 0
-
-
 def uncached_copy(executable: str, directory: str) -> str:
     """A page is charged to the cgroup that reads it first, so the executable must not be in the page cache."""
     copy = f"{directory}/skerry"
@@ -162,7 +125,7 @@ def push_commits(server: Machine, git: GitServer) -> list[bool]:
     while (began := time.monotonic()) < end and server.alive():
         version = len(deployed) + 1
         number = version % APPLICATIONS
-        git.commit(manifests(number, version))
+        git.commit(manifests(number, version, REPLICAS))
         deployed.append(poll(lambda: request(server, number) == str(version), 120))
         time.sleep(max(0, min(began + COMMIT_PAUSE_S, end) - time.monotonic()))
     return deployed
@@ -188,7 +151,7 @@ def main() -> None:
     scratch = temp_dir()
     server = Lan().machine()
     git = GitServer(f"{scratch}/git", IP)
-    git.commit({name: text for number in range(APPLICATIONS) for name, text in manifests(number, 0).items()})
+    git.commit({name: text for number in range(APPLICATIONS) for name, text in manifests(number, 0, REPLICAS).items()})
     cgroup, samples, stop = Cgroup(server.instance), Samples(), threading.Event()
     sampler = threading.Thread(target=sample_memory, args=(cgroup, samples, stop), daemon=True)
     sampler.start()
