@@ -134,6 +134,7 @@ Status SimulatedDisk::write(uint64_t offset, std::string_view bytes) {
 Status SimulatedDisk::zero(uint64_t offset, uint64_t length) {
   assert(offset % kSectorBytes == 0 && length % kSectorBytes == 0 && offset + length <= file_size_);
   const Outcome outcome = begin_change(false);
+  if (bad_sector >= offset && bad_sector < offset + length) bad_sector.reset();
   const auto end = sectors_.lower_bound((offset + length) / kSectorBytes);
   for (auto it = sectors_.lower_bound(offset / kSectorBytes); it != end; ++it)
     if (takes_effect(outcome)) it->second.unsynced.push_back(it->second.cached = 0);

@@ -68,7 +68,7 @@ class SimulatedDisk final : public replication::Disk {
   uint64_t operations_until_power_cut = 0;
   std::function<void()> on_power_cut;
   uint64_t changes = 0;                // Counts all operations except reads.
-  std::optional<uint64_t> bad_sector;  // The offset of one that cannot be read until it is written.
+  std::optional<uint64_t> bad_sector;  // The offset of one that cannot be read until it is written or discarded.
   std::set<uint64_t> extents_read;
   std::vector<std::map<uint64_t, Sector>> images_set_aside;
 
