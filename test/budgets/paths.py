@@ -13,19 +13,21 @@ STORED_MAPS, WATCHERS, NODES = 100, 10, 50
 NAMESPACE = "/api/v1/namespaces/budgets"
 MAPS, PODS = NAMESPACE + "/configmaps", NAMESPACE + "/pods"
 MERGE_PATCH, STRATEGIC_PATCH, APPLY = (f"application/{name}" for name in ("merge-patch+json", "strategic-merge-patch+json", "apply-patch+yaml"))
+PROTOBUF = "application/vnd.kubernetes.protobuf"
 TIME = "2026-01-01T00:00:00Z"
 
 
 class Client:
-    """One connection, which stays open."""
+    """One connection, which stays open. With a token, it asks for protobuf as a controller does."""
 
-    def __init__(self, server: Server, certificate: tuple[str, str] | None = None) -> None:
+    def __init__(self, server: Server, certificate: tuple[str, str] | None = None, token: str = "") -> None:
         admin = server.dir + "/data/server/tls/client-admin"
-        context = server.context(certificate or (admin + ".crt", admin + ".key"))
+        context = server.context(None if token else certificate or (admin + ".crt", admin + ".key"))
+        self.headers = {"Accept": PROTOBUF, "Authorization": "Bearer " + token} if token else {"Accept": "application/json"}
         self.connection = http.client.HTTPSConnection(server.host, server.port, context=context, timeout=SECONDS_TO_WAIT)
 
     def begin(self, method: str, path: str, body: object = None, content_type: str = "application/json") -> http.client.HTTPResponse:
-        headers = {"Accept": "application/json", "User-Agent": "budgets", "Content-Type": content_type}
+        headers = {**self.headers, "User-Agent": "budgets", "Content-Type": content_type}
         self.connection.request(method, path, None if body is None else json.dumps(body).encode(), headers)
         response = self.connection.getresponse()
         if response.status >= 300:
@@ -96,6 +98,34 @@ def measure_pods(meter: Meter, server: Server) -> None:
     meter.measure("pod_status", lambda n: box.call("PATCH", f"{PODS}/bound-{n:03}/status", running_status(), STRATEGIC_PATCH))
 
 
+def token_for_pods(admin: Client) -> str:
+    rbac, name = "/apis/rbac.authorization.k8s.io/v1/namespaces/budgets", {"name": "controller"}
+    admin.call("POST", NAMESPACE + "/serviceaccounts", {"metadata": name})
+    admin.call("POST", rbac + "/roles", {"metadata": name, "rules": [{"apiGroups": [""], "resources": ["pods"], "verbs": ["*"]}]})
+    admin.call("POST", rbac + "/rolebindings", {"metadata": name, "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "Role", **name},
+                                                "subjects": [{"kind": "ServiceAccount", "namespace": "budgets", **name}]})
+    return str(admin.call("POST", NAMESPACE + "/serviceaccounts/controller/token", {"spec": {}})["status"]["token"])
+
+
+def measure_controller(meter: Meter, server: Server) -> None:
+    admin = Client(server)
+    token = token_for_pods(admin)
+    version = admin.call("GET", PODS + "?limit=1")["metadata"]["resourceVersion"]
+    client, *watchers = (Client(server, token=token) for _ in range(1 + WATCHERS))
+    meter.measure("controller_get", lambda n: client.begin("GET", PODS + "/bound-001").read(), writes=False)
+    meter.measure("controller_list", lambda n: client.begin("GET", PODS + "?resourceVersion=0").read(), writes=False)
+    watches = [watcher.begin("GET", f"{PODS}?watch=1&resourceVersion={version}") for watcher in watchers]
+
+    def patch_and_receive(n: int) -> None:
+        patched = client.begin("PATCH", f"{PODS}/bound-{n:03}", {"metadata": {"labels": {"seen": "yes"}}}, MERGE_PATCH).read()
+        if not all(watch.read(int.from_bytes(watch.read(4), "big")).endswith(patched) for watch in watches):
+            raise RuntimeError("a watcher has received another event")
+
+    meter.measure("controller_patch", patch_and_receive)
+    for watcher in watchers:
+        watcher.connection.close()
+
+
 def measure_scheduling(meter: Meter, server: Server) -> None:
     client = Client(server)
     for n in range(NODES):
@@ -122,7 +152,7 @@ def measure_paths() -> Figures:
         client.call("POST", MAPS, config_map(f"map-{n:03}"))
     client.connection.close()
     meter = Meter(restart_under_callgrind(server))
-    for measure in (measure_config_maps, measure_watch_events, measure_pods, measure_scheduling):
+    for measure in (measure_config_maps, measure_watch_events, measure_pods, measure_controller, measure_scheduling):
         measure(meter, server)
     server.kill()
     return meter.figures
