@@ -99,7 +99,8 @@ def measure_pods(meter: Meter, server: Server) -> None:
 
 
 def token_for_pods(admin: Client) -> str:
-    rbac, name = "/apis/rbac.authorization.k8s.io/v1/namespaces/budgets", {"name": "controller"}
+    rbac = "/apis/rbac.authorization.k8s.io/v1/namespaces/budgets"
+    name: dict[str, Any] = {"name": "controller"}
     admin.call("POST", NAMESPACE + "/serviceaccounts", {"metadata": name})
     admin.call("POST", rbac + "/roles", {"metadata": name, "rules": [{"apiGroups": [""], "resources": ["pods"], "verbs": ["*"]}]})
     admin.call("POST", rbac + "/rolebindings", {"metadata": name, "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "Role", **name},
