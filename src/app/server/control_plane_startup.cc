@@ -310,7 +310,8 @@ struct ControlPlaneProcess::Startup {
     if (const std::string now = p->identity(); !now.empty() && now != identity.certificates)
       TRY(write_identity(tls_directory(), now));
 
-    if (const auto token = auth::JoinToken::parse(TRY(auth::read_token(p->cluster_options_.token)));
+    const std::string token_text = TRY(auth::read_token(p->cluster_options_.token));
+    if (const auto token = auth::JoinToken::parse(token_text);
         token && !token->ca_hash.empty() && std::ranges::count(p->pki_->ca_hashes(), token->ca_hash) == 0)
       LOG_WARN(
           "server",
