@@ -100,11 +100,12 @@ def measure_pods(meter: Meter, server: Server) -> None:
 
 def token_for_pods(admin: Client) -> str:
     rbac = "/apis/rbac.authorization.k8s.io/v1/namespaces/budgets"
-    name: dict[str, Any] = {"name": "controller"}
+    name = {"name": "controller"}
+    role = {"apiGroup": "rbac.authorization.k8s.io", "kind": "Role", **name}
+    account = {"kind": "ServiceAccount", "namespace": "budgets", **name}
     admin.call("POST", NAMESPACE + "/serviceaccounts", {"metadata": name})
     admin.call("POST", rbac + "/roles", {"metadata": name, "rules": [{"apiGroups": [""], "resources": ["pods"], "verbs": ["*"]}]})
-    admin.call("POST", rbac + "/rolebindings", {"metadata": name, "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "Role", **name},
-                                                "subjects": [{"kind": "ServiceAccount", "namespace": "budgets", **name}]})
+    admin.call("POST", rbac + "/rolebindings", {"metadata": name, "roleRef": role, "subjects": [account]})
     return str(admin.call("POST", NAMESPACE + "/serviceaccounts/controller/token", {"spec": {}})["status"]["token"])
 
 
