@@ -74,7 +74,9 @@ export class Console {
     observer.observe(this.lines);
   }
 
+  // An element that is not on the page yet cannot take the focus, so fit() tries again.
   focus() {
+    this.awaitsFocus = !this.element.isConnected;
     this.input.focus({preventScroll: true});
   }
 
@@ -121,6 +123,7 @@ export class Console {
     this.screen.resize(columns, rows);
     this.lines.style.paddingBottom = `${this.lines.clientHeight - rows * height}px`;
     resized(columns, rows);
+    if (this.awaitsFocus) this.focus();
     this.drawSoon(true);
   }
 

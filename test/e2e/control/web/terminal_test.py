@@ -47,6 +47,11 @@ browser.shows("an editor must first allow changes", "this page is read-only")
 browser.click(".empty button", "Allow changes")
 
 print("a shell")
+# On a busy machine, the connection opens before the browser has drawn the terminal.
+browser.run("""addEventListener('submit', () => {
+    const nextFrame = requestAnimationFrame;
+    window.requestAnimationFrame = draw => setTimeout(() => (window.requestAnimationFrame = nextFrame)(draw), 1000);
+}, {capture: true, once: true})""")
 browser.click("button", "Connect")
 browser.shows("it connects", "Connected", "#")
 prints("it runs commands, with Unicode", "echo $((6 * 7)) $TERM blåbær 東京", "42 xterm-256color blåbær 東京")
