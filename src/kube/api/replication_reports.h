@@ -30,6 +30,9 @@ inline constexpr const char* kBlocksReplaced = "BlocksReplaced";
 // The reason of the conditions Replicated and DataUnavailable while the volume has kRestored.
 inline constexpr const char* kUnconfirmed = "CopiesUnconfirmed";
 
+// In Report::last_write, a nonce follows it.
+inline constexpr char kNonceSeparator = '.';
+
 struct Report {
   std::string id{};                      // Empty if the copy's process is of an earlier version.
   std::vector<std::string> set_aside{};  // Directories.

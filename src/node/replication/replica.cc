@@ -265,7 +265,8 @@ api::replication::Report Replica::report() const {
     report.repaired_blocks = static_cast<int64_t>(state.scrub.repaired_blocks);
     report.damaged_blocks = static_cast<int64_t>(state.scrub.damaged_blocks);
     for (const std::string& write : questioned_writes_)
-      if (primary_) report.has_writes[write] = has_write(state, write);
+      if (primary_)
+        report.has_writes[write] = has_write(state, write.substr(0, write.find(api::replication::kNonceSeparator)));
   } else if (record().formatted && (!record().is_in_sync(parts_.node) || record().find(parts_.node)->id != parts_.id)) {
     report.in_sync_version = state.in_sync_version;
     report.checkpoint = static_cast<int64_t>(state.checkpoint);

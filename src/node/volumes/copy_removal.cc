@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "lib/base/random.h"
 #include "node/common/files.h"
 #include "node/replication/set_aside.h"
 
@@ -33,6 +34,18 @@ std::vector<std::string> questioned_writes(const api::replication::Reports& repo
     if (const auto* copy = record.find(node); copy != nullptr && copy->removing && !report.last_write.empty())
       writes.push_back(report.last_write);
   return writes;
+}
+
+std::string RemovalQuestions::question_for(const Json& volume, const api::replication::Record& record,
+                                           const std::string& last_write, const Clock& clock) {
+  Question& asked = asked_[json::str(volume, {"metadata", "name"})];
+  const std::string prefix = last_write + api::replication::kNonceSeparator;
+  const bool is_decisive =
+      api::replication::reports_of(volume)[record.primary].has_writes.contains(asked.text) && !awaits_new_copy(record);
+  const bool is_late = std::max(clock.mono() - asked.mono, clock.now() - asked.wall) > kLongestDelay;
+  if (!asked.text.starts_with(prefix) || asked.record_version != record.version || (is_decisive && is_late))
+    asked = {prefix + std::to_string(SystemRandom().next()), record.version, clock.mono(), clock.now()};
+  return asked.text;
 }
 
 CopyRemoval plan_copy_removal(const Json& volume, const api::replication::Record& record, const std::string& directory,

@@ -46,5 +46,28 @@ TEST_CASE("copy removal: a replaced copy is deleted only when its data is known 
   CHECK(plan(&once_filled) == CopyRemoval::kSetAside);
 }
 
+TEST_CASE("copy removal: only a prompt answer about the present record counts") {
+  struct : Clock {
+    seconds wall{0}, running{0};
+    WallTime now() const override { return WallTime(wall); }
+    MonoTime mono() const override { return MonoTime(running); }
+  } clock;
+  RemovalQuestions questions;
+  api::replication::Record record{5, 1, 1, "a", true, true, {{"a", "id-a", "a:1", true}, {"c", "id-c", "c:1", true}}};
+  Json volume;
+  const auto ask = [&] { return questions.question_for(volume, record, "w", clock); };
+  const std::string first = ask();
+  api::replication::set_reports(volume, {{"a", {.has_writes = {{first, true}}}}});
+  CHECK(ask() == first);
+  SUBCASE("a restart") { questions = {}; }
+  SUBCASE("another record") { ++record.version; }
+  SUBCASE("a late answer") { clock.running += RemovalQuestions::kLongestDelay + seconds(1); }
+  SUBCASE("a suspended machine") { clock.wall += seconds(3600); }
+  const std::string second = ask();
+  CHECK(second != first);
+  clock.running += seconds(3600);
+  CHECK_MESSAGE(ask() == second, "waiting for an answer causes no writes");
+}
+
 }  // namespace
 }  // namespace skerry::agent

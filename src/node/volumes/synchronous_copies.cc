@@ -11,7 +11,6 @@
 #include "node/replication/pod_killer.h"
 #include "node/replication/record_changes.h"
 #include "node/replication/set_aside.h"
-#include "node/volumes/copy_removal.h"
 #include "node/volumes/directories.h"
 #include "node/volumes/image_copy.h"
 #include "node/volumes/swap_records.h"
@@ -157,6 +156,7 @@ Status SynchronousCopies::sync(const std::string& volume) {
   // The data stays, because nobody has said that it may go.
   if (!placed->contains(volume) && uses_of(volume).empty()) {
     compared_.lock()->erase(volume);
+    questions_.lock()->forget(volume);
     return processes_.end(volume);
   }
 
@@ -196,10 +196,13 @@ Status SynchronousCopies::sync(const std::string& volume) {
 Status SynchronousCopies::exchange_records(const std::string& name) {
   Json volume = TRY(ask_server(name, Json()));
   const Record stored = TRY(api::replication::record_of(volume));
-  const auto state = processes_.send(name, {.record = stored}, CopyProcesses::IfAbsent::kNotFound);
+  auto state = processes_.send(name, {.record = stored}, CopyProcesses::IfAbsent::kNotFound);
+  if (state && !state->report.last_write.empty())
+    state->report.last_write =
+        questions_.lock()->question_for(volume, stored, state->report.last_write, parts_.work.clock());
   std::optional<Record> next = state ? state->proposal : std::nullopt;
-  // Writes may be waiting for a proposal, so that goes first. But a replaced copy must not see it with an old answer.
-  if (state && (!next || !state->report.has_writes.empty() || !api::replication::restore_of(volume).empty()))
+  // Writes may be waiting for a proposal, so that goes first.
+  if (state && (!next || !api::replication::restore_of(volume).empty()))
     volume = TRY(store_report(std::move(volume), &*state));
   if (state && state->record.version < stored.version) return internal_error("its copy is not set aside yet");
   if (state && state->record != stored) {

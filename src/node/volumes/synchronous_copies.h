@@ -17,6 +17,7 @@
 #include "kube/client/server_away.h"
 #include "lib/base/backoff.h"
 #include "node/sync/mirror.h"
+#include "node/volumes/copy_removal.h"
 #include "node/volumes/driven.h"
 #include "node/volumes/synchronous_processes.h"
 
@@ -70,6 +71,7 @@ class SynchronousCopies final : private client::Reconciler {
   Guarded<std::optional<std::set<std::string>>> placed_;  // Unset until this node's Node is known.
   Guarded<std::map<std::string, Backoff>> retries_;       // Of the volumes whose last sync failed.
   Guarded<std::set<std::string>> compared_;  // The volumes whose record was read since the server was last away.
+  Guarded<RemovalQuestions> questions_;
   client::Controller queue_;
   CopyProcesses processes_;
   std::optional<client::OnReturn> on_return_;
