@@ -5,7 +5,7 @@ build=(g++ make ccache mold clang llvm lld tcl libclang-rt-dev python3 python3-y
 lint=(clang-tidy clang-format mypy)
 command -v npm >/dev/null || lint+=(npm) # installs ESLint
 [ "$(dpkg --print-architecture)" = armhf ] || lint+=(g++-arm-linux-gnueabihf)
-tests=(busybox-static curl jq openssl iproute2 libc-bin shellcheck dash nftables bpftool procps strace iptables tinyproxy-bin dnsmasq-base)
+tests=(busybox-static curl jq openssl iproute2 libc-bin shellcheck dash nftables bpftool procps strace iptables tinyproxy-bin socat dnsmasq-base)
 tests+=(python3-grpcio python3-protobuf)
 tests+=(python3-kubernetes python3-websocket tzdata)
 tests+=(python3-botocore) # checks the signatures of requests to S3

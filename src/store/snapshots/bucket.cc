@@ -13,6 +13,7 @@ namespace {
 // The least that S3 takes. All parts of an object but the last have one size, as R2 requires.
 constexpr size_t kBucketPart = 5 << 20, kMostParts = 10'000;
 constexpr size_t kS3HeaderBytes = 1000;  // An estimate, for a request and its response.
+constexpr size_t kComparedTail = 4096;
 constexpr int kBucketTries = 3, kThrottledTries = 7, kMostListPages = 100;
 constexpr seconds kLongestRetryAfter{60};
 
@@ -37,8 +38,9 @@ std::optional<milliseconds> s3_retry_delay(const Result<http::ClientResponse>& a
   const seconds asked = answer ? http::retry_after(answer->headers) : seconds(0);
   const bool is_throttled =
       answer && (asked.count() > 0 || answer->status == 429 || xml_text(answer->body, "Code") == "SlowDown");
-  if (tries >= (is_throttled ? kThrottledTries : kBucketTries) || asked > kLongestRetryAfter) return std::nullopt;
-  return std::max<milliseconds>(asked, milliseconds(50 << tries));
+  if (tries >= (is_throttled ? kThrottledTries : kBucketTries)) return std::nullopt;
+  // S3's own clients ignore the header, so some gateways send a fixed long time, or a Unix time.
+  return std::max<milliseconds>(asked > kLongestRetryAfter ? seconds(0) : asked, milliseconds(50 << tries));
 }
 
 }  // namespace
@@ -137,17 +139,28 @@ Status Bucket::upload_parts(const std::string& key, const std::string& id, std::
   std::string parts = "<CompleteMultipartUpload>";
   S3Query query;
   query["uploadId"] = id;
+  uint64_t size = 0;
+  std::string tail;
   for (size_t number = 1; !part.empty(); ++number) {
     if (number > kMostParts) return Error(Reason::kRequestEntityTooLarge, "it is too large for a bucket");
     const std::string count = query["partNumber"] = std::to_string(number);
+    size += part.size();
+    tail.append(part, part.size() - std::min(part.size(), kComparedTail));
+    tail.erase(0, tail.size() - kComparedTail);
     const http::ClientResponse answer = TRY(ask("PUT", key, query, std::move(part)));
     parts +=
         "<Part><PartNumber>" + count + "</PartNumber><ETag>" + printable(answer.headers.get("ETag")) + "</ETag></Part>";
     part = TRY(rest.take(part_size));
   }
   query.erase("partNumber");
-  (void)TRY(ask("POST", key, query, parts + "</CompleteMultipartUpload>"));
-  return {};
+  const auto completed = ask("POST", key, query, parts + "</CompleteMultipartUpload>");
+  if (completed) return {};
+  // If the answer to a successful attempt was lost, the next one finds no such upload. The object then has this size,
+  // and ends with the checksum or authentication tag that was sent.
+  const bool is_stored =
+      completed.error().is(Reason::kNotFound) &&
+      get_range(key.substr(settings_.folder.size()), size - tail.size(), tail.size() + 1).value_or("") == tail;
+  return is_stored ? Status() : completed.error();
 }
 
 Status Bucket::write(const std::string& name, archive::Source bytes, int64_t expected_size) {

@@ -70,7 +70,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
             s.uploads[query["uploadId"]][query["partNumber"], tag] = body
             return 200, "", tag
         if "uploadId" in query:
-            parts = s.uploads.pop(query["uploadId"])
+            parts = s.uploads.pop(query["uploadId"], None)
+            if parts is None or s.completion == "aborted":
+                raise Refused(404, "NoSuchUpload", "")
             if self.command == "DELETE":
                 return 204, "", ""
             parts = [parts[p.findtext("PartNumber"), p.findtext("ETag")] for p in ElementTree.fromstring(body)]
@@ -81,6 +83,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             body, s.in_parts = b"".join(parts), s.in_parts + 1
         if self.command in ("PUT", "POST"):
             s.objects[key] = body[:-99] + bytes([body[-99] ^ 1]) + body[-98:] if s.forgets else body
+            if self.command == "POST" and s.completion == "unanswered":
+                raise ConnectionAbortedError
             return 200, "", ""
         if key not in s.objects:
             raise Refused(404, "NoSuchKey", "")
@@ -123,6 +127,7 @@ class S3(http.server.ThreadingHTTPServer):
         self.objects, self.uploads, self.asked, self.in_parts, self.forgets, self.ahead = {}, {}, 0, 0, False, 0
         self.object_lock = True
         self.refusals, self.busy_until, self.retry_after = [], 0, 0
+        self.completion = "answered"  # Of multipart uploads; or "unanswered", or "aborted".
         self.expires = False  # Whether it announces a lifecycle rule.
         self.awake = threading.Event()
         self.awake.set()
