@@ -118,7 +118,9 @@ Images::Answer Images::ensure(const Json& pod, const Json& container, uint32_t a
   }
   if (want.waits_until && now < *want.waits_until && want.urgent == is_urgent(pod)) return waits();
   const std::string backoff_key = uid + "/" + image;
-  if (const milliseconds left = backoff_.left(backoff_key, now); want.failed && left.count() > 0) {
+  const milliseconds left =
+      std::max(backoff_.left(backoff_key, now), std::chrono::ceil<milliseconds>(want.retry_at - now));
+  if (want.failed && left.count() > 0) {
     answer.pull_error = want.pull_error;
     // The failure itself is told once, with its own reason; after that the pod waits.
     if (!want.told_backoff) {
@@ -241,6 +243,8 @@ void Images::pull(const Pull& what, const std::vector<runtime::RegistryAuth>& au
         want.failed = true;
         want.told_backoff = false;
         backoff_.next(backoff_key, now);
+        constexpr seconds kLongestWait{300};  // A mirror or a peer may have the image by then.
+        want.retry_at = now + std::min(seconds(result.error().retry_after_s), kLongestWait);
         want.tell("Warning", "Failed", "Failed to pull image \"" + shown + "\": " + want.error);
         want.tell("Warning", "Failed", "Error: " + want.error_reason);
       }

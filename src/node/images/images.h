@@ -64,7 +64,8 @@ class Images {
     bool told_backoff = false;
     MonoTime backoff_event_at{};  // not at each pass of the pod: every event is a write
     std::string error_reason, error;
-    Error pull_error;  // if `failed`
+    Error pull_error;     // if `failed`
+    MonoTime retry_at{};  // The registry has asked for no pull before this.
     Tell tell;
     MonoTime asked_at{};
     std::optional<MonoTime> waits_until;  // for the uplink's allowance; `error` says why

@@ -165,3 +165,27 @@ TEST_CASE("images: where the registry cannot be reached, the image that is here 
     pool.stop();
   }
 }
+
+TEST_CASE("images: the next pull waits for the registry's Retry-After, up to five minutes") {
+  for (const auto& [asked_s, waited_s] : {std::pair(120, 120), std::pair(3600, 300)}) {
+    Kept runtime;
+    runtime.error = Error(Reason::kTooManyRequests, "busy");
+    runtime.error.retry_after_s = asked_s;
+    SetClock clock;
+    std::counting_semaphore<> pulled{0};
+    Executor pool(1, clock, "pulls");
+    Images images(runtime, pool, clock, [&](const std::string&) { pulled.release(); });
+    const auto state = [&] {
+      return images.ensure({{"metadata", {{"uid", "u"}}}}, {{"name", "c"}, {"image", "a"}}, 0, {}, [](auto&&...) {})
+          .state;
+    };
+    REQUIRE(state() == Images::Answer::State::kPulling);
+    pulled.acquire();
+    clock.second += waited_s - 1;
+    CHECK(state() == Images::Answer::State::kFailed);
+    ++clock.second;
+    REQUIRE(state() == Images::Answer::State::kPulling);
+    pulled.acquire();
+    pool.stop();
+  }
+}

@@ -56,6 +56,11 @@ struct FakeRegistry {
   void put(const std::string& bytes) { blobs[crypt::sha256_digest(bytes)] = bytes; }
 
   void handle(const http::Request& q, http::ResponseWriter& w) {
+    if (busy_answers > 0) {
+      --busy_answers;
+      w.headers().set("Retry-After", "1");
+      return w.send(429, "application/json", std::string("{}"));
+    }
     if (outage != 0) return w.send(outage, "application/json", std::string("{}"));
     if (q.path == "/token") {
       if (only_oauth && q.method == "GET") return w.send(405, "text/plain", std::string());
@@ -104,7 +109,7 @@ struct FakeRegistry {
   std::string domain, layer, image_text, index_text, scope, ns;
   std::map<std::string, std::string> blobs;
   std::atomic<bool> cut_once{false}, spoil{false}, only_oauth{false};
-  std::atomic<int> layer_requests{0}, outage{0};
+  std::atomic<int> layer_requests{0}, outage{0}, busy_answers{0};
   std::atomic<int64_t> resumed_at{-1};
   std::unique_ptr<http::Server> server;
 };
@@ -303,6 +308,18 @@ TEST_CASE("pull: a token server that takes only POST, and a local registry witho
   REQUIRE_MESSAGE(info, info.error().message);
   options.configs["*"].tls.insecure_skip_verify = false;
   CHECK(oci::endpoints_of(options, registry.domain, "team/app").size() == 1);
+}
+
+TEST_CASE("pull: it waits for a busy registry, but not for a busy mirror") {
+  SKIP_WITHOUT_ROOT();
+  FakeRegistry mirror, registry;
+  Store s;
+  RegistryOptions options;
+  options.mirrors[registry.domain].endpoints = {"http://" + mirror.domain};
+  mirror.busy_answers = 10;
+  registry.busy_answers = 1;
+  CHECK(pull_image(*s.store, options, registry.domain + "/team/app:1", kGood));
+  CHECK(mirror.busy_answers == 9);
 }
 
 TEST_CASE("pull: the outage of a mirror is reported as such, although the registry does not know the stored image") {

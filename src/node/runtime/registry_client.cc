@@ -13,14 +13,20 @@ namespace {
 constexpr uint64_t kWorthAnotherTry = 16 << 10;
 constexpr size_t kMostForeignUrls = 4;
 
+http::ClientOptions client_options_for(const RegistryEndpoint& endpoint, http::ClientTls tls, std::string proxy) {
+  if (proxy.empty()) return {.tls = std::move(tls)};
+  http::ClientOptions options = http::download_options({.tls = std::move(tls), .proxy = std::move(proxy)});
+  options.retries = !endpoint.is_mirror;  // A busy mirror must not delay the next endpoint.
+  return options;
+}
+
 }  // namespace
 
 RegistryClient::RegistryClient(const RegistryEndpoint& endpoint, const RegistryAuth& auth, http::ClientTls tls,
                                Pace* pace, bool urgent, std::string proxy)
     : pace_(pace),
       urgent_(urgent),
-      client_(proxy.empty() ? http::ClientOptions{.tls = std::move(tls)}
-                            : http::download_options({.tls = std::move(tls), .proxy = std::move(proxy)})),
+      client_(client_options_for(endpoint, std::move(tls), std::move(proxy))),
       repository_(endpoint, {auth.username, auth.password, auth.identity_token, auth.registry_token}, transport()) {
   if (pace_) pace_->enter(client_);
 }
