@@ -16,7 +16,10 @@ namespace {
 constexpr size_t kPauseInput = 256 << 10, kResumeInput = 64 << 10;
 constexpr std::chrono::seconds kChannelsTimeout{30}, kStalledInputTimeout{300};
 // Output may be held open by processes that the command left behind; after its exit only so much silence is waited out.
-constexpr int kQuietMs = 500;
+constexpr int kQuietMs = 500, kQuietPipeMs = 5000;
+constexpr std::string_view kOutputCutOff =
+    "skerry: the command has exited, and its background processes were silent for 5 s; their further output is not "
+    "shown\n";
 // Clients send the size of their terminal first of all, if they know it.
 constexpr int kSizeMs = 500;
 
@@ -110,7 +113,7 @@ void RemoteSession::run(const Open& open, const std::function<Json(int)>& status
     input_.exited = true;
     wake();
   });
-  pump(*process);
+  pump(*process, terminal);
   if (!terminal) deliver_remaining_input(*process);
   bool exited;
   {
@@ -130,7 +133,7 @@ void RemoteSession::run(const Open& open, const std::function<Json(int)>& status
 }
 
 // Returns when the process has ended and its output is through, or the client is gone.
-void RemoteSession::pump(runtime::Session& session) {
+void RemoteSession::pump(runtime::Session& session, bool terminal) {
   bool in_open = session.stdin_fd() >= 0, out_open = session.stdout_fd() >= 0, err_open = session.stderr_fd() >= 0;
   for (int fd : {session.stdin_fd(), session.stdout_fd(), session.stderr_fd()}) set_nonblocking(fd);
   while (true) {
@@ -151,8 +154,9 @@ void RemoteSession::pump(runtime::Session& session) {
                        {out_open ? session.stdout_fd() : -1, POLLIN, 0},
                        {err_open ? session.stderr_fd() : -1, POLLIN, 0},
                        {want_write ? session.stdin_fd() : -1, POLLOUT, 0}};
-    int n = ::poll(polls, 4, exited ? kQuietMs : -1);
-    if (n == 0 && exited) return;
+    int n = ::poll(polls, 4, !exited ? -1 : terminal ? kQuietMs : kQuietPipeMs);
+    if (n == 0 && !terminal) client_->write_err(kOutputCutOff);
+    if (n == 0) return;
     if (n < 0 && errno != EINTR) return;
     if (polls[0].revents) {
       uint64_t count;

@@ -42,7 +42,7 @@ class RemoteSession : public std::enable_shared_from_this<RemoteSession> {
   };
   void wake();
   runtime::TerminalSize await_size();
-  void pump(runtime::Session& session);
+  void pump(runtime::Session& session, bool terminal);
   void deliver_remaining_input(runtime::Session& session);
   bool copy_output(int fd, bool err, bool& open);
   void write_input(runtime::Session& session, bool& open);
