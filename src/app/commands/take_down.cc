@@ -28,6 +28,7 @@
 #include "net/policy/program.h"
 #include "net/proxy/dataplane.h"
 #include "net/selftest/data_path_monitor.h"
+#include "node/common/options.h"
 #include "node/runtime/local_runtime.h"
 #include "node/volumes/csi/mount_list.h"
 #include "node/volumes/host_path.h"
@@ -126,6 +127,18 @@ void stop_service(const Service& service, Complaints& complaints) {
     complaints.add(stopped, "stopping " + service.name);
 }
 
+// It runs before the pods are killed, because some of them are the daemons of plugins. A replaced or cloned node leaves
+// it out, as a plugin might release addresses that the other machine uses.
+void detach_cni_networks(const Layout& layout) {
+  for (const char* records : {cni::kSecondaryRecords, cni::kPrimaryRecords}) {
+    const cni::Attachments attachments(layout.instance, layout.network_dir() + records,
+                                       agent::AgentOptions().cni_bin_dirs);
+    if (const Status detached = attachments.detach_running_pods(); !detached)
+      std::cerr << "skerry: the CNI plugins have not released all addresses and devices of pods: "
+                << detached.error().message << "\n";
+  }
+}
+
 }  // namespace
 
 bool wants_help(const Args& args) {
@@ -186,6 +199,7 @@ void take_down(const Target& target, Complaints& complaints) {
     for (pid_t pid : lock_holders(lock))
       if (!os::end_process(pid, std::chrono::seconds(10)))
         complaints.add("process " + std::to_string(pid) + " did not exit. Run this again, or reboot the host");
+  detach_cni_networks(layout);
   take_down_node(layout, complaints);
 }
 

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <mutex>
 
+#include "lib/base/clock.h"
 #include "lib/base/log.h"
 #include "lib/os/files.h"
 #include "lib/os/mounts.h"
@@ -64,6 +65,7 @@ Result<Json> Attachments::attach(const PodInterface& interface, const std::strin
   if (const Status detached = detach(interface); !detached) LOG_WARN("network", detached.error().message);
   Json record = TRY(plan());
   record["netns"] = netns;
+  record["binDirs"] = bin_dirs_;
   Result<Json> result = connect(interface, netns_path, std::move(record));
   if (!result) (void)detach(interface);
   return result;
@@ -81,11 +83,25 @@ Result<Json> Attachments::connect(const PodInterface& interface, const std::stri
   return result;
 }
 
-Status Attachments::detach(const PodInterface& interface) const {
+Status Attachments::detach(const PodInterface& interface, std::chrono::milliseconds timeout) const {
   const Json record = read_record(interface);
-  const Status removed = remove(call_of(interface, record), json::find(record, "result"));
+  Call call = call_of(interface, record);
+  call.timeout = timeout;
+  const Status removed = remove(call, json::find(record, "result"));
   TRY(os::unpin_namespace(published_path(interface)));
   return removed ? os::remove_file(record_path(interface)) : removed;
+}
+
+Status Attachments::detach_running_pods() const {
+  const SystemClock clock;
+  const MonoTime deadline = clock.mono() + seconds(30);
+  Status result;
+  for (const PodInterface& interface : all()) {
+    if (!is_namespace(published_path(interface))) continue;
+    if (clock.mono() > deadline) return result ? Error(Reason::kTimeout, "they took more than 30 s") : result;
+    if (Status detached = detach(interface, seconds(5)); !detached) result = std::move(detached);
+  }
+  return result;
 }
 
 bool Attachments::has_vanished(const PodInterface& interface) const {
@@ -120,7 +136,10 @@ Json Attachments::read_record(const PodInterface& interface) const {
 
 Call Attachments::call_of(const PodInterface& interface, const Json& record) const {
   const std::string netns = published_path(interface);
-  return {.bin_dirs = bin_dirs_,
+  std::vector<std::string> bin_dirs = bin_dirs_;
+  for (std::string& directory : json::strings(json::find(record, "binDirs")))
+    if (std::ranges::count(bin_dirs, directory) == 0) bin_dirs.push_back(std::move(directory));
+  return {.bin_dirs = std::move(bin_dirs),
           .container = interface.pod_uid,
           .netns = is_namespace(netns) ? netns : "",
           .args = json::str(record, "args"),

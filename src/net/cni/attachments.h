@@ -15,6 +15,9 @@
 
 namespace skerry::cni {
 
+// The directories of the records, below that of the pod network.
+inline constexpr const char *kPrimaryRecords = "/cni", *kSecondaryRecords = "/secondary";
+
 struct PodInterface {
   std::string pod_uid, name = "eth0";
 };
@@ -29,7 +32,10 @@ class Attachments {
   Result<Json> attach(const PodInterface& interface, const std::string& netns_path,
                       const std::function<Result<Json>()>& plan) const;
   // After an error, the record stays for another attempt.
-  Status detach(const PodInterface& interface) const;
+  Status detach(const PodInterface& interface, std::chrono::milliseconds timeout = kPluginTimeout) const;
+  // Detaches the pods whose namespaces still exist, for a node that has stopped. Plugins may wait for the API server,
+  // so it gives up after about half a minute.
+  Status detach_running_pods() const;
   // Whether the kernel has deleted a secondary interface together with the host's interface below it.
   bool has_vanished(const PodInterface& interface) const;
   std::vector<PodInterface> all() const;

@@ -40,7 +40,7 @@ class ExternalNetwork final : public network::PodNetwork {
   ExternalNetwork(const network::PodNetworkConfig& config, Folders folders)
       : config_(config),
         folders_(std::move(folders)),
-        attachments_(config.instance, config.state_dir + "/cni", folders_.programs),
+        attachments_(config.instance, config.state_dir + kPrimaryRecords, folders_.programs),
         v6_first_(config.cluster_cidrs.at(0).address.bits() == 128) {}
 
   // A bridge without ports holds the address, so that it goes with the instance's other links.

@@ -22,11 +22,13 @@ bool has_capability(const Json& list, std::string_view name);
 // Of the pod's own interfaces: the first of each family, IPv6 first if `v6_first`.
 std::vector<std::string> addresses_in(const Json& result, bool v6_first);
 
+inline constexpr std::chrono::seconds kPluginTimeout{60};
+
 struct Call {
   std::vector<std::string> bin_dirs;
   std::string container, netns, args;  // netns may be empty for DEL
   Json list, offers;
-  std::chrono::milliseconds timeout = std::chrono::seconds(60);  // of each plugin
+  std::chrono::milliseconds timeout = kPluginTimeout;  // of each plugin
   std::string interface = "eth0";
 };
 // Both block. add() returns the last plugin's result; after an Error remove() has to follow.

@@ -249,12 +249,13 @@ Result<bool> SandboxSetup::join_pod_network(PodSync& sync) {
     return false;
   }
   if (!network->is_external()) {
-    Result<std::string> status = attach_secondary_networks(sync, *ips);
+    auto [listed, status] = attach_secondary_networks(sync, *ips);
     if (!status && status.error().is(Reason::kServiceUnavailable) && waits_for_definition(sync)) return false;
     // An unplugged adapter must not keep the containers of a running pod from restarting.
     network_fault_ = !status && has_containers_in_sandbox(sync) ? status.error().message : "";
     if (!network_fault_.empty()) sync.record_event("Warning", "NetworkNotReady", network_fault_);
-    else network_status_.set(TRY(std::move(status)));
+    else if (!status) return status.error();
+    network_status_.set(std::move(listed));
   }
   if (*ips != sandbox.ips) TRY(sync.deps.runtime.set_sandbox_ips(sandbox.id, *ips));
   sync.set_pod_ips(*ips);

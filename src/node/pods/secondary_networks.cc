@@ -14,7 +14,7 @@ namespace networks = api::network_attachments;
 constexpr seconds kNetworkStatusRetry{30}, kInterfaceCheckPeriod{10};
 
 cni::Attachments secondary_attachments(const AgentOptions& options) {
-  return {options.instance, options.data_dir + "/network/secondary", options.cni_bin_dirs};
+  return {options.instance, options.data_dir + "/network" + cni::kSecondaryRecords, options.cni_bin_dirs};
 }
 
 bool may_configure_network(const Json& container) {
@@ -58,22 +58,22 @@ bool manages_own_network(const PodSync& sync) {
   return sync.seen.sandbox->config.labels.contains(networks::kNetworks);
 }
 
-Result<std::string> attach_secondary_networks(const PodSync& sync, const std::vector<std::string>& pod_ips) {
+AttachedNetworks attach_secondary_networks(const PodSync& sync, const std::vector<std::string>& pod_ips) {
   const auto& labels = sync.seen.sandbox->config.labels;
-  if (!labels.contains(networks::kNetworks)) return std::string();
-  const auto selected = TRY(networks::parse(labels.at(networks::kNetworks), sync.model.ns));
+  if (!labels.contains(networks::kNetworks)) return {};
+  const auto selected = networks::parse(labels.at(networks::kNetworks), sync.model.ns);
+  if (!selected) return {"", selected.error()};
   Json status = Json::array();
   status.push_back({{"name", "skerry"}, {"interface", "eth0"}, {"ips", pod_ips}, {"default", true}});
   Status result;  // One missing adapter does not hold up the other networks.
-  for (const networks::Selection& network : selected) {
+  for (const networks::Selection& network : *selected) {
     Result<Json> attached = attach_secondary(sync, network);
     if (attached) status.push_back(std::move(*attached));
     else if (result)
       result = Error(attached.error().reason,
                      "cannot attach the network " + network.ns + "/" + network.name + ": " + attached.error().message);
   }
-  TRY(std::move(result));
-  return json::dump(status);
+  return {json::dump(status), std::move(result)};
 }
 
 bool has_lost_interface(PodSync& sync) {
@@ -83,7 +83,7 @@ bool has_lost_interface(PodSync& sync) {
   for (const cni::PodInterface& interface : attachments.all()) {
     if (interface.pod_uid != sync.uid() || !attachments.has_vanished(interface)) continue;
     sync.record_event("Warning", "NetworkNotReady",
-                      "The interface " + interface.name + " has vanished, and is attached again");
+                      "The interface " + interface.name + " has vanished; trying to attach it again");
     return true;
   }
   return false;

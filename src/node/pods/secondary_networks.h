@@ -16,9 +16,12 @@ void note_requested_networks(const Json& pod, runtime::SandboxConfig& config);
 // See network::PodFacts::manages_network.
 bool manages_own_network(const PodSync& sync);
 
-// Returns the pod's network status, or "" if it has no secondary networks. Idempotent. The error is ServiceUnavailable
-// while a definition has not arrived.
-Result<std::string> attach_secondary_networks(const PodSync& sync, const std::vector<std::string>& pod_ips);
+struct AttachedNetworks {
+  std::string status;  // It lists those that are attached. Empty if the pod has no secondary networks.
+  Status outcome;      // The first failure, which is ServiceUnavailable while a definition has not arrived.
+};
+// Idempotent.
+AttachedNetworks attach_secondary_networks(const PodSync& sync, const std::vector<std::string>& pod_ips);
 
 // Whether the pod has to be attached again. It also schedules the next check.
 bool has_lost_interface(PodSync& sync);

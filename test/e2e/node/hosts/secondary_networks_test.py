@@ -7,7 +7,7 @@ import subprocess
 from pathlib import Path
 
 from e2e.node.hosts.workloads import PODS, create, delete, run, start, state
-from lib import IMAGES, Lan, check, done, sh, temp_dir
+from lib import IMAGES, SKERRY, Lan, check, done, sh, temp_dir
 
 PLUGINS = os.path.abspath(IMAGES + "/../cni/usr/lib/cni")
 NETWORKS = "k8s.v1.cni.cncf.io/networks"
@@ -98,11 +98,15 @@ define("usb", type="macvlan", master="usb0", ipam={"type": "static", "addresses"
 start(server, "meter", annotations={NETWORKS: "usb"})
 sh(*agent.inside, "ip", "link", "delete", "usb0")
 lan.until("without its adapter, a pod is not ready", lambda: readiness("meter").get("reason") == "NetworkNotReady")
+lan.until("and its network status lacks the interface", lambda: "net1" not in addresses("meter"))
 sh(*plug)
-lan.until("with it, the pod is ready again", lambda: readiness("meter")["status"] == "True")
+lan.until("with it, the pod is ready again", lambda: readiness("meter")["status"] == "True" and "net1" in addresses("meter"))
 delete(server, "meter")
 
 server.stop()
+agent.kill()
+for name in published():  # Otherwise the harness's killall would call the plugins, which a power cut does not.
+    sh("ip", "netns", "delete", name)
 agent.lose_power()
 lan.until("the machine is off", lambda: not answers("10.98.7.77") and not published())
 agent.start()
@@ -112,4 +116,11 @@ server.start()
 for pod in ("home", "camera", "routed"):
     delete(server, pod)
 check(not published() and not list(Path(work, "private").glob("192.*")), "deleted pods leave no namespace and no address")
+
+sh(*agent.inside, "ip", "link", "add", "field0", "type", "veth", "peer", "name", "field1")
+define("field", type="host-device", device="field0")
+start(server, "controller", annotations={NETWORKS: "field, private"})
+check("field0@" not in sh(*agent.inside, "ip", "link").stdout, "a pod takes a device of the host")
+sh(*agent.inside, SKERRY, "killall", *agent.own)
+check("field0@" in sh(*agent.inside, "ip", "link").stdout and not list(Path(work, "private").glob("192.*")), "killall returns it, and releases the addresses")
 done()
