@@ -34,7 +34,8 @@ namespace {
 // of a few megabytes) is answered with a Status; beyond that it answers by itself, without reading on.
 constexpr size_t kMaxBody = 3 << 20;
 constexpr size_t kMaxReadBody = 6 << 20;
-constexpr size_t kConnectionBytes = 40 << 10;  // an idle one, with its TLS and HTTP/2
+// An idle connection takes 40 kB with its TLS and HTTP/2, which is about a tenth of this.
+constexpr size_t kMemoryPerConnection = 384 << 10;
 // In place of a status code: another server answers, and the audit record gets the code from there.
 constexpr int kProxied = 0;
 
@@ -378,7 +379,7 @@ Status Server::start() {
   options.max_threads_each = std::max<size_t>(1, options.max_threads / 4);
   const size_t memory = state_->options.memory_bytes;
   options.max_waiting_bytes = memory / 16;
-  options.max_connections = std::clamp<size_t>(memory / 10 / kConnectionBytes, 500, 20000);
+  options.max_connections = std::clamp<size_t>(memory / kMemoryPerConnection, 500, 20000);
   State* state = state_.get();
   options.known = [state](const http::PeerCertificate& peer) { return state->authentication.party_of(peer); };
   options.urgent = asks_for_health;
