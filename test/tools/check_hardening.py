@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""check_hardening.py ARCH SKERRY CRUN LIBRARY...: fails if a release lacks a protection of src/toolchain.mk."""
+"""check_hardening.py ARCH PROGRAM... LIBRARY...: fails if a release lacks a protection of src/toolchain.mk."""
 import re
 import subprocess
 import sys
@@ -30,7 +30,8 @@ def missing_in_library(arch: str, path: str) -> Iterator[str]:
     yield from (flag for flag in ("-fstack-protector-strong", "-fstack-clash-protection") if flag not in flags)
     if CONTROL_FLOW_NOTES.get(arch, "") not in readelf(path, "--notes"):
         yield "control-flow protection"
-    if not re.search(r"UND __\w+_chk$", symbols, re.M):
+    # ISA-L has no call for which the compiler adds a check.
+    if not re.search(r"UND __\w+_chk$", symbols, re.M) and not path.endswith("/libisal.a"):
         yield "_FORTIFY_SOURCE"
     if "GNU C++" in flags and "__glibcxx_assert_fail" not in symbols:
         yield "_GLIBCXX_ASSERTIONS"

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Installs what the build and the tests need, all of it from Debian. Quick when everything is there.
-build=(g++ make ccache mold clang llvm lld tcl libclang-rt-dev python3 python3-yaml pkg-config
+build=(g++ make ccache mold clang llvm lld nasm tcl libclang-rt-dev python3 python3-yaml pkg-config
   libtool automake autoconf dpkg-dev zstd xz-utils git ca-certificates util-linux libc6-dev)
 lint=(clang-tidy clang-format mypy)
 command -v npm >/dev/null || lint+=(npm) # installs ESLint

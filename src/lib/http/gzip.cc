@@ -1,11 +1,17 @@
 #include "lib/http/gzip.h"
 
+#include "lib/archive/deflate.h"
 #include "lib/http/gzip_decoder.h"
-#include "lib/http/gzip_encoder.h"
 
 namespace skerry::http {
 
-std::string gzip(std::span<const Bytes> parts, int level) { return GzipEncoder(level).compress(parts, /*last=*/true); }
+std::string gzip(std::span<const Bytes> parts, int level) {
+  archive::Deflater deflater({.level = level});
+  std::string out;
+  for (const Bytes& part : parts) deflater.deflate(*part, archive::Flush::kNone, out);
+  deflater.deflate({}, archive::Flush::kFinish, out);
+  return out;
+}
 
 Result<std::string> gunzip(std::string_view bytes, size_t max_bytes) {
   std::string out;

@@ -1,5 +1,10 @@
 #include "lib/http/gzip_encoder.h"
 
+#include <igzip_lib.h>
+
+#include <array>
+#include <cassert>
+
 #include "lib/base/strings.h"
 
 namespace skerry::http {
@@ -14,10 +19,50 @@ bool accepts_gzip(const Headers& headers) {
   return false;
 }
 
+struct GzipEncoder::State {
+  isal_zstream stream;
+  alignas(16) std::array<uint8_t, size_t{ISAL_DEF_LVL1_MEDIUM}> tokens;
+  std::array<char, 32 << 10> output;
+};
+
+GzipEncoder::GzipEncoder() : state_(std::make_unique<State>()) {
+  static_assert(sizeof(State) <= kMemoryBytes);
+  isal_zstream& stream = state_->stream;
+  isal_deflate_init(&stream);
+  stream.gzip_flag = IGZIP_GZIP;
+  stream.level = 1;
+  stream.level_buf = state_->tokens.data();
+  stream.level_buf_size = state_->tokens.size();
+}
+
+GzipEncoder::~GzipEncoder() = default;
+
+void GzipEncoder::deflate(std::string_view input, std::string& out) {
+  isal_zstream& stream = state_->stream;
+  stream.next_in = reinterpret_cast<uint8_t*>(const_cast<char*>(input.data()));
+  stream.avail_in = static_cast<uint32_t>(input.size());
+  assert(stream.avail_in == input.size());
+  do {
+    stream.next_out = reinterpret_cast<uint8_t*>(state_->output.data());
+    stream.avail_out = state_->output.size();
+    const int code = isal_deflate(&stream);
+    assert(code == COMP_OK);
+    out.append(state_->output.data(), state_->output.size() - stream.avail_out);
+  } while (stream.avail_in > 0 || stream.avail_out == 0);
+}
+
 std::string GzipEncoder::compress(std::span<const Bytes> parts, bool last) {
-  std::string out;
-  for (const Bytes& part : parts) deflater_.deflate(*part, archive::Flush::kNone, out);
-  if (last) deflater_.deflate({}, archive::Flush::kFinish, out);
+  constexpr size_t kBatchBytes = 64 << 10;  // ISA-L copies its whole window in each call.
+  std::string out, batch;
+  for (const Bytes& part : parts) {
+    const bool is_large = part->size() >= kBatchBytes;
+    if (!is_large && batch.append(*part).size() < kBatchBytes) continue;
+    if (!batch.empty()) deflate(batch, out);
+    batch.clear();
+    if (is_large) deflate(*part, out);
+  }
+  state_->stream.end_of_stream = last ? 1 : 0;
+  if (last || !batch.empty()) deflate(batch, out);
   return out;
 }
 

@@ -8,7 +8,6 @@
 #include "lib/base/byte_search.h"
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
-#include "lib/http/gzip.h"
 #include "lib/http/gzip_encoder.h"
 
 namespace skerry::http {
@@ -117,7 +116,7 @@ void HandlerWriter::send(int status, std::string_view content_type, std::vector<
   for (const Bytes& part : parts) size += part->size();
   const bool large = size > kGzipFrom || (size > kGzipForBrowsersFrom && request_->headers.has("Sec-Fetch-Mode"));
   if (large && worth_gzip(content_type) && !headers_.has("Content-Encoding") && accepts_gzip(request_->headers)) {
-    Bytes packed = make_bytes(gzip(parts));
+    Bytes packed = make_bytes(GzipEncoder().compress(parts, /*last=*/true));
     size = packed->size();
     parts.assign(1, std::move(packed));
     headers_.set("Content-Encoding", "gzip");
