@@ -7,9 +7,10 @@ define embed_blob
 GEN_SRCS_$1 += $(GEN)/embedded/$2.S
 GEN_HDRS_$1 += $(GEN)/embedded/$2.h
 $(GEN)/embedded/$2.S: test/tools/embed.sh
-	@mkdir -p $(GEN)/embedded; test/tools/embed.sh asm $2 $3 > $$@.$$$$$$$$; mv $$@.$$$$$$$$ $$@
+	@mkdir -p $(GEN)/embedded; test/tools/embed.sh asm $2 > $$@.$$$$$$$$; mv $$@.$$$$$$$$ $$@
 $(GEN)/embedded/$2.h: test/tools/embed.sh
 	@mkdir -p $(GEN)/embedded; test/tools/embed.sh header $2 > $$@.$$$$$$$$; mv $$@.$$$$$$$$ $$@
 $(OBJ)/gen/embedded/$2.o: $3
+$(OBJ)/gen/embedded/$2.o: private BLOB_FILE := $3
 endef
 include $(wildcard embedded/*/rules.mk)

@@ -69,7 +69,7 @@ $(OBJ)/gen/%.o: $(GEN)/%.c $(B)/flags $(SYSROOT)/.made
 	$(compile_c)
 $(OBJ)/gen/%.o: $(GEN)/%.S
 	@mkdir -p $(@D)
-	$(Q)$(CC) $(HARDENING_$(ARCH)) -c $< -o $@
+	$(Q)$(CC) $(HARDENING_$(ARCH)) -DBLOB_FILE='"$(BLOB_FILE)"' -c $< -o $@
 %.h: ;
 $(B)/flags: ;
 -include $(wildcard $(patsubst %.o,%.d,$(call objects,$(filter %.cc %.c,$(FILES)) $(TEST_UNITS_story)) $(foreach f,$(MODULES),$(call lib_objs,$f) $(call test_objs,$f))))

@@ -38,7 +38,7 @@ skerry: $(B)/skerry
 # Of a template or inline function that several units use, the linker keeps the copy that it meets first. So the units that
 # are compiled for speed come first.
 FAST_OBJS := $(foreach o,$(foreach m,$(MODULES),$(call lib_objs,$m)),$(if $(filter fast%.o,$(notdir $o)),$o))
-$(B)/skerry.full: LINK_FIRST = $(FAST_OBJS)
+$(B)/skerry.full: private LINK_FIRST = $(FAST_OBJS)
 $(B)/skerry.full: $(call lib_objs,app) $(call libs,$(filter-out app,$(MODULES))) $(call http_libs,$(MODULES))
 	$(link)
 	$(Q)$(CHECK_STATIC) $@
@@ -53,11 +53,11 @@ TOGETHER := -Wl,-z,keep-text-section-prefix
 TOGETHER += -Wl,-z,max-page-size=65536
 PACK_RELOCATIONS := -Wl,--pack-dyn-relocs=relr
 $(B)/skerry.full: Makefile
-$(B)/skerry.full: LDFLAGS += $(if $(LINKER),$(MERGE_STRINGS) $(TOGETHER) $(PACK_RELOCATIONS))
+$(B)/skerry.full: private LDFLAGS += $(if $(LINKER),$(MERGE_STRINGS) $(TOGETHER) $(PACK_RELOCATIONS))
 # The result is a copy, like an installed executable. objcopy's large writes leave folios of up to 2 MB in the page cache,
 # which a page fault maps whole, so that a process would seem several MB larger until the file is evicted.
 $(B)/skerry: $(B)/skerry.full
-	$(Q)$(PYTHON) test/tools/check_hardening.py $(ARCH) $< $(TP)/bin/crun $(call libs,http) $(call http_libs,$(MODULES))
+	$(Q)$(PYTHON) test/tools/check_hardening.py $(ARCH) $< $(TP)/bin/crun $(B)/skerry-shim $(call libs,http) $(call http_libs,$(MODULES))
 	$(Q)$(TOOL)objcopy --only-keep-debug $< $@.debug
 	$(Q)$(TOOL)objcopy --strip-all --add-gnu-debuglink=$@.debug $< $@.stripped
 	$(Q)cp $@.stripped $@.tmp && mv $@.tmp $@ && rm $@.stripped

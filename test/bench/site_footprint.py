@@ -50,15 +50,15 @@ def memory_of(process: Path, maps: dict[str, int]) -> dict[str, int]:
     return {name: int(kb) for name, kb in re.findall(r"^(\w+): +(\d+) kB", (process / "smaps_rollup").read_text(), re.M)}
 
 
-def report_memory(name: str, executable: str) -> float:
-    """Returns the anonymous memory and the eBPF maps of all processes of the executable, in MB."""
+def report_memory(name: str, programs: list[str]) -> float:
+    """Returns the anonymous memory and the eBPF maps of all processes of these programs, in MB."""
     time.sleep(SETTLE_S)
     time.sleep((30 - time.time()) % 60)  # The CronJob's pod has ended by then.
     maps: dict[str, int] = {}
     anonymous: dict[str, float] = {"server": 0, "shims": 0, "helpers": 0}
     pss = 0.0
     for process in Path("/proc").glob("[0-9]*"):
-        if not os.path.exists(process / "exe") or not os.path.samefile(process / "exe", executable):
+        if not os.path.exists(process / "exe") or not any(map((process / "exe").samefile, programs)):
             continue
         role = {"server": "server", "shim": "shims"}.get((process / "cmdline").read_text().split("\0")[1], "helpers")
         kb = memory_of(process, maps)
@@ -112,7 +112,8 @@ def main() -> None:
     threading.Thread(target=lead, args=(server, server.account_token(name="operator", role="admin"), refusals), daemon=True).start()
     server.must("POST", BATCH + "/cronjobs", CRON_JOB)
 
-    at_rest = report_memory("rest", executable)
+    programs = [executable, server.data + "/bin/skerry-shim"]
+    at_rest = report_memory("rest", programs)
     server.must("PATCH", BATCH + "/cronjobs/report", {"spec": {"suspend": True}}, headers=MERGE)
     report_writes(server, disk)
     server.must("PATCH", BATCH + "/cronjobs/report", {"spec": {"suspend": False}}, headers=MERGE)
@@ -121,7 +122,7 @@ def main() -> None:
         while finished < total:
             run_job(server, pods := min(PODS_PER_JOB, total - finished))
             finished += pods
-        print(f"site_after_{total}_ratio {report_memory(f'after_{total}', executable) / at_rest:.2f} times", flush=True)
+        print(f"site_after_{total}_ratio {report_memory(f'after_{total}', programs) / at_rest:.2f} times", flush=True)
     check(not refusals, f"the operator has kept its Lease {refusals or ''}")
     check("lastSuccessfulTime" in server.must("GET", BATCH + "/cronjobs/report")["status"], "the CronJob has run")
     done()

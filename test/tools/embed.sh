@@ -1,6 +1,7 @@
 #!/bin/sh
 # Turns a file into bytes of the executable: the assembler stub and the header that gives access to it.
-#   embed.sh asm NAME FILE | embed.sh header NAME
+#   embed.sh asm NAME | embed.sh header NAME
+# The assembler gets the file as the macro BLOB_FILE, because all variants share the stub.
 set -e
 case $1 in
 asm)
@@ -13,7 +14,7 @@ asm)
     .global skerry_blob_$2
     .global skerry_blob_$2_end
 skerry_blob_$2:
-    .incbin "$3"
+    .incbin BLOB_FILE
 skerry_blob_$2_end:
     .byte 0
     .section .note.GNU-stack,"",%progbits
@@ -36,5 +37,5 @@ inline std::string_view $2() {
 }  // namespace skerry::embedded
 END
   ;;
-*) echo "usage: $0 asm NAME FILE | header NAME" >&2; exit 2 ;;
+*) echo "usage: $0 asm NAME | header NAME" >&2; exit 2 ;;
 esac

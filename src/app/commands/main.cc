@@ -1,5 +1,4 @@
-// Entry point: finds the subcommand. The shim of a pod is the same executable and branches off before anything big
-// is built.
+// Entry point: finds the subcommand. The helpers of pods branch off before anything big is built.
 #include <openssl/crypto.h>
 #include <unistd.h>
 

@@ -36,10 +36,22 @@ constexpr size_t kMaxScript = 1 << 20;
 
 // What a data directory holds. By name, so that a data-dir of "/" or "/home" costs nobody's files; in bin, which is
 // also a folder of the system's in "/" and "/usr", only the programs that are ours.
-constexpr const char* kDataEntries[] = {
-    "server",     "agent/pods", "agent",        "images",           "history",           "sandboxes",
-    "containers", "bin/crun",   "bin/crun.sum", "bin/crun.version", "image-differences", "upgrade",
-    "lock"};
+constexpr const char* kDataEntries[] = {"server",
+                                        "agent/pods",
+                                        "agent",
+                                        "images",
+                                        "history",
+                                        "sandboxes",
+                                        "containers",
+                                        "bin/crun",
+                                        "bin/crun.sum",
+                                        "bin/crun.version",
+                                        "bin/skerry-shim",
+                                        "bin/skerry-shim.sum",
+                                        "bin/skerry-shim.version",
+                                        "image-differences",
+                                        "upgrade",
+                                        "lock"};
 // Directories in those entries that only the user writes to.
 constexpr std::string_view kUserDirectories[] = {"server/manifests", "server/static", "agent/pod-manifests"};
 constexpr const char* kRunEntries[] = {"netns", "s", "c", "crun", "bpf", "ready", "api.sock"};

@@ -4,14 +4,12 @@
 #include <sys/eventfd.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <zstd.h>
 
 #include <fcntl.h>
 #include <algorithm>
 #include <cerrno>
 #include <set>
 
-#include "embedded/crun_zst.h"
 #include "lib/base/checksum.h"
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
@@ -22,6 +20,7 @@
 #include "lib/os/process.h"
 #include "lib/os/sysinfo.h"
 #include "node/runtime/archive.h"
+#include "node/runtime/embedded_programs.h"
 #include "node/runtime/exit_record.h"
 #include "node/runtime/local_runtime_impl.h"
 #include "node/runtime/measured_runtime.h"
@@ -39,51 +38,9 @@ bool needs_mount_fix(const os::Cgroups& cgroups) {
   return text && !trim(*text).empty();
 }
 
-std::string sum_of_program(const std::string& path) {
-  const os::Fd fd(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  char piece[16384];
-  uint32_t sum = 0;
-  for (ssize_t size; (size = ::read(fd.get(), piece, sizeof piece)) > 0;)
-    sum = crc_of({piece, static_cast<size_t>(size)}, sum);
-  return std::to_string(sum);
-}
-
-// Returns a path at which the embedded crun can be executed. The run directory is often noexec too, so a copy there
-// would not help.
-Result<std::string> executable_crun(const RuntimeOptions& options) {
-  const std::string installed = TRY(install_crun(options.data_dir));
-  if (!os::is_mounted_noexec(installed)) return installed;
-  const std::string view = options.run_dir + "/crun-bin";
-  TRY(os::unmount(view));
-  TRY(os::make_dirs(view, 0700));
-  TRY(os::bind_mount(options.data_dir + "/bin", view));
-  TRY(os::clear_mount_restrictions(view));
-  return view + "/crun";
-}
-
 }  // namespace
 
 std::string root_cgroup(const std::string& instance) { return "skerry-" + instance; }
-
-Result<std::string> install_crun(const std::string& data_dir) {
-  std::string path = data_dir + "/bin/crun";
-  std::string_view packed = embedded::crun_zst();
-  // The stamp says which blob the file came from.
-  std::string stamp = std::to_string(packed.size()) + "-" + hex_encode(packed.substr(packed.size() / 2, 16));
-  auto have = os::read_file(path + ".version", 256);
-  if (have && *have == stamp && os::read_file(path + ".sum", 256).value_or("") == sum_of_program(path)) return path;
-  unsigned long long size = ZSTD_getFrameContentSize(packed.data(), packed.size());
-  if (size == ZSTD_CONTENTSIZE_ERROR || size == ZSTD_CONTENTSIZE_UNKNOWN || size > (64u << 20))
-    return internal_error("the embedded crun is damaged");
-  std::string bytes(size, '\0');
-  size_t n = ZSTD_decompress(bytes.data(), bytes.size(), packed.data(), packed.size());
-  if (ZSTD_isError(n)) return internal_error("the embedded crun is damaged");
-  TRY(os::make_dirs(data_dir + "/bin", 0755));
-  TRY(os::write_file_atomic(path, bytes, 0755));
-  TRY(os::write_file_atomic(path + ".version", stamp, 0644));
-  (void)os::write_file_atomic(path + ".sum", sum_of_program(path), 0644, os::Durability::kProcess);
-  return path;
-}
 
 Result<std::unique_ptr<Runtime>> make_runtime(const RuntimeOptions& given, const Clock& clock) {
   RuntimeOptions options = given;
@@ -91,7 +48,9 @@ Result<std::unique_ptr<Runtime>> make_runtime(const RuntimeOptions& given, const
   TRY(os::make_dirs(options.data_dir, 0700));
   for (const char* sub : {"/containers", "/sandboxes"}) TRY(os::make_dirs(options.data_dir + sub, 0700));
   for (const char* sub : {"/netns", "/s", "/c", "/crun"}) TRY(os::make_dirs(options.run_dir + sub, 0711));
-  if (options.crun.empty()) options.crun = TRY(executable_crun(options));
+  const EmbeddedPrograms programs = TRY(install_embedded_programs(options.data_dir, options.run_dir));
+  if (options.crun.empty()) options.crun = programs.crun;
+  options.shim = programs.shim.empty() ? options.executable : programs.shim;
   options.handlers = with_found_handlers(options.handlers);
   os::Cgroups cgroups = TRY(os::Cgroups::detect(root_cgroup(options.instance)));
   TRY(cgroups.create("kubepods"));

@@ -1,7 +1,7 @@
 // The Runtime of this machine: overlayfs, crun, a shim per pod.
 //
 // Below the data directory: images/, containers/<id>/ (state.json, exit, upper, work), sandboxes/<id>/sandbox.json,
-// bin/crun. Below the run directory (gone after a reboot): netns/<id>, s/<id>/ (the shim's socket, /dev/shm),
+// bin/. Below the run directory (gone after a reboot): netns/<id>, s/<id>/ (the shim's socket, /dev/shm),
 // c/<id>/ (the bundle and the mounted root file system), crun/.
 // Cgroups: /skerry-<instance>/kubepods/<cgroup_parent>/<container id> and /skerry-<instance>/shims.
 #pragma once
@@ -29,9 +29,9 @@ struct RuntimeOptions {
   std::string data_dir;                 // absolute
   std::string run_dir = "/run/skerry";  // absolute
   std::string instance = "default";
-  std::string
-      executable;    // what is re-executed as shim; empty: this very program, also after an upgrade replaced its file
-  std::string crun;  // empty: the embedded one, put into <data-dir>/bin
+  std::string executable;  // Skerry's own; empty: this very program, also after an upgrade replaced its file
+  std::string shim;        // make_runtime() sets it.
+  std::string crun;        // empty: the embedded one, put into <data-dir>/bin
   Handlers handlers;
   std::string default_handler;             // For sandboxes that name none.
   std::vector<std::string> private_paths;  // Host programs see neither these nor the two directories above.
@@ -50,9 +50,6 @@ Result<std::unique_ptr<Runtime>> look_at_runtime(const RuntimeOptions& options, 
 
 // The root cgroup of an instance: "skerry-<instance>".
 std::string root_cgroup(const std::string& instance);
-
-// Writes the embedded crun below `data_dir` if it is missing or differs; its path.
-Result<std::string> install_crun(const std::string& data_dir);
 
 // Kills every container and shim of the instance, unmounts, removes cgroups, network namespaces, the run directory
 // and what the data directory knows of containers and sandboxes (images stay). Works without a running skerry;

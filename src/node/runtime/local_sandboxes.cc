@@ -146,7 +146,7 @@ Status LocalRuntime::start_sandbox(Sandbox& s) {
     TRY(os::mount_at("shm", shm, "tmpfs", MS_NOSUID | MS_NOEXEC | MS_NODEV, "mode=1777,size=65536k"));
   }
   ShimStart start;
-  start.executable = options_.executable;
+  start.executable = options_.shim;
   start.other_runtime = !c.program.empty();
   start.crun = start.other_runtime ? c.program : options_.crun;
   if (c.own_users) start.users = users_path(s.info.id);

@@ -1,4 +1,4 @@
-// The shim: one small process per pod, the same executable re-executed.
+// The shim: one small process per pod. It has its own program (embedded/shim); the executable can take its place.
 //
 // It is the parent of the pod's containers, holds the pod's network, IPC and UTS namespaces by living in them, writes
 // the containers' logs, records how they ended, and outlives skerry. It is one thread around epoll.

@@ -10,7 +10,7 @@
 namespace skerry::runtime {
 
 struct ShimStart {
-  std::string executable;  // skerry's own
+  std::string executable;
   std::string crun, crun_root, socket;
   std::string netns;  // to be pinned there; empty: the host's
   std::string users;  // a user namespace, to be bound there; empty: none

@@ -46,6 +46,7 @@ rot(box.data + "/agent/mirror.db", b"price-of-tea-is-3")
 rot(box.data + "/images/images.json", b"busybox")
 rot(only("/images/blobs/sha256/*"), b"diff_ids")
 rot(box.data + "/bin/crun", 1)
+rot(box.data + "/bin/skerry-shim", 1)
 rot(only("/containers/*/state.json"), b"attempt")
 keys = [box.data + "/agent/identity.json", server.data + "/server/tls/server-ca.key", server.data + "/server/token"]
 whole = [open(key, "rb").read() for key in keys]
