@@ -33,21 +33,25 @@ size_t ListBody::held_bytes() const {
 
 Status ListBody::read_batch() {
   const auto stored = TRY(snapshot_->read(next_to_read_, SIZE_MAX, kBatchBytes));
-  const auto shown = TRY(registry_.show_some(*row_, stored, kBatchBytes));
+  auto shown = TRY(registry_.show_some(*row_, stored, kBatchBytes));
   next_to_read_ += shown.size();
-  batch_.assign(shown.begin(), shown.end());
+  batch_.assign(std::move_iterator(shown.begin()), std::move_iterator(shown.end()));
   return {};
 }
 
 Status ListBody::measure_batch() {
   TRY(read_batch());
-  for (; !batch_.empty(); batch_.pop_front()) {
-    Bytes item = encoder_.item(*batch_.front());
-    measured_bytes_ += item->size();
+  for (std::string chunk; !batch_.empty(); chunk.clear()) {
+    size_t count = 0;
+    for (; !batch_.empty() && (count == 0 || chunk.size() + batch_.front()->size() < kChunkBytes); ++count) {
+      encoder_.append_item(*batch_.front(), chunk);
+      batch_.pop_front();
+    }
+    measured_bytes_ += chunk.size();
     if (measured_bytes_ > keep_bytes_) continue;
-    ++encoded_count_;
+    encoded_count_ += count;
     encoded_bytes_ = ready_bytes_ = measured_bytes_;
-    ready_.push_back(std::move(item));
+    ready_.push_back(make_bytes(chunk));  // The copy has no spare capacity.
   }
   if (next_to_read_ < snapshot_->size()) return {};
   ready_.push_front(encoder_.head(snapshot_->size(), measured_bytes_));
@@ -61,7 +65,7 @@ bool ListBody::join_small_items() {
   for (; !batch_.empty() && chunk.size() + batch_.front()->size() < kChunkBytes; batch_.pop_front()) {
     if (chunk.empty()) chunk.reserve(kChunkBytes);
     if (encoded_count_++ > 0) chunk += *encoder_.separator();
-    encoder_.append_stored_item(*batch_.front(), chunk);
+    encoder_.append_item(*batch_.front(), chunk);
   }
   if (chunk.empty()) return false;
   ready_bytes_ += chunk.size();

@@ -89,11 +89,16 @@ Bytes ListEncoder::item(const api::Object& object) const {
   if (items_name_their_kind(row_)) return object.bytes();
   std::string text;
   text.reserve(object.size());
-  append_stored_item(object, text);
+  append_item(object, text);
   return make_bytes(std::move(text));
 }
 
-void ListEncoder::append_stored_item(const api::Object& object, std::string& out) const {
+void ListEncoder::append_item(const api::Object& object, std::string& out) const {
+  if (form_.is_protobuf_object()) return protobuf_->append_item(*object.bytes(), out);
+  if (!form_.is_as_stored()) {
+    out += *item(object);
+    return;
+  }
   const size_t at = out.size();
   object.append_bytes_to(out);
   if (!items_name_their_kind(row_)) remove_kind(out, at);

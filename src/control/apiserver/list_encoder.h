@@ -29,9 +29,9 @@ class ListEncoder {
   bool needs_item_bytes() const { return protobuf_.has_value(); }
   Bytes head(size_t count, size_t item_bytes) const;
   Bytes item(const api::Object& object) const;
-  // Where the items are the stored JSON, this appends what item() returns.
   bool is_as_stored() const { return form_.is_as_stored(); }
-  void append_stored_item(const api::Object& object, std::string& out) const;
+  // Appends what item() returns.
+  void append_item(const api::Object& object, std::string& out) const;
   const Bytes& separator() const { return separator_; }
   Bytes tail(size_t count) const;
 

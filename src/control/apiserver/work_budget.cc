@@ -103,6 +103,11 @@ size_t cost_to_render(const api::Response& response, const Form& form) {
       sum += object.size() / 4 + (response.list ? object.size() : 0);
       return;
     }
+    // Protobuf needs only an index of the text, which is negligible for a small object.
+    if (form.is_protobuf_object() && object.size() < kSmall) {
+      sum += 3 * object.size();
+      return;
+    }
     const Bytes bytes = object.bytes();
     const std::string& text = *bytes;
     const json::Extent extent = json::extent_of_text(text);

@@ -5,6 +5,7 @@
 #include "kube/api/wire.h"
 #include "lib/base/clock.h"
 #include "lib/base/strings.h"
+#include "lib/base/user_text.h"
 #include "lib/json/extent.h"
 
 namespace skerry::api {
@@ -13,6 +14,15 @@ namespace {
 constexpr int kMaxMessages = 100;
 
 Error bad_message(std::string why) { return {Reason::kBadRequest, "protobuf: " + std::move(why)}; }
+
+bool has_only_utf8(const Json& value) {
+  const auto is_utf8 = [](const std::string& text) { return find_invalid_utf8(text) == std::string_view::npos; };
+  if (value.is_string()) return is_utf8(value.get_ref<const std::string&>());
+  if (!value.is_structured()) return true;
+  for (auto child = value.begin(); child != value.end(); ++child)
+    if ((value.is_object() && !is_utf8(child.key())) || !has_only_utf8(*child)) return false;
+  return true;
+}
 
 // How far down a message stands, and how many values all may still become. Both count through embedded objects, whose
 // envelopes begin messages of their own.
@@ -305,11 +315,7 @@ Result<Json> from_protobuf(std::string_view bytes) {
   Json object = TRY(decode_envelope(bytes, {0, &values_left}));
   // JSON from here on: what could not be read back, being too deep or no UTF-8, must not travel further.
   if (json::extent_of(object).depth > json::kMaxDepth) return bad_message("the object is nested too deeply");
-  try {
-    (void)object.dump();
-  } catch (const Json::exception&) {
-    return bad_message("a string is not valid UTF-8");
-  }
+  if (!has_only_utf8(object)) return bad_message("a string is not valid UTF-8");
   return object;
 }
 

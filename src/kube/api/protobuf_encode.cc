@@ -1,4 +1,6 @@
 // Encodes JSON text as protobuf, byte for byte as Kubernetes does, without building a tree.
+#include <array>
+#include <memory_resource>
 #include <vector>
 
 #include "kube/api/protobuf.h"
@@ -47,11 +49,11 @@ class MessageEncoder {
     return uint64_t{1} << (key.size() * 5 + static_cast<unsigned char>(key.front())) % 64;
   }
 
-  TextValue find(const Members& members, std::string_view key) const {
-    if ((members.filter & filter_bit(key)) == 0) return {};
+  const TextValue* find(const Members& members, std::string_view key) const {
+    if ((members.filter & filter_bit(key)) == 0) return nullptr;
     for (const Member& member : std::span(members_).subspan(members.first))
-      if (member.key == key) return member.value;
-    return {};
+      if (member.key == key) return &member.value;
+    return nullptr;
   }
 
   template <class Write>
@@ -63,11 +65,13 @@ class MessageEncoder {
     for (const Field& field : schema.fields) {  // They are in the order of their numbers.
       if (field.number == 0) continue;
       if (field.inlined) put_nested(field.number, [&] { put_fields(*field.schema, members); });
-      else put_field(schema, field, find(members, field.name));
+      else if (const TextValue* value = find(members, field.name)) put_field(schema, field, *value);
+      else if (!field.pointer) put_field(schema, field, {});
     }
   }
 
-  void put_field(const Schema& owner, const Field& field, const TextValue& value) {
+  // `value` is a copy, because members_ can grow.
+  void put_field(const Schema& owner, const Field& field, TextValue value) {
     const Schema& schema = *field.schema;
     if (schema.kind == ValueKind::kList) {
       const bool is_message = field.name == "verbs" && owner.name == "meta/v1.APIResource";
@@ -176,8 +180,10 @@ class MessageEncoder {
   }
 
   std::string& out_;
-  std::string buffer_;           // For one string with escapes.
-  std::vector<Member> members_;  // Of all objects that are being encoded, the outermost first.
+  std::string buffer_;  // For one string with escapes.
+  alignas(Member) std::array<std::byte, kUsualMembers * sizeof(Member)> stack_;
+  std::pmr::monotonic_buffer_resource memory_{stack_.data(), stack_.size()};
+  std::pmr::vector<Member> members_{&memory_};  // Of all objects that are being encoded, the outermost first.
 };
 
 }  // namespace

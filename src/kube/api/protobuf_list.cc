@@ -32,11 +32,15 @@ std::string ProtobufList::head(size_t item_bytes) const {
   return out + metadata_;
 }
 
-std::string ProtobufList::item(std::string_view text) const {
+void ProtobufList::append_item(std::string_view text, std::string& out) const {
   const json::TextIndex index(text);
+  wire::put_nested(out, items_->number, [&] { append_message(out, *items_->schema->items, index.root()); });
+}
+
+std::string ProtobufList::item(std::string_view text) const {
   std::string out;
   out.reserve(text.size());
-  wire::put_nested(out, items_->number, [&] { append_message(out, *items_->schema->items, index.root()); });
+  append_item(text, out);
   out.shrink_to_fit();  // Lists count the size of what they keep.
   return out;
 }

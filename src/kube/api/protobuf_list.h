@@ -20,6 +20,7 @@ class ProtobufList {
   // The encoding is head(), every item(), and tail(). `item_bytes` is the size of all items together.
   std::string head(size_t item_bytes) const;
   std::string item(std::string_view text) const;  // From JSON text.
+  void append_item(std::string_view text, std::string& out) const;
   const std::string& tail() const { return tail_; }
 
  private:

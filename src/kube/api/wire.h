@@ -12,7 +12,7 @@ inline constexpr std::string_view kEnvelope("k8s\0", 4);  // what a whole object
 
 enum Type : uint32_t { kVarint = 0, kFixed64 = 1, kBytes = 2, kFixed32 = 5 };
 
-inline void put_varint(std::string& out, uint64_t value) {
+[[gnu::flatten]] inline void put_varint(std::string& out, uint64_t value) {
   while (value >= 0x80) {
     out += static_cast<char>(value | 0x80);
     value >>= 7;
@@ -22,12 +22,12 @@ inline void put_varint(std::string& out, uint64_t value) {
 
 inline void put_tag(std::string& out, uint32_t number, Type type) { put_varint(out, number << 3 | type); }
 
-inline void put_int(std::string& out, uint32_t number, int64_t value) {
+[[gnu::flatten]] inline void put_int(std::string& out, uint32_t number, int64_t value) {
   put_tag(out, number, kVarint);
   put_varint(out, static_cast<uint64_t>(value));
 }
 
-inline void put_bytes(std::string& out, uint32_t number, std::string_view bytes) {
+[[gnu::flatten]] inline void put_bytes(std::string& out, uint32_t number, std::string_view bytes) {
   put_tag(out, number, kBytes);
   put_varint(out, bytes.size());
   if (!bytes.empty()) out.append(bytes);

@@ -11,13 +11,6 @@ namespace {
 
 constexpr std::string_view kGroup = "rbac.authorization.k8s.io";
 
-bool applies(const std::string& kind, const std::string& name, const std::string& ns, const api::UserInfo& user) {
-  if (kind == "User") return name == user.name;
-  if (kind == "Group") return in_group(user, name);
-  if (kind == "ServiceAccount") return user.name == "system:serviceaccount:" + ns + ":" + name;
-  return false;
-}
-
 // "{APIGroups:["apps"], Resources:["deployments"], Verbs:["get"]}", as Kubernetes prints a rule in messages.
 std::string describe(const PolicyRule& rule) {
   std::string out = "{";
@@ -38,7 +31,7 @@ std::string describe(const PolicyRule& rule) {
 
 std::string describe(const api::UserInfo& user) {
   std::string groups;
-  for (const auto& group : user.groups) groups += (groups.empty() ? "\"" : " \"") + group + "\"";
+  for (const auto& group : user.groups) groups.append(groups.empty() ? "\"" : " \"").append(group) += '"';
   return "user \"" + user.name + "\" (groups=[" + groups + "])";
 }
 
@@ -69,9 +62,19 @@ void Rbac::set(const api::Gvr& gvr, const api::ParsedObject& object) {
     return;
   }
   if (gvr.resource != "rolebindings" && gvr.resource != "clusterrolebindings") return;
-  Binding binding{meta.name, json::str(value, {"roleRef", "kind"}), json::str(value, {"roleRef", "name"}), {}};
-  for (const auto& s : json::array_or_empty(json::find(value, "subjects")))
-    binding.subjects.push_back({json::str(s, "kind"), json::str(s, "name"), json::str(s, "namespace", meta.ns)});
+  const std::string role_kind = json::str(value, {"roleRef", "kind"}), role = json::str(value, {"roleRef", "name"});
+  const std::string own = gvr.resource == "rolebindings" ? "RoleBinding \"" + meta.name + "/" + meta.ns
+                                                         : "ClusterRoleBinding \"" + meta.name;
+  const bool has_cluster_role = role_kind == "ClusterRole";
+  Binding binding{own + "\" of " + role_kind + " \"" + role + "\"", has_cluster_role,
+                  has_cluster_role ? role : meta.ns + "/" + role};
+  for (const Json& subject : json::array_or_empty(json::find(value, "subjects"))) {
+    const std::string kind = json::str(subject, "kind"), name = json::str(subject, "name");
+    if (kind == "User") binding.users.push_back(name);
+    else if (kind == "Group") binding.groups.push_back(name);
+    else if (kind == "ServiceAccount")
+      binding.users.push_back("system:serviceaccount:" + json::str(subject, "namespace", meta.ns) + ":" + name);
+  }
   std::unique_lock lock(mutex_);
   (gvr.resource == "rolebindings" ? bindings_[meta.ns] : cluster_bindings_)[meta.name] = std::move(binding);
 }
@@ -94,31 +97,18 @@ void Rbac::erase(const api::Gvr& gvr, const std::string& key) {
 // f(rules, binding description) for every binding that applies, until it returns false. Holds the lock.
 template <class F>
 void Rbac::visit(const api::UserInfo& user, const std::string& ns, F&& f) const {
-  auto find_rules = [&](const Binding& binding, const std::string& in) -> Rules {
-    const auto& roles = binding.role_kind == "ClusterRole" ? cluster_roles_ : roles_;
-    auto it = roles.find(binding.role_kind == "ClusterRole" ? binding.role_name : in + "/" + binding.role_name);
-    return it == roles.end() ? nullptr : it->second;
+  const auto goes_on_after = [&](const auto& entry) {
+    const Binding& binding = entry.second;
+    if (std::ranges::count(binding.users, user.name) == 0 &&
+        std::ranges::none_of(binding.groups, [&](const std::string& group) { return in_group(user, group); }))
+      return true;
+    const auto& roles = binding.has_cluster_role ? cluster_roles_ : roles_;
+    const auto role = roles.find(binding.role_key);
+    return role == roles.end() || f(*role->second, binding.description);
   };
-  auto subject_of = [&](const Binding& binding) {
-    return std::any_of(binding.subjects.begin(), binding.subjects.end(),
-                       [&](const Subject& s) { return applies(s.kind, s.name, s.ns, user); });
-  };
-  for (const auto& [name, binding] : cluster_bindings_) {
-    if (!subject_of(binding)) continue;
-    if (Rules rules = find_rules(binding, "");
-        rules &&
-        !f(*rules, "ClusterRoleBinding \"" + name + "\" of " + binding.role_kind + " \"" + binding.role_name + "\""))
-      return;
-  }
-  auto it = ns.empty() ? bindings_.end() : bindings_.find(ns);
-  if (it == bindings_.end()) return;
-  for (const auto& [name, binding] : it->second) {
-    if (!subject_of(binding)) continue;
-    if (Rules rules = find_rules(binding, ns);
-        rules && !f(*rules, "RoleBinding \"" + name + "/" + ns + "\" of " + binding.role_kind + " \"" +
-                                binding.role_name + "\""))
-      return;
-  }
+  if (!std::ranges::all_of(cluster_bindings_, goes_on_after) || ns.empty()) return;
+  if (const auto own = bindings_.find(ns); own != bindings_.end())
+    (void)std::ranges::all_of(own->second, goes_on_after);
 }
 
 Decision Rbac::authorize(const Attributes& a) const {

@@ -45,12 +45,12 @@ class Rbac final : public Authorizer {
                      const Authorizer& authorizer) const;
 
  private:
-  struct Subject {
-    std::string kind, name, ns;
-  };
+  // Each request visits all ClusterRoleBindings, so a visit builds no strings.
   struct Binding {
-    std::string name, role_kind, role_name;
-    std::vector<Subject> subjects;
+    std::string description;
+    bool has_cluster_role = false;
+    std::string role_key;
+    std::vector<std::string> users{}, groups{};
   };
   using Rules = std::shared_ptr<const std::vector<PolicyRule>>;
 

@@ -18,15 +18,6 @@ inline ByteBlock load_block(const char* at) {
   return block;
 }
 
-// The index of the first lane that is not zero, or 16.
-template <class Lanes>
-size_t first_lane(Lanes lanes) {
-  uint64_t halves[2];
-  std::memcpy(halves, &lanes, sizeof halves);
-  if (halves[0] != 0) return static_cast<size_t>(std::countr_zero(halves[0])) / 8;
-  return halves[1] != 0 ? 8 + static_cast<size_t>(std::countr_zero(halves[1])) / 8 : 16;
-}
-
 // Bit i is set if lane i is. Each lane is all ones or zero.
 template <class Lanes>
 uint64_t bits_of_lanes(Lanes lanes) {
@@ -41,12 +32,26 @@ uint64_t bits_of_lanes(Lanes lanes) {
 #endif
 }
 
+// The index of the first lane that is set, or 16. Each lane is all ones or zero.
+template <class Lanes>
+inline size_t first_lane(Lanes lanes) {
+#ifdef __SSE2__
+  const uint64_t bits = bits_of_lanes(lanes);
+  return bits != 0 ? static_cast<size_t>(std::countr_zero(bits)) : 16;
+#else
+  uint64_t halves[2];
+  std::memcpy(halves, &lanes, sizeof halves);
+  if (halves[0] != 0) return static_cast<size_t>(std::countr_zero(halves[0])) / 8;
+  return halves[1] != 0 ? 8 + static_cast<size_t>(std::countr_zero(halves[1])) / 8 : 16;
+#endif
+}
+
 }  // namespace detail
 
 // Returns the first byte that passes `test`, or `end`. The test is given one signed byte or a vector of them, so it is
 // a generic lambda that combines comparisons with | and &. Bytes outside ASCII are negative.
 template <class Test>
-const char* find_byte(const char* at, const char* end, Test test) {
+[[gnu::always_inline]] inline const char* find_byte(const char* at, const char* end, Test test) {
   for (; end - at >= 16; at += 16)
     if (const size_t lane = detail::first_lane(test(detail::load_block(at))); lane < 16) return at + lane;
   while (at != end && !test(static_cast<signed char>(*at))) ++at;
@@ -55,7 +60,7 @@ const char* find_byte(const char* at, const char* end, Test test) {
 
 // Bit i is set if at[i] passes `test`, which is as for find_byte(). All 64 bytes must be readable.
 template <class Test>
-uint64_t mark_64_bytes(const char* at, Test test) {
+[[gnu::always_inline]] inline uint64_t mark_64_bytes(const char* at, Test test) {
   const auto marks = [&](int offset) { return detail::bits_of_lanes(test(detail::load_block(at + offset))) << offset; };
   return marks(0) | marks(16) | marks(32) | marks(48);
 }
