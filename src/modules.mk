@@ -50,7 +50,7 @@ NOT_FAST := $(addprefix lib/http/,auth_challenge blocking_connection channels di
   $(addprefix net/ingress/,access_log annotations backend client_tls doors entrance filtering hello password_checker passwords pod_tls \
     proxy proxy_protocol reception registrar relay setup sockets tcp_port translate udp_port)
 # Single files of other modules that each write passes.
-FAST_FILES := $(patsubst %,src/%.cc,lib/archive/deflate_matches ops/support/scrubber \
+FAST_FILES := $(patsubst %,src/%.cc,kube/client/event_correlator lib/archive/deflate_matches ops/support/scrubber \
   $(addprefix kube/auth/,authorizer node_authorizer pod_references policy_rule rbac) \
   $(addprefix control/admission/,plugin pod_defaults service_account))
 FAST_SRCS := $(FAST_FILES) $(filter-out $(foreach p,$(NOT_FAST),src/$p.cc src/$p/%),$(filter $(foreach p,$(FAST),src/$p/%),$(SRC)))

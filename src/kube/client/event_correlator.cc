@@ -9,7 +9,6 @@ namespace skerry::client {
 namespace {
 
 constexpr size_t kRemembered = 1024;
-constexpr size_t kMostSimilar = 10;
 constexpr auto kSimilarWindow = std::chrono::minutes(10);
 constexpr double kBurst = 25;
 constexpr double kTokensPerSecond = 1.0 / 300;
@@ -32,19 +31,19 @@ EventCorrelator::EventCorrelator(std::string component, std::string host)
 
 template <class T>
 T& EventCorrelator::Recent<T>::at(const std::string& key) {
-  auto it = entries.find(key);
-  if (it != entries.end()) {
-    order.splice(order.begin(), order, it->second.place);
-    return it->second.value;
+  const size_t hash = std::hash<std::string>()(key);
+  size_t index = std::find(hashes.begin(), hashes.end(), hash) - hashes.begin();
+  if (index == kRemembered) {
+    index = std::min_element(last_uses.begin(), last_uses.end()) - last_uses.begin();
+    hashes[index] = hash;
+    values[index] = {};
+  } else if (index == hashes.size()) {
+    hashes.push_back(hash);
+    last_uses.emplace_back();
+    values.emplace_back();
   }
-  if (entries.size() >= kRemembered) {
-    entries.erase(order.back());
-    order.pop_back();
-  }
-  order.push_front(key);
-  auto& entry = entries[key];
-  entry.place = order.begin();
-  return entry.value;
+  last_uses[index] = ++uses;
+  return values[index];
 }
 
 std::optional<EventCorrelator::Write> EventCorrelator::decide(const ObjectReference& about, std::string_view type,
@@ -70,13 +69,14 @@ std::optional<EventCorrelator::Write> EventCorrelator::decide(const ObjectRefere
   std::string text(message.substr(0, kLongestMessage));
   std::string similar_key = object_key + kBetween + std::string(type) + kBetween + std::string(reason);
   Similar& similar = similar_.at(similar_key);
-  if (mono - similar.last > kSimilarWindow) similar.messages.clear();
+  if (mono - similar.last > kSimilarWindow) similar.count = 0;
   similar.last = mono;
   std::string written_key = similar_key;
-  if (std::find(similar.messages.begin(), similar.messages.end(), text) != similar.messages.end()) {
+  const auto hash = static_cast<uint32_t>(std::hash<std::string>()(text));
+  if (std::count(similar.messages.begin(), similar.messages.begin() + similar.count, hash) > 0) {
     written_key += kBetween + text;
-  } else if (similar.messages.size() < kMostSimilar) {
-    similar.messages.push_back(text);
+  } else if (similar.count < kMostSimilar) {
+    similar.messages[similar.count++] = hash;
     written_key += kBetween + text;
   } else {
     text = "(combined from similar events): " + text;
@@ -84,14 +84,10 @@ std::optional<EventCorrelator::Write> EventCorrelator::decide(const ObjectRefere
 
   Written& written = written_.at(written_key);
   Write write;
-  write.repeat = !written.name.empty();
-  if (!write.repeat) {
-    written.first = now;
-    written.name = about.name + "." + hex(static_cast<uint64_t>(now.time_since_epoch().count()));
-  }
-  ++written.count;
+  write.repeat = written.count++ > 0;
+  if (!write.repeat) written.first = now;
   write.ns = about.ns.empty() ? "default" : about.ns;
-  write.name = written.name;
+  write.name = about.name + "." + hex(static_cast<uint64_t>(written.first.time_since_epoch().count()));
 
   Json involved = Json::object();
   set_if(involved, "kind", about.kind);

@@ -6,11 +6,11 @@
 // once, then one every five minutes.
 #pragma once
 
+#include <array>
 #include <cstdint>
-#include <list>
 #include <optional>
 #include <string>
-#include <unordered_map>
+#include <vector>
 
 #include "kube/api/object.h"
 #include "lib/base/clock.h"
@@ -35,15 +35,16 @@ class EventCorrelator {
   uint64_t dropped() const { return dropped_; }
 
  private:
-  // A map that forgets the entry used longest ago.
+  static constexpr size_t kMostSimilar = 10;
+
+  // A map that forgets the entry used longest ago. It has only the hashes of its keys and allocates nothing for an
+  // entry, because entries outlive their pods. A collision miscounts an event.
   template <class T>
   struct Recent {
-    struct Entry {
-      T value;
-      std::list<std::string>::iterator place;
-    };
-    std::list<std::string> order;  // newest first
-    std::unordered_map<std::string, Entry> entries;
+    std::vector<size_t> hashes;
+    std::vector<uint64_t> last_uses;
+    std::vector<T> values;
+    uint64_t uses = 0;
     T& at(const std::string& key);
   };
   struct Bucket {
@@ -53,10 +54,10 @@ class EventCorrelator {
   };
   struct Similar {
     MonoTime last{};
-    std::list<std::string> messages;  // distinct, at most kMostSimilar
+    std::array<uint32_t, kMostSimilar> messages{};  // Distinct hashes.
+    size_t count = 0;
   };
   struct Written {
-    std::string name;  // empty: not yet
     int64_t count = 0;
     WallTime first{};
   };

@@ -63,3 +63,17 @@ TEST_CASE("events: one object cannot flood the log, others are not held back") {
   CHECK_FALSE(c.decide(kPod, "Warning", "BackOff", "again", at(301), up(1)));  // the clock was set
   CHECK(c.decide(kPod, "Warning", "BackOff", "again", at(-301), up(301)));
 }
+
+TEST_CASE("events: among thousands of objects, one that repeats is remembered and the others are forgotten") {
+  EventCorrelator c("x", "");
+  const auto count = [&](int pod, int second) {
+    ObjectReference about = kPod;
+    about.uid = std::to_string(pod);
+    return c.decide(about, "Normal", "Pulled", "image", at(second), up(second)).value().event["count"];
+  };
+  for (int pod = 1; pod <= 3000; ++pod) {
+    REQUIRE(count(pod, pod) == 1);
+    if (pod % 500 == 0) CHECK(count(0, pod) == pod / 500);
+  }
+  CHECK(count(1, 3001) == 1);
+}
