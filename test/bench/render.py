@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Updates docs/reference/performance.md from performance.md.in and the results of `make bench`.
+"""Updates performance.md and benchmarks.md in docs/reference from their templates (*.md.in) and the results of `make bench`.
 
 A line of the template for which the results have a figure is filled from those results alone, so a table row never
 compares two runs. Every other line keeps the figures that the page has, unless its wording has changed. With the files
@@ -23,6 +23,7 @@ from collections.abc import Iterable
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
+PAGES = {template: HERE.parents[1] / "docs/reference" / template.stem for template in sorted(HERE.glob("*.md.in"))}
 FIELD = re.compile(r"\{\{([^}]*)\}\}")
 RESULT = re.compile(r"([a-z0-9_]+) (-?[0-9.]+) [A-Za-z/%0-9]+")
 RUN = re.compile(r"(\S+)T.*\(([0-9a-f]{8}).*")
@@ -100,23 +101,27 @@ def render(template: str, page: str, results: Results) -> str:
     return "".join(lines)
 
 
+def update(template: Path, page: Path, results: Results) -> None:
+    old = page.read_text()
+    if not old:
+        sys.exit(f"render.py: {page} is empty. Restore it, and do not redirect the output: the page is updated in place.")
+    new = render(template.read_text(), old, results)
+    page.write_text(new)
+    for number, line in enumerate(new.splitlines(), 1):
+        if NOT_MEASURED in line:
+            print(f"{page.name}:{number} lacks a figure: {line[:100]}", file=sys.stderr)
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("results", nargs="*", type=Path, help="files such as build/bench/results.txt; without any, only the text is updated")
     paths = parser.parse_args().results
-    page = HERE.parents[1] / "docs/reference/performance.md"
     try:
         results = Results(line for path in paths for line in path.read_text().splitlines())
-        old = page.read_text()
+        for template, page in PAGES.items():
+            update(template, page, results)
     except OSError as error:
         sys.exit(f"render.py: {error}")
-    if not old:
-        sys.exit(f"render.py: {page} is empty. Restore it, and do not redirect the output: the page is updated in place.")
-    new = render((HERE / "performance.md.in").read_text(), old, results)
-    page.write_text(new)
-    for number, line in enumerate(new.splitlines(), 1):
-        if NOT_MEASURED in line:
-            print(f"line {number} lacks a figure: {line[:100]}", file=sys.stderr)
 
 
 if __name__ == "__main__":

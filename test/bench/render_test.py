@@ -1,9 +1,7 @@
 #!/usr/bin/env python3
 """render.py replaces the rows that it has results for and keeps the others, and the page agrees with its template."""
-from pathlib import Path
-
 from lib import check, done
-from render import Results, render
+from render import PAGES, Results, render
 
 TEMPLATE = """# One
 | get | {{ours:0}} | {{peer:0}} | {{kept ours 10}} |
@@ -38,7 +36,6 @@ for claim, answer in (("reached a 4", "yes"), ("reached a 4 b 9", "**no**"), ("b
                       ("reached a 5 or kept b 8", "yes"), ("reached a 5 or kept b 7.5", "**no**"), ("below a c", "(not measured)")):
     check(filled(claim, "a 4 s", "b 8 s") == answer, f"{claim} gives {answer}")
 
-here = Path(__file__).resolve().parent
-page = (here.parents[1] / "docs/reference/performance.md").read_text()
-check(render((here / "performance.md.in").read_text(), page, Results([])) == page, "the page has the template's text: run test/bench/render.py")
+for template, page in PAGES.items():
+    check(render(template.read_text(), page.read_text(), Results([])) == page.read_text(), f"{page.name} has the template's text: run test/bench/render.py")
 done()
