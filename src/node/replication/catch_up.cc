@@ -83,9 +83,13 @@ void CatchUp::send_differences(const Blocks& own, std::string_view hashes) {
   enum class Block { kEqual, kZero, kData, kLost, kUnproven };
   const auto classify = [&](size_t index) {
     if (hash_block(own, index) == hashes.substr(index * kHashBytes, kHashBytes)) return Block::kEqual;
-    // A copy without checksums would take a damaged block for good, and may have the only good one.
-    has_skipped_block_ |= is_damaged(own.states[index]) && !has_current_protocol_;
-    if (is_damaged(own.states[index])) return has_current_protocol_ ? Block::kLost : Block::kEqual;
+    if (is_damaged(own.states[index])) {
+      // A copy without checksums would take a damaged block for good, and may have the only good one. A sector that
+      // was readable during its verification is not reported as damage, and may be readable again.
+      const bool is_sent = has_current_protocol_ && verifier_.is_beyond_repair(own.offset + index * kBlockBytes);
+      has_skipped_block_ |= !is_sent;
+      return is_sent ? Block::kLost : Block::kEqual;
+    }
     const bool is_zero = is_all_zeros(own.block(index));
     const bool lacks_checksum =
         own.states[index] == BlockState::kUnknown && !is_zero && copy_.state().had_all_checksums;

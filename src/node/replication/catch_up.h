@@ -23,7 +23,7 @@ class CatchUp {
   Status on_hashes(const Message& hashes, Currency currency);
   // All differences have been sent. The other copy has them once it has answered a flush.
   bool is_done() const { return next_offset_ >= end_ && open_requests_ == 0; }
-  // The other copy has no checksums, and would serve an outdated block in place of a damaged one.
+  // A damaged block was not sent, so the other copy would serve an outdated one.
   bool is_incomplete() const { return is_stale_ && has_skipped_block_; }
 
  private:

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "kube/api/replication_reports.h"
+#include "node/replication/divergence.h"
 #include "node/replication/timing.h"
 
 namespace skerry::replication {
@@ -163,6 +165,22 @@ uint64_t Primary::durable() {
   }
   durable_ = std::max(durable_, everywhere);
   return durable_;
+}
+
+void Primary::set_questions(const std::vector<std::string>& questions) {
+  const auto known = std::exchange(question_flushes_, {});
+  for (const std::string& question : questions)
+    question_flushes_[question] = known.contains(question) ? known.at(question) : start_flush();
+  if (!questions.empty()) durable();
+}
+
+std::map<std::string, bool> Primary::answers() const {
+  std::map<std::string, bool> answers;
+  for (const auto& [question, flush] : question_flushes_)
+    if (flush <= durable_)
+      answers[question] =
+          has_write(copy_.state(), question.substr(0, question.find(api::replication::kNonceSeparator)));
+  return answers;
 }
 
 void Primary::follow_record() {

@@ -58,6 +58,10 @@ class Primary final : private CurrentCopies {
   uint64_t flushed() { return generations_.flushed(); }
   void set_periodic_steps(bool is_periodic) { generations_.set_periodic_steps(is_periodic); }
   void checkpoint_soon() { checkpoint_due_ = clock_.mono(); }
+  // The questions of copies that are being removed. The record may still call a dead copy in sync, so each is answered
+  // only after a flush that began later.
+  void set_questions(const std::vector<std::string>& questions);
+  std::map<std::string, bool> answers() const;
 
   // Follows the record and the time. `attached`: a copy may join only if it has granted the lease.
   void tick(bool attached);
@@ -117,6 +121,7 @@ class Primary final : private CurrentCopies {
   const uint64_t term_;
   Era era_;
   std::map<std::string, Peer> peers_;  // By node.
+  std::map<std::string, uint64_t> question_flushes_;
   bool needs_flush_ = true;
   uint64_t last_flush_ = 0, repair_flush_ = 0, flushed_here_ = 0, durable_ = 0;
   std::optional<MonoTime> checkpoint_due_;

@@ -150,6 +150,7 @@ void Replica::tick() {
   }
   if (!primary_) return;
   primary_->set_periodic_steps(has_periodic_steps_);
+  primary_->set_questions(questioned_writes_);
   primary_->tick(attachment_ == Attachment::kWaiting || attachment_ == Attachment::kServing);
   update_role();
   if (primary_) continue_attaching();
@@ -264,9 +265,7 @@ api::replication::Report Replica::report() const {
     report.scrubbed_at = state.scrub.completed_at;
     report.repaired_blocks = static_cast<int64_t>(state.scrub.repaired_blocks);
     report.damaged_blocks = static_cast<int64_t>(state.scrub.damaged_blocks);
-    for (const std::string& write : questioned_writes_)
-      if (primary_)
-        report.has_writes[write] = has_write(state, write.substr(0, write.find(api::replication::kNonceSeparator)));
+    if (primary_) report.has_writes = primary_->answers();
   } else if (record().formatted && (!record().is_in_sync(parts_.node) || record().find(parts_.node)->id != parts_.id)) {
     report.in_sync_version = state.in_sync_version;
     report.checkpoint = static_cast<int64_t>(state.checkpoint);

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "lib/base/testing/temp_dir.h"
+#include "node/replication/divergence.h"
 #include "node/replication/file_disk.h"
 
 namespace skerry::replication {
@@ -67,6 +68,23 @@ TEST_CASE_FIXTURE(CopyWithPeer, "replica: a checkpoint waits for its flush, as a
   receive({.type = MessageType::kFlushed, .sequence = sent.back().sequence});
   replica->tick();
   CHECK(replica->stored().state.checkpoint > kCheckpoint);
+}
+
+TEST_CASE_FIXTURE(CopyWithPeer, "replica: a replaced copy gets its answer only after the other copy has flushed") {
+  start("a", true);
+  const auto ask = [&](const std::string& nonce) {
+    replica->set_questioned_writes({last_write_of(replica->stored().state) + "." + nonce});
+    replica->tick();
+    return replica->report().has_writes;
+  };
+  CHECK(ask("1").empty());
+  receive({.type = MessageType::kWelcome, .era = kCheckpoint, .length = kExtentBytes});
+  CHECK(ask("1").empty());
+  REQUIRE(sent.back().type == MessageType::kFlush);
+  receive({.type = MessageType::kFlushed, .sequence = sent.back().sequence});
+  REQUIRE(ask("1").size() == 1);
+  CHECK(ask("1").begin()->second);
+  CHECK(ask("2").empty());
 }
 
 TEST_CASE_FIXTURE(CopyWithPeer, "replica: a primary of an earlier version ends the shared history") {

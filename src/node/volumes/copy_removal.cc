@@ -40,10 +40,10 @@ std::string RemovalQuestions::question_for(const Json& volume, const api::replic
                                            const std::string& last_write, const Clock& clock) {
   Question& asked = asked_[json::str(volume, {"metadata", "name"})];
   const std::string prefix = last_write + api::replication::kNonceSeparator;
-  const bool is_decisive =
-      api::replication::reports_of(volume)[record.primary].has_writes.contains(asked.text) && !awaits_new_copy(record);
+  const bool would_delete = api::replication::reports_of(volume)[record.primary].has_writes[asked.text] &&
+                            record.count_in_sync() >= 2 && !awaits_new_copy(record);
   const bool is_late = std::max(clock.mono() - asked.mono, clock.now() - asked.wall) > kLongestDelay;
-  if (!asked.text.starts_with(prefix) || asked.record_version != record.version || (is_decisive && is_late))
+  if (!asked.text.starts_with(prefix) || asked.record_version != record.version || (would_delete && is_late))
     asked = {prefix + std::to_string(SystemRandom().next()), record.version, clock.mono(), clock.now()};
   return asked.text;
 }

@@ -227,8 +227,11 @@ api::replication::Report SynchronousCopies::report_for(const Json& volume,
   report.set_aside = replication::copies_set_aside(directory);
   if (std::string saved = replication::replaced_blocks_directory(directory); exists(saved))
     report.replaced_blocks = std::move(saved);
-  if (state != nullptr) report.restored = api::replication::restore_of(volume);
-  if (state != nullptr && !report.restored.empty()) report.record = state->record;
+  if (state != nullptr || !exists(directory)) report.restored = api::replication::restore_of(volume);
+  if (report.restored.empty()) return report;
+  // A replaced copy that is already gone knows no newer record.
+  report.is_blank |= state == nullptr;
+  report.record = state != nullptr ? state->record : api::replication::record_of(volume).value_or(Record());
   return report;
 }
 
@@ -283,7 +286,8 @@ Status SynchronousCopies::remove_copy(const Json& volume, Record record, const a
   TRY(swaps.forget(volume));
   if (is_deleted) TRY(remove_temporary_images(storage_directory_of(parts_.options), name));
   // The entry stays for as long as it has something to report.
-  if (!replication::copies_set_aside(directory).empty() && !is_deleted) {
+  const bool has_report = !replication::copies_set_aside(directory).empty() && !is_deleted;
+  if (has_report || !api::replication::restore_of(volume).empty()) {
     TRY(store_report(volume, nullptr));
     return {};
   }

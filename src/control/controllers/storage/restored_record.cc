@@ -30,11 +30,13 @@ std::vector<std::string> awaited_copies(const Json& volume, const replication::R
   const replication::Reports answers = answers_to_restore(volume, record);
   std::vector<std::string> silent;
   // Only a copy that was in sync can have continued the volume, so if all of those answer, the others do not matter.
+  // Otherwise a replaced copy matters too, because its removal may have been cancelled.
   bool is_certain = record.count_in_sync() > 0;
   for (const replication::Copy& copy : record.copies) {
     const auto answer = answers.find(copy.node);
-    if (answer == answers.end() && !copy.removing) silent.push_back(copy.node);
-    const bool is_intact = answer != answers.end() && (answer->second.id.empty() || answer->second.id == copy.id);
+    if (answer == answers.end()) silent.push_back(copy.node);
+    const bool is_intact = answer != answers.end() &&
+                           (answer->second.id.empty() ? !answer->second.is_blank : answer->second.id == copy.id);
     if (copy.in_sync && !is_intact) is_certain = false;
   }
   return is_certain ? std::vector<std::string>() : silent;

@@ -97,7 +97,10 @@ TEST_CASE("synchronous volumes: a restored record waits for each copy that may k
   CHECK(awaited({{"a", answer}, {"b", answer}}).empty());
   CHECK(awaited({{"a", answer}, {"b", {.id = "wiped", .restored = "1000", .record = record}}}) == "c");
   CHECK(awaited({{"a", answer}, {"b", {.id = "id", .restored = "999", .record = record}}}) == "b c");
+  CHECK(awaited({{"a", answer}, {"b", {.is_blank = true, .restored = "1000", .record = record}}}) == "c");
   CHECK(awaited({{"a", answer}}) == "b c");
+  CHECK(join(awaited_copies(volume, sample_record("a= b= c-")), " ") == "b c");
+  CHECK(awaited_copies(volume, sample_record("a= c-")).empty());
   CHECK(confirm_restored_record(volume, record, RestoreWait::kContinues) == volume);
   CHECK(awaits_only_earlier_versions(volume, record, sample_hosts("a b c"), WallTime(seconds(2000))));
   CHECK_FALSE(awaits_only_earlier_versions(volume, record, sample_hosts("a b? c"), WallTime(seconds(2000))));
@@ -180,7 +183,7 @@ TEST_CASE("synchronous volumes: a copy's failures add up until it is in sync aga
   FailureTimers timers;
   const auto time_left = [&](int now_s, const std::string& record) {
     const auto [overdue, next] =
-        timers.update(sample_record(record), sample_hosts("a b"), MonoTime(seconds(now_s)), seconds(600));
+        timers.update(sample_record(record), sample_hosts("a b c"), MonoTime(seconds(now_s)), seconds(600));
     return overdue.contains("b") ? -1 : next / seconds(1);
   };
   CHECK(time_left(0, "a= b!") == 600);
@@ -190,6 +193,10 @@ TEST_CASE("synchronous volumes: a copy's failures add up until it is in sync aga
   CHECK(time_left(5290, "a= b~") == 0);
   CHECK(time_left(5300, "a= b=") == 0);
   CHECK(time_left(5310, "a= b!") == 600);
+  CHECK(time_left(5310, "a= b") == 0);
+  CHECK(time_left(6000, "a= b c-!") == 0);
+  CHECK(time_left(7000, "a= b c-") == 600);
+  CHECK_MESSAGE(time_left(7600, "a= b c-") == -1, "a copy that never starts to fill gives way to the replaced one");
 }
 
 TEST_CASE("synchronous volumes: a site is a zone, or else a LAN") {
