@@ -7,9 +7,7 @@
 
 #include <algorithm>
 #include <cstring>
-#include <fstream>
 #include <mutex>
-#include <sstream>
 #include <utility>
 
 #include "lib/base/error_cause.h"
@@ -17,6 +15,7 @@
 #include "lib/base/url.h"
 #include "lib/http/certificate_dates.h"
 #include "lib/http/outbound.h"
+#include "lib/http/system_cas.h"
 #include "lib/tls/policy.h"
 
 namespace skerry::http {
@@ -54,19 +53,6 @@ Target target_of(const std::string& url, const ClientTls& tls) {
   target.connect_to = tls.server_name + ":" + port + ":" + host + ":" + port;
   target.host = authority;
   return target;
-}
-
-std::string text_of_file(const std::string& path) {
-  std::ostringstream text;
-  text << std::ifstream(path).rdbuf();
-  return std::move(text).str();
-}
-
-// The CAs of the system and of SSL_CERT_FILE, or "" if that adds none. libcurl takes only one file.
-std::string cas_with_cert_file() {
-  const char* file = std::getenv("SSL_CERT_FILE");
-  const std::string added = file != nullptr ? text_of_file(file) : "";
-  return added.empty() ? "" : text_of_file(system_ca_file()) + "\n" + added;
 }
 
 }  // namespace
@@ -175,9 +161,10 @@ void CurlRequest::set_proxy(const ClientOptions& options) {
   if (!starts_with(proxy, "https://")) return;
   // The TLS settings of a client say nothing about the proxy of the process.
   const bool has_own_ca = is_own && !options.tls.ca_pem.empty();
-  if (const char* directory = std::getenv("SSL_CERT_DIR"); directory != nullptr && *directory != 0 && !has_own_ca)
+  if (const char* directory = std::getenv("SSL_CERT_DIR"); directory != nullptr && *directory != 0)
     curl_easy_setopt(handle_, CURLOPT_PROXY_CAPATH, directory);
-  if (const std::string ca = has_own_ca ? options.tls.ca_pem : cas_with_cert_file(); !ca.empty()) {
+  if (has_own_ca || std::getenv("SSL_CERT_FILE") != nullptr) {
+    const std::string ca = (has_own_ca ? options.tls.ca_pem + "\n" : "") + read_system_ca_files();
     curl_blob data{const_cast<char*>(ca.data()), ca.size(), CURL_BLOB_COPY};
     curl_easy_setopt(handle_, CURLOPT_PROXY_CAINFO_BLOB, &data);
   } else if (const std::string file = system_ca_file(); !file.empty()) {

@@ -9,6 +9,7 @@
 #include <iostream>
 
 #include "lib/base/log.h"
+#include "lib/http/system_cas.h"
 #include "lib/os/file_version.h"
 #include "lib/os/files.h"
 #include "lib/os/sandbox.h"
@@ -18,7 +19,6 @@
 #include "net/ingress/control_channel.h"
 #include "net/ingress/proxy.h"
 #include "net/ingress/setup_builder.h"
-#include "net/ingress/system_cas.h"
 
 namespace skerry::ingress {
 namespace {
@@ -53,7 +53,7 @@ class ProxyMain {
       : arguments_(std::move(arguments)),
         log_writer_(broker.add(access_log_writer(arguments_.access_log_file))),
         ready_file_version_(broker.add_reader([this] { return os::file_version(arguments_.ready_file); })),
-        builder_(add_guest, broker.add_reader(read_system_cas)) {}
+        builder_(add_guest, broker.add_reader(http::read_system_cas)) {}
 
   void run() {
     const sigset_t stop = os::stop_signals();

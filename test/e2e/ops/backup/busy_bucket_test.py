@@ -47,6 +47,9 @@ s.until("an HTTPS proxy listens", lambda: all(port in sh("ss", "-ltn").stdout fo
 proxy = {"HTTPS_PROXY": "https://127.0.0.1:3129", "NO_PROXY": "", "no_proxy": ""}
 check(not saves("unknown-proxy", **proxy), "its CA must be trusted")
 check(saves("proxy-file", SSL_CERT_FILE=work + "/ca.pem", **proxy) and saves("proxy-dir", SSL_CERT_DIR=work, **proxy), "the bucket's CA does not replace the proxy's")
+pem = Path(work, "ca.pem").read_text()
+Path(work, "edited").write_text("\ufeff" + pem + pem[:100])
+check(saves("own-proxy", [*s3.flags, "--s3-proxy", proxy["HTTPS_PROXY"]], SSL_CERT_FILE=work + "/edited"), "nor that of s3-proxy, in a file with a BOM and a cut entry")
 
 for number in range(14):
     s.must("POST", "/api/v1/namespaces/default/configmaps", {"metadata": {"name": f"large-{number}"}, "data": {"text": os.urandom(450_000).hex()}})

@@ -1,6 +1,7 @@
-#include "net/ingress/system_cas.h"
+#include "lib/http/system_cas.h"
 
 #include <fnmatch.h>
+#include <openssl/err.h>
 #include <openssl/pem.h>
 
 #include <cstdlib>
@@ -11,7 +12,7 @@
 #include "lib/http/tls.h"
 #include "lib/os/files.h"
 
-namespace skerry::ingress {
+namespace skerry::http {
 namespace {
 
 using OwnedBio = std::unique_ptr<BIO, decltype(&BIO_free)>;
@@ -33,9 +34,18 @@ void add_certificates_of(const std::string& path, std::set<std::string>& certifi
 
 }  // namespace
 
+std::string read_system_ca_files() {
+  std::set<std::string> added;
+  if (const char* file = std::getenv("SSL_CERT_FILE")) add_certificates_of(file, added);
+  ERR_clear_error();
+  std::string pem = os::read_file(system_ca_file()).value_or("") + "\n";
+  for (const std::string& certificate : added) pem += certificate;
+  return pem;
+}
+
 std::string read_system_cas() {
   std::set<std::string> certificates;
-  add_certificates_of(http::system_ca_file(), certificates);
+  add_certificates_of(system_ca_file(), certificates);
   const char *file = std::getenv("SSL_CERT_FILE"), *directories = std::getenv("SSL_CERT_DIR");
   if (file != nullptr) add_certificates_of(file, certificates);
   for (const std::string_view part : split(directories != nullptr ? directories : X509_get_default_cert_dir(), ':')) {
@@ -48,4 +58,4 @@ std::string read_system_cas() {
   return pem;
 }
 
-}  // namespace skerry::ingress
+}  // namespace skerry::http
