@@ -158,7 +158,6 @@ Status Bucket::upload_parts(const std::string& key, const std::string& id, std::
   // If the answer to a successful attempt was lost, the next one finds no such upload. The object then has this size,
   // and ends with the checksum or authentication tag that was sent.
   const bool is_stored =
-      completed.error().is(Reason::kNotFound) &&
       get_range(key.substr(settings_.folder.size()), size - tail.size(), tail.size() + 1).value_or("") == tail;
   return is_stored ? Status() : completed.error();
 }
