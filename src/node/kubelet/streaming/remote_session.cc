@@ -16,10 +16,12 @@ namespace {
 constexpr size_t kPauseInput = 256 << 10, kResumeInput = 64 << 10;
 constexpr std::chrono::seconds kChannelsTimeout{30}, kStalledInputTimeout{300};
 // Output may be held open by processes that the command left behind; after its exit only so much silence is waited out.
-constexpr int kQuietMs = 500, kQuietPipeMs = 5000;
+constexpr int kQuietMs = 500;
+// Without a terminal they first get this long. A daemon that logs now and then must not keep the session open.
+constexpr seconds kBackgroundOutputTime{3};
 constexpr std::string_view kOutputCutOff =
-    "skerry: the command has exited, and its background processes were silent for 5 s; their further output is not "
-    "shown\n";
+    "skerry: the command has exited, so the output of its background processes is closed. Redirect it to keep them "
+    "running\n";
 // Clients send the size of their terminal first of all, if they know it.
 constexpr int kSizeMs = 500;
 
@@ -136,6 +138,7 @@ void RemoteSession::run(const Open& open, const std::function<Json(int)>& status
 void RemoteSession::pump(runtime::Session& session, bool terminal) {
   bool in_open = session.stdin_fd() >= 0, out_open = session.stdout_fd() >= 0, err_open = session.stderr_fd() >= 0;
   for (int fd : {session.stdin_fd(), session.stdout_fd(), session.stderr_fd()}) set_nonblocking(fd);
+  std::optional<MonoTime> exited_at;
   while (true) {
     bool want_write = false, exited = false;
     {
@@ -154,7 +157,9 @@ void RemoteSession::pump(runtime::Session& session, bool terminal) {
                        {out_open ? session.stdout_fd() : -1, POLLIN, 0},
                        {err_open ? session.stderr_fd() : -1, POLLIN, 0},
                        {want_write ? session.stdin_fd() : -1, POLLOUT, 0}};
-    int n = ::poll(polls, 4, !exited ? -1 : terminal ? kQuietMs : kQuietPipeMs);
+    if (exited && !exited_at) exited_at = SystemClock().mono();
+    int n = ::poll(polls, 4, exited ? kQuietMs : -1);
+    if (n == 0 && !terminal && SystemClock().mono() - *exited_at < kBackgroundOutputTime) continue;
     if (n == 0 && !terminal) client_->write_err(kOutputCutOff);
     if (n == 0) return;
     if (n < 0 && errno != EINTR) return;

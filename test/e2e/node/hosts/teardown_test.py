@@ -56,7 +56,9 @@ server.until("five probes have run", lambda: int(run(server, "probed", "wc -l </
 check(run(server, "probed", "ps -o args").splitlines().count("sleep 777") <= 2, "a probe that times out ends with its children")
 check(run(server, "probed", "mknod /dev/tun c 10 200 && true <>/dev/tun && echo opened") == "opened", "a container can open the tun device")
 check(run(server, "probed", "(sleep 1; echo late) &") == "late", "an exec passes on the output of a background process")
-check("further output is not shown" in run(server, "probed", "sleep 3600 &"), "and ends with a warning if that stays silent")
+check("Redirect it" in run(server, "probed", "while sleep 2; do echo tick; done &"), "but ends with a warning if that is a daemon")
+check(run(server, "probed", "(sleep 1; echo alive) >/log 2>&1 &") == "", "with redirected output there is no warning")
+server.until("and the process keeps running", lambda: run(server, "probed", "cat /log") == "alive")
 
 in_memory = [path for path in sh("findmnt", "-lnt", "tmpfs", "-o", "TARGET").stdout.split() if path.startswith(server.dir)]
 check(in_memory and all(path.startswith(server.dir + "/data/kubelet/pods/") for path in in_memory), f"monitors skip the pods' tmpfs mounts: {in_memory}")
