@@ -177,7 +177,7 @@ std::vector<oci::Credentials> credentials_of_job(const Job& job, const std::stri
 }
 
 Result<Fetched> fetch_at(const Job& job, const oci::RegistryEndpoint& endpoint, const Artifact& artifact) {
-  Web web(job);
+  Web web(job, /*waits_if_busy=*/!endpoint.is_mirror);
   const http::ClientTls tls = TRY(oci::load_tls(endpoint.config.tls));
   const auto send = [&](const http::ClientRequest& request, bool foreign, const auto& on_head, const auto& on_chunk) {
     return web.exchange(request, tls, foreign, on_head, on_chunk);

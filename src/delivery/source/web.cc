@@ -80,6 +80,7 @@ Result<http::ClientResponse> Web::exchange(http::ClientRequest request, http::Cl
     if (has_control_characters(value))
       return Error(Reason::kBadRequest, "the header " + name + " would have control characters");
   http::ClientOptions options = http::outbound_options();
+  options.retries = waits_if_busy_;
   options.tls = TRY(with_tls_of_job(job_, std::move(tls), anonymous));
   http::GuardedClient::Guard guard{[&](const IpAddress& address) { return job_.may_connect(url->host, address); },
                                    [&] { return job_.may_go_on(); }};

@@ -28,7 +28,7 @@ struct WebAnswer : http::ClientResponse {
 
 class Web {
  public:
-  explicit Web(const Job& job) : job_(job) {}
+  explicit Web(const Job& job, bool waits_if_busy = true) : job_(job), waits_if_busy_(waits_if_busy) {}
   Result<WebAnswer> send(WebRequest request);
   // By the job's credentials, or else by those in its URL.
   std::string authorization() const;
@@ -40,6 +40,7 @@ class Web {
  private:
   Result<WebAnswer> send_once(const WebRequest& request);
   const Job& job_;
+  const bool waits_if_busy_;
   http::GuardedClient client_;
 };
 

@@ -245,6 +245,7 @@ Result<ImageInfo> pull_image(ImageStore& store, const RegistryOptions& options, 
   std::map<std::string, Error> refusals;
   std::optional<Error> mirror_outage;
   const char* earlier_cause = nullptr;
+  std::optional<int> shortest_wait_s;  // Of the endpoints that had an outage.
   const auto endpoints = endpoints_of(options, ref);
   for (size_t i = 0; i < endpoints.size(); ++i) {
     const RegistryEndpoint& endpoint = endpoints[i];
@@ -264,6 +265,7 @@ Result<ImageInfo> pull_image(ImageStore& store, const RegistryOptions& options, 
     if (info || waits_for_uplink(info.error())) return info;
     last = info.error();
     if (endpoint.is_mirror && is_outage(last) && !mirror_outage) mirror_outage = last;
+    if (is_outage(last)) shortest_wait_s = std::min(shortest_wait_s.value_or(last.retry_after_s), last.retry_after_s);
     const bool was_answered = last.code != 0 || !is_outage(last);
     if (i + 1 == endpoints.size() || (endpoints[i + 1].is_plain_fallback && was_answered)) break;
     LOG_WARN("images", "pull of " << reference << " from " << endpoint.base << ": " << last.message);
@@ -287,6 +289,7 @@ Result<ImageInfo> pull_image(ImageStore& store, const RegistryOptions& options, 
   } else if (refusal && !oci::is_refusal(last)) {
     last = Error(refusal->reason, refusal->message + "; then: " + last.message);
   }
+  last.retry_after_s = shortest_wait_s.value_or(0);
   return prefixed(last, "failed to pull and unpack image \"" + ref.str() + "\": ");
 }
 

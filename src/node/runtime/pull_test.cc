@@ -56,7 +56,7 @@ struct FakeRegistry {
   void put(const std::string& bytes) { blobs[crypt::sha256_digest(bytes)] = bytes; }
 
   void handle(const http::Request& q, http::ResponseWriter& w) {
-    if (busy_answers > 0) {
+    if (busy_answers > 0 && q.path.find(busy_path.load()) != std::string::npos) {
       --busy_answers;
       w.headers().set("Retry-After", "1");
       return w.send(429, "application/json", std::string("{}"));
@@ -110,6 +110,7 @@ struct FakeRegistry {
   std::map<std::string, std::string> blobs;
   std::atomic<bool> cut_once{false}, spoil{false}, only_oauth{false};
   std::atomic<int> layer_requests{0}, outage{0}, busy_answers{0};
+  std::atomic<const char*> busy_path{""};
   std::atomic<int64_t> resumed_at{-1};
   std::unique_ptr<http::Server> server;
 };
@@ -320,6 +321,13 @@ TEST_CASE("pull: it waits for a busy registry, but not for a busy mirror") {
   registry.busy_answers = 1;
   CHECK(pull_image(*s.store, options, registry.domain + "/team/app:1", kGood));
   CHECK(mirror.busy_answers == 9);
+  Store empty;
+  registry.outage = 404;
+  CHECK(pull_image(*empty.store, options, registry.domain + "/team/app:1", kGood).error().retry_after_s == 1);
+  mirror.busy_answers = 1;
+  mirror.busy_path = "/blobs/";
+  CHECK_MESSAGE(pull_image(*empty.store, options, registry.domain + "/team/app:1", kGood),
+                "unless it has the manifest");
 }
 
 TEST_CASE("pull: the outage of a mirror is reported as such, although the registry does not know the stored image") {

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "lib/crypto/sha256.h"
+#include "lib/http/retries.h"
 
 namespace skerry::runtime {
 
@@ -26,6 +27,7 @@ RegistryClient::RegistryClient(const RegistryEndpoint& endpoint, const RegistryA
                                Pace* pace, bool urgent, std::string proxy)
     : pace_(pace),
       urgent_(urgent),
+      is_mirror_(endpoint.is_mirror),
       client_(client_options_for(endpoint, std::move(tls), std::move(proxy))),
       repository_(endpoint, {auth.username, auth.password, auth.identity_token, auth.registry_token}, transport()) {
   if (pace_) pace_->enter(client_);
@@ -38,10 +40,17 @@ RegistryClient::~RegistryClient() {
 oci::Transport RegistryClient::transport() {
   return {[this](const http::ClientRequest& request, bool, const http::Client::OnHead& on_head,
                  const http::Client::OnChunk& on_chunk) {
-    return client_.send(request, on_head, [&](std::string_view chunk) {
+    const http::Client::OnChunk paced = [&](std::string_view chunk) {
       if (pace_) pace_->took(chunk.size());
       return on_chunk(chunk);
-    });
+    };
+    const auto send_once = [this](const auto&... arguments) { return client_.send(arguments...); };
+    const auto may_go_on = [this] { return pace_ ? pace_->may_go_on(urgent_) : Status(); };
+    auto response = has_mirror_served_ ? http::send_with_retries(request, on_head, paced, send_once, may_go_on)
+                                       : send_once(request, on_head, paced);
+    if (is_mirror_ && response && response->status == 200 && request.url.find("/manifests/") != std::string::npos)
+      has_mirror_served_ = true;
+    return response;
   }};
 }
 

@@ -1,6 +1,7 @@
 // RegistryClient: an oci::Repository for images. It adds the uplink's limits and resumable downloads into files.
 #pragma once
 
+#include <atomic>
 #include <string>
 
 #include "lib/http/client.h"
@@ -37,7 +38,8 @@ class RegistryClient {
                        const std::vector<std::string>& urls);
 
   Pace* const pace_;
-  const bool urgent_;
+  const bool urgent_, is_mirror_;
+  std::atomic<bool> has_mirror_served_{false};  // It has the image, so it is worth waiting for.
   http::Client client_;
   oci::Repository repository_;
 };
