@@ -133,7 +133,7 @@ void detach_cni_networks(const Layout& layout) {
   for (const char* records : {cni::kSecondaryRecords, cni::kPrimaryRecords}) {
     const cni::Attachments attachments(layout.instance, layout.network_dir() + records,
                                        agent::AgentOptions().cni_bin_dirs);
-    if (const Status detached = attachments.detach_running_pods(); !detached)
+    if (const Status detached = attachments.detach_all(); !detached)
       std::cerr << "skerry: the CNI plugins have not released all addresses and devices of pods: "
                 << detached.error().message << "\n";
   }

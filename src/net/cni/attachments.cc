@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <mutex>
+#include <set>
 
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
@@ -57,6 +58,7 @@ Result<Json> Attachments::attach(const PodInterface& interface, const std::strin
   if (::stat(netns_path.c_str(), &file) != 0) return errno_error(netns_path, errno);
   const std::string netns = os::boot_id() + " " + netns_path + " " + std::to_string(file.st_ino);
   if (const Json earlier = read_record(interface); json::str(earlier, "netns") == netns) {
+    if (!earlier.contains("binDirs")) (void)write_record(interface, earlier);
     TRY(publish_namespace(netns_path, published_path(interface)));
     if (const Json& result = json::find(earlier, "result"); !result.is_null() && !has_vanished(interface))
       return result;
@@ -65,7 +67,6 @@ Result<Json> Attachments::attach(const PodInterface& interface, const std::strin
   if (const Status detached = detach(interface); !detached) LOG_WARN("network", detached.error().message);
   Json record = TRY(plan());
   record["netns"] = netns;
-  record["binDirs"] = bin_dirs_;
   Result<Json> result = connect(interface, netns_path, std::move(record));
   if (!result) (void)detach(interface);
   return result;
@@ -73,13 +74,13 @@ Result<Json> Attachments::attach(const PodInterface& interface, const std::strin
 
 Result<Json> Attachments::connect(const PodInterface& interface, const std::string& netns_path, Json record) const {
   TRY(os::make_dirs(directory_, 0700));
-  TRY(os::write_file_atomic(record_path(interface), json::dump(record), 0600));
+  TRY(write_record(interface, record));
   TRY(publish_namespace(netns_path, published_path(interface)));
   Json result = TRY(add(call_of(interface, record)));
   record["result"] = result;
   if (auto inside = network::Links::open(netns_path); inside && interface.name != "eth0")
     if (const auto link = inside->find(interface.name)) record["index"] = link->index;
-  TRY(os::write_file_atomic(record_path(interface), json::dump(record), 0600));
+  TRY(write_record(interface, record));
   return result;
 }
 
@@ -92,14 +93,23 @@ Status Attachments::detach(const PodInterface& interface, std::chrono::milliseco
   return removed ? os::remove_file(record_path(interface)) : removed;
 }
 
-Status Attachments::detach_running_pods() const {
+Status Attachments::detach_all() const {
+  constexpr seconds kTimeout{5};
   const SystemClock clock;
-  const MonoTime deadline = clock.mono() + seconds(30);
+  std::set<std::string> hanging;  // The names of networks.
   Status result;
   for (const PodInterface& interface : all()) {
-    if (!is_namespace(published_path(interface))) continue;
-    if (clock.mono() > deadline) return result ? Error(Reason::kTimeout, "they took more than 30 s") : result;
-    if (Status detached = detach(interface, seconds(5)); !detached) result = std::move(detached);
+    Json record = read_record(interface);
+    const std::string network = json::str(record, {"list", "name"});
+    if (hanging.contains(network)) continue;
+    // If this is interrupted, the pod keeps running, and attach() must not take it for connected.
+    Status done;
+    if (record.is_object() && record.erase("netns") > 0) done = write_record(interface, record);
+    const MonoTime began = clock.mono();
+    if (done) done = detach(interface, kTimeout);
+    if (done) continue;
+    if (clock.mono() - began >= kTimeout) hanging.insert(network);
+    result = std::move(done);
   }
   return result;
 }
@@ -132,6 +142,11 @@ std::string Attachments::published_path(const PodInterface& interface) const {
 
 Json Attachments::read_record(const PodInterface& interface) const {
   return json::parse_json(os::read_file(record_path(interface)).value_or("")).value_or(Json());
+}
+
+Status Attachments::write_record(const PodInterface& interface, Json record) const {
+  if (!record.contains("binDirs")) record["binDirs"] = bin_dirs_;  // `skerry killall` does not know the setting.
+  return os::write_file_atomic(record_path(interface), json::dump(record), 0600);
 }
 
 Call Attachments::call_of(const PodInterface& interface, const Json& record) const {

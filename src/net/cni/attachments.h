@@ -33,9 +33,8 @@ class Attachments {
                       const std::function<Result<Json>()>& plan) const;
   // After an error, the record stays for another attempt.
   Status detach(const PodInterface& interface, std::chrono::milliseconds timeout = kPluginTimeout) const;
-  // Detaches the pods whose namespaces still exist, for a node that has stopped. Plugins may wait for the API server,
-  // so it gives up after about half a minute.
-  Status detach_running_pods() const;
+  // For a node that has stopped. Plugins may wait for the API server, so it skips a network once that has timed out.
+  Status detach_all() const;
   // Whether the kernel has deleted a secondary interface together with the host's interface below it.
   bool has_vanished(const PodInterface& interface) const;
   std::vector<PodInterface> all() const;
@@ -44,6 +43,7 @@ class Attachments {
   std::string record_path(const PodInterface& interface) const;
   std::string published_path(const PodInterface& interface) const;
   Json read_record(const PodInterface& interface) const;
+  Status write_record(const PodInterface& interface, Json record) const;
   Call call_of(const PodInterface& interface, const Json& record) const;
   Result<Json> connect(const PodInterface& interface, const std::string& netns_path, Json record) const;
 

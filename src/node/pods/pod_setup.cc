@@ -239,6 +239,8 @@ Result<bool> SandboxSetup::join_pod_network(PodSync& sync) {
   network->describe(sync.uid(), {sync.model.ns, sync.model.name, ports, manages_own_network(sync)});
   reserve_pod_ips(*network, sync.pod);
   const auto ips = network->attach(sync.uid(), sandbox.netns_path);
+  // A failed ADD leaves a running pod without an interface, as after an interrupted `skerry killall`.
+  if (network->is_external()) network_fault_ = !ips && has_containers_in_sandbox(sync) ? ips.error().message : "";
   if (!ips) return internal_error("failed to setup network for sandbox: " + ips.error().message);
   // Network policies must cover the addresses before any status shows them.
   const auto& apply_policies = sync.deps.options.admit_to_network;

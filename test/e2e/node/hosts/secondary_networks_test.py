@@ -105,9 +105,10 @@ delete(server, "meter")
 
 server.stop()
 agent.kill()
-for name in published():  # Otherwise the harness's killall would call the plugins, which a power cut does not.
-    sh("ip", "netns", "delete", name)
+records = Path(agent.data, "agent/network/secondary")
+hidden = records.rename(f"{records}-hidden")  # The harness's killall would call the plugins, which a power cut does not.
 agent.lose_power()
+hidden.rename(records)
 lan.until("the machine is off", lambda: not answers("10.98.7.77") and not published())
 agent.start()
 lan.until("after a boot without the server, the pod has its address again", lambda: answers("10.98.7.77"))
