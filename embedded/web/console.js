@@ -68,6 +68,7 @@ export class Console {
     this.element.addEventListener('keydown', event => this.keyDown(event));
     const observer = new ResizeObserver(() => {
       if (this.element.isConnected) return this.fit(resized);
+      if (!this.wasShown) return;
       observer.disconnect();
       removed();
     });
@@ -123,6 +124,7 @@ export class Console {
     this.screen.resize(columns, rows);
     this.lines.style.paddingBottom = `${this.lines.clientHeight - rows * height}px`;
     resized(columns, rows);
+    this.wasShown = true;
     if (this.awaitsFocus) this.focus();
     this.drawSoon(true);
   }
