@@ -151,9 +151,9 @@ Status Attachments::write_record(const PodInterface& interface, Json record) con
 
 Call Attachments::call_of(const PodInterface& interface, const Json& record) const {
   const std::string netns = published_path(interface);
-  std::vector<std::string> bin_dirs = bin_dirs_;
-  for (std::string& directory : json::strings(json::find(record, "binDirs")))
-    if (std::ranges::count(bin_dirs, directory) == 0) bin_dirs.push_back(std::move(directory));
+  std::vector<std::string> bin_dirs = json::strings(json::find(record, "binDirs"));
+  for (const std::string& directory : bin_dirs_)
+    if (std::ranges::count(bin_dirs, directory) == 0) bin_dirs.push_back(directory);
   return {.bin_dirs = std::move(bin_dirs),
           .container = interface.pod_uid,
           .netns = is_namespace(netns) ? netns : "",
