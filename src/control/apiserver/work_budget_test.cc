@@ -52,7 +52,8 @@ TEST_CASE("work budget: a body costs what it may become") {
   api::Response response;
   response.object = api::Object::from_json({{"metadata", {{"name", "many"}}}, {"data", data}});
   CHECK(cost_to_change(*response.object) > 400'000);
-  CHECK(cost_to_render(response, Form{.encoding = Form::Encoding::kProtobuf}) > 100'000);
+  CHECK(cost_to_render(response, Form{.encoding = Form::Encoding::kYaml}) > 100'000);
+  CHECK(cost_to_render(response, Form{.encoding = Form::Encoding::kProtobuf}) > 2 * response.object->size());
   CHECK(cost_to_render(response, Form{}) < 10'000);
 }
 

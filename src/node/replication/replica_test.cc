@@ -72,8 +72,9 @@ TEST_CASE_FIXTURE(CopyWithPeer, "replica: a checkpoint waits for its flush, as a
 
 TEST_CASE_FIXTURE(CopyWithPeer, "replica: a replaced copy gets its answer only after the other copy has flushed") {
   start("a", true);
+  const std::string write = last_write_of(replica->stored().state);
   const auto ask = [&](const std::string& nonce) {
-    replica->set_questioned_writes({last_write_of(replica->stored().state) + "." + nonce});
+    replica->set_questioned_writes({write + "." + nonce});
     replica->tick();
     return replica->report().has_writes;
   };
@@ -82,8 +83,7 @@ TEST_CASE_FIXTURE(CopyWithPeer, "replica: a replaced copy gets its answer only a
   CHECK(ask("1").empty());
   REQUIRE(sent.back().type == MessageType::kFlush);
   receive({.type = MessageType::kFlushed, .sequence = sent.back().sequence});
-  REQUIRE(ask("1").size() == 1);
-  CHECK(ask("1").begin()->second);
+  CHECK(ask("1") == std::map<std::string, bool>{{write + ".1", true}});
   CHECK(ask("2").empty());
 }
 
