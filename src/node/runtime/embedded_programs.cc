@@ -28,12 +28,14 @@ std::string sum_of_program(const std::string& path) {
   return std::to_string(sum);
 }
 
+bool is_program_intact(const std::string& path) {
+  return os::read_file(path + ".sum", 256).value_or("") == sum_of_program(path);
+}
+
 Status install_program(const std::string& path, std::string_view packed) {
   // A zstd frame ends with the checksum of its content.
   const std::string stamp = std::to_string(packed.size()) + "-" + hex_encode(packed.substr(packed.size() - 16));
-  if (os::read_file(path + ".version", 256).value_or("") == stamp &&
-      os::read_file(path + ".sum", 256).value_or("") == sum_of_program(path))
-    return {};
+  if (os::read_file(path + ".version", 256).value_or("") == stamp && is_program_intact(path)) return {};
   const uint64_t size = ZSTD_getFrameContentSize(packed.data(), packed.size());
   std::string bytes(static_cast<size_t>(size <= kLargestProgram ? size : 0), '\0');
   if (ZSTD_isError(ZSTD_decompress(bytes.data(), bytes.size(), packed.data(), packed.size())) != 0)
@@ -60,7 +62,10 @@ Result<std::string> executable_view(const std::string& directory, const std::str
 Result<EmbeddedPrograms> install_embedded_programs(const std::string& data_dir, const std::string& run_dir) {
   const std::string directory = data_dir + "/bin";
   TRY(os::make_dirs(directory, 0755));
-  TRY(install_program(directory + "/crun", embedded::crun_zst()));
+  if (const Status has_crun = install_program(directory + "/crun", embedded::crun_zst()); !has_crun) {
+    if (!is_program_intact(directory + "/crun")) return has_crun.error();
+    LOG_WARN("runtime", "using the crun of another version until the next start: " << has_crun.error().message);
+  }
   const Status has_shim = install_program(directory + "/skerry-shim", embedded::shim_zst());
   if (!has_shim) LOG_WARN("runtime", "each new pod needs 1 MB more memory: " << has_shim.error().message);
   const std::string view = TRY(executable_view(directory, run_dir));
