@@ -12,6 +12,8 @@
 
 #include "app/commands/exit_error.h"
 #include "app/config/options.h"
+#include "app/node/duplicate.h"
+#include "app/node/swapping.h"
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
 #include "lib/os/mounts.h"
@@ -34,6 +36,7 @@
 #include "node/volumes/host_path.h"
 #include "node/volumes/kubelet_paths.h"
 #include "node/volumes/synchronous.h"
+#include "ops/replace/holding.h"
 
 namespace skerry::app {
 namespace {
@@ -130,11 +133,12 @@ void stop_service(const Service& service, Complaints& complaints) {
 // It runs before the pods are killed, because some of them are the daemons of plugins. A replaced or cloned node leaves
 // it out, as a plugin might release addresses that the other machine uses.
 void detach_cni_networks(const Layout& layout) {
+  if (os::exists(duplicate_marker(layout)) || !estate::check_not_replaced(estate_dir(layout))) return;
   for (const char* records : {cni::kSecondaryRecords, cni::kPrimaryRecords}) {
     const cni::Attachments attachments(layout.instance, layout.network_dir() + records,
                                        agent::AgentOptions().cni_bin_dirs);
     if (const Status detached = attachments.detach_all(); !detached)
-      std::cerr << "skerry: the CNI plugins have not released all addresses and devices of pods: "
+      std::cerr << "skerry: the CNI plugins may not have released all addresses and devices of pods: "
                 << detached.error().message << "\n";
   }
 }

@@ -84,8 +84,11 @@ Result<Json> Attachments::connect(const PodInterface& interface, const std::stri
   return result;
 }
 
-Status Attachments::detach(const PodInterface& interface, std::chrono::milliseconds timeout) const {
-  const Json record = read_record(interface);
+Status Attachments::detach(const PodInterface& interface) const {
+  return detach(interface, read_record(interface), kPluginTimeout);
+}
+
+Status Attachments::detach(const PodInterface& interface, const Json& record, std::chrono::milliseconds timeout) const {
   Call call = call_of(interface, record);
   call.timeout = timeout;
   const Status removed = remove(call, json::find(record, "result"));
@@ -104,9 +107,10 @@ Status Attachments::detach_all() const {
     if (hanging.contains(network)) continue;
     // If this is interrupted, the pod keeps running, and attach() must not take it for connected.
     Status done;
-    if (record.is_object() && record.erase("netns") > 0) done = write_record(interface, record);
+    if (record.is_object() && record.erase("netns") > 0 && !write_record(interface, record))
+      done = os::remove_file(record_path(interface));  // This also works on a full disk.
     const MonoTime began = clock.mono();
-    if (done) done = detach(interface, kTimeout);
+    if (done) done = detach(interface, record, kTimeout);
     if (done) continue;
     if (clock.mono() - began >= kTimeout) hanging.insert(network);
     result = std::move(done);

@@ -32,7 +32,7 @@ class Attachments {
   Result<Json> attach(const PodInterface& interface, const std::string& netns_path,
                       const std::function<Result<Json>()>& plan) const;
   // After an error, the record stays for another attempt.
-  Status detach(const PodInterface& interface, std::chrono::milliseconds timeout = kPluginTimeout) const;
+  Status detach(const PodInterface& interface) const;
   // For a node that has stopped. Plugins may wait for the API server, so it skips a network once that has timed out.
   Status detach_all() const;
   // Whether the kernel has deleted a secondary interface together with the host's interface below it.
@@ -43,6 +43,7 @@ class Attachments {
   std::string record_path(const PodInterface& interface) const;
   std::string published_path(const PodInterface& interface) const;
   Json read_record(const PodInterface& interface) const;
+  Status detach(const PodInterface& interface, const Json& record, std::chrono::milliseconds timeout) const;
   Status write_record(const PodInterface& interface, Json record) const;
   Call call_of(const PodInterface& interface, const Json& record) const;
   Result<Json> connect(const PodInterface& interface, const std::string& netns_path, Json record) const;
