@@ -53,6 +53,7 @@ sh("cp", "-ax", peers[0].data + "/.", clone.data)
 lan.until("the pod writes again", lambda: run_in(original, "db", "echo only-after-the-copy >/data/late; sync; echo written"))
 clone.run("agent", "--server", server.url)
 image = Path(synchronous.copy_directory(clone, synchronous.volume_of(server, "data")), "data.img")
-lan.until("the clone of a secondary catches up when it records its address", lambda: b"only-after-the-copy" in image.read_bytes())
+# The copy of a running machine can be set aside first, so for a moment there is no image.
+lan.until("the clone of a secondary catches up when it records its address", lambda: sh("grep", "-qaF", "only-after-the-copy", str(image), check=False).returncode == 0)
 check(synchronous.primary(server, "data", nodes) is original and writes(), "it does not replace the primary")
 done()
