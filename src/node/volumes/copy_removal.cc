@@ -25,6 +25,13 @@ bool awaits_new_copy(const api::replication::Record& record) {
   });
 }
 
+CopyRemoval removal_by_answer(const Json& volume, const api::replication::Record& record, const std::string& question) {
+  const api::replication::Report primary = api::replication::reports_of(volume)[record.primary];
+  const auto answer = primary.has_writes.find(question);
+  if (answer == primary.has_writes.end() || awaits_new_copy(record)) return CopyRemoval::kWait;
+  return answer->second && record.count_in_sync() >= 2 ? CopyRemoval::kDelete : CopyRemoval::kSetAside;
+}
+
 }  // namespace
 
 std::vector<std::string> questioned_writes(const api::replication::Reports& reports,
@@ -40,8 +47,7 @@ std::string RemovalQuestions::question_for(const Json& volume, const api::replic
                                            const std::string& last_write, const Clock& clock) {
   Question& asked = asked_[json::str(volume, {"metadata", "name"})];
   const std::string prefix = last_write + api::replication::kNonceSeparator;
-  const bool would_delete = api::replication::reports_of(volume)[record.primary].has_writes[asked.text] &&
-                            record.count_in_sync() >= 2 && !awaits_new_copy(record);
+  const bool would_delete = removal_by_answer(volume, record, asked.text) == CopyRemoval::kDelete;
   const bool is_late = std::max(clock.mono() - asked.mono, clock.now() - asked.wall) > kLongestDelay;
   if (!asked.text.starts_with(prefix) || asked.record_version != record.version || (would_delete && is_late))
     asked = {prefix + std::to_string(SystemRandom().next()), record.version, clock.mono(), clock.now()};
@@ -60,10 +66,7 @@ CopyRemoval plan_copy_removal(const Json& volume, const api::replication::Record
   // Any other copy without a history was last written by a primary of an earlier version.
   const bool was_never_filled = own->is_partial && own->in_sync_version == 0 && own->checkpoint == 0;
   if (own->last_write.empty()) return was_never_filled ? CopyRemoval::kDelete : CopyRemoval::kSetAside;
-  const api::replication::Report primary = api::replication::reports_of(volume)[record.primary];
-  const auto answer = primary.has_writes.find(own->last_write);
-  if (answer == primary.has_writes.end() || awaits_new_copy(record)) return CopyRemoval::kWait;
-  return answer->second && record.count_in_sync() >= 2 ? CopyRemoval::kDelete : CopyRemoval::kSetAside;
+  return removal_by_answer(volume, record, own->last_write);
 }
 
 }  // namespace skerry::agent
