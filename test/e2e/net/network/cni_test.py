@@ -71,7 +71,7 @@ with open(here + "/host-local", "w") as f:
     f.write("#!/bin/sh\nrm $0; exec sleep 20\n")
 os.chmod(here + "/host-local", 0o755)
 killall = subprocess.Popen([SKERRY, "killall", *s.own])
-poll(lambda: not os.path.exists(here + "/host-local"))
+require("killall calls DEL", lambda: not os.path.exists(here + "/host-local"))
 killall.kill()
 s.start()
 reaches("after-interrupted-killall")
