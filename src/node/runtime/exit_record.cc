@@ -15,13 +15,21 @@ void prepare_for_exit(const std::string& directory, const std::string& sandbox_r
 }
 
 bool write_exit_record(const std::string& directory, const std::string& text) {
-  for (const char* name : {"/sandbox", "/state.json"})
-    if (const os::Fd fd(::open((directory + name).c_str(), O_RDONLY | O_CLOEXEC)); fd) ::fdatasync(fd.get());
+  const os::Fd sandbox(::open((directory + "/sandbox").c_str(), O_RDONLY | O_CLOEXEC));
+  const os::Fd state(::open((directory + "/state.json").c_str(), O_RDONLY | O_CLOEXEC));
   const std::string record = with_checksum(text), room = directory + "/exit-room", path = directory + "/exit";
   // Into the block that is held: one that was given back first would go to whoever is filling the disk.
   const os::Fd fd(::open(room.c_str(), O_WRONLY | O_APPEND | O_CLOEXEC));
-  if (fd && ::lseek(fd.get(), 0, SEEK_END) == 0 && os::write_all(fd.get(), record) && ::fdatasync(fd.get()) == 0 &&
-      os::rename_file(room, path))
+  const bool is_in_room = fd && ::lseek(fd.get(), 0, SEEK_END) == 0 && os::write_all(fd.get(), record);
+  // With the other two files written back before the first sync, its commit of the journal serves all three.
+  const auto write_back = [](const os::Fd& file) {
+    return ::sync_file_range(file.get(), 0, 0, SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER) == 0;
+  };
+  const bool is_written = is_in_room && write_back(fd);
+  write_back(state);
+  ::fdatasync(sandbox.get());
+  ::fdatasync(state.get());
+  if (is_written && ::fdatasync(fd.get()) == 0 && os::rename_file(room, path))
     return os::sync_directory(directory).has_value();
   return os::write_file_atomic(path, record, 0600).has_value();
 }

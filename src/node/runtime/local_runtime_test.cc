@@ -1,9 +1,11 @@
 #include "node/runtime/local_runtime.h"
 
 #include <doctest/doctest.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <atomic>
@@ -373,6 +375,22 @@ TEST_CASE("runtime: containers survive their runtime, and nothing that happens m
   CHECK(rt->pod_containers("uid-pod").size() == 2);
   for (int i = 0; i < 12000 && changes == 0; ++i) poll(nullptr, 0, 5);
   CHECK(changes > 0);
+}
+
+TEST_CASE("runtime: stopping a sandbox keeps the record that was synced with its container's exit") {
+  SKIP_WITHOUT_ROOT();
+  TestRuntime rt;
+  const std::string sandbox = rt->run_sandbox(rt.sandbox("pod")).value().id;
+  const std::string id = rt.run(sandbox, rt.container({"/bin/sh", "-c", "exit 3"}));
+  CHECK(rt.wait_exit(id).exit_code == 3);
+  const os::Fd synced(open((rt.options.data_dir + "/sandboxes/" + sandbox + "/sandbox.json").c_str(), O_CLOEXEC));
+  REQUIRE(rt->stop_sandbox(sandbox));
+  struct stat record {};
+  REQUIRE(fstat(synced.get(), &record) == 0);
+  CHECK(record.st_nlink == 1);
+  rt.restart();
+  CHECK(rt->sandbox(sandbox)->state == SandboxState::kNotReady);
+  CHECK(rt->container(id)->exit_code == 3);
 }
 
 TEST_CASE("runtime: what is left of an earlier attempt goes without the next one's processes") {

@@ -251,8 +251,9 @@ Status LocalRuntime::stop_sandbox(const std::string& id) {
     gone.shim_pid = it->second.shim_pid;
     gone.shim_start = it->second.shim_start;
     gone.boot_id = it->second.boot_id;
-    TRY(save_sandbox_locked(it->second));
   }
+  // The record stays as it is, because a sandbox without a shim is not ready. It was synced with its containers' exit
+  // records, and a power cut could leave an unsynced replacement empty.
   release_sandbox(gone);
   return kill_processes(id, config);
 }
