@@ -43,7 +43,16 @@ bool is_available(const api::Object& api_service) {
 
 }  // namespace
 
+// Prometheus misses the first event of a series that appears anew, so that of a weekly job must not expire.
+void Metrics::expire_series() {
+  constexpr std::chrono::days kMinIdleTime{8};
+  const MonoTime now = clock_.mono();
+  if (MonoTime due = next_expiry_; now >= due && next_expiry_.compare_exchange_strong(due, now + kMinIdleTime))
+    series_.remove_idle_series();
+}
+
 void Metrics::count(const RequestLabels& l, int code, std::optional<RequestTime> time) {
+  expire_series();
   // A PodDisruptionBudget refuses an eviction with the same code.
   if (code == 429 && l.subresource != "eviction")
     series_.count(kRequestTerminations,

@@ -33,6 +33,8 @@ class Counted {
 
 class Metrics {
  public:
+  explicit Metrics(const Clock& clock) : clock_(clock) {}
+
   // A request that was refused before its handler ran has no time.
   void count(const RequestLabels& labels, int code, std::optional<RequestTime> time);
   void record_client_certificate(double remaining_s);
@@ -41,6 +43,10 @@ class Metrics {
   std::atomic<int> reading{0}, writing{0}, watching{0}, streaming{0};
 
  private:
+  void expire_series();
+
+  const Clock& clock_;
+  std::atomic<MonoTime> next_expiry_{MonoTime::min()};
   MetricSet series_;
   std::atomic<uint64_t> rejected_{0};
 };

@@ -129,7 +129,7 @@ struct Server::State {
 
   const ServerOptions options;
   Parts parts;
-  Metrics metrics;
+  Metrics metrics{parts.clock};
   LocalClient own_client;
   JoinCredentials joining;
   Authentication authentication;

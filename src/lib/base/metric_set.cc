@@ -10,12 +10,14 @@ Histogram& MetricSet::find(const MetricSpec& metric, Values values) {
   Series& series = metrics_[&metric];
   key_.clear();
   for (std::string_view value : values) key_.append(value.substr(0, value.find('\0'))).push_back('\0');
-  if (const auto known = series.find(key_); known != series.end()) return known->second;
-  if (series.size() >= metric.max_series) {
+  const auto known = series.find(key_);
+  if (known == series.end() && series.size() >= metric.max_series) {
     key_.clear();
     for (size_t i = 0; i < values.size(); ++i) key_.append("other").push_back('\0');
   }
-  return series[key_];
+  Entry& entry = known != series.end() ? known->second : series[key_];
+  entry.is_idle = false;
+  return entry;
 }
 
 void MetricSet::count(const MetricSpec& counter, Values values) {
@@ -31,6 +33,14 @@ void MetricSet::observe(const MetricSpec& histogram, Values values, double value
 void MetricSet::initialize(const MetricSpec& metric, Values values) {
   const std::lock_guard lock(mutex_);
   find(metric, values);
+}
+
+void MetricSet::remove_idle_series() {
+  const std::lock_guard lock(mutex_);
+  for (auto& [metric, series] : metrics_) {
+    std::erase_if(series, [](const auto& one) { return one.second.is_idle; });
+    for (auto& [key, entry] : series) entry.is_idle = true;
+  }
 }
 
 void MetricSet::write(Exposition& out) const {

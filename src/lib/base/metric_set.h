@@ -36,10 +36,16 @@ class MetricSet {
   // Creates a series without an event. Prometheus sees no increase in a series that first appears with the value 1.
   void initialize(const MetricSpec& metric, Values values = {});
 
+  // Removes the series that have had no event since the last call.
+  void remove_idle_series();
+
   void write(Exposition& out) const;
 
  private:
-  using Series = std::map<std::string, Histogram>;  // By the label values, each followed by a NUL.
+  struct Entry : Histogram {
+    bool is_idle = false;
+  };
+  using Series = std::map<std::string, Entry>;  // By the label values, each followed by a NUL.
   Histogram& find(const MetricSpec& metric, Values values);
 
   // Nothing blocks while it is held, so the simulator need not know of it.
