@@ -2,7 +2,8 @@
 //
 // Every node receives every write, so a Service whose pods change one after another would keep a large cluster's server
 // busy with sending. The first change is written at once. Further ones are gathered for a millisecond for every five
-// nodes, and for a second at most.
+// nodes, up to a second. That is multiplied when many Services change at once. Otherwise the sending would slow down
+// their pods' updates, each of which would then cause a write of its own.
 #pragma once
 
 #include <algorithm>
@@ -21,8 +22,12 @@ class SlicePace {
 
   // Returns the pause that begins. Unless that is zero, call wait_for() after it, which forgets the Service.
   milliseconds note_write(const std::string& service, MonoTime now) {
-    const milliseconds pause(std::min(nodes_ / 5, 1000));
-    if (pause.count() > 0) (*paused_until_.lock())[service] = now + pause;
+    constexpr int64_t kServicesPerPause = 10;
+    constexpr milliseconds kLongestPause = seconds(15);
+    auto paused = paused_until_.lock();
+    const milliseconds alone(std::min(nodes_ / 5, 1000));
+    const milliseconds pause = std::min(alone * (1 + std::ssize(*paused) / kServicesPerPause), kLongestPause);
+    if (pause.count() > 0) (*paused)[service] = now + pause;
     return pause;
   }
 

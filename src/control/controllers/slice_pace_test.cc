@@ -19,3 +19,12 @@ TEST_CASE("slice pace: a Service pauses after a write, the longer the more nodes
   pace.count_node(100'000);
   CHECK(pace.note_write("a", start) == seconds(1));
 }
+
+TEST_CASE("slice pace: the pause grows while many Services change, up to a limit") {
+  SlicePace pace;
+  const MonoTime start{};
+  pace.count_node(5000);
+  for (int i = 0; i < 200; ++i) CHECK(pace.note_write(std::to_string(i), start) == seconds(std::min(1 + i / 10, 15)));
+  for (int i = 0; i < 200; ++i) CHECK(pace.wait_for(std::to_string(i), start + seconds(15)) == milliseconds(0));
+  CHECK(pace.note_write("a", start + seconds(15)) == seconds(1));
+}
