@@ -50,6 +50,7 @@ void Bell::ring(int64_t revision) {
 void Bells::add(Bell* bell) {
   std::lock_guard lock(mutex_);
   places_[bell->place_].push_back(bell);
+  if (bell->place_.empty()) ++broad_count_;
   if (bell->column_ < 0) return;
   const auto column = static_cast<size_t>(bell->column_);
   if (by_column_.size() <= column) by_column_.resize(column + 1);
@@ -60,6 +61,7 @@ void Bells::remove(Bell* bell) {
   std::lock_guard lock(mutex_);
   auto place = places_.find(bell->place_);
   if (place == places_.end() || std::erase(place->second, bell) == 0) return;
+  if (bell->place_.empty()) --broad_count_;
   if (place->second.empty()) places_.erase(place);
   if (bell->column_ >= 0) --by_column_[static_cast<size_t>(bell->column_)];
 }

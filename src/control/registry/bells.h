@@ -60,10 +60,13 @@ class Bells {
   // changes that concern it, for up to kMostNoted of them, so its work does not grow with the writes of other objects.
   int64_t quiet_until(Bell& bell, int64_t cursor, int64_t applied);
   static constexpr size_t kMostNoted = 512;
+  // How many watchers look at every change.
+  size_t broad_count() const { return broad_count_; }
 
  private:
   void ring_at(std::string_view place, const Event& event);
 
+  std::atomic<size_t> broad_count_{0};
   Mutex mutex_;  // guards all below
   std::map<std::string, std::vector<Bell*>, std::less<>> places_;
   std::vector<size_t> by_column_;  // how many stand under a value of that field

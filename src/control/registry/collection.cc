@@ -92,7 +92,7 @@ void Collection::apply(int64_t revision, std::span<const Event> events) {
     last_revision_ = revision;
     for (const Event& event : events) {
       put(event);
-      ring_.append(event);
+      ring_.append(event, bells_.broad_count());
     }
   }
   for (const Event& event : events) bells_.ring(event);

@@ -30,11 +30,13 @@ bool WatchFilter::takes_time() const {
   });
 }
 
-void EventRing::append(Event event) {
+void EventRing::append(Event event, size_t watchers) {
   bytes_ += event.bytes();
   MonoTime now = event.at;
   events_.push_back(std::move(event));
-  while (events_.size() > options_.max_events || (bytes_ > options_.max_bytes && events_.size() > 1)) drop_front();
+  const size_t factor = 1 + watchers / kWatchersPerLimit;
+  while (events_.size() > factor * options_.max_events || (bytes_ > factor * options_.max_bytes && events_.size() > 1))
+    drop_front();
   expire(now);
 }
 

@@ -141,6 +141,25 @@ TEST_CASE("watch: a slow watcher is served from the log, and told when that is g
   CHECK(drain(*late) == Lines{"ERROR Expired"});
 }
 
+TEST_CASE("watch: a collection keeps more events in memory while it has many watchers") {
+  Options o;
+  o.hub.max_events = 5;
+  World w(o);
+  REQUIRE(w.create(api::kConfigMaps, "default", config_map("a")));
+  std::vector<std::unique_ptr<WatchStream>> streams(3 * EventRing::kWatchersPerLimit);
+  for (auto& stream : streams) stream = std::move(*w.watch(api::kConfigMaps, "", from(w.registry->revision())));
+  const auto change_and_compact = [&] {
+    for (int i = 0; i < 20; ++i)
+      REQUIRE(w.patch(api::kConfigMaps, "default", "a", {{"data", {{"n", std::to_string(i)}}}}));
+    REQUIRE(w.store->compact(w.registry->revision()));
+  };
+  change_and_compact();
+  CHECK(drain(*streams[0]) == Lines(20, "MODIFIED a"));
+  streams.resize(1);
+  change_and_compact();
+  CHECK(drain(*streams[0]) == Lines{"ERROR Expired"});
+}
+
 TEST_CASE("watch: after a restart the log continues it, but not for what may have been volatile") {
   World w;
   REQUIRE(w.create(api::kConfigMaps, "default", config_map("a")));
