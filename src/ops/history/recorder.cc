@@ -7,7 +7,7 @@
 namespace skerry::history {
 namespace {
 
-constexpr size_t kLargestQueueBytes = 16 << 20, kMostPendingLogs = 64;
+constexpr size_t kMostPendingLogs = 64;
 constexpr milliseconds kFlushDelay{200};
 constexpr seconds kFirstSampleDelay{20};
 // By then the pod's status shows whether the container runs again, and so which of its logs is wanted.
@@ -44,7 +44,7 @@ void Recorder::enqueue(const std::string& resource, const registry::Event& event
   auto inbox = inbox_.lock();
   pause_.note_change(event.at, (event.after ? 1 : 0) - (event.before ? 1 : 0));
   inbox->bytes += event.bytes();
-  if (!inbox->overflowed_at && inbox->bytes > kLargestQueueBytes) inbox->overflowed_at = event.at;
+  if (!inbox->overflowed_at && inbox->bytes > pause_.max_queue_bytes()) inbox->overflowed_at = event.at;
   if (!inbox->overflowed_at) inbox->changes.push_back({resource, event.before, event.after, user, event.at});
   if (!std::exchange(inbox->is_scheduled, true)) executor_.post_after(kFlushDelay, [this] { flush(); });
 }
