@@ -110,10 +110,9 @@ Json EventRenderer::transform(const api::WatchEvent& event) {
 
 void EventRenderer::render(std::span<const api::WatchEvent> events, std::vector<Bytes>& out) {
   for (const auto& event : events) {
-    if (form_.encoding == Form::Encoding::kProtobuf) {
-      Bytes frame = frames_ != nullptr && form_.is_protobuf_object()
-                        ? frames_->frame_of(event)
-                        : protobuf_frame(event.type, json::dump(transform(event)));
+    if (frames_ != nullptr || form_.encoding == Form::Encoding::kProtobuf) {
+      Bytes frame =
+          frames_ != nullptr ? frames_->frame_of(event) : protobuf_frame(event.type, json::dump(transform(event)));
       if (frame) out.push_back(std::move(frame));
       continue;
     }

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "control/apiserver/media.h"
-#include "control/apiserver/protobuf_frames.h"
+#include "control/apiserver/shared_frames.h"
 #include "kube/api/request.h"
 #include "kube/api/resource.h"
 #include "kube/api/table.h"
@@ -36,7 +36,7 @@ class EventRenderer {
  public:
   // Not to be copied or moved: table_ refers into form_.
   EventRenderer(const api::Resource* row, Form form, api::TableOptions table, const Clock& clock,
-                ProtobufFrames* frames = nullptr)
+                SharedFrames* frames = nullptr)
       : row_(row), form_(std::move(form)), table_(table), clock_(clock), frames_(frames) {
     if (!form_.version.empty()) table_.version = form_.version;
   }
@@ -51,7 +51,7 @@ class EventRenderer {
   Form form_;
   api::TableOptions table_;
   const Clock& clock_;
-  ProtobufFrames* frames_;  // Null: the frames are not shared.
+  SharedFrames* frames_;  // If set, it encodes every event.
 };
 
 }  // namespace skerry::apiserver

@@ -13,9 +13,11 @@
 #include "kube/api/custom_kind.h"
 #include "kube/api/heartbeat.h"
 #include "kube/api/node.h"
+#include "kube/api/watch_frame.h"
 #include "kube/auth/authorizer.h"
 #include "kube/auth/node_authorizer.h"
 #include "lib/base/strings.h"
+#include "lib/http/gzip_encoder.h"
 #include "lib/http/websocket.h"
 #include "lib/json/extent.h"
 
@@ -199,12 +201,13 @@ Result<int> ResourcePaths::serve(const http::Request& request, http::ResponseWri
   return response.code;
 }
 
-WatchPlace ResourcePaths::place_for(const http::Party& client, const Form& form, const api::Resource& row) {
+WatchPlace ResourcePaths::place_for(const http::Party& client, const Form& form, const api::Resource& row, bool gzip) {
   using Job = std::function<void()>;
   const auto post_to = [&](Rounds& rounds) { return std::bind_front(&Rounds::post, &rounds, client.grouped()); };
+  if (gzip) return {rendering_, post_to(gzip_rounds_), &gzip_frames_, /*max_pending_bytes=*/64 << 10};
   if (form.is_as_stored() && !registry::is_converted(row)) return {deliveries_, post_to(rounds_)};
   if (form.is_protobuf_object() && !registry::is_converted(row))
-    return {rendering_, post_to(protobuf_rounds_), &frames_};
+    return {rendering_, post_to(protobuf_rounds_), &protobuf_frames_};
   return {rendering_, [this, client](Job job) { renderers_.run(client, [job = std::move(job)](auto&) { job(); }); }};
 }
 
@@ -226,8 +229,10 @@ Result<int> ResourcePaths::serve_watch(const http::Request& request, http::Respo
   const auto secret =
       of_node && asked.gvr == api::kSecrets ? std::make_shared<auth::Attributes>(auth::attributes_of(asked)) : nullptr;
   const bool as_stored = form.is_as_stored() && !registry::is_converted(*row);
+  const bool gzip = as_stored && of_node && request.query().flag(api::kGzipEventsParameter) &&
+                    http::accepts_gzip(request.headers) && !http::WebSocket::wanted(request);
   auto session = std::make_shared<WatchSession>(
-      place_for(asker.party, form, *row), row, form, table, clock_, asked.options.allow_bookmarks,
+      place_for(asker.party, form, *row, gzip), row, form, table, clock_, asked.options.allow_bookmarks,
       [&pipeline = pipeline_, peer = request.peer, of_node, secret] {
         if (secret && !pipeline.authorizer().authorize(*secret).allowed()) return false;
         if (!peer || !peer->verified) return true;
@@ -255,6 +260,10 @@ Result<int> ResourcePaths::serve_watch(const http::Request& request, http::Respo
   sessions_.lock()->insert(session);
   ++metrics_.watching;
   writer.headers().set("Cache-Control", "no-cache, private");
+  if (gzip) {
+    writer.headers().set("Content-Encoding", "gzip");
+    writer.headers().set("Priority", "u=7");  // The HTTP server sends other responses first.
+  }
   if (!out) out = writer.stream(200, session->content_type());
   if (record != nullptr) record->started(200);
   session->start(std::move(stream), std::move(out), std::chrono::seconds(seconds),

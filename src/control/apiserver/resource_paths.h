@@ -11,9 +11,9 @@
 #include "control/apiserver/metrics.h"
 #include "control/apiserver/node_outlines.h"
 #include "control/apiserver/pipeline.h"
-#include "control/apiserver/protobuf_frames.h"
 #include "control/apiserver/rounds.h"
 #include "control/apiserver/route.h"
+#include "control/apiserver/shared_frames.h"
 #include "control/apiserver/unfinished_write.h"
 #include "lib/base/clock.h"
 #include "lib/base/executor.h"
@@ -36,7 +36,9 @@ class ResourcePaths {
         rendering_(rendering),
         rounds_(deliveries),
         protobuf_rounds_(rendering),
-        frames_(rendering),
+        gzip_rounds_(rendering, Pace(milliseconds(500))),
+        protobuf_frames_(rendering, SharedFrames::kProtobuf),
+        gzip_frames_(rendering, SharedFrames::kGzip),
         renderers_(2, 1, clock),
         lists_(pipeline.registry(), clock, memory_bytes),
         clock_(clock),
@@ -59,15 +61,15 @@ class ResourcePaths {
   Result<int> serve_watch(const http::Request& request, http::ResponseWriter& writer, api::Request asked,
                           const Asker& asker);
   // Where the work for a watch of this client runs.
-  WatchPlace place_for(const http::Party& client, const Form& form, const api::Resource& row);
+  WatchPlace place_for(const http::Party& client, const Form& form, const api::Resource& row, bool gzip);
 
   Pipeline& pipeline_;
-  // Events that are sent as they are stored go in rounds on `deliveries_`. Protobuf has its own rounds on `rendering_`,
-  // so that its encoding delays no node. Other forms may take long, and are made by `renderers_`, of which one client
-  // gets one.
+  // Events that are sent as they are stored go in rounds on `deliveries_`. Protobuf and gzip have their own rounds on
+  // `rendering_`, so that their encoding delays no pod. Other forms may take long, and are made by `renderers_`, of
+  // which one client gets one.
   Executor &deliveries_, &rendering_;
-  Rounds rounds_, protobuf_rounds_;
-  ProtobufFrames frames_;
+  Rounds rounds_, protobuf_rounds_, gzip_rounds_;
+  SharedFrames protobuf_frames_, gzip_frames_;
   http::Workers renderers_;
   ListStreams lists_;
   const Clock& clock_;

@@ -9,8 +9,8 @@ namespace skerry::apiserver {
 std::chrono::nanoseconds Pace::rest_after(size_t jobs, MonoTime now) {
   // A send takes some 25 µs, so a storm of events gets a fifth of a processor.
   constexpr std::chrono::microseconds kEach{125};
-  constexpr milliseconds kCredit{20}, kLongestRest{20};
-  paid_at_ = std::min(std::max(paid_at_, now) + kEach * static_cast<int64_t>(jobs), now + kCredit + kLongestRest);
+  constexpr milliseconds kCredit{20};
+  paid_at_ = std::min(std::max(paid_at_, now) + kEach * static_cast<int64_t>(jobs), now + kCredit + longest_rest_);
   return std::max<std::chrono::nanoseconds>(paid_at_ - now - kCredit, {});
 }
 

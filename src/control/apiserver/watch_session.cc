@@ -3,8 +3,6 @@
 namespace skerry::apiserver {
 namespace {
 
-// A reader this far behind gets no more until it has caught up; its events wait in the hub.
-constexpr size_t kMaxPending = 1 << 20;
 constexpr size_t kMaxPendingInitially = 128 << 10;  // while a large list is sent
 constexpr std::chrono::seconds kLookEvery{60};
 
@@ -86,7 +84,7 @@ bool WatchSession::take(std::span<const api::WatchEvent> events) {
   renderer_.render(events, parts);
   if (!out_->write(parts)) return false;  // closed, or hopelessly slow: on_close follows
   if (initial_.expired()) initial_memory_.reset();
-  const size_t max_pending = initial_memory_ ? kMaxPendingInitially : kMaxPending;
+  const size_t max_pending = initial_memory_ ? kMaxPendingInitially : max_pending_bytes_;
   if (out_->pending() < max_pending) return true;
   // Said first, then looked again: a drain in between is either seen here or kicks the pump.
   *waits_for_room_ = true;

@@ -16,7 +16,9 @@ namespace skerry::apiserver {
 struct WatchPlace {
   Executor& executor;    // for its timers and its end
   WatchPump::Post post;  // for its events
-  ProtobufFrames* frames = nullptr;
+  SharedFrames* frames = nullptr;
+  // A reader this far behind gets no more until it has caught up; its events wait in the hub.
+  size_t max_pending_bytes = 1 << 20;
 };
 
 class WatchSession : public std::enable_shared_from_this<WatchSession> {
@@ -26,6 +28,7 @@ class WatchSession : public std::enable_shared_from_this<WatchSession> {
                bool bookmarks, std::function<bool()> may_hear)
       : executor_(place.executor),
         post_(std::move(place.post)),
+        max_pending_bytes_(place.max_pending_bytes),
         row_(std::move(row)),
         renderer_(row_.get(), std::move(form), table, clock, place.frames),
         bookmarks_(bookmarks),
@@ -58,6 +61,7 @@ class WatchSession : public std::enable_shared_from_this<WatchSession> {
 
   Executor& executor_;
   WatchPump::Post post_;  // until the pump is made
+  const size_t max_pending_bytes_;
   const api::ResourcePtr row_;
   EventRenderer renderer_;                               // used by the pump's job alone
   std::weak_ptr<const registry::ListSnapshot> initial_;  // likewise

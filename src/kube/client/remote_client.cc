@@ -5,6 +5,7 @@
 
 #include "kube/api/heartbeat.h"
 #include "kube/api/node_terms.h"
+#include "kube/api/watch_frame.h"
 #include "kube/client/decode_answer.h"
 #include "kube/client/request_url.h"
 #include "kube/client/server_choice.h"
@@ -231,6 +232,8 @@ Result<std::unique_ptr<api::Watch>> RemoteClient::watch(api::Request request, ap
     request.options.timeout_s = least_s + static_cast<int64_t>(SystemRandom().below(static_cast<uint64_t>(least_s)));
   auto stream = std::make_shared<Stream>(std::move(handler));
   http::ClientRequest h = impl_->http_request(request);
+  if (impl_->options.thrifty && (request.gvr == api::kServices || request.gvr == api::kEndpointSlices))
+    h.url.append("&").append(api::kGzipEventsParameter).append("=true");
   // The server ends it; a link that died in silence is noticed a little later.
   h.timeout = seconds(request.options.timeout_s + 30);
   h.body = nullptr;

@@ -70,6 +70,16 @@ void EventLoop::post(std::function<void()> work) {
   work();
 }
 
+void EventLoop::post_background(std::function<void()> work) {
+  std::unique_lock l(mutex_);
+  if (state_ == State::kStopped) {
+    l.unlock();
+    return work();
+  }
+  background_.push_back(std::move(work));
+  signal(l);
+}
+
 void EventLoop::wake(std::shared_ptr<EventSource> source) {
   if (source->wake_pending_.exchange(true)) return;
   std::unique_lock l(mutex_);
@@ -80,7 +90,7 @@ void EventLoop::wake(std::shared_ptr<EventSource> source) {
 
 bool EventLoop::fall_asleep() {
   std::lock_guard l(mutex_);
-  return is_asleep_ = state_ == State::kRunning && posted_.empty() && woken_.empty();
+  return is_asleep_ = state_ == State::kRunning && !has_work();
 }
 
 void EventLoop::let_catch_up() {
@@ -142,6 +152,9 @@ void EventLoop::run_posted() {
     std::lock_guard l(mutex_);
     posted.swap(posted_);
     woken.swap(woken_);
+    // The share grows with the other work, so that a flood of requests does not starve it.
+    for (size_t share = 4 + woken.size() / 4; share > 0 && !background_.empty(); --share, background_.pop_front())
+      posted.push_back(std::move(background_.front()));
     if (posted.empty() && woken.empty()) return;
     ++batches_begun_;
   }
@@ -186,7 +199,7 @@ void EventLoop::run() {
     run_posted();
     check_deadlines();
     std::lock_guard l(mutex_);
-    if (state_ == State::kStopping && posted_.empty() && woken_.empty()) break;
+    if (state_ == State::kStopping && !has_work()) break;
   }
   // Closing may queue more work (callbacks that write to each other's streams): go on until nothing is left.
   while (true) {
@@ -196,7 +209,7 @@ void EventLoop::run() {
     run_posted();
     std::lock_guard l(mutex_);
     bool any = std::any_of(slots_.begin(), slots_.end(), [](const Slot& slot) { return slot.source != nullptr; });
-    if (!any && posted_.empty() && woken_.empty()) {
+    if (!any && !has_work()) {
       state_ = State::kStopped;
       break;
     }

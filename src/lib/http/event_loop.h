@@ -6,6 +6,7 @@
 
 #include <atomic>
 #include <condition_variable>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -46,6 +47,9 @@ class EventLoop {
   // Any thread. After stop() work runs at once on the caller's thread, and wakes do nothing.
   void post(std::function<void()> work);
   void wake(std::shared_ptr<EventSource> source);
+  // As post(), but each round takes only a few of these. So an event for thousands of watchers does not delay the
+  // requests and responses that come after it. What still waits at stop() runs before the thread ends.
+  void post_background(std::function<void()> work);
   // Any other thread. If more than a few things wait for the loop, waits until it has done them, but not for long.
   void let_catch_up();
   bool in_loop() const { return std::this_thread::get_id() == thread_id_.load(std::memory_order_relaxed); }
@@ -68,6 +72,7 @@ class EventLoop {
   };
   void run();
   void run_posted();
+  bool has_work() const { return !posted_.empty() || !woken_.empty() || !background_.empty(); }  // with the lock
   void check_deadlines();
   void signal(std::unique_lock<std::mutex>& lock);  // releases the lock
   bool fall_asleep();                               // false: there is work
@@ -78,10 +83,11 @@ class EventLoop {
   MonoTime now_;
   MonoTime next_deadline_ = MonoTime::max();
 
-  std::mutex mutex_;  // guards the four below
+  std::mutex mutex_;  // guards all down to state_
   std::vector<std::function<void()>> posted_;
   std::vector<std::shared_ptr<EventSource>> woken_;
   uint64_t batches_begun_ = 0, batches_done_ = 0;  // of those two
+  std::deque<std::function<void()>> background_;
   std::condition_variable caught_up_;
   bool is_asleep_ = false;  // only then must it be signalled; otherwise it looks for work before it waits
   enum class State { kNew, kRunning, kStopping, kStopped } state_ = State::kNew;

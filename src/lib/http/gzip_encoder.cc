@@ -19,6 +19,22 @@ bool accepts_gzip(const Headers& headers) {
   return false;
 }
 
+std::string gzip_member(std::string_view text) {
+  constexpr size_t kFrameBytes = 512;  // It covers the header and the trailer. A stored block of 64 kB adds 5 bytes.
+  std::string out(text.size() + text.size() / 1024 + kFrameBytes, '\0');
+  const auto stream = std::make_unique<isal_zstream>();
+  isal_deflate_stateless_init(stream.get());
+  stream->gzip_flag = IGZIP_GZIP;
+  stream->level = 1;
+  stream->next_in = reinterpret_cast<uint8_t*>(const_cast<char*>(text.data()));
+  stream->avail_in = static_cast<uint32_t>(text.size());
+  stream->next_out = reinterpret_cast<uint8_t*>(out.data());
+  stream->avail_out = static_cast<uint32_t>(out.size());
+  const int code = isal_deflate_stateless(stream.get());
+  assert(code == COMP_OK && stream->total_in == text.size());
+  return out.substr(0, stream->total_out);
+}
+
 struct GzipEncoder::State {
   isal_zstream stream;
   alignas(16) std::array<uint8_t, size_t{ISAL_DEF_LVL1_MEDIUM}> tokens;

@@ -15,6 +15,9 @@ namespace skerry::http {
 // By the request's Accept-Encoding.
 bool accepts_gzip(const Headers& headers);
 
+// One whole gzip member. For a short text, that takes much less time than setting up a GzipEncoder.
+std::string gzip_member(std::string_view text);
+
 class GzipEncoder {
  public:
   static constexpr size_t kMemoryBytes = 272 << 10;  // of the state

@@ -33,5 +33,18 @@ TEST_CASE("gzip encoder: zlib reads a body of any pieces, which are freed after 
   }
 }
 
+TEST_CASE("gzip encoder: zlib reads members of any size one after another") {
+  SeededRandom random(1);
+  std::string plain, packed;
+  for (size_t size = 0; size < (4 << 20); size = size * 2 + 1)
+    for (const std::string& text : {random.bytes(size), std::string(size, 'x'), random.name_suffix(size)}) {
+      plain += text;
+      packed += gzip_member(text);
+    }
+  const bool is_equal = gunzip(packed, plain.size()).value_or("damaged") == plain;
+  CHECK(is_equal);
+  CHECK(packed.size() < plain.size() * 2 / 3);
+}
+
 }  // namespace
 }  // namespace skerry::http

@@ -60,6 +60,7 @@ void Http2Exchange::answer(int status, Headers headers, std::vector<Bytes> body)
 }
 
 void Http2Exchange::answer(int status, Headers headers, bool has_body, std::shared_ptr<ServerStream> stream) {
+  is_background_ = headers.has_token("Priority", "u=7");  // The lowest urgency of RFC 9218.
   bool closed;
   {
     std::lock_guard l(mutex_);
@@ -95,7 +96,13 @@ std::shared_ptr<ByteStream> Http2Exchange::hijack(size_t max_pending) {
 
 Outgoing::Push Http2Exchange::push(std::span<const Bytes> parts, size_t bound) {
   const Outgoing::Push pushed = out_.push(parts, bound);
-  if (pushed == Outgoing::Push::kQueued) changed();
+  if (pushed != Outgoing::Push::kQueued) return pushed;
+  if (!is_background_) changed();
+  else if (!awaits_turn_.exchange(true))
+    shared().loop->post_background([self = shared_from_this()] {
+      self->awaits_turn_ = false;
+      self->changed();
+    });
   return pushed;
 }
 

@@ -69,6 +69,7 @@ class Http2Exchange final : public Exchange,
   const int32_t id_;
   Outgoing out_;
   std::atomic<bool> changed_{false}, admitted_{false}, abort_wanted_{false};
+  std::atomic<bool> is_background_{false}, awaits_turn_{false};
 
   mutable std::mutex mutex_;  // guards the six below
   Party party_;

@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <condition_variable>
 #include <future>
 #include <map>
@@ -172,4 +173,20 @@ TEST_CASE("workers: one waits for a loop that is behind, but not for ever") {
   loop.let_catch_up();
   CHECK(std::chrono::steady_clock::now() - before >= milliseconds(50));
   go_on.set_value();
+}
+
+TEST_CASE("event loop: other work passes a backlog of background work, all of which runs in order") {
+  std::vector<int> order;
+  size_t done_before_other = 0;
+  EventLoop loop;
+  for (int i = 0; i < 1000; ++i)
+    loop.post_background([&, i] {
+      order.push_back(i);
+      if (i == 0) loop.post([&] { done_before_other = order.size(); });
+    });
+  REQUIRE(loop.start());
+  loop.stop();
+  CHECK(done_before_other == 4);
+  CHECK(order.size() == 1000);
+  CHECK(std::ranges::is_sorted(order));
 }
