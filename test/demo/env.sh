@@ -6,7 +6,7 @@ home=$root/build/demo
 log=$home/skerry.log
 kubeconfig=$home/kubeconfig
 pid_file=$home/skerry.pid
-skerry=$root/build/release/skerry
+skerry=$root/build/${V:-release}/skerry
 own=(--data-dir "$home/data" --run-dir /run/skerry-demo --instance demo)
 api_port=26443
 
