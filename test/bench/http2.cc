@@ -17,15 +17,22 @@ Http2Connection::Http2Connection(const Target& target) : socket_(target, true), 
         if (std::string_view(reinterpret_cast<const char*>(name), size) == ":status")
           static_cast<Http2Connection*>(self)->answers_[frame->hd.stream_id].status =
               std::atoi(std::string(reinterpret_cast<const char*>(value), value_size).c_str());
+        if (std::string_view(reinterpret_cast<const char*>(name), size) == "content-encoding")
+          static_cast<Http2Connection*>(self)->answers_[frame->hd.stream_id].decoder =
+              std::make_unique<http::GzipDecoder>();
         return 0;
       });
   nghttp2_session_callbacks_set_on_data_chunk_recv_callback(
       c, [](nghttp2_session*, uint8_t, int32_t id, const uint8_t* bytes, size_t size, void* self) {
         Answer& answer = static_cast<Http2Connection*>(self)->answers_[id];
         const std::string_view data(reinterpret_cast<const char*>(bytes), size);
-        if (answer.blocking) answer.body.append(data);
-        else if (answer.handlers.data) answer.handlers.data(data);
-        return 0;
+        if (!answer.blocking && !answer.handlers.data) return 0;
+        const auto take = [&](std::string_view plain) {
+          if (answer.blocking) answer.body.append(plain);
+          else if (answer.handlers.data && !answer.handlers.data(plain)) answer.handlers.data = nullptr;
+          return Status();
+        };
+        return (answer.decoder ? answer.decoder->feed(data, take) : take(data)) ? 0 : int{NGHTTP2_ERR_CALLBACK_FAILURE};
       });
   nghttp2_session_callbacks_set_on_stream_close_callback(c, [](nghttp2_session*, int32_t id, uint32_t, void* self) {
     auto& answers = static_cast<Http2Connection*>(self)->answers_;
@@ -53,6 +60,7 @@ Http2Connection::Answer& Http2Connection::ask(std::string_view method, const std
       line(":authority", host_),
       line(":path", path),
       line("accept", "application/json"),
+      line("accept-encoding", "gzip"),
       line("user-agent", "kubelet"),
       line("content-type", method == "PATCH" ? "application/merge-patch+json" : "application/json")};
   Answer& answer = answers_[static_cast<int32_t>(nghttp2_session_get_next_stream_id(session_))];

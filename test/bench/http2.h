@@ -5,10 +5,12 @@
 
 #include <functional>
 #include <map>
+#include <memory>
 #include <string>
 #include <string_view>
 
 #include "../bench/http.h"
+#include "lib/http/gzip_decoder.h"
 
 namespace skerry::bench {
 
@@ -25,8 +27,9 @@ class Http2Connection {
   int start_watch(const std::string& path, std::string_view until = "");
 
   // For an event loop. The handlers run in poll(), and may call send().
+  using OnData = std::function<bool(std::string_view)>;  // After false, the rest is received but not decoded.
   struct Handlers {
-    std::function<void(std::string_view)> data{};
+    OnData data{};
     std::function<void(int status)> end{};
   };
   int stop_blocking();  // Returns the socket.
@@ -42,6 +45,7 @@ class Http2Connection {
     std::string request{};
     size_t sent = 0;  // of the request
     Handlers handlers{};
+    std::unique_ptr<http::GzipDecoder> decoder{};
   };
   Answer& ask(std::string_view method, const std::string& path, std::string body);
   bool would_block(int result) const;

@@ -107,8 +107,9 @@ void remember_outlines(test::Cluster& c, std::vector<Box>& boxes) {
 
 std::vector<std::string> watches_of_node(const Box& box, int i) {
   return {"/api/v1/pods?fieldSelector=spec.nodeName%3D" + node_name(i) + kStandingWatch,
-          "/api/v1/nodes?labelSelector=" + box.selector + kStandingWatch, "/api/v1/services?" + kStandingWatch,
-          "/apis/discovery.k8s.io/v1/endpointslices?" + kStandingWatch};
+          "/api/v1/nodes?labelSelector=" + box.selector + kStandingWatch,
+          "/api/v1/services?gzipEvents=true" + kStandingWatch,
+          "/apis/discovery.k8s.io/v1/endpointslices?gzipEvents=true" + kStandingWatch};
 }
 
 std::string watch_of_root_ca(const std::string& ns) {

@@ -1,9 +1,8 @@
 // A whole cluster on one server: simulated nodes with 30 pods each, which the real controllers create from Deployments
 // and the real scheduler places, while a client measures API calls.
 //
-// NODES lists the sizes (default "500,5000"). SERVICES is the number of Deployments that have a Service (default 10).
-// Every node receives every EndpointSlice, so that traffic is the product of both: with a Service for each of 5,000
-// Deployments it would be over 200 GB.
+// NODES lists the sizes (default "500,5000"). SERVICES is the number of Deployments that have a Service (default all).
+// Every node receives every EndpointSlice, so that traffic is the product of both.
 #include <doctest/doctest.h>
 
 #include <atomic>
@@ -38,8 +37,8 @@ std::string deployment(int i) {
          R"("ports":[{"containerPort":8080}]}]}}}})";
 }
 
-std::string service(int i) {
-  return R"({"metadata":{"name":")" + app_name(i) + R"("},"spec":{"selector":{"app":")" + app_name(i) +
+std::string service(const std::string& name) {
+  return R"({"metadata":{"name":")" + name + R"("},"spec":{"selector":{"app":")" + name +
          R"("},"ports":[{"port":80,"targetPort":8080}]}})";
 }
 
@@ -98,7 +97,8 @@ void measure_cluster(int nodes, int services) {
   const std::string prefix = "scale_" + std::to_string(nodes) + "_";
   const int pods = nodes * kReplicas;
   // The nodes send no heartbeats between their registration and their connection.
-  std::vector<std::string> flags = {"--cluster-cidr=100.64.0.0/10", "--node-monitor-grace-period=10m"};
+  std::vector<std::string> flags = {"--cluster-cidr=100.64.0.0/10", "--node-monitor-grace-period=10m",
+                                    "--flight-recorder-size=2000"};
   test::Cluster c(flags);
   const Json real = c.get("node", c.server.name());
   c.server.stop();
@@ -142,7 +142,7 @@ void measure_cluster(int nodes, int services) {
   Probe probe(c, nodes);
   for_all(c, nodes, [&](Connection& x, int i) {
     const std::string in = "/namespaces/" + namespace_of(i);
-    const int code = i < services ? post(x, "/api/v1" + in + "/services", service(i)) : 200;
+    const int code = i < services ? post(x, "/api/v1" + in + "/services", service(app_name(i))) : 200;
     return std::max(code, post(x, "/apis/apps/v1" + in + "/deployments", deployment(i)));
   });
   wait_until([&] { return agents.bound() >= pods; });
@@ -153,6 +153,12 @@ void measure_cluster(int nodes, int services) {
   const std::string slices =
       "/apis/discovery.k8s.io/v1/endpointslices?labelSelector=kubernetes.io/service-name!%3Dkubernetes";
   wait_until([&] { return count_in(c, slices, R"("ready":true)") >= services * kReplicas; }, seconds(1));
+  const TimePoint last_created = now();
+  for_all(c, 1, [](Connection& x, int) {
+    return post(x, "/api/v1/namespaces/default/services", service(std::string(SimulatedAgents::kLastService)));
+  });
+  wait_until([&] { return agents.have_last_service(); });
+  print(prefix + "last_service", seconds_since(last_created), "s");
   print(prefix + "pod_cpu", (cpu_seconds(server) - cpu) / pods * 1000, "ms");
   end_phase("deploy");
   probe.finish(prefix);
@@ -171,6 +177,7 @@ void measure_cluster(int nodes, int services) {
   // A request ends the flight recorder's pause, and the next one waits until it has compared all objects.
   count_in(c, kQuietTimeline, R"("failure":)");
   print(prefix + "recorder_is_full", count_in(c, kQuietTimeline, R"("failure":)"), "bool");
+  print(prefix + "recorder_gaps", count_in(c, kQuietTimeline, "Overloaded"), "gaps");
   end_phase("recorder");
   print(prefix + "pss_most", std::max(most_mb.load(), pss_mb(server)), "MB");
   sampler = {};
@@ -183,5 +190,5 @@ TEST_CASE("scale") {
   raise_file_limit();
   std::istringstream sizes(setting("NODES", "500,5000"));
   for (std::string size; std::getline(sizes, size, ',');)
-    measure_cluster(std::stoi(size), std::min(std::stoi(size), std::stoi(setting("SERVICES", "10"))));
+    measure_cluster(std::stoi(size), std::min(std::stoi(size), std::stoi(setting("SERVICES", size.c_str()))));
 }

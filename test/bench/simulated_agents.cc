@@ -80,15 +80,24 @@ void SimulatedAgents::connect(Agent& agent, const std::string& node_status) {
     for (size_t end; (end = agent.unread.find('\n', at)) != std::string::npos; at = end + 1)
       on_pod(agent, std::string_view(agent.unread).substr(at, end - at));
     agent.unread = agent.unread.substr(at);
+    return true;
   });
-  for (size_t i = 1; i < paths.size(); ++i)
-    watch(agent, paths[i], [this, &agent, tail = std::string(), current = false](std::string_view data) mutable {
-      constexpr std::string_view kEnd = "initial-events-end";
-      if (current) return;
-      current = tail.append(data).find(kEnd) != std::string::npos;
-      tail = tail.substr(tail.size() - std::min(tail.size(), kEnd.size()));
-      if (current) step_connected(agent);
+  for (size_t i = 1; i < paths.size(); ++i) {
+    const bool goes_on = i > 1 && agent.number % kDecodingOneIn == 0;
+    if (goes_on) ++watches_before_last_service_;
+    watch(agent, paths[i], [=, this, &agent, tail = std::string(), current = false](std::string_view data) mutable {
+      const std::string_view wanted = current ? kLastService : "initial-events-end";
+      const bool has_come = tail.append(data).find(wanted) != std::string::npos;
+      tail = tail.substr(tail.size() - std::min(tail.size(), wanted.size()));
+      if (!has_come) return true;
+      if (std::exchange(current, true)) {
+        --watches_before_last_service_;
+        return false;
+      }
+      step_connected(agent);
+      return goes_on;
     });
+  }
   watch(agent, "/v1-skerry/tunnel", nullptr);
   write(agent, "PATCH", "/api/v1/nodes/" + node_name(agent.number) + "/status", node_status,
         [this, &agent] { step_connected(agent); });
@@ -103,7 +112,7 @@ void SimulatedAgents::step_connected(Agent& agent) {
   if (--agent.steps_to_connect == 0) ++connected_;
 }
 
-void SimulatedAgents::watch(Agent& agent, const std::string& path, const std::function<void(std::string_view)>& data) {
+void SimulatedAgents::watch(Agent& agent, const std::string& path, const Http2Connection::OnData& data) {
   const auto end = [=, this, &agent](int status) {
     if (status != 429) return fail("a watch ended with status " + std::to_string(status) + ": " + path);
     ++refused_;

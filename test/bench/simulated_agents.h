@@ -16,12 +16,17 @@ namespace skerry::bench {
 
 class SimulatedAgents {
  public:
+  // Few agents decode Services and EndpointSlices after the initial ones, and they only look for this name.
+  static constexpr std::string_view kLastService = "last-of-the-benchmark";
+  static constexpr int kDecodingOneIn = 500;
+
   // Connects all of them. `node_status` is the patch that each sends to its Node.
   SimulatedAgents(test::Cluster& c, std::vector<Box> boxes, const std::string& node_status);
   ~SimulatedAgents();
 
   // Any thread.
   int connected() const { return connected_; }  // Their Node's status is written and their watches are current.
+  bool have_last_service() const { return watches_before_last_service_ == 0; }
   int bound() const { return bound_; }
   int running() const { return running_; }
   int refused() const { return refused_; }  // requests that got 429 and were repeated
@@ -44,7 +49,7 @@ class SimulatedAgents {
   };
   void connect(Agent& agent, const std::string& node_status);
   void step_connected(Agent& agent);
-  void watch(Agent& agent, const std::string& path, const std::function<void(std::string_view)>& data);
+  void watch(Agent& agent, const std::string& path, const Http2Connection::OnData& data);
   void write(Agent& agent, const char* method, const std::string& path, const std::string& body,
              const std::function<void()>& done, TimePoint begun = now());
   void beat(Agent& agent);
@@ -56,7 +61,7 @@ class SimulatedAgents {
   const int epoll_;
   std::deque<Agent> agents_;
   std::deque<Timer> retries_;  // The loop's own, in order of time.
-  std::atomic<int> connected_{0}, bound_{0}, running_{0}, refused_{0};
+  std::atomic<int> connected_{0}, bound_{0}, running_{0}, refused_{0}, watches_before_last_service_{0};
   std::atomic<size_t> received_{0};
   mutable std::mutex mutex_;  // guards the next three
   std::vector<Agent*> arrivals_;

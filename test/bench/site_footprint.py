@@ -18,6 +18,7 @@ SETTLE_S = float(os.environ.get("SETTLE_SECONDS", "300"))
 APPLICATIONS, REPLICAS = 5, 2
 SINGLE_JOBS, SINGLE_JOB_S, PODS_PER_JOB, PARALLELISM = 10, 6, 100, 5
 BATCH = "/apis/batch/v1/namespaces/default"
+EVENTS = "/api/v1/namespaces/default/events"
 LEASES = "/apis/coordination.k8s.io/v1/namespaces/default/leases"
 SHORT_POD = {"spec": {"restartPolicy": "Never", "containers": [
     {"name": "main", "image": "skerry.local/busybox:1", "imagePullPolicy": "IfNotPresent", "command": ["echo", "done"]}]}}
@@ -123,6 +124,9 @@ def main() -> None:
             run_job(server, pods := min(PODS_PER_JOB, total - finished))
             finished += pods
         print(f"site_after_{total}_ratio {report_memory(f'after_{total}', programs) / at_rest:.2f} times", flush=True)
+    while server.must("GET", EVENTS + "?limit=1")["items"]:
+        server.must("DELETE", EVENTS + "?limit=1000")
+    report_memory("without_events", programs)
     check(not refusals, f"the operator has kept its Lease {refusals or ''}")
     check("lastSuccessfulTime" in server.must("GET", BATCH + "/cronjobs/report")["status"], "the CronJob has run")
     done()
