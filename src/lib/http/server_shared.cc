@@ -40,7 +40,8 @@ void ServerShared::work(const Party& party, const Request& request, Workers::Job
     urgent_workers->run(party, job);
   }
   // The loop sends answers as they come. A request keeps its seat while the loop is behind, so that a flood waits where
-  // parties take turns, and not in front of everybody's answers.
+  // parties take turns, and not in front of everybody's answers. Thousands of nodes would use up the seats in that way.
+  if (party.essential) return workers->run(party, std::move(job));
   workers->run(party, [loop = loop, job = std::move(job)](Workers::Place& place) {
     job(place);
     loop->let_catch_up();
