@@ -389,7 +389,7 @@ TEST_CASE("runtime: stopping a sandbox keeps the record that was synced with its
   REQUIRE(fstat(synced.get(), &record) == 0);
   CHECK(record.st_nlink == 1);
   rt.restart();
-  CHECK(rt->sandbox(sandbox)->state == SandboxState::kNotReady);
+  CHECK(rt->list_sandboxes().at(0).state == SandboxState::kNotReady);
   CHECK(rt->container(id)->exit_code == 3);
 }
 
