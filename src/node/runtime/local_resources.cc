@@ -64,7 +64,7 @@ Status LocalRuntime::update_pod_resources(const std::string& id, const Resources
   Sandbox* s = TRY(find_sandbox_locked(id));
   s->info.config.pod_resources = resources;
   weigh_class_locked(info.config);
-  return save_sandbox_locked(*s);
+  return save_sandbox_locked(*s, os::Durability::kPower);  // An exit record may depend on it.
 }
 
 Status LocalRuntime::update_container_resources(const std::string& id, const Resources& resources) {
@@ -76,7 +76,7 @@ Status LocalRuntime::update_container_resources(const std::string& id, const Res
   const std::string file = container_data(id) + "/state.json";
   Json state = TRY(read_record(file));
   state["config"] = to_json(info.config);
-  TRY(write_record(file, state));
+  TRY(write_record(file, state, os::Durability::kPower));
   std::lock_guard lock(mutex_);
   TRY(find_container_locked(id))->info.config.resources = resources;
   return {};

@@ -117,7 +117,7 @@ class LocalRuntime : public Runtime {
   Result<Sandbox*> find_sandbox_locked(const std::string& id);
   Result<Container*> find_container_locked(const std::string& id);
   Result<SandboxInfo> sandbox(const std::string& id);
-  Status save_sandbox_locked(const Sandbox& sandbox);
+  Status save_sandbox_locked(const Sandbox& sandbox, os::Durability durability = os::Durability::kProcess);
   Status choose_isolation(SandboxConfig& config);
   Status release_pod(const SandboxConfig& config);  // what its attempts have shared
   Status limit_pod(const SandboxConfig& config, const os::CgroupLimits& limits);

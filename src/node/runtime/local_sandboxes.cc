@@ -117,7 +117,7 @@ Result<SandboxInfo> LocalRuntime::sandbox(const std::string& id) {
   return TRY(find_sandbox_locked(id))->info;
 }
 
-Status LocalRuntime::save_sandbox_locked(const Sandbox& s) {
+Status LocalRuntime::save_sandbox_locked(const Sandbox& s, os::Durability durability) {
   Json out = {{"id", s.info.id},
               {"config", to_json(s.info.config)},
               {"netns", s.info.netns_path},
@@ -127,7 +127,7 @@ Status LocalRuntime::save_sandbox_locked(const Sandbox& s) {
               {"shimStart", s.shim_start},
               {"boot", s.boot_id},
               {"ready", s.info.state == SandboxState::kReady}};
-  return write_record(sandbox_data(s.info.id) + "/sandbox.json", out);
+  return write_record(sandbox_data(s.info.id) + "/sandbox.json", out, durability);
 }
 
 Status LocalRuntime::start_sandbox(Sandbox& s) {

@@ -42,11 +42,9 @@ Result<std::string> StagedMounts::unmapped(const std::string& directory) {
 Status StagedMounts::overlay(std::vector<std::string> layers, const std::string& upper, const std::string& work,
                              const std::string& target) {
   for (std::string& layer : layers) layer = TRY(mapped(layer));
-  // No container is started again after a reboot, so its files need no sync. Without `volatile`, which Linux has from
-  // 5.10 on, the unmount would sync the whole file system.
-  const std::string without_sync = overlay_options_.empty() ? "volatile" : overlay_options_ + ",volatile";
-  if (upper.empty() || !os::mount_overlay(layers, upper, work, target, without_sync))
-    TRY(os::mount_overlay(layers, upper, work, target, overlay_options_));
+  // Not `volatile`, which would save a tenth of a short pod's writes. The unmount also flushes what the container has
+  // written to volumes on that disk, and on a volatile mount one write error of the disk fails every later fsync.
+  TRY(os::mount_overlay(layers, upper, work, target, overlay_options_));
   if (!users_.empty())
     for (const std::string& layer : layers) TRY(os::unmount(layer));  // the overlay has its own hold on them
   return {};

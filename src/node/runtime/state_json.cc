@@ -48,8 +48,8 @@ Resources resources_from_json(const Json& value) {
 
 }  // namespace
 
-Status write_record(const std::string& path, const Json& record) {
-  return os::write_file_atomic(path, with_checksum(json::dump(record)), 0600, os::Durability::kProcess);
+Status write_record(const std::string& path, const Json& record, os::Durability durability) {
+  return os::write_file_atomic(path, with_checksum(json::dump(record)), 0600, durability);
 }
 
 Result<Json> read_record(const std::string& path) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "lib/json/json.h"
+#include "lib/os/files.h"
 #include "node/runtime/runtime.h"
 
 namespace skerry::runtime {
@@ -12,7 +13,7 @@ Json to_json(const ContainerConfig& config);
 ContainerConfig container_config_from_json(const Json& value);
 
 // Records have a checksum (lib/base/checksum.h). They are not synced: after a power cut nothing runs.
-Status write_record(const std::string& path, const Json& record);
+Status write_record(const std::string& path, const Json& record, os::Durability durability = os::Durability::kProcess);
 Result<Json> read_record(const std::string& path);
 
 int64_t to_ns(WallTime time);
