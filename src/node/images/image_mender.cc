@@ -88,6 +88,7 @@ void ImageMender::look() {
   l.unlock();
 
   mend(id, image);
+  forget_removed_images();
   std::set<std::string> outdated = parts_.runtime.containers_of_replaced_layers();
 
   l.lock();
@@ -101,6 +102,20 @@ void ImageMender::look() {
   plan_locked();
   l.unlock();
   if (news) parts_.wake_pods();
+}
+
+void ImageMender::forget_removed_images() {
+  std::unique_lock l(mutex_);
+  std::vector<std::string> ids;
+  for (const auto& [id, image] : images_) ids.push_back(id);
+  l.unlock();
+  std::erase_if(ids, [&](const std::string& id) {
+    const auto found = parts_.runtime.find_image(id);
+    return !found || found->has_value();
+  });
+  l.lock();
+  std::erase_if(images_,
+                [&](const auto& one) { return !one.second.due && std::ranges::binary_search(ids, one.first); });
 }
 
 void ImageMender::mend(const std::string& id, Watched& image) {

@@ -55,6 +55,7 @@ class ImageMender {
   void note(const std::string& image_id, bool failed);
   void plan_locked();
   void look();
+  void forget_removed_images();
   void mend(const std::string& id, Watched& image);
   Status fetch(const runtime::ImageInfo& image, const std::vector<Json>& users);
   std::vector<Json> users_of(const std::string& id) const;
