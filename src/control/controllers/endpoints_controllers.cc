@@ -5,6 +5,7 @@
 #include "control/controllers/object_util.h"
 #include "control/controllers/slice_writer.h"
 #include "control/controllers/topology_hints.h"
+#include "kube/api/pod_view.h"
 #include "lib/base/ip_address.h"
 #include "lib/base/strings.h"
 
@@ -78,12 +79,17 @@ ServicePart::ServicePart(Context& context, std::string name)
     : Part(context, std::move(name), 2), selectors_(selector_of_service) {
   cache(api::kServices).add_handler([this](auto& before, auto& after) {
     selectors_.on_object(before, after);
+    if (before) on_urgent_change(before->key());
     queue_.enqueue((after ? after : before)->key());
   });
   index_by_label(cache(api::kPods));
   cache(api::kPods).add_handler([this](auto& before, auto& after) {
     const auto keys = selectors_.matching(before, after);
-    if (keys.empty() || (!may_have_address(before) && !may_have_address(after))) return;
+    if (keys.empty()) return;
+    const bool had_address = may_have_address(before);
+    if (!had_address && !may_have_address(after)) return;
+    if (had_address && api::is_pod_ready(api::corev1::Pod(*before)))
+      for (auto& key : keys) on_urgent_change(key);
     for (auto& key : keys) queue_.enqueue(key);
   });
 }
@@ -139,8 +145,10 @@ Result<Outcome> EndpointSliceController::reconcile(const Key& key) {
     if (!plan.create.empty() || !plan.update.empty() || !plan.remove.empty())
       if (const milliseconds pause = pace_.note_write(key, clock().mono()); pause.count() > 0)
         queue_.enqueue_after(key, pause);
-    TRY(write_slices(client(), service->meta().ns, service->meta().name, service->meta().uid, existing,
-                     std::move(plan)));
+    const api::Meta& meta = service->meta();
+    const Status written = write_slices(client(), meta.ns, meta.name, meta.uid, existing, std::move(plan));
+    if (!written) pace_.note_urgent(key);  // It may have been a removal.
+    TRY(written);
   }
   return Outcome{by_shares ? seconds(30) : seconds(0)};  // nodes come, go and fail
 }

@@ -19,6 +19,9 @@ class ServicePart : public Part {
   std::vector<api::corev1::Pod> pods_of(const api::ObjectPtr& service, const Json& value);
 
  private:
+  // Called before the Service is queued, if it or one of its ready pods has changed.
+  virtual void on_urgent_change(const Key& /*service*/) {}
+
   Selectors selectors_;
 };
 
@@ -28,6 +31,8 @@ class EndpointSliceController final : public ServicePart {
   Result<Outcome> reconcile(const Key& key) override;
 
  private:
+  void on_urgent_change(const Key& service) override { pace_.note_urgent(service); }
+
   SlicePace pace_;
 };
 

@@ -20,11 +20,14 @@ TEST_CASE("slice pace: a Service pauses after a write, the longer the more nodes
   CHECK(pace.note_write("a", start) == seconds(1));
 }
 
-TEST_CASE("slice pace: the pause grows while many Services change, up to a limit") {
+TEST_CASE("slice pace: the pause grows while many Services change, except for a removal") {
   SlicePace pace;
   const MonoTime start{};
   pace.count_node(5000);
   for (int i = 0; i < 200; ++i) CHECK(pace.note_write(std::to_string(i), start) == seconds(std::min(1 + i / 10, 15)));
+  pace.note_urgent("199");
+  CHECK(pace.wait_for("199", start) == seconds(1));
+  CHECK(pace.wait_for("198", start) == seconds(15));
   for (int i = 0; i < 200; ++i) CHECK(pace.wait_for(std::to_string(i), start + seconds(15)) == milliseconds(0));
   CHECK(pace.note_write("a", start + seconds(15)) == seconds(1));
 }
