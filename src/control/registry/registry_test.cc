@@ -166,6 +166,22 @@ TEST_CASE("registry: patches retry, unless they name a resourceVersion") {
   CHECK(w.patch(api::kConfigMaps, "default", "none", Json::object()).error().is(Reason::kNotFound));
 }
 
+TEST_CASE("registry: a shorter grace period that has passed already ends now") {
+  World w;
+  Json bound = pod("a");
+  bound["spec"]["nodeName"] = "n1";
+  REQUIRE(w.create(api::kPods, "default", bound));
+  Json metadata;
+  for (const int grace : {9999, 2}) {
+    w.clock.advance(seconds(12));
+    auto request = w.request(api::Verb::kDelete, api::kPods, "default", "a");
+    request.options.grace_period_s = grace;
+    metadata = w.call(request).value().object->json()["metadata"];
+  }
+  CHECK(metadata["deletionTimestamp"] == format_rfc3339(w.clock.now()));
+  CHECK(metadata["deletionGracePeriodSeconds"] == 1);
+}
+
 TEST_CASE("registry: pods go gracefully when they run, at once when they do not") {
   World w;
   REQUIRE(w.create(api::kPods, "default", pod("a")));

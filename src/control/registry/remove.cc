@@ -106,7 +106,12 @@ Result<Registry::Impl::Removal> Registry::Impl::remove_object(Call& call, const 
       int64_t current = json::integer(metadata, "deletionGracePeriodSeconds");
       if (grace < current) {
         auto until = parse_rfc3339(json::str(metadata, "deletionTimestamp")).value_or(clock.now());
-        metadata["deletionTimestamp"] = format_rfc3339(until - std::chrono::seconds(current - grace));
+        until -= std::chrono::seconds(current - grace);
+        if (until < clock.now()) {
+          until = clock.now();
+          grace = std::min<int64_t>(grace, 1);
+        }
+        metadata["deletionTimestamp"] = format_rfc3339(until);
         metadata["deletionGracePeriodSeconds"] = grace;
       } else {
         grace = current;
