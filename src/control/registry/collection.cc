@@ -47,11 +47,15 @@ api::ObjectPtr Collection::make(const Encoded& encoded, int64_t revision) {
 }
 
 void Collection::load(std::string key, const api::Object& object) {
+  const WriterLock lock(mutex_);
   last_revision_ = std::max(last_revision_, object.meta().revision);
   index_.put(*objects_.insert_or_assign(std::move(key), pack(object.meta(), *object.bytes())).first, nullptr);
 }
 
-void Collection::start_at(int64_t revision) { ring_.start_at(revision, has_volatile_); }
+void Collection::start_at(int64_t revision) {
+  const WriterLock lock(mutex_);
+  ring_.start_at(revision, has_volatile_);
+}
 
 Event Collection::change(int64_t revision, const std::string& key, api::ObjectPtr after, bool is_volatile,
                          MonoTime now) const {
@@ -59,8 +63,7 @@ Event Collection::change(int64_t revision, const std::string& key, api::ObjectPt
   event.revision = revision;
   event.is_volatile = is_volatile;
   event.at = now;
-  // Only this thread changes objects_, so it may look without the lock.
-  if (auto it = objects_.find(key); it != objects_.end()) event.before = it->second;
+  event.before = find(key);
   if (!after && event.before) event.last = with_revision(*event.before, revision);
   event.after = std::move(after);
   return event;
@@ -77,18 +80,18 @@ void Collection::put(const Event& event) {
 
 void Collection::leap(int64_t before, int64_t revision, std::span<const Event> events) {
   {
-    std::unique_lock lock(mutex_);
+    const WriterLock lock(mutex_);
     last_revision_ = revision;
     for (const Event& event : events) put(event);
     ring_.clear();
-    start_at(revision);
+    ring_.start_at(revision, has_volatile_);
   }
   bells_.ring_all(before);
 }
 
 void Collection::apply(int64_t revision, std::span<const Event> events) {
   {
-    std::unique_lock lock(mutex_);
+    const WriterLock lock(mutex_);
     last_revision_ = revision;
     for (const Event& event : events) {
       put(event);
@@ -99,23 +102,23 @@ void Collection::apply(int64_t revision, std::span<const Event> events) {
 }
 
 void Collection::expire_events(MonoTime now) {
-  std::unique_lock lock(mutex_);
+  const WriterLock lock(mutex_);
   ring_.expire(now);
 }
 
 api::ObjectPtr Collection::find(std::string_view key) const {
-  std::shared_lock lock(mutex_);
+  const ReaderLock lock(mutex_);
   auto it = objects_.find(key);
   return it == objects_.end() ? nullptr : it->second;
 }
 
 size_t Collection::size() const {
-  std::shared_lock lock(mutex_);
+  const ReaderLock lock(mutex_);
   return objects_.size();
 }
 
 int64_t Collection::last_revision() const {
-  std::shared_lock lock(mutex_);
+  const ReaderLock lock(mutex_);
   return last_revision_;
 }
 
@@ -157,7 +160,7 @@ Collection::Slice Collection::slice(const WatchFilter& filter, std::string_view 
                                     int64_t applied) const {
   Slice out;
   {
-    std::shared_lock lock(mutex_);
+    const ReaderLock lock(mutex_);
     out = collect(filter, after, limit, {});
     out.revision = std::max(applied, last_revision_);
   }
@@ -169,7 +172,7 @@ std::optional<Collection::Slice> Collection::slice_at(int64_t at, const WatchFil
                                                       size_t limit) const {
   Slice out;
   {
-    std::shared_lock lock(mutex_);
+    const ReaderLock lock(mutex_);
     if (last_revision_ > at && !ring_.covers(at)) return std::nullopt;
     // What has changed since, as it was: latest first, so that the oldest counts.
     ObjectMap then;
@@ -188,7 +191,7 @@ std::optional<Collection::Slice> Collection::slice_at(int64_t at, const WatchFil
 
 Collection::ReadResult Collection::read_events(int64_t cursor, size_t max, std::vector<Event>& out, int64_t& dropped,
                                                Bell& arm) const {
-  std::shared_lock lock(mutex_);
+  const ReaderLock lock(mutex_);
   dropped = ring_.dropped();
   if (!ring_.covers(cursor)) return cursor < ring_.dropped_volatile() ? ReadResult::kLost : ReadResult::kBehind;
   ring_.read(cursor, max, out);

@@ -21,7 +21,7 @@
 #include "control/registry/watch_hub.h"
 #include "kube/api/object.h"
 #include "lib/base/clock.h"
-#include "lib/base/thread.h"
+#include "lib/base/shared_lock.h"
 #include "store/store/store.h"
 
 namespace skerry::registry {
@@ -79,10 +79,11 @@ class Collection {
   Bells& bells() { return bells_; }
 
  private:
-  void put(const Event& event);  // with the lock held
+  void put(const Event& event) REQUIRES_LOCK(mutex_);
   // With the lock held: what the objects are, or were where `then` (null: it was not there) says otherwise. If the
   // filter takes its time, it is all among which it has to choose, which select() does after the lock.
-  Slice collect(const WatchFilter& filter, std::string_view after, size_t limit, const ObjectMap& then) const;
+  Slice collect(const WatchFilter& filter, std::string_view after, size_t limit, const ObjectMap& then) const
+      REQUIRES_SHARED_LOCK(mutex_);
   static void select(Slice& slice, const WatchFilter& filter, size_t limit);
 
   const std::string name_;
@@ -90,11 +91,11 @@ class Collection {
   std::atomic<bool> is_observed_{false};
   const Strategy strategy_;
   const bool has_volatile_;
-  mutable SharedMutex mutex_;  // guards objects_, index_, ring_, last_revision_
-  ObjectMap objects_;
-  FieldIndex index_;
-  EventRing ring_;
-  int64_t last_revision_ = 0;
+  mutable CheckedSharedMutex mutex_;
+  ObjectMap objects_ GUARDED_BY(mutex_);
+  FieldIndex index_ GUARDED_BY(mutex_);
+  EventRing ring_ GUARDED_BY(mutex_);
+  int64_t last_revision_ GUARDED_BY(mutex_) = 0;
   Bells bells_;
   ObjectPacker packer_;
 };

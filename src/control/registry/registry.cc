@@ -51,7 +51,7 @@ Registry::~Registry() { impl_->store.set_listener(nullptr); }
 
 Collection& Registry::Impl::collection(const std::string& name) {
   if (Collection* found = find_collection(name)) return *found;
-  std::unique_lock lock(collections_mutex);
+  const WriterLock lock(collections_mutex);
   auto& slot = collections[name];
   if (!slot) {
     slot = std::make_unique<Collection>(name, selectable_of(name), options.hub, has_volatile(name));
@@ -68,14 +68,14 @@ Selectable Registry::Impl::selectable_of(std::string_view name) const {
 }
 
 Collection* Registry::Impl::find_collection(std::string_view name) const {
-  std::shared_lock lock(collections_mutex);
+  const ReaderLock lock(collections_mutex);
   auto it = collections.find(name);
   return it == collections.end() ? nullptr : it->second.get();
 }
 
 std::vector<Collection*> Registry::Impl::all_collections() const {
   std::vector<Collection*> all;
-  std::shared_lock lock(collections_mutex);
+  const ReaderLock lock(collections_mutex);
   for (auto& [name, c] : collections) all.push_back(c.get());
   return all;
 }
@@ -287,7 +287,7 @@ void Registry::Impl::on_commit(int64_t revision, const store::Transaction& trans
 void Registry::Impl::tell(const Collection& c, Moment moment, const Event& event, const Json* value) {
   if (moment == Moment::kAfter && event.before) list_snapshots.note_replaced(&c, event.before);
   if (!c.is_observed()) return;
-  std::lock_guard lock(observers_mutex);
+  const MutexLock lock(observers_mutex);
   const api::ParsedObject after(event.after, value);
   for (const auto& [when, observer] : observers.at(&c))
     if (when == moment) observer(event, after);
@@ -401,7 +401,7 @@ std::map<std::string, std::vector<api::ObjectPtr>> Registry::all_objects() const
 
 void Registry::observe(const api::Gvr& gvr, Moment moment, Observer observer) {
   Collection& c = impl_->collection(gvr.group_resource());
-  std::lock_guard lock(impl_->observers_mutex);
+  const MutexLock lock(impl_->observers_mutex);
   impl_->observers[&c].emplace_back(moment, std::move(observer));
   c.note_observed();
 }

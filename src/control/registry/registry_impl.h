@@ -139,8 +139,8 @@ struct Registry::Impl {
   std::deque<std::pair<MonoTime, int64_t>> past;  // the revision at some times, the oldest first
 
   // Collections are made on demand and never removed.
-  mutable SharedMutex collections_mutex;
-  std::map<std::string, std::unique_ptr<Collection>, std::less<>> collections;
+  mutable CheckedSharedMutex collections_mutex;
+  std::map<std::string, std::unique_ptr<Collection>, std::less<>> collections GUARDED_BY(collections_mutex);
   Collection& collection(const std::string& name);
   Collection* find_collection(std::string_view name) const;
   std::vector<Collection*> all_collections() const;
@@ -149,7 +149,7 @@ struct Registry::Impl {
 
   Registry::ChangeListener change_listener;  // guarded by `applying`
   Mutex observers_mutex;
-  std::map<const Collection*, std::vector<std::pair<Moment, Observer>>> observers;
+  std::map<const Collection*, std::vector<std::pair<Moment, Observer>>> observers GUARDED_BY(observers_mutex);
   void tell(const Collection& c, Moment moment, const Event& event, const Json* value);
   Guarded<EventExpiry> event_expiry;
   // These two are for the first load, and then for tick().

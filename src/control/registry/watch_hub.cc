@@ -34,7 +34,7 @@ void EventRing::append(Event event, size_t watchers) {
   bytes_ += event.bytes();
   MonoTime now = event.at;
   events_.push_back(std::move(event));
-  const size_t factor = 1 + watchers / kWatchersPerLimit;
+  const size_t factor = 1 + std::min<size_t>(watchers / kWatchersPerLimit, 10);
   while (events_.size() > factor * options_.max_events || (bytes_ > factor * options_.max_bytes && events_.size() > 1))
     drop_front();
   expire(now);

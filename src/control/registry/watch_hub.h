@@ -93,8 +93,8 @@ class EventRing {
  public:
   explicit EventRing(const HubOptions& options) : options_(options) {}
 
-  // The limits of size grow by their own value for every kWatchersPerLimit. Many watchers take longer to serve, and
-  // could never catch up if each of them read the log.
+  // The limits of size grow by their own value for every kWatchersPerLimit, up to ten times. Many watchers take longer
+  // to serve, and could never catch up if each of them read the log.
   static constexpr size_t kWatchersPerLimit = 500;
   void append(Event event, size_t watchers);
   // Drops what is older than max_age at `now`.
