@@ -1,5 +1,7 @@
 #include "app/server/history_wiring.h"
 
+#include <algorithm>
+
 #include "app/node/lifecycle.h"
 #include "control/apiserver/usage/measurements.h"
 #include "lib/os/sysinfo.h"
@@ -23,6 +25,7 @@ Result<history::RecorderOptions> recorder_options(const Options& options, const 
                       .boot_id = os::boot_id(),
                       .max_bytes = megabytes * 1'000'000,
                       .retention = days * history::kDay};
+  recorder.max_queue_bytes = std::clamp<uint64_t>(os::memory_limit() / 128, recorder.max_queue_bytes, 128 << 20);
   const std::string sampled = options.text("flight-recorder-usage");
   if (sampled == "all") recorder.sampled_node = "";
   else if (sampled == "local" && !options.flag("disable-agent")) recorder.sampled_node = node_name(options);

@@ -4,7 +4,6 @@
 // end. Steady writes look like a burst that never ends, so the wait has a limit, which grows with the work it saves.
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
 #include <utility>
 
@@ -21,11 +20,6 @@ class OverloadPause {
   static constexpr milliseconds kLimitPerObject{1};
 
   void set_object_count(int64_t count) { objects_ = count; }
-
-  // The queue overflows beyond this. A large cluster has longer bursts, and more objects to compare after an overflow.
-  size_t max_queue_bytes() const {
-    return static_cast<size_t>(std::clamp<int64_t>(objects_ * 4096, 16 << 20, 128 << 20));
-  }
 
   // `added_objects` is 1 for a creation, -1 for a deletion, and otherwise 0.
   void note_change(MonoTime at, int added_objects) {

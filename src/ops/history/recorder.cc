@@ -44,7 +44,7 @@ void Recorder::enqueue(const std::string& resource, const registry::Event& event
   auto inbox = inbox_.lock();
   pause_.note_change(event.at, (event.after ? 1 : 0) - (event.before ? 1 : 0));
   inbox->bytes += event.bytes();
-  if (!inbox->overflowed_at && inbox->bytes > pause_.max_queue_bytes()) inbox->overflowed_at = event.at;
+  if (!inbox->overflowed_at && inbox->bytes > options_.max_queue_bytes) inbox->overflowed_at = event.at;
   if (!inbox->overflowed_at) inbox->changes.push_back({resource, event.before, event.after, user, event.at});
   if (!std::exchange(inbox->is_scheduled, true)) executor_.post_after(kFlushDelay, [this] { flush(); });
 }

@@ -23,6 +23,7 @@ struct RecorderOptions {
   JournalOptions journal;
   // The node whose pods are sampled, or "" for all nodes. Without it, samples are empty.
   std::optional<std::string> sampled_node{};
+  size_t max_queue_bytes = 16 << 20;
 };
 
 class Recorder {
