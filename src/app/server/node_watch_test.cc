@@ -1,11 +1,11 @@
 // An agent's watch of Services, over HTTPS against the real API server.
 #include <doctest/doctest.h>
-#include <unistd.h>
 
 #include <future>
 
 #include "control/apiserver/test_server.h"
 #include "kube/client/remote_client.h"
+#include "lib/base/testing/temp_dir.h"
 
 namespace skerry {
 namespace {
@@ -38,7 +38,8 @@ WatchedServices watch_services(const client::RemoteOptions& options, const std::
 }
 
 TEST_CASE("node watch: an agent gets the same Services and errors in fewer bytes than another client") {
-  apiserver::TestServer server(std::filesystem::temp_directory_path() / ("skerry-watch." + std::to_string(getpid())));
+  const test_support::TempDir dir;
+  apiserver::TestServer server(dir / "server");
   const auto admin = server.control_plane().client("test");
   const auto claim = admin->create(api::kSecrets, "kube-system", {{"metadata", {{"name", auth::claim_secret("n1")}}}});
   REQUIRE(claim);

@@ -29,6 +29,9 @@ constexpr int kMinWatchSeconds = 1800;
 
 bool has_body(api::Verb verb) { return verb == api::Verb::kCreate || verb == api::Verb::kUpdate; }
 
+// Services may not: a container gets the variables of those that its node knows when it starts.
+bool may_lag_behind_pods(const api::Resource& row) { return row.is("discovery.k8s.io", "EndpointSlice"); }
+
 // What Kubernetes warns of whenever it is asked for: kinds and versions that something better has taken the place of.
 // Empty for all others.
 std::string_view deprecation(const api::Resource& row) {
@@ -204,7 +207,9 @@ Result<int> ResourcePaths::serve(const http::Request& request, http::ResponseWri
 WatchPlace ResourcePaths::place_for(const http::Party& client, const Form& form, const api::Resource& row, bool gzip) {
   using Job = std::function<void()>;
   const auto post_to = [&](Rounds& rounds) { return std::bind_front(&Rounds::post, &rounds, client.grouped()); };
-  if (gzip) return {rendering_, post_to(gzip_rounds_), &gzip_frames_, /*max_pending_bytes=*/64 << 10};
+  if (gzip && may_lag_behind_pods(row))
+    return {rendering_, post_to(slice_rounds_), &gzip_frames_, /*max_pending_bytes=*/64 << 10};
+  if (gzip) return {deliveries_, post_to(rounds_), &gzip_frames_};
   if (form.is_as_stored() && !registry::is_converted(row)) return {deliveries_, post_to(rounds_)};
   if (form.is_protobuf_object() && !registry::is_converted(row))
     return {rendering_, post_to(protobuf_rounds_), &protobuf_frames_};
@@ -262,7 +267,7 @@ Result<int> ResourcePaths::serve_watch(const http::Request& request, http::Respo
   writer.headers().set("Cache-Control", "no-cache, private");
   if (gzip) {
     writer.headers().set("Content-Encoding", "gzip");
-    writer.headers().set("Priority", "u=7");  // The HTTP server sends other responses first.
+    writer.headers().set("Priority", may_lag_behind_pods(*row) ? "u=7" : "u=6");  // See lib/http/README.md.
   }
   if (!out) out = writer.stream(200, session->content_type());
   if (record != nullptr) record->started(200);

@@ -36,7 +36,7 @@ class ResourcePaths {
         rendering_(rendering),
         rounds_(deliveries),
         protobuf_rounds_(rendering),
-        gzip_rounds_(rendering, Pace(milliseconds(500))),
+        slice_rounds_(rendering, Pace(milliseconds(500))),
         protobuf_frames_(rendering, SharedFrames::kProtobuf),
         gzip_frames_(rendering, SharedFrames::kGzip),
         renderers_(2, 1, clock),
@@ -64,11 +64,11 @@ class ResourcePaths {
   WatchPlace place_for(const http::Party& client, const Form& form, const api::Resource& row, bool gzip);
 
   Pipeline& pipeline_;
-  // Events that are sent as they are stored go in rounds on `deliveries_`. Protobuf and gzip have their own rounds on
-  // `rendering_`, so that their encoding delays no pod. Other forms may take long, and are made by `renderers_`, of
-  // which one client gets one.
+  // Events that are sent as they are stored go in rounds on `deliveries_`. Protobuf and nodes' EndpointSlices have
+  // their own rounds on `rendering_`, so that their encoding delays no pod. Other forms may take long, and are made by
+  // `renderers_`, of which one client gets one.
   Executor &deliveries_, &rendering_;
-  Rounds rounds_, protobuf_rounds_, gzip_rounds_;
+  Rounds rounds_, protobuf_rounds_, slice_rounds_;
   SharedFrames protobuf_frames_, gzip_frames_;
   http::Workers renderers_;
   ListStreams lists_;

@@ -27,7 +27,7 @@ class SharedFrames {
   };
   // It holds more than one watcher takes in its turn.
   static constexpr Format kProtobuf{protobuf_frame, 4 << 20, seconds(1)};
-  // It holds 5,000 Services and their EndpointSlices, for nodes that return together.
+  // It has room for 5,000 Services and their EndpointSlices, because nodes read them at different speeds.
   static constexpr Format kGzip{gzip_frame, 24 << 20, seconds(30)};
 
   // `executor` is stopped before this ends.

@@ -84,7 +84,7 @@ bool WatchSession::take(std::span<const api::WatchEvent> events) {
   renderer_.render(events, parts);
   if (!out_->write(parts)) return false;  // closed, or hopelessly slow: on_close follows
   if (initial_.expired()) initial_memory_.reset();
-  const size_t max_pending = initial_memory_ ? kMaxPendingInitially : max_pending_bytes_;
+  const size_t max_pending = initial_memory_ ? std::min(kMaxPendingInitially, max_pending_bytes_) : max_pending_bytes_;
   if (out_->pending() < max_pending) return true;
   // Said first, then looked again: a drain in between is either seen here or kicks the pump.
   *waits_for_room_ = true;

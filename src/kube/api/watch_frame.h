@@ -8,9 +8,8 @@ namespace skerry::api {
 
 inline constexpr std::string_view kFrameType = R"({"type":")", kFrameObject = R"(","object":)", kFrameEnd = "}";
 
-// A query parameter with which a node's watch asks for each event as a gzip member, without managedFields.
-// Accept-Encoding is not enough, because some decoders stop after the first member. It suits a collection that every
-// node watches: the server compresses an event once, and may delay events by half a second to send many at a time.
+// A query parameter with which a node's watch asks for each event as a gzip member, without managedFields. The server
+// compresses an event once for all nodes. Accept-Encoding is not enough, because some decoders stop after one member.
 inline constexpr const char* kGzipEventsParameter = "gzipEvents";
 
 }  // namespace skerry::api

@@ -221,13 +221,13 @@ void Http2Connection::work(Http2Exchange& x, ExchangeJob job) {
                 [job, exchange = x.shared_from_this(), counted](Workers::Place& place) { job(exchange, place); });
 }
 
-void Http2Connection::changed(std::shared_ptr<Http2Exchange> exchange) {
+void Http2Connection::changed(std::shared_ptr<Http2Exchange> exchange, bool wakes) {
   {
     std::lock_guard l(mutex_);
     if (closed_) return;
     changed_.push_back(std::move(exchange));
   }
-  shared_->loop->wake(shared_from_this());
+  if (wakes) shared_->loop->wake(shared_from_this());
 }
 
 void Http2Connection::look_at(Http2Exchange& x) {

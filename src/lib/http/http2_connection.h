@@ -32,7 +32,7 @@ class Http2Connection final : public Connection, Http2Session::Listener {
   void open();  // loop: registers and begins
 
   // Exchanges, any thread.
-  void changed(std::shared_ptr<Http2Exchange> exchange);
+  void changed(std::shared_ptr<Http2Exchange> exchange, bool wakes);
 
   // The loop's thread.
   void cut(Http2Exchange& exchange);

@@ -26,8 +26,8 @@ void Http2Exchange::forget_request() {
   head_held_ = body_at_work_ = 0;
 }
 
-void Http2Exchange::changed() {
-  if (!changed_.exchange(true)) connection_->changed(shared_from_this());
+void Http2Exchange::changed(bool wakes) {
+  if (!changed_.exchange(true)) connection_->changed(shared_from_this(), wakes);
 }
 
 void Http2Exchange::belongs_to(const Party& party) {
@@ -60,7 +60,9 @@ void Http2Exchange::answer(int status, Headers headers, std::vector<Bytes> body)
 }
 
 void Http2Exchange::answer(int status, Headers headers, bool has_body, std::shared_ptr<ServerStream> stream) {
-  is_background_ = headers.has_token("Priority", "u=7");  // The lowest urgency of RFC 9218.
+  // The two lowest urgencies of RFC 9218.
+  if (headers.has_token("Priority", "u=6")) urgency_ = Urgency::kWithOthers;
+  if (headers.has_token("Priority", "u=7")) urgency_ = Urgency::kBackground;
   bool closed;
   {
     std::lock_guard l(mutex_);
@@ -97,11 +99,12 @@ std::shared_ptr<ByteStream> Http2Exchange::hijack(size_t max_pending) {
 Outgoing::Push Http2Exchange::push(std::span<const Bytes> parts, size_t bound) {
   const Outgoing::Push pushed = out_.push(parts, bound);
   if (pushed != Outgoing::Push::kQueued) return pushed;
-  if (!is_background_) changed();
-  else if (!awaits_turn_.exchange(true))
+  if (urgency_ != Urgency::kBackground) changed(/*wakes=*/urgency_ == Urgency::kNormal);
+  if (urgency_ != Urgency::kNormal && !awaits_turn_.exchange(true))
     shared().loop->post_background([self = shared_from_this()] {
       self->awaits_turn_ = false;
-      self->changed();
+      self->changed(/*wakes=*/false);
+      self->shared().loop->wake(self->connection_);
     });
   return pushed;
 }

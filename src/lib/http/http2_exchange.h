@@ -43,7 +43,7 @@ class Http2Exchange final : public Exchange,
   bool is_head() const { return is_head_; }  // has the request asked for a head alone?
   // Bytes that wait elsewhere because of it, asked on the loop.
   void also_held(std::function<size_t()> ask);
-  void changed();  // something is to be looked at on the loop
+  void changed(bool wakes = true);  // something is to be looked at on the loop
 
   void cut() override;
 
@@ -69,7 +69,9 @@ class Http2Exchange final : public Exchange,
   const int32_t id_;
   Outgoing out_;
   std::atomic<bool> changed_{false}, admitted_{false}, abort_wanted_{false};
-  std::atomic<bool> is_background_{false}, awaits_turn_{false};
+  enum class Urgency : uint8_t { kNormal, kWithOthers, kBackground };
+  std::atomic<Urgency> urgency_{Urgency::kNormal};
+  std::atomic<bool> awaits_turn_{false};
 
   mutable std::mutex mutex_;  // guards the six below
   Party party_;
