@@ -8,6 +8,7 @@ import time
 from pathlib import Path
 from typing import Any
 
+from budgets.short_pods import BATCH, SHORT_POD, run_job
 from e2e.delivery.gitops.git_server import GitServer
 from e2e.edge.idle_costs import Disk
 from lib import IP, MERGE, SKERRY, Lan, Machine, check, done, own_mounts, require, temp_dir
@@ -16,12 +17,9 @@ from shop_applications import manifests, ready_pods, request
 SHORT_PODS = [int(count) for count in os.environ.get("SHORT_PODS", "1000,10000").split(",") if count]
 SETTLE_S = float(os.environ.get("SETTLE_SECONDS", "300"))
 APPLICATIONS, REPLICAS = 5, 2
-SINGLE_JOBS, SINGLE_JOB_S, PODS_PER_JOB, PARALLELISM = 10, 6, 100, 5
-BATCH = "/apis/batch/v1/namespaces/default"
+SINGLE_JOBS, SINGLE_JOB_S, PODS_PER_JOB = 10, 6, 100
 EVENTS = "/api/v1/namespaces/default/events"
 LEASES = "/apis/coordination.k8s.io/v1/namespaces/default/leases"
-SHORT_POD = {"spec": {"restartPolicy": "Never", "containers": [
-    {"name": "main", "image": "skerry.local/busybox:1", "imagePullPolicy": "IfNotPresent", "command": ["echo", "done"]}]}}
 CRON_JOB = {"apiVersion": "batch/v1", "kind": "CronJob", "metadata": {"name": "report", "namespace": "default"},
             "spec": {"schedule": "* * * * *", "jobTemplate": {"spec": {"template": SHORT_POD}}}}
 
@@ -71,15 +69,6 @@ def report_memory(name: str, programs: list[str]) -> float:
     return sum(anonymous.values())
 
 
-def run_job(server: Machine, pods: int) -> None:
-    """Returns when the Job has succeeded and has been deleted with its pods."""
-    job = server.must("POST", BATCH + "/jobs", {"metadata": {"generateName": "short-"}, "spec": {
-        "completions": pods, "parallelism": PARALLELISM, "template": SHORT_POD}})["metadata"]["name"]
-    require(f"{pods} short pods succeed", lambda: int(server.must("GET", f"{BATCH}/jobs/{job}")["status"].get("succeeded", 0)) == pods, 600, server.explain)
-    server.must("DELETE", f"{BATCH}/jobs/{job}?propagationPolicy=Background")
-    require("they are deleted", lambda: not server.must("GET", f"/api/v1/namespaces/default/pods?labelSelector=job-name={job}")["items"])
-
-
 def report_writes(server: Machine, disk: Disk) -> None:
     """Periods with and without a Job alternate. Each ends with a sync, because the kernel writes all back between the runs of a CronJob."""
     written, seconds = {True: 0, False: 0}, {True: 0.0, False: 0.0}
@@ -126,7 +115,8 @@ def main() -> None:
         print(f"site_after_{total}_ratio {report_memory(f'after_{total}', programs) / at_rest:.2f} times", flush=True)
     while server.must("GET", EVENTS + "?limit=1")["items"]:
         server.must("DELETE", EVENTS + "?limit=1000")
-    report_memory("without_events", programs)
+    if SHORT_PODS:
+        report_memory("without_events", programs)
     check(not refusals, f"the operator has kept its Lease {refusals or ''}")
     check("lastSuccessfulTime" in server.must("GET", BATCH + "/cronjobs/report")["status"], "the CronJob has run")
     done()

@@ -1,6 +1,8 @@
 """Instructions and allocations for each request of the main paths, through HTTPS and the real store."""
+import gzip
 import http.client
 import json
+import random
 from typing import Any
 
 from lib import Server
@@ -28,7 +30,7 @@ class Client:
 
     def begin(self, method: str, path: str, body: object = None, content_type: str = "application/json") -> http.client.HTTPResponse:
         headers = {**self.headers, "User-Agent": "budgets", "Content-Type": content_type}
-        self.connection.request(method, path, None if body is None else json.dumps(body).encode(), headers)
+        self.connection.request(method, path, body if body is None or isinstance(body, bytes) else json.dumps(body).encode(), headers)
         response = self.connection.getresponse()
         if response.status >= 300:
             raise RuntimeError(f"{method} {path}: {response.status} {response.read()[:500]!r}")
@@ -41,6 +43,16 @@ class Client:
 def config_map(name: str, value: int = 0) -> object:
     return {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name, "labels": {"app": "budgets"}},
             "data": {"value": str(value), "payload": "0123456789abcdef" * 64}}
+
+
+def distinct_config_map(number: int) -> bytes:
+    """In protobuf."""
+    def field(tag: int, value: bytes) -> bytes:
+        size = len(value)
+        return bytes([tag << 3 | 2, *([size] if size < 128 else [size & 127 | 128, size >> 7])]) + value
+
+    data = field(1, b"payload") + field(2, random.Random(number).randbytes(512).hex().encode())
+    return b"k8s\0" + field(1, field(1, b"v1") + field(2, b"ConfigMap")) + field(2, field(1, field(1, b"distinct-%03d" % number)) + field(2, data))
 
 
 def pod(name: str, **spec: str) -> object:
@@ -98,24 +110,27 @@ def measure_pods(meter: Meter, server: Server) -> None:
     meter.measure("pod_status", lambda n: box.call("PATCH", f"{PODS}/bound-{n:03}/status", running_status(), STRATEGIC_PATCH))
 
 
-def token_for_pods(admin: Client) -> str:
+def controller_token(admin: Client) -> str:
     rbac = "/apis/rbac.authorization.k8s.io/v1/namespaces/budgets"
     name = {"name": "controller"}
     role = {"apiGroup": "rbac.authorization.k8s.io", "kind": "Role", **name}
     account = {"kind": "ServiceAccount", "namespace": "budgets", **name}
     admin.call("POST", NAMESPACE + "/serviceaccounts", {"metadata": name})
-    admin.call("POST", rbac + "/roles", {"metadata": name, "rules": [{"apiGroups": [""], "resources": ["pods"], "verbs": ["*"]}]})
+    admin.call("POST", rbac + "/roles", {"metadata": name, "rules": [{"apiGroups": [""], "resources": ["pods", "configmaps"], "verbs": ["*"]}]})
     admin.call("POST", rbac + "/rolebindings", {"metadata": name, "roleRef": role, "subjects": [account]})
     return str(admin.call("POST", NAMESPACE + "/serviceaccounts/controller/token", {"spec": {}})["status"]["token"])
 
 
 def measure_controller(meter: Meter, server: Server) -> None:
     admin = Client(server)
-    token = token_for_pods(admin)
+    token = controller_token(admin)
     version = admin.call("GET", PODS + "?limit=1")["metadata"]["resourceVersion"]
     client, *watchers = (Client(server, token=token) for _ in range(1 + WATCHERS))
     meter.measure("controller_get", lambda n: client.begin("GET", PODS + "/bound-001").read(), writes=False)
     meter.measure("controller_list", lambda n: client.begin("GET", PODS + "?resourceVersion=0").read(), writes=False)
+    meter.measure("controller_create", lambda n: client.begin("POST", MAPS, distinct_config_map(n), PROTOBUF).read())
+    client.headers["Accept-Encoding"] = "gzip"
+    meter.measure("controller_gzip_list", lambda n: gzip.decompress(client.begin("GET", MAPS).read()), writes=False)
     watches = [watcher.begin("GET", f"{PODS}?watch=1&resourceVersion={version}") for watcher in watchers]
 
     def patch_and_receive(n: int) -> None:

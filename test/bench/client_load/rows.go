@@ -29,6 +29,7 @@ type row struct {
 
 var rows = []row{
 	{"get", 5000, (*load).get},
+	{"floor", 5000, (*load).floor},
 	{"patch", 150, func(l *load, count int) func() { return l.patch(count, l.connect(watchers, gzipAccepted)) }},
 	{"patch_shared", 150, func(l *load, count int) func() { return l.patch(count, l.connect(len(l.urls), gzipAccepted)) }},
 	{"informer", 18, (*load).informer},
@@ -108,6 +109,13 @@ func (l *load) get(count int) func() {
 			want := stored[i%len(stored)]
 			expectMap(must(l.clients.at(i).ConfigMaps(want.Namespace).Get(ctx, want.Name, meta.GetOptions{})), want)
 		})
+	}
+}
+
+// floor is a request that reads no object.
+func (l *load) floor(count int) func() {
+	return func() {
+		inParallel(count, func(i int) { must(l.clients.at(i).RESTClient().Get().AbsPath("/version").DoRaw(ctx)) })
 	}
 }
 
