@@ -170,16 +170,19 @@ TEST_CASE("registry: a shorter grace period that has passed already ends now") {
   World w;
   Json bound = pod("a");
   bound["spec"]["nodeName"] = "n1";
+  bound["metadata"]["finalizers"] = Json::array({"example.com/keep"});
   REQUIRE(w.create(api::kPods, "default", bound));
-  Json metadata;
-  for (const int grace : {9999, 2}) {
+  const auto remove_later = [&](int grace) -> Json {
     w.clock.advance(seconds(12));
     auto request = w.request(api::Verb::kDelete, api::kPods, "default", "a");
     request.options.grace_period_s = grace;
-    metadata = w.call(request).value().object->json()["metadata"];
-  }
+    return w.call(request).value().object->json()["metadata"];
+  };
+  remove_later(9999);
+  const Json metadata = remove_later(2);
   CHECK(metadata["deletionTimestamp"] == format_rfc3339(w.clock.now()));
   CHECK(metadata["deletionGracePeriodSeconds"] == 1);
+  CHECK(remove_later(0)["deletionTimestamp"] == metadata["deletionTimestamp"]);
 }
 
 TEST_CASE("registry: pods go gracefully when they run, at once when they do not") {

@@ -106,12 +106,10 @@ Result<Registry::Impl::Removal> Registry::Impl::remove_object(Call& call, const 
       int64_t current = json::integer(metadata, "deletionGracePeriodSeconds");
       if (grace < current) {
         auto until = parse_rfc3339(json::str(metadata, "deletionTimestamp")).value_or(clock.now());
-        until -= std::chrono::seconds(current - grace);
-        if (until < clock.now()) {
-          until = clock.now();
-          grace = std::min<int64_t>(grace, 1);
-        }
-        metadata["deletionTimestamp"] = format_rfc3339(until);
+        const auto shortened = until - std::chrono::seconds(current - grace);
+        if (shortened < clock.now()) grace = std::min<int64_t>(grace, 1);
+        // It never moves forward, which would revive the pod's tokens.
+        metadata["deletionTimestamp"] = format_rfc3339(std::min(until, std::max(shortened, clock.now())));
         metadata["deletionGracePeriodSeconds"] = grace;
       } else {
         grace = current;
