@@ -34,6 +34,11 @@ bool may_have_address(const api::ObjectPtr& pod) {
   return !status.pod_ip().empty() || !status.pod_ips().empty();
 }
 
+bool has_only_become_ready(const api::Object& before, const api::Object& after) {
+  return !after.meta().deleting && before.meta().labels == after.meta().labels &&
+         !api::is_pod_ready(api::corev1::Pod(before)) && api::is_pod_ready(api::corev1::Pod(after));
+}
+
 bool is_headless(const Json& service) { return json::str(service, {"spec", "clusterIP"}) == "None"; }
 
 Json labels_of(const Json& object) { return json::object_or_empty(json::find(object, {"metadata", "labels"})); }
@@ -88,7 +93,7 @@ ServicePart::ServicePart(Context& context, std::string name)
     if (keys.empty()) return;
     const bool had_address = may_have_address(before);
     if (!had_address && !may_have_address(after)) return;
-    if (had_address && api::is_pod_ready(api::corev1::Pod(*before)))
+    if (had_address && !(after && has_only_become_ready(*before, *after)))
       for (auto& key : keys) on_urgent_change(key);
     for (auto& key : keys) queue_.enqueue(key);
   });

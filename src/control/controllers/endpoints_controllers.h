@@ -19,7 +19,7 @@ class ServicePart : public Part {
   std::vector<api::corev1::Pod> pods_of(const api::ObjectPtr& service, const Json& value);
 
  private:
-  // Called before the Service is queued, if it or one of its ready pods has changed.
+  // Called before the Service is queued, unless the change only adds an endpoint or makes one ready.
   virtual void on_urgent_change(const Key& /*service*/) {}
 
   Selectors selectors_;
