@@ -4,6 +4,7 @@
 
 #include "app/node/lifecycle.h"
 #include "control/apiserver/usage/measurements.h"
+#include "lib/os/memory_limit.h"
 #include "lib/os/sysinfo.h"
 #include "ops/history/routes.h"
 

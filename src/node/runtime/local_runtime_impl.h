@@ -8,6 +8,7 @@
 #include "lib/json/json.h"
 #include "lib/os/cgroup.h"
 #include "lib/os/fd.h"
+#include "lib/os/files.h"
 #include "node/runtime/local_runtime.h"
 #include "node/runtime/oci_spec.h"
 #include "node/runtime/seccomp_cache.h"
