@@ -145,7 +145,8 @@ type checkedTransport struct {
 func (t checkedTransport) RoundTrip(request *http.Request) (*http.Response, error) {
 	response := must(t.next.RoundTrip(request))
 	contentType := response.Header.Get("Content-Type")
-	expect(response.StatusCode/100 == 2 && response.ProtoMajor == 2 && strings.HasPrefix(contentType, runtime.ContentTypeProtobuf),
+	hasRightType := strings.HasPrefix(contentType, runtime.ContentTypeProtobuf) || request.URL.Path == "/version"
+	expect(response.StatusCode/100 == 2 && response.ProtoMajor == 2 && hasRightType,
 		"%s %s: the response is %s %s with %s", request.Method, request.URL, response.Proto, response.Status, contentType)
 	// Uncompressed means that the transport decompresses the body.
 	expect(t.mode != gzipRequired || response.Uncompressed, "%s: the response is not compressed", request.URL)
