@@ -42,7 +42,7 @@ Result<std::string> StagedMounts::unmapped(const std::string& directory) {
 Status StagedMounts::overlay(std::vector<std::string> layers, const std::string& upper, const std::string& work,
                              const std::string& target) {
   for (std::string& layer : layers) layer = TRY(mapped(layer));
-  // Not `volatile`, which would save a tenth of a short pod's writes. The unmount also flushes what the container has
+  // Not `volatile`, which would save a sixth of a short pod's writes. The unmount also flushes what the container has
   // written to volumes on that disk, and on a volatile mount one write error of the disk fails every later fsync.
   TRY(os::mount_overlay(layers, upper, work, target, overlay_options_));
   if (!users_.empty())

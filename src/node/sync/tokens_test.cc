@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+#include <future>
+
 #include "node/common/files.h"
 #include "node/sync/test_server.h"
 
@@ -88,6 +90,28 @@ TEST_CASE("tokens: a pod gets what is known at once, and is woken when there is 
   CHECK(life.woken.size() == 1);
   life.tokens.forget_pod("uid-web");
   CHECK_FALSE(life.tokens.get(web));
+}
+
+TEST_CASE("tokens: a pod that is gone leaves no timer") {
+  TestFolder folder;
+  SetClock clock;
+  Issuer issuer(clock);
+  Life life(folder, clock, issuer);
+  const SystemClock real_clock;
+  Executor executor(1, real_clock);
+  Tokens tokens(issuer, *life.mirror, life.state, executor);
+  const auto run_what_is_due = [&](seconds delay = {}) {
+    const auto done = std::make_shared<std::promise<void>>();
+    const auto future = done->get_future();
+    const Executor::TimerId id = executor.post_after(delay, [done] { done->set_value(); });
+    future.wait();
+    return id;
+  };
+  tokens.start();
+  while (!tokens.get(of_pod("web"))) run_what_is_due();
+  run_what_is_due(seconds(1));
+  tokens.forget_pod("uid-web");
+  for (Executor::TimerId id = run_what_is_due(seconds(1)); id > 0; --id) CHECK_FALSE(executor.cancel(id));
 }
 
 TEST_CASE("tokens: are renewed at 80 % of their life by the server's clock, whatever this machine's says") {
