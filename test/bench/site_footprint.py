@@ -116,6 +116,7 @@ def main() -> None:
     while server.must("GET", EVENTS + "?limit=1")["items"]:
         server.must("DELETE", EVENTS + "?limit=1000")
     if SHORT_PODS:
+        time.sleep(120)  # Watches keep deleted objects for up to six minutes, and memory is returned once a minute.
         report_memory("without_events", programs)
     check(not refusals, f"the operator has kept its Lease {refusals or ''}")
     check("lastSuccessfulTime" in server.must("GET", BATCH + "/cronjobs/report")["status"], "the CronJob has run")
