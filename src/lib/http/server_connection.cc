@@ -393,7 +393,10 @@ void ServerConnection::hand_over(std::shared_ptr<SocketStream> taken) {
   shared_->loop->set_deadline(*this, MonoTime::max());
   state_ = State::kTakenOver;
   taken_ = taken;
-  taken->attach(std::move(transport_), std::exchange(input_, {}), kept, shared_->options.write_timeout);
+  // A session cannot be resumed, and its client may pause: a pager, or TCP's back-off behind a full receive buffer.
+  constexpr int kSessionTimeoutFactor = 10;
+  taken->attach(std::move(transport_), std::exchange(input_, {}), kept,
+                shared_->options.write_timeout * kSessionTimeoutFactor);
 }
 
 // An answer of the server's own to something that is no request; then the connection ends.

@@ -17,9 +17,8 @@ MORE_THAN_BUFFERS = 20_000_000
 lan = Lan()
 server = lan.machine().run("server", "--cluster-init", node=True)
 far = lan.agent(server)
-# TCP hides what a client reads until enough of its receive buffer is free, and that buffer may grow to 32 MB.
-# The slow reader empties this one several times within the server's timeout.
-sh(*server.inside, "sh", "-c", "echo 4096 131072 262144 > /proc/sys/net/ipv4/tcp_rmem")
+# A receive buffer may otherwise grow to 32 MB, and hold all the output.
+sh(*server.inside, "sh", "-c", "echo 4096 131072 4194304 > /proc/sys/net/ipv4/tcp_rmem")
 
 
 def throttle(machine, rate):
@@ -36,13 +35,13 @@ def output(command, size_of_input=0):
     return ended.stdout + ended.stderr
 
 
-def read_slowly():
+def read_slowly(pause):
     with subprocess.Popen(execute("1.20", "near", f"head -c {MORE_THAN_BUFFERS} /dev/zero"), stdout=subprocess.PIPE, bufsize=0) as process:
         size, until = 0, time.monotonic() + LONGER_THAN_TIMEOUTS
         while piece := process.stdout.read(4096):
             size += len(piece)
             if time.monotonic() < until:
-                time.sleep(0.25)
+                time.sleep(pause)
     return size
 
 
@@ -54,11 +53,12 @@ for name, node in ("near", server), ("far", far):
 lan.until("they run", lambda: all(pod["status"]["phase"] == "Running" for pod in server.must("GET", PODS)["items"]))
 throttle(far, "256kbit")
 
-with ThreadPoolExecutor(4) as pool:
+with ThreadPoolExecutor(5) as pool:
     download = pool.submit(output, execute("1.36", "far", f"head -c {OVER_SLOW_LINK} /dev/zero"))
     upload = pool.submit(output, execute("1.36", "far", "wc -c", "-i"), OVER_SLOW_LINK)
     paused = pool.submit(output, execute("1.20", "near", f"sleep {LONGER_THAN_TIMEOUTS}; wc -c", "-i"), MORE_THAN_BUFFERS)
-    slow_reader = pool.submit(read_slowly)
+    slow_reader = pool.submit(read_slowly, 0.25)
+    paused_reader = pool.submit(read_slowly, LONGER_THAN_TIMEOUTS)
 
     # Meanwhile, in a cluster of its own, a server joins over a link on which a chunk of the snapshot takes two seconds.
     leader = lan.machine().run("server", "--cluster-init")
@@ -75,4 +75,5 @@ with ThreadPoolExecutor(4) as pool:
     check(upload.result() == b"%d\n" % OVER_SLOW_LINK, f"and during a long upload: {upload.result()}")
     check(paused.result() == b"%d\n" % MORE_THAN_BUFFERS, f"a command that pauses gets all its input: {paused.result()}")
     check(slow_reader.result() == MORE_THAN_BUFFERS, f"a reader of 16 kB a second gets all output: {slow_reader.result()}")
+    check(paused_reader.result() == MORE_THAN_BUFFERS, f"and so does one that pauses: {paused_reader.result()}")
 done()
