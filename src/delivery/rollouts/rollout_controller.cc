@@ -67,6 +67,7 @@ Result<client::Outcome> RolloutController::reconcile(const client::Key& key) {
   const api::ObjectPtr object = TRY(get_living(client_, kRollouts, key));
   if (!object) {
     stamps_.forget(key);
+    settling_.forget(key);
     TRY(release_services(key, {}));
     return client::Outcome{};
   }
@@ -124,13 +125,17 @@ Result<Plan> RolloutController::advance(const api::Object& object, const Json& r
 
   Plan next = plan(seen);
 
+  if (next.selected != seen.selected) settling_.forget(object.key());
   TRY(traffic.steer(seen, next));
   TRY(release_services(object.key(), services_of(seen.spec)));
   tell(object, TRY(write_versions(client_, seen, next)));
   for (const WantedRun& wanted : next.runs) {
     if (seen.runs.contains(wanted.name)) continue;
     // A measurement that reached the old pods would let any version pass.
-    if (!TRY(traffic.has_arrived(next))) {
+    const bool has_arrived = TRY(traffic.has_arrived(next));
+    if (!has_arrived) settling_.forget(object.key());
+    const size_t nodes = TRY(client_.list(api::kNodes, "")).items.size();
+    if (!has_arrived || !settling_.is_over(object.key(), next.selected, nodes, context_.clock.mono())) {
       next.look_again(1);
       break;
     }

@@ -3,6 +3,7 @@
 
 #include "delivery/rollouts/objects.h"
 #include "delivery/rollouts/plan.h"
+#include "delivery/rollouts/settling.h"
 #include "kube/client/add_on.h"
 #include "kube/client/controller.h"
 #include "kube/client/events.h"
@@ -30,6 +31,7 @@ class RolloutController final : client::Reconciler {
   client::Client& client_;
   client::EventRecorder& events_;
   Stamps stamps_;
+  Settling settling_;
   client::Controller queue_;
 };
 
