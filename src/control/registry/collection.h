@@ -91,7 +91,7 @@ class Collection {
   std::atomic<bool> is_observed_{false};
   const Strategy strategy_;
   const bool has_volatile_;
-  mutable CheckedSharedMutex mutex_;
+  mutable SharedMutex mutex_;
   ObjectMap objects_ GUARDED_BY(mutex_);
   FieldIndex index_ GUARDED_BY(mutex_);
   EventRing ring_ GUARDED_BY(mutex_);

@@ -139,7 +139,7 @@ struct Registry::Impl {
   std::deque<std::pair<MonoTime, int64_t>> past;  // the revision at some times, the oldest first
 
   // Collections are made on demand and never removed.
-  mutable CheckedSharedMutex collections_mutex;
+  mutable SharedMutex collections_mutex;
   std::map<std::string, std::unique_ptr<Collection>, std::less<>> collections GUARDED_BY(collections_mutex);
   Collection& collection(const std::string& name);
   Collection* find_collection(std::string_view name) const;

@@ -1,4 +1,4 @@
-// A SharedMutex and its two locks, for members that are GUARDED_BY it.
+// The two locks of a SharedMutex, for members that are GUARDED_BY it.
 #pragma once
 
 #include "lib/base/thread.h"
@@ -8,16 +8,9 @@
 
 namespace skerry {
 
-class THREAD_ANNOTATION(capability("mutex")) CheckedSharedMutex {
-  friend class ReaderLock;
-  friend class WriterLock;
-  SharedMutex mutex_;
-};
-
 class THREAD_ANNOTATION(scoped_lockable) ReaderLock {
  public:
-  explicit ReaderLock(CheckedSharedMutex& checked) THREAD_ANNOTATION(acquire_shared_capability(checked))
-      : mutex_(checked.mutex_) {
+  explicit ReaderLock(SharedMutex& mutex) THREAD_ANNOTATION(acquire_shared_capability(mutex)) : mutex_(mutex) {
     mutex_.lock_shared();
   }
   ~ReaderLock() THREAD_ANNOTATION(release_capability()) { mutex_.unlock_shared(); }
@@ -30,8 +23,7 @@ class THREAD_ANNOTATION(scoped_lockable) ReaderLock {
 
 class THREAD_ANNOTATION(scoped_lockable) WriterLock {
  public:
-  explicit WriterLock(CheckedSharedMutex& checked) THREAD_ANNOTATION(acquire_capability(checked))
-      : mutex_(checked.mutex_) {
+  explicit WriterLock(SharedMutex& mutex) THREAD_ANNOTATION(acquire_capability(mutex)) : mutex_(mutex) {
     mutex_.lock();
   }
   ~WriterLock() THREAD_ANNOTATION(release_capability()) { mutex_.unlock(); }

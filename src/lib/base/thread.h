@@ -108,8 +108,8 @@ class THREAD_ANNOTATION(scoped_lockable) MutexLock {
   std::unique_lock<Mutex> lock_;
 };
 
-// For std::shared_lock as well.
-class SharedMutex {
+// For ReaderLock, WriterLock and the standard library's locks.
+class THREAD_ANNOTATION(capability("mutex")) SharedMutex {
  public:
   SharedMutex() = default;
   SharedMutex(const SharedMutex&) = delete;
