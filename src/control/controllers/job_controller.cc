@@ -47,6 +47,7 @@ void JobController::on_job(const api::ObjectPtr& before, const api::ObjectPtr& a
     return queue_.enqueue_after(key, kGatherChanges);
   queue_.enqueue(key);
   if (after) return;
+  queue_.cancel_timer(key);
   for (auto& pod : owned_by(cache(api::kPods), before->meta()))
     if (pod->meta().has_finalizers) queue_.enqueue(std::string(kStray) + pod->key());
 }

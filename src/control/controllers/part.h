@@ -54,8 +54,9 @@ class Part : public client::Reconciler {
   // Enqueues the key of every object of the kind that is added or changes, and if `deletions` that goes.
   void enqueue_all_of(const api::Gvr& gvr, bool deletions = true) {
     cache(gvr).add_handler([this, deletions](const api::ObjectPtr& before, const api::ObjectPtr& after) {
-      if (after) queue_.enqueue(after->key());
-      else if (deletions) queue_.enqueue(before->key());
+      if (after) return queue_.enqueue(after->key());
+      queue_.cancel_timer(before->key());
+      if (deletions) queue_.enqueue(before->key());
     });
   }
 

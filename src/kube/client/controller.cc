@@ -146,6 +146,12 @@ void Controller::enqueue_after(const Key& key, milliseconds delay) {
   state_->add_after(key, delay);
 }
 
+void Controller::cancel_timer(const Key& key) {
+  std::lock_guard l(state_->mutex);
+  if (auto timer = state_->timers.extract(key)) state_->executor.cancel(timer.mapped().id);
+  state_->failures.erase(key);
+}
+
 void Controller::start() {
   std::lock_guard l(state_->mutex);
   if (state_->stopped) return;

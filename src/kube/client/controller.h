@@ -36,6 +36,8 @@ class Controller {
   // Any thread, also before start(); then the key waits.
   void enqueue(const Key& key);
   void enqueue_after(const Key& key, std::chrono::milliseconds delay);
+  // Cancels a delayed run. Call it for a deleted object whose timer may be hours away.
+  void cancel_timer(const Key& key);
 
   // Keys run from now on. Who reads caches calls it when these are filled (ObjectSource::on_synced).
   void start();

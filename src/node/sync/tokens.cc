@@ -226,7 +226,7 @@ void Tokens::forget_pod(const std::string& pod_uid) {
   std::erase_if(entries_, [&](auto& e) {
     if (pod_of(e.first) != pod_uid) return false;
     state_.erase(token_note(e.first));
-    controller_.enqueue_after(e.first, seconds(1));  // It replaces the timer of the renewal, which may be a day away.
+    controller_.cancel_timer(e.first);
     return true;
   });
 }
