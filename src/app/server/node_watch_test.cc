@@ -43,7 +43,7 @@ TEST_CASE("node watch: an agent gets the same Services and errors in fewer bytes
   const auto admin = server.control_plane().client("test");
   const auto claim = admin->create(api::kSecrets, "kube-system", {{"metadata", {{"name", auth::claim_secret("n1")}}}});
   REQUIRE(claim);
-  constexpr size_t kServices = 500;  // More than wait in a connection at a time.
+  constexpr size_t kServices = 500;
   for (size_t i = 1; i <= kServices; ++i)
     REQUIRE(admin->create(api::kServices, "default",
                           {{"metadata",

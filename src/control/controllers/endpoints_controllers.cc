@@ -36,7 +36,7 @@ bool may_have_address(const api::ObjectPtr& pod) {
 
 bool has_only_become_ready(const api::Object& before, const api::Object& after) {
   return !after.meta().deleting && before.meta().labels == after.meta().labels &&
-         !api::is_pod_ready(api::corev1::Pod(before)) && api::is_pod_ready(api::corev1::Pod(after));
+         api::is_pod_ready(api::corev1::Pod(after)) && !api::is_pod_ready(api::corev1::Pod(before));
 }
 
 bool is_headless(const Json& service) { return json::str(service, {"spec", "clusterIP"}) == "None"; }
@@ -84,7 +84,7 @@ ServicePart::ServicePart(Context& context, std::string name)
     : Part(context, std::move(name), 2), selectors_(selector_of_service) {
   cache(api::kServices).add_handler([this](auto& before, auto& after) {
     selectors_.on_object(before, after);
-    if (before) on_urgent_change(before->key());
+    if (before) on_service_change(before->key());
     queue_.enqueue((after ? after : before)->key());
   });
   index_by_label(cache(api::kPods));
@@ -93,9 +93,10 @@ ServicePart::ServicePart(Context& context, std::string name)
     if (keys.empty()) return;
     const bool had_address = may_have_address(before);
     if (!had_address && !may_have_address(after)) return;
-    if (had_address && !(after && has_only_become_ready(*before, *after)))
-      for (auto& key : keys) on_urgent_change(key);
-    for (auto& key : keys) queue_.enqueue(key);
+    for (auto& key : keys) {
+      if (had_address) on_endpoint_change(key, *before, after);
+      queue_.enqueue(key);
+    }
   });
 }
 
@@ -113,6 +114,11 @@ EndpointSliceController::EndpointSliceController(Context& context) : ServicePart
     if (!after || zone_of_node(*after) == (before ? zone_of_node(*before) : "")) return;
     for (auto& service : cache(api::kServices).all()) queue_.enqueue(service->key());
   });
+}
+
+void EndpointSliceController::on_endpoint_change(const Key& service, const api::Object& before,
+                                                 const api::ObjectPtr& after) {
+  if (!after || !has_only_become_ready(before, *after)) pace_.note_urgent(service);
 }
 
 Result<Outcome> EndpointSliceController::reconcile(const Key& key) {

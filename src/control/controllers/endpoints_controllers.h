@@ -19,8 +19,10 @@ class ServicePart : public Part {
   std::vector<api::corev1::Pod> pods_of(const api::ObjectPtr& service, const Json& value);
 
  private:
-  // Called before the Service is queued, unless the change only adds an endpoint or makes one ready.
-  virtual void on_urgent_change(const Key& /*service*/) {}
+  // Called before the Service is queued for a change of itself, or of a pod that was one of its endpoints.
+  virtual void on_service_change(const Key& /*service*/) {}
+  virtual void on_endpoint_change(const Key& /*service*/, const api::Object& /*before*/,
+                                  const api::ObjectPtr& /*after*/) {}
 
   Selectors selectors_;
 };
@@ -31,7 +33,8 @@ class EndpointSliceController final : public ServicePart {
   Result<Outcome> reconcile(const Key& key) override;
 
  private:
-  void on_urgent_change(const Key& service) override { pace_.note_urgent(service); }
+  void on_service_change(const Key& service) override { pace_.note_urgent(service); }
+  void on_endpoint_change(const Key& service, const api::Object& before, const api::ObjectPtr& after) override;
 
   SlicePace pace_;
 };

@@ -85,10 +85,11 @@ void ImageMender::look() {
   next->second.due.reset();
   Watched image = next->second;
   next->second.again = false;
+  const bool is_last = std::ranges::none_of(images_, [&](auto& e) { return e.second.due && *e.second.due <= now; });
   l.unlock();
 
   mend(id, image);
-  forget_removed_images();
+  if (is_last) forget_removed_images();
   std::set<std::string> outdated = parts_.runtime.containers_of_replaced_layers();
 
   l.lock();

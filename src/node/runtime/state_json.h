@@ -12,7 +12,7 @@ SandboxConfig sandbox_config_from_json(const Json& value);
 Json to_json(const ContainerConfig& config);
 ContainerConfig container_config_from_json(const Json& value);
 
-// Records have a checksum (lib/base/checksum.h). They are not synced: after a power cut nothing runs.
+// Records have a checksum (lib/base/checksum.h). Only those that an exit status depends on need a sync.
 Status write_record(const std::string& path, const Json& record, os::Durability durability = os::Durability::kProcess);
 Result<Json> read_record(const std::string& path);
 
