@@ -7,6 +7,7 @@
 #include "lib/base/strings.h"
 #include "lib/base/user_text.h"
 #include "lib/crypto/primitives.h"
+#include "lib/crypto/sealed_box.h"
 
 namespace skerry::crypt {
 namespace {
@@ -56,24 +57,10 @@ std::string unpadded_base64(std::string_view text) {
 }
 
 std::optional<std::string> unwrap_file_key(const AgeKey& key, const std::string& share, std::string_view wrapped) {
-  using Owned = std::unique_ptr<EVP_PKEY, void (*)(EVP_PKEY*)>;
-  const Owned ours(EVP_PKEY_new_raw_private_key(EVP_PKEY_X25519, nullptr, data_of(key.secret), key.secret.size()),
-                   EVP_PKEY_free);
-  const Owned theirs(EVP_PKEY_new_raw_public_key(EVP_PKEY_X25519, nullptr, data_of(share), share.size()),
-                     EVP_PKEY_free);
-  const std::unique_ptr<EVP_PKEY_CTX, void (*)(EVP_PKEY_CTX*)> context(
-      ours ? EVP_PKEY_CTX_new(ours.get(), nullptr) : nullptr, EVP_PKEY_CTX_free);
-  size_t size = 32;
-  std::string recipient(size, '\0'), shared(size, '\0');
-  // OpenSSL refuses a share of low order.
-  if (!context || !theirs || EVP_PKEY_get_raw_public_key(ours.get(), data_of(recipient), &size) != 1 ||
-      EVP_PKEY_derive_init(context.get()) != 1 || EVP_PKEY_derive_set_peer(context.get(), theirs.get()) != 1 ||
-      EVP_PKEY_derive(context.get(), data_of(shared), &size) != 1) {
-    ERR_clear_error();
-    return std::nullopt;
-  }
+  const auto recipient = x25519_public_key(key.secret), shared = x25519_shared_secret(key.secret, share);
+  if (!recipient || !shared) return std::nullopt;
   return open_authenticated(EVP_chacha20_poly1305(),
-                            derive_key(shared, share + recipient, "age-encryption.org/v1/X25519"),
+                            derive_key(*shared, share + *recipient, "age-encryption.org/v1/X25519"),
                             std::string(12, '\0'), "", wrapped);
 }
 
