@@ -20,6 +20,7 @@ Examples:
   ./install.sh server --cluster-init                                    Install the first HA server
   SKERRY_TOKEN=K10... ./install.sh server --server https://SERVER:6443  Add an HA server
   ./install.sh hub --gitops URL                                         Install the hub of a fleet
+  ./install.sh --enroll https://HUB:7443 --hub-ca-hash HASH             Let a hub decide what this machine becomes
   ./install.sh witness                                                  Install a witness for two servers
 
 Run it again to upgrade or reconfigure. Pods keep running, and the service restarts only if something
@@ -320,6 +321,7 @@ settings="ACCEPT_DATA_LOSS ACME_EMAIL ADVERTISE_ADDRESS AGENT_TOKEN AGENT_TOKEN_
   GITOPS_KNOWN_HOSTS_FILE GITOPS_PATH GITOPS_REF GITOPS_SIGNERS_FILE GITOPS_SSH_KEY_FILE GITOPS_TOKEN_FILE
   GITOPS_WEBHOOK_ADDRESS HUB_IMAGES HUB_IMAGE_ARCHITECTURES
   HORIZONTAL_POD_AUTOSCALER_SYNC_PERIOD HTTPS_LISTEN_PORT HUB HUB_BIND_ADDRESS HUB_HEARTBEAT HUB_PORT HUB_PROXY
+  ENROLL ENROLL_TOKEN HUB_CA_HASH HUB_TPM_CA_FILE
   HUB_ACCESS HUB_ADVERTISE_URL SITE_REPORT_LOGS
   FLIGHT_RECORDER FLIGHT_RECORDER_DAYS FLIGHT_RECORDER_SIZE FLIGHT_RECORDER_USAGE
   DISABLE_IMAGE_SHARING IMAGE_DELTAS IMAGE_DIFFERENCES PULL_BANDWIDTH
@@ -1087,6 +1089,8 @@ wait_for() { # SECONDS CHECK...
     "$@" >"$work/ready" 2>&1 || status=$?
     finding=$(sed 's/^skerry ready: //' "$work/ready" | head -n 3)
     waited=$(($(uptime_seconds) - began))
+    # The hub has the machine in its queue, where it may wait for days.
+    case $finding in "this machine has the fingerprint "*) is_enrolling=true && return 0 ;; esac
     case $status in
       0) return 0 ;;
       1) ;;
@@ -1127,6 +1131,7 @@ verify_service() {
   [ "$role" != witness ] || check=check_witness
   wait_for "$timeout" $check || fail_service "the service $name was started but: $finding"
   say "$finding"
+  [ -z "${is_enrolling:-}" ] || return 0
   # An older executable, which INSTALL_SKERRY_VERSION may select, cannot check the link to a hub.
   if [ "$role" = server ] && "$executable" ready --help | grep -q -e --connected; then
     wait_for "${INSTALL_SKERRY_TIMEOUT:-60}" check_ready --connected ||
@@ -1136,6 +1141,10 @@ verify_service() {
 }
 
 say_done() {
+  if [ -n "${is_enrolling:-}" ]; then
+    say "done. The service continues by itself. To follow it, run \`skerry hub machines\` on the hub"
+    return 0
+  fi
   case $timeout,$role,$name in
     0,*) say "started, and not checked. To check it: skerry ready --service $name --timeout 60" ;;
     *,witness,*) say "done. \`skerry witness token$shell_args\` prints its token; then, on a server: skerry member add-witness ADDRESS --witness-token TOKEN" ;;

@@ -44,7 +44,7 @@ function requestFor(kind, metadata, patch) {
     ['/v1-skerry/hub/rollout', {method: 'POST', body: {...patch, site: kind.plural === 'sites' ? name : undefined}}];
 }
 
-async function carryOut(what, request) {
+export async function carryOut(what, request) {
   if (!confirm(`${what}?`)) return;
   const outcome = await call(...request).then(
     () => ({tone: 'good', text: `${what}: asked for.`}),

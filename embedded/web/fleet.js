@@ -6,6 +6,7 @@ import {ago, count, duration, revision, tone} from './format.js';
 import {kinds, listOf, stateOf} from './kinds.js';
 import {byLabels, entries, inChosenState, matching, objectTable, statesOf} from './lists.js';
 import {polled} from './live.js';
+import {waitingMachines} from './machines.js';
 import {placeOf, siteMap} from './map.js';
 import {param, path, rootHref} from './route.js';
 import {badge, bar, card, empty, facts, filterBox, maybeLink, named, paged, table, toggle, waiting} from './widgets.js';
@@ -93,6 +94,7 @@ export function fleetView() {
       statesOf(found).map(([state, n]) => toggle('.tile', 'state', state, h('span', h('i.dot', {class: tone(state)}), state), h('b', count(n))))),
     h(hasMap ? '.split' : '.stack', hasMap && siteMap(chosen, `fleet ${param('q')} ${at}`),
       fleets.items[0] ? rollOut(fleets.items[0]) : card('Rollout', waiting(fleets) || empty('This hub follows no repository yet.'))),
+    waitingMachines(),
     alertsCard(),
     card('', h('.tools', filterBox('Filter sites, or label=value'),
       ['at', 'wave'].filter(param).map(name => toggle('.chip', name, param(name), `${name} ${param(name)} ×`))),

@@ -7,6 +7,7 @@
 #include "app/commands/hub_client.h"
 #include "app/commands/hub_get.h"
 #include "app/commands/hub_keys.h"
+#include "app/commands/hub_machines.h"
 #include "app/commands/hub_plan.h"
 #include "app/commands/status.h"
 #include "app/commands/vm.h"
@@ -140,6 +141,7 @@ std::vector<Command> cluster_commands() {
                   {"history", "SITE [TYPE/NAME]", "Show a site's changes, events, restarts and outages"},
                   {"plan", "COMMIT", "Show what a commit would change or break"},
                   {"keys", "[status|rotate|retire]", "Show or rotate the keys by which sites know the hub"},
+                  {"machines", "[SUBCOMMAND]", "List and approve the machines that enroll"},
                   {"kubectl", "SITE COMMAND...", "Run a kubectl command at a site"},
                   {"kubeconfig", "[SITES]", "Print a kubeconfig that reaches sites through the hub"},
                   {"pause", "[SITES]", "Stop offering new revisions to these sites, or to all"},
@@ -197,6 +199,19 @@ std::vector<Command> cluster_commands() {
        {.forms = {{"", "[FLAGS] SITE COMMAND..."}},
         .notes = "Everything after SITE is passed to kubectl. The site must allow access with hub-access.",
         .settings = kFindsServer}},
+      {"hub machines",
+       "",
+       run_hub_machines,
+       "List and approve the machines that enroll",
+       hub_machines_options,
+       {.forms = {{"list", "", "List waiting, enrolled and missing machines (the default)"},
+                  {"approve", "FINGERPRINT [SITE[/NODE]]", "Give a waiting machine a free place"},
+                  {"replace", "FINGERPRINT [SITE[/NODE]]", "Give a waiting machine the place of a dead one"},
+                  {"ca-hash", "", "Print the value for hub-ca-hash"},
+                  {"token", "", "Create a token for enroll-token"},
+                  {"passphrase", "SITE", "Print the backup passphrase that enrolled servers get"}},
+        .settings = kFindsServer,
+        .first_argument = FirstArgument::kOptionalSubcommand}},
       {"hub plan",
        "",
        run_hub_plan,

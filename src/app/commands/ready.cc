@@ -17,6 +17,7 @@
 #include "app/config/salvage.h"
 #include "app/config/service_files.h"
 #include "app/config/settings.h"
+#include "app/node/enrolling.h"
 #include "app/node/lifecycle.h"
 #include "control/cluster/datastore.h"
 #include "delivery/fleet/site/live_status.h"
@@ -107,6 +108,8 @@ std::vector<std::string> servers_of_node(const Layout& layout) {
 
 // What is not as it should be yet; nothing: ready.
 Status look(const Options& options, const Layout& layout, const std::string& command, pid_t pid, const Clock& clock) {
+  if (const auto state = os::read_file(enrollment_state_file(layout)))
+    return Error(Reason::kServiceUnavailable, *state);
   if (pid_in(layout.ready_file()) != pid)
     return Error(Reason::kServiceUnavailable, "skerry (process " + std::to_string(pid) + ") is still starting");
   if (auto trouble = os::read_file(layout.trouble_file()))
@@ -202,7 +205,13 @@ int run_ready(const Args& args) {
   for (;;) {
     const auto waited = std::chrono::steady_clock::now() - begin;
     const bool last = waited >= asked->timeout;
-    const pid_t pid = running_process(layout);
+    pid_t pid = running_process(layout);
+    // An enrolling process gets its name and role meanwhile, and gives up its lock to execute itself again.
+    if (options.given("enroll")) {
+      if (pid == 0 && first != 0 && ::kill(first, 0) == 0) pid = first;
+      asked->command = enrolled_role(layout, asked->command);
+      if (Options now(all_options()); now.load(asked->args, asked->environment)) options = std::move(now);
+    }
     // A service manager starts it again and again: the first end is as good as the tenth.
     if (first != 0 && pid != first) return fail("skerry has ended", kNotRunning);
     if (pid == 0) {

@@ -12,6 +12,7 @@
 #include "app/commands/exit_error.h"
 #include "app/commands/status_instance.h"
 #include "app/commands/status_probes.h"
+#include "app/node/enrolling.h"
 #include "app/node/lifecycle.h"
 #include "control/cluster/datastore.h"
 #include "embedded/version.h"
@@ -77,6 +78,7 @@ void add_facts_from_files(const StatusInstance& instance, status::Facts& facts) 
   }
   facts.is_member = is_member(layout);
   if (instance.pid != 0) facts.server_start_error = trim(os::read_file(layout.trouble_file()).value_or(""));
+  facts.enrollment = os::read_file(enrollment_state_file(layout)).value_or("");
   for (const std::string name : auth::kLeafNames)
     if (const std::string file = layout.server_dir() + "/tls/" + name + ".crt"; os::exists(file))
       facts.certificates.push_back({name, certificate_expiry(os::read_file(file)), kCertificateWarning});

@@ -11,6 +11,7 @@
 #include "app/config/layout_settings.h"
 #include "app/config/salvage.h"
 #include "app/config/settings.h"
+#include "app/node/enrolling.h"
 #include "delivery/fleet/hub/identity.h"
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
@@ -94,7 +95,7 @@ StatusInstance witness_instance(const std::string& data_dir) {
 }
 
 status::Role role_of_instance(const std::string& command, const Layout& layout) {
-  if (command == "agent") return status::Role::kAgent;
+  if (enrolled_role(layout, command) == "agent") return status::Role::kAgent;
   if (command == "hub" || fleet::HubIdentity::exists(layout.server_dir())) return status::Role::kHub;
   if (command == "server" || os::exists(layout.server_dir() + "/tls")) return status::Role::kServer;
   return os::exists(layout.agent_dir()) ? status::Role::kAgent : status::Role::kUnknown;
@@ -105,7 +106,10 @@ Status check_invocation(const Service& invocation, status::Role role) {
   Options options(role == status::Role::kAgent ? agent_options()
                   : role == status::Role::kHub ? hub_options()
                                                : server_options());
-  TRY(options.load(invocation.args, invocation.environment));
+  const bool has_other_role = role == status::Role::kAgent && invocation.command == "server";  // It has enrolled.
+  TRY(options.load(has_other_role ? Invocation{"server", invocation.args}.as("agent").args : invocation.args,
+                   invocation.environment));
+  if (options.given("enroll") && !options.given("node-name")) return {};  // Its settings are incomplete until then.
   return check_settings(options);
 }
 

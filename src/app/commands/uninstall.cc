@@ -51,6 +51,7 @@ constexpr const char* kDataEntries[] = {"server",
                                         "bin/skerry-shim.version",
                                         "image-differences",
                                         "upgrade",
+                                        "machine",
                                         "lock"};
 // Directories in those entries that only the user writes to.
 constexpr std::string_view kUserDirectories[] = {"server/manifests", "server/static", "agent/pod-manifests"};

@@ -21,6 +21,7 @@
 #include "ops/hub_images/hub_end.h"
 #include "ops/hub_images/protocol.h"
 #include "ops/hub_images/site_end.h"
+#include "ops/node_settings/coordinator.h"
 #include "ops/status/log_filter.h"
 
 namespace skerry::app {
@@ -166,6 +167,8 @@ Status check_fleet_settings(const Options& options) {
     return wrong_for_fleet(
         "disable", "hubs and sites need the controllers and GitOps. Do not disable gitops or the controller manager");
   if (!hub) return {};
+  if (options.given("enroll")) return wrong_for_fleet("enroll", "a hub cannot enroll. Remove this setting");
+  TRY(tpm_authorities(options));
   if (!options.flag("disable-agent")) return wrong_for_fleet("disable-agent", "a hub has no node. Remove this setting");
   if (options.number("hub-port") == 0 || options.number("hub-port") == options.number("https-listen-port"))
     return wrong_for_fleet("hub-port", "it must be a nonzero port that no other setting uses");
@@ -192,6 +195,8 @@ void add_fleet(const Options& options, AddOnRow& gitops_row, std::vector<gitops:
   } else if (options.has("hub") && shares_store(options)) {
     add_site_of_cluster(options, gitops_row, guests, slots);
   }
+  if (options.has("hub") && (!options.text("hub").empty() || shares_store(options)))
+    gitops_row.kinds.push_back(node_settings::node_settings_gvr());
   if (!is_hub(options)) return;
   gitops_row.at_once = true;
   gitops_row.kinds.push_back(fleet::sites_gvr());

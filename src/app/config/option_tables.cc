@@ -33,8 +33,14 @@ const std::vector<Option> kCommon = {
      "Additional server URL that an agent tries while its server is unreachable", "URL"},
     {"lan-discovery", 0, kBool, "true", "Joining",
      "Search the LAN for an unreachable server, and answer such searches"},
-    {"tpm", 0, kString, "/dev/tpmrm0", "Joining", "TPM device that protects an agent's key if it exists, or off",
-     "FILE"},
+    {"enroll", 0, kString, "", "Joining", "URL of a hub that gives this blank machine its site, role and settings",
+     "URL"},
+    {"hub-ca-hash", 0, kString, "", "Joining",
+     "Hash that verifies the hub for enroll, from `skerry hub machines ca-hash`", "HASH"},
+    {"enroll-token", 0, kString, "", "Joining",
+     "Token with which Git can approve this machine by its serial number or MAC address", "TOKEN"},
+    {"tpm", 0, kString, "/dev/tpmrm0", "Joining",
+     "TPM device that identifies an enrolling machine and protects an agent's key if it exists, or off", "FILE"},
 };
 
 const std::vector<Option> kConnections = {
@@ -312,6 +318,8 @@ const std::vector<Option> kHubOnly = {
      "PREFIX"},
     {"hub-image-architectures", 0, kList, "", "Fleet",
      "Architecture for which the hub stores images (default: amd64, arm64 and arm)", "ARCH"},
+    {"hub-tpm-ca-file", 0, kString, "", "Fleet",
+     "CA certificates of TPM manufacturers, which certify the TPMs of enrolling machines", "FILE"},
     {"hub-port", 0, kInt, "7443", "Fleet", "Port on which a hub listens for its sites", "PORT"},
 };
 

@@ -292,7 +292,8 @@ Status Options::load(const std::vector<std::string>& args, const Environment& en
     TRY(load_flags(flags));
   }
   choose_k3s_registries();
-  return translate_k3s();
+  TRY(translate_k3s());
+  return pass(load_hub_settings());
 }
 
 std::string Options::text(std::string_view name) const {

@@ -36,6 +36,8 @@ struct Option {
 };
 // The group of k3s's flags, which are in no command's table.
 inline constexpr std::string_view kK3sGroup = "k3s";
+// The source of the settings that a machine has from its hub. All its own settings override those.
+inline constexpr std::string_view kFromHub = "settings from the hub";
 // Its environment variable.
 std::string variable_of(const Option& option);
 // The option under its alias, for the places that list both names. It must have an alias.
@@ -59,6 +61,8 @@ class Options {
   void forgive_files() { forgiving_ = true; }
   // What follows this many words belongs to rest(), flags included: the command line of something else. Before load().
   void end_flags_after(size_t words) { flag_words_ = words; }
+  // Uses this JSON object in place of the settings from the hub that the data directory has. Before load().
+  void use_hub_settings(std::string settings) { hub_settings_ = std::move(settings); }
   const std::vector<std::string>& file_errors() const { return state_.file_errors; }
   // What was accepted but has no effect, with the reason.
   const std::vector<std::string>& warnings() const { return state_.warnings; }
@@ -134,7 +138,11 @@ class Options {
   void correct_k3s_values();
   Status translate_k3s();
 
+  // options_hub.cc
+  Status load_hub_settings();
+
   std::vector<Option> table_;
+  std::string hub_settings_;
   State state_;
   K3sFiles k3s_files_ = K3sFiles::kNever;
   std::vector<std::string> rest_;

@@ -8,6 +8,7 @@
 #include "app/config/uplink_settings.h"
 #include "app/node/data_check.h"
 #include "app/node/duplicate.h"
+#include "app/node/enrolling.h"
 #include "app/node/follow_address.h"
 #include "app/node/lifecycle.h"
 #include "app/node/memory.h"
@@ -135,12 +136,13 @@ Result<Ending> serve_or_retire(const Options& options) {
 }  // namespace
 
 int run_agent(const Args& args) {
-  return run_command({.name = "agent",
-                      .table = app::agent_options(),
-                      .lists_flags = true,
-                      .check = check_settings,
-                      .run = [](const Options& options) { return serve_with_upgrades(options, serve_or_retire); }},
-                     args);
+  const CommandLine command{
+      .name = "agent",
+      .table = app::agent_options(),
+      .lists_flags = true,
+      .check = check_settings,
+      .run = [](const Options& options) { return serve_with_upgrades(options, serve_or_retire); }};
+  return run_enrolled({"agent", args}, [&] { return run_command(command, args); });
 }
 
 }  // namespace skerry::app

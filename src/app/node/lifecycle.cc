@@ -11,12 +11,14 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
 #include <fstream>
 #include <sstream>
 
+#include "app/node/enrolling.h"
 #include "app/node/memory.h"
 #include "app/node/stop_deadline.h"
 #include "lib/base/ip_families.h"
@@ -39,6 +41,8 @@ namespace skerry::app {
 namespace {
 // No service manager watches over this stop: if it hangs the process ends, and is started anew.
 constexpr unsigned kSecondsToMakeWay = 60;
+
+std::atomic<bool> restart_is_requested{false};
 
 std::string node_name_file(const Options& options) { return options.text("data-dir") + "/agent/node-name"; }
 
@@ -73,7 +77,7 @@ bool wait_for_stop(const std::function<bool()>& restarts) {
 Ending serve_until_stopped(const Layout& layout, const std::function<bool()>& ready) {
   sigset_t set = os::stop_signals();
   const timespec pause{0, 10'000'000};
-  const auto staged = [&] { return upgrade::is_staged(layout.upgrade_dir()); };
+  const auto staged = [&] { return restart_is_requested || upgrade::is_staged(layout.upgrade_dir()); };
   bool stop = false, restart = false;
   while (!stop && !ready()) {
     int got = sigtimedwait(&set, nullptr, &pause);
@@ -83,6 +87,7 @@ Ending serve_until_stopped(const Layout& layout, const std::function<bool()>& re
   }
   end_cache_limits();
   if (!stop) {
+    if (!os::exists(layout.trouble_file())) finish_enrollment(layout);
     // For `skerry ready`: whose readiness it is.
     if (auto told =
             os::write_file_atomic(layout.ready_file(), std::to_string(getpid()) + "\n", 0600, os::Durability::kProcess);
@@ -95,6 +100,11 @@ Ending serve_until_stopped(const Layout& layout, const std::function<bool()>& re
   if (restart) ::alarm(kSecondsToMakeWay);
   else os::notify_service_manager("STOPPING=1");
   return restart ? Ending::kForUpgrade : Ending::kStopped;
+}
+
+void request_restart() {
+  restart_is_requested = true;
+  ::kill(::getpid(), SIGHUP);
 }
 
 bool machine_goes_down() {

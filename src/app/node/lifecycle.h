@@ -20,6 +20,8 @@ bool wait_for_stop(const std::function<bool()>& restarts = nullptr);
 // Waits until `ready` is true, says so to the service manager and in layout.ready_file(), waits for the signal, says
 // that it is going. The signal is heard while waiting, too.
 Ending serve_until_stopped(const Layout& layout, const std::function<bool()>& ready);
+// Makes serve_until_stopped() return kForUpgrade, so that the process executes itself again. Any thread.
+void request_restart();
 // Is the service manager stopping everything, and not just this service?
 bool machine_goes_down();
 

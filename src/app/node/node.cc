@@ -18,6 +18,7 @@
 #include "app/config/settings.h"
 #include "app/config/uplink_settings.h"
 #include "app/node/lifecycle.h"
+#include "app/node/settings_trial.h"
 #include "app/node/swapping.h"
 #include "app/node/upgrading.h"
 #include "kube/api/on_site.h"
@@ -168,6 +169,7 @@ Status NodeProcess::start_components() {
   list.add("CRI socket", std::bind_front(&NodeProcess::start_cri, this), [this] { cri_->stop(); });
   list.add("image directory", *image_folder_);
   list.add("upgrades", std::bind_front(&NodeProcess::start_upgrades, this), [this] { upgrades_->stop(); });
+  list.add("settings", std::bind_front(&NodeProcess::start_settings, this), [this] { settings_->stop(); });
 
   // These cancel the transfers for which the image directory, the kubelet API and the pods would wait.
   list.add_stop("peer transfers", [this] { peers_->stop(); });
@@ -306,6 +308,11 @@ void NodeProcess::start_upgrades() {
   upgrades_ = std::make_unique<upgrade::Follower>(machine_to_upgrade(options_, layout_), config_.name,
                                                   core_->mirror().source(api::kNodes), uplink_, clock_,
                                                   core_->options().uplink_allowance);
+}
+
+void NodeProcess::start_settings() {
+  settings_ = std::make_unique<node_settings::Follower>(settings_host(options_, layout_), config_.name,
+                                                        core_->mirror().source(api::kNodes), uplink_, clock_);
 }
 
 void NodeProcess::set_ip(const std::string& ip) {

@@ -35,6 +35,7 @@
 #include "node/runtime/local_runtime.h"
 #include "ops/local_api/local_api.h"
 #include "ops/local_api/site.h"
+#include "ops/node_settings/follower.h"
 #include "ops/replace/steward.h"
 #include "ops/upgrade/follower.h"
 
@@ -82,6 +83,7 @@ class NodeProcess {
   void start_lan_discovery();
   void start_local_api();
   void start_upgrades();
+  void start_settings();
   void record_certificates(const NodeIdentity& identity);
   lan::Offer lan_offer(const NodeIdentity& identity) const;
 
@@ -117,6 +119,7 @@ class NodeProcess {
   std::unique_ptr<HostCheckThread> host_checks_;
   std::unique_ptr<lan::Responder> lan_;  // Null if LAN discovery is off.
   std::unique_ptr<upgrade::Follower> upgrades_;
+  std::unique_ptr<node_settings::Follower> settings_;
 
   agent::ComponentList components_;  // It must be last, so that everything stops before anything is destroyed.
 };

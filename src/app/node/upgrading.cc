@@ -65,15 +65,15 @@ pid_t running_or_waited_for(const Layout& layout) {
   return 0;
 }
 
+}  // namespace
+
 std::vector<std::string> own_command_line() {
   const std::string line = os::read_file("/proc/self/cmdline").value_or("");
   const auto words = split(line, '\0');
   return {words.begin(), words.end() - 1};
 }
 
-// With the same number, so that a service manager sees nothing of it.
-Error begin_anew_as(const std::string& executable) {
-  std::vector<std::string> words = own_command_line();
+Error begin_anew_as(const std::string& executable, std::vector<std::string> words) {
   std::vector<char*> argv;
   for (std::string& word : words) argv.push_back(word.data());
   argv.push_back(nullptr);
@@ -81,8 +81,6 @@ Error begin_anew_as(const std::string& executable) {
   ::execv(executable.c_str(), argv.data());
   return errno_error("starting " + executable, errno);
 }
-
-}  // namespace
 
 upgrade::Machine machine_to_upgrade(const Options& options, const Layout& layout) {
   return {.dir = layout.upgrade_dir(),

@@ -18,4 +18,8 @@ upgrade::Machine machine_to_upgrade(const Options& options, const Layout& layout
 // anew.
 Status serve_with_upgrades(const Options& options, Result<Ending> (*serve)(const Options&));
 
+std::vector<std::string> own_command_line();
+// Executes it in this process, so that a service manager sees no restart. It returns only on failure.
+Error begin_anew_as(const std::string& executable, std::vector<std::string> words = own_command_line());
+
 }  // namespace skerry::app

@@ -7,6 +7,9 @@
 
 namespace skerry::app {
 
+// The content of hub-tpm-ca-file, or nothing.
+Result<std::string> tpm_authorities(const Options& options);
+
 // `row` is the add-on in which the hub or site runs.
 void add_hub_features(const Options& options, fleet::HubOptions& hub, AddOnRow& row,
                       const std::function<Json()>& probe_datastore);

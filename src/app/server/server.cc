@@ -12,6 +12,7 @@
 #include "app/config/settings.h"
 #include "app/node/data_check.h"
 #include "app/node/duplicate.h"
+#include "app/node/enrolling.h"
 #include "app/node/follow_address.h"
 #include "app/node/lifecycle.h"
 #include "app/node/memory.h"
@@ -353,6 +354,8 @@ int run_as_server(std::string name, std::vector<Option> table, const Args& args)
       args);
 }
 
-int run_server(const Args& args) { return run_as_server("server", server_options(), args); }
+int run_server(const Args& args) {
+  return run_enrolled({"server", args}, [&] { return run_as_server("server", server_options(), args); });
+}
 
 }  // namespace skerry::app

@@ -12,7 +12,7 @@ constexpr char kSiteRoles[] = R"(
     name: "skerry:site-viewer"
     annotations: &annotations {rbac.authorization.kubernetes.io/autoupdate: "true"}
   rules:
-  - &fleet {verbs: [get, list, watch], apiGroups: [skerry.io], resources: [sites, fleets]}
+  - &fleet {verbs: [get, list, watch], apiGroups: [skerry.io], resources: [sites, fleets, machines]}
   - &inventory {verbs: [get], apiGroups: [skerry.io], resources: [sites/inventory, alertreceivers/state]}
   - {verbs: [get], apiGroups: [skerry.io], resources: [sites/proxy]}
 - metadata: {name: "skerry:site-operator", annotations: *annotations}
@@ -36,6 +36,7 @@ constexpr char kSiteRoles[] = R"(
   - {verbs: [create, update, patch, delete], apiGroups: [skerry.io], resources: [sites]}
   - {verbs: [create, list, delete], apiGroups: [skerry.io], resources: [sites/tokens]}
   - {verbs: [update], apiGroups: [skerry.io], resources: [fleets/keys]}
+  - {verbs: [create, delete], apiGroups: [skerry.io], resources: [machines]}
 )";
 
 }  // namespace

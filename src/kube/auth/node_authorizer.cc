@@ -9,6 +9,7 @@
 #include "kube/api/ingress_references.h"
 #include "kube/api/local_path.h"
 #include "kube/api/node.h"
+#include "kube/api/node_settings.h"
 #include "kube/api/on_site.h"
 #include "kube/api/pod.h"
 #include "kube/api/pod_traits.h"
@@ -184,7 +185,8 @@ Decision NodeAuthorizer::authorize(const Attributes& a) const {
           has_copy(a.name, node))
         return kYes;  // NodeRestriction checks what changes.
       if (!is_read(a.verb)) return no("can only read resources of this type");
-      if (r == "secrets" && a.verb == "get" && a.ns == "kube-system" && a.name == api::estate::holding_secret(node))
+      if (r == "secrets" && a.verb == "get" && a.ns == "kube-system" &&
+          (a.name == api::estate::holding_secret(node) || a.name == api::node_settings::order_secret(node)))
         return kYes;
       return referred() || reaches_by_volume(a, node) || reaches_by_ingress(a) ? kYes : no(no_path);
     }

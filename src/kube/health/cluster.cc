@@ -6,6 +6,7 @@
 #include "kube/api/estate.h"
 #include "kube/api/node_backup_faults.h"
 #include "kube/api/node_faults.h"
+#include "kube/api/node_settings.h"
 #include "kube/api/node_storage.h"
 #include "kube/api/object.h"
 #include "kube/api/pod.h"
@@ -103,6 +104,9 @@ Causes node_causes(const Json& node) {
                                  "if the right one runs, confirm it with `kubectl annotate node " +
                                      json::str(node, {"metadata", "name"}) + " " + api::node_faults::kDuplicateMachine +
                                      "-`"));
+  if (const auto settings = api::node_settings::progress_of(node); settings.state == api::node_settings::kFailed)
+    causes.push_back(cause_about(node, "Node", Severity::kWarning, reason::kSettingsFailed,
+                                 "has not taken its settings from the hub", settings.message));
   add_node_backup_causes(node, causes);
   if (const std::string path = json::str(node, {"metadata", "annotations", api::node_storage::kOrphanedCopy});
       !path.empty() && api::node_storage::reports_copies(node))

@@ -18,6 +18,7 @@ inline constexpr char kPodNetworkFault[] = "PodNetworkFault", kDatastoreUnavaila
 inline constexpr char kRolloutStopped[] = "RolloutStopped", kFleetFailed[] = "FleetFailed";
 inline constexpr char kSnapshotFailed[] = "SnapshotFailed", kSnapshotUploadFailed[] = "SnapshotUploadFailed";
 inline constexpr char kCopySetAside[] = "VolumeCopySetAside";
+inline constexpr char kSettingsFailed[] = "SettingsFailed";
 inline constexpr char kNotChecked[] = "NotChecked";
 inline constexpr char kApiAppeared[] = "ApiAppeared";  // A chart lacks the objects for a CRD that came after its sync.
 

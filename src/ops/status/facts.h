@@ -76,6 +76,7 @@ struct Facts {
   // From this machine's server. NotFound means that the cluster has no such object or resource.
   std::vector<std::string> stale_addresses;  // settings with an address that the machine lacks
   std::string server_start_error{};
+  std::string enrollment{};  // what it waits for, while it enrolls
   Status api_ready = not_checked();
   bool is_member = false;
   Result<Json> members = not_checked();

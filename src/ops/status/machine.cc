@@ -45,7 +45,7 @@ void check_live_process(const Facts& facts, Section& section) {
     section.add(see_log(facts, "ServerCannotStart", "The API server cannot start", facts.server_start_error));
   } else if (facts.process == Process::kStarting) {
     section.summarize("starting (pid " + pid + ")");
-    section.add(see_log(facts, "Starting", "Skerry has not finished starting"));
+    section.add(see_log(facts, "Starting", "Skerry has not finished starting", facts.enrollment));
   } else if (!facts.responds) {
     const bool has_service = !facts.commands.restart.empty();
     section.summarize("not responding (pid " + pid + ")");

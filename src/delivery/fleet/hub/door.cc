@@ -8,8 +8,6 @@ namespace skerry::fleet {
 namespace {
 
 constexpr size_t kMostFramesAtOnce = 256;
-constexpr size_t kMaxUnregistered = 100;
-constexpr seconds kUnregisteredLifetime = 12 * kHeartbeat;  // A refused site tries again sooner.
 
 http::ServerOptions door_options(const HubOptions& hub) {
   http::ServerOptions options;
@@ -18,6 +16,10 @@ http::ServerOptions door_options(const HubOptions& hub) {
   options.max_connections = 50000;
   options.max_head_bytes = 4 << 10;
   gitops::accept_webhook_bodies(options);
+  options.gate = [for_webhooks = options.gate](http::Request& request, http::ResponseWriter& writer) {
+    const auto size = parse_int(request.headers.get("Content-Length"));
+    return (request.path == kEnrollPath && size && *size <= kMaxEnrollBytes) || for_webhooks(request, writer);
+  };
   options.max_waiting_bytes = 64 << 20;
   options.handshake_timeout = seconds(60);  // for links of some kilobits, and for all coming back at once
   options.idle_timeout = seconds(60);
@@ -37,6 +39,10 @@ Json own_spec(const http::Query& query) {
 }
 
 }  // namespace
+
+std::string peer_address(const http::Request& request) {
+  return request.remote_address.substr(0, request.remote_address.rfind(':'));
+}
 
 void Visit::refuse(std::string_view why) {
   send(FrameType::kRefusal, why.substr(0, 1000));
@@ -98,8 +104,10 @@ Status Door::answer(const http::Request& request, http::ResponseWriter& writer) 
   visit->key_hash = auth::sha256_hex(key);
   Status admitted =
       registrar_.admit({name, visit->key_hash, std::string(request.headers.get("Site-Token")), own_spec(query)});
-  note_admission(name, admitted);
+  visit->address = peer_address(request);
+  refusals_.note(name, visit->key_hash, visit->address, admitted);
   if (!admitted) return admitted;
+  visit->run = query.get("run").substr(0, 12);
   visit->key_ids = valid_key_ids(query.get("keys"));
   visit->occasion = {name, nonce};
   const std::string features = query.get("features").substr(0, 200);
@@ -116,23 +124,6 @@ Status Door::answer(const http::Request& request, http::ResponseWriter& writer) 
                         .also_held = [visit] { return visit->input.size(); }});
   listener_(visit, {});
   return {};
-}
-
-void Door::note_admission(const std::string& name, const Status& admitted) {
-  auto names = unregistered_.lock();
-  if (admitted) names->erase(name);
-  if (admitted || !admitted.error().is(Reason::kUnauthorized)) return;
-  const MonoTime now = clock_.mono();
-  std::erase_if(*names, [&](const auto& entry) { return now - entry.second > kUnregisteredLifetime; });
-  if (names->size() < kMaxUnregistered) (*names)[name] = now;
-}
-
-std::vector<std::string> Door::unregistered() const {
-  std::vector<std::string> recent;
-  auto names = unregistered_.lock();
-  for (const auto& [name, refused] : *names)
-    if (clock_.mono() - refused <= kUnregisteredLifetime) recent.push_back(name);
-  return recent;
 }
 
 void Door::hear(const VisitPtr& visit, std::string_view bytes) {

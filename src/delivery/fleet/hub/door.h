@@ -12,12 +12,15 @@
 
 #include "delivery/fleet/hub/hub.h"
 #include "delivery/fleet/hub/keyring.h"
+#include "delivery/fleet/hub/refusals.h"
 #include "delivery/fleet/hub/registrar.h"
 #include "delivery/fleet/protocol/frames.h"
 #include "delivery/fleet/protocol/order.h"
 #include "lib/http/server.h"
 
 namespace skerry::fleet {
+
+std::string peer_address(const http::Request& request);  // without the port
 
 // One connection of a site that has shown its key.
 struct Visit {
@@ -26,6 +29,7 @@ struct Visit {
 
   std::shared_ptr<http::ByteStream> stream;
   std::string key_hash;
+  std::string address, run;        // for CloneDetector
   std::set<std::string> features;  // SiteOptions::features; empty for a site of an older version
   std::string key_ids;             // TrustedCards::ids() when it connected; likewise
   seconds heartbeat = kHeartbeat;
@@ -35,6 +39,8 @@ struct Visit {
   Occasion occasion;
   bool reported = false;
   Order order;  // the last that was sent
+  // A feature sets these in connected() or receive(), by reason. An empty message ends the fault.
+  std::map<std::string, std::string> faults;
 };
 using VisitPtr = std::shared_ptr<Visit>;
 using HubFeatures = std::vector<std::unique_ptr<HubFeature>>;
@@ -51,13 +57,11 @@ class Door {
   void open() { open_ = true; }  // until then sites are told to come again
   Status renew_certificate();
   void stop() { server_.stop(); }
-  // The names under which sites have lately come with an unknown key and no valid token. They are not authenticated.
-  std::vector<std::string> unregistered() const;
+  const Refusals& refusals() const { return refusals_; }
   size_t connections() const { return server_.connections(); }
 
  private:
   Status answer(const http::Request& request, http::ResponseWriter& writer);
-  void note_admission(const std::string& name, const Status& admitted);
   void hear(const VisitPtr& visit, std::string_view bytes);
 
   const Clock& clock_;
@@ -65,7 +69,7 @@ class Door {
   const HubFeatures& features_;
   const Listener listener_;
   Registrar registrar_;
-  Guarded<std::map<std::string, MonoTime>> unregistered_;
+  Refusals refusals_{clock_};
   std::atomic<bool> open_{false};
   http::Server server_;
 };

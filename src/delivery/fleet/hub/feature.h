@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 
+#include "delivery/fleet/layout/declarations.h"
 #include "delivery/fleet/protocol/frames.h"
 #include "delivery/fleet/requirements/image_mirror.h"
 #include "kube/client/add_on.h"
@@ -24,6 +25,13 @@ class HubFeature : public client::AddOn {
   virtual bool handles(FrameType /*type*/) const { return false; }
   // An error closes the connection. The feature limits the size and rate of its own frames.
   virtual Status receive(const std::shared_ptr<Visit>& /*visit*/, const Frame& /*frame*/) { return {}; }
+
+  // These two also run with the hub's lock held.
+
+  // What the newest commit declares, and the last one whose rollout is complete. Neither is null.
+  virtual void declared(const DeclarationsPtr& /*newest*/, const DeclarationsPtr& /*complete*/) {}
+  // For the Fleet's status. It is called every few seconds.
+  virtual std::vector<std::string> notes() { return {}; }
 
   // An unauthenticated request on the sites' port, on a request thread. Returns nothing if the path is not its own.
   virtual std::optional<Status> serve(const http::Request& /*request*/, http::ResponseWriter& /*writer*/) {

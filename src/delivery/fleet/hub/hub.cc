@@ -16,7 +16,7 @@
 namespace skerry::fleet {
 namespace {
 
-constexpr seconds kSilenceLook{2}, kRestoredLook{10}, kHubUpkeep{3600};
+constexpr seconds kSilenceLook{2}, kNotesLook{4}, kHubUpkeep{3600};
 constexpr char kQueuedRenderings[] =
     "queued renderings";  // the planner's other key, which takes turns with the fleet's
 
@@ -139,6 +139,8 @@ class RunningHub final : public Hub, client::Reconciler {
   std::optional<WallTime> ask_for_probes(const WavePlan& plan, const std::vector<Roster::Entry*>& sites);
   Json key_status_of_sites() const;
   void upkeep();
+  void collect_notes();
+  void follow_declarations(const std::string& complete_revision);
 
   client::AddOnContext& context_;
   gitops::Sources& sources_;
@@ -167,6 +169,9 @@ class RunningHub final : public Hub, client::Reconciler {
   std::optional<MonoTime> planning_since_;  // Other threads see it only while the planner renders.
   Intake::State taken_;                     // `current` is the roster's commit
   std::string not_taken_;                   // why the Source has no commit to offer
+  std::vector<std::string> notes_;          // of the features, and the refusals
+  std::string declared_revisions_;
+  DeclarationsPtr declared_, declared_when_complete_;
 
   client::EventRecorder events_;
   client::Controller planner_;
@@ -220,7 +225,7 @@ void RunningHub::start() {
   });
   every(kSilenceLook, [this] { roster_.look_for_silence(); });
   every(kSilenceLook, [this] { stop_rollout_while_rendering(); });
-  if (!snapshot_.empty()) every(kRestoredLook, [this] { plan_soon(); });  // for the sites that it refuses
+  every(kNotesLook, [this] { collect_notes(); });
   every(kHubUpkeep, [this] { upkeep(); });
 }
 
@@ -329,6 +334,7 @@ Result<client::Outcome> RunningHub::run_planner(const client::Key& key) {
     TRY(write_status_without_plan(*object, std::move(failed)));
     return client::Outcome{};
   }
+  follow_declarations(state_asked_for(fleet).complete_revision);
   if (!roster_.render_some()) return client::Outcome{milliseconds(1)};
   if (renderer_.stopped()) return client::Outcome{};  // Its failures must not stop the rollout.
   // The rollout may have been aborted, paused or stopped during the rendering.
@@ -356,6 +362,24 @@ Result<client::Outcome> RunningHub::run_planner(const client::Key& key) {
   return outcome;
 }
 
+void RunningHub::follow_declarations(const std::string& complete_revision) {
+  const std::string revisions = roster_.revision() + " " + complete_revision;
+  if (revisions == declared_revisions_) return;
+  const auto newest = publisher_.declarations(roster_.revision());
+  if (!newest) return;  // The rollout reports that.
+  declared_revisions_ = revisions;
+  declared_ = *newest;
+  declared_when_complete_ =
+      complete_revision.empty() ? declared_ : publisher_.declarations(complete_revision).value_or(declared_);
+  for (const auto& feature : features_) feature->declared(declared_, declared_when_complete_);
+}
+
+void RunningHub::collect_notes() {
+  std::vector<std::string> notes = door_.refusals().notes();
+  for (const auto& feature : features_) std::ranges::move(feature->notes(), std::back_inserter(notes));
+  if (std::exchange(notes_, notes) != notes) plan_soon();
+}
+
 FleetDoubts RunningHub::doubts() const {
   FleetDoubts doubts{.snapshot = snapshot_, .lacks_commit = roster_.revision().empty() && !snapshot_.empty()};
   for (const auto& [name, site] : roster_.sites()) {
@@ -365,7 +389,7 @@ FleetDoubts RunningHub::doubts() const {
     if (!snapshot_.empty() && site.has_reported && !site.revoked && !site.taken.empty() && runs_other)
       doubts.ahead.push_back(name);
   }
-  if (!snapshot_.empty()) doubts.refused = door_.unregistered();
+  if (!snapshot_.empty()) doubts.refused = door_.refusals().unregistered();
   return doubts;
 }
 
@@ -413,6 +437,7 @@ std::vector<SiteProfile> RunningHub::profiles(bool with_paused) const {
 Result<DeliveryReport> RunningHub::delivery_report(const std::vector<const SiteRecord*>& sites) {
   Remarks remarks = taken_.current->remarks();
   remarks.notes.insert(taken_.notes.begin(), taken_.notes.end());
+  remarks.notes.insert(notes_.begin(), notes_.end());
   if (!taken_.pending.empty() && taken_.failure.empty())
     remarks.notes.insert("fetching what " + taken_.pending + " refers to");
   std::vector<Target> targets = TRY(publisher_.targets(roster_.revision()));
@@ -469,6 +494,8 @@ std::string RunningHub::trouble(const Json& fleet) const {
 // While a commit is on trial, it begins with the last one that went through. False: that is still to be rendered.
 bool RunningHub::offer_to_newcomer(Roster::Entry& site, const WaveState& state) {
   if (state.complete_revision.empty() || state.complete_revision == roster_.revision()) return true;
+  // Without its labels and settings, it would get what is not meant for it.
+  if (declared_ && declared_->site(site.name) && !declared_when_complete_->site(site.name)) return true;
   const auto index = roster_.index_or_queue(site, state.complete_revision);
   if (index)
     roster_.set_offer(site,
@@ -490,6 +517,9 @@ Result<client::Outcome> RunningHub::roll_out(const api::Object& object, const Js
     if (site.offer.content.empty() && !offer_to_newcomer(site, state)) continue;
     movable.push_back(&site);
     sites.push_back(site);
+    // The Site gets the labels of a new commit only later, and a wave without sites would be skipped.
+    if (declared_ && (site.undeclared_labels || declared_->site(name)))
+      sites.back().labels = declared_->with_labels(site.profile()).labels;
     if (site.is_fetching) sites.back().fault.clear();  // It may be that of an earlier commit.
     // No wave goes on without a site whose place in it is not known yet.
     if (site.is_fetching && !site.taken.empty() && !is_complete) steps = Steps::kOnlyStop;
@@ -506,6 +536,8 @@ Result<client::Outcome> RunningHub::roll_out(const api::Object& object, const Js
   const DeliveryReport delivery = TRY(delivery_report(all));
   TRY(write_status(object, json::find(fleet, "status"),
                    with_doubts(fleet_status(fleet, plan, all, trouble(fleet), delivery), doubts())));
+
+  follow_declarations(plan.state.complete_revision);
 
   // An offer is written before it is sent, so those of connected sites go first.
   std::stable_partition(plan.offers.begin(), plan.offers.end(),

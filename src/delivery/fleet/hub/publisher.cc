@@ -88,6 +88,11 @@ Result<RolloutPolicy> Publisher::policy(const std::string& revision) {
   return TRY(reader(layouts_, revision))->layout().rollout();
 }
 
+Result<DeclarationsPtr> Publisher::declarations(const std::string& revision) {
+  DeclarationsPtr declared = TRY(reader(layouts_, revision))->layout().declarations();
+  return declared ? declared : std::make_shared<const Declarations>();
+}
+
 Result<std::vector<Target>> Publisher::targets(const std::string& revision) {
   return TRY(reader(layouts_, revision))->layout().targets();
 }

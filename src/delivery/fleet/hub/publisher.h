@@ -40,6 +40,7 @@ class Publisher {
   void rest();
 
   Result<std::vector<Target>> targets(const std::string& revision);
+  Result<DeclarationsPtr> declarations(const std::string& revision);  // never null
   Result<RolloutPolicy> policy(const std::string& revision);
   // A file for each application and remote, with digest and size of its listing. It has no contents. Renders nothing:
   // see needs_rendering().

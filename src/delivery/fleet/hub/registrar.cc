@@ -51,7 +51,12 @@ Status Registrar::admit(const Applicant& applicant) {
   // Without a token nobody learns which names there are.
   SiteToken token = TRY(token_of(applicant));
   if (!token.is_for(name, false)) return Error(Reason::kForbidden, "the token is for " + token.site + ", not " + name);
-  if (revoked || !known.empty() || !token.is_for(name, found.has_value()))
+  if (!revoked && known.empty() && !token.is_for(name, found.has_value()))
+    return Error(Reason::kForbidden, "the name " + name +
+                                         " is taken by a Site that was created in advance, which a wildcard token "
+                                         "cannot claim. Use the token from `skerry hub token create " +
+                                         name + "`");
+  if (revoked || !known.empty())
     return Error(Reason::kForbidden, "the name " + name +
                                          " is taken. To replace that site's machine, run `skerry hub reset " + name +
                                          "` and create a token for this name");

@@ -15,6 +15,8 @@ namespace skerry::fleet {
 // Kept as a Secret in kube-system, with a hash in place of its text. No node can join with it.
 struct SiteToken {
   static constexpr char kType[] = "skerry.io/site-token";
+  // The `site` of a token that lets machines enroll. No site can have this name.
+  static constexpr char kForEnrollment[] = "(enrollment)";
   static std::string secret_name(std::string_view id) { return std::string(id) + ".site-token.skerry"; }
 
   auth::LimitedToken limits{};

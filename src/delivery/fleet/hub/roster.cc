@@ -106,6 +106,7 @@ void Roster::welcome(const VisitPtr& visit) {
   if (site == nullptr || !fits(*site)) return visit->refuse("site " + visit->occasion.site + " is revoked");
   if (site->visit) site->visit->refuse("another connection uses this site's key: check whether its disk was cloned");
   site->visit = visit;
+  site->clones.connected(visit->run, visit->address, clock_.mono(), visit->heartbeat);
   Json has;
   has["rules"] = site->rules ? site->rules->digest : "";
   has["room"] = tree::digest_of(site->room);
@@ -303,11 +304,22 @@ void Roster::set_offer(Entry& site, Offer offer) {
   store(site);
 }
 
+void Roster::update_hub_faults(Entry& site, MonoTime now) {
+  bool has_changed = site.set_hub_fault("SiteCloned", site.clones.fault(now));
+  if (site.visit)
+    for (const auto& [reason, message] : std::exchange(site.visit->faults, {}))
+      has_changed |= site.set_hub_fault(reason, message);
+  if (!has_changed) return;
+  store(site);
+  changed_();
+}
+
 // A connection that ends says nothing yet: most are made again at once, and that is not worth two writes.
 void Roster::look_for_silence() {
   expire_stored_health();
   const MonoTime now = clock_.mono();
   for (auto& [name, site] : sites_) {
+    update_hub_faults(site, now);
     const auto silence = now - (site.visit ? site.visit->heard.load() : started_);
     if (silence < (site.visit ? kBeatsMissed * site.visit->heartbeat : reconnect_timeout(start_, site.heartbeat)))
       continue;

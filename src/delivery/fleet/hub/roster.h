@@ -8,6 +8,7 @@
 #include <map>
 #include <set>
 
+#include "delivery/fleet/hub/clone_detector.h"
 #include "delivery/fleet/hub/door.h"
 #include "delivery/fleet/hub/peer.h"
 #include "delivery/fleet/hub/publisher.h"
@@ -26,6 +27,7 @@ class Roster final : public client::Reconciler {
   struct Entry : SiteRecord {
     VisitPtr visit;  // the last; null: none since the hub started
     MonoTime talked_until{};
+    CloneDetector clones{};
     bool offer_is_stored = true;     // a site hears of none that the hub could forget
     size_t stored = 0;               // a hash of its status
     bool has_reported = false;       // to this hub, since it started
@@ -93,6 +95,7 @@ class Roster final : public client::Reconciler {
   Status answer(Entry& site, const Frame& frame);
   Status take_news(Entry& site, const Frame& frame);
   void tell(Entry& site);
+  void update_hub_faults(Entry& site, MonoTime now);
   void add_hub_list(Json& state) const;
   void add_key_history(Json& state, const Entry& site) const;
   void expire_stored_health();

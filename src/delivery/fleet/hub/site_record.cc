@@ -1,5 +1,6 @@
 #include "delivery/fleet/hub/site_record.h"
 
+#include "delivery/fleet/layout/declarations.h"
 #include "delivery/fleet/protocol/report.h"
 
 namespace skerry::fleet {
@@ -55,6 +56,8 @@ void SiteRecord::take_spec(const api::Meta& meta, const Json& spec) {
   name = meta.name;
   uid = meta.uid;
   labels = meta.labels;
+  undeclared_labels.reset();
+  if (spec.contains("declaredLabels")) undeclared_labels = fleet::undeclared_labels(labels, spec);
   time_zone = json::str(spec, "timeZone");
   key_hash = json::str(spec, "keyHash");
   confirmed = json::str(spec, "confirmedTree");
@@ -111,11 +114,15 @@ bool SiteRecord::take_report(const Json& said, WallTime now) {
   return true;
 }
 
+bool SiteRecord::set_hub_fault(const std::string& reason, const std::string& message) {
+  return message.empty() ? hub_faults.erase(reason) > 0 : std::exchange(hub_faults[reason], message) != message;
+}
+
 std::string_view SiteRecord::state() const {
   if (revoked) return "Revoked";
   if (report.empty()) return "Pending";
   if (!online) return "Offline";
-  if (degraded) return kSiteDegraded;
+  if (degraded || !hub_faults.empty()) return kSiteDegraded;
   if (is_unknown) return "Unknown";
   if (not_now || waits || paused) return "Held";
   if (taken.empty() && offer.content.empty()) return "Pending";
@@ -128,9 +135,15 @@ Json SiteRecord::status() const {
   std::string message = "it has not reported yet";
   if (auto said = json::parse_json(report)) {
     status = std::move(*said);
-    message = !fault.empty()        ? short_line(fault, 500)
-              : paused && !degraded ? "paused at the hub"
-                                    : gist_of_report(status);
+    for (const auto& [reason, text] : hub_faults) {
+      Json& causes = *status.emplace("causes", Json::array()).first;
+      const auto behind = std::find_if(causes.begin(), causes.end(),
+                                       [](const Json& cause) { return json::str(cause, "severity") != "Critical"; });
+      causes.insert(behind, json::object_of("severity", "Warning", "reason", reason, "message", text));
+    }
+    message = !fault.empty()                              ? short_line(fault, 500)
+              : paused && !degraded && hub_faults.empty() ? "paused at the hub"
+                                                          : gist_of_report(status);
     status["revisionHealth"] = json::str(status, "health");
     status["health"] = health_of_site(status);
     if (state() == "Offline")

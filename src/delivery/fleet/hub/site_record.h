@@ -1,6 +1,7 @@
 // SiteRecord: what a hub knows of one site, and how that stands in its Site. Pure.
 #pragma once
 
+#include <map>
 #include <string>
 
 #include "delivery/fleet/layout/site_profile.h"
@@ -14,8 +15,10 @@ struct SiteRecord : WaveSite {
   void take_status(const Json& stored);              // but for `rules`, of which it has only the digest
   bool take_report(const Json& said, WallTime now);  // false: nothing new
   Json status() const;
+  // An empty message ends it. Returns whether that is a change.
+  bool set_hub_fault(const std::string& reason, const std::string& message);
 
-  SiteProfile profile() const { return {name, labels, rules}; }
+  SiteProfile profile() const { return {name, labels, rules, undeclared_labels}; }
   bool takes_part() const { return !report.empty() && !revoked; }
   std::string_view state() const;
   // The hold that it has reported, for a machine that replaces it; null if there is none.
@@ -25,6 +28,9 @@ struct SiteRecord : WaveSite {
   // Of its offer, but for the size.
   Order order(const RolloutPolicy& policy) const;
 
+  std::optional<api::Labels> undeclared_labels{};
+  // What the hub itself has found, by reason. It makes the site Degraded, but stops no rollout.
+  std::map<std::string, std::string> hub_faults{};
   std::string uid{}, key_hash{};
   std::string confirmed{};  // a tree that may remove any number of applications
   bool revoked = false, paused = false;

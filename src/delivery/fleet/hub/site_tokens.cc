@@ -12,7 +12,8 @@ namespace {
 
 Result<SiteToken> requested_site_token(const Json& request, WallTime now) {
   const std::string site = json::str(request, "site");
-  if (!is_dns_label(site.ends_with('*') ? site.substr(0, site.size() - 1) + "0" : site))
+  if (site != SiteToken::kForEnrollment &&
+      !is_dns_label(site.ends_with('*') ? site.substr(0, site.size() - 1) + "0" : site))
     return Error(Reason::kBadRequest, "invalid site name " + in_quotes(site) + ": use at most 63 of a-z, 0-9 and '-'");
   const auto lifetime = TRY(parse_duration(json::str(request, "ttl", "24h")));
   const int64_t uses = json::integer(request, "uses", 1);

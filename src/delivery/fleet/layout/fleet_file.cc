@@ -42,15 +42,30 @@ constexpr FileField kFileFields[] = {
     {"file", "groups", Shape::kList, "groups"},
     {"file", "sites", Shape::kMap, "sites"},
     {"file", "siteValues", Shape::kText},
+    {"file", "settings", Shape::kValues},
+    {"file", "machinesFile", Shape::kText},
     {"file", "applications", Shape::kList, "applications"},
     {"file", "clusters", Shape::kList, "clusters"},
     {"file", "rollout", Shape::kFields, "rollout"},
     {"groups", "*", Shape::kFields, "group"},
     {"group", "name", Shape::kName},
     {"group", "sites", Shape::kSelector, "", true},
-    {"group", "values", Shape::kValues, "", true},
+    {"group", "values", Shape::kValues},
+    {"group", "settings", Shape::kValues},
     {"sites", "*", Shape::kFields, "site"},
-    {"site", "values", Shape::kValues, "", true},
+    {"site", "values", Shape::kValues},
+    {"site", "labels", Shape::kValues},
+    {"site", "timeZone", Shape::kText},
+    {"site", "settings", Shape::kValues},
+    {"site", "machines", Shape::kList, "machines"},
+    {"machines", "*", Shape::kFields, "machine"},
+    {"machine", "name", Shape::kText, "", true},
+    {"machine", "role", Shape::kWord, "server agent"},
+    {"machine", "serial", Shape::kText},
+    {"machine", "mac", Shape::kText},
+    {"machine", "tpm", Shape::kText},
+    {"machine", "fingerprint", Shape::kText},
+    {"machine", "settings", Shape::kValues},
     {"clusters", "*", Shape::kFields, "cluster"},
     {"cluster", "path", Shape::kText, "", true},
     {"cluster", "sites", Shape::kSelector},
@@ -136,7 +151,7 @@ std::string misfit(const FileField& field, const Json& value) {
     case Shape::kList:
       return value.is_array() && value.size() <= 1000 ? "" : "a list of at most 1,000 items";
     case Shape::kText:
-      return text.empty() ? "a text" : "";
+      return !text.empty() ? "" : value.is_number() ? "a text, in quotes" : "a text";
     case Shape::kName:
       return is_dns_label(text) && text.size() <= 53 ? "" : "at most 53 of a-z, 0-9 and '-'";
     case Shape::kBoolean:
@@ -281,6 +296,24 @@ void check_dependencies(const std::vector<FleetFile::Application>& applications,
   }
 }
 
+Declarations declarations_of_file(const Json& top, Mistakes& mistakes) {
+  Declarations declarations;
+  const auto note = [&](const std::string& place, const Status& added) {
+    if (!added && mistakes.size() < 20) mistakes.push_back(place + ": " + added.error().message);
+  };
+  note("settings", declarations.add_group({}, json::find(top, "settings")));
+  for (const Json& group : json::list_of(top, "groups")) {
+    if (!group.contains("values") && !group.contains("settings"))
+      mistakes.emplace_back("each of groups needs values or settings");
+    note("groups", declarations.add_group(sites_of_entry(group), json::find(group, "settings")));
+  }
+  // Values alone do not create a Site, which would keep a wildcard token from registering it.
+  for (const auto& site : json::object_or_empty(json::find(top, "sites")).items())
+    if (site.value().size() != 1 || !site.value().contains("values"))
+      note("sites[" + site.key() + "]", declarations.add_site(site.key(), site.value()));
+  return declarations;
+}
+
 }  // namespace
 
 Result<FleetFile> FleetFile::parse(const std::string& name, std::string_view text) {
@@ -297,12 +330,14 @@ Result<FleetFile> FleetFile::parse(const std::string& name, std::string_view tex
   if (!mistakes.empty()) return wrong(join(mistakes, "; "));
 
   FleetFile file;
+  file.declarations = declarations_of_file(top, mistakes);
+  if (top.contains("machinesFile")) file.machines_file = clean_path("./" + json::str(top, "machinesFile"));
   file.values = std::move(top["values"]);
   file.sites = std::move(top["sites"]);
   if (top.contains("siteValues")) file.site_values = clean_path("./" + json::str(top, "siteValues"));
   if (file.site_values == ".") mistakes.push_back("siteValues must be a directory of its own");
   for (const Json& group : json::list_of(top, "groups"))
-    file.groups.push_back({sites_of_entry(group), group["values"]});
+    file.groups.push_back({sites_of_entry(group), json::find(group, "values")});
   for (Json cluster : Json(json::list_of(top, "clusters"))) {
     cluster.update({{"name", "gitops"}, {"isCluster", true}});  // the name that --gitops gives it
     top["applications"].push_back(std::move(cluster));
@@ -320,8 +355,10 @@ tree::Tree without_site_values(const tree::Tree& files, const tree::Tree& commit
   const Json& top = documents->front();
   if (!top.contains("applications") && !top.contains("clusters")) return files;
   const std::string own = commit.find(path)->path, directory = clean_path("./" + json::str(top, "siteValues")) + "/";
-  return tree::filter(files,
-                      [&](const tree::File& file) { return file.path != own && !file.path.starts_with(directory); });
+  const tree::File* machines = commit.find(clean_path("./" + json::str(top, "machinesFile")));
+  return tree::filter(files, [&](const tree::File& file) {
+    return file.path != own && (!machines || file.path != machines->path) && !file.path.starts_with(directory);
+  });
 }
 
 }  // namespace skerry::fleet

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "delivery/fleet/layout/declarations.h"
 #include "delivery/fleet/waves/policy.h"
 #include "lib/tree/tree.h"
 
@@ -32,9 +33,12 @@ struct FleetFile {
   std::string site_values{};                // a folder of NAME.yaml; "": none
   std::vector<Application> applications{};  // by name; of several with one name a site gets the first that is for it
   RolloutPolicy rollout{};
+  std::string machines_file{};  // "": none
+  Declarations declarations{};  // without those of that file
 };
 
-// `files` without the fleet file that `commit` has at `path`, if it has one, and without its siteValues.
+// `files` without the fleet file that `commit` has at `path`, if it has one, and without its siteValues and
+// machinesFile.
 tree::Tree without_site_values(const tree::Tree& files, const tree::Tree& commit, const std::string& path);
 
 }  // namespace skerry::fleet

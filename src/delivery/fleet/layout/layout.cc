@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "delivery/fleet/layout/foreign_layout.h"
+#include "delivery/fleet/layout/machines_file.h"
 #include "delivery/fleet/layout/material.h"
 #include "delivery/fleet/layout/memo.h"
 #include "delivery/gitops/applications/inputs.h"
@@ -60,6 +61,14 @@ bool may_name(std::string_view pattern, std::string_view path) {
   return true;
 }
 
+PackagePtr settings_package(Json spec) {
+  Json object = json::object_of("apiVersion", "skerry.io/v1", "kind", "NodeSettings", "metadata",
+                                json::object_of("name", "default"), "spec", std::move(spec));
+  return std::make_shared<Package>(
+      Package{.spec = json::object_of("format", "Manifests", "targetNamespace", "kube-system"),
+              .objects = {std::make_shared<const RenderedObject>(RenderedObject{std::move(object), "settings"})}});
+}
+
 class CommitLayout final : public Layout {
  public:
   CommitLayout(tree::Tree commit, std::string file_name, FleetFile file, const LayoutTools& tools)
@@ -74,11 +83,13 @@ class CommitLayout final : public Layout {
 
   std::unique_ptr<Layout> twin(const Layout* beside) const override {
     auto made = std::make_unique<CommitLayout>(commit_, file_name_, file_, tools_);
+    made->declarations_ = declarations_;
     if (const auto* other = dynamic_cast<const CommitLayout*>(beside)) made->last_values_ = other->last_values_;
     return made;
   }
 
   const RolloutPolicy& rollout() const override { return file_.rollout; }
+  DeclarationsPtr declarations() const override { return declarations_; }
   bool is_implied() const override { return !commit_.has(file_name_); }
   void rest() override { tools_.rest(); }
 
@@ -99,7 +110,8 @@ class CommitLayout final : public Layout {
     return *repository_;
   }
 
-  Result<std::vector<Assignment>> assignments(const SiteProfile& site) override {
+  Result<std::vector<Assignment>> assignments(const SiteProfile& profile) override {
+    const SiteProfile site = declarations_->with_labels(profile);
     TRY(turn_to(site));
     std::vector<Assignment> out;
     for (size_t i = 0; i < file_.applications.size(); ++i) {
@@ -117,11 +129,22 @@ class CommitLayout final : public Layout {
           {application.name, inputs_of(*made_of, site), refers, made_of->lacks_remote, application.is_cluster});
       if (made_of->material) out.back().left_out = made_of->material->left_out;
     }
+    if (const Json settings = declarations_->node_settings(site); !settings.is_null()) {
+      if (index_of(kSettingsApplication, site))
+        return render::error_at(
+            file_name_, std::string("settings need the application name ") + kSettingsApplication + ". Rename yours");
+      out.insert(std::ranges::lower_bound(out, std::string(kSettingsApplication), {}, &Assignment::name),
+                 {kSettingsApplication, tree::digest_of(kSettingsApplication + json::dump(settings))});
+    }
     return out;
   }
 
-  Result<PackagePtr> package(const SiteProfile& site, const std::string& application) override {
+  Result<PackagePtr> package(const SiteProfile& profile, const std::string& application) override {
+    const SiteProfile site = declarations_->with_labels(profile);
     const auto index = index_of(application, site);
+    if (!index && application == kSettingsApplication)
+      if (Json settings = declarations_->node_settings(site); !settings.is_null())
+        return settings_package(std::move(settings));
     if (!index)
       return Error(Reason::kNotFound, "no application " + application + " is assigned to the site " + site.name);
     TRY(turn_to(site));
@@ -220,7 +243,9 @@ class CommitLayout final : public Layout {
 
   // Of a file in a chart's folder: people keep their sites' values there.
   bool is_for_others(const std::string& path, const render::Recipe& recipe) const {
-    if (path == file_name_ || (!file_.site_values.empty() && may_name(file_.site_values, path))) return true;
+    if (path == file_name_ || path == file_.machines_file ||
+        (!file_.site_values.empty() && may_name(file_.site_values, path)))
+      return true;
     if (std::ranges::none_of(values_files_, [&](const std::string& pattern) { return may_name(pattern, path); }))
       return false;
     return path != clean_path("./" + recipe.path + "/Chart.yaml") &&
@@ -303,6 +328,7 @@ class CommitLayout final : public Layout {
   std::optional<tree::Tree> repository_;
   const std::string file_name_;
   FleetFile file_;
+  DeclarationsPtr declarations_ = std::make_shared<const Declarations>(std::exchange(file_.declarations, {}));
   std::vector<VariableNames> in_places_;  // for each application, in its places_in_spec()
   // A short way to the variant of each application that has no variables there.
   std::vector<std::weak_ptr<const Variant>> only_variants_{file_.applications.size()};
@@ -363,6 +389,14 @@ Result<std::unique_ptr<Layout>> Layout::read(const tree::Tree& commit, const std
   if (!parsed.site_values.empty() && !commit.has_folder(parsed.site_values))
     return render::error_at(file, "siteValues: there is no directory " + parsed.site_values);
   TRY(tree::require_path(commit, parsed.site_values));
+  if (!parsed.machines_file.empty()) {
+    TRY(tree::require_path(commit, parsed.machines_file));
+    if (!commit.has(parsed.machines_file))
+      return render::error_at(file, "machinesFile: there is no file " + parsed.machines_file);
+    const std::string table = TRY(commit.read(parsed.machines_file));
+    if (const Status read = read_machines_file(table, parsed.declarations); !read)
+      return render::error_at(parsed.machines_file, read.error().message);
+  }
   return std::make_unique<CommitLayout>(commit, found->path, std::move(parsed), tools);
 }
 

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "delivery/fleet/layout/declarations.h"
 #include "delivery/fleet/layout/site_profile.h"
 #include "delivery/fleet/layout/tools.h"
 #include "delivery/fleet/waves/policy.h"
@@ -76,6 +77,7 @@ class Layout {
 
   virtual const RolloutPolicy& rollout() const = 0;
   virtual std::vector<Target> targets() const { return {}; }
+  virtual DeclarationsPtr declarations() const { return nullptr; }
   // The commit without what sites must not know of each other.
   virtual tree::Tree repository() = 0;
   // There is no fleet file, and every site applies the directory as a single cluster would.

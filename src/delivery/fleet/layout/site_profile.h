@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -24,8 +25,9 @@ struct SiteRules {
 
 struct SiteProfile {
   std::string name{};
-  api::Labels labels{};                      // they decide what it gets: never of its own choosing
-  std::shared_ptr<const SiteRules> rules{};  // null: it has not told yet
+  api::Labels labels{};                            // they decide what it gets: never of its own choosing
+  std::shared_ptr<const SiteRules> rules{};        // null: it has not told yet
+  std::optional<api::Labels> undeclared_labels{};  // Those that do not come from Git, if any do.
 };
 
 inline bool takes_remotes(const SiteProfile& site) { return !site.rules || site.rules->takes_remotes; }

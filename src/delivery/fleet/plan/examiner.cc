@@ -144,8 +144,9 @@ void Examiner::check(const std::vector<Inputs>& inputs, const DefinesKinds& defi
   for (const Inputs& one : inputs)
     if (one.before != one.after && is_wanted()) changes.push_back(change_of(one));
   if (changes.empty()) return;
-  const auto had = std::ranges::count_if(inputs, [](const Inputs& one) { return !one.before.empty(); });
-  if (2 * std::ranges::count(inputs, "", &Inputs::after) > had)
+  const auto counts = [](const Inputs& one) { return !one.before.empty() && one.name != kSettingsApplication; };
+  const auto vanishes = [&](const Inputs& one) { return counts(one) && one.after.empty(); };
+  if (2 * std::ranges::count_if(inputs, vanishes) > std::ranges::count_if(inputs, counts))
     found_.of_layout.push_back(
         {"prune", "more than half of its applications would be deleted: the site waits for skerry hub confirm", false});
   // Under new rules what stays is judged again: its pods would be refused when they are next made.

@@ -19,6 +19,10 @@ inline constexpr size_t kChunkBytes = 16 << 10;  // what a broken connection los
 inline constexpr size_t kWantsAtOnce = 8;
 inline constexpr size_t kMaxFrameBytes = 260 << 10;
 
+// On the port for sites, a new machine posts at most so many bytes here.
+inline constexpr char kEnrollPath[] = "/enroll";
+inline constexpr int64_t kMaxEnrollBytes = 16 << 10;
+
 // One that is not known is skipped.
 enum class FrameType : char {
   // From the site.
@@ -27,10 +31,12 @@ enum class FrameType : char {
   kRoom = 'm',    // PlanFacts::room, packed
   kReport = 'r',  // report.h
   kWant = 'w',
-  kAccessReply = 'a',  // site_access
-  kInventory = 'i',    // inventory
-  kProbe = 'p',        // empty; only after the hub has asked for probes
-  kTrustedKeys = 'k',  // TrustedCards::ids()
+  kAccessReply = 'a',   // site_access
+  kInventory = 'i',     // inventory
+  kProbe = 'p',         // empty; only after the hub has asked for probes
+  kTrustedKeys = 'k',   // TrustedCards::ids()
+  kSecretsState = 's',  // site_secrets
+  kJoinReply = 'j',     // enrollment
   // From the hub.
   kWelcome = 'W',           // {"rules": digest, "room": digest} of those that it has
   kOrder = 'O',             // order.h
@@ -38,6 +44,8 @@ enum class FrameType : char {
   kRefusal = 'X',           // why the connection ends
   kAccessRequest = 'A',     // site_access
   kInventoryRequest = 'I',  // inventory
+  kSecrets = 'S',           // site_secrets
+  kJoinRequest = 'J',       // enrollment
   kProbeReply = 'P',        // empty
   kHubState = 'H',          // {"addresses": [URL], "keys": KeyHistory, "probe": bool}, each only when it changes
 };

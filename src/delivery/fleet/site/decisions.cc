@@ -2,6 +2,7 @@
 
 #include <set>
 
+#include "delivery/fleet/layout/declarations.h"
 #include "delivery/fleet/protocol/report.h"
 #include "delivery/fleet/waves/windows.h"
 #include "delivery/gitops/applications/names.h"
@@ -41,14 +42,17 @@ Delay delay_of(const Order& order, const std::vector<std::string>& applications,
     return {order.revision +
             " is older than what runs here: the hub may have been restored, or its clock set back. To apply it anyway: "
             "skerry hub confirm SITE"};
-  size_t vanishing = 0;
-  for (const std::string& name : site.applications)
+  size_t had = 0, vanishing = 0;
+  for (const std::string& name : site.applications) {
+    if (name == kSettingsApplication) continue;
+    ++had;
     vanishing += std::find(applications.begin(), applications.end(), name) == applications.end();
+  }
   // The hub returns to what it had offered, and that may be what was refused here.
   const bool ran_it = order.returns && order.tree == site.former;
-  if (!order.confirmed && !ran_it && 2 * vanishing > site.applications.size())
-    return {order.revision + " would remove " + std::to_string(vanishing) + " of " +
-            std::to_string(site.applications.size()) + " applications. To apply it anyway: skerry hub confirm SITE"};
+  if (!order.confirmed && !ran_it && 2 * vanishing > had)
+    return {order.revision + " would remove " + std::to_string(vanishing) + " of " + std::to_string(had) +
+            " applications. To apply it anyway: skerry hub confirm SITE"};
   const auto closed = closed_window(order, site.time);
   return closed ? Delay{order.revision + " waits for the maintenance window", closed} : Delay{};
 }

@@ -38,7 +38,22 @@ std::vector<std::string> list_in_secret(const Json& secret, const char* key) {
   return json::strings(json::parse_json(secret_value(secret, key)).value_or(Json()));
 }
 
+Json read_hub_state(const std::string& directory) {
+  Json state = json::parse_json(read_registration_file(directory, kHubStateFile)).value_or(Json());
+  // An older version may have moved the site to another hub.
+  return json::str(state, "firstCard") == tree::digest_of(read_registration_file(directory, kFirstCardFile)) ? state
+                                                                                                             : Json();
+}
+
 }  // namespace
+
+KnownHub read_known_hub(const std::string& directory) {
+  const Json state = read_hub_state(directory);
+  return {.trusted = {json::str(state, "current", read_registration_file(directory, kFirstCardFile)),
+                      json::str(state, "next")},
+          .addresses = json::strings(json::find(state, "addresses")),
+          .is_replicated = json::boolean(state, "replicated")};
+}
 
 Status Registration::load() {
   const Json stored = TRY(read_or_new(client_, api::kSecrets, kRegistrationSecret));
@@ -52,17 +67,16 @@ Status Registration::load() {
   if (is_stored_object(stored) && completed != stored) TRY(write_back(client_, api::kSecrets, completed));
 
   first_card_ = read_registration_file(directory_, kFirstCardFile);
-  Json state = json::parse_json(read_registration_file(directory_, kHubStateFile)).value_or(Json());
-  // An older version may have moved the site to another hub.
-  if (json::str(state, "firstCard") != tree::digest_of(first_card_)) state = Json();
-  other_pin_ = json::str(state, "pin");
-  hub_ = {.trusted = {json::str(state, "current", first_card_), json::str(state, "next")},
-          .addresses = json::strings(json::find(state, "addresses")),
-          .is_replicated = json::boolean(state, "replicated")};
+  other_pin_ = json::str(read_hub_state(directory_), "pin");
+  hub_ = read_known_hub(directory_);
   return {};
 }
 
-std::string Registration::site_key() const { return tree::digest_of(card_authority(first_card_) + secret_); }
+std::string site_key_for(const std::string& first_card, const std::string& secret) {
+  return tree::digest_of(card_authority(first_card) + secret);
+}
+
+std::string Registration::site_key() const { return site_key_for(first_card_, secret_); }
 
 bool Registration::accepts_pin(const std::string& pin) const {
   return !first_card_.empty() && (pin.empty() || pin == other_pin_ || pin == tree::digest_of(first_card_));

@@ -24,6 +24,11 @@ struct KnownHub {
   bool operator==(const KnownHub&) const = default;
 };
 
+// As it is stored in server/site. Any thread.
+KnownHub read_known_hub(const std::string& directory);
+// What a site with the secret in server/site/key shows to the hub whose card it first pinned.
+std::string site_key_for(const std::string& first_card, const std::string& secret);
+
 class Registration {
  public:
   Registration(client::Client& client, std::string directory, Random& random)

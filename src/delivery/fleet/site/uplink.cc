@@ -201,7 +201,8 @@ Status Uplink::visit() {
   std::vector<std::string> features;
   for (const auto& [name, make] : options_.features) features.push_back(name);
   TRY(talk.wire.get("/visit?site=" + options_.name + "&features=" + join(features, ",") + "&keys=" + trusted.ids() +
-                        "&nonce=" + talk.occasion.nonce + "&heartbeat=" + std::to_string(options_.heartbeat.count()) +
+                        "&run=" + run_ + "&nonce=" + talk.occasion.nonce +
+                        "&heartbeat=" + std::to_string(options_.heartbeat.count()) +
                         "&timeZone=" + url_encode(options_.time_zone) + "&location=" + url_encode(options_.location),
                     headers));
   *connection_.lock() = Connection{connected.address, trusted.authorities()};

@@ -13,6 +13,7 @@
 #include "delivery/fleet/site/wire.h"
 #include "lib/base/backoff.h"
 #include "lib/base/guarded.h"
+#include "lib/base/strings.h"
 
 namespace skerry::fleet {
 
@@ -73,6 +74,7 @@ class Uplink final : HubLink {
   const std::string folder_;
   tree::Store& store_;
   Random& random_;
+  const std::string run_ = hex_encode(random_.bytes(6));  // for the hub's CloneDetector
   SharedBundles bundles_;
   const Handlers handlers_;
   const os::Fd stop_, wake_;

@@ -60,6 +60,17 @@ Result<std::optional<Frame>> Wire::receive(MonoTime until, int wake_fd) {
 
 Result<std::string> Wire::get(const std::string& target, const http::Headers& headers) {
   TRY(send(http::format_request_head("GET", target, kHubName, headers)));
+  return read_response();
+}
+
+Result<std::string> Wire::post(const std::string& target, std::string_view body) {
+  http::Headers headers;
+  headers.set("Content-Length", std::to_string(body.size()));
+  TRY(send(http::format_request_head("POST", target, kHubName, headers).append(body)));
+  return read_response();
+}
+
+Result<std::string> Wire::read_response() {
   const MonoTime deadline = sent_ + kPatience;
   const http::ResponseHead head = TRY(connection_.read_head(deadline));
   std::string body;

@@ -18,6 +18,7 @@ class Wire {
 
   // HTTP, with which it begins: the body, or the hub's refusal as an Error.
   Result<std::string> get(const std::string& target, const http::Headers& headers = {});
+  Result<std::string> post(const std::string& target, std::string_view body);
 
   Status send(std::string_view bytes);
   // Nothing if there is none by then, or if `wake_fd` can be read.
@@ -31,6 +32,8 @@ class Wire {
   static constexpr seconds kPatience{120};
 
  private:
+  Result<std::string> read_response();
+
   int fd_;
   http::BlockingConnection connection_;
   MonoTime sent_{}, heard_{};

@@ -156,6 +156,13 @@ Health upgrade_plan_health(const Json& o) {
   return {.state = Health::kProgressing, .message = cause->detail, .has_no_timeout = true};
 }
 
+Health node_settings_health(const Json& o) {
+  const std::string state = json::str(o, {"status", "state"}), message = json::str(o, {"status", "message"});
+  if (state == "Complete") return {};
+  if (state == "Stopped") return {Health::kDegraded, message, true, health::reason::kSettingsFailed, true};
+  return {.state = Health::kProgressing, .message = message, .has_no_timeout = true};
+}
+
 Health backup_schedule_health(const Json& o) {
   // A lost backup makes the schedule unready, but is no reason to hold back or roll back a release.
   const std::string state = json::str(o, {"status", "state"});
@@ -187,6 +194,7 @@ constexpr struct {
     {"skerry.io", "Application", true, application_health},
     {"skerry.io", "Source", true, conventional_health},
     {"skerry.io", "UpgradePlan", true, upgrade_plan_health},
+    {"skerry.io", "NodeSettings", true, node_settings_health},
     {"skerry.io", "BackupSchedule", true, backup_schedule_health},
 };
 

@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """The web page of a hub in Chromium, with a real site behind it. SCREENSHOTS=folder keeps pictures."""
+import atexit
 import json
+import subprocess
 from datetime import datetime, timezone
 
 from browser import CHROMIUM, Browser
@@ -139,6 +141,21 @@ browser.picture("hub-alerts")
 browser.run("window.confirm = () => true, true")
 browser.click(".actions button:enabled", "Pause")
 hub.until("an operator pauses the rollout", lambda: hub.must("GET", "/apis/skerry.io/v1/fleets/default")["spec"].get("paused"))
+
+print("a machine that waits")
+blank = subprocess.Popen(["unshare", "--uts", "sh", "-c", 'echo "$0" >/proc/sys/kernel/hostname; exec "$@"', MARKUP, SKERRY, "server", "--config", "/dev/null",
+                          "--data-dir", hub.dir + "/blank", "--run-dir", hub.dir + "/blank-run", "--tpm", "off", "--enroll", "https://127.0.0.1:7443",
+                          "--hub-ca-hash", hub.do("machines", "ca-hash")], stderr=subprocess.DEVNULL)
+atexit.register(blank.kill)
+browser.shows("the first page has the queue", "Pending", MARKUP, "Git has no entry", within=".machines")
+blank.kill()
+check(browser.run("document.querySelector('.machines td button').disabled"), "an operator cannot approve")
+browser.sign_in(PAGE, hub.account_token(name="admin", role="skerry:fleet-admin", cluster=True))
+browser.shows("an administrator sees the queue", "Pending", within=".machines")
+browser.run("window.prompt = () => 'bodo/a', import('./actions.js').then(({changes}) => changes.allowed = true), true")
+browser.click(".machines button:enabled", "Approve")
+browser.shows("and approves the machine", "Approved", "bodo/a", within=".machines")
+browser.picture("hub-machines")
 
 check(not browser.run("window.broken") and not browser.faults, f"no script failed, and no text became markup: {browser.faults[:3]}")
 done()

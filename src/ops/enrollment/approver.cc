@@ -1,0 +1,169 @@
+#include "ops/enrollment/approver.h"
+
+#include "delivery/fleet/hub/hub.h"
+#include "delivery/fleet/replication/secret_data.h"
+#include "lib/base/log.h"
+
+namespace skerry::enrollment {
+namespace {
+
+constexpr char kByGit[] = "Git";
+
+std::string replace_command(const Json& identifiers, const Place& place) {
+  return "`skerry hub machines replace " + json::str(identifiers, "fingerprint") + " " + place.str() + "`";
+}
+
+Error place_is_taken(const Json& identifiers, const Place& place) {
+  return {Reason::kConflict, "another installation holds " + place.str() + ". To give it up, switch it off and run " +
+                                 replace_command(identifiers, place)};
+}
+
+}  // namespace
+
+Result<Approver::Occupancy> Approver::occupancy_of(const Place& place) {
+  Occupancy occupancy;
+  occupancy.site = TRY(records_.site(place.site));
+  if (json::boolean(occupancy.site, {"spec", "revoked"}))
+    return Error(Reason::kForbidden, "the site " + place.site + " is revoked");
+  occupancy.holder = TRY(records_.holder(place));
+  occupancy.is_taken = !occupancy.holder.is_null() || !reported_node(occupancy.site, place.node).is_null();
+  return occupancy;
+}
+
+Result<Json> Approver::find_or_approve(const fleet::Declarations& declarations, const Json& identifiers,
+                                       const std::string& token) {
+  Json machine = TRY(records_.machine_with(json::str(identifiers, "fingerprint")));
+  if (machine.is_null()) return approve_by_git(declarations, identifiers, token);
+  const Json& spec = json::find(machine, "spec");
+  const Place place = Place::of_machine(machine);
+  if (spec.contains("tpm") && json::str(spec, "tpm") != json::str(identifiers, "tpm"))
+    return Error(Reason::kForbidden, "it has the key of " + place.str() + " without its TPM, so it may be a clone");
+  // Until a machine has its assignment, Git can take its approval back.
+  const fleet::DeclaredMachine* entry = declarations.machine(place.site, place.node);
+  const bool is_declared =
+      entry != nullptr && matches(*entry, spec) && entry->is_server == (json::str(spec, "role") == "server");
+  if (is_declared || spec.contains("cluster") || json::str(spec, "approvedBy") != kByGit) return machine;
+  TRY(records_.remove(place));
+  return approve_by_git(declarations, identifiers, token);
+}
+
+Result<Json> Approver::approve_by_git(const fleet::Declarations& declarations, const Json& identifiers,
+                                      const std::string& token) {
+  const Place place = TRY(declared_place(declarations, identifiers));
+  const fleet::DeclaredMachine& entry = *declarations.machine(place.site, place.node);
+  const std::string fingerprint = json::str(identifiers, "fingerprint");
+  fleet::SiteToken used;
+  if (needs_token(entry)) used = TRY(valid_token(token, place, fingerprint));
+  const Occupancy occupancy = TRY(occupancy_of(place));
+  if (occupancy.is_taken) TRY(check_git_may_replace(entry, place, occupancy, identifiers));
+  if (used.limits.uses) {
+    --*used.limits.uses;
+    used.unfinished = fingerprint;
+    TRY(client_.update(api::kSecrets, fleet::kSharedNamespace, used.to_secret()));
+  }
+  return record(declarations, identifiers, {place, entry.is_server ? "server" : "agent", occupancy.is_taken, kByGit},
+                occupancy);
+}
+
+// Only a change of the entry replaces a machine. The same hardware with a blank disk may have failed to mount its data.
+Status Approver::check_git_may_replace(const fleet::DeclaredMachine& entry, const Place& place, Occupancy occupancy,
+                                       const Json& identifiers) {
+  const Json& held = json::find(occupancy.holder, "spec");
+  if (held.is_null() || matches(entry, held) || json::str(held, "entry") == entry.identifiers())
+    return place_is_taken(identifiers, place);
+  if (!may_be_running(occupancy.site, occupancy.holder, place.node)) return {};
+  // From now on it takes a user's decision. Otherwise the next outage of the uplink would give the place away.
+  occupancy.holder["spec"]["entry"] = entry.identifiers();
+  TRY(records_.save(occupancy.holder));
+  return place_is_taken(identifiers, place);
+}
+
+Result<fleet::SiteToken> Approver::valid_token(const std::string& text, const Place& place,
+                                               const std::string& fingerprint) {
+  const std::string match = "it matches " + place.str() + ", but ";
+  if (text.empty())
+    return Error(Reason::kUnauthorized,
+                 match + "a serial number or MAC address approves only a machine with an enrollment token");
+  const Error invalid(Reason::kUnauthorized, match + "its enrollment token does not exist, has expired or is used up");
+  const auto parsed = auth::LimitedTokenText::parse(text);
+  if (!parsed) return invalid;
+  auto token = fleet::SiteToken::from_secret(
+      TRY(fleet::read_or_new(client_, api::kSecrets, fleet::SiteToken::secret_name(parsed->id))));
+  if (!token || token->site != fleet::SiteToken::kForEnrollment) return invalid;
+  if (token->limits.uses && token->unfinished == fingerprint) ++*token->limits.uses;
+  if (!token->limits.accepts(parsed->secret, clock_.now())) return invalid;
+  return std::move(*token);
+}
+
+Result<Place> Approver::complete_place(const fleet::Declarations& declarations, const Json& identifiers, Place place) {
+  if (place.site.empty()) {
+    auto declared = declared_place(declarations, identifiers);
+    if (!declared)
+      return Error(Reason::kBadRequest, "name the machine's place as SITE/NODE, because " + declared.error().message);
+    return declared;
+  }
+  const fleet::DeclaredSite* site = declarations.site(place.site);
+  const size_t count = site == nullptr ? 0 : site->machines.size();
+  if (place.node.empty() && count > 1)
+    return Error(Reason::kBadRequest, place.site + " has several machines. Name the place as SITE/NODE");
+  if (place.node.empty()) place.node = count == 1 ? site->machines.front().name : place.site;
+  if (!is_dns_label(place.site) || !is_dns_label(place.node))
+    return Error(Reason::kBadRequest, "the names of a site and a node must be at most 63 of a-z, 0-9 and '-', not " +
+                                          in_quotes(place.str()));
+  return place;
+}
+
+Result<Json> Approver::approve(const fleet::Declarations& declarations, const Json& identifiers, Decision decision) {
+  if (const Json own = TRY(records_.machine_with(json::str(identifiers, "fingerprint"))); !own.is_null())
+    return Error(Reason::kConflict,
+                 "it is already approved. To take that back, run `kubectl delete machines.skerry.io " +
+                     Place::of_machine(own).machine_name() + "`");
+  const Place& place = decision.place = TRY(complete_place(declarations, identifiers, decision.place));
+  const Occupancy occupancy = TRY(occupancy_of(place));
+  if (occupancy.is_taken && !decision.replaces) return place_is_taken(identifiers, place);
+  if (!occupancy.is_taken && decision.replaces)
+    return Error(Reason::kNotFound, "the hub knows of no machine at " + place.str());
+  if (may_be_running(occupancy.site, occupancy.holder, place.node))
+    return Error(Reason::kConflict,
+                 "the machine at " + place.str() + " still runs. Switch it off, and wait until the hub shows that");
+  if (const fleet::DeclaredMachine* entry = declarations.machine(place.site, place.node);
+      entry != nullptr && decision.role.empty())
+    decision.role = entry->is_server ? "server" : "agent";
+  if (decision.role.empty()) decision.role = json::str(occupancy.holder, {"spec", "role"}, "server");
+  if (decision.role != "server" && decision.role != "agent")
+    return Error(Reason::kBadRequest, "role must be server or agent");
+  if (occupancy.site.is_null() && declarations.site(place.site) == nullptr)
+    TRY(client_.create(fleet::sites_gvr(), "",
+                       json::object_of("apiVersion", "skerry.io/v1", "kind", "Site", "metadata",
+                                       json::object_of("name", place.site))));
+  return record(declarations, identifiers, decision, occupancy);
+}
+
+Result<Json> Approver::record(const fleet::Declarations& declarations, const Json& identifiers,
+                              const Decision& decision, const Occupancy& occupancy) {
+  const Place& place = decision.place;
+  Json spec = identifiers;
+  spec.update(json::object_of("site", place.site, "node", place.node, "role", decision.role, "approvedBy",
+                              decision.user, "approvedAt", format_rfc3339(clock_.now())));
+  if (const fleet::DeclaredMachine* entry = declarations.machine(place.site, place.node))
+    spec["entry"] = entry->identifiers();
+  if (decision.replaces) {
+    spec["replaces"] = true;
+    const std::vector<Json> machines = TRY(records_.machines_of(place.site));
+    const bool was_in_cluster =
+        is_in_cluster(occupancy.holder, occupancy.site) || !reported_node(occupancy.site, place.node).is_null();
+    if (was_in_cluster && is_only_machine(occupancy.site, machines, place.node))
+      spec["supersedes"] = json::str(occupancy.site, {"spec", "keyHash"});
+  }
+  Json machine = occupancy.holder;
+  if (machine.is_null())
+    machine = json::object_of("apiVersion", "skerry.io/v1", "kind", "Machine", "metadata",
+                              json::object_of("name", place.machine_name()));
+  machine["spec"] = std::move(spec);
+  machine = TRY(records_.save(machine));
+  LOG_INFO("hub", decision.user << " approved the machine " << json::str(identifiers, "fingerprint")
+                                << (decision.replaces ? " to replace " : " as ") << place.str());
+  return machine;
+}
+
+}  // namespace skerry::enrollment

@@ -1,0 +1,90 @@
+#include "ops/enrollment/assigner.h"
+
+#include "delivery/fleet/replication/secret_data.h"
+#include "delivery/site_secrets/site_secrets.h"
+#include "lib/crypto/primitives.h"
+#include "ops/node_settings/plan.h"
+
+namespace skerry::enrollment {
+namespace {
+
+// Those of the last complete rollout, unless only the newest commit knows of the machine or its site.
+Json first_settings(const Commits& commits, const Place& place, const Json& site) {
+  const auto is_new = [](const void* in_newest, const void* in_complete) {
+    return in_newest != nullptr && in_complete == nullptr;
+  };
+  const bool needs_newest =
+      is_new(commits.newest->site(place.site), commits.complete->site(place.site)) ||
+      is_new(commits.newest->machine(place.site, place.node), commits.complete->machine(place.site, place.node));
+  const fleet::Declarations& declarations = needs_newest ? *commits.newest : *commits.complete;
+  api::Labels labels;
+  for (const auto& label : json::object_or_empty(json::find(site, {"metadata", "labels"})).items())
+    labels.emplace_back(label.key(), label.value());
+  const fleet::SiteProfile profile =
+      declarations.with_labels({place.site, fleet::undeclared_labels(labels, json::find(site, "spec"))});
+  return node_settings::settings_of_node(declarations.node_settings(profile), place.node);
+}
+
+}  // namespace
+
+Result<std::string> passphrase_of(client::AddOnContext& context, const std::string& site) {
+  Json secret = TRY(fleet::read_or_new(context.client, api::kSecrets, "skerry-backup-key"));
+  if (fleet::secret_value(secret, "key").empty()) {
+    fleet::set_secret_value(secret, "key", hex_encode(context.random.bytes(32)));
+    TRY(fleet::write_back(context.client, api::kSecrets, secret));
+  }
+  return hex_encode(crypt::hmac_sha256(fleet::secret_value(secret, "key"), "s3-passphrase " + site));
+}
+
+Result<bool> Assigner::creates_cluster(const Json& machine, const Json& site, const Facts& facts) {
+  const Json& spec = json::find(machine, "spec");
+  const Place place = Place::of_machine(machine);
+  const std::string cluster = json::str(site, {"spec", "keyHash"});
+  if (spec.contains("cluster") && !is_in_cluster(machine, site))
+    return Error(Reason::kConflict, "the site " + place.site + " was reset after this machine got its assignment");
+  if (json::str(spec, "role") != "server") return false;
+  if (cluster.empty() || cluster == facts.site_key_hash) return true;
+  if (cluster != json::str(spec, "supersedes")) return false;
+  if (!may_be_connected(site) && !broker_.is_connected(place.site)) return true;
+  TRY(records_.remove(place));  // Otherwise the next outage of the uplink would give the place away.
+  return Error(Reason::kConflict, "the machine at " + place.str() + " has returned, so it is not replaced");
+}
+
+Result<Json> Assigner::describe(const Commits& commits, const Json& machine, const Json& site) {
+  const Place place = Place::of_machine(machine);
+  const std::string role = json::str(machine, {"spec", "role"});
+  Json assignment = json::object_of("site", place.site, "node", place.node, "role", role, "settings",
+                                    first_settings(commits, place, site));
+  if (role != "server") return assignment;
+  const fleet::DeclaredSite* declared = commits.newest->site(place.site);
+  assignment["ha"] =
+      declared != nullptr && std::ranges::count(declared->machines, true, &fleet::DeclaredMachine::is_server) > 1;
+  assignment["passphrase"] = TRY(passphrase_of(context_, place.site));
+  const Json secret = TRY(read_object(context_.client, api::kSecrets, place.site + "." + site_secrets::kSettingsSecret,
+                                      site_secrets::kHubNamespace));
+  assignment["secrets"] = site_secrets::settings_in(secret);
+  return assignment;
+}
+
+Result<Json> Assigner::assignment(const Commits& commits, Json machine, const Facts& facts) {
+  const Place place = Place::of_machine(machine);
+  Json site = TRY(records_.site(place.site));
+  if (site.is_null()) return Error(Reason::kNotFound, "there is no Site " + place.site);
+  if (json::boolean(site, {"spec", "revoked"}))
+    return Error(Reason::kForbidden, "the site " + place.site + " is revoked");
+  Json described = TRY(describe(commits, machine, site));
+  if (json::dump(described).size() > 40 << 10)
+    return Error(Reason::kRequestEntityTooLarge, "its settings exceed 40 KiB");
+  if (!TRY(creates_cluster(machine, site, facts))) {
+    described[kJoin] = TRY(broker_.invitation(machine, facts));
+  } else if (std::exchange(site["spec"]["keyHash"], facts.site_key_hash) != facts.site_key_hash) {
+    TRY(context_.client.update(fleet::sites_gvr(), "", site));
+  }
+  if (!is_in_cluster(machine, site)) {
+    machine["spec"]["cluster"] = json::str(site, {"spec", "keyHash"});
+    TRY(records_.save(machine));
+  }
+  return described;
+}
+
+}  // namespace skerry::enrollment

@@ -1,0 +1,122 @@
+#include "ops/enrollment/hub_end.h"
+
+#include "lib/base/log.h"
+#include "lib/base/strings.h"
+#include "lib/crypto/primitives.h"
+#include "lib/crypto/sealed_box.h"
+#include "ops/enrollment/listing.h"
+
+namespace skerry::enrollment {
+
+HubEnd::HubEnd(client::AddOnContext& context, std::shared_ptr<Slot> slot, std::string tpm_authorities)
+    : context_(context),
+      slot_(std::move(slot)),
+      tpm_authorities_(std::move(tpm_authorities)),
+      proof_key_(context.random.bytes(32)),
+      broker_(context.clock),
+      sites_(context),
+      records_(context.client),
+      approver_(context.client, records_, context.clock),
+      assigner_(context, records_, broker_) {}
+
+void HubEnd::start() {
+  if (const auto created = passphrase_of(context_, ""); !created)
+    LOG_WARN("hub", "cannot create the backup key yet: " << created.error().message);
+  sites_.start();
+  slot_->set(*this);
+}
+
+void HubEnd::stop() {
+  slot_->clear();
+  sites_.stop();
+}
+
+void HubEnd::declared(const fleet::DeclarationsPtr& newest, const fleet::DeclarationsPtr& complete) {
+  sites_.follow(newest);
+  *commits_.lock() = {newest, complete};
+}
+
+Result<Commits> HubEnd::commits() const {
+  Commits known = *commits_.lock();
+  if (!known.newest) return Error(Reason::kServiceUnavailable, "the hub has no valid commit yet");
+  return known;
+}
+
+std::vector<std::string> HubEnd::notes() {
+  const auto known = commits();
+  std::vector<std::string> lines = known ? known->newest->notes : std::vector<std::string>();
+  // It has no count, so that strangers cannot make the hub write its status again and again.
+  if (!queue_.lock()->current(context_.clock.mono()).empty())
+    lines.emplace_back("machines are waiting to enroll: see `skerry hub machines`");
+  return lines;
+}
+
+std::optional<Status> HubEnd::serve(const http::Request& request, http::ResponseWriter& writer) {
+  if (request.path != fleet::kEnrollPath) return std::nullopt;
+  const Result<Json> answered = answer(request);
+  if (!answered) return Status(answered.error());
+  writer.send(200, "application/json", json::dump(*answered));
+  return Status();
+}
+
+Result<Json> HubEnd::answer(const http::Request& request) {
+  if (request.method != "POST") return Error(Reason::kMethodNotAllowed, "use POST");
+  const Json body = TRY(json::parse_json(request.body));
+  const Facts facts = TRY(Facts::from_json(body));
+  const auto sealed = [&](const char* purpose, const std::string& text) -> Result<Json> {
+    return json::object_of(purpose,
+                           base64_encode(TRY(crypt::seal_to_key(facts.public_key, purpose, text, context_.random))));
+  };
+  const std::string proof = crypt::hmac_sha256(proof_key_, facts.public_key + facts.tpm.key);
+  if (!crypt::same_secret(base64_encode(proof), json::str(body, "proof"))) {
+    if (facts.tpm.key.empty()) return sealed(kChallenge, proof);
+    return sealed(kChallenge, TRY(identity::make_credential(facts.tpm, proof, context_.random)));
+  }
+
+  Queue::Entry entry{
+      .identifiers = facts.identifiers(), .address = fleet::peer_address(request), .seen = context_.clock.mono()};
+  if (identity::is_certified(facts.tpm, tpm_authorities_)) entry.identifiers["tpmCertified"] = true;
+  const Result<Json> assignment = assign(facts, json::str(body, "token"), entry);
+  if (!assignment) entry.message = assignment.error().message;
+  if (!facts.problem.empty()) entry.message += (assignment ? "it says: " : "; it says: ") + facts.problem;
+  if (entry.message.empty()) queue_.lock()->remove(facts.fingerprint());
+  else queue_.lock()->put(facts.fingerprint(), entry);
+  if (assignment) return sealed(kAssignment, json::dump(*assignment));
+  // A stranger does not learn which serial numbers or sites there are.
+  return json::object_of("approved", entry.is_approved, "waiting",
+                         entry.is_approved ? assignment.error().message : "waiting for approval at the hub");
+}
+
+Result<Json> HubEnd::assign(const Facts& facts, const std::string& token, Queue::Entry& entry) {
+  const Commits known = TRY(commits());
+  const MutexLock lock(deciding_);
+  Json machine = TRY(approver_.find_or_approve(*known.newest, entry.identifiers, token));
+  entry.is_approved = true;
+  return assigner_.assignment(known, std::move(machine), facts);
+}
+
+Result<Json> HubEnd::list(bool only_waiting) {
+  const Queue::Entries waiting = queue_.lock()->current(context_.clock.mono());
+  const auto known = commits();
+  const fleet::Declarations none;
+  return list_machines(context_, known ? *known->newest : none, waiting, only_waiting);
+}
+
+Result<Json> HubEnd::approve(const std::string& fingerprint, const Decision& decision) {
+  if (fingerprint.size() < 8) return Error(Reason::kBadRequest, "give at least 8 digits of the machine's fingerprint");
+  Queue::Entries found = queue_.lock()->current(context_.clock.mono());
+  std::erase_if(found, [&](const auto& entry) { return !entry.first.starts_with(to_lower(fingerprint)); });
+  if (found.empty()) return Error(Reason::kNotFound, "no waiting machine has the fingerprint " + fingerprint);
+  if (found.size() > 1)
+    return Error(Reason::kConflict, "several fingerprints begin with " + fingerprint + ". Give all 32 digits");
+  const Commits known = TRY(commits());
+  auto& [whole, entry] = *found.begin();
+  const MutexLock lock(deciding_);
+  Json machine = TRY(approver_.approve(*known.newest, entry.identifiers, decision));
+  entry.is_approved = true;
+  entry.message = "waiting until it asks again";
+  queue_.lock()->put(whole, entry);
+  return machine;
+}
+
+}  // namespace skerry::enrollment

@@ -1,0 +1,60 @@
+// HubEnd: the feature of a hub that serves new machines, and the users who approve them. Thread-safe.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "delivery/fleet/hub/feature.h"
+#include "kube/client/add_on_slot.h"
+#include "ops/enrollment/approver.h"
+#include "ops/enrollment/assigner.h"
+#include "ops/enrollment/declared_sites.h"
+#include "ops/enrollment/queue.h"
+
+namespace skerry::enrollment {
+
+class HubEnd final : public fleet::HubFeature {
+ public:
+  using Slot = client::AddOnSlot<HubEnd>;
+
+  // `tpm_authorities` has the certificates of TPM manufacturers in PEM, or is empty.
+  HubEnd(client::AddOnContext& context, std::shared_ptr<Slot> slot, std::string tpm_authorities);
+  void start() override;
+  void stop() override;
+
+  void connected(const fleet::VisitPtr& visit, Json& /*welcome*/) override { broker_.connected(visit); }
+  bool handles(fleet::FrameType type) const override { return type == fleet::FrameType::kJoinReply; }
+  Status receive(const fleet::VisitPtr& visit, const fleet::Frame& frame) override {
+    return broker_.receive(*visit, frame.body);
+  }
+  void declared(const fleet::DeclarationsPtr& newest, const fleet::DeclarationsPtr& complete) override;
+  std::vector<std::string> notes() override;
+  std::optional<Status> serve(const http::Request& request, http::ResponseWriter& writer) override;
+
+  // The queue, and unless `only_waiting` also the other Machines and the places that Git declares.
+  Result<Json> list(bool only_waiting);
+  // `fingerprint` may be the first eight or more digits. Returns the Machine.
+  Result<Json> approve(const std::string& fingerprint, const Decision& decision);
+  client::AddOnContext& context() { return context_; }
+
+ private:
+  Result<Commits> commits() const;
+  Result<Json> answer(const http::Request& request);
+  Result<Json> assign(const Facts& facts, const std::string& token, Queue::Entry& entry);
+
+  client::AddOnContext& context_;
+  const std::shared_ptr<Slot> slot_;
+  const std::string tpm_authorities_;
+  const std::string proof_key_;
+  Guarded<Commits> commits_;
+  Guarded<Queue> queue_;
+  JoinBroker broker_;
+  DeclaredSites sites_;
+
+  Mutex deciding_;  // It is held during writes, so nothing under the hub's lock takes it.
+  Records records_ GUARDED_BY(deciding_);
+  Approver approver_ GUARDED_BY(deciding_);
+  Assigner assigner_ GUARDED_BY(deciding_);
+};
+
+}  // namespace skerry::enrollment

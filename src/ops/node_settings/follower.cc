@@ -1,0 +1,112 @@
+#include "ops/node_settings/follower.h"
+
+#include <sys/eventfd.h>
+
+#include "delivery/fleet/protocol/report.h"
+#include "delivery/fleet/replication/secret_data.h"
+#include "lib/base/log.h"
+
+namespace skerry::node_settings {
+
+namespace protocol = api::node_settings;
+
+Follower::Follower(Host host, std::string node, client::ObjectSource& nodes, client::Client& uplink, const Clock& clock)
+    : host_(std::move(host)), node_(std::move(node)), nodes_(nodes), uplink_(uplink), clock_(clock) {
+  nodes.add_handler([this](const api::ObjectPtr&, const api::ObjectPtr& after) {
+    if (!after || after->meta().name != node_ || protocol::progress_of(after->json()).id.empty()) return;
+    const MutexLock lock(mutex_);
+    if (stopped_) return;
+    if (!controller_) {
+      stop_.reset(eventfd(0, EFD_CLOEXEC));
+      executor_ = std::make_unique<Executor>(1, clock_, "settings");
+      controller_ = std::make_unique<client::Controller>("settings", static_cast<Reconciler&>(*this), *executor_);
+      controller_->start();
+    }
+    controller_->enqueue(node_);
+  });
+}
+
+void Follower::stop() {
+  {
+    const MutexLock lock(mutex_);
+    stopped_ = true;
+  }
+  if (!controller_) return;
+  eventfd_write(stop_.get(), 1);
+  controller_->stop();
+  executor_->stop();
+}
+
+Result<client::Outcome> Follower::reconcile(const client::Key& /*key*/) {
+  const api::ObjectPtr node = nodes_.get(node_);
+  const Progress progress = protocol::progress_of(node ? node->json() : Json());
+  if (progress.id.empty() || is_restarting_ || follow(progress)) return client::Outcome{};
+  return client::Outcome{seconds(2)};
+}
+
+Status Follower::follow(const Progress& progress) {
+  if (const std::optional<Trial> trial = host_.store.trial()) {
+    Status continued = continue_trial(progress, *trial);
+    if (!continued) (void)host_.store.note_obstacle(trial->version.id, continued.error().message);
+    return continued;
+  }
+  Stored stored = TRY(host_.store.read());
+  if (stored.accepted.id == progress.id) return report(progress, protocol::kDone);
+  if (stored.failed_id == progress.id) return report(progress, protocol::kFailed, stored.failure);
+  return begin(progress, std::move(stored));
+}
+
+Status Follower::begin(const Progress& progress, Stored stored) {
+  if (host_.is_upgrading()) return Error(Reason::kConflict, "an upgrade is in progress");
+  const Json order = TRY(read_order(progress.id));
+  Version version = stored.accepted;
+  version.id = progress.id;
+  if (order.contains("settings")) version.settings = json::object_or_empty(order["settings"]);
+  if (order.contains("secrets")) version.secrets = json::object_or_empty(order["secrets"]);
+  // A refusal is not stored, so that the order is checked again once the machine's own settings are corrected.
+  const Result<bool> differs = host_.check(stored, version);
+  if (!differs) return report(progress, protocol::kFailed, differs.error().message);
+  if (*differs && progress.state != protocol::kFailed) TRY(report(progress, protocol::kTrying));
+  stored.accepted = version;
+  const Status saved =
+      *differs ? host_.store.write_trial({version, host_.timeout, host_.soak}) : host_.store.write(stored);
+  if (!saved) return report(progress, protocol::kFailed, "it cannot store the settings");
+  if (!*differs) return report(progress, protocol::kDone);
+  LOG_INFO("settings", "restarting to try new settings from the hub; pods keep running");
+  is_restarting_ = true;
+  host_.restart();
+  return {};
+}
+
+Status Follower::continue_trial(const Progress& progress, const Trial& trial) {
+  if (trial.version.id != progress.id) return Error(Reason::kConflict, "the site has withdrawn the settings");
+  if (progress.state != protocol::kPassed) TRY(report(progress, protocol::kTrying));
+  if (clock_.mono() < started_ + trial.soak) return Error(Reason::kTimeout, "upgrade-soak has not passed");
+  const Json order = TRY(read_order(progress.id));
+  TRY(host_.probe(json::find(order, "hub"), stop_.get()));
+  if (!progress.may_keep) {
+    TRY(report(progress, protocol::kPassed));
+    return host_.store.note_obstacle(progress.id, "the node is not Ready, or the site is not connected to its hub");
+  }
+  TRY(host_.store.keep_trial(progress.id));
+  LOG_INFO("settings", "keeping the new settings from the hub");
+  return report(progress, protocol::kDone);
+}
+
+Result<Json> Follower::read_order(const std::string& id) {
+  const api::ObjectPtr secret = TRY(uplink_.get(api::kSecrets, fleet::kSharedNamespace, protocol::order_secret(node_)));
+  Json order = TRY(json::parse_json(fleet::secret_value(secret->json(), "order")));
+  if (json::str(order, "id") != id) return Error(Reason::kConflict, "the site has withdrawn the settings");
+  return order;
+}
+
+Status Follower::report(const Progress& progress, const char* state, const std::string& message) {
+  const std::string line = fleet::short_line(message, 400);
+  if (progress.state == state && progress.message == line) return {};
+  const std::string text = progress.id + " " + state + (line.empty() ? "" : " " + line);
+  TRY(uplink_.patch(api::kNodes, "", node_, api::PatchType::kMerge,
+                    protocol::annotation_patch(protocol::kReportAnnotation, text)));
+  return {};
+}
+
+}  // namespace skerry::node_settings

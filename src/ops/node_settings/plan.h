@@ -1,0 +1,31 @@
+// Which node of a site gets new settings next. Pure.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "kube/api/node_settings.h"
+
+namespace skerry::node_settings {
+
+// The settings of a node in the spec of a NodeSettings.
+Json settings_of_node(const Json& spec, const std::string& node);
+
+struct PlannedNode {
+  std::string name{};
+  bool is_server = false, is_ready = false;
+  bool is_current = false;  // Its last order has what it should have, or it needs none.
+  api::node_settings::Progress progress{};
+};
+
+struct Step {
+  enum class Action { kNone, kOrder, kKeep };
+
+  std::string state{}, message{};  // Complete, Progressing or Stopped
+  Action action = Action::kNone;
+  std::string node{};
+};
+
+Step next_step(std::vector<PlannedNode> nodes, bool reaches_hub);
+
+}  // namespace skerry::node_settings

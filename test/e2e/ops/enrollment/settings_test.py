@@ -1,0 +1,75 @@
+#!/usr/bin/env python3
+"""Settings roll out in waves, also to a site that registered with a token, and a site undoes those that cut it off."""
+import os
+
+from e2e.delivery.fleet.health import cause
+from lib import IP, check, done
+from machines import Office, mac
+
+GOOD = {"upgrade-soak": "1s", "upgrade-timeout": "25s", "max-pods": 50}
+SITES = {"oslo": {"labels": {"ring": "pilot"}, "machines": [{"name": "a", "mac": mac(1)}]}}
+hub = Office({"settings": GOOD | {"max-pod": 1}, "sites": SITES, "rollout": {"maxUnhealthy": 0, "waves": [{"name": "pilot", "sites": "ring=pilot"}]}})
+
+
+def roll_out(settings):
+    hub.layout["settings"] = settings
+    hub.commit()
+
+
+def max_pods(machine):
+    code, nodes = machine.ask("GET", "/api/v1/nodes")
+    return code == 200 and nodes["items"][0]["status"]["capacity"]["pods"]
+
+
+def restarts(machine):
+    return machine.tail(10**6).count("restarting to try")
+
+
+def stops_with(words):
+    hub.reaches("Stopped")
+    check(words in hub.status()["message"], hub.status()["message"])
+    hub.sees("oslo", "Healthy")
+
+
+oslo = hub.plug_in(1, *hub.with_token, node=True)
+hub.shows(1, "Joining", 'did you mean "max-pods"')
+roll_out(GOOD)
+hub.reaches("Complete")
+bergen = hub.lan.machine().run("server", "--hub", f"https://{IP}:7443", "--hub-token", hub.token("bergen"), "--site-name", "bergen",
+                               "--hub-heartbeat", "2s", "--upgrade-soak", "1s", node=True)
+for name, machine in ("oslo", oslo), ("bergen", bergen):
+    hub.sees(name, "Healthy")
+    check(max_pods(machine) == "50", name + " has the setting")
+
+for wrong, words in [({"cluster-cidr": "10.70.0.0/16"}, "only when a machine enrolls"), ({"cluster-reset": True}, "cannot be set from the hub"),
+                     ({"hub-heartbeat": "9s"}, "another value on this machine, from --hub-heartbeat"), ({"write-kubeconfig-mode": 420}, "in quotes")]:
+    roll_out(GOOD | wrong)
+    stops_with(words)
+check(restarts(oslo) == 0, "refused settings cause no restart")
+roll_out(GOOD | {"node-ip": "10.98.7.222"})
+stops_with("does not have the address")
+
+roll_out(GOOD | {"hub-proxy": "http://127.0.0.1:9", "max-pods": 60})
+hub.until("the site tries a proxy that does not exist", lambda: max_pods(oslo) == "60")
+oslo.lose_power()
+oslo.start()
+stops_with("returned to its previous settings")
+hub.until("it has undone them by itself, after a power cut too", lambda: max_pods(oslo) == "50")
+check(restarts(bergen) == 1 and not os.path.exists(oslo.data + "/machine/trial.json"), "the next wave got none of them")
+
+print("secret settings, and a site that grows")
+hub.set_secret("bergen.skerry-settings", {"s3-acess-key": "x"})
+hub.until("a wrong secret setting shows at the hub", lambda: "s3-access-key" in cause(hub.status("bergen"), "SettingsFailed").get("message", ""))
+hub.set_secret("bergen.skerry-settings", {})
+hub.sees("bergen", "Healthy")
+SITES["oslo"]["machines"].append({"name": "b", "mac": mac(2)})
+roll_out(GOOD)
+hub.reaches("Complete")
+hub.plug_in(2, *hub.with_token, node=True)
+hub.shows(2, "Approved", "Add `cluster-init: true`")
+SITES["oslo"]["settings"] = GOOD | {"cluster-init": True}
+roll_out({})
+hub.reaches("Complete")
+hub.until("a site whose settings are all removed returns to the defaults", lambda: max_pods(bergen) == "110")
+hub.shows(2, "Ready")
+done()

@@ -1,0 +1,59 @@
+#!/usr/bin/env python3
+"""A spare takes the place of a site's only machine with its data, but never that of a machine that was seen running."""
+import json
+
+from e2e.delivery.fleet.backups import database, schedule, status
+from e2e.ops.backup.s3_server import S3
+from lib import IP, check, done, temp_dir
+from machines import Office, mac, remedy
+
+PLACE = {"name": "box", "mac": mac(1)}
+hub = Office({"applications": [{"name": "db", "path": "db", "targetNamespace": "shop"}], "sites": {"oslo": {"machines": [PLACE]}}},
+             {**database(), "db/backup.yaml": json.dumps(schedule(schedule="@every 3s"))})
+s3 = S3(IP, temp_dir())
+hub.set_secret("oslo.skerry-settings", {"s3": "true", **{flag.removeprefix("--etcd-"): value for flag, value in zip(s3.flags[1::2], s3.flags[2::2], strict=True)}})
+
+
+def in_database(machine, script):
+    return hub.until("the database runs", lambda: machine.kubectl("-n", "shop", "exec", "deployment/db", "--", "sh", "-c", script))
+
+
+def add_row(machine, row):
+    in_database(machine, f"echo {row} >/data/row-{row}; echo done")
+    for _ in range(2):
+        before = status(machine).get("lastSuccessTime")
+        hub.until("a backup is made", lambda before=before: status(machine).get("lastSuccessTime", before) != before)
+
+
+old = hub.plug_in(1, *hub.with_token, node=True)
+hub.sees("oslo", "Healthy")
+add_row(old, 1)
+check("shop_nightly" in old.skerry("backup", "list").stdout, "commands on the machine have the secrets from the hub")
+old.lose_power()
+hub.shows(1, "Offline")
+reinstalled = hub.plug_in(1, *hub.with_token)
+hub.shows(1, "Pending", "another installation holds oslo/box")
+reinstalled.stop()
+
+PLACE["mac"] = mac(2)
+hub.commit()
+spare = hub.plug_in(2, *hub.with_token, node=True)
+hub.shows(2, "Ready")
+hub.sees("oslo", "Healthy")
+check(in_database(spare, "cat /data/row-*") == "1\n", "a commit gives the spare the dead machine's data")
+add_row(spare, 2)
+
+PLACE["mac"] = mac(3)
+hub.commit()
+early = hub.plug_in(3, *hub.with_token, node=True)
+hub.shows(3, "Pending", "another installation")
+early.stop()
+spare.lose_power()
+hub.shows(2, "Offline")
+early.start(wait=False)
+hub.until("a spare that came while the machine ran keeps waiting during an outage", lambda: early.tail(9999).count("waiting for approval") == 2)
+hub.do(*remedy(hub.shows(3, "Pending")["message"], "skerry hub"))
+hub.shows(3, "Ready")
+hub.sees("oslo", "Healthy")
+check(in_database(early, "cat /data/row-*") == "1\n2\n", "until a user decides")
+done()
