@@ -59,7 +59,16 @@
 # Search the LAN for an unreachable server, and answer such searches.
 #lan-discovery: true
 
-# TPM device that protects an agent's key if it exists, or off.
+# URL of a hub that gives this blank machine its site, role and settings.
+#enroll: ""
+
+# Hash that verifies the hub for enroll, from `skerry hub machines ca-hash`.
+#hub-ca-hash: ""
+
+# Token with which Git can approve this machine by its serial number or MAC address.
+#enroll-token: ""
+
+# TPM device that identifies an enrolling machine and protects an agent's key if it exists, or off.
 #tpm: /dev/tpmrm0
 
 # ---- Proxy ----
@@ -548,6 +557,9 @@
 
 # Architecture for which the hub stores images (default: amd64, arm64 and arm).
 #hub-image-architectures: []
+
+# CA certificates of TPM manufacturers, which certify the TPMs of enrolling machines.
+#hub-tpm-ca-file: ""
 
 # Port on which a hub listens for its sites.
 #hub-port: 7443

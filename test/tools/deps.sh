@@ -8,6 +8,7 @@ command -v npm >/dev/null || lint+=(npm) # installs ESLint
 tests=(busybox-static curl jq openssl iproute2 libc-bin shellcheck dash nftables bpftool procps strace iptables tinyproxy-bin socat dnsmasq-base)
 tests+=(python3-grpcio python3-protobuf)
 tests+=(python3-kubernetes python3-websocket tzdata)
+tests+=(python3-cryptography) # for simulated machines that enroll
 tests+=(python3-botocore) # checks the signatures of requests to S3
 tests+=(chromium) # for the web page
 tests+=(e2fsprogs xfsprogs mount)

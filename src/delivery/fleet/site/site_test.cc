@@ -103,6 +103,7 @@ TEST_CASE("site: when it takes a tree") {
       {"half vanishes", {}, {{"a", "b"}}, true},
       {"more vanishes", {}, {{"a", "b", "c"}}, false},
       {"its only one vanishes", {}, {{"b"}}, false},
+      {"settings do not count", {}, {{"a", "b", "skerry-node-settings"}}, true},
       {"that is confirmed", {.confirmed = true}, {{"b"}}, true},
       {"outside its window", {.windows = evening}, {{"a"}}, false},
       {"inside, by local time", {.time_zone = "Asia/Tokyo", .windows = evening}, {{"a"}}, true},
