@@ -1,6 +1,6 @@
 #!/bin/bash
 # Programs that only the tests need, unpacked from Debian packages into DIR/bin without being installed (a kubectl
-# may be there already): kubectl-1.20 (SPDY), kubectl-1.32 and kubectl-1.36 (WebSocket), docker-registry, etcd, pebble; DIR/alertmanager, DIR/cni, DIR/redis, DIR/postgresql, DIR/sqlite and DIR/sshd.
+# may be there already): kubectl-1.20 (SPDY), kubectl-1.32 and kubectl-1.36 (WebSocket), docker-registry, etcd, pebble; DIR/alertmanager, DIR/cni, DIR/redis, DIR/postgresql, DIR/sqlite, DIR/sshd and DIR/sysupdate.
 # Debian 12 has no cosign, flux, helm, minio or sops. They come from conda-forge if micromamba is installed.
 #   fetch_tools.sh DIR [THIRD_PARTY_DIR]
 # With a third word, `qemu`: the user-mode emulators of the other architectures instead; `kubectl`: only DIR/bin/kubectl;
@@ -10,18 +10,18 @@ set -- "$(realpath -m "${2:-build/third_party}")"
 . "$(dirname "$0")/../../embedded/third_party/source.sh"
 mkdir -p "$out/bin" "$out/deb"
 
-unpack() { # SUITE PACKAGE: into $out/deb/PACKAGE/root
-  local suite=$1 package=$2 dir=$out/deb/$2
+unpack() { # SUITE PACKAGE [PACKAGE]...: all into $out/deb/PACKAGE/root
+  local suite=$1 package dir=$out/deb/$2
   apt_for "$suite"
   rm -rf "$dir"
   mkdir -p "$dir"
   # The host may have a newer version installed, which apt would choose.
-  (cd "$dir" && apt-get "${APT[@]}" -oDir::State::status=/dev/null download "$package" >fetch.log 2>&1) || {
+  (cd "$dir" && apt-get "${APT[@]}" -oDir::State::status=/dev/null download "${@:2}" >fetch.log 2>&1) || {
     cat "$dir/fetch.log" >&2
-    echo "could not download $package ($suite)" >&2
+    echo "could not download ${*:2} ($suite)" >&2
     return 1
   }
-  dpkg -x "$dir"/*.deb "$dir/root"
+  for package in "$dir"/*.deb; do dpkg -x "$package" "$dir/root" || return 1; done
 }
 fetch() { # SUITE PACKAGE PATH_IN_PACKAGE NAME [PATH NAME]...
   local package=$2 dir=$out/deb/$2
@@ -36,13 +36,8 @@ fetch() { # SUITE PACKAGE PATH_IN_PACKAGE NAME [PATH NAME]...
   rm -rf "$dir"
 }
 fetch_tree() { # NAME PACKAGE...: a program with those of its libraries that a machine with a compiler may lack
-  local name=$1 package
-  [ ! -d "$out/$name" ] || return 0
-  for package in "${@:2}"; do
-    unpack "${SUITE:-bookworm}" "$package" && cp -aT "$out/deb/$package/root" "$out/deb/$name" || return 1
-    rm -rf "$out/deb/$package"
-  done
-  mv "$out/deb/$name" "$out/$name"
+  [ ! -d "$out/$1" ] || return 0
+  unpack "${SUITE:-bookworm}" "${@:2}" && mv "$out/deb/$2/root" "$out/$1" && rm -rf "$out/deb/$2"
 }
 fetch_from_conda_forge() { # PACKAGE=VERSION NAME [NAME_IN_PACKAGE]
   [ ! -x "$out/bin/$2" ] || return 0
@@ -114,5 +109,7 @@ fetch_tree postgresql postgresql-15 postgresql-client-15 libpq5 libicu72 libldap
 fetch_tree sqlite sqlite3 libsqlite3-0 libreadline8 || failed=1
 fetch_tree alertmanager prometheus-alertmanager || failed=1
 fetch_tree sshd openssh-server libwrap0 libnsl2 libssl3 || failed=1
+SUITE=trixie fetch_tree sysupdate systemd-container libsystemd-shared libc6 libacl1 libaudit1 libblkid1 libcap2 libcap-ng0 libcrypt1 \
+  libfdisk1 libmount1 libpam0g libpcre2-8-0 libseccomp2 libselinux1 libssl3t64 libuuid1 libzstd1 zlib1g liblzma5 libbz2-1.0 || failed=1
 rmdir "$out/deb" 2>/dev/null || true
 exit $failed
