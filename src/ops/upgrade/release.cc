@@ -7,9 +7,11 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <filesystem>
 
 #include "delivery/source/signatures.h"
 #include "lib/base/architecture.h"
+#include "lib/base/disk_info.h"
 #include "lib/base/semver.h"
 #include "lib/base/strings.h"
 #include "lib/crypto/sha256.h"
@@ -23,7 +25,7 @@
 namespace skerry::upgrade {
 namespace {
 
-constexpr size_t kLargestList = 64 << 10, kLargestExecutable = 200 << 20;
+constexpr size_t kLargestList = 64 << 10, kLargestExecutable = 200 << 20, kMostListedFiles = 32;
 
 std::string folder_of(const std::string& path) { return path.substr(0, std::max<size_t>(path.rfind('/'), 1)); }
 
@@ -61,11 +63,25 @@ Error refusal_of(const std::string& url, int status) {
   return Error(passing ? Reason::kServiceUnavailable : Reason::kNotFound, url + ": HTTP " + std::to_string(status));
 }
 
+uint64_t size_or_zero(const std::string& path) {
+  std::error_code error;
+  const uint64_t size = std::filesystem::file_size(path, error);
+  return error ? 0 : size;
+}
+
+// The datastore and the pods share the disk. By default, pods are evicted below 5% or 2 GiB of free space.
+Result<os::PartialFile::Options> limit_by_free_space(const std::string& name, const std::string& part) {
+  const DiskInfo disk = TRY(disk_info(folder_of(part)));
+  const uint64_t reserve = std::min({disk.available, disk.total / 100 * 6, uint64_t{3} << 30});
+  return os::PartialFile::Options{.max_bytes = size_or_zero(part) + disk.available - reserve,
+                                  .too_large = name + " would leave too little free space in " + folder_of(part)};
+}
+
 }  // namespace
 
-bool is_plain_name(std::string_view name) {
+bool is_plain_name(std::string_view name, size_t longest) {
   const auto plain = [](unsigned char c) { return std::isalnum(c) || c == '.' || c == '_' || c == '+' || c == '-'; };
-  return !name.empty() && name.size() < 64 && name[0] != '.' && std::ranges::all_of(name, plain);
+  return !name.empty() && name.size() <= longest && name[0] != '.' && std::ranges::all_of(name, plain);
 }
 
 std::string sum_in(std::string_view sums, std::string_view name) {
@@ -73,6 +89,22 @@ std::string sum_in(std::string_view sums, std::string_view name) {
     if (line.size() > 66 && line[64] == ' ' && line.substr(66) == name && is_plain_name(line.substr(0, 63)))
       return to_lower(line.substr(0, 64));
   return "";
+}
+
+Result<std::map<std::string, std::string>> sums_in(std::string_view sums) {
+  std::map<std::string, std::string> files;
+  for (const std::string_view line : split(sums, '\n')) {
+    if (line.empty()) continue;
+    const bool is_valid = line.size() > 66 && line.find_first_not_of("0123456789abcdefABCDEF") == 64 &&
+                          (line.substr(64, 2) == "  " || line.substr(64, 2) == " *") &&
+                          is_plain_name(line.substr(66), 255);
+    if (!is_valid || !files.emplace(line.substr(66), to_lower(line.substr(0, 64))).second)
+      return Error(Reason::kInvalid, "entry " + std::to_string(files.size() + 1) +
+                                         " of SHA256SUMS is not a checksum and a unique file name without a directory");
+  }
+  if (files.empty() || files.size() > kMostListedFiles)
+    return Error(Reason::kInvalid, "SHA256SUMS must list 1 to " + std::to_string(kMostListedFiles) + " files");
+  return files;
 }
 
 std::string bare_version(std::string_view version) {
@@ -137,11 +169,10 @@ Result<std::string> Releases::version_in(const std::string& channel) {
   return version;
 }
 
-Status Releases::download(const std::string& name, const std::string& to) {
+Status Releases::download(const std::string& name, const std::string& to, const os::PartialFile::Options& limit) {
   if (is_folder()) return copy_bytes(place_ + "/" + name, to);
   const std::string url = place_ + "/" + name;
-  const os::PartialFile::Options options{.max_bytes = kLargestExecutable, .too_large = url + " is too large"};
-  os::PartialFile part = TRY(os::PartialFile::open(to, options));
+  os::PartialFile part = TRY(os::PartialFile::open(to, limit));
   const http::ClientRequest request =
       http::resume_from({.url = url, .stall_timeout = std::chrono::seconds(60), .follow_redirects = true}, part.size());
   Status trouble;
@@ -172,11 +203,7 @@ Status Releases::fetch(const std::string& version, const std::string& to) {
   if (!sums && sums.error().is(Reason::kNotFound))
     if (auto single = read("SHA256SUMS")) sums = std::move(single), folder.clear();
   if (!sums) return sums.error();
-  if (!signers_.empty()) {
-    const std::string signature = TRY(read(folder + "SHA256SUMS.sig"));
-    const auto signer = source::verify_file({*sums, signature}, signers_);
-    if (!signer) return Error(Reason::kForbidden, folder + "SHA256SUMS " + signer.error().message);
-  }
+  TRY(check_signature(folder, *sums));
   const std::string name = "skerry-linux-" + std::string(kArchitecture == "arm" ? "armhf" : kArchitecture);
   const std::string wanted = sum_in(*sums, name);
   if (wanted.empty()) return Error(Reason::kNotFound, folder + "SHA256SUMS has no " + name);
@@ -184,15 +211,58 @@ Status Releases::fetch(const std::string& version, const std::string& to) {
 
   const std::string part = to + "." + wanted.substr(0, 12);
   remove_other_parts(to, part);
+  TRY(download_verified(
+      folder + name, wanted, part,
+      {.max_bytes = kLargestExecutable, .too_large = place_ + "/" + folder + name + " is too large"}));
+  return put_in_place(part, to);
+}
+
+Status Releases::fetch_all(const std::string& version, const std::string& directory) {
+  if (const auto wait = allowance_.wait(); wait && !is_folder())
+    return Error(Reason::kServiceUnavailable, wait->message);
+  const std::string folder = version + "/", sums = TRY(read(folder + "SHA256SUMS"));
+  TRY(check_signature(folder, sums));
+  const auto files = TRY(sums_in(sums));
+  // The signature does not cover the directory's name, so an old release could be served as a new one.
+  if (!signers_.empty() && sum_in(sums, "version") != hex_encode(crypt::sha256(version + "\n")))
+    return Error(Reason::kForbidden, folder + "SHA256SUMS lists no file \"version\" with the line " + version);
+
+  TRY(os::make_dirs(directory, 0700));
+  for (const std::string& name : TRY(os::list_directory(directory)))
+    if (std::ranges::none_of(files, [&](const auto& file) { return name == file.first || name == "." + file.second; }))
+      TRY(os::remove_tree(directory + "/" + name));
+  for (const auto& [name, sum] : files) {
+    const std::string to = directory + "/" + name, part = directory + "/." + sum;
+    if (has_sha256(to, sum)) continue;
+    TRY(os::remove_file(to));
+    const os::PartialFile::Options limit = TRY(limit_by_free_space(folder + name, part));
+    if (is_folder() && size_or_zero(place_ + "/" + folder + name) > limit.max_bytes)
+      return Error(Reason::kInvalid, limit.too_large);
+    TRY(download_verified(folder + name, sum, part, limit));
+    TRY(put_in_place(part, to));
+  }
+  return {};
+}
+
+Status Releases::check_signature(const std::string& folder, const std::string& sums) {
+  if (signers_.empty()) return {};
+  const std::string signature = TRY(read(folder + "SHA256SUMS.sig"));
+  const auto signer = source::verify_file({sums, signature}, signers_);
+  if (!signer) return Error(Reason::kForbidden, folder + "SHA256SUMS " + signer.error().message);
+  return {};
+}
+
+Status Releases::download_verified(const std::string& name, const std::string& sum, const std::string& part,
+                                   const os::PartialFile::Options& limit) {
   // What a power cut has left of the first half may be wrong: then once more, from the beginning.
   for (int tries = os::exists(part) ? 2 : 1; tries > 0; --tries) {
-    const Status got = download(folder + name, part);
-    if (got && has_sha256(part, wanted)) return put_in_place(part, to);
+    const Status got = download(name, part, limit);
+    if (got && has_sha256(part, sum)) return {};
     if (!got && (got.error().is(Reason::kServiceUnavailable) || got.error().is(Reason::kTimeout))) return got;
     (void)os::remove_file(part);
     TRY(got);
   }
-  return Error(Reason::kInvalid, folder + name + " does not match its checksum in SHA256SUMS");
+  return Error(Reason::kInvalid, name + " does not match its checksum in SHA256SUMS");
 }
 
 }  // namespace skerry::upgrade

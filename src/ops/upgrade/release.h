@@ -2,19 +2,23 @@
 // (docs/install/install.md).
 #pragma once
 
+#include <map>
 #include <string>
 #include <string_view>
 
 #include "lib/base/result.h"
 #include "lib/base/uplink_allowance.h"
 #include "lib/http/client.h"
+#include "lib/os/partial_file.h"
 
 namespace skerry::upgrade {
 
 // Pure: may it stand in a URL or a path as a version or a channel?
-bool is_plain_name(std::string_view name);
+bool is_plain_name(std::string_view name, size_t longest = 63);
 // Pure: what sha256sum has written of that file; empty: nothing.
 std::string sum_in(std::string_view sums, std::string_view name);
+// Pure: all checksums of a SHA256SUMS file, by name. It must list 1 to 32 files, each with a plain name.
+Result<std::map<std::string, std::string>> sums_in(std::string_view sums);
 // Pure: "0.2.0" of "v0.2.0" and "0.2.0-dirty".
 std::string bare_version(std::string_view version);
 
@@ -33,12 +37,17 @@ class Releases {
   // `to` is this machine's executable of that version, whole and on the disk, or is left alone. A download goes on
   // where an earlier one was cut off. ServiceUnavailable and Timeout are worth another try.
   Status fetch(const std::string& version, const std::string& to);
+  // Makes `directory` hold exactly the files that VERSION/SHA256SUMS lists. It resumes and fails like fetch().
+  Status fetch_all(const std::string& version, const std::string& directory);
   void stop() { http_.stop(); }  // any thread
 
  private:
   bool is_folder() const { return place_.starts_with('/'); }
   Result<std::string> read(const std::string& name);
-  Status download(const std::string& name, const std::string& to);
+  Status check_signature(const std::string& folder, const std::string& sums);
+  Status download(const std::string& name, const std::string& to, const os::PartialFile::Options& limit);
+  Status download_verified(const std::string& name, const std::string& sum, const std::string& part,
+                           const os::PartialFile::Options& limit);
 
   std::string place_;
   const std::string signers_;
