@@ -41,6 +41,18 @@
 # Time that a new version must stay healthy without interruption, within upgrade-timeout.
 #upgrade-soak: 30s
 
+# Shell command that installs an OS update, or systemd-sysupdate (default: no OS updates).
+#os-update-command: ""
+
+# URL or directory to download OS updates from.
+#os-update-from: ""
+
+# Shell command that prints the running OS version.
+#os-version-command: ""
+
+# Shell command that reboots after an OS update.
+#os-reboot-command: reboot
+
 # ---- Joining ----
 # For servers and agents. See docs/operate/certificates-and-tokens.md.
 

@@ -19,18 +19,24 @@ spec:
     - {name: Message, type: string, jsonPath: .status.message}
     schema:
       openAPIV3Schema:
-        description: The version of Skerry that the nodes change to, one after the other. A cluster has one, named default.
+        description: The version that the nodes change to, one after the other. The plan named default is for Skerry, and the one named os for the operating system.
         type: object
         required: [spec]
+        x-kubernetes-validations:
+        - rule: self.metadata.name == 'os' || self.spec.version.matches('^v?[0-9]+[.][0-9]+[.][0-9]+$')
+          message: spec.version must be a version of Skerry, such as v0.2.0
+        - rule: self.metadata.name == 'os' || !has(self.spec.drain)
+          message: spec.drain applies only to the plan named os
         properties:
           metadata:
             type: object
-            properties: {name: {type: string, enum: [default]}}
+            properties: {name: {type: string, enum: [default, os]}}
           spec:
             type: object
             required: [version]
             properties:
-              version: {type: string, maxLength: 32, pattern: '^v?[0-9]+\.[0-9]+\.[0-9]+$'}
+              version: {type: string, maxLength: 32, pattern: '^[0-9A-Za-z][0-9A-Za-z._+-]*$'}
+              drain: {type: boolean, description: Whether a node is drained before it reboots. The default is true. Only for the plan named os.}
               nodeSelector:
                 type: object
                 description: Which nodes; by default all.

@@ -170,6 +170,8 @@ Status NodeProcess::start_components() {
   list.add("image directory", *image_folder_);
   list.add("upgrades", std::bind_front(&NodeProcess::start_upgrades, this), [this] { upgrades_->stop(); });
   list.add("settings", std::bind_front(&NodeProcess::start_settings, this), [this] { settings_->stop(); });
+  if (!options_.text("os-update-command").empty())
+    list.add("OS updates", std::bind_front(&NodeProcess::start_os_updates, this), [this] { os_updates_->stop(); });
 
   // These cancel the transfers for which the image directory, the kubelet API and the pods would wait.
   list.add_stop("peer transfers", [this] { peers_->stop(); });
@@ -313,6 +315,12 @@ void NodeProcess::start_upgrades() {
 void NodeProcess::start_settings() {
   settings_ = std::make_unique<node_settings::Follower>(settings_host(options_, layout_), config_.name,
                                                         core_->mirror().source(api::kNodes), uplink_, clock_);
+}
+
+void NodeProcess::start_os_updates() {
+  os_updates_ = std::make_unique<upgrade::OsFollower>(host_to_update(options_, layout_), config_.name,
+                                                      core_->mirror().source(api::kNodes), uplink_, clock_,
+                                                      core_->options().uplink_allowance);
 }
 
 void NodeProcess::set_ip(const std::string& ip) {

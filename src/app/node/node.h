@@ -38,6 +38,7 @@
 #include "ops/node_settings/follower.h"
 #include "ops/replace/steward.h"
 #include "ops/upgrade/follower.h"
+#include "ops/upgrade/os_follower.h"
 
 namespace skerry::app {
 
@@ -84,6 +85,7 @@ class NodeProcess {
   void start_local_api();
   void start_upgrades();
   void start_settings();
+  void start_os_updates();
   void record_certificates(const NodeIdentity& identity);
   lan::Offer lan_offer(const NodeIdentity& identity) const;
 
@@ -120,6 +122,7 @@ class NodeProcess {
   std::unique_ptr<lan::Responder> lan_;  // Null if LAN discovery is off.
   std::unique_ptr<upgrade::Follower> upgrades_;
   std::unique_ptr<node_settings::Follower> settings_;
+  std::unique_ptr<upgrade::OsFollower> os_updates_;
 
   agent::ComponentList components_;  // It must be last, so that everything stops before anything is destroyed.
 };

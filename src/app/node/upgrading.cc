@@ -16,6 +16,7 @@
 #include "lib/os/files.h"
 #include "lib/os/process.h"
 #include "lib/os/signals.h"
+#include "lib/os/sysinfo.h"
 #include "ops/local_api/local_api.h"
 #include "ops/upgrade/record.h"
 #include "ops/upgrade/trial.h"
@@ -97,6 +98,18 @@ upgrade::Machine machine_to_upgrade(const Options& options, const Layout& layout
           .prepare_rollback = [layout](const std::string& from,
                                        const std::string& aside) { return prepare_data_rollback(layout, from, aside); },
           .finish_rollback = [layout](const std::string& from) { return finish_data_rollback(layout, from); }};
+}
+
+upgrade::OsHost host_to_update(const Options& options, const Layout& layout) {
+  upgrade::OsHost host{.machine = machine_to_upgrade(options, layout),
+                       .update_command = options.text("os-update-command"),
+                       .version_command = options.text("os-version-command"),
+                       .reboot_command = options.text("os-reboot-command"),
+                       .environment = upgrade::os_command_environment(),
+                       .boot_id = os::boot_id()};
+  const std::string from = options.text("os-update-from");
+  host.machine.releases = from.empty() || from.find("://") != std::string::npos ? from : absolute_folder(from);
+  return host;
 }
 
 Status serve_with_upgrades(const Options& options, Result<Ending> (*serve)(const Options&)) {

@@ -8,11 +8,13 @@
 #include "app/node/lifecycle.h"
 #include "kube/layout/layout.h"
 #include "ops/upgrade/machine.h"
+#include "ops/upgrade/os_host.h"
 
 namespace skerry::app {
 
 // `options` outlive it.
 upgrade::Machine machine_to_upgrade(const Options& options, const Layout& layout);
+upgrade::OsHost host_to_update(const Options& options, const Layout& layout);
 
 // First brings an upgrade that is under way to its end. Then `serve`; if that makes way for one, this process begins
 // anew.

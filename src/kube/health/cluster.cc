@@ -176,7 +176,8 @@ Causes member_causes(const Json& probe) {
 std::optional<Cause> upgrade_cause(const Json& plan) {
   const Json& status = json::find(plan, "status");
   const std::string state = json::str(status, "state"), message = json::str(status, "message");
-  const std::string subject = "the upgrade to " + json::str(plan, {"spec", "version"});
+  const bool is_os = json::str(plan, {"metadata", "name"}) == "os";
+  const std::string subject = (is_os ? "the OS update to " : "the upgrade to ") + json::str(plan, {"spec", "version"});
   const auto in_progress = [&](const std::string& detail) {
     return cause_about(plan, "UpgradePlan", Severity::kInfo, "UpgradeInProgress", "", detail);
   };

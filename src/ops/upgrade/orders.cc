@@ -16,30 +16,30 @@ Json annotating(const char* key, Json value) {
 
 }  // namespace
 
-Order order_in(const Json& node) {
-  const std::string text = json::str(node, {"metadata", "annotations", kOrderAnnotation});
+Order order_in(const Json& node, const char* annotation) {
+  const std::string text = json::str(node, {"metadata", "annotations", annotation});
   const auto words = split(text, ' ');
   if (words.size() != 3 || !is_plain_name(words[0]) || !is_plain_name(words[1])) return {};
-  return {std::string(words[0]), std::string(words[1]), words[2] == "go"};
+  const bool reboot = words[2] == "reboot";
+  return {std::string(words[0]), std::string(words[1]), words[2] == "go" || reboot, reboot};
 }
 
-Report report_in(const Json& node) {
-  const std::string text = json::str(node, {"metadata", "annotations", kReportAnnotation}).substr(0, kLongestReport);
+Report report_in(const Json& node, const char* annotation) {
+  const std::string text = json::str(node, {"metadata", "annotations", annotation}).substr(0, kLongestReport);
   const auto words = split(text, ' ');
   if (words.size() < 2) return {};
   return {std::string(words[0]), std::string(words[1]),
           std::string(trim(text.substr(words[0].size() + 1 + words[1].size())))};
 }
 
-Json patch_for(const Order& order) {
-  return annotating(kOrderAnnotation, order.version.empty()
-                                          ? Json()
-                                          : Json(order.version + " " + order.id + (order.go ? " go" : " fetch")));
+Json patch_for(const Order& order, const char* annotation) {
+  const char* step = order.reboot ? " reboot" : order.go ? " go" : " fetch";
+  return annotating(annotation, order.version.empty() ? Json() : Json(order.version + " " + order.id + step));
 }
 
-Json patch_for(const Report& report) {
+Json patch_for(const Report& report, const char* annotation) {
   const std::string text = report.id + " " + report.state + " " + report.message;
-  return annotating(kReportAnnotation, trim(std::string_view(text).substr(0, kLongestReport)));
+  return annotating(annotation, trim(std::string_view(text).substr(0, kLongestReport)));
 }
 
 }  // namespace skerry::upgrade

@@ -1,6 +1,7 @@
 // What a node or a place of releases says, whatever it is.
 #include <cstdint>
 
+#include "ops/upgrade/os_plan.h"
 #include "ops/upgrade/plan.h"
 #include "ops/upgrade/release.h"
 
@@ -13,5 +14,10 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   node["status"]["nodeInfo"]["containerRuntimeVersion"] = text;
   (void)upgrade::plan_steps({"v0.8.0", "id"}, {upgrade::planned_node(node)});
   (void)upgrade::sum_in(text, "version");
+  (void)upgrade::sums_in(text);
+  for (const char* key : {upgrade::kOsOrderAnnotation, upgrade::kOsReportAnnotation, upgrade::kOsVersionAnnotation,
+                          upgrade::kOsDrainAnnotation})
+    node["metadata"]["annotations"][key] = text;
+  (void)upgrade::plan_os_steps({"2", "id"}, true, {upgrade::os_node(node)}, [](const std::string&) { return ""; });
   return 0;
 }

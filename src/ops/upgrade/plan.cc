@@ -59,7 +59,7 @@ Steps plan_steps(const Goal& goal, std::vector<PlannedNode> nodes, std::vector<d
     const bool counts = node.selected && !version.empty();
     steps.total += counts;
     cluster.nodes.push_back({node.name, node.ready, node.server});
-    if (counts && is_changing(node)) changing = &node;
+    if (counts && is_changing(node)) changing = &node, steps.is_changing = true;
     else if (counts && node.version != version) left.push_back(&node);
     else steps.upgraded += counts, give(node, {});
   }
@@ -105,6 +105,7 @@ Steps plan_steps(const Goal& goal, std::vector<PlannedNode> nodes, std::vector<d
   if (steps.is_refused) return end("Waiting", verdict.why_not());
   if (!can_begin(*next)) return end("Progressing", how_it_is(**next));
   give(**next, {goal.version, goal.id, true});
+  steps.is_changing = true;
   return end("Progressing", (*next)->name + " begins");
 }
 

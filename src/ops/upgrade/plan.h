@@ -35,7 +35,8 @@ struct Steps {
   std::string state{};                    // "Progressing", "Waiting", "Stopped", "Complete"
   std::string message{};
   size_t upgraded = 0, total = 0;
-  bool is_refused = false;  // The next node may not go now (kube/departure/check.h).
+  bool is_refused = false;   // The next node may not go now (kube/departure/check.h).
+  bool is_changing = false;  // A node has its turn.
 };
 
 inline constexpr size_t kFetchAtOnce = 3;

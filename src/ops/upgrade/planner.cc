@@ -1,10 +1,13 @@
 #include "ops/upgrade/planner.h"
 
+#include <algorithm>
+
 #include "delivery/fleet/waves/windows.h"
 #include "kube/api/selector.h"
 #include "kube/client/controller.h"
 #include "lib/base/strings.h"
 #include "lib/base/time_zone.h"
+#include "ops/upgrade/os_planner.h"
 #include "ops/upgrade/plan.h"
 
 namespace skerry::upgrade {
@@ -12,7 +15,9 @@ namespace {
 
 constexpr std::chrono::hours kWaitForCopies{1};
 constexpr const char* kThePlan = "default";
+constexpr const char* kTheOsPlan = "os";  // Earlier versions read only the other one.
 constexpr seconds kRecheckDeparture{10};  // Volumes are not watched.
+constexpr seconds kRecheckDrain{2};       // Nor are pods.
 
 class Planner final : public client::AddOn, client::Reconciler {
  public:
@@ -22,6 +27,7 @@ class Planner final : public client::AddOn, client::Reconciler {
         probes_(std::move(probes)),
         plans_(context.caches.of(plans_gvr())),
         nodes_(context.caches.of(api::kNodes)),
+        os_(client_, clock_, probes_),
         controller_("upgrades", *this, context.executor) {
     plans_.add_handler([this](const api::ObjectPtr&, const api::ObjectPtr&) { controller_.enqueue(kThePlan); });
     // Each look parses all nodes, so changes of many are taken together.
@@ -47,49 +53,87 @@ class Planner final : public client::AddOn, client::Reconciler {
     return closed ? std::chrono::ceil<milliseconds>(*closed - clock_.now()) : milliseconds(0);
   }
 
-  Result<client::Outcome> reconcile(const client::Key&) override {
-    const api::ObjectPtr object = plans_.get(kThePlan);
-    const Json plan = object ? object->json() : Json();
-    const Json& spec = json::find(plan, "spec");
-    Goal goal{json::str(spec, "version")};
-    if (object)
-      goal.id =
-          object->meta().uid.substr(0, 8) + "-" + goal.version + "-" + std::to_string(json::integer(spec, "attempt"));
-    client::Outcome outcome{see_whether_now(spec, goal)};
-    const auto selector =
-        spec.contains("nodeSelector") ? api::LabelSelector::from_json(spec["nodeSelector"]) : api::LabelSelector();
+  struct Plan {
+    api::ObjectPtr object;  // Null if there is none.
+    Goal goal{};
+    Result<api::LabelSelector> selector = api::LabelSelector();
+    bool drains = true;
+    milliseconds recheck{0};
 
+    bool selects(const api::Object& node) const { return object && selector && selector->matches(node.meta().labels); }
+  };
+
+  Plan read_plan(const char* name) const {
+    Plan plan{plans_.get(name)};
+    if (!plan.object) return plan;
+    const Json object = plan.object->json();
+    const Json& spec = json::find(object, "spec");
+    plan.goal.version = json::str(spec, "version");
+    plan.goal.id = plan.object->meta().uid.substr(0, 8) + "-" + plan.goal.version + "-" +
+                   std::to_string(json::integer(spec, "attempt"));
+    plan.recheck = see_whether_now(spec, plan.goal);
+    if (spec.contains("nodeSelector")) plan.selector = api::LabelSelector::from_json(spec["nodeSelector"]);
+    plan.drains = json::boolean(spec, "drain", true);
+    return plan;
+  }
+
+  // Both plans are decided from one list of the nodes, so that they never give two nodes a turn.
+  Result<client::Outcome> reconcile(const client::Key&) override {
+    Plan skerry = read_plan(kThePlan), os = read_plan(kTheOsPlan);
     // Not from the cache: one that is behind the last order would give a second node its turn.
     std::vector<PlannedNode> nodes;
-    for (const api::ObjectPtr& node : TRY(client_.list(api::kNodes)).items) {
-      nodes.push_back(planned_node(node->json()));
-      nodes.back().selected = selector && selector->matches(node->meta().labels);
+    std::vector<OsNode> os_nodes;
+    for (const api::ObjectPtr& object : TRY(client_.list(api::kNodes)).items) {
+      const Json node = object->json();
+      nodes.emplace_back(planned_node(node)).selected = skerry.selects(*object);
+      os_nodes.emplace_back(os_node(node)).selected = os.selects(*object);
     }
+    os_.measure_states(os_nodes);
+    if (const auto busy = std::ranges::find_if(os_nodes, &OsNode::blocks_others); busy != os_nodes.end()) {
+      skerry.goal.not_now = busy->name + " is updating its operating system";
+      skerry.recheck = kRecheckDeparture;
+    }
+    const Steps steps = TRY(upgrade_skerry(skerry, std::move(nodes)));
+    TRY(write_status(skerry, steps));
+
+    if (steps.is_changing) os.goal.not_now = "a node is upgrading Skerry";
+    const OsSteps os_steps = TRY(os_.advance(os.goal, os.drains, os_nodes));
+    TRY(write_status(os, os_steps));
+    if (!os_steps.evict_from.empty()) os.recheck = kRecheckDrain;
+    else if (os_steps.is_refused || os_steps.is_changing) os.recheck = kRecheckDeparture;
+    const auto [sooner, later] = std::minmax(skerry.recheck, os.recheck);
+    return client::Outcome{sooner.count() > 0 ? sooner : later};
+  }
+
+  Result<Steps> upgrade_skerry(Plan& plan, std::vector<PlannedNode> nodes) {
     api::List volumes;
     // An upgrade leaves copies running, so one that never catches up must not block it forever.
     const bool waits_for_copies = refusal_.empty() || clock_.mono() - refused_since_ < kWaitForCopies;
-    if (object && waits_for_copies) volumes = TRY(client_.list(api::kPersistentVolumes));
-    Steps steps = plan_steps(goal, std::move(nodes), departure::volumes_in(volumes.items), probes_);
+    if (plan.object && waits_for_copies) volumes = TRY(client_.list(api::kPersistentVolumes));
+    Steps steps = plan_steps(plan.goal, std::move(nodes), departure::volumes_in(volumes.items), probes_);
     if (const std::string refusal = steps.is_refused ? steps.message : ""; refusal != refusal_) {
       refusal_ = refusal;
       refused_since_ = clock_.mono();
     }
-    if (steps.is_refused) outcome.requeue_after = kRecheckDeparture;
-    if (!selector) steps.state = "Stopped", steps.message = "nodeSelector: " + selector.error().message;
+    if (steps.is_refused) plan.recheck = kRecheckDeparture;
     for (const auto& [node, order] : steps.orders)
       TRY(client_.patch(api::kNodes, "", node, api::PatchType::kMerge, patch_for(order)));
-    if (!object) return outcome;
+    return steps;
+  }
 
+  Status write_status(const Plan& plan, const Steps& steps) {
+    if (!plan.object) return {};
+    const Json object = plan.object->json();
     Json patch;
     Json& status = patch["status"];
-    status["observedGeneration"] = object->meta().generation;
-    status["state"] = steps.state;
-    status["message"] = steps.message;
+    status["observedGeneration"] = plan.object->meta().generation;
+    status["state"] = plan.selector ? steps.state : "Stopped";
+    status["message"] = plan.selector ? steps.message : "nodeSelector: " + plan.selector.error().message;
     status["upgraded"] = steps.upgraded;
     status["nodes"] = steps.total;
-    if (status != json::find(plan, "status"))
-      TRY(client_.patch(plans_gvr(), "", kThePlan, api::PatchType::kMerge, patch, "status"));
-    return outcome;
+    if (status != json::find(object, "status"))
+      TRY(client_.patch(plans_gvr(), "", plan.object->meta().name, api::PatchType::kMerge, patch, "status"));
+    return {};
   }
 
   client::Client& client_;
@@ -97,6 +141,7 @@ class Planner final : public client::AddOn, client::Reconciler {
   const departure::Probes probes_;
   client::Cache& plans_;
   client::Cache& nodes_;
+  OsPlanner os_;
   std::string refusal_;
   MonoTime refused_since_{};
   client::Controller controller_;

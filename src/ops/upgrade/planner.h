@@ -1,4 +1,4 @@
-// Planner: the add-on that carries out the cluster's UpgradePlan (plan.h), and writes its status.
+// Planner: the add-on that carries out the cluster's UpgradePlans (plan.h, os_plan.h), and writes their status.
 #pragma once
 
 #include <memory>

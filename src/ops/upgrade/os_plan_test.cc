@@ -1,0 +1,104 @@
+#include "ops/upgrade/os_plan.h"
+
+#include <doctest/doctest.h>
+
+#include "ops/upgrade/release.h"
+
+namespace skerry::upgrade {
+namespace {
+
+const Order kOsFetch{"2", "id"}, kOsGo{"2", "id", true}, kOsReboot{"2", "id", true, true};
+
+OsNode host_in(const std::string& name, const std::string& state = "", const Order& order = {},
+               const std::string& version = "1") {
+  return {.name = name,
+          .server = name == "server",
+          .order = order,
+          .status = {version, version == "2" && state != "Done", {"id", state}}};
+}
+
+OsNode draining(OsNode node) {
+  node.drain = {WallTime(), true, true};
+  return node;
+}
+
+OsNode not_ready(OsNode node, int minutes = 0) {
+  node.ready = false;
+  node.in_state = std::chrono::minutes(minutes);
+  return node;
+}
+
+OsNode excluded(OsNode node) {
+  node.selected = false;
+  return node;
+}
+
+TEST_CASE("os plan: the next step") {
+  const OsNode a = host_in("a", "Fetched", kOsFetch), server = host_in("server", "Fetched", kOsFetch);
+  const OsNode installed = host_in("x", "Installed", kOsGo), rebooting = host_in("x", "Rebooting", kOsReboot);
+  const OsNode done = draining(host_in("x", "Done", kOsReboot, "2"));
+  const struct {
+    std::string what;
+    std::vector<OsNode> nodes;
+    std::string state;
+    std::map<std::string, Order> orders{};
+    std::set<std::string> drained{};
+    std::string not_now{}, needed{};
+  } cases[] = {
+      {"three fetch",
+       {host_in("server"), host_in("x"), host_in("y"), host_in("z")},
+       "Progressing",
+       {{"x", kOsFetch}, {"y", kOsFetch}, {"z", kOsFetch}}},
+      {"a server waits for an agent", {server, host_in("x", "Fetching", kOsFetch)}, "Progressing"},
+      {"but not for one that is off", {server, not_ready(a)}, "Progressing", {{"server", kOsGo}}},
+      {"or is needed", {server, a}, "Progressing", {{"server", kOsGo}}, {}, "", "a"},
+      {"an older node gets no order", {{.name = "old", .configured = false}}, "Waiting"},
+      {"a turn is kept", {a, host_in("x", "Fetched", kOsGo)}, "Progressing"},
+      {"one installs at a time", {a, host_in("x", "Installing", kOsGo)}, "Progressing"},
+      {"an interrupted turn ends", {a, host_in("x", "Interrupted", kOsGo)}, "Progressing", {{"x", kOsFetch}}},
+      {"the cordon comes first", {a, installed}, "Progressing", {}, {"x"}},
+      {"then the reboot", {a, draining(installed)}, "Progressing", {{"x", kOsReboot}}, {"x"}},
+      {"a single node is not drained", {installed}, "Progressing", {{"x", kOsReboot}}},
+      {"the window closes", {a, draining(installed)}, "Waiting", {{"x", kOsFetch}}, {}, "closed"},
+      {"the node becomes needed", {a, draining(installed)}, "Waiting", {{"x", kOsFetch}}, {}, "", "x"},
+      {"a rebooting node still looks Ready", {a, draining(rebooting)}, "Progressing", {}, {"x"}},
+      {"it does not return", {a, not_ready(rebooting, 30)}, "Stopped"},
+      {"and is excluded", {a, excluded(not_ready(rebooting, 30))}, "Progressing", {{"a", kOsGo}, {"x", {}}}},
+      {"an excluded node may still return", {a, excluded(not_ready(rebooting, 29))}, "Progressing", {{"x", {}}}},
+      {"it must become Ready", {a, not_ready(done)}, "Progressing", {}, {"x"}},
+      {"then the next one begins", {a, done}, "Progressing", {{"a", kOsGo}, {"x", {}}}},
+      {"a fallback", {a, draining(host_in("x", "Returned", kOsReboot))}, "Stopped", {{"x", {}}}},
+      {"an unhealthy node", {a, draining(host_in("x", "Unhealthy", kOsReboot, "2"))}, "Stopped", {{"x", {}}}, {"x"}},
+      {"an unverified version comes first", {a, host_in("x", "", {}, "2")}, "Progressing", {{"x", kOsFetch}}},
+      {"no downgrade", {host_in("x", "", {}, "10")}, "Complete"},
+  };
+  for (const auto& c : cases) {
+    INFO(c.what);
+    const OsSteps steps = plan_os_steps({"2", "id", c.not_now}, true, c.nodes,
+                                        [&](const std::string& node) { return node == c.needed ? "needed" : ""; });
+    CHECK(steps.state == c.state);
+    CHECK(steps.orders == c.orders);
+    CHECK(steps.drained == c.drained);
+  }
+}
+
+TEST_CASE("os plan: an OS order is no order to upgrade Skerry") {
+  const Json node = patch_for(kOsReboot, kOsOrderAnnotation);
+  CHECK(os_node(node).order == kOsReboot);
+  CHECK(order_in(node) == Order{});
+}
+
+TEST_CASE("os plan: versions and lists of files") {
+  const std::vector<std::string> rising{"", "1", "1.8", "1.09", "1.10", "2", "2-rc1", "10", "2027.01"};
+  for (size_t i = 0; i < rising.size(); ++i)
+    for (size_t j = 0; j < rising.size(); ++j) CHECK(is_later_os_version(rising[i], rising[j]) == (i > j));
+  for (const char* text : {"", "--root", "..", "1/2", "1;x"}) CHECK(!is_os_version(text));
+
+  const std::string sum(64, 'a'), line = sum + "  os.raw\n";
+  CHECK(sums_in(line + sum + " *os.raw.verity").value().size() == 2);
+  for (const std::string& text : {std::string(), line + line, sum + "  ../x", sum + "  a/b", "/" + line.substr(1)})
+    CHECK(!sums_in(text));
+}
+
+}  // namespace
+}  // namespace skerry::upgrade

@@ -1,0 +1,169 @@
+#include "ops/upgrade/os_updater.h"
+
+#include <utility>
+
+#include "lib/base/log.h"
+#include "lib/os/files.h"
+#include "ops/upgrade/record.h"
+
+namespace skerry::upgrade {
+namespace {
+
+constexpr int kMostInstallStarts = 3;
+constexpr std::chrono::minutes kTimeToShutDown{15};
+
+}  // namespace
+
+OsUpdater::OsUpdater(OsHost host, Uplink uplink, const Clock& clock)
+    : host_(std::move(host)),
+      uplink_(std::move(uplink)),
+      clock_(clock),
+      record_(read_os_record(host_.directory())),
+      state_since_(clock.mono()) {}
+
+OsStatus OsUpdater::status() const {
+  const std::string& version = host_.has_version() ? version_ : record_.last_booted;
+  return {version, !version.empty() && version == record_.to && record_.report.state != os_state::kDone,
+          record_.report};
+}
+
+Status OsUpdater::step(const Order& order) {
+  const Status has_version = read_version();
+  const std::string state = record_.report.state;
+  if (state == os_state::kInstalling) return await_install();
+  // Any boot activates an installed update, including one after a power cut.
+  if ((state == os_state::kInstalled || state == os_state::kRebooting) && record_.boot_id != host_.boot_id)
+    return begin_verifying(record_.report.id);
+  if (state == os_state::kRebooting) return await_reboot();
+  if (state == os_state::kVerifying) return verify();
+  TRY(has_version);
+  if (state == os_state::kDone && is_later_os_version(record_.to, status().version)) return report_other_version();
+
+  if (!is_os_version(order.version)) return {};
+  if (order.id != record_.report.id || order.version != record_.to) return accept(order);
+  if (state == kFetching) return fetch(order);
+  // The maintenance window of the interrupted turn may have closed.
+  if (state == os_state::kInterrupted && !order.go) return enter(kFetched);
+  if (state == kFetched && order.go) return install(order);
+  if (state == os_state::kInstalled && order.reboot) return reboot(order);
+  return {};
+}
+
+Status OsUpdater::read_version() {
+  if (version_.empty() && host_.has_version()) version_ = TRY(host_.running_version());
+  return {};
+}
+
+Status OsUpdater::store(OsRecord record) {
+  TRY(write_os_record(host_.directory(), record));
+  record_ = std::move(record);
+  state_since_ = clock_.mono();
+  healthy_since_.reset();
+  LOG_INFO("upgrade", "OS update to " << record_.to << ": " << record_.report.state << " " << record_.report.message);
+  return {};
+}
+
+Status OsUpdater::enter(const char* state, const std::string& message) {
+  OsRecord record = record_;
+  record.report = {record_.report.id, state, message};
+  return store(std::move(record));
+}
+
+Status OsUpdater::accept(const Order& order) {
+  version_.clear();
+  TRY(read_version());
+  const OsStatus now = status();
+  const bool is_retry = now.is_unverified && now.version == order.version;
+  if (is_retry && record_.report.state == os_state::kUnhealthy) return begin_verifying(order.id);
+  // Otherwise anybody who may annotate a Node could install a version with a known vulnerability.
+  if (!is_retry && !is_later_os_version(order.version, now.version)) return {};
+  return store({.report = {order.id, kFetching}, .to = order.version, .last_booted = record_.last_booted});
+}
+
+Status OsUpdater::fetch(const Order& order) {
+  const Status fetched = uplink_.fetch(order);
+  if (fetched) return enter(kFetched);
+  const Error& error = fetched.error();
+  if (error.is(Reason::kServiceUnavailable) || error.is(Reason::kTimeout)) return error;
+  return enter(os_state::kFailed, error.message);
+}
+
+// Returns the lock that excludes an upgrade of Skerry.
+Result<os::Fd> OsUpdater::begin_action(const Order& order, const char* state, OsRecord record) {
+  const Machine& machine = host_.machine;
+  os::Fd lock = TRY(lock_upgrades(machine.dir));
+  if (const auto other = read_record(machine.dir); other && !is_over(other->phase))
+    return Error(Reason::kConflict, "Skerry is being upgraded");
+  const Health health = machine.look(machine.running());
+  if (!health.down.empty()) return Error(Reason::kServiceUnavailable, "waiting for Skerry: " + health.down);
+  // A pod that the update command has broken must still count as ready before the update.
+  record.before.in_touch |= health.in_touch;
+  for (const auto& [uid, pod] : health.pods)
+    if (pod.ready) record.before.pods[uid] = pod;
+  OsStatus claimed = status();
+  claimed.report = record.report = {order.id, state};
+  TRY(uplink_.claim(order, claimed));
+  TRY(store(std::move(record)));
+  return lock;
+}
+
+Status OsUpdater::install(const Order& order) {
+  OsRecord record = record_;
+  record.boot_id = host_.boot_id;
+  ++record.starts;
+  TRY(host_.clear_update_result());
+  const os::Fd lock = TRY(begin_action(order, os_state::kInstalling, std::move(record)));
+  const Status started = host_.start_update(record_.to, lock);
+  return started ? Status() : enter(os_state::kFailed, started.error().message);
+}
+
+Status OsUpdater::await_install() {
+  const auto lock = lock_upgrades(host_.machine.dir);
+  if (!lock) return lock.error().is(Reason::kConflict) ? Status() : lock.error();
+  if (const std::optional<Status> result = host_.update_result())
+    return *result ? enter(os_state::kInstalled) : enter(os_state::kFailed, result->error().message);
+  if (record_.starts < kMostInstallStarts) return enter(os_state::kInterrupted);
+  return enter(os_state::kFailed, "os-update-command was interrupted " + std::to_string(record_.starts) + " times");
+}
+
+Status OsUpdater::reboot(const Order& order) {
+  const os::Fd lock = TRY(begin_action(order, os_state::kRebooting, record_));
+  const Status requested = host_.reboot();
+  return requested ? Status() : enter(os_state::kFailed, requested.error().message);
+}
+
+Status OsUpdater::await_reboot() {
+  if (clock_.mono() - state_since_ < kTimeToShutDown) return {};
+  return enter(os_state::kFailed,
+               "the host did not reboot within " + std::to_string(kTimeToShutDown.count()) + " minutes");
+}
+
+Status OsUpdater::begin_verifying(const std::string& id) {
+  OsRecord record = record_;
+  record.report = {id, os_state::kVerifying};
+  record.last_booted = record.to;
+  return store(std::move(record));
+}
+
+Status OsUpdater::verify() {
+  const Machine& machine = host_.machine;
+  const Status has_version = read_version();
+  if (has_version && status().version != record_.to) return report_other_version();
+  const std::string fault =
+      has_version ? why_worse(record_.before, machine.look(machine.running())) : has_version.error().message;
+  const MonoTime now = clock_.mono();
+  if (!fault.empty()) {
+    healthy_since_.reset();
+    return now - state_since_ < machine.timeout ? Status() : enter(os_state::kUnhealthy, fault);
+  }
+  if (!healthy_since_) healthy_since_ = now;
+  if (now - *healthy_since_ < machine.soak) return {};
+  (void)os::remove_tree(host_.files_directory());
+  return enter(os_state::kDone);
+}
+
+Status OsUpdater::report_other_version() {
+  return enter(os_state::kReturned, "the host has booted version " + status().version + " instead of " + record_.to);
+}
+
+}  // namespace skerry::upgrade
