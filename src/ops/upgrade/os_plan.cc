@@ -49,6 +49,14 @@ class OsDecision {
     return !is_later_os_version(goal_.version, node.status.version);
   }
 
+  bool has_booted_unverified(const OsNode& node) const {
+    const std::string& state = node.status.report.state;
+    // A package manager changes the version before the reboot.
+    const bool awaits_boot =
+        node.status.version == goal_.version && (state == os_state::kInstalled || state == os_state::kFailed);
+    return state == os_state::kUnhealthy || (node.status.is_unverified && !awaits_boot);
+  }
+
   std::string describe(const OsNode& node) const {
     const Report& report = node.status.report;
     if (!node.configured)
@@ -81,8 +89,7 @@ class OsDecision {
       left_.push_back(&node);
       if (node.order.id == goal_.id) steps_.orders[node.name] = {goal_.version, goal_.id};
     }
-    if (node.drain.is_active() && (in_turn || node.status.report.state == os_state::kUnhealthy))
-      steps_.drained.insert(node.name);
+    if (node.drain.is_active() && (in_turn || has_booted_unverified(node))) steps_.drained.insert(node.name);
   }
 
   Verdict decide() {
@@ -113,7 +120,7 @@ class OsDecision {
     const auto begun = std::ranges::find_if(left_, [&](const OsNode* node) {
       const std::string state = state_of(*node);
       return state == os_state::kInstalled || state == os_state::kInterrupted || (node->order.go && node->ready) ||
-             node->status.version == goal_.version;
+             node->status.is_unverified;
     });
     const bool has_begun = begun != left_.end();
     if (has_begun) left_ = {*begun};

@@ -82,6 +82,15 @@ TEST_CASE("os plan: the next step") {
   }
 }
 
+TEST_CASE("os plan: an unhealthy node takes the next version first, and stays cordoned") {
+  const Order fetch{"3", "id"};
+  const OsSteps steps =
+      plan_os_steps({"3", "id"}, true, {host_in("a", "Fetched", fetch), draining(host_in("x", "Fetched", fetch, "2"))},
+                    [](const std::string&) { return ""; });
+  CHECK(steps.orders == std::map<std::string, Order>{{"x", {"3", "id", true}}});
+  CHECK(steps.drained == std::set<std::string>{"x"});
+}
+
 TEST_CASE("os plan: an OS order is no order to upgrade Skerry") {
   const Json node = patch_for(kOsReboot, kOsOrderAnnotation);
   CHECK(os_node(node).order == kOsReboot);

@@ -10,6 +10,7 @@ OsRecord read_os_record(const std::string& directory) {
   return {.report = {json::str(stored, "id"), json::str(stored, "state"), json::str(stored, "message")},
           .to = json::str(stored, "to"),
           .last_booted = json::str(stored, "lastBooted"),
+          .unverified = json::str(stored, "unverified"),
           .boot_id = json::str(stored, "bootID"),
           .starts = json::integer(stored, "starts"),
           .before = health_from_json(json::find(stored, "before"))};
@@ -22,6 +23,7 @@ Status write_os_record(const std::string& directory, const OsRecord& record) {
   stored["message"] = record.report.message;
   stored["to"] = record.to;
   stored["lastBooted"] = record.last_booted;
+  stored["unverified"] = record.unverified;
   stored["bootID"] = record.boot_id;
   stored["starts"] = record.starts;
   stored["before"] = health_to_json(record.before);

@@ -127,6 +127,27 @@ TEST_CASE_FIXTURE(TestOsHost, "os updater: a pod that the update broke fails it,
   CHECK(read("actions") == "ir");
 }
 
+TEST_CASE_FIXTURE(TestOsHost, "os updater: the next version must repair the pod that an update broke") {
+  run_to("Installed");
+  health.pods["uid"].ready = false;
+  run_to("Unhealthy");
+  order = {"3", "second", true, true};
+  run_to("Fetched");
+  restart();
+  step();
+  CHECK(updater->status().is_unverified);
+  run_to("Unhealthy");
+  health.pods["uid"].ready = true;
+  order.id = "third";
+  run_to("Done");
+
+  health.pods["uid"].ready = false;  // No update has caused this.
+  order = {"4", "fourth", true, true};
+  run_to("Fetched");
+  CHECK(!updater->status().is_unverified);
+  run_to("Done");
+}
+
 TEST_CASE_FIXTURE(TestOsHost, "os updater: a host that does not reboot fails") {
   run_to("Rebooting");
   restart();
