@@ -3,6 +3,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "kube/client/client.h"
 #include "lib/base/clock.h"
@@ -23,6 +24,11 @@ DrainState drain_state_in(const Json& node);
 // These add to a merge patch of the Node.
 void begin_drain(const DrainState& state, WallTime now, Json& patch);
 void end_drain(const DrainState& state, Json& patch);
+
+// Whether the node is Ready, is not cordoned, and suits the pod's node affinity and tolerations.
+bool accepts_pod(const Json& node, const Json& pod);
+// Whether the PodDisruptionBudget allows all of these pods to stop at the same time.
+bool allows_disruption(const Json& budget, const std::vector<Json>& pods);
 
 // Requests the evictions. Returns what the drain still waits for, or an empty string.
 Result<std::string> evict_pods(client::Client& client, const std::string& node, WallTime since);
