@@ -21,6 +21,10 @@ bool is_in_os_turn(const OsNode& node) {
   return (os_state::is_busy(state) || is_not_back) && (node.selected || node.in_state < os_time_limit(node));
 }
 
+std::string text_before_number(const std::string& version) {
+  return version.substr(0, version.find_first_of("0123456789"));
+}
+
 class OsDecision {
  public:
   OsDecision(const Goal& goal, bool drains, const std::vector<OsNode>& nodes, const RebootRefusal& refusal)
@@ -79,7 +83,9 @@ class OsDecision {
     } else if (os_state::is_failure(state_of(node))) {
       failed_ = &node;
     } else if (is_up_to_date(node)) {
-      ++steps_.upgraded;
+      // After a label such as "latest", every dated plan would be complete without an update.
+      if (text_before_number(node.status.version) == text_before_number(goal_.version)) ++steps_.upgraded;
+      else incomparable_ = &node;
       if (node.status.report.state == os_state::kInstalled)
         notice_ = node.name + " has installed a later version for its next boot";
       else if (notice_.empty() && is_later_os_version(node.status.version, goal_.version))
@@ -100,6 +106,9 @@ class OsDecision {
                              " minutes. Repair the node, or exclude it with spec.nodeSelector"};
     const OsNode* fetching = order_fetches();
     if (in_turn_ != nullptr) return {"Progressing", describe(*in_turn_)};
+    if (left_.empty() && incomparable_ != nullptr)
+      return {"Stopped", incomparable_->name + " is not updated, because its version " + incomparable_->status.version +
+                             " sorts after " + goal_.version + ". Use a version that begins with the same text"};
     if (left_.empty()) return {"Complete", notice_};
     if (!goal_.not_now.empty()) return {"Waiting", goal_.not_now};
     return choose_node(fetching);
@@ -152,7 +161,7 @@ class OsDecision {
   const std::vector<OsNode>& nodes_;
   const RebootRefusal& refusal_;
   std::vector<const OsNode*> left_;
-  const OsNode *in_turn_ = nullptr, *failed_ = nullptr;
+  const OsNode *in_turn_ = nullptr, *failed_ = nullptr, *incomparable_ = nullptr;
   std::string notice_;
   OsSteps steps_;
 };

@@ -71,6 +71,8 @@ TEST_CASE("os plan: the next step") {
       {"an unhealthy node", {a, draining(host_in("x", "Unhealthy", kOsReboot, "2"))}, "Stopped", {{"x", {}}}, {"x"}},
       {"an unverified version comes first", {a, host_in("x", "", {}, "2")}, "Progressing", {{"x", kOsFetch}}},
       {"no downgrade", {host_in("x", "", {}, "10")}, "Complete"},
+      {"a word is no later version", {host_in("x", "", {}, "latest")}, "Stopped"},
+      {"nor is a prefix", {host_in("x", "", {}, "v1")}, "Stopped"},
   };
   for (const auto& c : cases) {
     INFO(c.what);
