@@ -76,6 +76,7 @@ class OsDecision {
     steps_.total += node.selected;
     const bool in_turn = is_in_os_turn(node);
     if (in_turn) in_turn_ = &node;
+    if (in_turn && node.drain.is_active()) steps_.drained.insert(node.name);
     if (!node.selected) return;
     if (in_turn) {
       steps_.orders[node.name] = node.order;
@@ -95,7 +96,7 @@ class OsDecision {
       left_.push_back(&node);
       if (node.order.id == goal_.id) steps_.orders[node.name] = {goal_.version, goal_.id};
     }
-    if (node.drain.is_active() && (in_turn || has_booted_unverified(node))) steps_.drained.insert(node.name);
+    if (node.drain.is_active() && has_booted_unverified(node)) steps_.drained.insert(node.name);
   }
 
   Verdict decide() {

@@ -65,6 +65,7 @@ TEST_CASE("os plan: the next step") {
       {"it does not return", {a, not_ready(rebooting, 30)}, "Stopped"},
       {"and is excluded", {a, excluded(not_ready(rebooting, 30))}, "Progressing", {{"a", kOsGo}, {"x", {}}}},
       {"an excluded node may still return", {a, excluded(not_ready(rebooting, 29))}, "Progressing", {{"x", {}}}},
+      {"and stays cordoned until then", {a, excluded(draining(rebooting))}, "Progressing", {{"x", {}}}, {"x"}},
       {"it must become Ready", {a, not_ready(done)}, "Progressing", {}, {"x"}},
       {"then the next one begins", {a, done}, "Progressing", {{"a", kOsGo}, {"x", {}}}},
       {"a fallback", {a, draining(host_in("x", "Returned", kOsReboot))}, "Stopped", {{"x", {}}}},
