@@ -38,5 +38,5 @@ spec:
               approvedAt: {type: string, format: date-time}
               entry: {type: string, description: "The identifiers that Git had for this node. Git replaces the machine only if they change."}
               replaces: {type: boolean, description: It may take the name of an existing node.}
-              supersedes: {type: string, description: The keyHash of a single-machine cluster that it may replace with a new one.}
+              supersedes: {type: string, description: The keyHash of a cluster that it replaces with a new one if that has no other machine.}
               cluster: {type: string, description: The Site's keyHash when the machine got its assignment.}

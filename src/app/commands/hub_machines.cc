@@ -25,7 +25,7 @@ std::string format_machines(const Json& machines, bool wide) {
     const char* tpm = machine.contains("tpmCertified") ? "certified" : machine.contains("tpm") ? "uncertified" : "-";
     std::vector<std::string> cells{text("fingerprint"),
                                    text("state"),
-                                   machine.contains("site") ? text("site") + "/" + text("node") : "-",
+                                   text("site") + (machine.contains("node") ? "/" + text("node") : ""),
                                    text("role"),
                                    text("serial"),
                                    macs.empty() ? "-" : macs,
@@ -70,6 +70,8 @@ Result<std::string> output_of_hub_machines(const Options& options, HubClient& hu
   const Json machine =
       TRY(hub.ask(path, json::object_of("action", action, "fingerprint", words[1], "place",
                                         words.size() > 2 ? words[2] : "", "role", options.text("role"))));
+  if (machine.contains("site"))
+    return "it is the site " + json::str(machine, "site") + " again, and connects within ten minutes\n";
   return "approved as the " + json::str(machine, {"spec", "role"}) + " " +
          enrollment::Place::of_machine(machine).str() + "\n";
 }

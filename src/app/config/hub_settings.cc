@@ -106,11 +106,15 @@ Result<Options> check_hub_settings(const Invocation& invocation, const node_sett
   Options options = TRY(invocation.load(stored.merged_with(version)));
   TRY(check_not_overridden(invocation.role, options, wanted));
   TRY(check_settings(options));
+  if ((wanted.contains("upgrade-soak") || wanted.contains("upgrade-timeout")) &&
+      options.duration("upgrade-soak") >= options.duration("upgrade-timeout"))
+    return Error(Reason::kInvalid, "upgrade-soak must be shorter than upgrade-timeout");
   return options;
 }
 
-Result<bool> check_settings_change(const Invocation& invocation, const node_settings::Stored& stored,
-                                   const node_settings::Version& version) {
+Result<std::optional<node_settings::Trial>> check_settings_change(const Invocation& invocation,
+                                                                  const node_settings::Stored& stored,
+                                                                  const node_settings::Version& version) {
   const Options before = TRY(invocation.load(stored.merged_with(stored.accepted)));
   const Options after = TRY(check_hub_settings(invocation, stored, version));
   bool differs = false;
@@ -120,7 +124,11 @@ Result<bool> check_settings_change(const Invocation& invocation, const node_sett
       return Error(Reason::kInvalid, std::string(option.name) + " can be set from the hub only when a machine enrolls");
     differs = differs || !is_same || before.given(option.name) != after.given(option.name);
   }
-  return differs;
+  if (!differs) return std::optional<node_settings::Trial>();
+  // With the more lenient of both times, a change of the times themselves can always be reverted.
+  const milliseconds soak = std::min(before.duration("upgrade-soak"), after.duration("upgrade-soak"));
+  return std::optional(node_settings::Trial{
+      version, soak + std::max(before.duration("upgrade-timeout"), after.duration("upgrade-timeout")), soak});
 }
 
 }  // namespace skerry::app

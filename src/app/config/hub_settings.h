@@ -26,8 +26,9 @@ bool is_fixed_setting(std::string_view name);
 // Returns the settings that the machine would run with, or why it refuses them.
 Result<Options> check_hub_settings(const Invocation& invocation, const node_settings::Stored& stored,
                                    const node_settings::Version& version);
-// For a machine that runs. Returns whether it has to restart.
-Result<bool> check_settings_change(const Invocation& invocation, const node_settings::Stored& stored,
-                                   const node_settings::Version& version);
+// For a machine that runs. Returns nothing if it does not have to restart.
+Result<std::optional<node_settings::Trial>> check_settings_change(const Invocation& invocation,
+                                                                  const node_settings::Stored& stored,
+                                                                  const node_settings::Version& version);
 
 }  // namespace skerry::app

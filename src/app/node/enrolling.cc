@@ -57,9 +57,9 @@ node_settings::Stored settings_of_assignment(const enrollment::Assignment& assig
                                .accepted = {"", assignment.settings, assignment.secrets}};
   Json& assigned = stored.assigned;
   assigned["node-name"] = assignment.node;
-  if (assignment.is_server)  // This token only pins the hub, which already has the site's key.
+  if (assignment.is_server)  // The hub already has the site's key, so this token registers nothing.
     assigned.update(json::object_of("hub", hub.hub, "hub-token",
-                                    auth::JoinToken{hub.ca_hash, "site", "enrolled"}.format(), "site-name",
+                                    auth::JoinToken{hub.ca_hash, "site", assignment.voucher}.format(), "site-name",
                                     assignment.site, "s3-passphrase", assignment.passphrase));
   if (!assignment.creates_cluster)
     assigned.update(json::object_of("server", assignment.server, "token", assignment.token));
@@ -176,7 +176,7 @@ Status take_enrolled_role(const Invocation& invocation, const Options& own) {
   const node_settings::SettingsStore store(layout.data_dir);
   const bool has_asked = std::getenv(kHasAskedVariable) != nullptr;
   ::unsetenv(kHasAskedVariable);
-  store.repair();
+  if (TRY(store.recover())) TRY(enrollment::delete_machine_key(store.directory()));
   const bool has_assignment = !TRY(store.read()).role.empty();
   const bool asks = !own.text("enroll").empty() &&
                     (!has_assignment || (!has_asked && enrollment::has_machine_key(store.directory())));
@@ -206,6 +206,7 @@ int run_enrolled(const Invocation& invocation, const std::function<int()>& run) 
 }
 
 void finish_enrollment(const Layout& layout) {
+  node_settings::SettingsStore(layout.data_dir).update_snapshot_copy();
   if (const Status deleted = enrollment::delete_machine_key(node_settings::SettingsStore(layout.data_dir).directory());
       !deleted)
     LOG_WARN("enroll", deleted.error().message);

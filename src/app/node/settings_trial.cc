@@ -74,8 +74,6 @@ node_settings::Host settings_host(const Options& options, const Layout& layout) 
     return record && !upgrade::is_over(record->phase);
   };
   return {.store = node_settings::SettingsStore(layout.data_dir),
-          .timeout = options.duration("upgrade-timeout"),
-          .soak = options.duration("upgrade-soak"),
           .check = check,
           .is_upgrading = is_upgrading,
           .restart = request_restart,

@@ -40,7 +40,8 @@ void add_hub_features(const Options& options, fleet::HubOptions& hub, AddOnRow& 
 void add_site_features(const Options& options, fleet::SiteOptions& site) {
   add_inventory_to_site(options, site);
   site.features[site_secrets::kFeatureName] = site_secrets::make_site_end;
-  site.features[enrollment::kFeatureName] = enrollment::site_feature(shares_store(options));
+  site.features[enrollment::kFeatureName] =
+      enrollment::site_feature(shares_store(options), options.text("s3-passphrase"));
   site.features["settings"] = node_settings::make_coordinator;
   if (options.has("flight-recorder") && options.flag("flight-recorder"))
     site.features["link-events"] = fleet::make_link_events;

@@ -15,8 +15,8 @@
 namespace skerry::app {
 namespace {
 
-constexpr std::string_view kKeysOutsideTls[] = {"token",    "server-token",  kKeysFile,
-                                                "site/key", "site/hub.json", "site/hub-state.json"};
+constexpr std::string_view kKeysOutsideTls[] = {"token",         "server-token",        kKeysFile,          "site/key",
+                                                "site/hub.json", "site/hub-state.json", "site/machine.json"};
 constexpr size_t kLargestKeyFile = 1 << 20;
 
 bool is_outside_tls(std::string_view name) { return std::ranges::count(kKeysOutsideTls, name) > 0; }

@@ -17,12 +17,19 @@ std::string site_of_secret(const api::Object& secret) {
   return dot == std::string::npos ? "" : secret.meta().name.substr(0, dot);
 }
 
+std::string time_of_last_change(const Json& secret) {
+  std::string last = json::str(secret, {"metadata", "creationTimestamp"});
+  for (const Json& entry : json::list_of(json::find(secret, "metadata"), "managedFields"))
+    last = std::max(last, json::str(entry, "time"));
+  return last;
+}
+
 class HubEnd final : public fleet::HubFeature {
  public:
   explicit HubEnd(client::AddOnContext& context)
       : random_(context.random),
         sites_(context.caches.of(fleet::sites_gvr())),
-        secrets_(context.client, context.prompt, api::kSecrets, {kHubNamespace, "", ""}) {
+        secrets_(context.client, context.prompt, api::kSecrets, {fleet::kSiteSecretsNamespace, "", ""}) {
     secrets_.add_index("site", [](const api::Object& secret) { return std::vector{site_of_secret(secret)}; });
     secrets_.add_handler([this](const api::ObjectPtr& before, const api::ObjectPtr& after) {
       has_changed_ = true;
@@ -89,9 +96,10 @@ class HubEnd final : public fleet::HubFeature {
   Json secrets_of(const std::string& site) const {
     Json all = Json::object();
     for (const api::ObjectPtr& object : secrets_.by_index("site", site)) {
-      const Json secret = object->json();
+      const Json secret = object->json_to_show();
       all[object->meta().name.substr(site.size() + 1)] =
-          json::object_of("type", json::str(secret, "type"), "data", json::object_or_empty(json::find(secret, "data")));
+          json::object_of("changed", time_of_last_change(secret), "type", json::str(secret, "type"), "data",
+                          json::object_or_empty(json::find(secret, "data")));
     }
     return all;
   }

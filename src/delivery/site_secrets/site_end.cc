@@ -13,6 +13,8 @@
 namespace skerry::site_secrets {
 namespace {
 
+constexpr char kChangedAtHub[] = "skerry.io/changed-at-hub";
+
 class SiteEnd final : public fleet::SiteFeature, client::Reconciler {
  public:
   SiteEnd(client::AddOnContext& context, fleet::HubLink& link)
@@ -95,7 +97,19 @@ class SiteEnd final : public fleet::SiteFeature, client::Reconciler {
       return Error(Reason::kAlreadyExists,
                    "the site has its own. To overwrite it, run `kubectl -n kube-system label secret " + name + " " +
                        kFromHubLabel + "=true` there");
+    const std::string changed = json::str(content, "changed");
+    if (!has_same_data && changed < json::str(before, {"metadata", "annotations", kChangedAtHub}))
+      return Error(Reason::kConflict,
+                   "the site has a newer one than the hub. Update it at the hub, or run `kubectl -n kube-system "
+                   "annotate secret " +
+                       name + " " + kChangedAtHub + "-` at the site");
     Json secret = before;
+    if (fleet::is_stored_object(before) &&
+        json::str(before, "type") != json::str(content, "type")) {  // It is immutable.
+      TRY(context_.client.remove(api::kSecrets, fleet::kSharedNamespace, name));
+      secret["metadata"] = json::object_of("name", name);
+    }
+    secret["metadata"]["annotations"][kChangedAtHub] = changed;
     secret["metadata"]["labels"][kFromHubLabel] = "true";
     secret["type"] = json::str(content, "type");
     if (!has_same_data) secret["data"] = json::find(content, "data");

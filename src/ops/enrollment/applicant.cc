@@ -73,12 +73,14 @@ Result<Assignment> Applicant::open_assignment(const Json& answer) const {
                         .creates_cluster = !value.contains(kJoin),
                         .is_ha = json::boolean(value, "ha"),
                         .passphrase = json::str(value, "passphrase"),
+                        .voucher = json::str(value, "voucher"),
                         .settings = json::object_or_empty(json::find(value, "settings")),
                         .secrets = json::object_or_empty(json::find(value, "secrets"))};
   if (assignment.creates_cluster) return assignment;
   const Json join = json::parse_json(TRY(unseal(value, kJoin))).value_or(Json());
   assignment.server = json::str(join, "server");
   assignment.token = json::str(join, "token");
+  assignment.passphrase = json::str(join, "passphrase");  // All servers of a site must have the same.
   assignment.replaces = json::boolean(join, "replaces");
   if (assignment.server.empty() || assignment.token.empty()) return internal_error("the site has sent no join token");
   return assignment;

@@ -16,7 +16,7 @@ struct Assignment {
   bool creates_cluster = false, is_ha = false;  // for the site's first server
   std::string server{}, token{};                // for the others
   bool replaces = false;
-  std::string passphrase{};  // for servers
+  std::string passphrase{}, voucher{};  // for servers (hub_key.h)
   Json settings{}, secrets{};
 };
 

@@ -30,25 +30,26 @@ Result<Approver::Occupancy> Approver::occupancy_of(const Place& place) {
   return occupancy;
 }
 
-Result<Json> Approver::find_or_approve(const fleet::Declarations& declarations, const Json& identifiers,
+Result<Json> Approver::find_or_approve(const fleet::DeclaringCommits& commits, const Json& identifiers,
                                        const std::string& token) {
   Json machine = TRY(records_.machine_with(json::str(identifiers, "fingerprint")));
-  if (machine.is_null()) return approve_by_git(declarations, identifiers, token);
+  if (machine.is_null()) return approve_by_git(commits, identifiers, token);
   const Json& spec = json::find(machine, "spec");
   const Place place = Place::of_machine(machine);
   if (spec.contains("tpm") && json::str(spec, "tpm") != json::str(identifiers, "tpm"))
     return Error(Reason::kForbidden, "it has the key of " + place.str() + " without its TPM, so it may be a clone");
   // Until a machine has its assignment, Git can take its approval back.
-  const fleet::DeclaredMachine* entry = declarations.machine(place.site, place.node);
+  const fleet::DeclaredMachine* entry = commits.newest->machine(place.site, place.node);
   const bool is_declared =
       entry != nullptr && matches(*entry, spec) && entry->is_server == (json::str(spec, "role") == "server");
   if (is_declared || spec.contains("cluster") || json::str(spec, "approvedBy") != kByGit) return machine;
   TRY(records_.remove(place));
-  return approve_by_git(declarations, identifiers, token);
+  return approve_by_git(commits, identifiers, token);
 }
 
-Result<Json> Approver::approve_by_git(const fleet::Declarations& declarations, const Json& identifiers,
+Result<Json> Approver::approve_by_git(const fleet::DeclaringCommits& commits, const Json& identifiers,
                                       const std::string& token) {
+  const fleet::Declarations& declarations = *commits.newest;
   const Place place = TRY(declared_place(declarations, identifiers));
   const fleet::DeclaredMachine& entry = *declarations.machine(place.site, place.node);
   const std::string fingerprint = json::str(identifiers, "fingerprint");
@@ -56,6 +57,7 @@ Result<Json> Approver::approve_by_git(const fleet::Declarations& declarations, c
   if (needs_token(entry)) used = TRY(valid_token(token, place, fingerprint));
   const Occupancy occupancy = TRY(occupancy_of(place));
   if (occupancy.is_taken) TRY(check_git_may_replace(entry, place, occupancy, identifiers));
+  if (occupancy.is_taken && commits.is_stopped) return place_is_taken(identifiers, place);
   if (used.limits.uses) {
     --*used.limits.uses;
     used.unfinished = fingerprint;
@@ -133,10 +135,19 @@ Result<Json> Approver::approve(const fleet::Declarations& declarations, const Js
   if (decision.role != "server" && decision.role != "agent")
     return Error(Reason::kBadRequest, "role must be server or agent");
   if (occupancy.site.is_null() && declarations.site(place.site) == nullptr)
-    TRY(client_.create(fleet::sites_gvr(), "",
-                       json::object_of("apiVersion", "skerry.io/v1", "kind", "Site", "metadata",
-                                       json::object_of("name", place.site))));
+    TRY(client_.create(fleet::sites_gvr(), "", new_site(place.site)));
   return record(declarations, identifiers, decision, occupancy);
+}
+
+Status Approver::readmit(const std::string& name, const std::string& key_hash) {
+  Json site = TRY(occupancy_of({name, name})).site;
+  if (may_be_connected(site))
+    return Error(Reason::kConflict,
+                 "another cluster is connected as " + name + ". Switch it off, and wait until the hub shows that");
+  if (site.is_null()) site = TRY(client_.create(fleet::sites_gvr(), "", new_site(name)))->json();
+  site["spec"]["keyHash"] = key_hash;
+  TRY(client_.update(fleet::sites_gvr(), "", std::move(site)));
+  return {};
 }
 
 Result<Json> Approver::record(const fleet::Declarations& declarations, const Json& identifiers,
@@ -149,11 +160,9 @@ Result<Json> Approver::record(const fleet::Declarations& declarations, const Jso
     spec["entry"] = entry->identifiers();
   if (decision.replaces) {
     spec["replaces"] = true;
-    const std::vector<Json> machines = TRY(records_.machines_of(place.site));
     const bool was_in_cluster =
         is_in_cluster(occupancy.holder, occupancy.site) || !reported_node(occupancy.site, place.node).is_null();
-    if (was_in_cluster && is_only_machine(occupancy.site, machines, place.node))
-      spec["supersedes"] = json::str(occupancy.site, {"spec", "keyHash"});
+    if (was_in_cluster) spec["supersedes"] = json::str(occupancy.site, {"spec", "keyHash"});
   }
   Json machine = occupancy.holder;
   if (machine.is_null())

@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "delivery/fleet/hub/feature.h"
 #include "delivery/fleet/hub/registrar.h"
 #include "ops/enrollment/records.h"
 
@@ -21,9 +22,11 @@ class Approver {
       : client_(client), records_(records), clock_(clock) {}
 
   // Returns the machine's Machine, which it creates if Git approves. An error says why the machine has to wait.
-  Result<Json> find_or_approve(const fleet::Declarations& declarations, const Json& identifiers,
+  Result<Json> find_or_approve(const fleet::DeclaringCommits& commits, const Json& identifiers,
                                const std::string& token);
   Result<Json> approve(const fleet::Declarations& declarations, const Json& identifiers, Decision decision);
+  // Makes the cluster with that key the site again, unless another one is connected.
+  Status readmit(const std::string& name, const std::string& key_hash);
 
  private:
   struct Occupancy {
@@ -32,7 +35,7 @@ class Approver {
   };
 
   Result<Occupancy> occupancy_of(const Place& place);
-  Result<Json> approve_by_git(const fleet::Declarations& declarations, const Json& identifiers,
+  Result<Json> approve_by_git(const fleet::DeclaringCommits& commits, const Json& identifiers,
                               const std::string& token);
   Status check_git_may_replace(const fleet::DeclaredMachine& entry, const Place& place, Occupancy occupancy,
                                const Json& identifiers);

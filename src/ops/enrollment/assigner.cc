@@ -2,20 +2,29 @@
 
 #include "delivery/fleet/replication/secret_data.h"
 #include "delivery/site_secrets/site_secrets.h"
-#include "lib/crypto/primitives.h"
+#include "lib/os/files.h"
 #include "ops/node_settings/plan.h"
 
 namespace skerry::enrollment {
 namespace {
 
-// Those of the last complete rollout, unless only the newest commit knows of the machine or its site.
-Json first_settings(const Commits& commits, const Place& place, const Json& site) {
-  const auto is_new = [](const void* in_newest, const void* in_complete) {
-    return in_newest != nullptr && in_complete == nullptr;
+constexpr char kRestoredMap[] = "skerry-hub-restored";
+
+Status check_not_restored(client::Client& client) {
+  if (TRY(read_object(client, api::kConfigMaps, kRestoredMap, fleet::kSharedNamespace)).is_null()) return {};
+  return Error(Reason::kConflict,
+               std::string("the hub was restored, so its site may already have a cluster. Approve the Refused sites, "
+                           "and then run `kubectl -n kube-system delete configmap ") +
+                   kRestoredMap + "`");
+}
+
+// Those of the last complete rollout, unless they are not meant for this machine or it has failed with them.
+Json first_settings(const Commits& commits, const Place& place, const Json& site, const Facts& facts) {
+  const auto entry_in = [&](const fleet::Declarations& commit) {
+    const fleet::DeclaredMachine* entry = commit.machine(place.site, place.node);
+    return std::pair(commit.site(place.site) != nullptr, entry != nullptr ? entry->name + entry->identifiers() : "");
   };
-  const bool needs_newest =
-      is_new(commits.newest->site(place.site), commits.complete->site(place.site)) ||
-      is_new(commits.newest->machine(place.site, place.node), commits.complete->machine(place.site, place.node));
+  const bool needs_newest = entry_in(*commits.newest) != entry_in(*commits.complete) || !facts.problem.empty();
   const fleet::Declarations& declarations = needs_newest ? *commits.newest : *commits.complete;
   api::Labels labels;
   for (const auto& label : json::object_or_empty(json::find(site, {"metadata", "labels"})).items())
@@ -27,13 +36,10 @@ Json first_settings(const Commits& commits, const Place& place, const Json& site
 
 }  // namespace
 
-Result<std::string> passphrase_of(client::AddOnContext& context, const std::string& site) {
-  Json secret = TRY(fleet::read_or_new(context.client, api::kSecrets, "skerry-backup-key"));
-  if (fleet::secret_value(secret, "key").empty()) {
-    fleet::set_secret_value(secret, "key", hex_encode(context.random.bytes(32)));
-    TRY(fleet::write_back(context.client, api::kSecrets, secret));
-  }
-  return hex_encode(crypt::hmac_sha256(fleet::secret_value(secret, "key"), "s3-passphrase " + site));
+Status note_restore(client::AddOnContext& context) {
+  if (!os::exists(fleet::restore_note_file(context))) return {};
+  return fleet::write_back(context.client, api::kConfigMaps,
+                           TRY(fleet::read_or_new(context.client, api::kConfigMaps, kRestoredMap)));
 }
 
 Result<bool> Assigner::creates_cluster(const Json& machine, const Json& site, const Facts& facts) {
@@ -45,23 +51,24 @@ Result<bool> Assigner::creates_cluster(const Json& machine, const Json& site, co
   if (json::str(spec, "role") != "server") return false;
   if (cluster.empty() || cluster == facts.site_key_hash) return true;
   if (cluster != json::str(spec, "supersedes")) return false;
+  if (!is_only_machine(site, TRY(records_.machines_of(place.site)), place.node)) return false;
   if (!may_be_connected(site) && !broker_.is_connected(place.site)) return true;
   TRY(records_.remove(place));  // Otherwise the next outage of the uplink would give the place away.
   return Error(Reason::kConflict, "the machine at " + place.str() + " has returned, so it is not replaced");
 }
 
-Result<Json> Assigner::describe(const Commits& commits, const Json& machine, const Json& site) {
+Result<Json> Assigner::describe(const Commits& commits, const Json& machine, const Json& site, const Facts& facts) {
   const Place place = Place::of_machine(machine);
   const std::string role = json::str(machine, {"spec", "role"});
   Json assignment = json::object_of("site", place.site, "node", place.node, "role", role, "settings",
-                                    first_settings(commits, place, site));
+                                    first_settings(commits, place, site, facts));
   if (role != "server") return assignment;
   const fleet::DeclaredSite* declared = commits.newest->site(place.site);
   assignment["ha"] =
       declared != nullptr && std::ranges::count(declared->machines, true, &fleet::DeclaredMachine::is_server) > 1;
   assignment["passphrase"] = TRY(passphrase_of(context_, place.site));
   const Json secret = TRY(read_object(context_.client, api::kSecrets, place.site + "." + site_secrets::kSettingsSecret,
-                                      site_secrets::kHubNamespace));
+                                      fleet::kSiteSecretsNamespace));
   assignment["secrets"] = site_secrets::settings_in(secret);
   return assignment;
 }
@@ -72,14 +79,17 @@ Result<Json> Assigner::assignment(const Commits& commits, Json machine, const Fa
   if (site.is_null()) return Error(Reason::kNotFound, "there is no Site " + place.site);
   if (json::boolean(site, {"spec", "revoked"}))
     return Error(Reason::kForbidden, "the site " + place.site + " is revoked");
-  Json described = TRY(describe(commits, machine, site));
+  Json described = TRY(describe(commits, machine, site, facts));
   if (json::dump(described).size() > 40 << 10)
     return Error(Reason::kRequestEntityTooLarge, "its settings exceed 40 KiB");
   if (!TRY(creates_cluster(machine, site, facts))) {
     described[kJoin] = TRY(broker_.invitation(machine, facts));
   } else if (std::exchange(site["spec"]["keyHash"], facts.site_key_hash) != facts.site_key_hash) {
+    TRY(check_not_restored(context_.client));
     TRY(context_.client.update(fleet::sites_gvr(), "", site));
   }
+  if (described.contains("passphrase"))
+    described["voucher"] = TRY(voucher_of(context_, place.site, json::str(site, {"spec", "keyHash"})));
   if (!is_in_cluster(machine, site)) {
     machine["spec"]["cluster"] = json::str(site, {"spec", "keyHash"});
     TRY(records_.save(machine));

@@ -5,19 +5,17 @@
 #include <string>
 
 #include "kube/client/add_on.h"
+#include "ops/enrollment/hub_key.h"
 #include "ops/enrollment/join_broker.h"
 #include "ops/enrollment/records.h"
 
 namespace skerry::enrollment {
 
-// As in HubFeature::declared().
-struct Commits {
-  fleet::DeclarationsPtr newest{}, complete{};
-};
+using Commits = fleet::DeclaringCommits;
 
-// A site's default s3-passphrase. It is derived from one Secret, which the first call creates, so any later snapshot of
-// the hub has the passphrases of all sites.
-Result<std::string> passphrase_of(client::AddOnContext& context, const std::string& site);
+// A restored hub does not know the clusters that were created since its snapshot. After this, it lets no machine create
+// one until a user allows that.
+Status note_restore(client::AddOnContext& context);
 
 class Assigner {
  public:
@@ -29,7 +27,7 @@ class Assigner {
 
  private:
   Result<bool> creates_cluster(const Json& machine, const Json& site, const Facts& facts);
-  Result<Json> describe(const Commits& commits, const Json& machine, const Json& site);
+  Result<Json> describe(const Commits& commits, const Json& machine, const Json& site, const Facts& facts);
 
   client::AddOnContext& context_;
   Records& records_;

@@ -1,6 +1,7 @@
 #include "ops/enrollment/declared_sites.h"
 
 #include "delivery/fleet/hub/hub.h"
+#include "ops/enrollment/records.h"
 
 namespace skerry::enrollment {
 
@@ -50,12 +51,13 @@ Result<client::Outcome> DeclaredSites::reconcile(const client::Key& name) {
   if (!declarations) return client::Outcome{};
   const fleet::DeclaredSite* declared = declarations->site(name);
   if (const api::ObjectPtr object = sites_.get(name)) {
-    const Json site = object->json(),
-               wanted = with_declaration(site, declared != nullptr ? *declared : fleet::DeclaredSite());
+    const Json site = object->json();
+    if (declared == nullptr && json::boolean(site, {"spec", "createdFromGit"})) return client::Outcome{};
+    const Json wanted = with_declaration(site, declared != nullptr ? *declared : fleet::DeclaredSite());
     if (wanted != site) TRY(client_.update(fleet::sites_gvr(), "", wanted));
   } else if (declared != nullptr) {
-    const Json blank =
-        json::object_of("apiVersion", "skerry.io/v1", "kind", "Site", "metadata", json::object_of("name", name));
+    Json blank = new_site(name);
+    blank["spec"]["createdFromGit"] = true;
     TRY(client_.create(fleet::sites_gvr(), "", with_declaration(blank, *declared)));
   }
   return client::Outcome{};

@@ -31,9 +31,24 @@ void HubEnd::stop() {
   sites_.stop();
 }
 
-void HubEnd::declared(const fleet::DeclarationsPtr& newest, const fleet::DeclarationsPtr& complete) {
-  sites_.follow(newest);
-  *commits_.lock() = {newest, complete};
+void HubEnd::declared(const Commits& commits) {
+  sites_.follow(commits.newest);
+  *commits_.lock() = commits;
+}
+
+void HubEnd::refused(const fleet::Applicant& site, const std::string& address) {
+  if (!site.token.starts_with(kVoucherPrefix) ||
+      !crypt::same_secret(voucher_of(context_, site.name, site.key_hash).value_or(""), site.token))
+    return;
+  const std::string fingerprint = site.key_hash.substr(0, 32);
+  queue_.lock()->put(fingerprint, {.identifiers = json::object_of("fingerprint", fingerprint, "site", site.name),
+                                   .address = address,
+                                   .message = "it has enrolled as " + site.name +
+                                              ", but was replaced or reset, or the hub was restored. To make it that "
+                                              "site again, run `skerry hub machines approve " +
+                                              fingerprint + "`",
+                                   .seen = context_.clock.mono(),
+                                   .refused_key_hash = site.key_hash});
 }
 
 Result<Commits> HubEnd::commits() const {
@@ -90,7 +105,7 @@ Result<Json> HubEnd::answer(const http::Request& request) {
 Result<Json> HubEnd::assign(const Facts& facts, const std::string& token, Queue::Entry& entry) {
   const Commits known = TRY(commits());
   const MutexLock lock(deciding_);
-  Json machine = TRY(approver_.find_or_approve(*known.newest, entry.identifiers, token));
+  Json machine = TRY(approver_.find_or_approve(known, entry.identifiers, token));
   entry.is_approved = true;
   return assigner_.assignment(known, std::move(machine), facts);
 }
@@ -112,6 +127,15 @@ Result<Json> HubEnd::approve(const std::string& fingerprint, const Decision& dec
   const Commits known = TRY(commits());
   auto& [whole, entry] = *found.begin();
   const MutexLock lock(deciding_);
+  if (!entry.refused_key_hash.empty()) {
+    const std::string site = json::str(entry.identifiers, "site");
+    if (!decision.place.site.empty() && decision.place.site != site)
+      return Error(Reason::kBadRequest, "it can only be the site " + site + " again");
+    TRY(approver_.readmit(site, entry.refused_key_hash));
+    LOG_INFO("hub", decision.user << " admitted " << whole << " as the site " << site << " again");
+    queue_.lock()->remove(whole);
+    return json::object_of("site", site);
+  }
   Json machine = TRY(approver_.approve(*known.newest, entry.identifiers, decision));
   entry.is_approved = true;
   entry.message = "waiting until it asks again";

@@ -27,13 +27,14 @@ class HubEnd final : public fleet::HubFeature {
   Status receive(const fleet::VisitPtr& visit, const fleet::Frame& frame) override {
     return broker_.receive(*visit, frame.body);
   }
-  void declared(const fleet::DeclarationsPtr& newest, const fleet::DeclarationsPtr& complete) override;
+  void declared(const Commits& commits) override;
+  void refused(const fleet::Applicant& site, const std::string& address) override;
   std::vector<std::string> notes() override;
   std::optional<Status> serve(const http::Request& request, http::ResponseWriter& writer) override;
 
   // The queue, and unless `only_waiting` also the other Machines and the places that Git declares.
   Result<Json> list(bool only_waiting);
-  // `fingerprint` may be the first eight or more digits. Returns the Machine.
+  // `fingerprint` may be the first eight or more digits. Returns the Machine, or {site} for a refused site.
   Result<Json> approve(const std::string& fingerprint, const Decision& decision);
   client::AddOnContext& context() { return context_; }
 

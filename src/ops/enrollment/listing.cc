@@ -58,7 +58,7 @@ Result<Json> list_machines(client::AddOnContext& context, const fleet::Declarati
     if (has_asked) waiting.erase(entry);
   }
   for (auto& [fingerprint, entry] : waiting) {
-    entry.identifiers["state"] = "Pending";
+    entry.identifiers["state"] = entry.refused_key_hash.empty() ? "Pending" : "Refused";
     add_waiting(entry.identifiers, entry);
   }
   if (only_waiting) return rows;

@@ -84,7 +84,9 @@ bool may_be_running(const Json& site, const Json& holder, const std::string& nod
 
 bool is_only_machine(const Json& site, const std::vector<Json>& machines, const std::string& node) {
   for (const Json& machine : machines)
-    if (Place::of_machine(machine).node != node && is_in_cluster(machine, site)) return false;
+    if (Place::of_machine(machine).node != node && json::str(machine, {"spec", "role"}) == "server" &&
+        is_in_cluster(machine, site))
+      return false;
   return lists_all_nodes(site) && reported_nodes(site).size() == (reported_node(site, node).is_null() ? 0 : 1);
 }
 
@@ -95,7 +97,8 @@ std::string state_of_machine(const Json& machine, const Json& site) {
   if (!is_in_cluster(machine, site)) return "Removed";
   if (state == "Offline" || state == "Unknown") return state;
   const Json& entry = reported_node(site, Place::of_machine(machine).node);
-  if (entry.is_null()) return lists_all_nodes(site) ? "Joining" : "Enrolled";
+  const bool has_no_nodes = reported_nodes(site).empty() && state == "Healthy";
+  if (entry.is_null()) return lists_all_nodes(site) && !has_no_nodes ? "Joining" : "Enrolled";
   return json::boolean(entry, "ready") ? "Ready" : "NotReady";
 }
 

@@ -40,7 +40,7 @@ const Json& reported_node(const Json& site, const std::string& node);
 bool is_in_cluster(const Json& machine, const Json& site);
 // False if the hub knows that no machine works in that place, or has lost the site.
 bool may_be_running(const Json& site, const Json& holder, const std::string& node);
-// Whether the site's cluster has no other machine. `machines` are those of the site.
+// Whether the site's cluster has no other node or server. `machines` are those of the site.
 bool is_only_machine(const Json& site, const std::vector<Json>& machines, const std::string& node);
 // Ready, NotReady, Joining, Approved, Removed, Enrolled, or the state of a site that is not connected.
 std::string state_of_machine(const Json& machine, const Json& site);

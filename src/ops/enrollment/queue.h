@@ -14,13 +14,14 @@ namespace skerry::enrollment {
 class Queue {
  public:
   static constexpr size_t kCapacity = 1000;
-  static constexpr seconds kLifetime{300};
+  static constexpr seconds kLifetime{600};  // A refused site tries again sooner.
 
   struct Entry {
     Json identifiers{};
     std::string address{}, message{};
     bool is_approved = false;
     MonoTime seen{};
+    std::string refused_key_hash{};  // of a site that has enrolled, and whose key the hub no longer has
   };
   using Entries = std::map<std::string, Entry>;  // by fingerprint
 

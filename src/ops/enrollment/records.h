@@ -15,6 +15,10 @@ namespace skerry::enrollment {
 Result<Json> read_object(client::Client& client, const api::Gvr& gvr, const std::string& name,
                          const std::string& ns = "");
 
+inline Json new_site(const std::string& name) {
+  return json::object_of("apiVersion", "skerry.io/v1", "kind", "Site", "metadata", json::object_of("name", name));
+}
+
 class Records {
  public:
   explicit Records(client::Client& client) : client_(client) {}

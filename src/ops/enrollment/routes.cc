@@ -57,6 +57,7 @@ fleet::MakeHubFeature add_enrollment(std::vector<client::ApiRoute>& routes, std:
   routes.push_back({.path = kMachinesPath, .on_leader = true, .serve = serve});
   return [slot, authorities = std::move(tpm_authorities)](
              client::AddOnContext& context) -> Result<std::unique_ptr<fleet::HubFeature>> {
+    TRY(note_restore(context));
     return std::unique_ptr<fleet::HubFeature>(std::make_unique<HubEnd>(context, slot, authorities));
   };
 }

@@ -18,8 +18,12 @@ namespace {
 
 class SiteEnd final : public fleet::SiteFeature, client::Reconciler {
  public:
-  SiteEnd(client::AddOnContext& context, fleet::HubLink& link, bool is_ha)
-      : context_(context), link_(link), is_ha_(is_ha), requests_("enrollment", *this, context.executor) {}
+  SiteEnd(client::AddOnContext& context, fleet::HubLink& link, bool is_ha, std::string passphrase)
+      : context_(context),
+        link_(link),
+        is_ha_(is_ha),
+        passphrase_(std::move(passphrase)),
+        requests_("enrollment", *this, context.executor) {}
   void start() override { requests_.start(); }
   void stop() override { requests_.stop(); }
   void receive(const fleet::Frame& frame) override {
@@ -57,7 +61,8 @@ class SiteEnd final : public fleet::SiteFeature, client::Reconciler {
                        : agent_token(name));
     const auth::JoinToken token{auth::sha256_hex(authority), is_server ? "server" : "node", secret};
     return crypt::seal_to_key(base64_decode(json::str(request, "key")).value_or(""), kJoin,
-                              json::dump(json::object_of("server", url, "token", token.format(), "replaces", replaces)),
+                              json::dump(json::object_of("server", url, "token", token.format(), "replaces", replaces,
+                                                         "passphrase", is_server ? passphrase_ : "")),
                               context_.random);
   }
 
@@ -88,14 +93,15 @@ class SiteEnd final : public fleet::SiteFeature, client::Reconciler {
   client::AddOnContext& context_;
   fleet::HubLink& link_;
   const bool is_ha_;
+  const std::string passphrase_;
   client::Controller requests_;
 };
 
 }  // namespace
 
-fleet::MakeSiteFeature site_feature(bool is_ha) {
-  return [is_ha](client::AddOnContext& context, fleet::HubLink& link) {
-    return std::make_unique<SiteEnd>(context, link, is_ha);
+fleet::MakeSiteFeature site_feature(bool is_ha, const std::string& passphrase) {
+  return [=](client::AddOnContext& context, fleet::HubLink& link) {
+    return std::make_unique<SiteEnd>(context, link, is_ha, passphrase);
   };
 }
 

@@ -5,7 +5,7 @@
 
 namespace skerry::enrollment {
 
-// `is_ha`: whether the cluster can have several servers.
-fleet::MakeSiteFeature site_feature(bool is_ha);
+// `is_ha`: whether the cluster can have several servers. They get `passphrase`, this server's s3-passphrase.
+fleet::MakeSiteFeature site_feature(bool is_ha, const std::string& passphrase);
 
 }  // namespace skerry::enrollment

@@ -2,7 +2,9 @@
 
 #include <atomic>
 
+#include "delivery/fleet/protocol/report.h"
 #include "delivery/fleet/replication/secret_data.h"
+#include "delivery/fleet/site/decisions.h"
 #include "delivery/fleet/site/registration.h"
 #include "delivery/site_secrets/site_secrets.h"
 #include "kube/api/pod.h"
@@ -13,13 +15,14 @@ namespace skerry::node_settings {
 namespace {
 
 constexpr char kTheSettings[] = "default";
+constexpr std::chrono::minutes kLostAfter{10};
 
 class Coordinator final : public fleet::SiteFeature, client::Reconciler {
  public:
   explicit Coordinator(client::AddOnContext& context)
       : context_(context),
         client_(context.client),
-        objects_(context.caches.of(node_settings_gvr())),
+
         controller_("node-settings", *this, context.executor),
         secrets_(context.client, context.prompt, api::kSecrets,
                  {fleet::kSharedNamespace, site_secrets::kFromHubLabel, ""}) {
@@ -27,7 +30,7 @@ class Coordinator final : public fleet::SiteFeature, client::Reconciler {
       is_used_ = true;
       plan_soon();
     };
-    objects_.add_handler(changed);
+    context.caches.of(node_settings_gvr()).add_handler(changed);
     secrets_.add_handler(changed);
     context.caches.of(api::kNodes).add_handler([this](const api::ObjectPtr&, const api::ObjectPtr&) { plan_soon(); });
   }
@@ -45,9 +48,32 @@ class Coordinator final : public fleet::SiteFeature, client::Reconciler {
   }
   void disconnected() override { reaches_hub_ = false; }
 
+  // The commit that removes a site's last settings also removes their application, so nothing else waits for the
+  // trials.
+  void add_unfinished(std::vector<fleet::InstalledApplication>& applications) const override {
+    const std::string name = fleet::kSettingsApplication;
+    if ((!is_used_ && secrets_.synced()) ||
+        std::ranges::count(applications, name, &fleet::InstalledApplication::name) > 0)
+      return;
+    const auto inputs = observe();
+    if (!inputs ||
+        std::ranges::none_of(inputs->orders, [](const auto& order) { return order.second.contains("settings"); }))
+      return;
+    const bool is_being_removed =
+        !inputs->object.is_null() && client_.get({"skerry.io", "v1", "applications"}, fleet::kSharedNamespace, name);
+    const Step step =
+        is_being_removed ? Step{"Progressing", "it is being removed"} : next_step(inputs->nodes, reaches_hub_);
+    if (step.state != "Complete")
+      applications.push_back({.name = name,
+                              .state = step.state == "Stopped" ? fleet::kSiteDegraded : fleet::kSiteProgressing,
+                              .message = step.message});
+  }
+
  private:
   struct Inputs {
     Json object, secret;  // the NodeSettings or null, and the secret settings as from read_or_new()
+    std::vector<PlannedNode> nodes;
+    std::map<std::string, Json> orders;  // that the nodes should have
   };
 
   void plan_soon() {
@@ -64,37 +90,48 @@ class Coordinator final : public fleet::SiteFeature, client::Reconciler {
     return order;
   }
 
-  Result<client::Outcome> reconcile(const client::Key& /*key*/) override {
-    const api::ObjectPtr object = objects_.get(kTheSettings);
-    const Inputs inputs{object ? object->json() : Json(),
-                        TRY(fleet::read_or_new(client_, api::kSecrets, site_secrets::kSettingsSecret))};
-    // A cache that is behind the last order would give a second node its turn.
-    const api::List listed = TRY(client_.list(api::kNodes));
-    std::vector<PlannedNode> nodes;
-    std::map<std::string, Json> orders;
-    for (const api::ObjectPtr& item : listed.items) {
-      const Json value = item->json();
-      PlannedNode node{
-          .name = item->meta().name,
-          .is_server = api::find_label(item->meta().labels, "node-role.kubernetes.io/control-plane") != nullptr,
-          .is_ready = api::condition_is_true(value, "Ready"),
-          .progress = api::node_settings::progress_of(value)};
+  PlannedNode planned_node(const api::Object& object) const {
+    const Json node = object.json(), ready = api::find_condition(node, "Ready");
+    const bool is_reachable = json::str(ready, "status", "Unknown") != "Unknown";
+    const WallTime since = parse_rfc3339(json::str(ready, "lastTransitionTime")).value_or(WallTime());
+    return {.name = object.meta().name,
+            .is_server = api::find_label(object.meta().labels, "node-role.kubernetes.io/control-plane") != nullptr,
+            .is_reachable = is_reachable,
+            .is_ready = json::str(ready, "status") == "True",
+            .is_lost = !is_reachable && context_.clock.now() - since > kLostAfter,
+            .progress = api::node_settings::progress_of(node)};
+  }
+
+  // It reads no cache, because one that is behind the last order would give a second node its turn.
+  Result<Inputs> observe() const {
+    Inputs inputs;
+    const auto object = client_.get(node_settings_gvr(), "", kTheSettings);
+    if (object || !object.error().is(Reason::kNotFound)) inputs.object = TRY(object)->json();
+    inputs.secret = TRY(fleet::read_or_new(client_, api::kSecrets, site_secrets::kSettingsSecret));
+    const api::List nodes = TRY(client_.list(api::kNodes));
+    for (const api::ObjectPtr& item : nodes.items) {
+      PlannedNode& node = inputs.nodes.emplace_back(planned_node(*item));
       const Json secret = TRY(fleet::read_or_new(client_, api::kSecrets, api::node_settings::order_secret(node.name)));
       const Json last = json::parse_json(fleet::secret_value(secret, "order")).value_or(Json());
-      const Json& wanted = orders[node.name] = wanted_order(inputs, node, last);
+      const Json& wanted = inputs.orders[node.name] = wanted_order(inputs, node, last);
       node.is_current = json::str(last, "id") == node.progress.id &&
                         json::find(last, "settings") == json::find(wanted, "settings") &&
                         json::find(last, "secrets") == json::find(wanted, "secrets");
-      nodes.push_back(std::move(node));
     }
-    const Step step = next_step(nodes, reaches_hub_);
-    if (step.action == Step::Action::kOrder) TRY(give_order(step.node, orders.at(step.node)));
+    return inputs;
+  }
+
+  Result<client::Outcome> reconcile(const client::Key& /*key*/) override {
+    const Inputs inputs = TRY(observe());
+    const Step step = next_step(inputs.nodes, reaches_hub_);
+    if (step.action == Step::Action::kOrder) TRY(give_order(step.node, inputs.orders.at(step.node)));
     if (step.action == Step::Action::kKeep)
-      TRY(annotate(step.node,
-                   std::ranges::find(nodes, step.node, &PlannedNode::name)->progress.id + api::node_settings::kKeep));
-    if (!object) return client::Outcome{};
-    const Json status =
-        json::object_of("observedGeneration", object->meta().generation, "state", step.state, "message", step.message);
+      TRY(annotate(step.node, std::ranges::find(inputs.nodes, step.node, &PlannedNode::name)->progress.id +
+                                  api::node_settings::kKeep));
+    if (step.state == "Progressing") controller_.enqueue_after(kTheSettings, seconds(60));  // for kLostAfter
+    if (inputs.object.is_null()) return client::Outcome{};
+    const Json status = json::object_of("observedGeneration", json::integer(inputs.object, {"metadata", "generation"}),
+                                        "state", step.state, "message", step.message);
     if (status != json::find(inputs.object, "status"))
       TRY(client_.patch(node_settings_gvr(), "", kTheSettings, api::PatchType::kMerge,
                         json::object_of("status", status), "status"));
@@ -121,7 +158,6 @@ class Coordinator final : public fleet::SiteFeature, client::Reconciler {
 
   client::AddOnContext& context_;
   client::Client& client_;
-  client::Cache& objects_;
   std::atomic<bool> is_used_{false}, reaches_hub_{false};
   client::Controller controller_;
   client::Cache secrets_;

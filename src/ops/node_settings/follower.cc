@@ -64,14 +64,13 @@ Status Follower::begin(const Progress& progress, Stored stored) {
   if (order.contains("settings")) version.settings = json::object_or_empty(order["settings"]);
   if (order.contains("secrets")) version.secrets = json::object_or_empty(order["secrets"]);
   // A refusal is not stored, so that the order is checked again once the machine's own settings are corrected.
-  const Result<bool> differs = host_.check(stored, version);
-  if (!differs) return report(progress, protocol::kFailed, differs.error().message);
-  if (*differs && progress.state != protocol::kFailed) TRY(report(progress, protocol::kTrying));
+  const auto trial = host_.check(stored, version);
+  if (!trial) return report(progress, protocol::kFailed, trial.error().message);
+  if (*trial && progress.state != protocol::kFailed) TRY(report(progress, protocol::kTrying));
   stored.accepted = version;
-  const Status saved =
-      *differs ? host_.store.write_trial({version, host_.timeout, host_.soak}) : host_.store.write(stored);
+  const Status saved = *trial ? host_.store.write_trial(**trial) : host_.store.write(stored);
   if (!saved) return report(progress, protocol::kFailed, "it cannot store the settings");
-  if (!*differs) return report(progress, protocol::kDone);
+  if (!*trial) return report(progress, protocol::kDone);
   LOG_INFO("settings", "restarting to try new settings from the hub; pods keep running");
   is_restarting_ = true;
   host_.restart();

@@ -18,9 +18,8 @@ namespace skerry::node_settings {
 // What the follower needs to know of its process.
 struct Host {
   SettingsStore store;
-  milliseconds timeout{0}, soak{0};
-  // Returns whether the version would change a setting of this process, or why it cannot be used.
-  std::function<Result<bool>(const Stored&, const Version&)> check{};
+  // Returns the trial that the version needs, nothing if it changes no setting here, or why it cannot be used.
+  std::function<Result<std::optional<Trial>>(const Stored&, const Version&)> check{};
   std::function<bool()> is_upgrading{};
   std::function<void()> restart{};
   // Fails unless the process works and, if it has a hub, reaches it. `hub` is that part of the order.

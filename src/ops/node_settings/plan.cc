@@ -7,10 +7,10 @@ namespace {
 
 namespace state = api::node_settings;
 
-// A node that new settings have cut off is not Ready either, so only one that has not begun is passed over.
+// A node that new settings have cut off is unreachable too, so it keeps its turn for a while.
 bool is_changing(const PlannedNode& node) {
-  if (node.progress.state.empty()) return !node.progress.id.empty() && node.is_ready && node.is_current;
-  return node.progress.state != state::kDone && node.progress.state != state::kFailed;
+  if (node.progress.state.empty()) return !node.progress.id.empty() && node.is_reachable && node.is_current;
+  return !node.is_lost && node.progress.state != state::kDone && node.progress.state != state::kFailed;
 }
 
 Step progressing(const std::string& message) { return {"Progressing", message}; }
@@ -39,9 +39,9 @@ Step next_step(std::vector<PlannedNode> nodes, bool reaches_hub) {
 
   // A restart while another server is down could cost the quorum.
   const bool lacks_server =
-      std::ranges::any_of(nodes, [](const PlannedNode& node) { return node.is_server && !node.is_ready; });
+      std::ranges::any_of(nodes, [](const PlannedNode& node) { return node.is_server && !node.is_reachable; });
   for (const PlannedNode& node : nodes) {
-    if (node.is_current || !node.is_ready || (node.is_server && lacks_server)) continue;
+    if (node.is_current || !node.is_reachable || (node.is_server && lacks_server)) continue;
     if (!reaches_hub) return progressing("waiting for the hub, against which new settings are tested");
     return {"Progressing", node.name + " has not answered yet", Step::Action::kOrder, node.name};
   }
@@ -49,7 +49,8 @@ Step next_step(std::vector<PlannedNode> nodes, bool reaches_hub) {
     return node.is_current && (node.progress.id.empty() || node.progress.state == state::kDone);
   };
   if (std::ranges::all_of(nodes, is_done)) return {"Complete", "all nodes have their settings"};
-  return progressing("waiting until " + std::ranges::find(nodes, false, &PlannedNode::is_ready)->name + " is Ready");
+  return progressing("waiting until " + std::ranges::find(nodes, false, &PlannedNode::is_reachable)->name +
+                     " is reachable");
 }
 
 }  // namespace skerry::node_settings

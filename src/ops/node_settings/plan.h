@@ -13,7 +13,9 @@ Json settings_of_node(const Json& spec, const std::string& node);
 
 struct PlannedNode {
   std::string name{};
-  bool is_server = false, is_ready = false;
+  bool is_server = false, is_reachable = false;
+  bool is_ready = false;    // Settings may be why it is not, so it still gets orders.
+  bool is_lost = false;     // It has been unreachable for so long that others no longer wait for its trial.
   bool is_current = false;  // Its last order has what it should have, or it needs none.
   api::node_settings::Progress progress{};
 };

@@ -5,24 +5,27 @@
 namespace skerry::node_settings {
 
 TEST_CASE("settings plan: nodes take turns, and only while that is safe") {
-  PlannedNode agent{.name = "agent", .is_ready = true}, first{"first", true, true}, second{"second", true, true};
+  PlannedNode agent{.name = "agent", .is_reachable = true}, first{"first", true, true, true},
+      second{"second", true, true, true};
   const auto step = [&](bool reaches_hub = true) { return next_step({agent, first, second}, reaches_hub); };
   CHECK(step().node == "first");
   CHECK(step(false).node.empty());
 
   SUBCASE("no server restarts while another is down") {
-    second.is_ready = false;
+    second.is_reachable = false;
     CHECK(step().node == "agent");
     agent.is_current = true;
-    CHECK(step().message == "waiting until second is Ready");
+    CHECK(step().message == "waiting until second is reachable");
   }
   SUBCASE("a trial holds the others back, and is kept only with the hub") {
     first.is_current = true;
     first.progress = {.id = "1", .state = "Passed"};
     CHECK(step().action == Step::Action::kKeep);
     CHECK(step(false).node.empty());
-    first.is_ready = false;
+    first.is_reachable = first.is_ready = false;
     CHECK(step().node.empty());
+    first.is_lost = true;
+    CHECK(step().node == "agent");
   }
   SUBCASE("a failure stops the change until the settings change") {
     first.is_current = true;
@@ -34,7 +37,7 @@ TEST_CASE("settings plan: nodes take turns, and only while that is safe") {
   SUBCASE("a node that went down before it answered is not done") {
     first.is_current = second.is_current = agent.is_current = true;
     agent.progress.id = "1";
-    agent.is_ready = false;
+    agent.is_reachable = false;
     CHECK(step().state == "Progressing");
     agent.progress.state = "Done";
     CHECK(step().state == "Complete");

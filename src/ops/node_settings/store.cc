@@ -8,7 +8,7 @@
 namespace skerry::node_settings {
 namespace {
 
-constexpr char kSettingsFile[] = "/settings.json", kTrialFile[] = "/trial.json";
+constexpr char kSettingsFile[] = "/settings.json", kTrialFile[] = "/trial.json", kSnapshotCopy[] = "/site/machine.json";
 
 // The follower and the trial's timer may both try to end a trial.
 std::mutex trial_mutex;
@@ -22,19 +22,13 @@ Version version_from_json(const Json& value) {
           json::object_or_empty(json::find(value, "secrets"))};
 }
 
-}  // namespace
-
-Json Stored::merged_with(const Version& version) const {
-  Json merged = assigned;
-  merged.update(version.settings);
-  merged.update(version.secrets);
-  return merged;
+std::string encode_stored(const Stored& stored) {
+  return json::dump(json::object_of("role", stored.role, "assigned", stored.assigned, "accepted",
+                                    version_to_json(stored.accepted), "failedId", stored.failed_id, "failure",
+                                    stored.failure));
 }
 
-void SettingsStore::repair() const { os::restore_if_missing(directory_ + kSettingsFile); }
-
-Result<Stored> SettingsStore::read() const {
-  const std::string path = directory_ + kSettingsFile;
+Result<Stored> read_stored(const std::string& path) {
   if (!os::exists(path)) return Stored();
   const auto value = json::parse_json(TRY(os::read_checked(path)));
   if (!value || !value->is_object()) return internal_error(path + " is corrupt");
@@ -45,13 +39,43 @@ Result<Stored> SettingsStore::read() const {
                 .failure = json::str(*value, "failure")};
 }
 
+}  // namespace
+
+Json Stored::merged_with(const Version& version) const {
+  Json merged = assigned;
+  merged.update(version.settings);
+  merged.update(version.secrets);
+  return merged;
+}
+
+Result<bool> SettingsStore::recover() const {
+  os::restore_if_missing(directory_ + kSettingsFile);
+  if (os::exists(directory_ + kSettingsFile) || !os::exists(server_dir_ + kSnapshotCopy)) return false;
+  Stored stored = TRY(read_stored(server_dir_ + kSnapshotCopy));
+  // A restored server is the first member of its cluster.
+  if (stored.assigned.contains("server")) stored.assigned["cluster-init"] = true;
+  for (const char* name : {"server", "token", "replace"}) stored.assigned.erase(name);
+  TRY(write(stored));
+  return true;
+}
+
+void SettingsStore::update_snapshot_copy() const {
+  const auto stored = read();
+  if (!stored || stored->role != "server" || !os::exists(server_dir_ + "/tls")) return;
+  const std::string text = encode_stored(*stored), path = server_dir_ + kSnapshotCopy;
+  if (os::read_file(path).value_or("") == text) return;
+  (void)os::make_dirs(server_dir_ + "/site", 0700);
+  if (const Status copied = os::write_checked(path, text); !copied) LOG_WARN("settings", copied.error().message);
+}
+
+Result<Stored> SettingsStore::read() const { return read_stored(directory_ + kSettingsFile); }
+
 Status SettingsStore::write(const Stored& stored) const {
   TRY(os::make_dirs(directory_, 0700));
   TRY(os::sync_directory(directory_ + "/.."));
-  return os::write_checked(directory_ + kSettingsFile,
-                           json::dump(json::object_of("role", stored.role, "assigned", stored.assigned, "accepted",
-                                                      version_to_json(stored.accepted), "failedId", stored.failed_id,
-                                                      "failure", stored.failure)));
+  TRY(os::write_checked(directory_ + kSettingsFile, encode_stored(stored)));
+  update_snapshot_copy();
+  return {};
 }
 
 Result<Json> SettingsStore::in_effect() const {

@@ -37,11 +37,15 @@ struct Trial {
 
 class SettingsStore {
  public:
-  explicit SettingsStore(const std::string& data_dir) : directory_(data_dir + "/machine") {}
+  explicit SettingsStore(const std::string& data_dir)
+      : directory_(data_dir + "/machine"), server_dir_(data_dir + "/server") {}
   const std::string& directory() const { return directory_; }
 
-  // Restores a deleted settings.json from its second copy.
-  void repair() const;
+  // Restores a missing settings.json from its second copy, or else from a restored snapshot. Returns true for the
+  // latter.
+  Result<bool> recover() const;
+  // An enrolled server keeps its settings in server/site/machine.json too, which snapshots include.
+  void update_snapshot_copy() const;
   Result<Stored> read() const;
   Status write(const Stored& stored) const;
   // The settings that a process starts with now.
@@ -58,7 +62,7 @@ class SettingsStore {
   Result<Trial> trial_with(const std::string& id) const;
   Status remove_trial() const;
 
-  std::string directory_;
+  std::string directory_, server_dir_;
 };
 
 }  // namespace skerry::node_settings

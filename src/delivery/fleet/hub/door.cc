@@ -102,10 +102,12 @@ Status Door::answer(const http::Request& request, http::ResponseWriter& writer) 
 
   const auto visit = std::make_shared<Visit>();
   visit->key_hash = auth::sha256_hex(key);
-  Status admitted =
-      registrar_.admit({name, visit->key_hash, std::string(request.headers.get("Site-Token")), own_spec(query)});
+  const Applicant applicant{name, visit->key_hash, std::string(request.headers.get("Site-Token")), own_spec(query)};
+  Status admitted = registrar_.admit(applicant);
   visit->address = peer_address(request);
   refusals_.note(name, visit->key_hash, visit->address, admitted);
+  if (!admitted && admitted.error().is(Reason::kUnauthorized))
+    for (const auto& feature : features_) feature->refused(applicant, visit->address);
   if (!admitted) return admitted;
   visit->run = query.get("run").substr(0, 12);
   visit->key_ids = valid_key_ids(query.get("keys"));

@@ -14,7 +14,17 @@
 
 namespace skerry::fleet {
 
-struct Visit;  // door.h
+// Its Secrets are named SITE.NAME (site_secrets).
+inline constexpr char kSiteSecretsNamespace[] = "skerry-site-secrets";
+
+struct Visit;      // door.h
+struct Applicant;  // registrar.h
+
+// What the newest commit declares, and the last one whose rollout is complete.
+struct DeclaringCommits {
+  DeclarationsPtr newest{}, complete{};
+  bool is_stopped = false;  // The newest was aborted, or has failed.
+};
 
 class HubFeature : public client::AddOn {
  public:
@@ -28,8 +38,7 @@ class HubFeature : public client::AddOn {
 
   // These two also run with the hub's lock held.
 
-  // What the newest commit declares, and the last one whose rollout is complete. Neither is null.
-  virtual void declared(const DeclarationsPtr& /*newest*/, const DeclarationsPtr& /*complete*/) {}
+  virtual void declared(const DeclaringCommits& /*commits*/) {}
   // For the Fleet's status. It is called every few seconds.
   virtual std::vector<std::string> notes() { return {}; }
 
@@ -37,6 +46,9 @@ class HubFeature : public client::AddOn {
   virtual std::optional<Status> serve(const http::Request& /*request*/, http::ResponseWriter& /*writer*/) {
     return std::nullopt;
   }
+
+  // The hub has refused a site because it does not know its key. On a request thread.
+  virtual void refused(const Applicant& /*site*/, const std::string& /*address*/) {}
 
   // Not null for the one feature that pins and serves images.
   virtual ImageMirror* image_mirror() { return nullptr; }

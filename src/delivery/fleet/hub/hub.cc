@@ -45,9 +45,6 @@ Hub::Repository repository_of(const Json& fleet) {
           json::str(fleet, {"spec", "file"})};
 }
 
-// `skerry snapshot restore` writes the snapshot's name there.
-std::string restore_note_file(const client::AddOnContext& context) { return context.server_dir + "/restored-hub"; }
-
 HubStart kind_of_start(const HubOptions& options, const std::string& snapshot) {
   if (!snapshot.empty()) return HubStart::kRestore;
   return options.shares_store ? HubStart::kTakeover : HubStart::kRestart;
@@ -140,7 +137,7 @@ class RunningHub final : public Hub, client::Reconciler {
   Json key_status_of_sites() const;
   void upkeep();
   void collect_notes();
-  void follow_declarations(const std::string& complete_revision);
+  void follow_declarations(const WaveState& state);
 
   client::AddOnContext& context_;
   gitops::Sources& sources_;
@@ -171,7 +168,7 @@ class RunningHub final : public Hub, client::Reconciler {
   std::string not_taken_;                   // why the Source has no commit to offer
   std::vector<std::string> notes_;          // of the features, and the refusals
   std::string declared_revisions_;
-  DeclarationsPtr declared_, declared_when_complete_;
+  DeclaringCommits declared_;
 
   client::EventRecorder events_;
   client::Controller planner_;
@@ -334,7 +331,7 @@ Result<client::Outcome> RunningHub::run_planner(const client::Key& key) {
     TRY(write_status_without_plan(*object, std::move(failed)));
     return client::Outcome{};
   }
-  follow_declarations(state_asked_for(fleet).complete_revision);
+  follow_declarations(state_asked_for(fleet));
   if (!roster_.render_some()) return client::Outcome{milliseconds(1)};
   if (renderer_.stopped()) return client::Outcome{};  // Its failures must not stop the rollout.
   // The rollout may have been aborted, paused or stopped during the rendering.
@@ -362,16 +359,18 @@ Result<client::Outcome> RunningHub::run_planner(const client::Key& key) {
   return outcome;
 }
 
-void RunningHub::follow_declarations(const std::string& complete_revision) {
-  const std::string revisions = roster_.revision() + " " + complete_revision;
-  if (revisions == declared_revisions_) return;
+void RunningHub::follow_declarations(const WaveState& state) {
+  const std::string revisions = roster_.revision() + " " + state.complete_revision;
+  const bool is_stopped = state.phase == WavePhase::kStopped && state.revision == roster_.revision();
+  if (revisions == declared_revisions_ && is_stopped == declared_.is_stopped) return;
   const auto newest = publisher_.declarations(roster_.revision());
   if (!newest) return;  // The rollout reports that.
   declared_revisions_ = revisions;
-  declared_ = *newest;
-  declared_when_complete_ =
-      complete_revision.empty() ? declared_ : publisher_.declarations(complete_revision).value_or(declared_);
-  for (const auto& feature : features_) feature->declared(declared_, declared_when_complete_);
+  declared_ = {
+      *newest,
+      state.complete_revision.empty() ? *newest : publisher_.declarations(state.complete_revision).value_or(*newest),
+      is_stopped};
+  for (const auto& feature : features_) feature->declared(declared_);
 }
 
 void RunningHub::collect_notes() {
@@ -495,7 +494,7 @@ std::string RunningHub::trouble(const Json& fleet) const {
 bool RunningHub::offer_to_newcomer(Roster::Entry& site, const WaveState& state) {
   if (state.complete_revision.empty() || state.complete_revision == roster_.revision()) return true;
   // Without its labels and settings, it would get what is not meant for it.
-  if (declared_ && declared_->site(site.name) && !declared_when_complete_->site(site.name)) return true;
+  if (declared_.newest && declared_.newest->site(site.name) && !declared_.complete->site(site.name)) return true;
   const auto index = roster_.index_or_queue(site, state.complete_revision);
   if (index)
     roster_.set_offer(site,
@@ -518,8 +517,8 @@ Result<client::Outcome> RunningHub::roll_out(const api::Object& object, const Js
     movable.push_back(&site);
     sites.push_back(site);
     // The Site gets the labels of a new commit only later, and a wave without sites would be skipped.
-    if (declared_ && (site.undeclared_labels || declared_->site(name)))
-      sites.back().labels = declared_->with_labels(site.profile()).labels;
+    if (declared_.newest && (site.undeclared_labels || declared_.newest->site(name)))
+      sites.back().labels = declared_.newest->with_labels(site.profile()).labels;
     if (site.is_fetching) sites.back().fault.clear();  // It may be that of an earlier commit.
     // No wave goes on without a site whose place in it is not known yet.
     if (site.is_fetching && !site.taken.empty() && !is_complete) steps = Steps::kOnlyStop;
@@ -537,7 +536,7 @@ Result<client::Outcome> RunningHub::roll_out(const api::Object& object, const Js
   TRY(write_status(object, json::find(fleet, "status"),
                    with_doubts(fleet_status(fleet, plan, all, trouble(fleet), delivery), doubts())));
 
-  follow_declarations(plan.state.complete_revision);
+  follow_declarations(plan.state);
 
   // An offer is written before it is sent, so those of connected sites go first.
   std::stable_partition(plan.offers.begin(), plan.offers.end(),

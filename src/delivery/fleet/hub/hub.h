@@ -18,6 +18,11 @@ inline api::Gvr sites_gvr() { return {"skerry.io", "v1", "sites"}; }
 inline api::Gvr fleets_gvr() { return {"skerry.io", "v1", "fleets"}; }
 inline constexpr char kFleetName[] = "default";
 
+// `skerry snapshot restore` writes the snapshot's name there. The hub deletes it after its first plan.
+inline std::string restore_note_file(const client::AddOnContext& context) {
+  return context.server_dir + "/restored-hub";
+}
+
 class Hub;
 
 struct HubOptions {

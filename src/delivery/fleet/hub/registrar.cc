@@ -1,5 +1,7 @@
 #include "delivery/fleet/hub/registrar.h"
 
+#include <algorithm>
+
 #include "delivery/fleet/hub/hub.h"
 #include "kube/auth/tokens.h"
 #include "lib/base/log.h"
@@ -9,6 +11,13 @@ namespace skerry::fleet {
 namespace {
 
 std::string mark_of(const Applicant& applicant) { return applicant.name + " " + applicant.key_hash; }
+
+Result<bool> has_secrets_for(client::Client& client, const std::string& site) {
+  const api::List secrets = TRY(client.list(api::kSecrets, kSiteSecretsNamespace));
+  return std::ranges::any_of(secrets.items, [prefix = site + "."](const api::ObjectPtr& secret) {
+    return secret->meta().name.starts_with(prefix);
+  });
+}
 
 }  // namespace
 
@@ -51,10 +60,10 @@ Status Registrar::admit(const Applicant& applicant) {
   // Without a token nobody learns which names there are.
   SiteToken token = TRY(token_of(applicant));
   if (!token.is_for(name, false)) return Error(Reason::kForbidden, "the token is for " + token.site + ", not " + name);
-  if (!revoked && known.empty() && !token.is_for(name, found.has_value()))
+  if (!revoked && known.empty() && !token.is_for(name, found || TRY(has_secrets_for(client_, name))))
     return Error(Reason::kForbidden, "the name " + name +
-                                         " is taken by a Site that was created in advance, which a wildcard token "
-                                         "cannot claim. Use the token from `skerry hub token create " +
+                                         " is taken by a Site or Secret that was created in advance, which a wildcard "
+                                         "token cannot claim. Use the token from `skerry hub token create " +
                                          name + "`");
   if (revoked || !known.empty())
     return Error(Reason::kForbidden, "the name " + name +

@@ -153,6 +153,8 @@ const DeclaredMachine* Declarations::machine(const std::string& site_name, const
 }
 
 SiteProfile Declarations::with_labels(SiteProfile profile) const {
+  // A dropped or renamed row must not uninstall its applications.
+  if (profile.was_created_from_git && site(profile.name) == nullptr) return profile;
   if (profile.undeclared_labels) profile.labels = *profile.undeclared_labels;
   if (const DeclaredSite* declared = site(profile.name)) {
     std::map<std::string, std::string> labels = declared->labels;

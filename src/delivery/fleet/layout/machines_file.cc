@@ -12,7 +12,7 @@ namespace {
 
 constexpr size_t kMaxMachinesFileBytes = 16 << 20, kMaxColumns = 16384, kMaxRows = 100'000;
 
-// By their headings in lower case, without spaces, '-' and '_'.
+// By their headings in lower case, without spaces, '-', '_' and '.'.
 constexpr std::pair<std::string_view, std::string_view> kMachineColumns[] = {{"site", "site"},
                                                                              {"sitename", "site"},
                                                                              {"timezone", "timeZone"},
@@ -24,6 +24,7 @@ constexpr std::pair<std::string_view, std::string_view> kMachineColumns[] = {{"s
                                                                              {"role", "role"},
                                                                              {"serial", "serial"},
                                                                              {"serialnumber", "serial"},
+                                                                             {"serialno", "serial"},
                                                                              {"mac", "mac"},
                                                                              {"macaddress", "mac"},
                                                                              {"tpm", "tpm"},
@@ -70,11 +71,11 @@ Result<std::vector<std::string>> take_table_row(std::string_view& text, char sep
 
 Result<MachineColumn> machine_column(const std::string& heading) {
   std::string word = to_lower(heading.substr(0, heading.find(':')));
-  std::erase_if(word, [](char c) { return c == ' ' || c == '-' || c == '_' || c == '\n'; });
+  std::erase_if(word, [](char c) { return c == ' ' || c == '-' || c == '_' || c == '.' || c == '\n'; });
   if (const size_t colon = heading.find(':'); colon != std::string::npos) {
     const std::string key(trim(heading.substr(colon + 1)));
     if (word == "label" || word == "labels") return MachineColumn{"labels", key};
-    if (word == "setting" || word == "settings") return MachineColumn{"settings", key};
+    if (word == "setting" || word == "settings") return MachineColumn{"settings", to_lower(key)};
     if (!key.empty() && !did_you_mean(word, {"label", "setting"}).empty())
       return Error(Reason::kInvalid, "the column " + in_quotes(heading) + " must begin with label: or setting:");
   }

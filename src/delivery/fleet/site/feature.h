@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "delivery/fleet/protocol/frames.h"
 #include "kube/client/add_on.h"
@@ -12,7 +13,8 @@
 
 namespace skerry::fleet {
 
-struct SiteOptions;  // site.h
+struct SiteOptions;           // site.h
+struct InstalledApplication;  // decisions.h
 
 // The site's connection to its hub, as a feature sees it. Thread-safe.
 class HubLink {
@@ -36,6 +38,10 @@ class SiteFeature : public client::AddOn {
   virtual void disconnected() {}
   // Gets each frame that is not part of the rollout protocol, also those of other features.
   virtual void receive(const Frame& /*frame*/) {}
+
+  // Adds work that the bundle has caused and that none of its applications shows. It runs on another thread, and may
+  // block.
+  virtual void add_unfinished(std::vector<InstalledApplication>& /*applications*/) const {}
 };
 
 // The link outlives the feature, and may be used from start() on.

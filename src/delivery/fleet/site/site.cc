@@ -203,7 +203,9 @@ client::Outcome RunningSite::install() {
   if (delay && hold.why.empty()) delivery_["waiting"] = delay->why;
   const Status requested = running ? retry_on_request() : Status();
   const auto next_retry = retry_failed_pulls(hold, delivery_);
-  if (running && running->contains("tree")) delivery_.update(summarize_applications(applications_));
+  std::vector<InstalledApplication> reported = applications_;
+  for (const auto& feature : uplink_.features()) feature->add_unfinished(reported);
+  if (running && running->contains("tree")) delivery_.update(summarize_applications(reported));
   delivery_["problem"] = !running      ? running.error().message
                          : !delay      ? delay.error().message
                          : !requested  ? requested.error().message
@@ -215,6 +217,7 @@ client::Outcome RunningSite::install() {
   if (!json::str(delivery_, "problem").empty() || json::str(delivery_, "health") == kSiteDegraded)
     wait = std::min<decltype(wait)>(wait, options_.heartbeat);
   if (descendants_.is_catching_up()) wait = std::min<decltype(wait)>(wait, kGatherHealthChanges);
+  if (reported.size() > applications_.size()) wait = std::min<decltype(wait)>(wait, seconds(5));
   if (hold.until) wait = std::min(wait, *hold.until - clock_.now());
   if (delay && delay->until) wait = std::min(wait, *delay->until - clock_.now());
   if (next_retry && *next_retry) wait = std::min(wait, **next_retry - clock_.mono());

@@ -34,6 +34,7 @@ class Uplink final : HubLink {
 
   // Any thread. Each part is sent if the hub does not have it; only the latest waits.
   void tell(std::string report, PlanFacts facts);
+  const std::vector<std::unique_ptr<SiteFeature>>& features() const { return features_; }
   struct Trouble {
     std::optional<std::string> link{};  // "": connected; nothing: it has not been tried yet
     std::string fetching{};             // what is wrong at this end

@@ -2,7 +2,7 @@
 import json
 from typing import Any
 
-from e2e.delivery.fleet.health import cause, deployment
+from health import cause, deployment
 from lib import SKERRY, check, sh
 
 SCHEDULE = "/apis/skerry.io/v1/namespaces/%s/backupschedules/%s"

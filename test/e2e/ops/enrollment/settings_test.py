@@ -31,7 +31,7 @@ def stops_with(words):
     hub.sees("oslo", "Healthy")
 
 
-oslo = hub.plug_in(1, *hub.with_token, node=True)
+oslo = hub.plug_in(1, *hub.with_token, "--s3-passphrase", "the site's own", node=True)
 hub.shows(1, "Joining", 'did you mean "max-pods"')
 roll_out(GOOD)
 hub.reaches("Complete")
@@ -42,7 +42,8 @@ for name, machine in ("oslo", oslo), ("bergen", bergen):
     check(max_pods(machine) == "50", name + " has the setting")
 
 for wrong, words in [({"cluster-cidr": "10.70.0.0/16"}, "only when a machine enrolls"), ({"cluster-reset": True}, "cannot be set from the hub"),
-                     ({"hub-heartbeat": "9s"}, "another value on this machine, from --hub-heartbeat"), ({"write-kubeconfig-mode": 420}, "in quotes")]:
+                     ({"hub-heartbeat": "9s"}, "another value on this machine, from --hub-heartbeat"), ({"write-kubeconfig-mode": 420}, "in quotes"),
+                     ({"upgrade-soak": "10m"}, "shorter than upgrade-timeout")]:
     roll_out(GOOD | wrong)
     stops_with(words)
 check(restarts(oslo) == 0, "refused settings cause no restart")
@@ -60,16 +61,22 @@ check(restarts(bergen) == 1 and not os.path.exists(oslo.data + "/machine/trial.j
 print("secret settings, and a site that grows")
 hub.set_secret("bergen.skerry-settings", {"s3-acess-key": "x"})
 hub.until("a wrong secret setting shows at the hub", lambda: "s3-access-key" in cause(hub.status("bergen"), "SettingsFailed").get("message", ""))
+NODE = "/api/v1/nodes/" + bergen.name
+failed = bergen.must("GET", NODE)["metadata"]["annotations"]["skerry.io/settings-state"]
+bergen.kubectl("annotate", "node", bergen.name, "skerry.io/settings-")
+hub.until("the node tries again on request", lambda: bergen.must("GET", NODE)["metadata"]["annotations"]["skerry.io/settings-state"] != failed)
 hub.set_secret("bergen.skerry-settings", {})
 hub.sees("bergen", "Healthy")
 SITES["oslo"]["machines"].append({"name": "b", "mac": mac(2)})
 roll_out(GOOD)
 hub.reaches("Complete")
-hub.plug_in(2, *hub.with_token, node=True)
+second = hub.plug_in(2, *hub.with_token, node=True)
 hub.shows(2, "Approved", "Add `cluster-init: true`")
 SITES["oslo"]["settings"] = GOOD | {"cluster-init": True}
 roll_out({})
 hub.reaches("Complete")
-hub.until("a site whose settings are all removed returns to the defaults", lambda: max_pods(bergen) == "110")
+check(bergen.tail(10**6).count("keeping the new") == 2 and max_pods(bergen) == "110", "the rollout waits until a site without settings has the defaults")
 hub.shows(2, "Ready")
+with open(second.data + "/machine/settings.json", encoding="utf-8") as file:
+    check("the site's own" in file.read(), "a further server gets the passphrase that the site uses")
 done()

@@ -2,16 +2,25 @@
 """A spare takes the place of a site's only machine with its data, but never that of a machine that was seen running."""
 import json
 
-from e2e.delivery.fleet.backups import database, schedule, status
+from e2e.delivery.fleet.health import deployment
 from e2e.ops.backup.s3_server import S3
 from lib import IP, check, done, temp_dir
 from machines import Office, mac, remedy
 
+CLAIM = {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "data"},
+         "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "16Mi"}}}}
+SCHEDULE = {"apiVersion": "skerry.io/v1", "kind": "BackupSchedule", "metadata": {"name": "nightly"}, "spec": {"schedule": "@every 3s"}}
+DATABASE = deployment("db", "exec sleep 9999", "Recreate", [{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}],
+                      volumeMounts=[{"name": "data", "mountPath": "/data"}])
 PLACE = {"name": "box", "mac": mac(1)}
 hub = Office({"applications": [{"name": "db", "path": "db", "targetNamespace": "shop"}], "sites": {"oslo": {"machines": [PLACE]}}},
-             {**database(), "db/backup.yaml": json.dumps(schedule(schedule="@every 3s"))})
+             {"db/claim.yaml": json.dumps(CLAIM), "db/db.yaml": DATABASE, "db/backup.yaml": json.dumps(SCHEDULE)})
 s3 = S3(IP, temp_dir())
 hub.set_secret("oslo.skerry-settings", {"s3": "true", **{flag.removeprefix("--etcd-"): value for flag, value in zip(s3.flags[1::2], s3.flags[2::2], strict=True)}})
+
+
+def status(machine):
+    return machine.must("GET", "/apis/skerry.io/v1/namespaces/shop/backupschedules/nightly")["status"]
 
 
 def in_database(machine, script):
