@@ -15,6 +15,8 @@ Objects = dict[str, Any]  # By "GROUP/VERSION/RESOURCE/NAMESPACE/NAME".
 NOT_STORED = ("v1/componentstatuses", "metrics.k8s.io/", "events.k8s.io/")
 EVENT_LIFETIME_SECONDS = 3600
 SCHEMA = "spec.versions.schema.openAPIV3Schema."
+# Pairs of a pattern in a CRD and a later one that accepts all the same texts.
+WIDENED_PATTERNS = [(r"^v?[0-9]+\.[0-9]+\.[0-9]+$", "^[0-9A-Za-z][0-9A-Za-z._+-]*$")]
 
 # Fields that a running cluster updates, by prefix of the object's key. They may differ only if the object has a later revision.
 UPDATED = {
@@ -152,6 +154,9 @@ def _is_new_schema(key: str, path: str, change: str, rolled_back: bool) -> bool:
     if "/customresourcedefinitions/" not in key or not key.endswith(".skerry.io"):
         return False
     if path.startswith(SCHEMA):
+        pairs = [pair[::-1] if rolled_back else pair for pair in WIDENED_PATTERNS]
+        if any(change == f"was {json.dumps(old)}, is {json.dumps(new)}" for old, new in pairs):
+            return True
         return path.endswith(".description") or (rolled_back and change == "is missing")
     return path in ("metadata.generation", "metadata.labels.skerry.io/built-in")
 
