@@ -38,7 +38,7 @@ spec:
                   longitude: {type: number, minimum: -180, maximum: 180}
               timeZone: {type: string, maxLength: 64, description: "Of its maintenance windows, as Europe/Berlin. UTC if there is none."}
               keyHash: {type: string, maxLength: 64, description: "The SHA-256 of its key, set when it registers. Without one, the name is kept for who comes with a token made for it."}
-              createdFromGit: {type: boolean, description: It keeps its labels if Git no longer declares it.}
+              keepsLabels: {type: boolean, description: "It keeps the labels that Git has added if Git drops it. The hub sets this once a complete rollout has declared it."}
               declaredLabels:
                 description: The hub lists the labels that come from Git here, each with any value that it had before.
                 type: object

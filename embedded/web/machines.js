@@ -15,7 +15,7 @@ function approve(fingerprint) {
 }
 
 const machineRow = ({fingerprint, state, site, node, hostname, address, serial, macs, tpm, tpmCertified, message}) => [
-  named('', fingerprint, [node ? `${site}/${node}` : site ?? hostname, address].filter(Boolean).join(' · ')), badge(state), serial, macs?.join(' '),
+  named('', fingerprint, [node ? `${site}/${node}` : site ?? hostname, address].filter(Boolean).join(' · ')), badge(state, state === 'Refused' ? 'bad' : 'busy'), serial, macs?.join(' '),
   tpm && (tpmCertified ? 'certified' : 'uncertified'), message,
   state === 'Pending' && changes.allowed && h('button', {disabled: !may('create', KIND), onclick: () => approve(fingerprint)}, 'Approve')];
 

@@ -13,8 +13,19 @@
 #include "ops/enrollment/routes.h"
 #include "ops/enrollment/site_end.h"
 #include "ops/node_settings/coordinator.h"
+#include "ops/node_settings/store.h"
 
 namespace skerry::app {
+namespace {
+
+// What this server would use without the settings from Git and the secret settings, which a new server also gets.
+std::string fallback_passphrase(const Options& options) {
+  if (options.source("s3-passphrase") != kFromHub) return options.text("s3-passphrase");
+  const auto stored = node_settings::SettingsStore(options.text("data-dir")).read();
+  return stored ? json::str(stored->assigned, "s3-passphrase") : "";
+}
+
+}  // namespace
 
 Result<std::string> tpm_authorities(const Options& options) {
   const std::string file = options.text("hub-tpm-ca-file");
@@ -41,7 +52,7 @@ void add_site_features(const Options& options, fleet::SiteOptions& site) {
   add_inventory_to_site(options, site);
   site.features[site_secrets::kFeatureName] = site_secrets::make_site_end;
   site.features[enrollment::kFeatureName] =
-      enrollment::site_feature(shares_store(options), options.text("s3-passphrase"));
+      enrollment::site_feature(shares_store(options), fallback_passphrase(options));
   site.features["settings"] = node_settings::make_coordinator;
   if (options.has("flight-recorder") && options.flag("flight-recorder"))
     site.features["link-events"] = fleet::make_link_events;

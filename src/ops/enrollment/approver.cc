@@ -71,7 +71,8 @@ Result<Json> Approver::approve_by_git(const fleet::DeclaringCommits& commits, co
 Status Approver::check_git_may_replace(const fleet::DeclaredMachine& entry, const Place& place, Occupancy occupancy,
                                        const Json& identifiers) {
   const Json& held = json::find(occupancy.holder, "spec");
-  if (held.is_null() || matches(entry, held) || json::str(held, "entry") == entry.identifiers())
+  const bool is_outdated = held.contains("cluster") && !is_in_cluster(occupancy.holder, occupancy.site);
+  if (held.is_null() || is_outdated || matches(entry, held) || json::str(held, "entry") == entry.identifiers())
     return place_is_taken(identifiers, place);
   if (!may_be_running(occupancy.site, occupancy.holder, place.node)) return {};
   // From now on it takes a user's decision. Otherwise the next outage of the uplink would give the place away.

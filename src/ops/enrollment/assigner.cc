@@ -18,6 +18,19 @@ Status check_not_restored(client::Client& client) {
                    kRestoredMap + "`");
 }
 
+// The servers of a Site that was deleted or reset may still run.
+Status check_has_no_servers(const std::vector<Json>& machines) {
+  std::vector<std::string> servers;
+  for (const Json& machine : machines)
+    if (const Json& spec = json::find(machine, "spec"); spec.contains("cluster") && json::str(spec, "role") == "server")
+      servers.push_back(Place::of_machine(machine).machine_name());
+  if (servers.empty()) return {};
+  return Error(Reason::kConflict,
+               "its site has had another cluster. Approve that if it is Refused, or give it up with `kubectl delete "
+               "machines.skerry.io " +
+                   join(servers, " ") + "`");
+}
+
 // Those of the last complete rollout, unless they are not meant for this machine or it has failed with them.
 Json first_settings(const Commits& commits, const Place& place, const Json& site, const Facts& facts) {
   const auto entry_in = [&](const fleet::Declarations& commit) {
@@ -49,6 +62,7 @@ Result<bool> Assigner::creates_cluster(const Json& machine, const Json& site, co
   if (spec.contains("cluster") && !is_in_cluster(machine, site))
     return Error(Reason::kConflict, "the site " + place.site + " was reset after this machine got its assignment");
   if (json::str(spec, "role") != "server") return false;
+  if (cluster.empty()) TRY(check_has_no_servers(TRY(records_.machines_of(place.site))));
   if (cluster.empty() || cluster == facts.site_key_hash) return true;
   if (cluster != json::str(spec, "supersedes")) return false;
   if (!is_only_machine(site, TRY(records_.machines_of(place.site)), place.node)) return false;

@@ -4,7 +4,9 @@
 #include "ops/enrollment/records.h"
 
 namespace skerry::enrollment {
+namespace {
 
+// A label that is no longer declared returns to the value that it had before.
 Json with_declaration(Json site, const fleet::DeclaredSite& declared) {
   if (!declared.time_zone.empty()) site["spec"]["timeZone"] = declared.time_zone;
   if (declared.labels.empty() && !json::find(site, "spec").contains("declaredLabels")) return site;
@@ -23,6 +25,19 @@ Json with_declaration(Json site, const fleet::DeclaredSite& declared) {
   return site;
 }
 
+// What remains of the declaration of a site that Git has dropped. It agrees with Declarations::with_labels().
+fleet::DeclaredSite kept_declaration(const Json& site) {
+  fleet::DeclaredSite kept;
+  if (!json::boolean(site, {"spec", "keepsLabels"})) return kept;
+  const Json& labels = json::find(site, {"metadata", "labels"});
+  for (const auto& label : json::object_or_empty(json::find(site, {"spec", "declaredLabels"})).items())
+    if (!label.value().contains("replaces") && labels.contains(label.key()))
+      kept.labels[label.key()] = json::str(labels, label.key());
+  return kept;
+}
+
+}  // namespace
+
 DeclaredSites::DeclaredSites(client::AddOnContext& context)
     : client_(context.client),
       sites_(context.caches.of(fleet::sites_gvr())),
@@ -34,11 +49,14 @@ DeclaredSites::DeclaredSites(client::AddOnContext& context)
   });
 }
 
-void DeclaredSites::follow(const fleet::DeclarationsPtr& declarations) {
-  const fleet::DeclarationsPtr before = std::exchange(*declarations_.lock(), declarations);
+void DeclaredSites::follow(const fleet::DeclaringCommits& commits) {
+  const fleet::DeclaringCommits last = std::exchange(*commits_.lock(), commits);
+  const fleet::DeclarationsPtr &declarations = commits.newest, &before = last.newest;
   for (const auto& [name, site] : declarations->sites) {
     const fleet::DeclaredSite* was = before ? before->site(name) : nullptr;
-    if (was == nullptr || was->labels != site.labels || was->time_zone != site.time_zone) controller_.enqueue(name);
+    if (was == nullptr || last.complete->site(name) == nullptr || was->labels != site.labels ||
+        was->time_zone != site.time_zone)
+      controller_.enqueue(name);
   }
   for (const api::ObjectPtr& site : sites_.all())
     if (const std::string& name = site->meta().name;
@@ -47,19 +65,16 @@ void DeclaredSites::follow(const fleet::DeclarationsPtr& declarations) {
 }
 
 Result<client::Outcome> DeclaredSites::reconcile(const client::Key& name) {
-  const fleet::DeclarationsPtr declarations = *declarations_.lock();
-  if (!declarations) return client::Outcome{};
-  const fleet::DeclaredSite* declared = declarations->site(name);
-  if (const api::ObjectPtr object = sites_.get(name)) {
-    const Json site = object->json();
-    if (declared == nullptr && json::boolean(site, {"spec", "createdFromGit"})) return client::Outcome{};
-    const Json wanted = with_declaration(site, declared != nullptr ? *declared : fleet::DeclaredSite());
-    if (wanted != site) TRY(client_.update(fleet::sites_gvr(), "", wanted));
-  } else if (declared != nullptr) {
-    Json blank = new_site(name);
-    blank["spec"]["createdFromGit"] = true;
-    TRY(client_.create(fleet::sites_gvr(), "", with_declaration(blank, *declared)));
-  }
+  const fleet::DeclaringCommits commits = *commits_.lock();
+  if (!commits.newest) return client::Outcome{};
+  const fleet::DeclaredSite* declared = commits.newest->site(name);
+  const api::ObjectPtr object = sites_.get(name);
+  if (!object && declared == nullptr) return client::Outcome{};
+  const Json site = object ? object->json() : new_site(name);
+  Json wanted = with_declaration(site, declared != nullptr ? *declared : kept_declaration(site));
+  if (!object || commits.complete->site(name) != nullptr) wanted["spec"]["keepsLabels"] = true;
+  if (wanted != site)
+    TRY(object ? client_.update(fleet::sites_gvr(), "", wanted) : client_.create(fleet::sites_gvr(), "", wanted));
   return client::Outcome{};
 }
 

@@ -2,29 +2,26 @@
 // Thread-safe.
 #pragma once
 
-#include "delivery/fleet/layout/declarations.h"
+#include "delivery/fleet/hub/feature.h"
 #include "kube/client/add_on.h"
 #include "kube/client/controller.h"
 #include "lib/base/guarded.h"
 
 namespace skerry::enrollment {
 
-// A label that is no longer declared returns to the value that it had before. Pure.
-Json with_declaration(Json site, const fleet::DeclaredSite& declared);
-
 class DeclaredSites final : client::Reconciler {
  public:
   explicit DeclaredSites(client::AddOnContext& context);
   void start() { controller_.start(); }
   void stop() { controller_.stop(); }
-  void follow(const fleet::DeclarationsPtr& declarations);
+  void follow(const fleet::DeclaringCommits& commits);
 
  private:
   Result<client::Outcome> reconcile(const client::Key& name) override;
 
   client::Client& client_;
   client::Cache& sites_;
-  Guarded<fleet::DeclarationsPtr> declarations_;
+  Guarded<fleet::DeclaringCommits> commits_;
   client::Controller controller_;
 };
 

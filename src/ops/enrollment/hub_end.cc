@@ -31,8 +31,13 @@ void HubEnd::stop() {
   sites_.stop();
 }
 
+void HubEnd::connected(const fleet::VisitPtr& visit, Json& /*welcome*/) {
+  broker_.connected(visit);
+  queue_.lock()->remove(visit->key_hash.substr(0, 32));
+}
+
 void HubEnd::declared(const Commits& commits) {
-  sites_.follow(commits.newest);
+  sites_.follow(commits);
   *commits_.lock() = commits;
 }
 

@@ -22,7 +22,7 @@ class HubEnd final : public fleet::HubFeature {
   void start() override;
   void stop() override;
 
-  void connected(const fleet::VisitPtr& visit, Json& /*welcome*/) override { broker_.connected(visit); }
+  void connected(const fleet::VisitPtr& visit, Json& welcome) override;
   bool handles(fleet::FrameType type) const override { return type == fleet::FrameType::kJoinReply; }
   Status receive(const fleet::VisitPtr& visit, const fleet::Frame& frame) override {
     return broker_.receive(*visit, frame.body);

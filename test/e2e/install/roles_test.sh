@@ -5,6 +5,7 @@ prepare
 lan
 boot hub 2 systemd
 boot shop 3 openrc
+boot blank 4 systemd
 cp "$top/install.sh" "$www/"
 release "$www/v1" v0.1.0 "$skerry"
 mkdir -p "$(root_of shop)/usr/share/skerry"
@@ -36,6 +37,16 @@ says "site is connected to its hub"
 on shop grep -q hunter2 /etc/skerry/skerry.env || fail "the proxy was not kept"
 on shop grep -qe hunter2 -e K10 /etc/init.d/skerry && fail "a credential is in the service's script"
 
+step "a machine that enrolls is done when the hub has it in its queue"
+token=$(on hub skerry hub machines token) || fail "no enrollment token"
+out=$(piped blank dash SKERRY_RELEASE_URL="$site/v1" -- --enroll https://10.99.0.2:7443 --tpm off \
+  --hub-ca-hash "$(on hub skerry hub machines ca-hash)" --enroll-token "$token" 2>&1) || fail "enrollment: $out"
+says "fingerprint $(on hub skerry hub machines | awk '/Pending/ { print $1 }'): waiting for approval"
+on blank grep -qF "$token" /etc/systemd/system/skerry.service && fail "the token is in the unit"
+out=$(on blank skerry status 2>&1) && fail "a waiting machine is healthy: $out"
+says "fingerprint"
+out=$(on blank skerry-uninstall.sh 2>&1) || fail "uninstall of the waiting machine: $out"
+
 step "the package's executable is used in place, and left to apt"
 [ "$(on shop readlink /usr/local/bin/kubectl)" = /usr/bin/skerry ] || fail "the link kubectl"
 out=$(on shop skerry upgrade 2>&1) && fail "skerry upgrade ran: $out"
@@ -59,7 +70,7 @@ on hub rm -r /var/lib/skerry/server-uninstalled
 on hub rmdir /var/lib/skerry
 [ "$(on hub systemctl is-active skerry-witness)" = active ] || fail "the witness went with the hub"
 out=$(on hub skerry-witness-uninstall.sh 2>&1) || fail "uninstall of the witness: $out"
-for name in hub shop; do
+for name in hub shop blank; do
   left=$(on $name find /usr/local/bin /etc /var/lib -xdev \( -name '*skerry*' -o -name kubectl \))
   [ -z "$left" ] || fail "uninstall left on $name: $left"
 done

@@ -56,7 +56,7 @@ void SiteRecord::take_spec(const api::Meta& meta, const Json& spec) {
   name = meta.name;
   uid = meta.uid;
   labels = meta.labels;
-  was_created_from_git = json::boolean(spec, "createdFromGit");
+  keeps_labels = json::boolean(spec, "keepsLabels");
   undeclared_labels.reset();
   if (spec.contains("declaredLabels")) undeclared_labels = fleet::undeclared_labels(labels, spec);
   time_zone = json::str(spec, "timeZone");

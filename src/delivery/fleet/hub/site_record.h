@@ -18,7 +18,7 @@ struct SiteRecord : WaveSite {
   // An empty message ends it. Returns whether that is a change.
   bool set_hub_fault(const std::string& reason, const std::string& message);
 
-  SiteProfile profile() const { return {name, labels, rules, undeclared_labels, was_created_from_git}; }
+  SiteProfile profile() const { return {name, labels, rules, undeclared_labels, keeps_labels}; }
   bool takes_part() const { return !report.empty() && !revoked; }
   std::string_view state() const;
   // The hold that it has reported, for a machine that replaces it; null if there is none.
@@ -29,7 +29,7 @@ struct SiteRecord : WaveSite {
   Order order(const RolloutPolicy& policy) const;
 
   std::optional<api::Labels> undeclared_labels{};
-  bool was_created_from_git = false;
+  bool keeps_labels = false;
   // What the hub itself has found, by reason. It makes the site Degraded, but stops no rollout.
   std::map<std::string, std::string> hub_faults{};
   std::string uid{}, key_hash{};

@@ -153,14 +153,15 @@ const DeclaredMachine* Declarations::machine(const std::string& site_name, const
 }
 
 SiteProfile Declarations::with_labels(SiteProfile profile) const {
+  const DeclaredSite* declared = site(profile.name);
+  if (declared == nullptr && !profile.undeclared_labels) return profile;
+  std::map<std::string, std::string> labels;
+  if (declared != nullptr) labels = declared->labels;
+  const api::Labels& own = profile.undeclared_labels ? *profile.undeclared_labels : profile.labels;
+  labels.insert(own.begin(), own.end());
   // A dropped or renamed row must not uninstall its applications.
-  if (profile.was_created_from_git && site(profile.name) == nullptr) return profile;
-  if (profile.undeclared_labels) profile.labels = *profile.undeclared_labels;
-  if (const DeclaredSite* declared = site(profile.name)) {
-    std::map<std::string, std::string> labels = declared->labels;
-    labels.insert(profile.labels.begin(), profile.labels.end());
-    profile.labels.assign(labels.begin(), labels.end());
-  }
+  if (declared == nullptr && profile.keeps_labels) labels.insert(profile.labels.begin(), profile.labels.end());
+  profile.labels.assign(labels.begin(), labels.end());
   return profile;
 }
 

@@ -28,7 +28,7 @@ struct SiteProfile {
   api::Labels labels{};                            // they decide what it gets: never of its own choosing
   std::shared_ptr<const SiteRules> rules{};        // null: it has not told yet
   std::optional<api::Labels> undeclared_labels{};  // Those that do not come from Git, if any do.
-  bool was_created_from_git = false;
+  bool keeps_labels = false;                       // in a commit that does not declare it
 };
 
 inline bool takes_remotes(const SiteProfile& site) { return !site.rules || site.rules->takes_remotes; }

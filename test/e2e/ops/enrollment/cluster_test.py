@@ -6,7 +6,7 @@ from machines import Office, mac, menu_at
 PLACES = [{"name": name, "mac": mac(number), "role": "agent" if name == "till" else "server"} for number, name in enumerate(("a", "b", "c", "till"))]
 SETTINGS = {"cluster-cidr": "10.60.0.0/16", "upgrade-soak": "1s", "node-monitor-grace-period": "10s", "node-status-update-frequency": "1s"}
 hub = Office({"settings": SETTINGS, "sites": {"oslo": {"labels": {"kind": "shop"}, "machines": PLACES}}})
-hub.set_secret("oslo.skerry-settings", {"s3-secret-key": "only for servers"})
+hub.set_secret("oslo.skerry-settings", {"s3-passphrase": "only for servers"})
 a, b, c, till = (hub.plug_in(number, *hub.with_token, node=True) for number in range(4))
 for number in range(4):
     hub.shows(number, "Ready")
@@ -28,6 +28,7 @@ def stored_settings(machine):
 check(all(node["spec"]["podCIDR"].startswith("10.60.") for node in nodes()), "they have their settings from their first start")
 check(not any("restarting to try" in one.tail(10**6) for one in (a, b, c, till)), "and do not restart for them")
 check("only for servers" in stored_settings(c) and "only for servers" not in stored_settings(till), "an agent gets no secret settings")
+check(all(hub.do("machines", "passphrase", "oslo") in stored_settings(one) for one in (a, b, c)), "all servers fall back to one passphrase")
 
 SETTINGS["max-pods"] = 33
 PLACES[3]["settings"] = {"max-pods": 11}

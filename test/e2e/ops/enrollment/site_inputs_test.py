@@ -65,6 +65,15 @@ hub.layout = before
 hub.commit()
 hub.until("without its entry, a Site has its former labels", lambda: hub.must("GET", "/apis/skerry.io/v1/sites/oslo")["metadata"]["labels"] == {"kind": "shop"})
 check(uids == [site.must("GET", MAP)["metadata"]["uid"] for site in (oslo, bergen)], "nothing was deleted meanwhile")
+hub.layout = {"applications": [MENU | {"sites": "menu=full"}], "sites": {name: {"labels": {"menu": "full"}} for name in ("oslo", "bergen")}}
+hub.commit()
+hub.reaches("Complete")
+hub.until("a complete rollout settles the labels", lambda: hub.must("GET", "/apis/skerry.io/v1/sites/oslo")["spec"].get("keepsLabels"))
+offer = hub.status("oslo")["offer"]["content"]
+del hub.layout["sites"]["oslo"]
+hub.commit()
+hub.reaches("Complete")
+check(hub.status("oslo")["offer"]["content"] == offer, "so a dropped entry takes no application away")
 
 for name in "oslo", "bergen":
     hub.set_secret(name + ".skerry-settings", {"s3-access-key": "same"})
