@@ -19,7 +19,8 @@ Status check_not_restored(client::Client& client) {
 }
 
 // The servers of a Site that was deleted or reset may still run.
-Status check_has_no_servers(const std::vector<Json>& machines) {
+Status check_has_no_servers(Records& records, const std::string& site) {
+  const std::vector<Json> machines = TRY(records.machines_of(site));
   std::vector<std::string> servers;
   for (const Json& machine : machines)
     if (const Json& spec = json::find(machine, "spec"); spec.contains("cluster") && json::str(spec, "role") == "server")
@@ -62,7 +63,7 @@ Result<bool> Assigner::creates_cluster(const Json& machine, const Json& site, co
   if (spec.contains("cluster") && !is_in_cluster(machine, site))
     return Error(Reason::kConflict, "the site " + place.site + " was reset after this machine got its assignment");
   if (json::str(spec, "role") != "server") return false;
-  if (cluster.empty()) TRY(check_has_no_servers(TRY(records_.machines_of(place.site))));
+  if (cluster.empty()) TRY(check_has_no_servers(records_, place.site));
   if (cluster.empty() || cluster == facts.site_key_hash) return true;
   if (cluster != json::str(spec, "supersedes")) return false;
   if (!is_only_machine(site, TRY(records_.machines_of(place.site)), place.node)) return false;

@@ -23,7 +23,7 @@ Json settings_of_node(const Json& spec, const std::string& node) {
 }
 
 Step next_step(std::vector<PlannedNode> nodes, bool reaches_hub) {
-  std::ranges::stable_partition(nodes, &PlannedNode::is_server);
+  std::stable_partition(nodes.begin(), nodes.end(), [](const PlannedNode& node) { return node.is_server; });
   for (const PlannedNode& node : nodes)
     if (reaches_hub && node.is_ready && node.progress.state == state::kPassed && !node.progress.may_keep)
       return {"Progressing", node.name + " is trying the settings", Step::Action::kKeep, node.name};

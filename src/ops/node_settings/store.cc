@@ -30,7 +30,8 @@ std::string encode_stored(const Stored& stored) {
 
 Result<Stored> read_stored(const std::string& path) {
   if (!os::exists(path)) return Stored();
-  const auto value = json::parse_json(TRY(os::read_checked(path)));
+  const std::string text = TRY(os::read_checked(path));
+  const auto value = json::parse_json(text);
   if (!value || !value->is_object()) return internal_error(path + " is corrupt");
   return Stored{.role = json::str(*value, "role"),
                 .assigned = json::object_or_empty(json::find(*value, "assigned")),
