@@ -129,11 +129,14 @@ void Planner::canary() {
   if (steps > 0) status_["currentStepIndex"] = index;
   const Stage stage = is("abort") ? Stage() : stage_at(strategy_, static_cast<size_t>(index));
   const bool weighed = strategy_.contains("trafficRouting") ? weigh_by_route(stage) : weigh_by_pods(stage.route.weight);
-  const bool settled = weighed && plan_.selected == seen_.selected;
+  bool settled = weighed && plan_.selected == seen_.selected;
 
   const Json& background = json::find(strategy_, "analysis");
-  if (careful && index >= json::integer(background, "startingStep"))
+  if (careful && index >= json::integer(background, "startingStep")) {
     analyse("Background", "", background, "currentBackgroundAnalysisRunStatus", settled || index == steps);
+    // The run is created only when the Services lead to the canary on all nodes. Until then, no step counts.
+    settled = settled && (plan_.runs.empty() || seen_.runs.contains(plan_.runs.back().name));
+  }
   if (index < steps) take_step(static_cast<size_t>(index), settled);
   else if (settled && may_go_on()) make_stable();
 }
