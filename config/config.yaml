@@ -80,7 +80,7 @@
 # Token with which Git can approve this machine by its serial number or MAC address.
 #enroll-token: ""
 
-# TPM device that identifies an enrolling machine and protects an agent's key if it exists, or off.
+# TPM device that seals an enrolled machine's keys and any agent's node key if it exists, or off.
 #tpm: /dev/tpmrm0
 
 # ---- Proxy ----
@@ -421,6 +421,10 @@
 
 # Encrypt Secrets at rest with generated keys, which `skerry secrets-encrypt` rotates.
 #secrets-encryption: false
+
+# Passphrase that encrypts the keys in snapshots if Secrets are encrypted (default: the server token, or else the agent
+# token).
+#snapshot-passphrase: ""
 
 # EncryptionConfiguration file with your own keys for encryption at rest.
 #encryption-provider-config: ""

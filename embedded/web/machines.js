@@ -1,4 +1,4 @@
-// At a hub: the machines that wait to enroll.
+// At a hub: the machines that wait to enroll or to be unlocked.
 import {carryOut, changes} from './actions.js';
 import {h} from './dom.js';
 import {count} from './format.js';
@@ -15,7 +15,7 @@ function approve(fingerprint) {
 }
 
 const machineRow = ({fingerprint, state, site, node, hostname, address, serial, macs, tpm, tpmCertified, message}) => [
-  named('', fingerprint, [node ? `${site}/${node}` : site ?? hostname, address].filter(Boolean).join(' · ')), badge(state, state === 'Refused' ? 'bad' : 'busy'), serial, macs?.join(' '),
+  named('', fingerprint, [node ? `${site}/${node}` : site ?? hostname, address].filter(Boolean).join(' · ')), badge(state, ['Refused', 'Locked'].includes(state) ? 'bad' : 'busy'), serial, macs?.join(' '),
   tpm && (tpmCertified ? 'certified' : 'uncertified'), message,
   state === 'Pending' && changes.allowed && h('button', {disabled: !may('create', KIND), onclick: () => approve(fingerprint)}, 'Approve')];
 

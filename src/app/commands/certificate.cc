@@ -11,6 +11,7 @@
 #include "control/cluster/restore_journal.h"
 #include "kube/auth/rotation.h"
 #include "lib/base/strings.h"
+#include "lib/os/file_cipher.h"
 #include "lib/os/files.h"
 #include "node/join/credentials_keeper.h"
 
@@ -76,7 +77,8 @@ Status rotate_on_server(const Options& options, const Layout& layout, const std:
     std::printf(
         "All servers need the same CAs. FIRST copy %s, which has their keys, to each other server, and run "
         "`skerry certificate rotate-ca --path FILE` there. Then, on one server at a time:\n",
-        pending.c_str());
+        (os::cipher_for(pending) != nullptr ? "the output of `skerry secrets-encrypt print " + pending + "`" : pending)
+            .c_str());
   return {};
 }
 

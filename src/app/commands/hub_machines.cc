@@ -17,7 +17,7 @@ namespace {
 
 std::string format_machines(const Json& machines, bool wide) {
   output::TabWriter out = output::TabWriter::for_tables();
-  out.write(std::string("FINGERPRINT\tSTATE\tPLACE\tROLE\tSERIAL\tMAC\tTPM\t") +
+  out.write(std::string("FINGERPRINT\tSTATE\tPLACE\tROLE\tSERIAL\tMAC\tTPM\tSEALED\t") +
             (wide ? "TPM KEY\tHOSTNAME\tADDRESS\tAPPROVED BY\t" : "") + "MESSAGE\n");
   for (const Json& machine : machines) {
     const auto text = [&](const char* key) { return json::str(machine, key, "-"); };
@@ -29,7 +29,8 @@ std::string format_machines(const Json& machines, bool wide) {
                                    text("role"),
                                    text("serial"),
                                    macs.empty() ? "-" : macs,
-                                   tpm};
+                                   tpm,
+                                   machine.contains("sealed") ? "yes" : "-"};
     if (wide) cells.insert(cells.end(), {text("tpm"), text("hostname"), text("address"), text("approvedBy")});
     cells.push_back(json::str(machine, "message"));
     out.write(escape_for_terminal(join(cells, "\t")) + "\n");
@@ -43,9 +44,10 @@ Status check_hub_machines(const Options& options) {
   const bool approves = action == "approve" || action == "replace";
   if (options.given("role") && !approves)
     return Error(Reason::kBadRequest, "--role applies only to approve and replace");
-  const bool fits = approves                 ? words.size() == 2 || words.size() == 3
-                    : action == "passphrase" ? words.size() == 2
-                                             : words.size() <= 1;
+  const bool takes_one = action == "passphrase" || action == "unlock" || action == "recovery-key";
+  const bool fits = approves    ? words.size() == 2 || words.size() == 3
+                    : takes_one ? words.size() == 2
+                                : words.size() <= 1;
   return fits ? Status() : wrong_arguments("hub machines", words);
 }
 
@@ -70,6 +72,10 @@ Result<std::string> output_of_hub_machines(const Options& options, HubClient& hu
   const Json machine =
       TRY(hub.ask(path, json::object_of("action", action, "fingerprint", words[1], "place",
                                         words.size() > 2 ? words[2] : "", "role", options.text("role"))));
+  if (action == "recovery-key") return json::str(machine, "recoveryKey") + "\n";
+  if (action == "unlock")
+    return "it gets the recovery key of " + json::str(machine, "site") + "/" + json::str(machine, "node") +
+           " when it asks again\n";
   if (machine.contains("site"))
     return "it is the site " + json::str(machine, "site") + " again, and connects within ten minutes\n";
   return "approved as the " + json::str(machine, {"spec", "role"}) + " " +

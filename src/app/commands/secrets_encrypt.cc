@@ -1,10 +1,15 @@
 // `skerry secrets-encrypt`: how Secrets are encrypted on the disk of this machine's server, and with which keys.
+#include <unistd.h>
+
 #include <algorithm>
 #include <cstdio>
+#include <iostream>
 
 #include "app/commands/command_line.h"
 #include "app/commands/own_server.h"
 #include "app/commands/usage.h"
+#include "app/node/sealing.h"
+#include "lib/os/files.h"
 
 namespace skerry::app {
 namespace {
@@ -37,10 +42,29 @@ Status ask_server(const Options& options) {
   return {};
 }
 
+Status unlock_with_recovery_key(const Options& options) {
+  if (::isatty(STDIN_FILENO) != 0) std::cerr << "Recovery key: ";
+  char line[256] = {};
+  std::cin.getline(line, sizeof line);
+  TRY(disk_key_store(options).recover(line));
+  std::puts("unlocked; if Skerry is waiting, it continues by itself");
+  return {};
+}
+
+Status execute_secrets_encrypt(const Options& options) {
+  const auto& words = options.rest();
+  if (words == Args{"unlock"}) return unlock_with_recovery_key(options);
+  if (words.size() == 2 && words[0] == "print") return os::write_all(STDOUT_FILENO, TRY(os::read_file(words[1])));
+  return ask_server(options);
+}
+
 }  // namespace
 
 int run_secrets_encrypt(const Args& args) {
-  return run_command({.name = "secrets-encrypt", .table = all_options(), .takes_words = true, .run = ask_server}, args);
+  CommandLine command{
+      .name = "secrets-encrypt", .table = all_options(), .takes_words = true, .run = execute_secrets_encrypt};
+  command.forgives_files = std::ranges::count(args, "unlock") > 0;  // The settings from the hub are encrypted.
+  return run_command(command, args);
 }
 
 }  // namespace skerry::app

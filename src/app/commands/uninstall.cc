@@ -17,6 +17,7 @@
 #include "app/commands/take_down.h"
 #include "app/config/options.h"
 #include "app/node/duplicate.h"
+#include "app/node/sealing.h"
 #include "control/cluster/datastore.h"
 #include "control/cluster/member_files.h"
 #include "lib/base/strings.h"
@@ -55,7 +56,7 @@ constexpr const char* kDataEntries[] = {"server",
                                         "lock"};
 // Directories in those entries that only the user writes to.
 constexpr std::string_view kUserDirectories[] = {"server/manifests", "server/static", "agent/pod-manifests"};
-constexpr const char* kRunEntries[] = {"netns", "s", "c", "crun", "bpf", "ready", "api.sock"};
+constexpr const char* kRunEntries[] = {"disk-key", "netns", "s", "c", "crun", "bpf", "ready", "api.sock"};
 
 class Removal {
  public:
@@ -318,6 +319,7 @@ int uninstall(const Targets& found, const Args& args, const Witnesses& witnesses
     const Layout& layout = target.settings.layout;
     if (os::exists(layout.server_dir()) || std::ranges::count(target.services, "server", &Service::command) > 0)
       kubeconfigs.insert(target.settings.kubeconfig);
+    complaints.add(remove_kubeconfig_in_memory(layout, target.settings.kubeconfig));
     remove.empty_folder(layout.data_dir + "/storage", false);
     if (!is_clone && is_member(layout) && check_not_removed(layout))
       std::cout << "this server is a member: if its cluster has others, run `skerry member remove NAME` on one of them"

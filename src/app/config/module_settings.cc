@@ -86,6 +86,8 @@ ClusterOptions cluster_options(const Options& options) {
   out.encryption_provider_config = options.text("encryption-provider-config");
   out.etcd = etcd_options(options);
   out.snapshots.directory = options.text("snapshot-dir");
+  out.snapshots.passphrase = options.text("snapshot-passphrase");
+  out.snapshots.bucket_passphrase = options.text("s3-passphrase");
   out.is_hub = is_hub(options);
   out.is_site = options.has("hub") && !options.text("hub").empty();
   out.site_name = options.text("site-name");

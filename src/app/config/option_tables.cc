@@ -40,7 +40,7 @@ const std::vector<Option> kCommon = {
     {"enroll-token", 0, kString, "", "Joining",
      "Token with which Git can approve this machine by its serial number or MAC address", "TOKEN"},
     {"tpm", 0, kString, "/dev/tpmrm0", "Joining",
-     "TPM device that identifies an enrolling machine and protects an agent's key if it exists, or off", "FILE"},
+     "TPM device that seals an enrolled machine's keys and any agent's node key if it exists, or off", "FILE"},
 };
 
 const std::vector<Option> kConnections = {
@@ -220,6 +220,10 @@ const std::vector<Option> kServer = {
     {"disable-snapshots", 0, kBool, "false", "Datastore and snapshots", "Do not take automatic snapshots"},
     {"secrets-encryption", 0, kBool, "false", "Datastore and snapshots",
      "Encrypt Secrets at rest with generated keys, which `skerry secrets-encrypt` rotates"},
+    {"snapshot-passphrase", 0, kString, "", "Datastore and snapshots",
+     "Passphrase that encrypts the keys in snapshots if Secrets are encrypted (default: the server token, or else the "
+     "agent token)",
+     "TOKEN"},
     {"encryption-provider-config", 0, kString, "", "Datastore and snapshots",
      "EncryptionConfiguration file with your own keys for encryption at rest", "FILE"},
     {"accept-data-loss", 0, kBool, "false", "Datastore and snapshots",

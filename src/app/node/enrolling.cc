@@ -9,6 +9,8 @@
 #include "app/config/layout_settings.h"
 #include "app/config/proxy_settings.h"
 #include "app/config/tls_settings.h"
+#include "app/node/locked.h"
+#include "app/node/sealing.h"
 #include "app/node/settings_trial.h"
 #include "app/node/upgrading.h"
 #include "kube/auth/certificates.h"
@@ -17,7 +19,6 @@
 #include "lib/base/backoff.h"
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
-#include "lib/crypto/sealed_box.h"
 #include "lib/os/files.h"
 #include "lib/os/process.h"
 #include "lib/os/signals.h"
@@ -52,7 +53,7 @@ Result<enrollment::Applicant::Settings> applicant_settings(const Options& own) {
 }
 
 node_settings::Stored settings_of_assignment(const enrollment::Assignment& assignment,
-                                             const enrollment::Applicant::Settings& hub) {
+                                             const enrollment::Applicant::Settings& hub, bool is_sealed) {
   node_settings::Stored stored{.role = assignment.is_server ? "server" : "agent",
                                .accepted = {"", assignment.settings, assignment.secrets}};
   Json& assigned = stored.assigned;
@@ -60,10 +61,13 @@ node_settings::Stored settings_of_assignment(const enrollment::Assignment& assig
   if (assignment.is_server)  // The hub already has the site's key, so this token registers nothing.
     assigned.update(json::object_of("hub", hub.hub, "hub-token",
                                     auth::JoinToken{hub.ca_hash, "site", assignment.voucher}.format(), "site-name",
-                                    assignment.site, "s3-passphrase", assignment.passphrase));
+                                    assignment.site, "s3-passphrase", assignment.passphrase, "snapshot-passphrase",
+                                    assignment.snapshot_passphrase));
   if (!assignment.creates_cluster)
     assigned.update(json::object_of("server", assignment.server, "token", assignment.token));
   else if (assignment.is_ha) assigned["cluster-init"] = true;
+  // Another server may have a TPM, and encryption cannot be switched on once it has joined.
+  if (assignment.creates_cluster && (is_sealed || assignment.is_ha)) assigned["secrets-encryption"] = true;
   if (assignment.replaces) assigned["replace"] = assignment.node;
   const Json all = stored.merged_with(stored.accepted);
   for (const auto& setting : all.items())
@@ -74,30 +78,32 @@ node_settings::Stored settings_of_assignment(const enrollment::Assignment& assig
 class Enrollment {
  public:
   Enrollment(const Invocation& invocation, const Options& own, const Layout& layout,
-             const enrollment::Applicant::Settings& settings, const std::string& key)
+             const enrollment::Applicant::Settings& settings, const enrollment::MachineKey& key)
       : invocation_(invocation),
         own_(own),
         layout_(layout),
         settings_(settings),
         key_(key),
-        applicant_(settings, key) {}
+        applicant_(settings, key.secret) {}
 
   // A machine with an assignment has not become ready with it. It asks for a new one, but does not depend on the hub.
   void run(bool has_assignment) {
     SystemRandom random;
     Backoff pause(seconds(1), seconds(30));
     std::string problem = os::read_file(exit_error_file(layout_)).value_or("");
-    const std::string asking =
-        "this machine has the fingerprint " +
-        enrollment::Facts{.public_key = crypt::x25519_public_key(key_).value_or("")}.fingerprint() + ": ";
+    const std::string asking = "this machine has the fingerprint " + applicant_.fingerprint() + ": ";
     bool was_approved = false;
     for (int tries = 0; !has_assignment || tries < kTriesToRenewAssignment; ++tries) {
       enrollment::Facts facts = enrollment::read_hardware();
       facts.problem = problem;
+      facts.seals = key_.is_sealed && !has_assignment;  // Stored files must keep their key.
       const auto answer = applicant_.ask(std::move(facts));
       if (!answer) {
         show("cannot enroll at " + settings_.hub + ": " + answer.error().message);
         if (has_assignment) return;
+      } else if (const Status sealed = take_disk_key(*answer); !sealed) {
+        problem = "cannot seal the disk key: " + sealed.error().message;
+        show(problem);
       } else if (!answer->assignment) {
         show(asking + answer->waiting);
       } else if (const Status accepted = accept(*answer->assignment); !accepted) {
@@ -113,11 +119,14 @@ class Enrollment {
   }
 
  private:
-  void show(const std::string& state) {
-    if (std::exchange(shown_, state) == state) return;
-    LOG_INFO("enroll", state);
-    os::notify_service_manager("READY=1\nSTATUS=" + state);
-    (void)os::write_file_atomic(enrollment_state_file(layout_), state, 0600, os::Durability::kProcess);
+  void show(const std::string& state) const { show_enrollment_state(layout_, state); }
+
+  // It precedes the assignment, so that a snapshot that is restored on a waiting spare is encrypted too.
+  Status take_disk_key(const enrollment::Answer& answer) const {
+    if (answer.recovery_key.empty()) return {};
+    const disk_key::Key key = TRY(disk_key::Key::parse(applicant_.fingerprint(), answer.recovery_key));
+    const disk_key::KeyStore store = disk_key_store(own_);
+    return store.id() == key.id() ? Status() : store.create(key);
   }
 
   Status check_reaches_hub(const Options& options) {
@@ -128,13 +137,13 @@ class Enrollment {
   }
 
   Status accept(const enrollment::Assignment& assignment) {
-    const node_settings::Stored stored = settings_of_assignment(assignment, settings_);
+    const node_settings::Stored stored = settings_of_assignment(assignment, settings_, key_.is_sealed);
     const Options options = TRY(check_hub_settings(invocation_.as(stored.role), stored, stored.accepted));
     if (assignment.is_server) TRY(check_reaches_hub(options));
     if (assignment.creates_cluster) {
       TRY(os::make_dirs(layout_.server_dir() + "/site", 0700));
       TRY(os::sync_directory(layout_.server_dir()));
-      TRY(auth::write_secret_file(layout_.server_dir() + "/site/key", enrollment::site_secret_of(key_) + "\n"));
+      TRY(auth::write_secret_file(layout_.server_dir() + "/site/key", enrollment::site_secret_of(key_.secret) + "\n"));
     }
     TRY(node_settings::SettingsStore(layout_.data_dir).write(stored));
     LOG_INFO("enroll",
@@ -146,9 +155,8 @@ class Enrollment {
   const Options& own_;
   const Layout& layout_;
   const enrollment::Applicant::Settings settings_;
-  const std::string key_;
+  const enrollment::MachineKey key_;
   enrollment::Applicant applicant_;
-  std::string shown_;
 };
 
 Status enroll_machine(const Invocation& invocation, const Options& own, bool has_assignment) {
@@ -162,10 +170,23 @@ Status enroll_machine(const Invocation& invocation, const Options& own, bool has
       return Error(Reason::kConflict,
                    "enroll: only a blank machine can enroll, and " + layout.data_dir + " already belongs to a cluster");
   SystemRandom random;
-  const std::string key = TRY(enrollment::load_machine_key(node_settings::SettingsStore(layout.data_dir).directory(),
-                                                           enrollment::read_hardware(), random));
+  const auto key = TRY(enrollment::load_machine_key(node_settings::SettingsStore(layout.data_dir).directory(),
+                                                    enrollment::read_hardware(), settings.tpm, random));
   os::block_signals();
   os::wait_interruptibly([&] { Enrollment(invocation, own, layout, settings, key).run(has_assignment); });
+  os::notify_service_manager("STATUS=");
+  return {};
+}
+
+Status unlock_machine(const Options& own) {
+  std::optional<enrollment::Applicant::Settings> hub;
+  if (!own.text("enroll").empty()) hub = TRY(applicant_settings(own));
+  TRY(use_proxy_settings(own));
+  TRY(use_tls_settings(own));
+  const Layout layout = TRY(make_layout(own));
+  TRY(lock_data_dir(layout));
+  os::block_signals();
+  os::wait_interruptibly([&] { wait_until_unlocked(layout, disk_key_store(own), hub); });
   os::notify_service_manager("STATUS=");
   return {};
 }
@@ -174,13 +195,18 @@ Status enroll_machine(const Invocation& invocation, const Options& own, bool has
 Status take_enrolled_role(const Invocation& invocation, const Options& own) {
   const Layout layout = layout_of(own);
   const node_settings::SettingsStore store(layout.data_dir);
+  const std::string executable = os::own_executable();
+  if (running_process(layout) == 0) (void)os::remove_file(enrollment_state_file(layout));
+  if (!disk_key_store(own).open()) {
+    TRY(unlock_machine(own));
+    return begin_anew_as(executable);
+  }
   const bool has_asked = std::getenv(kHasAskedVariable) != nullptr;
   ::unsetenv(kHasAskedVariable);
   if (TRY(store.recover())) TRY(enrollment::delete_machine_key(store.directory()));
   const bool has_assignment = !TRY(store.read()).role.empty();
   const bool asks = !own.text("enroll").empty() &&
                     (!has_assignment || (!has_asked && enrollment::has_machine_key(store.directory())));
-  const std::string executable = os::own_executable();
   if (asks) TRY(enroll_machine(invocation, own, has_assignment));
   (void)os::remove_file(enrollment_state_file(layout));
   const std::string role = enrolled_role(layout, invocation.role);
@@ -210,6 +236,13 @@ void finish_enrollment(const Layout& layout) {
   if (const Status deleted = enrollment::delete_machine_key(node_settings::SettingsStore(layout.data_dir).directory());
       !deleted)
     LOG_WARN("enroll", deleted.error().message);
+}
+
+void show_enrollment_state(const Layout& layout, const std::string& state) {
+  if (os::read_file(enrollment_state_file(layout)).value_or("") == state) return;
+  LOG_INFO("enroll", state);
+  os::notify_service_manager("READY=1\nSTATUS=" + state);
+  (void)os::write_file_atomic(enrollment_state_file(layout), state, 0600, os::Durability::kProcess);
 }
 
 std::string enrolled_role(const Layout& layout, const std::string& fallback) {

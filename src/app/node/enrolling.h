@@ -15,8 +15,9 @@ int run_enrolled(const Invocation& invocation, const std::function<int()>& run);
 // Call it when the process has become ready.
 void finish_enrollment(const Layout& layout);
 
-// While the process enrolls, this file says what it waits for.
+// While the process enrolls or is locked, this file says what it waits for.
 inline std::string enrollment_state_file(const Layout& layout) { return layout.run_dir + "/enrolling"; }
+void show_enrollment_state(const Layout& layout, const std::string& state);
 // `fallback` unless the machine has enrolled.
 std::string enrolled_role(const Layout& layout, const std::string& fallback);
 

@@ -11,6 +11,7 @@
 #include "app/config/proxy_settings.h"
 #include "app/config/settings.h"
 #include "app/node/lifecycle.h"
+#include "app/node/sealing.h"
 #include "app/server/datastore_probe.h"
 #include "control/apiserver/defaults.h"
 #include "control/apiserver/node_names.h"
@@ -158,9 +159,9 @@ std::string ControlPlaneProcess::identity() const {
 
 // The administrator's kubeconfig and the token that other machines join with.
 Status ControlPlaneProcess::write_files(const Options& options, const Layout& layout) {
-  const std::string path = kubeconfig_file(options);
   std::error_code ec;
-  std::filesystem::create_directories(std::filesystem::path(path).parent_path(), ec);
+  std::filesystem::create_directories(std::filesystem::path(kubeconfig_file(options)).parent_path(), ec);
+  const std::string path = TRY(place_kubeconfig(layout, kubeconfig_file(options)));
   const int mode = TRY(kubeconfig_mode(options));
   const auto bound = IpAddress::parse(options.text("bind-address"));
   const bool only_six = bound && !bound->is_v4() && bound->str() != "::";

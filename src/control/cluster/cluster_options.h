@@ -34,6 +34,8 @@ struct EtcdOptions {
 // The functions read files and validate settings when they are called, so a mistake fails only what depends on it.
 struct SnapshotOptions {
   std::string directory;  // empty for the default
+  // The first encrypts the keys in a snapshot. A restore also tries the second, which a hub sets to the same value.
+  std::string passphrase, bucket_passphrase;
   // Returns the schedule and the retention.
   std::function<Result<backup::SnapshotSettings>()> settings;
   // Returns null if S3 is not configured.

@@ -87,6 +87,8 @@ Status complete_encryption_keys(const ClusterOptions& options, const Layout& lay
 Result<Files> decrypt_attached(const ClusterOptions& options, const Layout& layout, Files files) {
   if (std::ranges::none_of(files, is_sealed)) return files;
   Result<Files> open = unseal_files(files, "");
+  for (const std::string& passphrase : {options.snapshots.passphrase, options.snapshots.bucket_passphrase})
+    if (auto opened = passphrase.empty() ? open : unseal_files(files, passphrase)) return opened;
   for (const std::string& secret : snapshot_secrets(layout, options.token)) {
     if (open) break;
     open = unseal_files(files, secret);

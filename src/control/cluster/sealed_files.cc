@@ -32,11 +32,12 @@ Result<Files> unseal_files(Files files, const std::string& secret) {
     }
     auto content = crypt::unseal(kBy, key, file.name, sealed.substr(kSalt));
     if (!content)
-      return Error(Reason::kBadRequest,
-                   std::string("the snapshot's keys and certificates are encrypted with the join token that its server "
-                               "had") +
-                       (secret.empty() ? "" : ", which is neither the one given nor this machine's") +
-                       ": name it with --token");
+      return Error(
+          Reason::kBadRequest,
+          std::string("the snapshot's keys and certificates are encrypted with the join token that its server "
+                      "had") +
+              (secret.empty() ? "" : ", which is neither the one given nor this machine's") +
+              ": name it with --token. If that server was enrolled or had a passphrase, use --snapshot-passphrase");
     file.content = std::move(*content);
   }
   return files;

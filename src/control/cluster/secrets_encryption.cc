@@ -4,6 +4,7 @@
 #include "control/cluster/encryption_keys.h"
 #include "lib/base/log.h"
 #include "lib/os/checked_file.h"
+#include "lib/os/file_cipher.h"
 #include "lib/os/files.h"
 
 namespace skerry::app {
@@ -105,6 +106,8 @@ void SecretsEncryption::write_anew_when_in_touch() {
 
 Result<Json> SecretsEncryption::carry_out(const std::string& word) {
   std::lock_guard one_at_a_time(changing_);
+  if (word == "disable" && os::cipher_for(encryption_file(layout_)) != nullptr)
+    return Error(Reason::kConflict, "this machine is sealed to its TPM, so its Secrets must stay encrypted");
   if (word == "reencrypt") {
     if (own_ && ring()->rules().empty()) return Error(Reason::kConflict, "encryption is disabled");
     take(TRY(read()));

@@ -39,7 +39,7 @@ bool Snapshots::encrypts() const {
 }
 
 // The certificates and the token: without them a restored cluster would be another one to its nodes and users. Of a
-// server that encrypts its Secrets, with its keys, and all sealed with the token.
+// server that encrypts its Secrets, with its keys, and all sealed with the passphrase or the token.
 Result<Files> Snapshots::files_of_cluster(UnreadableKeys unreadable) const {
   Files files = TRY(read_cluster_keys(layout_, unreadable));
   if (unreadable == UnreadableKeys::kFail)
@@ -55,7 +55,8 @@ Result<Files> Snapshots::files_of_cluster(UnreadableKeys unreadable) const {
   SystemRandom random;
   const std::vector<std::string> secrets = snapshot_secrets(layout_, options_.token);
   if (secrets.empty()) return Error(Reason::kNotFound, "the token file is missing: " + layout_.token_file());
-  files = TRY(seal_files(std::move(files), secrets[0], random));
+  const std::string& passphrase = options_.snapshots.passphrase;
+  files = TRY(seal_files(std::move(files), passphrase.empty() ? secrets[0] : passphrase, random));
   files.insert(files.end(), known.begin(), known.end());
   return files;
 }

@@ -10,6 +10,7 @@
 #include "kube/api/node_storage.h"
 #include "kube/api/object.h"
 #include "kube/api/pod.h"
+#include "kube/api/sealing.h"
 #include "kube/api/servers.h"
 #include "kube/health/older_nodes.h"
 
@@ -108,6 +109,9 @@ Causes node_causes(const Json& node) {
     causes.push_back(cause_about(node, "Node", Severity::kWarning, reason::kSettingsFailed,
                                  "has not taken its settings from the hub", settings.message));
   add_node_backup_causes(node, causes);
+  if (const std::string fault = json::str(node, {"metadata", "annotations", api::kSealingFault}); !fault.empty())
+    causes.push_back(
+        cause_about(node, "Node", Severity::kWarning, "NotSealed", "is not fully sealed to its TPM", fault));
   if (const std::string path = json::str(node, {"metadata", "annotations", api::node_storage::kOrphanedCopy});
       !path.empty() && api::node_storage::reports_copies(node))
     causes.push_back(cause_about(

@@ -128,7 +128,7 @@ Result<std::string> read_and_mend(const std::string& path, size_t bound, Occasio
   const bool unmodified = twin && is_unmodified(heading, *twin) && !may_be_rewritten_with_its_time(path, st);
   const std::optional<std::string> copy = twin ? intact_copy(*twin) : std::nullopt;
   if (copy && copy->size() <= bound && (!data || *data != *copy)) {
-    if (unmodified || (data && looks_damaged(*data, *copy))) {
+    if (unmodified || (data ? looks_damaged(*data, *copy) : data.error().is(Reason::kGone))) {
       // The writer of a file of unknown format may have emptied it on purpose. Both versions stay for its reader.
       if (!unmodified && occasion == Occasion::kDirectoryCheck && !is_pem(*copy) && !is_json_object(*copy)) return data;
       const bool replaced = (!data || copy->starts_with(*data) || keep_previous(path, *data)) &&

@@ -13,6 +13,7 @@
 
 #include "lib/base/strings.h"
 
+#include "lib/os/file_cipher.h"
 #include "lib/os/links.h"
 
 namespace skerry::os {
@@ -141,16 +142,21 @@ Result<std::string> read_file(const std::string& path, size_t bound) {
   std::string out;
   if (fstat(fd.get(), &st) == 0 && S_ISREG(st.st_mode) && st.st_size > 0)
     out.reserve(std::min<size_t>(st.st_size, bound) + 1);
+  const auto too_large = [&] {
+    return Error(Reason::kRequestEntityTooLarge, path + " is larger than " + std::to_string(bound) + " bytes");
+  };
   char buffer[16384];
   for (;;) {
     ssize_t n = read(fd.get(), buffer, sizeof buffer);
     if (n < 0 && errno == EINTR) continue;
     if (n < 0) return path_error("read", path, errno);
-    if (n == 0) return out;
-    if (out.size() + n > bound)
-      return Error(Reason::kRequestEntityTooLarge, path + " is larger than " + std::to_string(bound) + " bytes");
+    if (n == 0) break;
+    if (out.size() + n > bound && out.size() + n - bound > kMaxEncryptionOverhead) return too_large();
     out.append(buffer, n);
   }
+  out = TRY(decrypt_stored(path, std::move(out)));
+  if (out.size() > bound) return too_large();
+  return out;
 }
 
 Status write_all(int fd, std::string_view data) {
@@ -165,6 +171,9 @@ Status write_all(int fd, std::string_view data) {
 
 Status write_file_atomic(const std::string& path, std::string_view data, mode_t mode, Durability durability) {
   static std::atomic<uint32_t> counter{0};
+  std::string encrypted;
+  if (const FileCipher* cipher = data.empty() ? nullptr : cipher_for(path))
+    data = encrypted = TRY(cipher->encrypt(data));
   std::string temporary =
       path + ".tmp" + std::to_string(getpid()) + "." + std::to_string(counter.fetch_add(1, std::memory_order_relaxed));
   Fd fd(open(temporary.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode));

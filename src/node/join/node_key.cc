@@ -36,8 +36,6 @@ Result<NodeKey> read_key(const std::string& file, const std::string& tpm) {
 
 Status seal_key(const std::string& file, const std::string& tpm, const std::string& secret) {
   const std::string sealed = TRY(seal_to_tpm(tpm, secret));
-  if (TRY(unseal_from_tpm(tpm, sealed)) != secret)
-    return internal_error("the TPM cannot unseal the key that it sealed");
   return write_key(file, "sealedKey", sealed);
 }
 

@@ -17,7 +17,9 @@ Result<std::string_view> take_sized(std::string_view& bytes) {
   return taken;
 }
 
-Result<std::string> seal_to_tpm(const std::string& device, std::string_view secret) {
+namespace {
+
+Result<std::string> create_sealed_object(const std::string& device, std::string_view secret) {
   using namespace tpm;
   TpmDevice chip;
   TRY(chip.open(device));
@@ -27,6 +29,15 @@ Result<std::string> seal_to_tpm(const std::string& device, std::string_view secr
   std::string_view rest = answer;
   const std::string_view hidden = TRY(take_sized(rest)), open = TRY(take_sized(rest));
   return sized(hidden) + sized(open);
+}
+
+}  // namespace
+
+Result<std::string> seal_to_tpm(const std::string& device, std::string_view secret) {
+  std::string sealed = TRY(create_sealed_object(device, secret));
+  if (TRY(unseal_from_tpm(device, sealed)) != secret)
+    return internal_error("the TPM cannot unseal the key that it sealed");
+  return sealed;
 }
 
 Result<std::string> unseal_from_tpm(const std::string& device, std::string_view sealed) {

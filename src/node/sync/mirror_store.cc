@@ -12,6 +12,7 @@
 #include "lib/base/disk_info.h"
 #include "lib/base/log.h"
 #include "lib/os/fd.h"
+#include "lib/os/file_cipher.h"
 #include "lib/os/files.h"
 #include "lib/sqlite/sqlite.h"
 #include "node/sync/mirror_salvage.h"
@@ -89,16 +90,18 @@ Result<store::Database> open_whole_database(const std::string& path) {
   return db;
 }
 
-Status write_mirror_rows(store::Database& db, const std::map<std::pair<std::string, std::string>, Bytes>& rows) {
+Status write_mirror_rows(store::Database& db, const os::FileCipher* cipher,
+                         const std::map<std::pair<std::string, std::string>, Bytes>& rows) {
   auto put = TRY(store::Statement::prepare(db, "INSERT OR REPLACE INTO object VALUES(?,?,?)"));
   auto erase = TRY(store::Statement::prepare(db, "DELETE FROM object WHERE collection=? AND key=?"));
   auto put_sum = TRY(store::Statement::prepare(db, "INSERT OR REPLACE INTO sum VALUES(?,?,?)"));
   for (const auto& [name, value] : rows) {
     const auto& [table, key] = name;
     if (value) {
-      const int64_t sum = MirrorRow{table, key, *value}.sum();
-      TRY(put.bind(1, table).bind(2, key).bind_blob(3, *value).run());
-      TRY(put_sum.bind(1, table).bind(2, key).bind(3, sum).run());
+      MirrorRow row{table, key, *value};
+      if (cipher != nullptr) row.value = TRY(cipher->encrypt(*value));
+      TRY(put.bind(1, table).bind(2, key).bind_blob(3, row.value).run());
+      TRY(put_sum.bind(1, table).bind(2, key).bind(3, row.sum()).run());
     } else {
       TRY(erase.bind(1, table).bind(2, key).run());
     }
@@ -179,7 +182,8 @@ std::optional<Bytes> MirrorStore::get(const std::string& table, const std::strin
       *db_, "SELECT value, sum FROM object LEFT JOIN sum USING(collection, key) WHERE collection=? AND key=?");
   if (!select || !select->bind(1, table).bind(2, key).step().value_or(false)) return std::nullopt;
   MirrorRow row{table, key, std::string(select->blob(0))};
-  if (const auto sum = select->integer_or_null(1); !sum || row.mend(*sum)) return make_bytes(std::move(row.value));
+  if (const auto sum = select->integer_or_null(1); !sum || row.mend(*sum))
+    if (auto value = os::decrypt_stored(path_, std::move(row.value))) return make_bytes(std::move(*value));
   LOG_ERROR("mirror", table << " " << key << " fails its checksum and is treated as missing");
   return std::nullopt;
 }
@@ -239,7 +243,7 @@ bool MirrorStore::commit() {
   }
   if (batch.empty()) return true;
   store::Database& db = *db_;
-  const Status written = db.transaction([&] { return write_mirror_rows(db, batch); });
+  const Status written = db.transaction([&] { return write_mirror_rows(db, os::cipher_for(path_), batch); });
   const bool failed_before = std::exchange(last_commit_failed_, !written);
   if (written) return true;
   if (!failed_before)

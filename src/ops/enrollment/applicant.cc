@@ -73,6 +73,7 @@ Result<Assignment> Applicant::open_assignment(const Json& answer) const {
                         .creates_cluster = !value.contains(kJoin),
                         .is_ha = json::boolean(value, "ha"),
                         .passphrase = json::str(value, "passphrase"),
+                        .snapshot_passphrase = json::str(value, "passphrase"),
                         .voucher = json::str(value, "voucher"),
                         .settings = json::object_or_empty(json::find(value, "settings")),
                         .secrets = json::object_or_empty(json::find(value, "secrets"))};
@@ -88,11 +89,17 @@ Result<Assignment> Applicant::open_assignment(const Json& answer) const {
 
 Result<Answer> Applicant::ask(Facts facts) {
   const Json answer = TRY(exchange(std::move(facts)));
-  if (answer.contains(kAssignment)) return Answer{.assignment = TRY(open_assignment(answer)), .is_approved = true};
-  if (!answer.contains("waiting"))
+  if (!answer.contains("approved"))
     return Error(Reason::kServiceUnavailable, "the hub has not accepted the proof of this machine's keys");
-  return Answer{.waiting = fleet::short_line(json::str(answer, "waiting")),
+  Answer opened{.waiting = fleet::short_line(json::str(answer, "waiting")),
                 .is_approved = json::boolean(answer, "approved")};
+  if (answer.contains(kAssignment)) opened.assignment = TRY(open_assignment(answer));
+  if (answer.contains(kRecoveryKey)) opened.recovery_key = TRY(unseal(answer, kRecoveryKey));
+  return opened;
+}
+
+std::string Applicant::fingerprint() const {
+  return Facts{.public_key = crypt::x25519_public_key(key_).value_or("")}.fingerprint();
 }
 
 Status probe_hub(const std::string& urls, const std::string& proxy, const fleet::KnownHub& hub, int stop_fd) {

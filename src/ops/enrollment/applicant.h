@@ -16,7 +16,7 @@ struct Assignment {
   bool creates_cluster = false, is_ha = false;  // for the site's first server
   std::string server{}, token{};                // for the others
   bool replaces = false;
-  std::string passphrase{}, voucher{};  // for servers (hub_key.h)
+  std::string passphrase{}, snapshot_passphrase{}, voucher{};  // for servers (hub_key.h)
   Json settings{}, secrets{};
 };
 
@@ -24,6 +24,7 @@ struct Answer {
   std::optional<Assignment> assignment{};
   std::string waiting{};  // why there is none yet
   bool is_approved = false;
+  std::string recovery_key{};  // for an approved machine that seals, or is locked
 };
 
 class Applicant {
@@ -37,6 +38,7 @@ class Applicant {
 
   // `facts` needs only those of the hardware, and any problem.
   Result<Answer> ask(Facts facts);
+  std::string fingerprint() const;
   const fleet::KnownHub& hub() const { return hub_; }
 
  private:

@@ -5,6 +5,7 @@
 #include "lib/base/strings.h"
 #include "lib/crypto/sealed_box.h"
 #include "lib/crypto/sha256.h"
+#include "ops/disk_key/key.h"
 
 namespace skerry::enrollment {
 
@@ -16,7 +17,11 @@ Result<Facts> Facts::from_json(const Json& value) {
               .serial = line("serial", 128),
               .hostname = line("hostname", 64),
               .tpm = {bytes("tpmKey"), bytes("tpmCertificate"), bytes("tpmName")},
-              .problem = line("problem", 300)};
+              .problem = line("problem", 300),
+              .seals = json::boolean(value, "seals"),
+              .locked = json::str(value, "locked")};
+  if (!facts.locked.empty() && !disk_key::is_fingerprint(facts.locked))
+    return Error(Reason::kBadRequest, "locked must be a fingerprint");
   for (const std::string& text : json::strings(json::find(value, "macs")))
     if (std::string mac = fleet::canonical_mac(text); !mac.empty() && facts.macs.size() < kMaxMacs)
       facts.macs.push_back(std::move(mac));
@@ -29,7 +34,8 @@ Result<Facts> Facts::from_json(const Json& value) {
 Json Facts::to_json() const {
   return json::object_of("key", base64_encode(public_key), "siteKeyHash", site_key_hash, "serial", serial, "hostname",
                          hostname, "macs", macs, "tpmKey", base64_encode(tpm.key), "tpmCertificate",
-                         base64_encode(tpm.certificate), "tpmName", base64_encode(tpm.object_name), "problem", problem);
+                         base64_encode(tpm.certificate), "tpmName", base64_encode(tpm.object_name), "problem", problem,
+                         "seals", seals, "locked", locked);
 }
 
 Json Facts::identifiers() const {
@@ -37,6 +43,7 @@ Json Facts::identifiers() const {
   if (!serial.empty()) value["serial"] = serial;
   if (!hostname.empty()) value["hostname"] = hostname;
   if (!tpm.key.empty()) value["tpm"] = crypt::sha256_hex(tpm.key);
+  if (seals) value["sealed"] = true;
   return value;
 }
 

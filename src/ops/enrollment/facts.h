@@ -11,14 +11,15 @@ namespace skerry::enrollment {
 
 inline constexpr char kFeatureName[] = "enrollment";
 // The purposes of what is sealed to a machine's key.
-inline constexpr char kChallenge[] = "challenge", kAssignment[] = "assignment", kJoin[] = "join";
+inline constexpr char kChallenge[] = "challenge", kAssignment[] = "assignment", kJoin[] = "join",
+                      kRecoveryKey[] = "recoveryKey";
 inline constexpr size_t kMaxMacs = 16;
 
 struct Facts {
   // Texts become short lines of printable ASCII.
   static Result<Facts> from_json(const Json& value);
   Json to_json() const;
-  // {fingerprint, serial, macs, hostname, tpm}, as a Machine's spec has them. It leaves out what is empty.
+  // {fingerprint, serial, macs, hostname, tpm, sealed}, as a Machine's spec has them. It leaves out what is empty.
   Json identifiers() const;
   std::string fingerprint() const;
 
@@ -28,6 +29,8 @@ struct Facts {
   std::vector<std::string> macs{};
   identity::Endorsement tpm{};
   std::string problem{};  // with its TPM, or with its last assignment
+  bool seals = false;     // Its TPM can seal a disk key.
+  std::string locked{};   // If it asks only for a recovery key: the fingerprint with which its disk has enrolled.
 };
 
 }  // namespace skerry::enrollment

@@ -5,6 +5,7 @@
 #include "lib/crypto/primitives.h"
 #include "lib/crypto/sealed_box.h"
 #include "ops/enrollment/listing.h"
+#include "ops/enrollment/unlocking.h"
 
 namespace skerry::enrollment {
 
@@ -66,8 +67,12 @@ std::vector<std::string> HubEnd::notes() {
   const auto known = commits();
   std::vector<std::string> lines = known ? known->newest->notes : std::vector<std::string>();
   // It has no count, so that strangers cannot make the hub write its status again and again.
-  if (!queue_.lock()->current(context_.clock.mono()).empty())
-    lines.emplace_back("machines are waiting to enroll: see `skerry hub machines`");
+  bool has_locked = false, has_others = false;
+  auto queue = queue_.lock();
+  for (const auto& waiting : queue->current(context_.clock.mono()))
+    (waiting.second.identifiers.contains("locked") ? has_locked : has_others) = true;
+  if (has_others) lines.emplace_back("machines are waiting to enroll: see `skerry hub machines`");
+  if (has_locked) lines.emplace_back("locked machines are asking for their recovery keys: see `skerry hub machines`");
   return lines;
 }
 
@@ -96,15 +101,38 @@ Result<Json> HubEnd::answer(const http::Request& request) {
   Queue::Entry entry{
       .identifiers = facts.identifiers(), .address = fleet::peer_address(request), .seen = context_.clock.mono()};
   if (identity::is_certified(facts.tpm, tpm_authorities_)) entry.identifiers["tpmCertified"] = true;
-  const Result<Json> assignment = assign(facts, json::str(body, "token"), entry);
-  if (!assignment) entry.message = assignment.error().message;
-  if (!facts.problem.empty()) entry.message += (assignment ? "it says: " : "; it says: ") + facts.problem;
+  // A stranger does not learn which serial numbers or sites there are.
+  Json reply = json::object_of("waiting", "waiting for approval at the hub");
+  if (!facts.locked.empty()) {
+    if (const Status released = release_key(facts, entry); !released) entry.message = released.error().message;
+  } else if (const Result<Json> assignment = assign(facts, json::str(body, "token"), entry)) {
+    reply = TRY(sealed(kAssignment, json::dump(*assignment)));
+  } else {
+    entry.message = assignment.error().message;
+    if (entry.is_approved) reply["waiting"] = entry.message;
+  }
+  reply["approved"] = entry.is_approved;
+  if (entry.is_approved && (facts.seals || !facts.locked.empty())) {
+    const std::string key = TRY(recovery_key_of(context_, facts.locked.empty() ? facts.fingerprint() : facts.locked));
+    reply.update(TRY(sealed(kRecoveryKey, key)));
+  }
+  if (!facts.problem.empty()) entry.message += (entry.message.empty() ? "it says: " : "; it says: ") + facts.problem;
   if (entry.message.empty()) queue_.lock()->remove(facts.fingerprint());
   else queue_.lock()->put(facts.fingerprint(), entry);
-  if (assignment) return sealed(kAssignment, json::dump(*assignment));
-  // A stranger does not learn which serial numbers or sites there are.
-  return json::object_of("approved", entry.is_approved, "waiting",
-                         entry.is_approved ? assignment.error().message : "waiting for approval at the hub");
+  return reply;
+}
+
+Status HubEnd::release_key(const Facts& facts, Queue::Entry& entry) {
+  entry.identifiers["locked"] = facts.locked;
+  const MutexLock lock(deciding_);
+  const auto decided = unlocked_.find(facts.fingerprint());
+  const bool by_user = decided != unlocked_.end() && decided->second.disk == facts.locked &&
+                       entry.seen - decided->second.at < Queue::kLifetime;
+  TRY(check_may_unlock(records_, entry.identifiers, by_user));
+  TRY(record_unlock(records_, entry.identifiers));
+  LOG_INFO("hub", "sent the recovery key of " << facts.locked << " to " << entry.address);
+  entry.is_approved = true;
+  return {};
 }
 
 Result<Json> HubEnd::assign(const Facts& facts, const std::string& token, Queue::Entry& entry) {
@@ -122,15 +150,34 @@ Result<Json> HubEnd::list(bool only_waiting) {
   return list_machines(context_, known ? *known->newest : none, waiting, only_waiting);
 }
 
-Result<Json> HubEnd::approve(const std::string& fingerprint, const Decision& decision) {
+Result<Queue::Entries::value_type> HubEnd::find_waiting(const std::string& fingerprint) {
   if (fingerprint.size() < 8) return Error(Reason::kBadRequest, "give at least 8 digits of the machine's fingerprint");
   Queue::Entries found = queue_.lock()->current(context_.clock.mono());
   std::erase_if(found, [&](const auto& entry) { return !entry.first.starts_with(to_lower(fingerprint)); });
   if (found.empty()) return Error(Reason::kNotFound, "no waiting machine has the fingerprint " + fingerprint);
   if (found.size() > 1)
     return Error(Reason::kConflict, "several fingerprints begin with " + fingerprint + ". Give all 32 digits");
+  return *found.begin();
+}
+
+Result<Json> HubEnd::unlock(const std::string& fingerprint, const std::string& user) {
+  auto [whole, entry] = TRY(find_waiting(fingerprint));
+  const std::string disk = json::str(entry.identifiers, "locked");
+  if (disk.empty()) return Error(Reason::kConflict, "that machine is not locked");
+  const MutexLock lock(deciding_);
+  TRY(check_may_unlock(records_, entry.identifiers, true));
+  const MonoTime now = context_.clock.mono();
+  std::erase_if(unlocked_, [&](const auto& earlier) { return now - earlier.second.at >= Queue::kLifetime; });
+  unlocked_[whole] = {disk, now};
+  LOG_INFO("hub", user << " let " << whole << " unlock the disk of " << disk);
+  return entry.identifiers;
+}
+
+Result<Json> HubEnd::approve(const std::string& fingerprint, const Decision& decision) {
+  auto [whole, entry] = TRY(find_waiting(fingerprint));
+  if (entry.identifiers.contains("locked"))
+    return Error(Reason::kConflict, "that machine has already enrolled, and is locked: " + entry.message);
   const Commits known = TRY(commits());
-  auto& [whole, entry] = *found.begin();
   const MutexLock lock(deciding_);
   if (!entry.refused_key_hash.empty()) {
     const std::string site = json::str(entry.identifiers, "site");

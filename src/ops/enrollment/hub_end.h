@@ -36,12 +36,16 @@ class HubEnd final : public fleet::HubFeature {
   Result<Json> list(bool only_waiting);
   // `fingerprint` may be the first eight or more digits. Returns the Machine, or {site} for a refused site.
   Result<Json> approve(const std::string& fingerprint, const Decision& decision);
+  // Lets a locked machine have its recovery key. Returns its identifiers.
+  Result<Json> unlock(const std::string& fingerprint, const std::string& user);
   client::AddOnContext& context() { return context_; }
 
  private:
   Result<Commits> commits() const;
   Result<Json> answer(const http::Request& request);
   Result<Json> assign(const Facts& facts, const std::string& token, Queue::Entry& entry);
+  Status release_key(const Facts& facts, Queue::Entry& entry);
+  Result<Queue::Entries::value_type> find_waiting(const std::string& fingerprint);
 
   client::AddOnContext& context_;
   const std::shared_ptr<Slot> slot_;
@@ -56,6 +60,11 @@ class HubEnd final : public fleet::HubFeature {
   Records records_ GUARDED_BY(deciding_);
   Approver approver_ GUARDED_BY(deciding_);
   Assigner assigner_ GUARDED_BY(deciding_);
+  struct Unlock {
+    std::string disk;
+    MonoTime at;
+  };
+  std::map<std::string, Unlock> unlocked_ GUARDED_BY(deciding_);  // Users' decisions, by the request's fingerprint.
 };
 
 }  // namespace skerry::enrollment

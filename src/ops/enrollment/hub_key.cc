@@ -21,6 +21,10 @@ Result<std::string> passphrase_of(client::AddOnContext& context, const std::stri
   return derive_from_hub_key(context, "s3-passphrase " + site);
 }
 
+Result<std::string> recovery_key_of(client::AddOnContext& context, const std::string& fingerprint) {
+  return derive_from_hub_key(context, "recovery-key " + fingerprint);
+}
+
 Result<std::string> voucher_of(client::AddOnContext& context, const std::string& site, const std::string& key_hash) {
   return TRY(derive_from_hub_key(context, "voucher " + site + " " + key_hash)).insert(0, kVoucherPrefix);
 }

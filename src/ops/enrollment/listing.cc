@@ -59,6 +59,7 @@ Result<Json> list_machines(client::AddOnContext& context, const fleet::Declarati
   }
   for (auto& [fingerprint, entry] : waiting) {
     entry.identifiers["state"] = entry.refused_key_hash.empty() ? "Pending" : "Refused";
+    if (entry.identifiers.contains("locked")) entry.identifiers["state"] = "Locked";
     add_waiting(entry.identifiers, entry);
   }
   if (only_waiting) return rows;

@@ -12,6 +12,7 @@
 #include "lib/crypto/sealed_box.h"
 #include "lib/os/checked_file.h"
 #include "lib/os/sysinfo.h"
+#include "node/join/tpm.h"
 
 namespace skerry::enrollment {
 namespace {
@@ -65,21 +66,27 @@ Facts read_hardware() {
 
 bool has_machine_key(const std::string& directory) { return os::exists(directory + kMachineKeyFile); }
 
-Result<std::string> load_machine_key(const std::string& directory, const Facts& hardware, Random& random) {
+Result<MachineKey> load_machine_key(const std::string& directory, const Facts& hardware, const std::string& tpm,
+                                    Random& random) {
   const std::string path = directory + kMachineKeyFile;
   const Json stored = json::parse_json(os::read_checked(path).value_or("")).value_or(Json());
-  std::string key = base64_decode(json::str(stored, "key")).value_or("");
+  MachineKey key{base64_decode(json::str(stored, "key")).value_or(""), json::boolean(stored, "sealed")};
+  if (key.is_sealed) key.secret = identity::unseal_from_tpm(tpm, key.secret).value_or("");
   const std::vector<std::string> macs = json::strings(json::find(stored, "macs"));
   const bool has_same_interfaces =
       macs.empty() || hardware.macs.empty() || std::ranges::find_first_of(macs, hardware.macs) != macs.end();
-  if (key.size() == crypt::kX25519KeyBytes && json::str(stored, "serial") == hardware.serial && has_same_interfaces)
-    return key;
-  key = random.bytes(crypt::kX25519KeyBytes);
+  const bool is_valid = key.secret.size() == crypt::kX25519KeyBytes && json::str(stored, "serial") == hardware.serial &&
+                        has_same_interfaces;
+  if (is_valid && key.is_sealed) return key;
+  const std::string secret = random.bytes(crypt::kX25519KeyBytes);
+  const auto sealed = identity::seal_to_tpm(tpm, secret);
+  if (is_valid && !sealed) return key;
   TRY(os::make_dirs(directory, 0700));
   TRY(os::sync_directory(directory + "/.."));
   TRY(os::write_checked(
-      path, json::dump(json::object_of("key", base64_encode(key), "serial", hardware.serial, "macs", hardware.macs))));
-  return key;
+      path, json::dump(json::object_of("key", base64_encode(sealed.value_or(secret)), "sealed", sealed.has_value(),
+                                       "serial", hardware.serial, "macs", hardware.macs))));
+  return MachineKey{secret, sealed.has_value()};
 }
 
 Status delete_machine_key(const std::string& directory) {

@@ -11,9 +11,16 @@ namespace skerry::enrollment {
 // The serial number, MAC addresses and host name.
 Facts read_hardware();
 
+struct MachineKey {
+  std::string secret{};
+  bool is_sealed = false;
+};
+
 bool has_machine_key(const std::string& directory);
-// It creates a new key if the stored one was made on other hardware, as in an image of a machine that had booted.
-Result<std::string> load_machine_key(const std::string& directory, const Facts& hardware, Random& random);
+// `tpm` is a device that seals the key if it can, or empty. A new key is created if the stored one is from other
+// hardware, as in an image of a machine that had booted, or if a TPM has appeared or gone.
+Result<MachineKey> load_machine_key(const std::string& directory, const Facts& hardware, const std::string& tpm,
+                                    Random& random);
 Status delete_machine_key(const std::string& directory);
 
 // For server/site/key, if this machine creates its site's cluster.

@@ -3,6 +3,7 @@
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
 #include "lib/crypto/sha256.h"
+#include "ops/disk_key/key.h"
 #include "ops/enrollment/hub_end.h"
 
 namespace skerry::enrollment {
@@ -25,6 +26,16 @@ Result<Json> answer_passphrase(const client::RouteCall& call, HubEnd& hub, const
   return json::object_of("passphrase", TRY(passphrase_of(hub.context(), site)));
 }
 
+Result<Json> answer_recovery(const client::RouteCall& call, HubEnd& hub, const Json& body) {
+  TRY(authorize_machines(call, api::Verb::kGet, "recovery"));
+  const std::string fingerprint = to_lower(json::str(body, "fingerprint"));
+  if (json::str(body, "action") == "unlock") return hub.unlock(fingerprint, call.user.name);
+  if (!disk_key::is_fingerprint(fingerprint))
+    return Error(Reason::kBadRequest, "give all 32 digits of the fingerprint with which the machine has enrolled");
+  LOG_INFO("hub", call.user.name << " read the recovery key of " << fingerprint);
+  return json::object_of(kRecoveryKey, TRY(recovery_key_of(hub.context(), fingerprint)));
+}
+
 Result<Json> answer_machines(const client::RouteCall& call, HubEnd& hub) {
   if (call.request.path != kMachinesPath) return Error(Reason::kNotFound, "there is no path " + call.request.path);
   if (call.request.method == "GET") {
@@ -38,8 +49,9 @@ Result<Json> answer_machines(const client::RouteCall& call, HubEnd& hub) {
   const Json body = TRY(json::parse_json(call.request.body));
   const std::string action = json::str(body, "action");
   if (action == "passphrase") return answer_passphrase(call, hub, json::str(body, "site"));
+  if (action == "unlock" || action == "recovery-key") return answer_recovery(call, hub, body);
   if (action != "approve" && action != "replace")
-    return Error(Reason::kBadRequest, "action must be approve, replace or passphrase");
+    return Error(Reason::kBadRequest, "action must be approve, replace, unlock, recovery-key or passphrase");
   TRY(authorize_machines(call, api::Verb::kCreate));
   return hub.approve(json::str(body, "fingerprint"), {Place::parse(json::str(body, "place")), json::str(body, "role"),
                                                       action == "replace", "user " + call.user.name});

@@ -99,7 +99,8 @@ first.kill()
 second.kill()
 hub.sees("oslo", "Offline")
 spare = hub.blank(5, *hub.with_token)
-snapshot(spare, "restore", max(glob.glob(second.data + "/server/snapshots/*"), key=os.path.getmtime))
+snapshot(spare, "restore", "--snapshot-passphrase", hub.do("machines", "passphrase", "oslo"),
+         max(glob.glob(second.data + "/server/snapshots/*"), key=os.path.getmtime))
 spare.start()
 hub.until("a spare with its snapshot connects as that site", lambda: hub.status("oslo")["state"] != "Offline" and has_order(spare))
 

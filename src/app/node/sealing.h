@@ -1,0 +1,23 @@
+// What a server or an agent does because its data directory is sealed to a TPM (ops/disk_key).
+#pragma once
+
+#include <string>
+
+#include "app/config/options.h"
+#include "kube/layout/layout.h"
+#include "ops/disk_key/key_store.h"
+
+namespace skerry::app {
+
+disk_key::KeyStore disk_key_store(const Options& options);
+
+// Why a sealed machine is not protected, or may not boot by itself. Empty for all other machines.
+std::string sealing_fault(const Options& options);
+
+// Other programs must be able to read the administrator's kubeconfig, so a sealed server keeps it in memory, behind a
+// link at `path`. Returns the file to write.
+Result<std::string> place_kubeconfig(const Layout& layout, const std::string& path);
+// Removes that file, and `path` if it is the link.
+Status remove_kubeconfig_in_memory(const Layout& layout, const std::string& path);
+
+}  // namespace skerry::app

@@ -1,0 +1,9 @@
+// What a Node says about the sealing of its keys to a TPM.
+#pragma once
+
+namespace skerry::api {
+
+// An annotation: why the machine is not protected, or may not boot by itself. It is empty if there is no fault.
+inline constexpr char kSealingFault[] = "skerry.io/sealing-fault";
+
+}  // namespace skerry::api

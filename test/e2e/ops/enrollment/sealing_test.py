@@ -1,0 +1,139 @@
+#!/usr/bin/env python3
+"""The disks of a sealed server and agent reveal nothing, they boot offline, and they survive the loss of their TPMs."""
+import atexit
+import base64
+import json
+import os
+import re
+import shutil
+from pathlib import Path
+
+from e2e.delivery.fleet.health import deployment
+from lib import IP, check, done, sh
+from machines import Office, mac, remedy
+from swtpm import Tpm
+
+PASSWORD, S3_KEY = "password-of-the-database", "key-of-the-bucket"
+WORKLOAD = json.loads(deployment("db", "exec sleep 9999", envFrom=[{"secretRef": {"name": "db"}}])) | {"kind": "DaemonSet"}
+del WORKLOAD["spec"]["strategy"]
+PLACES = [{"name": "box", "mac": mac(1)}, {"name": "till", "role": "agent", "mac": mac(2)}]
+hub = Office({"applications": [{"name": "db", "path": "db", "targetNamespace": "kube-system"}], "sites": {"oslo": {"machines": PLACES}},
+              "settings": {"cluster-init": True}}, {"db/db.yaml": json.dumps(WORKLOAD)})
+hub.set_secret("oslo.db", {"PASSWORD": PASSWORD})
+hub.set_secret("oslo.skerry-settings", {"s3-secret-key": S3_KEY})
+
+
+def plug_in(number, tpm):
+    """Its data directory is a disk image, in which deleted files can be found too."""
+    machine = hub.blank(number, *hub.with_token, "--tpm", tpm.socket, node=True)
+    sh("mkfs.ext4", "-q", machine.dir + "/disk", "400M")
+    sh("mount", "-o", "loop", machine.dir + "/disk", machine.data)
+    sh("mount", "--mkdir", "-t", "tmpfs", "tmpfs", machine.dir + "/run")
+    atexit.register(sh, "umount", "-l", machine.data, machine.dir + "/run")
+    atexit.register(machine.lose_power)
+    machine.start(wait=False)
+    return machine
+
+
+def switch_off(machine):
+    machine.lose_power()
+    sh("umount", "-l", machine.dir + "/run")
+    sh("mount", "-t", "tmpfs", "tmpfs", machine.dir + "/run")
+
+
+def reboot(machine, tpm=None):
+    switch_off(machine)
+    machine.argv[-1] = tpm or machine.argv[-1]
+    machine.start(wait=False)
+
+
+def on(machine, *words, **options):
+    return machine.skerry(*words, *machine.own, "--config", os.devnull, **options)
+
+
+def runs(machine, what):
+    def has_password():
+        pods = re.findall(r"db-\w+", on(machine, "ps").stdout)
+        return pods and PASSWORD in sh(*machine.argv[:3], "exec", *machine.own, pods[0], "--", "env", check=False).stdout
+    hub.until(what, has_password)
+
+
+def plaintext(machine, name):
+    return on(machine, "secrets-encrypt", "print", f"{machine.data}/{name}").stdout.strip()
+
+
+tpm, tills_tpm = Tpm(), Tpm()
+box, till = plug_in(1, tpm), plug_in(2, tills_tpm)
+rows = [hub.shows(number, "Ready") for number in (1, 2)]
+check(all(row["sealed"] for row in rows), "the hub lists both as sealed")
+for one in box, till:
+    runs(one, "a pod has its Secret")
+hub.sees("oslo", "Healthy")
+box.kubectl("create", "secret", "generic", "local", "--from-literal=made=at-the-site-itself")
+check(on(box, "snapshot", "save").returncode == 0, "commands open the sealed files")
+check("must stay encrypted" in on(box, "secrets-encrypt", "disable").stderr, "secrets encryption stays on")
+
+print("an offline boot, with a restore and new CAs")
+for one in box, till:
+    switch_off(one)
+    sh("ip", "-n", one.net_name, "route", "add", "unreachable", IP)
+till.start(wait=False)
+runs(till, "the agent starts its pod without its server or the hub")
+check(on(box, "snapshot", "restore", "latest").returncode == 0, "the server restores its snapshot")
+printing = remedy(on(box, "certificate", "rotate-ca").stdout, "skerry secrets-encrypt")
+check("PRIVATE KEY" in on(box, "secrets-encrypt", *printing).stdout, "the new CAs can be copied to other servers")
+box.start(wait=False)
+runs(box, "so does the server")
+for one in box, till:
+    sh("ip", "-n", one.net_name, "route", "del", "unreachable", IP)
+
+print("the TPM is cleared")
+tills_tpm.clear()
+reboot(till)
+runs(till, "the hub recognizes the TPM, and unlocks the machine by itself")
+check("sent the recovery key of " + rows[1]["fingerprint"] in hub.tail(10**6), "and logs that")
+
+print("the TPM dies, and the mainboard is replaced")
+tpm.remove()
+reboot(box)
+locked = hub.shows(1, "Locked", "lacks its TPM")
+check("is locked" in on(box, "status").stdout and "is locked" in on(box, "snapshot", "save").stderr, "commands name the cause")
+check("is locked" in hub.refusal("machines", "approve", locked["fingerprint"]), "it cannot be approved as a new machine")
+hub.do(*remedy(locked["message"], "skerry hub"))
+runs(box, "a user unlocks it at the hub")
+hub.sees("oslo", "Degraded", "not fully sealed")
+tpm = Tpm()
+reboot(box, tpm.socket)
+shutil.rmtree(box.data + "/machine/.twins")
+os.remove(box.data + "/machine/disk-key.json")
+advice = hub.until("it is locked again", lambda: (text := on(box, "status").stdout) and "recovery-key" in text and " ".join(text.split()))
+unlock = ["secrets-encrypt", *remedy(advice, "skerry secrets-encrypt"), "--tpm", tpm.socket]
+keys = [hub.do(*remedy(advice, "skerry hub")), hub.do("machines", "recovery-key", rows[1]["fingerprint"])]
+check("not the key" in on(box, *unlock, input=keys[1]).stderr, "another machine's recovery key is refused")
+check(on(box, *unlock, input=keys[0]).returncode == 0, "its own works at the machine, even without the record of the sealed key")
+hub.sees("oslo", "Healthy")
+reboot(box)
+made = hub.until("the new TPM unlocks it", lambda: box.kubectl("get", "secret", "local", "-o", "jsonpath={.data.made}"))
+check(base64.b64decode(made) == b"at-the-site-itself", "no data is lost")
+
+print("the disks are stolen")
+secrets = [PASSWORD, S3_KEY, "at-the-site-itself", "PRIVATE KEY-----", '{"alg":"', hub.do("machines", "passphrase", "oslo"), *keys,
+           *(plaintext(box, "server/" + name) for name in ("token", "server-token", "site/key")), plaintext(till, "agent/node-password"),
+           re.findall(r'"secret": ?"([^"]+)', plaintext(box, "server/encryption-config.json"))[0]]
+for one in box, till:
+    switch_off(one)
+    sh("sync", "-f", one.data)
+    disk = Path(one.dir, "disk").read_bytes().replace(bytes(4096), b"")
+    found = [text for text in secrets if text.encode() in disk or base64.b64encode(text.encode())[:len(text) // 3 * 4] in disk]
+    check(not found and b"kube-system" in disk, f"{one.name}'s disk reveals no Secret or key: {found}")
+check(os.path.islink(box.kubeconfig) and not os.path.exists(box.kubeconfig), "the kubeconfig was only in memory")
+hub.do("revoke", "oslo")
+tills_tpm.clear()
+till.start(wait=False)
+check("revoked" in hub.refusal("machines", "unlock", hub.shows(2, "Locked", "revoked")["fingerprint"]), "a revoked site is not unlocked")
+
+print("a machine continues without a TPM")
+check(on(till, "secrets-encrypt", "unlock", "--tpm", "off", input=keys[1]).returncode == 0, "its key is stored unsealed")
+reboot(till, "off")
+runs(till, "and it boots by itself")
+done()
