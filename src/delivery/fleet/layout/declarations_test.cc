@@ -13,6 +13,8 @@ TEST_CASE("machines file: every way in which a spreadsheet saves a table gives t
                                 "sep=;\nsite;serial;label:kind\noslo;77\xc2\xa0;shop\n",
                                 "Our shops,,\r\rsite, serial, label:kind\roslo, \"77\", shop\r",
                                 "\"note; a, b\",\"site\",serial,label:kind\n\"Troms\xf8, \"\"a\"\"\nb\",oslo,77,shop\n",
+                                "Site:,all\nSite: Oslo\nsite,serial,label:kind\noslo,77,shop\nTotal,1,\n",
+                                "Site:;Serial:;label:kind\noslo;77;shop\nGrand total:;;\n",
                                 utf16};
   for (const std::string& table : tables) {
     CAPTURE(table);

@@ -1,6 +1,8 @@
 #include "delivery/fleet/layout/machines_file.h"
 
 #include <algorithm>
+#include <cctype>
+#include <utility>
 
 #include "delivery/fleet/protocol/report.h"
 #include "lib/base/similar.h"
@@ -84,14 +86,34 @@ Result<MachineColumn> machine_column(const std::string& heading) {
   return MachineColumn{};
 }
 
-// The heading row is the first one with a column `site`, which also shows the separator. Returns 0 for any other.
+// It has a column `site`. "Site:" or "Site: Oslo" without another known column is a title.
+bool is_heading_row(const std::vector<std::string>& cells) {
+  const auto field_of = [](const std::string& cell) { return machine_column(cell).value_or(MachineColumn()).field; };
+  const auto site = std::ranges::find(cells, "site", field_of);
+  if (site == cells.end()) return false;
+  const auto known = std::ssize(cells) - std::ranges::count(cells, "", field_of);
+  return site->find(':') == std::string::npos || (site->ends_with(':') && known > 1);
+}
+
+// Returns 0 unless `text` begins with the heading row.
 char separator_of_headings(std::string_view text) {
   for (const char separator : {',', ';', '\t', '|'}) {
     std::string_view rest = text;
-    for (const std::string& heading : take_table_row(rest, separator).value_or(std::vector<std::string>()))
-      if (machine_column(heading).value_or(MachineColumn()).field == "site") return separator;
+    if (is_heading_row(take_table_row(rest, separator).value_or(std::vector<std::string>()))) return separator;
   }
   return 0;
+}
+
+// A word such as "Total", followed only by numbers.
+bool is_row_of_totals(std::vector<std::string> cells) {
+  constexpr std::string_view kWords[] = {"total", "totals", "subtotal", "grand total", "sum"};
+  std::erase(cells, "");
+  const std::string first = cells.empty() ? "" : cells[0];
+  std::erase_if(cells, [](const std::string& cell) {
+    return std::ranges::none_of(cell, [](unsigned char c) { return std::isalpha(c) != 0; });
+  });
+  return cells.size() == 1 && cells[0] == first &&
+         std::ranges::count(kWords, to_lower(cells[0].substr(0, cells[0].find(':')))) > 0;
 }
 
 // "1.23457E+11", in which the spreadsheet has dropped digits.
@@ -130,6 +152,11 @@ class MachinesTable {
   }
 
   Status add_row(const std::vector<std::string>& cells) {
+    if (is_row_of_totals(cells)) {
+      if (!std::exchange(has_totals_, true))
+        declarations_.notes.emplace_back("rows of totals in the machines file are ignored");
+      return {};
+    }
     Json site, machine;
     for (size_t i = 0; i < cells.size(); ++i) {
       const std::string& cell = cells[i];
@@ -162,6 +189,7 @@ class MachinesTable {
   char separator_ = 0;
   std::vector<MachineColumn> columns_;
   size_t rows_ = 0;
+  bool has_totals_ = false;
 };
 
 }  // namespace
