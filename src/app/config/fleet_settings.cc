@@ -1,5 +1,6 @@
 #include "app/config/fleet_settings.h"
 
+#include "app/config/hub_settings.h"
 #include "app/config/image_settings.h"
 #include "app/config/layout_settings.h"
 #include "app/config/module_settings.h"
@@ -201,7 +202,7 @@ void add_fleet(const Options& options, AddOnRow& gitops_row, std::vector<gitops:
   gitops_row.at_once = true;
   gitops_row.kinds.push_back(fleet::sites_gvr());
   gitops_row.kinds.push_back(fleet::fleets_gvr());
-  const auto desk = std::make_shared<fleet::PlanDesk>();
+  const auto desk = std::make_shared<fleet::PlanDesk>(check_settings_in_git);
   gitops_row.routes.push_back({.path = fleet::kPlanPath,
                                .on_leader = true,
                                .serve = [desk](const client::RouteCall& call) { return desk->serve(call); }});

@@ -116,6 +116,13 @@ Result<Options> Invocation::load(const Json& from_hub) const {
 
 bool is_fixed_setting(std::string_view name) { return begins_with_one_of(name, kFixedSettings); }
 
+Status check_settings_in_git(const Json& settings) {
+  TRY(check_names_from_hub(settings));
+  Options alone(server_options());
+  alone.use_hub_settings(json::dump(settings));
+  return alone.load({"--config=/dev/null"}, {});
+}
+
 Result<Options> check_hub_settings(const Invocation& invocation, const node_settings::Stored& stored,
                                    const node_settings::Version& version) {
   const Json wanted = node_settings::Stored().merged_with(version);

@@ -23,6 +23,8 @@ struct Invocation {
 
 // Whether the hub can set it only when a machine enrolls.
 bool is_fixed_setting(std::string_view name);
+// The checks that need no machine: the names, and the types of the values.
+Status check_settings_in_git(const Json& settings);
 // Returns the settings that the machine would run with, or why it refuses them.
 Result<Options> check_hub_settings(const Invocation& invocation, const node_settings::Stored& stored,
                                    const node_settings::Version& version);

@@ -56,6 +56,28 @@ Json report_of_wrong_file(const std::string& revision, const Error& why, const s
   return tally.report(revision);
 }
 
+// Null if the settings of all sites are valid.
+Json report_of_wrong_settings(const std::string& revision, const Declarations& declarations,
+                              const std::vector<PlannedSite>& sites, const PlanDesk::CheckSettings& check) {
+  Tally tally;
+  std::map<std::string, Status> verdicts;  // Most sites have the same settings.
+  for (const PlannedSite& site : sites) {
+    const Json spec = declarations.node_settings(declarations.with_labels(site.profile));
+    Tally::Outcome outcome;
+    const auto examine = [&](const Json& settings) {
+      const auto [verdict, is_new] = verdicts.try_emplace(json::dump(settings));
+      if (is_new && !settings.empty()) verdict->second = check(settings);
+      if (!verdict->second)
+        outcome.findings.insert(tally.note(Finding{"settings", verdict->second.error().message}, site.profile.name));
+    };
+    examine(json::find(spec, "settings"));
+    for (const Json& settings : json::object_or_empty(json::find(spec, "nodes"))) examine(settings);
+    tally.add_site(site.profile.name, std::move(outcome));
+  }
+  const Json report = tally.report(revision);
+  return json::integer(report, "broken") > 0 ? report : Json();
+}
+
 Status authorize_plan(client::Client& client, const client::RouteCall& call) {
   auth::Attributes asked;
   asked.user = call.user;
@@ -104,6 +126,10 @@ class PlanDesk::Attended final : public client::AddOn {
     const auto goes_on = [&] { return !stopping_ && clock.mono() < end; };
     const auto layout = hub_->preview(commit, sites, goes_on);
     if (!layout) return report_of_wrong_file(commit.revision, layout.error(), sites);
+    if (const DeclarationsPtr declared = (*layout)->declarations())
+      if (Json wrong = report_of_wrong_settings(commit.revision, *declared, sites, desk_.check_settings_);
+          !wrong.is_null())
+        return wrong;
     const auto warnings = warnings_of_empty_waves((*layout)->rollout(), all);
     Json report = what_if(
         commit.revision, **layout, sites, [&](const std::string& revision) { return hub_->layout_at(revision); },
