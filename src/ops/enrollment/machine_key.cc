@@ -91,6 +91,10 @@ Result<MachineKey> load_machine_key(const std::string& directory, const Facts& h
 
 Status delete_machine_key(const std::string& directory) {
   if (!has_machine_key(directory)) return {};
+  // An interrupted write leaves a temporary file, which may have the key.
+  for (const std::string& parent : {directory, directory + "/.twins"})
+    for (const std::string& name : os::list_directory(parent).value_or(std::vector<std::string>()))
+      if (name.starts_with("key.json.tmp")) TRY(os::remove_file(parent + "/" + name));
   TRY(os::remove_checked(directory + kMachineKeyFile));
   return os::sync_directory(directory);
 }

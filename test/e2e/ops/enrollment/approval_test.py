@@ -30,6 +30,7 @@ check("still runs" in hub.refusal("machines", "replace", unknown["fingerprint"],
 viewer = hub.account_token(name="viewer", role="skerry:site-viewer", cluster=True)
 requests = [("GET", None), ("POST", {"action": "approve", "fingerprint": waiting["fingerprint"]}), ("POST", {"action": "passphrase", "site": "oslo"})]
 check([hub.call(method, "/v1-skerry/hub/machines", body, token=viewer)[0] for method, body in requests] == [200, 403, 403], "a viewer can only list")
+leftover = shutil.copy(bergen.data + "/machine/key.json", bergen.data + "/machine/key.json.tmp1.0")
 hub.do("machines", "approve", waiting["fingerprint"][:8])
 
 hub.do("machines", "approve", unknown["fingerprint"], "typo", "--role", "agent")
@@ -56,6 +57,7 @@ bodo.stop()
 bodo.run("server", *flags, hub.do(*remedy(note, "skerry hub")))
 for name in "bodo", "bergen", "tromso":
     hub.sees(name, "Healthy")
+hub.until("no interrupted write keeps the enrollment key", lambda: not os.path.exists(leftover))
 hub.until("the refusal is gone", lambda: note not in hub.status()["notes"])
 check(len({hub.do("machines", "passphrase", name) for name in ("oslo", "bergen")}) == 2, "each site has its own passphrase")
 
