@@ -40,11 +40,7 @@ Json first_settings(const Commits& commits, const Place& place, const Json& site
   };
   const bool needs_newest = entry_in(*commits.newest) != entry_in(*commits.complete) || !facts.problem.empty();
   const fleet::Declarations& declarations = needs_newest ? *commits.newest : *commits.complete;
-  api::Labels labels;
-  for (const auto& label : json::object_or_empty(json::find(site, {"metadata", "labels"})).items())
-    labels.emplace_back(label.key(), label.value());
-  const fleet::SiteProfile profile =
-      declarations.with_labels({place.site, fleet::undeclared_labels(labels, json::find(site, "spec"))});
+  const fleet::SiteProfile profile = declarations.with_labels(profile_of(site));
   return node_settings::settings_of_node(declarations.node_settings(profile), place.node);
 }
 

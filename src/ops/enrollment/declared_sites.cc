@@ -10,11 +10,9 @@ namespace {
 Json with_declaration(Json site, const fleet::DeclaredSite& declared) {
   if (!declared.time_zone.empty()) site["spec"]["timeZone"] = declared.time_zone;
   if (declared.labels.empty() && !json::find(site, "spec").contains("declaredLabels")) return site;
-  api::Labels present;
-  for (const auto& label : json::object_or_empty(json::find(site, {"metadata", "labels"})).items())
-    present.emplace_back(label.key(), label.value());
   Json labels = Json::object(), replaced = Json::object();
-  for (const auto& [key, value] : fleet::undeclared_labels(present, json::find(site, "spec"))) labels[key] = value;
+  for (const auto& [key, value] : fleet::undeclared_labels(profile_of(site).labels, json::find(site, "spec")))
+    labels[key] = value;
   for (const auto& [key, value] : declared.labels) {
     replaced[key] = labels.contains(key) ? json::object_of("replaces", labels[key]) : Json::object();
     labels[key] = value;
@@ -25,14 +23,13 @@ Json with_declaration(Json site, const fleet::DeclaredSite& declared) {
   return site;
 }
 
-// What remains of the declaration of a site that Git has dropped. It agrees with Declarations::with_labels().
+// What remains of the declaration of a site that Git has dropped.
 fleet::DeclaredSite kept_declaration(const Json& site) {
   fleet::DeclaredSite kept;
-  if (!json::boolean(site, {"spec", "keepsLabels"})) return kept;
-  const Json& labels = json::find(site, {"metadata", "labels"});
-  for (const auto& label : json::object_or_empty(json::find(site, {"spec", "declaredLabels"})).items())
-    if (!label.value().contains("replaces") && labels.contains(label.key()))
-      kept.labels[label.key()] = json::str(labels, label.key());
+  const fleet::SiteProfile profile = fleet::Declarations().with_labels(profile_of(site));
+  for (const auto& [key, value] : profile.labels)
+    if (profile.undeclared_labels && api::find_label(*profile.undeclared_labels, key) == nullptr)
+      kept.labels[key] = value;
   return kept;
 }
 

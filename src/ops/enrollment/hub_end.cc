@@ -16,6 +16,7 @@ HubEnd::HubEnd(client::AddOnContext& context, std::shared_ptr<Slot> slot, std::s
       proof_key_(context.random.bytes(32)),
       broker_(context.clock),
       sites_(context),
+      missing_(context),
       records_(context.client),
       approver_(context.client, records_, context.clock),
       assigner_(context, records_, broker_) {}
@@ -24,21 +25,25 @@ void HubEnd::start() {
   if (const auto created = passphrase_of(context_, ""); !created)
     LOG_WARN("hub", "cannot create the backup key yet: " << created.error().message);
   sites_.start();
+  missing_.start();
   slot_->set(*this);
 }
 
 void HubEnd::stop() {
   slot_->clear();
   sites_.stop();
+  missing_.stop();
 }
 
 void HubEnd::connected(const fleet::VisitPtr& visit, Json& /*welcome*/) {
   broker_.connected(visit);
+  missing_.connected(visit);
   queue_.lock()->remove(visit->key_hash.substr(0, 32));
 }
 
 void HubEnd::declared(const Commits& commits) {
   sites_.follow(commits);
+  missing_.follow(commits.newest);
   *commits_.lock() = commits;
 }
 
@@ -64,6 +69,7 @@ Result<Commits> HubEnd::commits() const {
 }
 
 std::vector<std::string> HubEnd::notes() {
+  missing_.publish();
   const auto known = commits();
   std::vector<std::string> lines = known ? known->newest->notes : std::vector<std::string>();
   // It has no count, so that strangers cannot make the hub write its status again and again.

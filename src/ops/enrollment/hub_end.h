@@ -9,6 +9,7 @@
 #include "ops/enrollment/approver.h"
 #include "ops/enrollment/assigner.h"
 #include "ops/enrollment/declared_sites.h"
+#include "ops/enrollment/missing_machines.h"
 #include "ops/enrollment/queue.h"
 
 namespace skerry::enrollment {
@@ -55,6 +56,7 @@ class HubEnd final : public fleet::HubFeature {
   Guarded<Queue> queue_;
   JoinBroker broker_;
   DeclaredSites sites_;
+  MissingMachines missing_;
 
   Mutex deciding_;  // It is held during writes, so nothing under the hub's lock takes it.
   Records records_ GUARDED_BY(deciding_);

@@ -8,6 +8,8 @@
 namespace skerry::enrollment {
 namespace {
 
+constexpr seconds kAsksWithin{60};
+
 Json cached_site(client::AddOnContext& context, const std::string& name) {
   const api::ObjectPtr site = context.caches.of(fleet::sites_gvr()).get(name);
   return site ? site->json() : Json();
@@ -19,7 +21,9 @@ Json machine_row(const Json& machine, const Json& site, const fleet::Declaration
   for (const char* internal : {"cluster", "entry", "supersedes"}) row.erase(internal);
   row["state"] = state_of_machine(machine, site);
   const fleet::DeclaredMachine* entry = declarations.machine(place.site, place.node);
-  if (entry == nullptr) row["message"] = "Git does not declare it";
+  if (row["state"] == "Unmanaged")
+    row["message"] = "its node was restored from a snapshot, or the replaced machine has returned";
+  else if (entry == nullptr) row["message"] = "Git does not declare it";
   else if (!entry->identifiers().empty() && !matches(*entry, row))
     row["message"] = "Git declares another machine: " + entry->identifiers();
   else if (entry->is_server != (row["role"] == "server"))
@@ -53,7 +57,9 @@ Result<Json> list_machines(client::AddOnContext& context, const fleet::Declarati
     if (only_waiting && !has_asked) continue;
     held.insert(object->meta().name);
     Json row = machine_row(machine, cached_site(context, Place::of_machine(machine).site), declarations);
-    if (has_asked && row["state"] != "Ready") add_waiting(std::move(row), entry->second);
+    if (has_asked && row["state"] == "Unmanaged" && context.clock.mono() - entry->second.seen < kAsksWithin)
+      row["state"] = "Approved";
+    if (has_asked && row["state"] != "Ready" && row["state"] != "Unmanaged") add_waiting(std::move(row), entry->second);
     else others.push_back(std::move(row));
     if (has_asked) waiting.erase(entry);
   }

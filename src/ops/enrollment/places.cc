@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "delivery/fleet/hub/site_record.h"
 #include "lib/base/strings.h"
 
 namespace skerry::enrollment {
@@ -11,12 +12,14 @@ namespace {
 const Json& reported_nodes(const Json& site) { return json::list_of(json::find(site, "status"), "nodes"); }
 
 // A report lists only some nodes, first those that are not Ready, but counts all by their version.
-bool lists_all_nodes(const Json& site) {
+int64_t count_nodes(const Json& site) {
   const Json& versions = json::object_or_empty(json::find(site, {"status", "versions"}));
   int64_t count = 0;
   for (const auto& version : versions.items()) count += json::integer(versions, version.key());
-  return count <= std::ssize(reported_nodes(site));
+  return count;
 }
+
+bool lists_all_nodes(const Json& site) { return count_nodes(site) <= std::ssize(reported_nodes(site)); }
 
 }  // namespace
 
@@ -57,6 +60,12 @@ Result<Place> declared_place(const fleet::Declarations& declarations, const Json
   return Place::parse(*places.begin());
 }
 
+fleet::SiteProfile profile_of(const Json& site) {
+  fleet::SiteRecord record;
+  record.take_spec(api::parse_meta(site), json::find(site, "spec"));
+  return record.profile();
+}
+
 bool may_be_connected(const Json& site) {
   const std::string state = json::str(site, {"status", "state"});
   return !json::str(site, {"spec", "keyHash"}).empty() && json::find(site, "status").contains("health") &&
@@ -93,13 +102,29 @@ bool is_only_machine(const Json& site, const std::vector<Json>& machines, const 
 std::string state_of_machine(const Json& machine, const Json& site) {
   std::string state = json::str(site, {"status", "state"});
   if (state == "Revoked") return state;
-  if (json::str(machine, {"spec", "cluster"}).empty()) return "Approved";
+  const Json& entry = reported_node(site, Place::of_machine(machine).node);
+  // A spare that is restored from a snapshot never fetches its assignment.
+  if (json::str(machine, {"spec", "cluster"}).empty())
+    return may_be_connected(site) && json::boolean(entry, "ready") ? "Unmanaged" : "Approved";
   if (!is_in_cluster(machine, site)) return "Removed";
   if (state == "Offline" || state == "Unknown") return state;
-  const Json& entry = reported_node(site, Place::of_machine(machine).node);
-  const bool has_no_nodes = reported_nodes(site).empty() && state == "Healthy";
+  const bool has_no_nodes = reported_nodes(site).empty() && (state == "Healthy" || state == "Degraded");
   if (entry.is_null()) return lists_all_nodes(site) && !has_no_nodes ? "Joining" : "Enrolled";
   return json::boolean(entry, "ready") ? "Ready" : "NotReady";
+}
+
+std::string describe_missing(const fleet::DeclaredSite& declared, const Json& site, const std::vector<Json>& machines) {
+  // A report that does not name all machines still shows how many there are at least.
+  const bool names_all = lists_all_nodes(site) && !reported_nodes(site).empty();
+  if (!names_all && std::max<int64_t>(count_nodes(site), 1) >= std::ssize(declared.machines)) return "";
+  std::set<std::string> assigned;
+  for (const Json& machine : machines)
+    if (is_in_cluster(machine, site)) assigned.insert(Place::of_machine(machine).node);
+  std::vector<std::string> missing;
+  for (const fleet::DeclaredMachine& entry : declared.machines)
+    if (reported_node(site, entry.name).is_null() && (names_all || !assigned.contains(entry.name)))
+      missing.push_back(entry.name);
+  return missing.empty() ? "" : "its cluster lacks machines that Git declares: " + join(missing, ", ");
 }
 
 }  // namespace skerry::enrollment

@@ -32,6 +32,7 @@ Result<Place> declared_place(const fleet::Declarations& declarations, const Json
 // Anyone can claim a serial number or a MAC address.
 inline bool needs_token(const fleet::DeclaredMachine& entry) { return entry.tpm.empty() && entry.fingerprint.empty(); }
 
+fleet::SiteProfile profile_of(const Json& site);
 // Unknown counts as connected.
 bool may_be_connected(const Json& site);
 // The node's entry in the site's last report, or null.
@@ -42,7 +43,9 @@ bool is_in_cluster(const Json& machine, const Json& site);
 bool may_be_running(const Json& site, const Json& holder, const std::string& node);
 // Whether the site's cluster has no other node or server. `machines` are those of the site.
 bool is_only_machine(const Json& site, const std::vector<Json>& machines, const std::string& node);
-// Ready, NotReady, Joining, Approved, Removed, Enrolled, or the state of a site that is not connected.
+// Ready, NotReady, Joining, Approved, Removed, Enrolled, Unmanaged, or the state of a site that is not connected.
 std::string state_of_machine(const Json& machine, const Json& site);
+// Names the declared machines that are not part of the site's cluster, or is empty. `machines` are those of the site.
+std::string describe_missing(const fleet::DeclaredSite& declared, const Json& site, const std::vector<Json>& machines);
 
 }  // namespace skerry::enrollment

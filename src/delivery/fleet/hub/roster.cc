@@ -223,6 +223,7 @@ Status Roster::take_news(Entry& site, const Frame& frame) {
     if (site.offer.content != offered) site.offer_is_stored = false;
     if (!std::exchange(site.online, true)) site.seen = clock_.now();
     site.visit->reported = site.has_reported = true;
+    update_hub_faults(site, now);
     tell(site);
   }
   if (site.visit->reported) store(site);

@@ -37,7 +37,7 @@ snapshot(hub, "save")
 time.sleep(1)  # The time of a change has whole seconds.
 hub.set_secret("oslo.age", {"key": "new"})
 first = hub.plug_in(1, *hub.with_token)
-hub.sees("oslo", "Healthy")
+hub.sees("oslo", "Degraded", "Git declares: b")
 hub.until("it has the rotated key", lambda: key_at(first) == "new")
 first.write("order", item="soup")
 
