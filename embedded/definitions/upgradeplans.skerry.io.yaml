@@ -25,8 +25,8 @@ spec:
         x-kubernetes-validations:
         - rule: self.metadata.name == 'os' || self.spec.version.matches('^v?[0-9]+[.][0-9]+[.][0-9]+$')
           message: spec.version must be a version of Skerry, such as v0.2.0
-        - rule: self.metadata.name == 'os' || !has(self.spec.drain)
-          message: spec.drain applies only to the plan named os
+        - rule: self.metadata.name == 'os' || !(has(self.spec.drain) || has(self.spec.drainTimeoutSeconds))
+          message: spec.drain and spec.drainTimeoutSeconds apply only to the plan named os
         properties:
           metadata:
             type: object
@@ -35,8 +35,9 @@ spec:
             type: object
             required: [version]
             properties:
-              version: {type: string, maxLength: 32, pattern: '^[0-9A-Za-z][0-9A-Za-z._+-]*$'}
+              version: {type: string, maxLength: 32, pattern: '^[0-9A-Za-z][0-9A-Za-z._+~-]*$'}
               drain: {type: boolean, description: Whether a node is drained before it reboots. The default is true. Only for the plan named os.}
+              drainTimeoutSeconds: {type: integer, minimum: 1, maximum: 604800, description: "How long a drain may take, and then the recovery of its workloads. The default is 1800."}
               nodeSelector:
                 type: object
                 description: Which nodes; by default all.

@@ -16,7 +16,7 @@ NOT_STORED = ("v1/componentstatuses", "metrics.k8s.io/", "events.k8s.io/")
 EVENT_LIFETIME_SECONDS = 3600
 SCHEMA = "spec.versions.schema.openAPIV3Schema."
 # Pairs of a pattern in a CRD and a later one that accepts all the same texts.
-WIDENED_PATTERNS = [(r"^v?[0-9]+\.[0-9]+\.[0-9]+$", "^[0-9A-Za-z][0-9A-Za-z._+-]*$")]
+WIDENED_PATTERNS = [(r"^v?[0-9]+\.[0-9]+\.[0-9]+$", "^[0-9A-Za-z][0-9A-Za-z._+~-]*$")]
 
 # Fields that a running cluster updates, by prefix of the object's key. They may differ only if the object has a later revision.
 UPDATED = {

@@ -20,6 +20,7 @@
 #include "app/node/lifecycle.h"
 #include "app/node/settings_trial.h"
 #include "app/node/swapping.h"
+#include "app/node/test_pod.h"
 #include "app/node/upgrading.h"
 #include "kube/api/on_site.h"
 #include "kube/api/servers.h"
@@ -318,9 +319,10 @@ void NodeProcess::start_settings() {
 }
 
 void NodeProcess::start_os_updates() {
-  os_updates_ = std::make_unique<upgrade::OsFollower>(host_to_update(options_, layout_), config_.name,
-                                                      core_->mirror().source(api::kNodes), uplink_, clock_,
-                                                      core_->options().uplink_allowance);
+  upgrade::OsHost host = host_to_update(options_, layout_);
+  host.run_test_pod = [this, logs = host.directory() + "/test-pod"] { return run_test_pod(*runtime_, logs); };
+  os_updates_ = std::make_unique<upgrade::OsFollower>(host, config_.name, core_->mirror().source(api::kNodes), uplink_,
+                                                      clock_, core_->options().uplink_allowance);
 }
 
 void NodeProcess::set_ip(const std::string& ip) {

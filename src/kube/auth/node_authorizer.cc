@@ -214,6 +214,7 @@ Decision NodeAuthorizer::authorize(const Attributes& a) const {
       return no("node '" + node + "' cannot " + a.verb + " nodes but its own");
     }
   }
+  if (a.group == "skerry.io" && r == "upgradeplans" && a.verb == "get" && a.name == "os") return kYes;
   if (a.group == "k8s.cni.cncf.io" && r == "network-attachment-definitions" && is_read(a.verb) && !a.name.empty())
     return kYes;
   if (a.group == "storage.k8s.io" && r == "volumeattachments") {

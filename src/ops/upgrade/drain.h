@@ -12,6 +12,8 @@ namespace skerry::upgrade {
 
 // The time at which the drain began, followed by " cordoned" unless somebody else had cordoned the node.
 inline constexpr const char* kOsDrainAnnotation = "skerry.io/os-update-drain";
+// A Report with the reason why the drain for that order was given up.
+inline constexpr const char* kOsDrainFailureAnnotation = "skerry.io/os-update-drain-failure";
 
 struct DrainState {
   std::optional<WallTime> since{};

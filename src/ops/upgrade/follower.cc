@@ -5,6 +5,7 @@
 
 #include "lib/base/version_skew.h"
 #include "ops/upgrade/staging.h"
+#include "ops/upgrade/turn.h"
 
 namespace skerry::upgrade {
 namespace {
@@ -23,14 +24,7 @@ Follower::Follower(Machine machine, std::string node, client::ObjectSource& node
       allowance_(std::move(allowance)) {
   nodes.add_handler([this](const api::ObjectPtr&, const api::ObjectPtr& after) {
     if (!after || after->meta().name != node_ || order_in(after->json()).version.empty()) return;
-    std::lock_guard l(mutex_);
-    if (stopped_) return;
-    if (!controller_) {
-      executor_ = std::make_unique<Executor>(1, clock_, "upgrade");
-      controller_ = std::make_unique<client::Controller>("upgrade", static_cast<Reconciler&>(*this), *executor_);
-      controller_->start();
-    }
-    controller_->enqueue(node_);
+    controller_.enqueue(node_);
   });
 }
 
@@ -40,9 +34,7 @@ void Follower::stop() {
     stopped_ = true;
     if (releases_) releases_->stop();
   }
-  if (!controller_) return;
-  controller_->stop();
-  executor_->stop();
+  controller_.stop();
 }
 
 Result<client::Outcome> Follower::reconcile(const client::Key&) {
@@ -78,6 +70,7 @@ Status Follower::obey(const Order& order, const Json& node) {
   if (done) {
     // What the mirror has may be of a window that closed while the machine was off.
     if (order_in(TRY(uplink_.get(api::kNodes, "", node_))->json()) != order) return {};
+    TRY(check_no_settings_turn(uplink_, clock_.now()));
     if (const auto staged = stage(machine_, order.id); !staged) done = staged.error();
   }
   if (done) {

@@ -10,8 +10,8 @@
 #include "kube/client/controller.h"
 #include "kube/client/object_source.h"
 #include "lib/base/backoff.h"
-#include "lib/base/executor.h"
 #include "lib/base/thread.h"
+#include "ops/upgrade/lazy_controller.h"
 #include "ops/upgrade/machine.h"
 #include "ops/upgrade/orders.h"
 #include "ops/upgrade/release.h"
@@ -44,11 +44,11 @@ class Follower final : client::Reconciler {
   MonoTime not_before_{};
   Backoff retry_{seconds(5), seconds(600)};
 
-  Mutex mutex_;  // guards all below
+  Mutex mutex_;  // guards the next two
   bool stopped_ = false;
   std::shared_ptr<Releases> releases_;  // while it fetches
-  std::unique_ptr<Executor> executor_;
-  std::unique_ptr<client::Controller> controller_;
+
+  LazyController controller_{"upgrade", *this, clock_};
 };
 
 }  // namespace skerry::upgrade

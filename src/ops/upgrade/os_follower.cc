@@ -4,7 +4,9 @@
 #include <functional>
 #include <utility>
 
+#include "ops/upgrade/planner.h"
 #include "ops/upgrade/staging.h"
+#include "ops/upgrade/turn.h"
 
 namespace skerry::upgrade {
 namespace {
@@ -81,7 +83,19 @@ Result<client::Outcome> OsFollower::reconcile(const client::Key&) {
   return client::Outcome{std::max(milliseconds(1), std::chrono::ceil<milliseconds>(retry_at_ - clock_.mono()))};
 }
 
+// The right to edit a Node must not be enough to update and reboot its host.
+Status OsFollower::check_plan(const Order& order) {
+  const auto object = uplink_.get(plans_gvr(), "", kTheOsPlan);
+  if (!object) return Error(Reason::kServiceUnavailable, "cannot read the UpgradePlan: " + object.error().message);
+  const Json plan = (*object)->json();
+  if (order.id == order_id_of(plan) && order.version == json::str(plan, {"spec", "version"}) &&
+      !(order.go && json::boolean(plan, {"spec", "paused"})))
+    return {};
+  return Error(Reason::kServiceUnavailable, "the order does not match the UpgradePlan");
+}
+
 Status OsFollower::fetch(const Order& order) {
+  TRY(check_plan(order));
   if (host_.machine.releases.empty()) return {};
   TRY(check_os_source(host_.machine));
   const std::shared_ptr<Releases> releases = TRY(open_releases(host_.machine, allowance_));
@@ -98,6 +112,8 @@ Status OsFollower::fetch(const Order& order) {
 
 // The planner also patches with a resourceVersion, so either it withdraws the order or the node begins.
 Status OsFollower::claim(const Order& order, const OsStatus& status) {
+  TRY(check_plan(order));
+  TRY(check_no_settings_turn(uplink_, clock_.now()));
   const api::ObjectPtr node = TRY(uplink_.get(api::kNodes, "", node_));
   if (order_in(node->json(), kOsOrderAnnotation) != order) return Error(Reason::kConflict, "the order has changed");
   Json patch = patch_for(status);

@@ -35,6 +35,7 @@ class OsFollower final : client::Reconciler {
   };
 
   Result<client::Outcome> reconcile(const client::Key&) override;
+  Status check_plan(const Order& order);
   Status fetch(const Order& order);
   Status claim(const Order& order, const OsStatus& status);
   Status publish(const Order& order, const Json& node);

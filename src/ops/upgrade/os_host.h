@@ -1,6 +1,7 @@
 // OsHost: the commands that update this host's operating system. They come only from the host's own settings.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -16,6 +17,8 @@ struct OsHost {
   std::string update_command, version_command, reboot_command;
   std::vector<std::string> environment;
   std::string boot_id;
+  // A drained node has no pod of its own that would show whether it can run one.
+  std::function<Status()> run_test_pod{};
 
   std::string directory() const { return machine.dir + "/os"; }
   std::string files_directory() const { return directory() + "/files"; }

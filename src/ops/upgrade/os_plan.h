@@ -22,7 +22,13 @@ struct OsNode {
   Order order{};
   OsStatus status{};
   DrainState drain{};
-  std::chrono::minutes in_state{0};  // For how long it has been busy or not Ready in its present state.
+  Report drain_failure{};
+  Json workloads{};  // From record_workloads(), or null.
+  std::string network_fault{};
+
+  // OsPlanner::observe() sets these.
+  std::string worse_workload{};
+  seconds in_state{0};  // For how long it has been in its present step of a turn.
 
   // Whether it is changing or about to, so that an upgrade of Skerry has to wait.
   bool blocks_others() const;
@@ -32,11 +38,18 @@ OsNode os_node(const Json& node);
 struct OsSteps : Steps {
   std::set<std::string> drained{};  // These nodes are cordoned or stay so. The drain of all others ends.
   std::string evict_from{};         // This node's new order applies only if no pod is left to evict.
+  bool awaits_recovery = false;
+};
+
+struct DrainPolicy {
+  bool is_enabled = true;
+  seconds timeout{1800};  // For the evictions, and again for the recovery after the reboot.
 };
 
 // Returns why the cluster cannot spare a node now, or an empty string.
 using RebootRefusal = std::function<std::string(const std::string& node)>;
 
-OsSteps plan_os_steps(const Goal& goal, bool drains, std::vector<OsNode> nodes, const RebootRefusal& refusal);
+OsSteps plan_os_steps(const Goal& goal, const DrainPolicy& drain, std::vector<OsNode> nodes,
+                      const RebootRefusal& refusal);
 
 }  // namespace skerry::upgrade

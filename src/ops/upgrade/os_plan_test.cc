@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "ops/upgrade/release.h"
+#include "ops/upgrade/turn.h"
 
 namespace skerry::upgrade {
 namespace {
@@ -25,6 +26,18 @@ OsNode draining(OsNode node) {
 OsNode not_ready(OsNode node, int minutes = 0) {
   node.ready = false;
   node.in_state = std::chrono::minutes(minutes);
+  return node;
+}
+
+OsNode unrecovered(OsNode node, int minutes) {
+  node.worse_workload = "ReplicaSet shop/web";
+  node.in_state = std::chrono::minutes(minutes);
+  return node;
+}
+
+OsNode without_network(OsNode node) {
+  node.workloads = Json::object();
+  node.network_fault = "pod network: no bridge";
   return node;
 }
 
@@ -72,12 +85,18 @@ TEST_CASE("os plan: the next step") {
       {"an unhealthy node", {a, draining(host_in("x", "Unhealthy", kOsReboot, "2"))}, "Stopped", {{"x", {}}}, {"x"}},
       {"an unverified version comes first", {a, host_in("x", "", {}, "2")}, "Progressing", {{"x", kOsFetch}}},
       {"no downgrade", {host_in("x", "", {}, "10")}, "Complete"},
-      {"a word is no later version", {host_in("x", "", {}, "latest")}, "Stopped"},
-      {"nor is a prefix", {host_in("x", "", {}, "v1")}, "Stopped"},
+      {"a word sorts before a number", {host_in("x", "", {}, "latest")}, "Progressing", {{"x", kOsFetch}}},
+      {"a prerelease", {host_in("x", "", {}, "2~rc1")}, "Progressing", {{"x", kOsFetch}}},
+      {"one that sorts after its release", {host_in("x", "", {}, "2-rc1")}, "Stopped"},
+      {"another spelling", {host_in("x", "", {}, "02")}, "Stopped"},
+      {"a later patch", {host_in("x", "", {}, "2.1")}, "Complete"},
+      {"evicted pods must be ready again", {a, unrecovered(done, 29)}, "Progressing", {{"x", kOsGo}}},
+      {"also after the last node", {unrecovered(done, 30)}, "Stopped", {{"x", kOsGo}}},
+      {"and the pod network must work", {a, without_network(done)}, "Progressing", {{"x", kOsGo}}},
   };
   for (const auto& c : cases) {
     INFO(c.what);
-    const OsSteps steps = plan_os_steps({"2", "id", c.not_now}, true, c.nodes,
+    const OsSteps steps = plan_os_steps({"2", "id", c.not_now}, {}, c.nodes,
                                         [&](const std::string& node) { return node == c.needed ? "needed" : ""; });
     CHECK(steps.state == c.state);
     CHECK(steps.orders == c.orders);
@@ -88,7 +107,7 @@ TEST_CASE("os plan: the next step") {
 TEST_CASE("os plan: an unhealthy node takes the next version first, and stays cordoned") {
   const Order fetch{"3", "id"};
   const OsSteps steps =
-      plan_os_steps({"3", "id"}, true, {host_in("a", "Fetched", fetch), draining(host_in("x", "Fetched", fetch, "2"))},
+      plan_os_steps({"3", "id"}, {}, {host_in("a", "Fetched", fetch), draining(host_in("x", "Fetched", fetch, "2"))},
                     [](const std::string&) { return ""; });
   CHECK(steps.orders == std::map<std::string, Order>{{"x", {"3", "id", true}}});
   CHECK(steps.drained == std::set<std::string>{"x"});
@@ -100,14 +119,29 @@ TEST_CASE("os plan: an OS order is no order to upgrade Skerry") {
   CHECK(order_in(node) == Order{});
 }
 
+TEST_CASE("turn: a node has it for an upgrade or an OS update, until it is done or lost") {
+  for (const char* annotation : {kOrderAnnotation, kOsOrderAnnotation}) {
+    CHECK(upgrade_turn_of(patch_for(kOsFetch, annotation), {}).empty());
+    Json node = patch_for(kOsGo, annotation);
+    CHECK(!upgrade_turn_of(node, {}).empty());
+    CHECK(upgrade_turn_of(node, WallTime() + std::chrono::minutes(11)).empty());
+    node["metadata"]["annotations"][std::string(annotation) + "-state"] = "id Done";
+    CHECK(upgrade_turn_of(node, {}).empty());
+  }
+}
+
 TEST_CASE("os plan: versions and lists of files") {
-  const std::vector<std::string> rising{"", "1", "1.8", "1.09", "1.10", "2", "2-rc1", "10", "2027.01"};
+  const std::vector<std::string> rising{"",  "v9",    "1",   "1.a", "1.8", "1.09", "1.10",   "2~rc1",
+                                        "2", "2-rc1", "2.1", "2a",  "2+1", "10",   "2027.01"};
   for (size_t i = 0; i < rising.size(); ++i)
     for (size_t j = 0; j < rising.size(); ++j) CHECK(is_later_os_version(rising[i], rising[j]) == (i > j));
   for (const char* text : {"", "--root", "..", "1/2", "1;x"}) CHECK(!is_os_version(text));
 
   const std::string sum(64, 'a'), line = sum + "  os.raw\n";
   CHECK(sums_in(line + sum + " *os.raw.verity").value().size() == 2);
+  const std::string from_windows = sum + "  ./os.raw\r\n\r\n";
+  CHECK(sums_in(from_windows).value().at("os.raw") == sum);
+  CHECK(sum_in(from_windows, "os.raw") == sum);
   for (const std::string& text : {std::string(), line + line, sum + "  ../x", sum + "  a/b", "/" + line.substr(1)})
     CHECK(!sums_in(text));
 }

@@ -18,14 +18,14 @@ class OsPlanner {
   OsPlanner(client::Client& client, const Clock& clock, const departure::Probes& probes)
       : client_(client), clock_(clock), probes_(probes) {}
 
-  // Sets `in_state`. The times restart with each leader, so that an outage of the whole site does not count.
-  void measure_states(std::vector<OsNode>& nodes);
+  // The times restart with each leader, so that an outage of the whole site does not count.
+  Status observe(std::vector<OsNode>& nodes);
   // Fails with Conflict if a Node that it has to patch has changed since it was read.
-  Result<OsSteps> advance(const Goal& goal, bool drains, const std::vector<OsNode>& nodes);
+  Result<OsSteps> advance(const Goal& goal, const DrainPolicy& drain, const std::vector<OsNode>& nodes);
 
  private:
   Result<departure::Cluster> read_cluster();
-  Status apply(const OsNode& node, OsSteps& steps);
+  Status apply(const OsNode& node, const DrainPolicy& drain, OsSteps& steps);
 
   client::Client& client_;
   const Clock& clock_;

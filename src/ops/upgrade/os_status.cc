@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <vector>
 
 #include "ops/upgrade/release.h"
 
@@ -11,16 +12,29 @@ namespace {
 constexpr size_t kLongestOsVersion = 32;
 constexpr const char* kUnverifiedSuffix = " unverified";
 
-std::string with_padded_numbers(std::string_view version) {
-  std::string padded;
+// Its parts, each with a first character that ranks its kind: '~', the end, '-', '.', letters, and a number.
+std::vector<std::string> sortable_parts(std::string_view version) {
+  const auto take_while = [&](int (*belongs)(int)) {
+    std::string run;
+    for (; !version.empty() && belongs(static_cast<unsigned char>(version[0])) != 0; version.remove_prefix(1))
+      run += version[0];
+    return run;
+  };
+  std::vector<std::string> parts;
   for (version = version.substr(0, kLongestOsVersion); !version.empty();) {
-    const size_t digits = std::min(version.find_first_not_of("0123456789"), version.size());
-    if (digits > 0) padded.append(kLongestOsVersion - digits, '0');
-    const size_t length = std::max<size_t>(digits, 1);
-    padded += version.substr(0, length);
-    version.remove_prefix(length);
+    if (const std::string number = take_while(::isdigit); !number.empty()) {
+      parts.push_back("5" + std::string(kLongestOsVersion - number.size(), '0') + number);
+    } else if (const std::string word = take_while(::isalpha); !word.empty()) {
+      parts.push_back("4" + word);
+    } else {
+      if (version[0] == '~') parts.emplace_back("0");
+      if (version[0] == '-') parts.emplace_back("2");
+      if (version[0] == '.') parts.emplace_back("3");
+      version.remove_prefix(1);
+    }
   }
-  return padded;
+  parts.emplace_back("1");
+  return parts;
 }
 
 }  // namespace
@@ -48,7 +62,7 @@ bool is_os_version(std::string_view text) {
 }
 
 bool is_later_os_version(std::string_view version, std::string_view other) {
-  return with_padded_numbers(version) > with_padded_numbers(other);
+  return sortable_parts(version) > sortable_parts(other);
 }
 
 }  // namespace skerry::upgrade

@@ -41,7 +41,7 @@ Json patch_for(const OsStatus& status);
 
 // Whether it is safe as a command's argument and as part of a path.
 bool is_os_version(std::string_view text);
-// Compares runs of digits as numbers, and everything else as text.
+// In the order of systemd-sysupdate, in which 2~rc1 < 2 < 2-rc1 < 2.1 < 10.
 bool is_later_os_version(std::string_view version, std::string_view other);
 
 }  // namespace skerry::upgrade

@@ -154,8 +154,10 @@ Status OsUpdater::verify() {
   const Machine& machine = host_.machine;
   const Status has_version = read_version();
   if (has_version && status().version != record_.to) return report_other_version();
-  const std::string fault =
+  std::string fault =
       has_version ? why_worse(record_.before, machine.look(machine.running())) : has_version.error().message;
+  if (fault.empty() && !healthy_since_)
+    if (const Status ran = host_.run_test_pod(); !ran) fault = "it cannot run a test pod: " + ran.error().message;
   const MonoTime now = clock_.mono();
   if (!fault.empty()) {
     healthy_since_.reset();

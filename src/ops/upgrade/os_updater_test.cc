@@ -67,7 +67,8 @@ struct TestOsHost : Clock {
               .version_command = "cat $D/running",
               .reboot_command = "printf r >>$D/actions",
               .environment = {"D=" + dir.path(), "PATH=" + dir.path() + ":/usr/bin:/bin"},
-              .boot_id = ""};
+              .boot_id = "",
+              .run_test_pod = [] { return Status(); }};
   std::optional<OsUpdater> updater;
 };
 

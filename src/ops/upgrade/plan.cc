@@ -15,12 +15,6 @@ bool says(const PlannedNode& node, std::string_view state) {
   return node.report.id == node.order.id && node.report.state == state;
 }
 
-// Whichever plan gave the order: the node shows the new version long before it has decided to keep it.
-bool is_changing(const PlannedNode& node) {
-  const auto ended = [&](Phase phase) { return says(node, name_of(phase)); };
-  return node.order.go && !ended(Phase::kDone) && !ended(Phase::kReturned) && !ended(Phase::kFailed);
-}
-
 std::string how_it_is(const PlannedNode& node) {
   if (!node.ready) return node.name + " is not Ready";
   if (node.report.id != node.order.id || node.order.id.empty()) return node.name + " has not answered yet";
@@ -28,6 +22,12 @@ std::string how_it_is(const PlannedNode& node) {
 }
 
 }  // namespace
+
+// Whichever plan gave the order: the node shows the new version long before it has decided to keep it.
+bool is_changing(const PlannedNode& node) {
+  const auto ended = [&](Phase phase) { return says(node, name_of(phase)); };
+  return node.order.go && !ended(Phase::kDone) && !ended(Phase::kReturned) && !ended(Phase::kFailed);
+}
 
 PlannedNode planned_node(const Json& node) {
   const std::string runtime = json::str(node, {"status", "nodeInfo", "containerRuntimeVersion"});

@@ -23,6 +23,8 @@ struct PlannedNode {
   Report report{};
 };
 PlannedNode planned_node(const Json& node);
+// It has its turn.
+bool is_changing(const PlannedNode& node);
 
 struct Goal {
   std::string version{};  // empty: there is no plan

@@ -9,13 +9,13 @@
 #include "lib/base/time_zone.h"
 #include "ops/upgrade/os_planner.h"
 #include "ops/upgrade/plan.h"
+#include "ops/upgrade/turn.h"
 
 namespace skerry::upgrade {
 namespace {
 
 constexpr std::chrono::hours kWaitForCopies{1};
 constexpr const char* kThePlan = "default";
-constexpr const char* kTheOsPlan = "os";  // Earlier versions read only the other one.
 constexpr seconds kRecheckDeparture{10};  // Volumes are not watched.
 constexpr seconds kRecheckDrain{2};       // Nor are pods.
 
@@ -57,7 +57,7 @@ class Planner final : public client::AddOn, client::Reconciler {
     api::ObjectPtr object;  // Null if there is none.
     Goal goal{};
     Result<api::LabelSelector> selector = api::LabelSelector();
-    bool drains = true;
+    DrainPolicy drain{};
     milliseconds recheck{0};
 
     bool selects(const api::Object& node) const { return object && selector && selector->matches(node.meta().labels); }
@@ -69,11 +69,11 @@ class Planner final : public client::AddOn, client::Reconciler {
     const Json object = plan.object->json();
     const Json& spec = json::find(object, "spec");
     plan.goal.version = json::str(spec, "version");
-    plan.goal.id = plan.object->meta().uid.substr(0, 8) + "-" + plan.goal.version + "-" +
-                   std::to_string(json::integer(spec, "attempt"));
+    plan.goal.id = order_id_of(object);
     plan.recheck = see_whether_now(spec, plan.goal);
     if (spec.contains("nodeSelector")) plan.selector = api::LabelSelector::from_json(spec["nodeSelector"]);
-    plan.drains = json::boolean(spec, "drain", true);
+    plan.drain = {json::boolean(spec, "drain", true),
+                  seconds(json::integer(spec, "drainTimeoutSeconds", plan.drain.timeout.count()))};
     return plan;
   }
 
@@ -87,8 +87,12 @@ class Planner final : public client::AddOn, client::Reconciler {
       const Json node = object->json();
       nodes.emplace_back(planned_node(node)).selected = skerry.selects(*object);
       os_nodes.emplace_back(os_node(node)).selected = os.selects(*object);
+      if (const std::string trial = settings_turn_of(node, clock_.now()); !trial.empty()) {
+        skerry.goal.not_now = os.goal.not_now = trial;
+        skerry.recheck = kRecheckDeparture;
+      }
     }
-    os_.measure_states(os_nodes);
+    TRY(os_.observe(os_nodes));
     if (const auto busy = std::ranges::find_if(os_nodes, &OsNode::blocks_others); busy != os_nodes.end()) {
       skerry.goal.not_now = busy->name + " is updating its operating system";
       skerry.recheck = kRecheckDeparture;
@@ -97,9 +101,9 @@ class Planner final : public client::AddOn, client::Reconciler {
     TRY(write_status(skerry, steps));
 
     if (steps.is_changing) os.goal.not_now = "a node is upgrading Skerry";
-    const OsSteps os_steps = TRY(os_.advance(os.goal, os.drains, os_nodes));
+    const OsSteps os_steps = TRY(os_.advance(os.goal, os.drain, os_nodes));
     TRY(write_status(os, os_steps));
-    if (!os_steps.evict_from.empty()) os.recheck = kRecheckDrain;
+    if (!os_steps.evict_from.empty() || os_steps.awaits_recovery) os.recheck = kRecheckDrain;
     else if (os_steps.is_refused || os_steps.is_changing) os.recheck = kRecheckDeparture;
     const auto [sooner, later] = std::minmax(skerry.recheck, os.recheck);
     return client::Outcome{sooner.count() > 0 ? sooner : later};
@@ -148,6 +152,11 @@ class Planner final : public client::AddOn, client::Reconciler {
 };
 
 }  // namespace
+
+std::string order_id_of(const Json& plan) {
+  return json::str(plan, {"metadata", "uid"}).substr(0, 8) + "-" + json::str(plan, {"spec", "version"}) + "-" +
+         std::to_string(json::integer(plan, {"spec", "attempt"}));
+}
 
 Result<std::unique_ptr<client::AddOn>> make_planner(client::AddOnContext& context, const departure::Probes& probes) {
   return std::unique_ptr<client::AddOn>(std::make_unique<Planner>(context, probes));

@@ -10,6 +10,10 @@
 namespace skerry::upgrade {
 
 inline api::Gvr plans_gvr() { return {"skerry.io", "v1", "upgradeplans"}; }
+inline constexpr const char* kTheOsPlan = "os";  // Earlier versions read only the one named default.
+
+// The ID of the orders that an UpgradePlan gives.
+std::string order_id_of(const Json& plan);
 
 Result<std::unique_ptr<client::AddOn>> make_planner(client::AddOnContext& context, const departure::Probes& probes);
 

@@ -77,28 +77,35 @@ Result<os::PartialFile::Options> limit_by_free_space(const std::string& name, co
                                   .too_large = name + " would leave too little free space in " + folder_of(part)};
 }
 
+// A file's name and checksum from a line of sha256sum. Both are empty for any other line.
+std::pair<std::string, std::string> parse_sum_line(std::string_view line) {
+  if (line.ends_with('\r')) line.remove_suffix(1);
+  if (line.find_first_not_of("0123456789abcdefABCDEF") != 64 ||
+      (line.substr(64, 2) != "  " && line.substr(64, 2) != " *"))
+    return {};
+  return {std::string(line.substr(line.substr(66).starts_with("./") ? 68 : 66)), to_lower(line.substr(0, 64))};
+}
+
 }  // namespace
 
 bool is_plain_name(std::string_view name, size_t longest) {
-  const auto plain = [](unsigned char c) { return std::isalnum(c) || c == '.' || c == '_' || c == '+' || c == '-'; };
+  const auto plain = [](unsigned char c) {
+    return std::isalnum(c) || c == '.' || c == '_' || c == '+' || c == '-' || c == '~';
+  };
   return !name.empty() && name.size() <= longest && name[0] != '.' && std::ranges::all_of(name, plain);
 }
 
 std::string sum_in(std::string_view sums, std::string_view name) {
   for (const std::string_view line : split(sums, '\n'))
-    if (line.size() > 66 && line[64] == ' ' && line.substr(66) == name && is_plain_name(line.substr(0, 63)))
-      return to_lower(line.substr(0, 64));
+    if (const auto [file, sum] = parse_sum_line(line); file == name) return sum;
   return "";
 }
 
 Result<std::map<std::string, std::string>> sums_in(std::string_view sums) {
   std::map<std::string, std::string> files;
   for (const std::string_view line : split(sums, '\n')) {
-    if (line.empty()) continue;
-    const bool is_valid = line.size() > 66 && line.find_first_not_of("0123456789abcdefABCDEF") == 64 &&
-                          (line.substr(64, 2) == "  " || line.substr(64, 2) == " *") &&
-                          is_plain_name(line.substr(66), 255);
-    if (!is_valid || !files.emplace(line.substr(66), to_lower(line.substr(0, 64))).second)
+    if (trim(line).empty()) continue;
+    if (const auto entry = parse_sum_line(line); !is_plain_name(entry.first, 255) || !files.insert(entry).second)
       return Error(Reason::kInvalid, "entry " + std::to_string(files.size() + 1) +
                                          " of SHA256SUMS is not a checksum and a unique file name without a directory");
   }

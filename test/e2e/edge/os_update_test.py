@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """An UpgradePlan runs the hosts' own update commands, drains the nodes and reboots them one at a time."""
+import re
 import time
 
 from lib import Lan, check, done
@@ -75,9 +76,16 @@ server.must("POST", "/api/v1/namespaces/default/persistentvolumeclaims", {"metad
 replica_set("db", {**SLEEPER, "volumes": [{"name": "disk", "persistentVolumeClaim": {"claimName": "disk"}}], "containers": [{
     **SLEEPER["containers"][0], "volumeMounts": [{"name": "disk", "mountPath": "/disk"}],
     "startupProbe": {"exec": {"command": ["test", "!", "-e", "/disk/broken"]}, "periodSeconds": 1, "failureThreshold": 9999}}]})
+replica_set("cache", {**SLEEPER, "volumes": [{"name": "host", "hostPath": {"path": str(server_host.root)}}], "containers": [{
+    **SLEEPER["containers"][0], "volumeMounts": [{"name": "host", "mountPath": "/host"}],
+    "startupProbe": {"exec": {"command": ["test", "!", "-e", "/host/stuck"]}, "periodSeconds": 1, "failureThreshold": 9999}}]})
 forbid_evictions("db")
-lan.until("the pods run", lambda: ready_pods() == [("bare", "till"), ("db", "till"), ("web", "till")])
+lan.until("the pods run", lambda: ready_pods() == [("bare", "till"), ("cache", "till"), ("db", "till"), ("web", "till")])
 server.kubectl("uncordon", "server")
+(server_host.root / "stuck").touch()
+
+server.kubectl("annotate", "node", "server", "skerry.io/os-update=2027.01 forged reboot")
+lan.until("an order without a plan is refused", lambda: "UpgradePlan" in node("server")["metadata"]["annotations"].get("skerry.io/os-update-state", ""))
 
 only_till = {"matchLabels": {"kubernetes.io/hostname": "till"}}
 lan.until("the plan is created", lambda: server.ask("POST", PLANS, os_plan("2027.01", nodeSelector=only_till))[0] == 201)
@@ -99,7 +107,10 @@ reaches("Waiting", "no maintenance window")
 lan.until("the agent is Ready", lambda: server.is_ready(till))
 check(not runs(till_host) and not runs(server_host), "nothing is installed outside the window")
 
+server.kubectl("annotate", "node", "server", "skerry.io/settings=1", "skerry.io/settings-state=1 Trying")
 change(windows=None)
+reaches("Waiting", "server is trying new settings")
+server.kubectl("annotate", "node", "server", "skerry.io/settings-")
 lan.until("the agent installs", lambda: runs(till_host))
 server.must("POST", PLANS, {**os_plan("v0.99.0", nodeSelector=only_till), "metadata": {"name": "default"}})
 reaches("Waiting", "till is updating its operating system", "default")
@@ -122,7 +133,11 @@ server.must("POST", "/api/v1/nodes", {"metadata": {"name": "dead", "labels": {"n
 change(windows=None)
 reaches("Waiting", "Bring that server back first")
 server.must("DELETE", "/api/v1/nodes/dead")
+change(drainTimeoutSeconds=1)
+reaches("Stopped", "till was not drained in time")
+check(not is_cordoned("till"), "a drain that times out is undone")
 server.must("DELETE", BUDGETS + "/db")
+change(drainTimeoutSeconds=None, attempt=2)
 reaches("Progressing", "till: Rebooting")
 check(ready_pods() == [("bare", "till"), ("db", "till"), ("web", "server")], "the other pods stay")
 check(not runs(server_host), "the next node waits, although the first still looks Ready")
@@ -139,9 +154,14 @@ till.stop()
 (till_host.root / "broken").unlink()
 del till.argv[-2:]
 till.start()
-change(attempt=2)
-reaches("Progressing", "set spec.drain to false")
-change(drain=False)
+change(attempt=3)
+reaches("Progressing", "ReplicaSet default/cache has not recovered")
+change(drainTimeoutSeconds=1, attempt=4)
+reaches("Stopped", "has not recovered")
+check(not is_cordoned("till") and not runs(server_host), "an evicted pod that does not start again stops the plan")
+server.kubectl(*re.findall("`kubectl (.*)`", server.must("GET", PLANS + "/os")["status"]["message"])[0].split())
+reaches("Stopped", "set spec.drain to false")
+change(drain=False, drainTimeoutSeconds=None)
 server_host.reboot(server)
 reaches("Complete")
 check(not is_cordoned("till") and is_cordoned("server"), "the plan removes only its own cordon")
@@ -150,4 +170,21 @@ check(node("server")["metadata"]["annotations"]["skerry.io/os-version"] == "2027
 change(version="2026.12")
 reaches("Complete", "keeps the later version 2027.01")
 check(runs(server_host) == ["2027.01"], "a reverted plan runs nothing")
+
+print("a system that cannot run pods, on a node that has none")
+server.kubectl("delete", "replicasets,pods", "--all")
+change(version="2027.02-rc1", nodeSelector=only_till)
+working = till.argv
+till.argv = ["unshare", "--mount", "sh", "-ec", 'mount --bind /dev/null /bin/sleep; exec "$@"', "sh", *working, "--upgrade-timeout=8s"]
+till_host.reboot(till)
+reaches("Stopped", "Unhealthy: it cannot run a test pod")
+till.stop()
+till.argv = working
+till.start()
+change(attempt=5)
+reaches("Complete")
+change(version="2027.02")
+reaches("Stopped", "Use a later version")
+change(version="2027.03~rc1")
+reaches("Progressing", "till: Rebooting")
 done()

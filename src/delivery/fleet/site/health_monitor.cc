@@ -9,6 +9,7 @@
 #include "delivery/gitops/applications/names.h"
 #include "delivery/gitops/restore/restore_gaps.h"
 #include "delivery/gitops/sources/sources.h"
+#include "kube/api/os_update.h"
 #include "kube/api/pod.h"
 #include "kube/api/site_backups.h"
 #include "kube/auth/certificates.h"
@@ -141,7 +142,7 @@ HealthMonitor::Assessment HealthMonitor::assess(Causes of_hub_applications) {
   assess_certificates(out);
   recheck_at(out, timer_.update(out.causes, context_.clock.now()));
   health::sort_worst_first(out.causes);
-  out.has_node_down = std::ranges::count(out.causes, health::reason::kNodeNotReady, &Cause::reason) > 0;
+  out.has_node_down |= std::ranges::count(out.causes, health::reason::kNodeNotReady, &Cause::reason) > 0;
   add_logs_to_applications(out.causes);
   last_causes_ = out.causes;
   return out;
@@ -171,6 +172,8 @@ std::set<std::string> HealthMonitor::assess_nodes(Assessment& out) {
   std::stable_partition(nodes.begin(), nodes.end(),
                         [](const Json& node) { return !api::condition_is_true(node, "Ready"); });
   for (const Json& node : nodes) {
+    // An OS update limits its drain by itself.
+    out.has_node_down |= json::find(node, {"metadata", "annotations"}).contains(api::os_update::kWorkloadsAnnotation);
     const std::string version = node_version(node);
     Json& entry = out.fields["nodes"].emplace_back();
     entry["name"] = json::str(node, {"metadata", "name"});

@@ -1,0 +1,40 @@
+#include "ops/upgrade/turn.h"
+
+#include "kube/api/node_settings.h"
+#include "kube/api/pod.h"
+#include "ops/upgrade/os_plan.h"
+
+namespace skerry::upgrade {
+
+bool is_lost_node(const Json& node, WallTime now) {
+  const Json& ready = api::find_condition(node, "Ready");
+  const WallTime since = parse_rfc3339(json::str(ready, "lastTransitionTime")).value_or(WallTime());
+  return json::str(ready, "status", "Unknown") == "Unknown" && now - since > std::chrono::minutes(10);
+}
+
+// An unanswered order does not count, because an earlier version needs an upgrade before it can answer.
+std::string settings_turn_of(const Json& node, WallTime now) {
+  const std::string state = api::node_settings::progress_of(node).state;
+  if ((state != api::node_settings::kTrying && state != api::node_settings::kPassed) || is_lost_node(node, now))
+    return "";
+  return json::str(node, {"metadata", "name"}) + " is trying new settings";
+}
+
+std::string upgrade_turn_of(const Json& node, WallTime now) {
+  if (is_lost_node(node, now)) return "";
+  const OsNode os = os_node(node);
+  // Workloads that do not recover after the update may need other settings.
+  if (os.blocks_others() && os.status.report.state != os_state::kDone)
+    return os.name + " is updating its operating system";
+  return is_changing(planned_node(node)) ? os.name + " is upgrading Skerry" : "";
+}
+
+Status check_no_settings_turn(client::Client& client, WallTime now) {
+  const api::List nodes = TRY(client.list(api::kNodes));
+  for (const api::ObjectPtr& node : nodes.items)
+    if (const std::string trial = settings_turn_of(node->json(), now); !trial.empty())
+      return Error(Reason::kConflict, trial);
+  return {};
+}
+
+}  // namespace skerry::upgrade

@@ -1,0 +1,24 @@
+// Upgrades, OS updates and trials of settings share one turn, so that a cluster restarts one node at a time.
+//
+// The planner and the coordinator of settings each wait for the other's turn. Both may give one at the same moment, so
+// a node checks again before it begins.
+#pragma once
+
+#include <string>
+
+#include "kube/client/client.h"
+#include "lib/base/clock.h"
+
+namespace skerry::upgrade {
+
+// It has been unreachable for so long that it no longer holds up a trial of settings, nor anything else by one.
+bool is_lost_node(const Json& node, WallTime now);
+
+// Each says what the node does with its turn, or is empty.
+std::string settings_turn_of(const Json& node, WallTime now);
+std::string upgrade_turn_of(const Json& node, WallTime now);  // Of Skerry or of the OS.
+
+// Fails while any node tries settings.
+Status check_no_settings_turn(client::Client& client, WallTime now);
+
+}  // namespace skerry::upgrade
