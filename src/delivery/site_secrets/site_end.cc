@@ -2,6 +2,7 @@
 
 #include "delivery/fleet/protocol/report.h"
 #include "delivery/fleet/replication/secret_data.h"
+#include "delivery/fleet/site/decisions.h"
 #include "delivery/site_secrets/site_secrets.h"
 #include "kube/auth/certificates.h"
 #include "kube/client/controller.h"
@@ -21,7 +22,7 @@ class SiteEnd final : public fleet::SiteFeature, client::Reconciler {
       : context_(context),
         link_(link),
         controller_("site-secrets", *this, context.executor),
-        delivered_(context.client, context.prompt, api::kSecrets, {fleet::kSharedNamespace, kFromHubLabel, ""}) {
+        delivered_(context.client, context.prompt, api::kSecrets, {fleet::kSharedNamespace, fleet::kFromHub, ""}) {
     delivered_.add_handler([this](const api::ObjectPtr&, const api::ObjectPtr&) { controller_.enqueue(kFeatureName); });
   }
   void start() override {
@@ -93,10 +94,10 @@ class SiteEnd final : public fleet::SiteFeature, client::Reconciler {
     const Json before = TRY(fleet::read_or_new(context_.client, api::kSecrets, name));
     const bool has_same_data = json::object_or_empty(json::find(before, "data")) == json::find(content, "data");
     if (fleet::is_stored_object(before) && !has_same_data &&
-        !json::find(before, {"metadata", "labels"}).contains(kFromHubLabel))
+        !json::find(before, {"metadata", "labels"}).contains(fleet::kFromHub))
       return Error(Reason::kAlreadyExists,
                    "the site has its own. To overwrite it, run `kubectl -n kube-system label secret " + name + " " +
-                       kFromHubLabel + "=true` there");
+                       fleet::kFromHub + "=true` there");
     const std::string changed = json::str(content, "changed");
     if (!has_same_data && changed < json::str(before, {"metadata", "annotations", kChangedAtHub}))
       return Error(Reason::kConflict,
@@ -110,7 +111,7 @@ class SiteEnd final : public fleet::SiteFeature, client::Reconciler {
       secret["metadata"] = json::object_of("name", name);
     }
     secret["metadata"]["annotations"][kChangedAtHub] = changed;
-    secret["metadata"]["labels"][kFromHubLabel] = "true";
+    secret["metadata"]["labels"][fleet::kFromHub] = "true";
     secret["type"] = json::str(content, "type");
     if (!has_same_data) secret["data"] = json::find(content, "data");
     return secret == before ? Status() : fleet::write_back(context_.client, api::kSecrets, secret);

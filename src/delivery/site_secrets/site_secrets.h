@@ -9,7 +9,6 @@
 namespace skerry::site_secrets {
 
 inline constexpr char kFeatureName[] = "secrets";
-inline constexpr char kFromHubLabel[] = "skerry.io/from-hub";
 // Its keys are settings of the site's servers.
 inline constexpr char kSettingsSecret[] = "skerry-settings";
 

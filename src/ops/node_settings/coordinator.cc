@@ -6,40 +6,52 @@
 #include "delivery/fleet/replication/secret_data.h"
 #include "delivery/fleet/site/decisions.h"
 #include "delivery/fleet/site/registration.h"
+#include "delivery/gitops/applications/names.h"
 #include "delivery/site_secrets/site_secrets.h"
 #include "kube/api/pod.h"
 #include "kube/client/controller.h"
 #include "ops/node_settings/plan.h"
+#include "ops/node_settings/store.h"
+#include "ops/upgrade/turn.h"
 
 namespace skerry::node_settings {
 namespace {
 
 constexpr char kTheSettings[] = "default";
-constexpr std::chrono::minutes kLostAfter{10};
+constexpr char kOrderLabelValue[] = "order";
+
+bool has_settings(const api::Meta& secret) {
+  const std::string* label = api::find_label(secret.labels, fleet::kFromHub);
+  return secret.name == site_secrets::kSettingsSecret || (label != nullptr && *label == kOrderLabelValue);
+}
 
 class Coordinator final : public fleet::SiteFeature, client::Reconciler {
  public:
   explicit Coordinator(client::AddOnContext& context)
       : context_(context),
         client_(context.client),
-
         controller_("node-settings", *this, context.executor),
-        secrets_(context.client, context.prompt, api::kSecrets,
-                 {fleet::kSharedNamespace, site_secrets::kFromHubLabel, ""}) {
+        secrets_(context.client, context.prompt, api::kSecrets, {fleet::kSharedNamespace, fleet::kFromHub, ""}),
+        servers_(context.client, context.prompt, api::kEndpointSlices, {"default", "", "metadata.name=kubernetes"}) {
     const auto changed = [this](const api::ObjectPtr&, const api::ObjectPtr&) {
       is_used_ = true;
       plan_soon();
     };
     context.caches.of(node_settings_gvr()).add_handler(changed);
-    secrets_.add_handler(changed);
+    secrets_.add_handler([changed](const api::ObjectPtr& before, const api::ObjectPtr& after) {
+      if (has_settings((after ? after : before)->meta())) changed(before, after);
+    });
+    servers_.add_handler([this](const api::ObjectPtr&, const api::ObjectPtr&) { plan_soon(); });
     context.caches.of(api::kNodes).add_handler([this](const api::ObjectPtr&, const api::ObjectPtr&) { plan_soon(); });
   }
   void start() override {
     secrets_.start();
+    servers_.start();
     controller_.start();
   }
   void stop() override {
     secrets_.stop();
+    servers_.stop();
     controller_.stop();
   }
   void connected(const Json& /*welcome*/) override {
@@ -56,13 +68,8 @@ class Coordinator final : public fleet::SiteFeature, client::Reconciler {
         std::ranges::count(applications, name, &fleet::InstalledApplication::name) > 0)
       return;
     const auto inputs = observe();
-    if (!inputs ||
-        std::ranges::none_of(inputs->orders, [](const auto& order) { return order.second.contains("settings"); }))
-      return;
-    const bool is_being_removed =
-        !inputs->object.is_null() && client_.get({"skerry.io", "v1", "applications"}, fleet::kSharedNamespace, name);
-    const Step step =
-        is_being_removed ? Step{"Progressing", "it is being removed"} : next_step(inputs->nodes, reaches_hub_);
+    const Step step = inputs ? step_without_application(*inputs)
+                             : Step{"Progressing", "cannot read its state: " + inputs.error().message};
     if (step.state != "Complete")
       applications.push_back({.name = name,
                               .state = step.state == "Stopped" ? fleet::kSiteDegraded : fleet::kSiteProgressing,
@@ -74,7 +81,25 @@ class Coordinator final : public fleet::SiteFeature, client::Reconciler {
     Json object, secret;  // the NodeSettings or null, and the secret settings as from read_or_new()
     std::vector<PlannedNode> nodes;
     std::map<std::string, Json> orders;  // that the nodes should have
+    int64_t servers = 0;                 // that need settings, with or without a node
   };
+
+  Step step_without_application(const Inputs& inputs) const {
+    const bool had_settings =
+        std::ranges::any_of(inputs.orders, [](const auto& order) { return order.second.contains("settings"); });
+    if (!had_settings && !misses_secret_settings(inputs)) return {"Complete"};
+    if (!inputs.object.is_null() &&
+        client_.get(gitops::applications_gvr(), fleet::kSharedNamespace, fleet::kSettingsApplication))
+      return {"Progressing", "it is being removed"};
+    return next_step(inputs.nodes, reaches_hub_, inputs.servers);
+  }
+
+  // A server without a node has only those from its enrollment, and this server can see only its own.
+  bool misses_secret_settings(const Inputs& inputs) const {
+    if (std::ranges::count(inputs.nodes, true, &PlannedNode::is_server) >= inputs.servers) return false;
+    const auto own = SettingsStore(context_.server_dir + "/..").read();
+    return inputs.servers > 1 || !own || own->accepted.secrets != site_secrets::settings_in(inputs.secret);
+  }
 
   void plan_soon() {
     if (is_used_) controller_.enqueue_after(kTheSettings, milliseconds(300));
@@ -93,13 +118,13 @@ class Coordinator final : public fleet::SiteFeature, client::Reconciler {
   PlannedNode planned_node(const api::Object& object) const {
     const Json node = object.json(), ready = api::find_condition(node, "Ready");
     const bool is_reachable = json::str(ready, "status", "Unknown") != "Unknown";
-    const WallTime since = parse_rfc3339(json::str(ready, "lastTransitionTime")).value_or(WallTime());
     return {.name = object.meta().name,
             .is_server = api::find_label(object.meta().labels, "node-role.kubernetes.io/control-plane") != nullptr,
             .is_reachable = is_reachable,
             .is_ready = json::str(ready, "status") == "True",
-            .is_lost = !is_reachable && context_.clock.now() - since > kLostAfter,
-            .progress = api::node_settings::progress_of(node)};
+            .is_lost = upgrade::is_lost_node(node, context_.clock.now()),
+            .progress = api::node_settings::progress_of(node),
+            .other_turn = upgrade::upgrade_turn_of(node, context_.clock.now())};
   }
 
   // It reads no cache, because one that is behind the last order would give a second node its turn.
@@ -108,6 +133,11 @@ class Coordinator final : public fleet::SiteFeature, client::Reconciler {
     const auto object = client_.get(node_settings_gvr(), "", kTheSettings);
     if (object || !object.error().is(Reason::kNotFound)) inputs.object = TRY(object)->json();
     inputs.secret = TRY(fleet::read_or_new(client_, api::kSecrets, site_secrets::kSettingsSecret));
+    if (!inputs.object.is_null() || !site_secrets::settings_in(inputs.secret).empty()) {
+      const auto slice = client_.get(api::kEndpointSlices, "default", "kubernetes");
+      if (!slice && !slice.error().is(Reason::kNotFound)) return slice.error();
+      inputs.servers = slice ? std::ssize(json::list_of((*slice)->json(), "endpoints")) : 1;
+    }
     const api::List nodes = TRY(client_.list(api::kNodes));
     for (const api::ObjectPtr& item : nodes.items) {
       PlannedNode& node = inputs.nodes.emplace_back(planned_node(*item));
@@ -123,12 +153,12 @@ class Coordinator final : public fleet::SiteFeature, client::Reconciler {
 
   Result<client::Outcome> reconcile(const client::Key& /*key*/) override {
     const Inputs inputs = TRY(observe());
-    const Step step = next_step(inputs.nodes, reaches_hub_);
+    const Step step = next_step(inputs.nodes, reaches_hub_, inputs.servers);
     if (step.action == Step::Action::kOrder) TRY(give_order(step.node, inputs.orders.at(step.node)));
     if (step.action == Step::Action::kKeep)
       TRY(annotate(step.node, std::ranges::find(inputs.nodes, step.node, &PlannedNode::name)->progress.id +
                                   api::node_settings::kKeep));
-    if (step.state == "Progressing") controller_.enqueue_after(kTheSettings, seconds(60));  // for kLostAfter
+    if (step.state == "Progressing") controller_.enqueue_after(kTheSettings, seconds(60));  // for is_lost
     if (inputs.object.is_null()) return client::Outcome{};
     const Json status = json::object_of("observedGeneration", json::integer(inputs.object, {"metadata", "generation"}),
                                         "state", step.state, "message", step.message);
@@ -144,7 +174,7 @@ class Coordinator final : public fleet::SiteFeature, client::Reconciler {
     order["hub"] =
         json::object_of("current", hub.trusted.current, "next", hub.trusted.next, "addresses", hub.addresses);
     Json secret = TRY(fleet::read_or_new(client_, api::kSecrets, api::node_settings::order_secret(node)));
-    secret["metadata"]["labels"][site_secrets::kFromHubLabel] = "order";
+    secret["metadata"]["labels"][fleet::kFromHub] = kOrderLabelValue;
     fleet::set_secret_value(secret, "order", json::dump(order));
     TRY(fleet::write_back(client_, api::kSecrets, secret));
     return annotate(node, order["id"]);
@@ -160,7 +190,7 @@ class Coordinator final : public fleet::SiteFeature, client::Reconciler {
   client::Client& client_;
   std::atomic<bool> is_used_{false}, reaches_hub_{false};
   client::Controller controller_;
-  client::Cache secrets_;
+  client::Cache secrets_, servers_;
 };
 
 }  // namespace

@@ -5,36 +5,40 @@
 #include "delivery/fleet/protocol/report.h"
 #include "delivery/fleet/replication/secret_data.h"
 #include "lib/base/log.h"
+#include "ops/upgrade/turn.h"
 
 namespace skerry::node_settings {
 
 namespace protocol = api::node_settings;
 
+namespace {
+
+Status check_turn_is_free(client::Client& client, WallTime now) {
+  const api::List nodes = TRY(client.list(api::kNodes));
+  for (const api::ObjectPtr& node : nodes.items)
+    if (const std::string turn = upgrade::upgrade_turn_of(node->json(), now); !turn.empty())
+      return Error(Reason::kConflict, turn);
+  return {};
+}
+
+}  // namespace
+
 Follower::Follower(Host host, std::string node, client::ObjectSource& nodes, client::Client& uplink, const Clock& clock)
-    : host_(std::move(host)), node_(std::move(node)), nodes_(nodes), uplink_(uplink), clock_(clock) {
+    : host_(std::move(host)),
+      node_(std::move(node)),
+      nodes_(nodes),
+      uplink_(uplink),
+      clock_(clock),
+      stop_(eventfd(0, EFD_CLOEXEC)) {
   nodes.add_handler([this](const api::ObjectPtr&, const api::ObjectPtr& after) {
     if (!after || after->meta().name != node_ || protocol::progress_of(after->json()).id.empty()) return;
-    const MutexLock lock(mutex_);
-    if (stopped_) return;
-    if (!controller_) {
-      stop_.reset(eventfd(0, EFD_CLOEXEC));
-      executor_ = std::make_unique<Executor>(1, clock_, "settings");
-      controller_ = std::make_unique<client::Controller>("settings", static_cast<Reconciler&>(*this), *executor_);
-      controller_->start();
-    }
-    controller_->enqueue(node_);
+    controller_.enqueue(node_);
   });
 }
 
 void Follower::stop() {
-  {
-    const MutexLock lock(mutex_);
-    stopped_ = true;
-  }
-  if (!controller_) return;
   eventfd_write(stop_.get(), 1);
-  controller_->stop();
-  executor_->stop();
+  controller_.stop();
 }
 
 Result<client::Outcome> Follower::reconcile(const client::Key& /*key*/) {
@@ -66,10 +70,15 @@ Status Follower::begin(const Progress& progress, Stored stored) {
   // A refusal is not stored, so that the order is checked again once the machine's own settings are corrected.
   const auto trial = host_.check(stored, version);
   if (!trial) return report(progress, protocol::kFailed, trial.error().message);
+  // Another turn may have been given since the order. Once this node has reported its trial, the others wait.
+  if (*trial && progress.state != protocol::kTrying) TRY(check_turn_is_free(uplink_, clock_.now()));
   if (*trial && progress.state != protocol::kFailed) TRY(report(progress, protocol::kTrying));
   stored.accepted = version;
   const Status saved = *trial ? host_.store.write_trial(**trial) : host_.store.write(stored);
-  if (!saved) return report(progress, protocol::kFailed, "it cannot store the settings");
+  if (!saved && !host_.store.trial()) {  // The file exists if only its directory could not be synced.
+    TRY(report(progress, protocol::kFailed, "it cannot store the settings"));
+    return saved.error();  // It is tried again.
+  }
   if (!*trial) return report(progress, protocol::kDone);
   LOG_INFO("settings", "restarting to try new settings from the hub; pods keep running");
   is_restarting_ = true;

@@ -2,16 +2,15 @@
 #pragma once
 
 #include <functional>
-#include <memory>
 #include <string>
 
 #include "kube/api/node_settings.h"
 #include "kube/client/client.h"
 #include "kube/client/controller.h"
 #include "kube/client/object_source.h"
-#include "lib/base/thread.h"
 #include "lib/os/fd.h"
 #include "ops/node_settings/store.h"
+#include "ops/upgrade/lazy_controller.h"
 
 namespace skerry::node_settings {
 
@@ -51,12 +50,8 @@ class Follower final : client::Reconciler {
   const MonoTime started_ = clock_.mono();
   bool is_restarting_ = false;  // the reconciler's own
 
-  // The first order creates these, with the mutex held.
-  Mutex mutex_;
-  bool stopped_ GUARDED_BY(mutex_) = false;
-  os::Fd stop_;
-  std::unique_ptr<Executor> executor_;
-  std::unique_ptr<client::Controller> controller_;
+  const os::Fd stop_;
+  upgrade::LazyController controller_{"settings", *this, clock_};
 };
 
 }  // namespace skerry::node_settings

@@ -22,7 +22,7 @@ Json settings_of_node(const Json& spec, const std::string& node) {
   return json::object_or_empty(own.is_null() ? json::find(spec, "settings") : own);
 }
 
-Step next_step(std::vector<PlannedNode> nodes, bool reaches_hub) {
+Step next_step(std::vector<PlannedNode> nodes, bool reaches_hub, int64_t servers) {
   std::stable_partition(nodes.begin(), nodes.end(), [](const PlannedNode& node) { return node.is_server; });
   for (const PlannedNode& node : nodes)
     if (reaches_hub && node.is_ready && node.progress.state == state::kPassed && !node.progress.may_keep)
@@ -43,14 +43,19 @@ Step next_step(std::vector<PlannedNode> nodes, bool reaches_hub) {
   for (const PlannedNode& node : nodes) {
     if (node.is_current || !node.is_reachable || (node.is_server && lacks_server)) continue;
     if (!reaches_hub) return progressing("waiting for the hub, against which new settings are tested");
+    for (const PlannedNode& other : nodes)
+      if (!other.other_turn.empty()) return progressing("waiting, because " + other.other_turn);
     return {"Progressing", node.name + " has not answered yet", Step::Action::kOrder, node.name};
   }
   const auto is_done = [](const PlannedNode& node) {
     return node.is_current && (node.progress.id.empty() || node.progress.state == state::kDone);
   };
-  if (std::ranges::all_of(nodes, is_done)) return {"Complete", "all nodes have their settings"};
-  return progressing("waiting until " + std::ranges::find(nodes, false, &PlannedNode::is_reachable)->name +
-                     " is reachable");
+  if (!std::ranges::all_of(nodes, is_done))
+    return progressing("waiting until " + std::ranges::find(nodes, false, &PlannedNode::is_reachable)->name +
+                       " is reachable");
+  if (std::ranges::count(nodes, true, &PlannedNode::is_server) < servers)
+    return progressing("a server has no node, which it needs to receive settings");
+  return {"Complete", "all nodes have their settings"};
 }
 
 }  // namespace skerry::node_settings

@@ -18,6 +18,7 @@ struct PlannedNode {
   bool is_lost = false;     // It has been unreachable for so long that others no longer wait for its trial.
   bool is_current = false;  // Its last order has what it should have, or it needs none.
   api::node_settings::Progress progress{};
+  std::string other_turn{};  // An upgrade or an OS update for which it has the turn.
 };
 
 struct Step {
@@ -28,6 +29,7 @@ struct Step {
   std::string node{};
 };
 
-Step next_step(std::vector<PlannedNode> nodes, bool reaches_hub);
+// `servers` includes those without a node.
+Step next_step(std::vector<PlannedNode> nodes, bool reaches_hub, int64_t servers);
 
 }  // namespace skerry::node_settings

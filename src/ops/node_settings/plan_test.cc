@@ -7,7 +7,7 @@ namespace skerry::node_settings {
 TEST_CASE("settings plan: nodes take turns, and only while that is safe") {
   PlannedNode agent{.name = "agent", .is_reachable = true}, first{"first", true, true, true},
       second{"second", true, true, true};
-  const auto step = [&](bool reaches_hub = true) { return next_step({agent, first, second}, reaches_hub); };
+  const auto step = [&](bool reaches_hub = true) { return next_step({agent, first, second}, reaches_hub, 2); };
   CHECK(step().node == "first");
   CHECK(step(false).node.empty());
 
@@ -27,6 +27,10 @@ TEST_CASE("settings plan: nodes take turns, and only while that is safe") {
     first.is_lost = true;
     CHECK(step().node == "agent");
   }
+  SUBCASE("an upgrade of any node holds all back") {
+    agent.other_turn = "agent is upgrading Skerry";
+    CHECK(step().node.empty());
+  }
   SUBCASE("a failure stops the change until the settings change") {
     first.is_current = true;
     first.progress = {.id = "1", .state = "Failed"};
@@ -41,6 +45,7 @@ TEST_CASE("settings plan: nodes take turns, and only while that is safe") {
     CHECK(step().state == "Progressing");
     agent.progress.state = "Done";
     CHECK(step().state == "Complete");
+    CHECK(next_step({agent, first, second}, true, 3).message.starts_with("a server has no node"));
   }
 }
 

@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
 """Settings roll out in waves, also to a site that registered with a token, and a site undoes those that cut it off."""
+import json
 import os
 
 from e2e.delivery.fleet.health import cause
-from lib import IP, check, done
+from lib import IP, SKERRY, check, done, sh
 from machines import Office, mac
 
 GOOD = {"upgrade-soak": "1s", "upgrade-timeout": "25s", "max-pods": 50}
@@ -25,6 +26,11 @@ def restarts(machine):
     return machine.tail(10**6).count("restarting to try")
 
 
+def planned_findings():
+    plan = sh(SKERRY, "hub", "plan", hub.git.git("rev-parse", "HEAD").strip(), "-o", "json", *hub.own, "--config", os.devnull, check=False)
+    return " ".join(finding["message"] for finding in json.loads(plan.stdout)["findings"] if finding["breaks"])
+
+
 def stops_with(words):
     hub.reaches("Stopped")
     check(words in hub.status()["message"], hub.status()["message"])
@@ -41,11 +47,14 @@ for name, machine in ("oslo", oslo), ("bergen", bergen):
     hub.sees(name, "Healthy")
     check(max_pods(machine) == "50", name + " has the setting")
 
+check(not planned_findings(), "a plan accepts valid settings")
 for wrong, words in [({"cluster-cidr": "10.70.0.0/16"}, "only when a machine enrolls"), ({"cluster-reset": True}, "cannot be set from the hub"),
                      ({"hub-heartbeat": "9s"}, "another value on this machine, from --hub-heartbeat"), ({"write-kubeconfig-mode": 420}, "in quotes"),
                      ({"upgrade-soak": "10m"}, "shorter than upgrade-timeout")]:
     roll_out(GOOD | wrong)
     stops_with(words)
+    if wrong.keys() & {"cluster-reset", "write-kubeconfig-mode"}:
+        check(words in planned_findings(), "a plan finds that too")
 check(restarts(oslo) == 0, "refused settings cause no restart")
 roll_out(GOOD | {"node-ip": "10.98.7.222"})
 stops_with("does not have the address")
@@ -65,18 +74,27 @@ NODE = "/api/v1/nodes/" + bergen.name
 failed = bergen.must("GET", NODE)["metadata"]["annotations"]["skerry.io/settings-state"]
 bergen.kubectl("annotate", "node", bergen.name, "skerry.io/settings-")
 hub.until("the node tries again on request", lambda: bergen.must("GET", NODE)["metadata"]["annotations"]["skerry.io/settings-state"] != failed)
-hub.set_secret("bergen.skerry-settings", {})
+os.makedirs(bergen.data + "/machine/trial.json")
+hub.set_secret("bergen.skerry-settings", {"upgrade-timeout": "99s"})
+hub.sees("bergen", "Degraded", "cannot store the settings")
+os.rmdir(bergen.data + "/machine/trial.json")
+hub.until("a failed write is repeated", lambda: "Done" in str(bergen.ask("GET", NODE)) and restarts(bergen) == 2)
 hub.sees("bergen", "Healthy")
 SITES["oslo"]["machines"].append({"name": "b", "mac": mac(2)})
 roll_out(GOOD)
 hub.reaches("Complete")
+hub.sees("oslo", "Degraded", "Git declares: b")
 second = hub.plug_in(2, *hub.with_token, node=True)
 hub.shows(2, "Approved", "Add `cluster-init: true`")
 SITES["oslo"]["settings"] = GOOD | {"cluster-init": True}
 roll_out({})
 hub.reaches("Complete")
-check(bergen.tail(10**6).count("keeping the new") == 2 and max_pods(bergen) == "110", "the rollout waits until a site without settings has the defaults")
+check(bergen.tail(10**6).count("keeping the new") == 3 and max_pods(bergen) == "110", "the rollout waits until a site without settings has the defaults")
 hub.shows(2, "Ready")
 with open(second.data + "/machine/settings.json", encoding="utf-8") as file:
     check("the site's own" in file.read(), "a further server gets the passphrase that the site uses")
+hub.sees("oslo", "Healthy")
+hub.plug_in(3)
+hub.do("machines", "approve", hub.shows(3, "Pending")["fingerprint"], "oslo/c")
+hub.sees("oslo", "Progressing", "a server has no node")
 done()

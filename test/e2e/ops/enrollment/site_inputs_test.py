@@ -78,4 +78,5 @@ check(hub.status("oslo")["offer"]["content"] == offer, "so a dropped entry takes
 for name in "oslo", "bergen":
     hub.set_secret(name + ".skerry-settings", {"s3-access-key": "same"})
 hub.notes("share an S3 access key")
+hub.sees("oslo", "Progressing", "no server has a node")
 done()
