@@ -40,7 +40,7 @@ upgrade::Health health_of(const Options& options, const Layout& layout, pid_t pi
     return {"it did not become ready"};
   if (const auto trouble = os::read_file(layout.trouble_file()))
     return {"the server does not serve: " + std::string(trim(*trouble))};
-  upgrade::Health health;
+  upgrade::Health health{.has_default_route = has_default_route()};
   if (!os::exists(layout.api_socket())) {
     auto server = own_server(options, layout);
     if (!server) return {server.error().message};

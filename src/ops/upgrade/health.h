@@ -17,6 +17,7 @@ struct Health {
     bool lasts = false;  // it is not meant to end
   };
   std::map<std::string, Pod> pods{};  // by uid
+  bool has_default_route = false;
 };
 
 // Of a PodList.

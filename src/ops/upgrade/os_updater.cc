@@ -37,7 +37,8 @@ Status OsUpdater::step(const Order& order) {
   if (state == os_state::kRebooting) return await_reboot();
   if (state == os_state::kVerifying) return verify();
   TRY(has_version);
-  if (state == os_state::kDone && is_later_os_version(record_.to, status().version)) return report_other_version();
+  if ((state == os_state::kDone || state == os_state::kUnhealthy) && is_later_os_version(record_.to, status().version))
+    return report_other_version();
 
   if (!is_os_version(order.version)) return {};
   if (order.id != record_.report.id || order.version != record_.to) return accept(order);
@@ -103,6 +104,7 @@ Result<os::Fd> OsUpdater::begin_action(const Order& order, const char* state, Os
   if (!health.down.empty()) return Error(Reason::kServiceUnavailable, "waiting for Skerry: " + health.down);
   // A pod that the update command has broken must still count as ready before the update.
   record.before.in_touch |= health.in_touch;
+  record.before.has_default_route = health.has_default_route;
   for (const auto& [uid, pod] : health.pods)
     if (pod.ready) record.before.pods[uid] = pod;
   OsStatus claimed = status();
@@ -154,8 +156,11 @@ Status OsUpdater::verify() {
   const Machine& machine = host_.machine;
   const Status has_version = read_version();
   if (has_version && status().version != record_.to) return report_other_version();
-  std::string fault =
-      has_version ? why_worse(record_.before, machine.look(machine.running())) : has_version.error().message;
+  const Health health = machine.look(machine.running());
+  std::string fault = has_version ? why_worse(record_.before, health) : has_version.error().message;
+  // A single server is healthy without a network driver. The hub is no test of that, because the uplink may be down.
+  if (fault.empty() && record_.before.has_default_route && !health.has_default_route)
+    fault = "the host has no default route any more";
   if (fault.empty() && !healthy_since_)
     if (const Status ran = host_.run_test_pod(); !ran) fault = "it cannot run a test pod: " + ran.error().message;
   const MonoTime now = clock_.mono();
@@ -170,7 +175,10 @@ Status OsUpdater::verify() {
 }
 
 Status OsUpdater::report_other_version() {
-  return enter(os_state::kReturned, "the host has booted version " + status().version + " instead of " + record_.to);
+  const std::string cause =
+      record_.report.state == os_state::kUnhealthy ? ", with which " + record_.report.message : "";
+  return enter(os_state::kReturned,
+               "the host has booted version " + status().version + " instead of " + record_.to + cause);
 }
 
 }  // namespace skerry::upgrade
