@@ -9,7 +9,8 @@
 namespace skerry::rollouts {
 namespace {
 
-constexpr int64_t kScaleDownDelay = 30;  // seconds in which every node hears that a Service has other pods
+constexpr int64_t kScaleDownDelay = 30;        // seconds in which every node hears that a Service has other pods
+constexpr int64_t kFirstMeasurementWait = 60;  // seconds
 constexpr char kInconclusivePause[] = "InconclusiveAnalysisRun";
 
 // Has it that many pods that serve, and will it keep them?
@@ -26,6 +27,7 @@ class Planner {
   bool is_quick_return() const;
 
   void canary();
+  bool has_had_time_to_measure(const Json& run);
   bool weigh_by_pods(int64_t percent);
   bool weigh_by_route(const Stage& stage);
   void take_step(size_t index, bool settled);
@@ -129,16 +131,30 @@ void Planner::canary() {
   if (steps > 0) status_["currentStepIndex"] = index;
   const Stage stage = is("abort") ? Stage() : stage_at(strategy_, static_cast<size_t>(index));
   const bool weighed = strategy_.contains("trafficRouting") ? weigh_by_route(stage) : weigh_by_pods(stage.route.weight);
-  bool settled = weighed && plan_.selected == seen_.selected;
+  const bool settled = weighed && plan_.selected == seen_.selected;
 
   const Json& background = json::find(strategy_, "analysis");
-  if (careful && index >= json::integer(background, "startingStep")) {
-    analyse("Background", "", background, "currentBackgroundAnalysisRunStatus", settled || index == steps);
-    // The run is created only when the Services lead to the canary on all nodes. Until then, no step counts.
-    settled = settled && (plan_.runs.empty() || seen_.runs.contains(plan_.runs.back().name));
-  }
-  if (index < steps) take_step(static_cast<size_t>(index), settled);
-  else if (settled && may_go_on()) make_stable();
+  const bool reaches_canary = !strategy_.contains("canaryService") || selects("canaryService", latest_);
+  if (careful && index >= json::integer(background, "startingStep"))
+    analyse("Background", "", background, "currentBackgroundAnalysisRunStatus",
+            reaches_canary && (settled || index == steps));
+  // The run is created only when the Services lead to the canary on all nodes. Until then, no step counts.
+  const std::string run = plan_.runs.empty() ? "" : plan_.runs.back().name;
+  const bool counts = settled && (run.empty() || seen_.runs.contains(run));
+  if (index < steps) take_step(static_cast<size_t>(index), counts);
+  else if (counts && may_go_on() && (run.empty() || has_had_time_to_measure(seen_.runs.at(run)))) make_stable();
+}
+
+// The wait has a limit, because a background Job need never end, and Argo does not wait for an initialDelay.
+bool Planner::has_had_time_to_measure(const Json& run) {
+  const Json& results = json::list_of(run, "metricResults");
+  if (is_finished(json::str(run, "phase"))) return true;
+  if (!results.empty() && std::ranges::all_of(results, [](const Json& one) { return json::integer(one, "count") > 0; }))
+    return true;
+  if (!run.contains("startedAt")) return false;
+  const int64_t left = kFirstMeasurementWait - seen_.age("background", json::str(run, "startedAt"));
+  if (left > 0) plan_.look_again(left);
+  return left <= 0;
 }
 
 // Both tell whether the weight is reached.

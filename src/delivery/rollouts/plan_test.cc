@@ -20,7 +20,7 @@ const std::string kRouted = "stableService: s, canaryService: c, trafficRouting:
 struct World {
   Observed seen;
   Plan last;
-  int64_t time = 0, least_available = 0, most_pods = 1000;
+  int64_t time = 0, least_available = 0, most_pods = 1000, measurements = 1;
   std::string broken;  // the pods of this version never become available
 
   explicit World(const std::string& spec) {
@@ -53,7 +53,9 @@ struct World {
     seen.versions = last.versions;
     seen.selected = last.selected;
     seen.weight = last.route.weight;
-    for (const WantedRun& run : last.runs) seen.runs[run.name];
+    for (const WantedRun& run : last.runs)
+      seen.runs.try_emplace(
+          run.name, Json{{"startedAt", std::to_string(time)}, {"metricResults", {Json{{"count", measurements}}}}});
     int64_t available = 0, pods = 0;
     for (Version& v : seen.versions) {
       pods += v.actual = v.replicas;
@@ -96,6 +98,20 @@ struct World {
     return wait();
   }
 };
+
+TEST_CASE("rollouts: a background analysis measures the canary before it is promoted") {
+  World w("replicas: 2, strategy: {canary: {canaryService: c, analysis: {}, steps: [{setWeight: 0}, {pause: {}}]}}");
+  w.measurements = 0;
+  CHECK(w.deploy("b") == "Paused a=2 c>a");
+  CHECK(w.seen.runs.empty());
+  CHECK(w.order(Order::kPromote) == "Progressing b=2 c>b");
+  SUBCASE("it fails") { CHECK(w.verdict("web-b-2", "Failed") == "Degraded a=2 c>a"); }
+  SUBCASE("it passes") {
+    w.seen.runs.at("web-b-2")["metricResults"][0]["count"] = 1;
+    CHECK(w.wait() == "Healthy b=2 c>b");
+  }
+  SUBCASE("it has no result in a minute") { CHECK(w.wait(60) == "Healthy b=2 c>b"); }
+}
 
 TEST_CASE("rollouts: pods come as near to the weight as they can") {
   const struct {
