@@ -86,7 +86,11 @@ std::optional<PodFault> exit_fault(const Json& pod, const Json& container, bool 
   }
   const int64_t exits = json::integer(container, "restartCount") + (is_running ? 0 : 1);
   const auto run = reason == "StartError" ? seconds(0) : time_field(exit, "finishedAt") - time_field(exit, "startedAt");
-  const bool is_loop = backs_off || (exits > 1 && run < kLongestRunOfCrashLoop);
+  // A host that shuts down stops the container and then its sandbox, which a crash leaves as it is.
+  const WallTime sandbox_changed =
+      time_field(api::find_condition(pod, "PodReadyToStartContainers"), "lastTransitionTime");
+  const bool ended_with_sandbox = run > seconds(0) && sandbox_changed >= time_field(exit, "finishedAt");
+  const bool is_loop = backs_off || (exits > 1 && run < kLongestRunOfCrashLoop && !ended_with_sandbox);
   if (!is_loop && (succeeded || run >= kLongestRunOfCrashLoop)) return std::nullopt;
   if (!is_loop) found.reason = reason::kRestarted;
   if (!is_running) return found;

@@ -61,6 +61,15 @@ TEST_CASE("pod_fault: only repeated, short runs are a crash loop") {
             .empty());
 }
 
+TEST_CASE("pod_fault: a reboot soon after a restart is no crash loop") {
+  Json pod = pod_with_container("restartCount: 2, " + kRunningAgain + short_run("exitCode: 137"));
+  for (const auto& [sandbox_ready, is_loop] : {std::pair("00:00", true), std::pair("00:19", false)}) {
+    pod["status"]["conditions"][0] = {{"type", "PodReadyToStartContainers"},
+                                      {"lastTransitionTime", format_rfc3339(at_minute(sandbox_ready))}};
+    CHECK(fault_as_text(pod).starts_with("CrashLoop") == is_loop);
+  }
+}
+
 TEST_CASE("pod_fault: the cause that a node publishes counts while a container waits with its error") {
   Json pod = pod_with_container("state: {waiting: {reason: ErrImagePull, message: 'GET http://r: not found'}}");
   pod["status"]["conditions"] =

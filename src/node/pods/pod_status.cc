@@ -270,6 +270,10 @@ class StatusMaker {
     Json all = Json::array();
     const bool final = phase == "Succeeded" || phase == "Failed";
     all.push_back(condition("PodReadyToStartContainers", in_.seen.sandbox_ready() && !in_.facts.pod_ips.empty()));
+    // The status may not have shown that the sandbox was gone, for example during a reboot.
+    if (in_.seen.sandbox_ready())
+      all.back()["lastTransitionTime"] =
+          std::max(json::str(all.back(), "lastTransitionTime"), format_rfc3339(in_.seen.sandbox->created_at));
     std::vector<std::string> incomplete;
     for (auto& c : inits) {
       auto model = in_.model.find(json::str(c, "name"));
