@@ -39,13 +39,20 @@ Status sync_by(int (*sync)(int), const std::string& path) {
   return {};
 }
 
+// A file that is too damaged to be decrypted is read as empty, and so is repaired like any other damaged file.
+Result<std::string> read_store_file(const std::string& path) {
+  auto text = os::read_file(path);
+  if (!text && text.error().is(Reason::kGone)) return std::string();
+  return text;
+}
+
 struct NamedRoot {
   std::string name;
   Store::Root root;
 };
 
 Result<NamedRoot> read_root(const std::string& path) {
-  const std::string text = TRY(os::read_file(path));
+  const std::string text = TRY(read_store_file(path));
   const size_t end = text.find('\n', 65);
   if (end == text.npos) return Error(Reason::kNotFound, path + " is damaged");
   return NamedRoot{text.substr(65, end - 65), {text.substr(0, 64), text.substr(end + 1)}};
@@ -89,7 +96,7 @@ class Store::Disk {
   Result<std::string> get_compressed(const Digest& digest) const {
     if (is_digest(digest))
       for (const std::string* folder : {&fresh, &objects})  // the way that files move
-        if (auto packed = os::read_file(*folder + digest); packed || !packed.error().is(Reason::kNotFound))
+        if (auto packed = read_store_file(*folder + digest); packed || !packed.error().is(Reason::kNotFound))
           return packed;
     return Error(Reason::kNotFound, "no content has the digest " + digest);
   }

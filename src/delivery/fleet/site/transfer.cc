@@ -38,6 +38,8 @@ Result<std::vector<Want>> Transfer::wants() {
         return Error(Reason::kInvalid, "the hub sent an invalid file tree");
       // The same under another name is on its way.
       if (std::any_of(asked_.begin(), asked_.end(), [&](auto& other) { return other.digest == piece.digest; })) break;
+      // If one file was damaged, others may be too. Reading one removes it if it is.
+      if (store_.losses() > 0) (void)store_.get(piece.digest);
       if (store_.has(piece.digest)) {
         TRY(has_come(piece));
         missing_.pop_front();

@@ -51,6 +51,7 @@ struct Uplink::Talk {
   std::optional<Transfer> transfer{};
   std::string output{};
   MonoTime ends = MonoTime::max();
+  std::optional<uint64_t> losses{};  // of the store, when the last transfer ended
 };
 
 Uplink::Uplink(client::AddOnContext& context, const SiteOptions& options, tree::Store& store, Handlers handlers)
@@ -243,6 +244,9 @@ Status Uplink::converse(Talk& talk) {
     if (talk.output.empty() && clock.mono() >= talk.wire.last_sent() + options_.heartbeat)
       talk.output = encode_frame(FrameType::kBeat);
     TRY(talk.wire.send(std::exchange(talk.output, {})));
+    // The next connection fetches the files that were found damaged.
+    if (!talk.transfer && talk.losses && *talk.losses != store_.losses())
+      talk.ends = std::min(talk.ends, clock.mono() + options_.heartbeat);
     MonoTime until = talk.wire.last_sent() + options_.heartbeat;
     if (talk.welcomed) until = std::min(until, prober_.next_check(talk.wire.last_heard(), clock.mono()));
     const auto frame = TRY(talk.wire.receive(until, wake_.get()));
@@ -307,6 +311,7 @@ Status Uplink::hear(Talk& talk, const Frame& frame) {
   if (fetched && talk.transfer) return {};
   // After a failure the connection stays a while, so that the hub hears of it. The next one tries again.
   talk.transfer.reset();
+  talk.losses = store_.losses();
   talk.ends = fetched ? MonoTime::max() : SystemClock().mono() + kBeatsUntilRefetch * options_.heartbeat;
   trouble_.lock()->fetching = fetched ? "" : "fetching " + talk.order.revision + ": " + fetched.error().message;
   handlers_.trouble_changed();
