@@ -34,7 +34,6 @@ spec:
               hostname: {type: string}
               tpm: {type: string, description: The SHA-256 of the endorsement key that it has proved to have.}
               tpmCertified: {type: boolean, description: A CA in hub-tpm-ca-file has certified that key.}
-              sealed: {type: boolean, description: Its TPM could seal its keys when it enrolled or the hub last unlocked it.}
               approvedBy: {type: string}
               approvedAt: {type: string, format: date-time}
               entry: {type: string, description: "The identifiers that Git had for this node. Git replaces the machine only if they change."}

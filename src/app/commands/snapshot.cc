@@ -7,6 +7,7 @@
 #include "app/config/layout_settings.h"
 #include "app/config/module_settings.h"
 #include "app/config/snapshot_settings.h"
+#include "app/node/sealing.h"
 #include "control/cluster/snapshots.h"
 #include "lib/os/files.h"
 
@@ -95,6 +96,7 @@ Status salvage_snapshot(const Snapshots& snapshots) {
 Status restore_by_command(const Snapshots& snapshots, const Options& options, const std::string& wanted) {
   const Layout layout = TRY(make_layout(options));  // a machine that never ran a server
   TRY(lock_data_dir(layout));
+  TRY(check_restore_is_sealed(options));
   const Snapshots::Wish wish{wanted, options.number("revision"), options.flag("new-identity")};
   const std::string name = TRY(snapshots.restore(wish));
   std::cout << "restored " << name << (wish.revision ? " as of revision " + std::to_string(wish.revision) : "")

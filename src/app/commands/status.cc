@@ -70,6 +70,7 @@ void add_facts_from_files(const StatusInstance& instance, status::Facts& facts) 
   facts.failed_upgrade = last_failed_upgrade(layout);
   if (instance.pid == 0) facts.exit_error = os::read_file(exit_error_file(layout)).value_or("");
   else facts.data_path_fault = os::read_file(data_path_file(layout)).value_or("");
+  facts.enrollment = os::read_file(enrollment_state_file(layout)).value_or("");
   if (instance.role == status::Role::kAgent) {
     const std::string identity_file = layout.agent_dir() + "/identity.json";
     facts.joined = os::exists(identity_file);
@@ -78,7 +79,6 @@ void add_facts_from_files(const StatusInstance& instance, status::Facts& facts) 
   }
   facts.is_member = is_member(layout);
   if (instance.pid != 0) facts.server_start_error = trim(os::read_file(layout.trouble_file()).value_or(""));
-  facts.enrollment = os::read_file(enrollment_state_file(layout)).value_or("");
   for (const std::string name : auth::kLeafNames)
     if (const std::string file = layout.server_dir() + "/tls/" + name + ".crt"; os::exists(file))
       facts.certificates.push_back({name, certificate_expiry(os::read_file(file)), kCertificateWarning});

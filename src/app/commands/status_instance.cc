@@ -12,6 +12,7 @@
 #include "app/config/salvage.h"
 #include "app/config/settings.h"
 #include "app/node/enrolling.h"
+#include "app/node/sealing.h"
 #include "delivery/fleet/hub/identity.h"
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
@@ -134,7 +135,9 @@ StatusInstance node_or_server_instance(Service invocation) {
   if (!instance.accessible) return instance;
   if (salvaged.complaint.empty()) instance.layout.run_dir = layout_of(instance.options).run_dir;
   if (!salvaged.complaint.empty()) {
-    instance.config_errors.push_back(salvaged.complaint);
+    // A locked process says why its settings cannot be read.
+    if (instance.pid == 0 || !disk_key_store(instance.options).is_locked())
+      instance.config_errors.push_back(salvaged.complaint);
   } else if (!invocation.command.empty()) {
     if (const Status valid = check_invocation(invocation, instance.role); !valid)
       instance.config_errors.push_back(valid.error().message);

@@ -11,27 +11,10 @@ namespace skerry::app {
 namespace {
 
 // They decide which machine and cluster this is, discard data, or act only at a registration with a token.
-constexpr std::string_view kLocalSettings[] = {"accept-data-loss",
-                                               "agent-token",
-                                               "cluster-reset",
-                                               "config",
-                                               "data-dir",
-                                               "datastore",
-                                               "disable-agent",
-                                               "enroll",
-                                               "hub-ca-hash",
-                                               "hub-token",
-                                               "instance",
-                                               "node-name",
-                                               "replace",
-                                               "run-dir",
-                                               "server",
-                                               "site-location",
-                                               "site-name",
-                                               "site-time-zone",
-                                               "snapshot-passphrase",
-                                               "token",
-                                               "tpm"};
+constexpr std::string_view kLocalSettings[] = {
+    "accept-data-loss", "agent-token",   "cluster-reset", "config",         "data-dir",  "datastore", "disable-agent",
+    "enroll",           "hub-ca-hash",   "hub-token",     "instance",       "node-name", "replace",   "run-dir",
+    "server",           "site-location", "site-name",     "site-time-zone", "token",     "tpm"};
 // A change would cut other nodes off, could not be undone, or would have no effect.
 constexpr std::string_view kFixedSettings[] = {"advertise-address",
                                                "bind-address",

@@ -121,7 +121,7 @@ class Enrollment {
  private:
   void show(const std::string& state) const { show_enrollment_state(layout_, state); }
 
-  // It precedes the assignment, so that a snapshot that is restored on a waiting spare is encrypted too.
+  // It precedes the assignment, so that keys from a snapshot are encrypted too if it is restored on a waiting spare.
   Status take_disk_key(const enrollment::Answer& answer) const {
     if (answer.recovery_key.empty()) return {};
     const disk_key::Key key = TRY(disk_key::Key::parse(applicant_.fingerprint(), answer.recovery_key));
@@ -185,6 +185,7 @@ Status unlock_machine(const Options& own) {
   TRY(use_tls_settings(own));
   const Layout layout = TRY(make_layout(own));
   TRY(lock_data_dir(layout));
+  if (disk_key_store(own).discard_if_unused()) return {};
   os::block_signals();
   os::wait_interruptibly([&] { wait_until_unlocked(layout, disk_key_store(own), hub); });
   os::notify_service_manager("STATUS=");

@@ -5,7 +5,6 @@
 #include "lib/base/log.h"
 #include "lib/base/thread.h"
 #include "lib/crypto/sealed_box.h"
-#include "node/join/tpm.h"
 #include "ops/enrollment/machine_key.h"
 
 namespace skerry::app {
@@ -25,7 +24,6 @@ void wait_until_unlocked(const Layout& layout, const disk_key::KeyStore& store,
       enrollment::Facts facts = enrollment::read_hardware();
       facts.locked = disk;
       facts.problem = problem;
-      facts.seals = !hub->tpm.empty() && identity::seal_to_tpm(hub->tpm, disk);
       const auto answer = applicant->ask(std::move(facts));
       if (answer && !answer->recovery_key.empty()) {
         const Status recovered = store.recover(answer->recovery_key);

@@ -16,7 +16,6 @@
 #include "kube/api/local_path.h"
 #include "kube/api/on_site.h"
 #include "kube/api/replication.h"
-#include "kube/api/sealing.h"
 #include "lib/base/ip_families.h"
 #include "lib/base/strings.h"
 #include "lib/http/outbound.h"
@@ -73,7 +72,7 @@ Result<agent::AgentOptions> node_agent_options(const Options& options, const Lay
   const std::string storage = options.text("default-local-storage-path");
   o.node_annotations[api::local_path::kRoot] = storage.empty() ? layout.data_dir + "/storage" : storage;
   o.node_annotations[api::replication::kCapable] = agent::can_hold_synchronous_volumes() ? "true" : "false";
-  if (!options.text("enroll").empty()) o.node_annotations[api::kSealingFault] = sealing_fault(options);
+  o.node_annotations.merge(sealing_annotations(options));
   if (const std::string word = options.text("autonomy"); !word.empty()) o.node_annotations[api::kAutonomy] = word;
   const auto on_site = o.node_labels.find(api::on_site::kWanted);
   if (on_site != o.node_labels.end() ? on_site->second == "true" : config.far_from_server)

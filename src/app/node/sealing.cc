@@ -9,6 +9,7 @@
 #include "app/config/layout_settings.h"
 #include "control/cluster/datastore.h"
 #include "control/cluster/secrets_encryption.h"
+#include "kube/api/sealing.h"
 #include "lib/os/checked_file.h"
 #include "ops/disk_key/secret_files.h"
 
@@ -30,10 +31,17 @@ bool links_to_memory(const Layout& layout, const std::string& path) {
   return std::filesystem::read_symlink(path, no_link) == kubeconfig_in_memory(layout);
 }
 
-bool has_plain_datastore(const Options& options, const Layout& layout) {
-  if (!os::exists(state_file(layout)) || !options.text("encryption-provider-config").empty()) return false;
-  const auto keys = crypt::Keyring::parse(os::read_checked(encryption_file(layout)).value_or(""));
-  return !keys || keys->key_for("/registry/secrets/default/any") == nullptr;
+// Why Secrets reach the disk although its keys are sealed.
+std::string leak_of(const Options& options, const Layout& layout) {
+  if (!disk_key::is_in_memory(layout.run_dir)) return "its run-dir is not a tmpfs, so Secrets are written to its disk";
+  if (!os::exists(state_file(layout))) return "";
+  const std::string own_keys = options.text("encryption-provider-config");
+  if (!own_keys.empty() && !disk_key::is_in_memory(own_keys))
+    return "its encryption-provider-config is not on a tmpfs, so the keys of its Secrets are on a disk";
+  const auto keys =
+      crypt::Keyring::parse(os::read_checked(own_keys.empty() ? encryption_file(layout) : own_keys).value_or(""));
+  if (keys && keys->key_for("/registry/secrets/default/any") != nullptr) return "";
+  return "its cluster has no secrets encryption, so its datastore reveals Secrets";
 }
 
 }  // namespace
@@ -43,16 +51,28 @@ disk_key::KeyStore disk_key_store(const Options& options) {
   return {layout.data_dir, layout.run_dir, options.text("tpm")};
 }
 
-std::string sealing_fault(const Options& options) {
+std::map<std::string, std::string> sealing_annotations(const Options& options) {
   const Layout layout = layout_of(options);
-  if (!disk_key::encrypts_secret_files(layout.data_dir) || options.text("tpm") == "off") return "";
+  const bool encrypts = disk_key::encrypts_secret_files(layout.data_dir);
+  if (!encrypts && options.source("node-name") != kFromHub) return {};
   const disk_key::KeyStore store = disk_key_store(options);
-  if (const std::string fault = store.tpm_fault(); !fault.empty())
-    return "its TPM cannot be used, so it may be locked after its next boot: " + fault;
-  if (!store.has_run_dir_in_memory()) return "its run-dir is not a tmpfs, so Secrets are written to its disk";
-  return has_plain_datastore(options, layout)
-             ? "its cluster has no secrets encryption, so its datastore reveals Secrets"
-             : "";
+  const bool has_sealed_key = encrypts && !store.was_exposed();
+  const std::string leak = has_sealed_key ? leak_of(options, layout) : "", tpm = store.tpm_fault();
+  return {{api::kSealed, has_sealed_key && leak.empty() ? "true" : "false"},
+          {api::kSealingFault,
+           tpm.empty() ? leak : "its TPM cannot be used, so it may be locked after its next boot: " + tpm}};
+}
+
+Status check_restore_is_sealed(const Options& options) {
+  const Layout layout = layout_of(options);
+  const bool enrolls = !options.text("enroll").empty() || os::exists(layout.data_dir + "/machine");
+  const bool has_tpm = options.text("tpm") != "off" && os::exists(options.text("tpm"));
+  if (!enrolls || !has_tpm || os::exists(layout.server_dir() + "/tls") ||
+      disk_key::encrypts_secret_files(layout.data_dir))
+    return {};
+  return Error(Reason::kConflict,
+               "this machine seals its keys only after the hub has approved it. Let it run until it is "
+               "Approved, or pass --tpm off to restore them unsealed");
 }
 
 Result<std::string> place_kubeconfig(const Layout& layout, const std::string& path) {

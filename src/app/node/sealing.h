@@ -1,6 +1,7 @@
 // What a server or an agent does because its data directory is sealed to a TPM (ops/disk_key).
 #pragma once
 
+#include <map>
 #include <string>
 
 #include "app/config/options.h"
@@ -11,8 +12,10 @@ namespace skerry::app {
 
 disk_key::KeyStore disk_key_store(const Options& options);
 
-// Why a sealed machine is not protected, or may not boot by itself. Empty for all other machines.
-std::string sealing_fault(const Options& options);
+// The annotations of kube/api/sealing.h, or none if the machine has not enrolled.
+std::map<std::string, std::string> sealing_annotations(const Options& options);
+// Fails on a blank machine that could be sealed, but gets its disk key only when it is approved.
+Status check_restore_is_sealed(const Options& options);
 
 // Other programs must be able to read the administrator's kubeconfig, so a sealed server keeps it in memory, behind a
 // link at `path`. Returns the file to write.

@@ -14,6 +14,7 @@
 #include "kube/api/object.h"
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
+#include "lib/os/file_cipher.h"
 #include "lib/os/files.h"
 #include "store/store/snapshot_edits.h"
 
@@ -47,7 +48,7 @@ Result<Files> Snapshots::files_of_cluster(UnreadableKeys unreadable) const {
       return Error(whole.error().reason, "a snapshot could not restore this cluster, because " + whole.error().message +
                                              " in " + layout_.server_dir() +
                                              ". `skerry snapshot salvage` saves what is left");
-  if (!encrypts()) return files;
+  if (!encrypts() && os::cipher_for(layout_.token_file()) == nullptr) return files;
   const auto open =
       std::stable_partition(files.begin(), files.end(), [](auto& f) { return f.name != backup::kIdentityFile; });
   std::vector<store::AttachedFile> known(open, files.end());  // whose it is, anybody may know

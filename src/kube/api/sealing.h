@@ -3,6 +3,8 @@
 
 namespace skerry::api {
 
+// An annotation: "true" if its disk reveals no Secret or key.
+inline constexpr char kSealed[] = "skerry.io/sealed";
 // An annotation: why the machine is not protected, or may not boot by itself. It is empty if there is no fault.
 inline constexpr char kSealingFault[] = "skerry.io/sealing-fault";
 

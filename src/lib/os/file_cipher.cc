@@ -21,6 +21,8 @@ void add_file_cipher(std::unique_ptr<const FileCipher> cipher) {
   }
 }
 
+bool has_file_cipher() { return newest_cipher.load() != nullptr; }
+
 const FileCipher* cipher_for(const std::string& path, FileCipher::Access access) {
   for (const CipherLink* link = newest_cipher.load(); link != nullptr; link = link->earlier)
     if (link->cipher->covers(path, access)) return link->cipher.get();

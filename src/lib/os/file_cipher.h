@@ -28,6 +28,8 @@ class FileCipher {
 
 // It takes precedence over earlier ones, and lives as long as the process.
 void add_file_cipher(std::unique_ptr<const FileCipher> cipher);
+// If so, secrets must not reach a disk in any other way either.
+bool has_file_cipher();
 // Null if that file is stored as it is.
 const FileCipher* cipher_for(const std::string& path, FileCipher::Access access = FileCipher::Access::kWrite);
 // Returns `stored`, which is from that file, unchanged unless it is encrypted.

@@ -6,6 +6,7 @@
 #include "lib/base/strings.h"
 #include "lib/json/json.h"
 #include "lib/os/checked_file.h"
+#include "lib/os/file_cipher.h"
 #include "lib/os/files.h"
 #include "node/join/tpm.h"
 
@@ -42,6 +43,12 @@ Status seal_key(const std::string& file, const std::string& tpm, const std::stri
 // A new one that a TPM seals is never on the disk in the clear.
 Result<NodeKey> keep_key(const std::string& file, const std::string& tpm, Result<NodeKey> found, Random& random) {
   NodeKey key = found ? *found : NodeKey{random.bytes(auth::kNodeKeyBytes), false, ""};
+  // The disk key seals it. Sealed again by itself, it would be lost with the TPM although the disk is recovered.
+  if (os::cipher_for(file) != nullptr) {
+    if (!found) TRY(write_key(file, "key", key.secret));
+    key.sealed = !tpm.empty();
+    return key;
+  }
   if (!key.sealed && os::exists(tpm)) {
     const Status sealed = seal_key(file, tpm, key.secret);
     key.sealed = sealed.has_value();

@@ -9,6 +9,7 @@
 #include "lib/base/strings.h"
 #include "lib/json/json.h"
 #include "lib/os/checked_file.h"
+#include "lib/os/file_cipher.h"
 #include "node/join/tpm.h"
 #include "ops/disk_key/secret_files.h"
 
@@ -40,9 +41,9 @@ std::string KeyStore::id() const {
   return json::str(read_key_record(file()), "id");
 }
 
-bool KeyStore::has_run_dir_in_memory() const {
+bool is_in_memory(const std::string& path) {
   struct statfs system {};
-  return ::statfs(run_dir_.c_str(), &system) == 0 &&
+  return ::statfs(path.c_str(), &system) == 0 &&
          (system.f_type == TMPFS_MAGIC || static_cast<uint32_t>(system.f_type) == RAMFS_MAGIC);
 }
 
@@ -67,8 +68,15 @@ Result<Key> KeyStore::load_copy() const { return verified(json::str(read_key_rec
 
 std::string KeyStore::tpm_fault() const { return json::str(read_key_record(copy_file()), "fault"); }
 
+bool KeyStore::is_locked() const {
+  const os::FileCipher* cipher = os::cipher_for(data_dir_ + "/machine/settings.json");
+  return cipher != nullptr && !cipher->encrypt("any");
+}
+
+bool KeyStore::was_exposed() const { return json::boolean(read_key_record(file()), "exposed"); }
+
 Status KeyStore::store(const Key& key) const {
-  Json record = json::object_of("id", key.id(), "tpm", tpm_);
+  Json record = json::object_of("id", key.id(), "tpm", tpm_, "exposed", tpm_ == kOff || was_exposed());
   if (tpm_ == kOff) record["key"] = key.secret;
   else record["sealedKey"] = base64_encode(TRY(identity::seal_to_tpm(tpm_, key.secret)));
   TRY(os::make_dirs(data_dir_ + "/machine", 0700));
@@ -78,7 +86,7 @@ Status KeyStore::store(const Key& key) const {
 Status KeyStore::use(const Key& key, const Status& stored) const {
   const std::string fault = stored ? "" : stored.error().message;
   const bool is_copied =
-      os::make_dirs(run_dir_, 0700) && has_run_dir_in_memory() &&
+      os::make_dirs(run_dir_, 0700) && is_in_memory(run_dir_) &&
       os::write_file_atomic(copy_file(), json::dump(json::object_of("key", key.secret, "fault", fault)), 0600,
                             os::Durability::kProcess);
   if (!stored && !is_copied)
@@ -119,6 +127,12 @@ Status KeyStore::open() const {
   const Result<Key> copy = load_copy();
   if (!copy || tpm_ == kOff) return key.error();
   return use(*copy, store(*copy));
+}
+
+bool KeyStore::discard_if_unused() const {
+  for (const char* name : {"/machine/settings.json", "/server/tls", "/server/restoring", "/agent/mirror.db"})
+    if (os::exists(data_dir_ + name)) return false;
+  return os::remove_checked(file()) && id().empty();
 }
 
 Status KeyStore::recover(std::string_view recovery_key) const {

@@ -10,6 +10,9 @@
 
 namespace skerry::disk_key {
 
+// Whether that file or directory is on a tmpfs or ramfs.
+bool is_in_memory(const std::string& path);
+
 class KeyStore {
  public:
   // `tpm` is the setting: a device, or "off".
@@ -28,9 +31,15 @@ class KeyStore {
   Status open() const;
   Status recover(std::string_view recovery_key) const;
 
+  // For a locked machine. Returns true if it had only been approved, and so has no data.
+  bool discard_if_unused() const;
+
   // Why the TPM will not unlock the next boot, as of the last of those calls in any process. Empty if it will.
   std::string tpm_fault() const;
-  bool has_run_dir_in_memory() const;
+  // Whether this process lacks the key.
+  bool is_locked() const;
+  // Whether the key has ever been on the disk without a TPM.
+  bool was_exposed() const;
 
  private:
   std::string file() const { return data_dir_ + "/machine/disk-key.json"; }

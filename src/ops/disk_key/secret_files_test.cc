@@ -50,6 +50,11 @@ TEST_CASE("disk key: secret files") {
     REQUIRE(os::write_checked(data + "/server/tls/server-ca.crt", "public"));
     CHECK(on_disk(data + "/server/tls/server-ca.crt") == "public");
   }
+  SUBCASE("the key is discarded only while there is no data") {
+    CHECK_FALSE(store.discard_if_unused());
+    REQUIRE(os::remove_tree(data + "/server"));
+    CHECK(store.discard_if_unused());
+  }
   SUBCASE("a truncated one is restored from its twin") {
     std::filesystem::resize_file(path, 70);
     std::filesystem::last_write_time(path, {});

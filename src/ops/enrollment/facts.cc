@@ -43,7 +43,6 @@ Json Facts::identifiers() const {
   if (!serial.empty()) value["serial"] = serial;
   if (!hostname.empty()) value["hostname"] = hostname;
   if (!tpm.key.empty()) value["tpm"] = crypt::sha256_hex(tpm.key);
-  if (seals) value["sealed"] = true;
   return value;
 }
 

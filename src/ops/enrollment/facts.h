@@ -19,7 +19,7 @@ struct Facts {
   // Texts become short lines of printable ASCII.
   static Result<Facts> from_json(const Json& value);
   Json to_json() const;
-  // {fingerprint, serial, macs, hostname, tpm, sealed}, as a Machine's spec has them. It leaves out what is empty.
+  // {fingerprint, serial, macs, hostname, tpm}, as a Machine's spec has them. It leaves out what is empty.
   Json identifiers() const;
   std::string fingerprint() const;
 

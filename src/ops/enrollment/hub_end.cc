@@ -4,6 +4,7 @@
 #include "lib/base/strings.h"
 #include "lib/crypto/primitives.h"
 #include "lib/crypto/sealed_box.h"
+#include "ops/disk_key/key.h"
 #include "ops/enrollment/listing.h"
 #include "ops/enrollment/unlocking.h"
 
@@ -109,6 +110,7 @@ Result<Json> HubEnd::answer(const http::Request& request) {
   if (identity::is_certified(facts.tpm, tpm_authorities_)) entry.identifiers["tpmCertified"] = true;
   // A stranger does not learn which serial numbers or sites there are.
   Json reply = json::object_of("waiting", "waiting for approval at the hub");
+  bool wants_key = facts.seals || !facts.locked.empty();
   if (!facts.locked.empty()) {
     if (const Status released = release_key(facts, entry); !released) entry.message = released.error().message;
   } else if (const Result<Json> assignment = assign(facts, json::str(body, "token"), entry)) {
@@ -116,9 +118,10 @@ Result<Json> HubEnd::answer(const http::Request& request) {
   } else {
     entry.message = assignment.error().message;
     if (entry.is_approved) reply["waiting"] = entry.message;
+    if (assignment.error().is(Reason::kForbidden)) wants_key = false;  // Its site is revoked.
   }
   reply["approved"] = entry.is_approved;
-  if (entry.is_approved && (facts.seals || !facts.locked.empty())) {
+  if (entry.is_approved && wants_key) {
     const std::string key = TRY(recovery_key_of(context_, facts.locked.empty() ? facts.fingerprint() : facts.locked));
     reply.update(TRY(sealed(kRecoveryKey, key)));
   }
@@ -164,6 +167,15 @@ Result<Queue::Entries::value_type> HubEnd::find_waiting(const std::string& finge
   if (found.size() > 1)
     return Error(Reason::kConflict, "several fingerprints begin with " + fingerprint + ". Give all 32 digits");
   return *found.begin();
+}
+
+Result<std::string> HubEnd::recovery_key(const std::string& fingerprint, const std::string& user) {
+  const auto waiting = find_waiting(fingerprint);
+  const std::string disk = waiting ? json::str(waiting->second.identifiers, "locked", fingerprint) : fingerprint;
+  if (!disk_key::is_fingerprint(disk))
+    return Error(Reason::kBadRequest, "give all 32 digits of the fingerprint with which the machine has enrolled");
+  LOG_INFO("hub", user << " read the recovery key of " << disk);
+  return recovery_key_of(context_, disk);
 }
 
 Result<Json> HubEnd::unlock(const std::string& fingerprint, const std::string& user) {

@@ -39,6 +39,8 @@ class HubEnd final : public fleet::HubFeature {
   Result<Json> approve(const std::string& fingerprint, const Decision& decision);
   // Lets a locked machine have its recovery key. Returns its identifiers.
   Result<Json> unlock(const std::string& fingerprint, const std::string& user);
+  // `fingerprint` is the one with which a machine has enrolled, or with which it waits because it is locked.
+  Result<std::string> recovery_key(const std::string& fingerprint, const std::string& user);
   client::AddOnContext& context() { return context_; }
 
  private:

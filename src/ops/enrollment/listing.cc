@@ -20,6 +20,7 @@ Json machine_row(const Json& machine, const Json& site, const fleet::Declaration
   Json row = json::find(machine, "spec");
   for (const char* internal : {"cluster", "entry", "supersedes"}) row.erase(internal);
   row["state"] = state_of_machine(machine, site);
+  if (row["state"] != "Approved" && json::boolean(reported_node(site, place.node), "sealed")) row["sealed"] = true;
   const fleet::DeclaredMachine* entry = declarations.machine(place.site, place.node);
   if (row["state"] == "Unmanaged")
     row["message"] = "its node was restored from a snapshot, or the replaced machine has returned";

@@ -7,7 +7,9 @@
 
 #include "delivery/fleet/layout/declarations.h"
 #include "delivery/fleet/protocol/report.h"
+#include "lib/base/log.h"
 #include "lib/base/strings.h"
+#include "lib/base/thread.h"
 #include "lib/crypto/primitives.h"
 #include "lib/crypto/sealed_box.h"
 #include "lib/os/checked_file.h"
@@ -58,6 +60,18 @@ std::vector<std::string> read_macs() {
   return physical.empty() ? others : physical;
 }
 
+// A passing error must not leave a machine unsealed for good, nor cost it its approved key.
+Result<std::string> with_retries(decltype(identity::seal_to_tpm)* command, const std::string& tpm,
+                                 std::string_view bytes) {
+  auto result = command(tpm, bytes);
+  for (int retries = 0; !result && !tpm.empty() && retries < 5; ++retries) {
+    LOG_WARN("enroll", "cannot use " << tpm << ": " << result.error().message);
+    sleep_for(seconds(1));
+    result = command(tpm, bytes);
+  }
+  return result;
+}
+
 }  // namespace
 
 Facts read_hardware() {
@@ -71,7 +85,7 @@ Result<MachineKey> load_machine_key(const std::string& directory, const Facts& h
   const std::string path = directory + kMachineKeyFile;
   const Json stored = json::parse_json(os::read_checked(path).value_or("")).value_or(Json());
   MachineKey key{base64_decode(json::str(stored, "key")).value_or(""), json::boolean(stored, "sealed")};
-  if (key.is_sealed) key.secret = identity::unseal_from_tpm(tpm, key.secret).value_or("");
+  if (key.is_sealed) key.secret = with_retries(identity::unseal_from_tpm, tpm, key.secret).value_or("");
   const std::vector<std::string> macs = json::strings(json::find(stored, "macs"));
   const bool has_same_interfaces =
       macs.empty() || hardware.macs.empty() || std::ranges::find_first_of(macs, hardware.macs) != macs.end();
@@ -79,7 +93,7 @@ Result<MachineKey> load_machine_key(const std::string& directory, const Facts& h
                         has_same_interfaces;
   if (is_valid && key.is_sealed) return key;
   const std::string secret = random.bytes(crypt::kX25519KeyBytes);
-  const auto sealed = identity::seal_to_tpm(tpm, secret);
+  const auto sealed = with_retries(identity::seal_to_tpm, tpm, secret);
   if (is_valid && !sealed) return key;
   TRY(os::make_dirs(directory, 0700));
   TRY(os::sync_directory(directory + "/.."));

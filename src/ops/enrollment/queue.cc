@@ -8,6 +8,9 @@
 namespace skerry::enrollment {
 namespace {
 
+// A locked machine asks every 15 seconds, and has a new fingerprint after each start.
+constexpr seconds kLockedLifetime{60};
+
 std::string network_of(const std::string& address) {
   if (!address.starts_with('[')) return address;
   const auto ip = IpAddress::parse(address.substr(1, address.size() - 2));
@@ -29,7 +32,9 @@ void Queue::put(const std::string& fingerprint, Entry entry) {
 }
 
 const Queue::Entries& Queue::current(MonoTime now) {
-  std::erase_if(entries_, [&](const auto& entry) { return now - entry.second.seen > kLifetime; });
+  std::erase_if(entries_, [&](const auto& entry) {
+    return now - entry.second.seen > (entry.second.identifiers.contains("locked") ? kLockedLifetime : kLifetime);
+  });
   return entries_;
 }
 

@@ -3,7 +3,6 @@
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
 #include "lib/crypto/sha256.h"
-#include "ops/disk_key/key.h"
 #include "ops/enrollment/hub_end.h"
 
 namespace skerry::enrollment {
@@ -27,13 +26,10 @@ Result<Json> answer_passphrase(const client::RouteCall& call, HubEnd& hub, const
 }
 
 Result<Json> answer_recovery(const client::RouteCall& call, HubEnd& hub, const Json& body) {
-  TRY(authorize_machines(call, api::Verb::kGet, "recovery"));
+  TRY(authorize_machines(call, api::Verb::kCreate, "recovery"));
   const std::string fingerprint = to_lower(json::str(body, "fingerprint"));
   if (json::str(body, "action") == "unlock") return hub.unlock(fingerprint, call.user.name);
-  if (!disk_key::is_fingerprint(fingerprint))
-    return Error(Reason::kBadRequest, "give all 32 digits of the fingerprint with which the machine has enrolled");
-  LOG_INFO("hub", call.user.name << " read the recovery key of " << fingerprint);
-  return json::object_of(kRecoveryKey, TRY(recovery_key_of(hub.context(), fingerprint)));
+  return json::object_of(kRecoveryKey, TRY(hub.recovery_key(fingerprint, call.user.name)));
 }
 
 Result<Json> answer_machines(const client::RouteCall& call, HubEnd& hub) {

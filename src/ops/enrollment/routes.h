@@ -14,8 +14,8 @@ namespace skerry::enrollment {
 //   GET, optionally with ?waiting=true                        list               {items, caHash}
 //   POST {action: approve|replace, fingerprint, place, role}  create             the Machine
 //   POST {action: passphrase, site}                           get on passphrase  {passphrase}
-//   POST {action: recovery-key, fingerprint}                  get on recovery    {recoveryKey}
-//   POST {action: unlock, fingerprint}                        get on recovery    the machine's identifiers
+//   POST {action: recovery-key, fingerprint}                  create on recovery {recoveryKey}
+//   POST {action: unlock, fingerprint}                        create on recovery the machine's identifiers
 inline constexpr char kMachinesPath[] = "/v1-skerry/hub/machines";
 
 // Adds the route. It answers while the returned feature runs.

@@ -20,16 +20,17 @@ Status check_may_unlock(Records& records, Json& identifiers, bool by_user) {
                  "the machine at " + place.str() + " is still Ready, so this may be a copy of its disk");
   if (by_user) return {};
   return Error(Reason::kUnauthorized,
-               "it lacks its TPM. If you know that it is not stolen, run `skerry hub machines unlock " +
+               "its TPM is missing, unusable or another one. If you know that it is not stolen, run `skerry hub "
+               "machines unlock " +
                    json::str(identifiers, "fingerprint") + "`");
 }
 
 Status record_unlock(Records& records, const Json& identifiers) {
   Json machine = TRY(records.machine_with(json::str(identifiers, "locked")));
-  for (const char* name : {"serial", "macs", "tpm", "tpmCertified", "sealed"}) {
-    if (identifiers.contains(name)) machine["spec"][name] = identifiers[name];
-    else machine["spec"].erase(name);
-  }
+  Json& spec = machine["spec"];
+  if (identifiers.contains("tpm")) spec.erase("tpmCertified");  // Otherwise the known TPM may return.
+  for (const char* name : {"serial", "macs", "tpm", "tpmCertified"})
+    if (identifiers.contains(name)) spec[name] = identifiers[name];
   TRY(records.save(machine));
   return {};
 }

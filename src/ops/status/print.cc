@@ -60,7 +60,8 @@ std::string shorten(const std::string& text, size_t width) {
 // A command in a message may destroy data, so it is shown with all the text that leads to it, or not at all.
 std::string shorten_message(const std::string& text, bool with_command) {
   constexpr size_t kLongestRemedy = 700;
-  const size_t command = std::min(text.find("`kubectl "), text.find("`skerry backup "));
+  const size_t command =
+      std::min({text.find("`kubectl "), text.find("`skerry backup "), text.find("`skerry hub machines ")});
   if (command == std::string::npos) return shorten(text, kLongestMessage);
   const size_t most = with_command ? kLongestRemedy : std::clamp<size_t>(command, 3, kLongestMessage);
   return text.size() <= most ? text : text.substr(0, character_start(text, most)) + "...";

@@ -46,6 +46,7 @@ void copy_reported_application(const Json& from, Json& to) {
 void copy_reported_node(const Json& from, Json& to) {
   copy_report_texts(from, to, {"name", "version"}, kReportedName);
   to["ready"] = json::boolean(from, "ready");
+  if (json::boolean(from, "sealed")) to["sealed"] = true;
 }
 
 void copy_reported_trouble(const Json& from, Json& to) {

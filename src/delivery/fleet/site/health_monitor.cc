@@ -11,6 +11,7 @@
 #include "delivery/gitops/sources/sources.h"
 #include "kube/api/os_update.h"
 #include "kube/api/pod.h"
+#include "kube/api/sealing.h"
 #include "kube/api/site_backups.h"
 #include "kube/auth/certificates.h"
 #include "kube/auth/rotation.h"
@@ -179,6 +180,7 @@ std::set<std::string> HealthMonitor::assess_nodes(Assessment& out) {
     entry["name"] = json::str(node, {"metadata", "name"});
     entry["ready"] = api::condition_is_true(node, "Ready");
     entry["version"] = version;
+    entry["sealed"] = json::str(node, {"metadata", "annotations", api::kSealed}) == "true";
     if (!version.empty()) {
       const int64_t others = json::integer(out.fields, {"versions", version});
       out.fields["versions"][version] = others + 1;

@@ -1,12 +1,14 @@
 #include "ops/backup/namespaces/files.h"
 
 #include <fcntl.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <cstdlib>
 #include <filesystem>
 
+#include "lib/os/file_cipher.h"
 #include "lib/os/files.h"
 
 namespace skerry::backup {
@@ -47,6 +49,10 @@ Status save_by_draft(const archive::Source& tar, const std::string& path) {
 }  // namespace
 
 Result<os::Fd> open_scratch_file(const std::string& directory) {
+  if (os::has_file_cipher()) {  // The file gets Secrets.
+    if (os::Fd file{::memfd_create("skerry-backup", MFD_CLOEXEC)}) return file;
+    return errno_error("create a file in memory", errno);
+  }
   if (os::Fd file = open_unnamed(directory)) return file;
   std::string name = directory + "/.skerry-backup.XXXXXX";
   os::Fd file(::mkostemp(name.data(), O_CLOEXEC));

@@ -9,8 +9,8 @@ import shutil
 from pathlib import Path
 
 from e2e.delivery.fleet.health import deployment
-from lib import IP, check, done, sh
-from machines import Office, mac, remedy
+from lib import IP, SKERRY, check, done, sh
+from machines import Office, fleet, mac, remedy
 from swtpm import Tpm
 
 PASSWORD, S3_KEY = "password-of-the-database", "key-of-the-bucket"
@@ -54,7 +54,7 @@ def on(machine, *words, **options):
 def runs(machine, what):
     def has_password():
         pods = re.findall(r"db-\w+", on(machine, "ps").stdout)
-        return pods and PASSWORD in sh(*machine.argv[:3], "exec", *machine.own, pods[0], "--", "env", check=False).stdout
+        return pods and PASSWORD in sh(*machine.inside, SKERRY, "exec", *machine.own, pods[0], "--", "env", check=False).stdout
     hub.until(what, has_password)
 
 
@@ -71,6 +71,9 @@ for one in box, till:
 hub.sees("oslo", "Healthy")
 box.kubectl("create", "secret", "generic", "local", "--from-literal=made=at-the-site-itself")
 check(on(box, "snapshot", "save").returncode == 0, "commands open the sealed files")
+traced = sh(*box.inside, "strace", "-f", "--seccomp-bpf", "-e", "memfd_create", SKERRY, "backup", "create", "default", box.dir + "/backup.tar.gz",
+            *box.own, env=os.environ | {"KUBECONFIG": box.kubeconfig})
+check("skerry-backup" in traced.stderr, "a backup collects its objects in memory")
 check("must stay encrypted" in on(box, "secrets-encrypt", "disable").stderr, "secrets encryption stays on")
 
 print("an offline boot, with a restore and new CAs")
@@ -92,12 +95,21 @@ tills_tpm.clear()
 reboot(till)
 runs(till, "the hub recognizes the TPM, and unlocks the machine by itself")
 check("sent the recovery key of " + rows[1]["fingerprint"] in hub.tail(10**6), "and logs that")
+identity = plaintext(till, "agent/identity.json")
+on(till, "certificate", "rotate")
+reboot(till)
+hub.until("it can still renew its certificates", lambda: plaintext(till, "agent/identity.json") not in ("", identity))
 
 print("the TPM dies, and the mainboard is replaced")
 tpm.remove()
 reboot(box)
-locked = hub.shows(1, "Locked", "lacks its TPM")
-check("is locked" in on(box, "status").stdout and "is locked" in on(box, "snapshot", "save").stderr, "commands name the cause")
+damaged = list(Path(box.data, "server/site/trees/objects").iterdir())
+for file in damaged:
+    os.truncate(file, 70)
+locked = hub.shows(1, "Locked", "TPM is missing")
+hub.until("its status shows the same fingerprint", lambda: locked["fingerprint"] in on(box, "status").stdout)
+check(len({hub.do("machines", "recovery-key", row["fingerprint"]) for row in (locked, rows[0])}) == 1, "both of its rows have one recovery key")
+check("Correct it" not in on(box, "status").stdout and "is locked" in on(box, "snapshot", "save").stderr, "commands name the cause")
 check("is locked" in hub.refusal("machines", "approve", locked["fingerprint"]), "it cannot be approved as a new machine")
 hub.do(*remedy(locked["message"], "skerry hub"))
 runs(box, "a user unlocks it at the hub")
@@ -111,6 +123,9 @@ unlock = ["secrets-encrypt", *remedy(advice, "skerry secrets-encrypt"), "--tpm",
 keys = [hub.do(*remedy(advice, "skerry hub")), hub.do("machines", "recovery-key", rows[1]["fingerprint"])]
 check("not the key" in on(box, *unlock, input=keys[1]).stderr, "another machine's recovery key is refused")
 check(on(box, *unlock, input=keys[0]).returncode == 0, "its own works at the machine, even without the record of the sealed key")
+hub.push({"db/more.yaml": fleet.config_map("more", "text")})
+hub.reaches("Complete")
+check(damaged and "more" in box.kubectl("get", "configmaps", "-A"), "damaged files from the hub are fetched again")
 hub.sees("oslo", "Healthy")
 reboot(box)
 made = hub.until("the new TPM unlocks it", lambda: box.kubectl("get", "secret", "local", "-o", "jsonpath={.data.made}"))
@@ -136,4 +151,19 @@ print("a machine continues without a TPM")
 check(on(till, "secrets-encrypt", "unlock", "--tpm", "off", input=keys[1]).returncode == 0, "its key is stored unsealed")
 reboot(till, "off")
 runs(till, "and it boots by itself")
+box.start(wait=False)
+hub.until("and is no longer called sealed", lambda: box.kubectl("get", "nodes", "-o", r"jsonpath={..annotations.skerry\.io/sealed}") == "true false")
+
+print("spares restore a snapshot")
+restore = ["snapshot", "restore", str(max(Path(box.data, "server/snapshots").glob("manual*"))), "--snapshot-passphrase", hub.do("machines", "passphrase", "oslo"),
+           *hub.image, "--tpm", tills_tpm.socket]
+spare = hub.blank(3)
+check("--tpm off" in on(spare, *restore).stderr, "an unapproved one refuses to store the keys unsealed")
+check(on(spare, *restore, "--tpm", "off").returncode == 0, "unless it is told to")
+spare = hub.plug_in(4, "--tpm", tills_tpm.socket)
+hub.do("machines", "approve", hub.shows(4, "Pending")["fingerprint"], "bergen/a", "--role", "agent")
+hub.until("an approved one gets its disk key", Path(spare.data, "machine/disk-key.json").exists)
+spare.stop()
+on(spare, *restore)
+check("KEY" in plaintext(spare, "server/tls/service.key") and b"KEY--" not in Path(spare.data, "server/tls/service.key").read_bytes(), "and seals them")
 done()
