@@ -20,6 +20,7 @@ std::map<std::string, Health::Pod> pods_in(const Json& list) {
 Json health_to_json(const Health& health) {
   Json kept;
   kept["inTouch"] = health.in_touch;
+  kept["testPod"] = health.runs_test_pod;
   kept["defaultRoute"] = health.has_default_route;
   for (const auto& [uid, pod] : health.pods)
     if (pod.ready && pod.lasts) kept["readyPods"][uid] = pod.name;
@@ -27,7 +28,9 @@ Json health_to_json(const Health& health) {
 }
 
 Health health_from_json(const Json& kept) {
-  Health health{.in_touch = json::boolean(kept, "inTouch"), .has_default_route = json::boolean(kept, "defaultRoute")};
+  Health health{.in_touch = json::boolean(kept, "inTouch"),
+                .has_default_route = json::boolean(kept, "defaultRoute"),
+                .runs_test_pod = json::boolean(kept, "testPod")};
   const Json& pods = json::object_or_empty(json::find(kept, "readyPods"));
   for (auto it = pods.begin(); it != pods.end(); ++it) health.pods[it.key()] = {json::str(pods, it.key()), true, true};
   return health;

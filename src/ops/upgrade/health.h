@@ -16,8 +16,8 @@ struct Health {
     bool ready = false;
     bool lasts = false;  // it is not meant to end
   };
-  std::map<std::string, Pod> pods{};  // by uid
-  bool has_default_route = false;
+  std::map<std::string, Pod> pods{};                      // by uid
+  bool has_default_route = false, runs_test_pod = false;  // Only OS updates check these.
 };
 
 // Of a PodList.

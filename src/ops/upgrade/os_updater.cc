@@ -104,7 +104,8 @@ Result<os::Fd> OsUpdater::begin_action(const Order& order, const char* state, Os
   if (!health.down.empty()) return Error(Reason::kServiceUnavailable, "waiting for Skerry: " + health.down);
   // A pod that the update command has broken must still count as ready before the update.
   record.before.in_touch |= health.in_touch;
-  record.before.has_default_route = health.has_default_route;
+  record.before.has_default_route |= health.has_default_route;
+  record.before.runs_test_pod = record.before.runs_test_pod || host_.run_test_pod();
   for (const auto& [uid, pod] : health.pods)
     if (pod.ready) record.before.pods[uid] = pod;
   OsStatus claimed = status();
@@ -161,7 +162,7 @@ Status OsUpdater::verify() {
   // A single server is healthy without a network driver. The hub is no test of that, because the uplink may be down.
   if (fault.empty() && record_.before.has_default_route && !health.has_default_route)
     fault = "the host has no default route any more";
-  if (fault.empty() && !healthy_since_)
+  if (fault.empty() && !healthy_since_ && record_.before.runs_test_pod)
     if (const Status ran = host_.run_test_pod(); !ran) fault = "it cannot run a test pod: " + ran.error().message;
   const MonoTime now = clock_.mono();
   if (!fault.empty()) {

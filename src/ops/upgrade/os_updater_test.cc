@@ -151,13 +151,19 @@ TEST_CASE_FIXTURE(TestOsHost, "os updater: the next version must repair the pod 
 
 TEST_CASE_FIXTURE(TestOsHost, "os updater: an update without a network fails, and the fallback names that cause") {
   health.has_default_route = true;
-  run_to("Rebooting");
+  run_to("Installed");
   health.has_default_route = false;
   run_to("Unhealthy");
   write("next", "1");
   boot();
   run_to("Returned");
   CHECK(updater->status().report.message.ends_with("no default route any more"));
+}
+
+TEST_CASE_FIXTURE(TestOsHost, "os updater: a test pod that has never run on this host does not count") {
+  host.run_test_pod = [] { return Status(internal_error("no sleep")); };
+  restart();
+  run_to("Done");
 }
 
 TEST_CASE_FIXTURE(TestOsHost, "os updater: a host that does not reboot fails") {
