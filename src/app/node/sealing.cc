@@ -36,6 +36,7 @@ std::string leak_of(const Options& options, const Layout& layout) {
   if (!disk_key::is_in_memory(layout.run_dir)) return "its run-dir is not a tmpfs, so Secrets are written to its disk";
   if (!os::exists(state_file(layout))) return "";
   const std::string own_keys = options.text("encryption-provider-config");
+  if (!own_keys.empty() && !os::exists(own_keys)) return "";  // The server waits for it.
   if (!own_keys.empty() && !disk_key::is_in_memory(own_keys))
     return "its encryption-provider-config is not on a tmpfs, so the keys of its Secrets are on a disk";
   const auto keys =
@@ -56,9 +57,10 @@ std::map<std::string, std::string> sealing_annotations(const Options& options) {
   const bool encrypts = disk_key::encrypts_secret_files(layout.data_dir);
   if (!encrypts && options.source("node-name") != kFromHub) return {};
   const disk_key::KeyStore store = disk_key_store(options);
-  const bool has_sealed_key = encrypts && !store.was_exposed();
-  const std::string leak = has_sealed_key ? leak_of(options, layout) : "", tpm = store.tpm_fault();
-  return {{api::kSealed, has_sealed_key && leak.empty() ? "true" : "false"},
+  const std::string leak = encrypts && options.text("tpm") != "off" ? leak_of(options, layout) : "",
+                    tpm = store.tpm_fault();
+  if (!leak.empty()) store.note_exposure();
+  return {{api::kSealed, encrypts && leak.empty() && !store.was_exposed() ? "true" : "false"},
           {api::kSealingFault,
            tpm.empty() ? leak : "its TPM cannot be used, so it may be locked after its next boot: " + tpm}};
 }

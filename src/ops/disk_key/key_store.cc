@@ -31,14 +31,19 @@ std::string id_in_file(const std::string& path) {
   return id_in(std::move(start));
 }
 
+std::string id_in_files(const std::string& data_dir) {
+  for (const char* name : {"/machine/settings.json", "/machine/.twins/settings.json", "/server/tls/server-ca.key",
+                           "/server/encryption-config.json", "/agent/node-password"})
+    if (std::string found = id_in_file(data_dir + name); !found.empty()) return found;
+  return "";
+}
+
 }  // namespace
 
 // The files decide, because the record may be lost, or be from another installation.
 std::string KeyStore::id() const {
-  for (const char* name : {"/machine/settings.json", "/machine/.twins/settings.json", "/server/tls/server-ca.key",
-                           "/server/encryption-config.json", "/agent/node-password"})
-    if (std::string found = id_in_file(data_dir_ + name); !found.empty()) return found;
-  return json::str(read_key_record(file()), "id");
+  const std::string found = id_in_files(data_dir_);
+  return found.empty() ? json::str(read_key_record(file()), "id") : found;
 }
 
 bool is_in_memory(const std::string& path) {
@@ -74,6 +79,13 @@ bool KeyStore::is_locked() const {
 }
 
 bool KeyStore::was_exposed() const { return json::boolean(read_key_record(file()), "exposed"); }
+
+void KeyStore::note_exposure() const {
+  Json record = read_key_record(file());
+  if (!record.is_object() || std::exchange(record["exposed"], true) == true) return;
+  if (const Status noted = os::write_checked(file(), json::dump(record)); !noted)
+    LOG_WARN("disk", noted.error().message);
+}
 
 Status KeyStore::store(const Key& key) const {
   Json record = json::object_of("id", key.id(), "tpm", tpm_, "exposed", tpm_ == kOff || was_exposed());
@@ -132,7 +144,7 @@ Status KeyStore::open() const {
 bool KeyStore::discard_if_unused() const {
   for (const char* name : {"/machine/settings.json", "/server/tls", "/server/restoring", "/agent/mirror.db"})
     if (os::exists(data_dir_ + name)) return false;
-  return os::remove_checked(file()) && id().empty();
+  return id_in_files(data_dir_).empty() && os::remove_checked(file());
 }
 
 Status KeyStore::recover(std::string_view recovery_key) const {

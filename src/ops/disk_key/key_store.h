@@ -38,8 +38,9 @@ class KeyStore {
   std::string tpm_fault() const;
   // Whether this process lacks the key.
   bool is_locked() const;
-  // Whether the key has ever been on the disk without a TPM.
+  // Whether the key or Secrets have ever been on the disk in plaintext, where deleted blocks may keep them.
   bool was_exposed() const;
+  void note_exposure() const;
 
  private:
   std::string file() const { return data_dir_ + "/machine/disk-key.json"; }

@@ -54,6 +54,7 @@ TEST_CASE("disk key: secret files") {
     CHECK_FALSE(store.discard_if_unused());
     REQUIRE(os::remove_tree(data + "/server"));
     CHECK(store.discard_if_unused());
+    CHECK(store.id().empty());
   }
   SUBCASE("a truncated one is restored from its twin") {
     std::filesystem::resize_file(path, 70);
