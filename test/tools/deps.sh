@@ -36,6 +36,14 @@ if [ "${1:-}" = dist ]; then
     [ "${arch%%:*}" = "$(dpkg --print-architecture)" ] || dist+=("g++-${arch#*:}")
   done
 fi
+# `deps.sh image [FOREIGN_ARCH]`: only what `make image` needs.
+if [ "${1:-}" = image ]; then
+  lint=() tests=(mmdebstrap debian-archive-keyring fdisk mount openssl openssh-client)
+  case ${2:-} in
+    amd64) dist=(g++-x86-64-linux-gnu qemu-user-static) ;;
+    arm64) dist=(g++-aarch64-linux-gnu qemu-user-static) ;;
+  esac
+fi
 missing=$(dpkg-query -W -f='${Package} ${Status}\n' "${build[@]}" "${lint[@]}" "${tests[@]}" "${dist[@]}" 2>/dev/null |
   awk '/ok installed/ {print $1}' | sort -u |
   comm -13 - <(printf '%s\n' "${build[@]}" "${lint[@]}" "${tests[@]}" "${dist[@]}" | sort -u))

@@ -1,0 +1,2 @@
+os-update-command: systemd-sysupdate
+upgrade-signers-file: /etc/skerry/release-key.pub
