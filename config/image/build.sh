@@ -5,7 +5,7 @@ here=$(dirname "$(realpath "$0")")
 cache=$(realpath -m "$2") arch=$3 skerry=$4 output=$5
 version=${IMAGE_VERSION:-1}
 keys=$(realpath -m "${IMAGE_KEYS:-$HOME/.local/share/skerry/image-keys}")
-declare -A mkosi_arches=([amd64]=x86-64 [arm64]=arm64)
+declare -A mkosi_arches=([amd64]=x86-64 [arm64]=arm64) emulators=([amd64]=qemu-x86_64 [arm64]=qemu-aarch64)
 export PATH=/usr/sbin:/usr/bin:/sbin:/bin
 umask 022
 
@@ -17,6 +17,8 @@ fail() {
 check_arguments() {
   [ "$(id -u)" = 0 ] || fail "run it as root"
   [ -n "${mkosi_arches[$arch]:-}" ] || fail "ARCH must be amd64 or arm64"
+  [[ $arch == "$(dpkg --print-architecture)" || -e /proc/sys/fs/binfmt_misc/${emulators[$arch]} ]] ||
+    fail "this host cannot run $arch programs: register qemu-user-static with \`systemctl restart systemd-binfmt\`"
   [[ ${HUB:-} =~ ^https://[^[:space:]\']+$ ]] || fail "set HUB to the hub's address, such as https://hub.example.org:7443"
   [[ ${HUB_CA_HASH:-} =~ ^[0-9a-fA-F]{64}$ ]] || fail "set HUB_CA_HASH to the output of \`skerry hub machines ca-hash\`"
   [[ ${ENROLL_TOKEN:-} =~ ^[[:alnum:].:]*$ ]] || fail "ENROLL_TOKEN must be the output of \`skerry hub machines token\`"
