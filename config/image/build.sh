@@ -62,7 +62,7 @@ provide_tools() {
   [ "$(cat "$cache/tools/stamp" 2>/dev/null)" != "$packages" ] || return 0
   rm -rf "$cache/tools"
   unshare --mount mmdebstrap --variant=apt --include="$packages" --setup-hook="sync-in $cache/sandbox/etc/apt /etc/apt" \
-    trixie "$cache/tools" - </dev/null
+    trixie "$cache/tools" - </dev/null 3>&- 8>&- 9>&- # It needs file descriptors below 10.
   echo "$packages" >"$cache/tools/stamp"
 }
 

@@ -29,6 +29,7 @@ check(decide() == KEEPS, "so is one without a record, as on a machine that waits
 check(decide(state="Unhealthy", to="2.1") == KEEPS, "the record of another version does not count")
 check(decide(state="Unhealthy", message=NO_SERVERS) == KEEPS, "an agent whose server is down keeps its system")
 check(any(f'"{NO_SERVERS}"' in path.read_text() for path in (ROOT / "src/ops/upgrade").glob("health.*")), "Skerry reports that with these words")
+check(decide(state="Unhealthy", message="the host has no default route any more") == KEEPS, "a machine without a network keeps its system")
 check(decide(state="Unhealthy", message="pod shop/till is not ready any more") == REJECTS, "a broken pod rejects the system")
 check(decide("activating", 5, state="Rebooting") == REJECTS, "so does a Skerry that keeps exiting")
 for state in ("Installed", "Rebooting", "Verifying"):
