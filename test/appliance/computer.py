@@ -55,6 +55,13 @@ class Computer:
     def disconnect(self) -> None:
         sh("ip", "link", "set", self.serial, "nomaster")
 
+    def lose_uplink(self) -> None:
+        """Only DHCP still works."""
+        sh("nft", f"table ip {self.serial} {{ chain input {{ type filter hook input priority 0; ip saddr {self.address} ip protocol tcp drop; }}; }}")
+
+    def restore_uplink(self) -> None:
+        sh("nft", f"delete table ip {self.serial}")
+
     def power_on(self) -> None:
         path = self.directory / "tpm.sock"
         path.unlink(missing_ok=True)

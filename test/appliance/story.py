@@ -146,18 +146,18 @@ class Story:
         return sites["oslo"], sites["bergen"]
 
     def take_good_update(self, oslo: Computer, bergen: Computer) -> None:
-        """oslo loses power while it writes the slot. bergen boots the new version without a network."""
+        """oslo loses power while it writes the slot. bergen boots the new version without its uplink."""
         self.build("2")
-        bergen.expect_reboot(bergen.disconnect)
+        bergen.expect_reboot(bergen.lose_uplink)
         self.hub.push(self.files("2"))
         self.until("oslo writes its second slot", partial(oslo.is_written, oslo.offset(SLOT_B) + (20 << 20)), pause_seconds=0.02)
         oslo.cut_power()
         check(oslo.partition(SLOT_B)["name"] != "skerry_2" and oslo.boot_entries() == ["1"], "it loses power before the update is complete")
         oslo.power_on()
         oslo.expect_reboot()
-        for computer in (bergen, oslo):
-            self.has_entries(computer, ["1", "2"], "keeps version 2")
-            computer.connect()
+        self.has_entries(bergen, ["1", "2"], "keeps version 2 offline")
+        bergen.restore_uplink()
+        self.has_entries(oslo, ["1", "2"], "installs version 2 again, and keeps it")
         self.rollout_is("Complete")
         for computer in (bergen, oslo):
             self.serves(computer, "2", order_of(computer))

@@ -46,7 +46,7 @@ spec:
         - {name: program, mountPath: /www/cgi-bin}
         - {name: secret, mountPath: /secret}
         - {name: host, mountPath: /host, readOnly: true}
-        - {name: printer, mountPath: /printer.conf}
+        - {name: printer, mountPath: /printer.conf, readOnly: true}
       volumes:
       - {name: orders, persistentVolumeClaim: {claimName: orders}}
       - {name: program, configMap: {name: till, defaultMode: 0755}}
