@@ -102,7 +102,7 @@ EOF
 }
 
 # A partition's UUID is half of the root hash. systemd-sysupdate takes it from the file's name.
-publish() {
+publish_update() {
   local built=$cache/staging/skerry update=$cache/staging/update
   mkdir -p "$update" "$output/updates"
   gzip -n <"$built.verity.raw" >"$update/skerry_${version}_$(sfdisk --part-uuid "$built.raw" 2).verity.raw.gz"
@@ -114,8 +114,6 @@ publish() {
   chmod 644 "$update"/*
   rm -rf "$output/updates/$version"
   mv "$update" "$output/updates/$version"
-  mv "$built.raw" "$output/skerry_$version.raw"
-  rm -rf "$cache/staging"
 }
 
 check_arguments
@@ -124,7 +122,7 @@ check_arguments
 provide_keys
 mkdir -p "$cache"/{workspace,packages}
 chmod 700 "$cache"
-echo "  IMG  $output/skerry_$version.raw and $output/updates/$version"
+echo "  IMG  $output/skerry_$version.raw"
 log_to "$cache/build.log"
 copy_apt_settings
 provide_tools
@@ -132,4 +130,7 @@ provide_base
 stage_files
 run_mkosi system --output-directory=/srv/cache/staging --base-tree="/srv/cache/$arch/base" \
   --extra-tree=/srv/cache/staging/tree --image-version="$version" --unified-kernel-image-format="skerry_$version"
-publish
+mkdir -p "$output"
+[ -n "${ENROLL_TOKEN:-}" ] || publish_update # Anyone who can download an update could read the token.
+mv "$cache/staging/skerry.raw" "$output/skerry_$version.raw"
+rm -rf "$cache/staging"

@@ -7,7 +7,6 @@ from pathlib import Path
 from lib import check, done, sh, temp_dir
 
 ROOT = Path(__file__).resolve().parents[2]
-NO_SERVERS = "the node cannot reach the cluster's servers"
 KEEPS, REJECTS, WAITS = (0, True), (1, True), (1, False)  # The exit code, and whether it has printed a conclusion.
 
 
@@ -26,10 +25,10 @@ def decide(service="active", restarts=0, **record):
 
 check(decide(state="Done") == KEEPS, "a healthy system is kept")
 check(decide() == KEEPS, "so is one without a record, as on a machine that waits for approval")
-check(decide(state="Unhealthy", to="2.1") == KEEPS, "the record of another version does not count")
-check(decide(state="Unhealthy", message=NO_SERVERS) == KEEPS, "an agent whose server is down keeps its system")
-check(any(f'"{NO_SERVERS}"' in path.read_text() for path in (ROOT / "src/ops/upgrade").glob("health.*")), "Skerry reports that with these words")
-check(decide(state="Unhealthy", message="the host has no default route any more") == KEEPS, "a machine without a network keeps its system")
+check(decide(state="Fetching", to="2.1", lastBooted="2") == KEEPS, "and one that has passed just before the next update began")
+check(decide(state="Fetching", to="2.1", lastBooted="2", unverified="2") == REJECTS, "but not one that has failed then")
+check(decide(state="Fetched", to="2.1") == decide(state="Interrupted") == REJECTS, "nor one that Skerry will not check")
+check(decide(state="Unhealthy", message="the host has no default route any more") == REJECTS, "a lost network rejects the system")
 check(decide(state="Unhealthy", message="pod shop/till is not ready any more") == REJECTS, "a broken pod rejects the system")
 check(decide("activating", 5, state="Rebooting") == REJECTS, "so does a Skerry that keeps exiting")
 for state in ("Installed", "Rebooting", "Verifying"):

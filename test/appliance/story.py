@@ -131,6 +131,7 @@ class Story:
 
     def enroll(self) -> tuple[Computer, Computer]:
         self.build("1", token=self.hub.do("machines", "token"))
+        check(not (self.output / "updates").exists(), "an image with a token is not published as an update")
         sites = {"oslo": self.plug_in(), "bergen": self.plug_in()}
         for site, computer in sites.items():
             check(self.hub_shows(computer, "Pending").get("tpm"), "it has proved that it has a TPM")
