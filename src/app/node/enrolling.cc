@@ -125,6 +125,7 @@ class Enrollment {
   Status take_disk_key(const enrollment::Answer& answer) const {
     if (answer.recovery_key.empty()) return {};
     const disk_key::Key key = TRY(disk_key::Key::parse(applicant_.fingerprint(), answer.recovery_key));
+    TRY(lock_out_earlier_releases(layout_));
     const disk_key::KeyStore store = disk_key_store(own_);
     return store.id() == key.id() ? Status() : store.create(key);
   }

@@ -57,6 +57,19 @@ Status create_directories(const Layout& l) {
   return {};
 }
 
+std::string Layout::lock_file() const {
+  return data_dir + (os::is_directory(data_dir + "/lock") ? "/lock/lock" : "/lock");
+}
+
+Status lock_out_earlier_releases(const Layout& layout) {
+  const std::string lock = layout.data_dir + "/lock", draft = layout.data_dir + "/lock.tmp";
+  if (os::is_directory(lock)) return {};
+  TRY(os::make_dirs(draft, 0700));
+  TRY(os::rename_file(lock, draft + "/lock"));
+  TRY(os::rename_file(draft, lock));
+  return os::sync_directory(layout.data_dir);
+}
+
 pid_t running_process(const Layout& layout) {
   const std::string number(trim(os::read_file(layout.lock_file(), 64).value_or("")));
   const auto pid = static_cast<pid_t>(parse_int(number).value_or(0));

@@ -31,7 +31,7 @@ struct Layout {
   std::string conventional_names_marker() const { return agent_dir() + "/conventional-names"; }
   std::string upgrade_dir() const { return data_dir + "/upgrade"; }
   std::string public_socket() const { return run_dir + ".sock"; }  // the same, for those who are not root
-  std::string lock_file() const { return data_dir + "/lock"; }
+  std::string lock_file() const;
   // What the runtime calls its instance: cgroups need a name also where links do not.
   std::string runtime_instance() const { return instance.empty() ? "default" : instance; }
 };
@@ -49,5 +49,8 @@ pid_t running_process(const Layout& layout);
 
 // Holds data_dir's lock for this process; Conflict if another has it. The lock goes with the process.
 Status lock_data_dir(const Layout& layout);
+// Moves the lock, which this process holds, to lock/lock. Commit 7a9bd3d9 and earlier then cannot start, instead of
+// taking encrypted files for damaged ones.
+Status lock_out_earlier_releases(const Layout& layout);
 
 }  // namespace skerry::app
