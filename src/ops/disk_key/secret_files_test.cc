@@ -35,7 +35,8 @@ TEST_CASE("disk key: one flipped bit is repaired, and another key is named") {
 
 TEST_CASE("disk key: secret files") {
   const test_support::TempDir directory;
-  const std::string data = directory.path(), path = data + "/server/tls/server-ca.key";
+  const std::string& data = directory.path();
+  const std::string path = data + "/server/tls/server-ca.key";
   const KeyStore store(data, data + "/run", "off");
   REQUIRE(store.create(sample_key()));
   REQUIRE(os::make_dirs(data + "/server/tls"));
