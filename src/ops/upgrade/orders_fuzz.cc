@@ -18,6 +18,6 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   for (const char* key : {upgrade::kOsOrderAnnotation, upgrade::kOsReportAnnotation, upgrade::kOsVersionAnnotation,
                           upgrade::kOsDrainAnnotation})
     node["metadata"]["annotations"][key] = text;
-  (void)upgrade::plan_os_steps({"2", "id"}, true, {upgrade::os_node(node)}, [](const std::string&) { return ""; });
+  (void)upgrade::plan_os_steps({"2", "id"}, {}, {upgrade::os_node(node)}, [](const std::string&) { return ""; });
   return 0;
 }
