@@ -1,8 +1,8 @@
 // Options: the settings from the hub, which apply where the machine has none of its own.
 #include "app/config/k3s_table.h"
 #include "app/config/options.h"
-#include "app/node/sealing.h"
 #include "lib/base/strings.h"
+#include "ops/disk_key/key_store.h"
 #include "ops/node_settings/store.h"
 
 namespace skerry::app {
@@ -22,7 +22,7 @@ Result<std::vector<std::string>> values_from_hub(const Option& option, const Jso
 
 Status Options::load_hub_settings() {
   // Every command passes here before it reads the data directory.
-  if (has("data-dir")) disk_key_store(*this).use_lazily();
+  if (!text("data-dir").empty()) disk_key::KeyStore(text("data-dir"), text("run-dir"), text("tpm")).use_lazily();
   if (!has("enroll")) return {};
   const Json settings = TRY(hub_settings_.empty() ? node_settings::SettingsStore(text("data-dir")).in_effect()
                                                   : json::parse_json(hub_settings_));
