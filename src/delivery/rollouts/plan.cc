@@ -134,7 +134,7 @@ void Planner::canary() {
   const bool settled = weighed && plan_.selected == seen_.selected;
 
   const Json& background = json::find(strategy_, "analysis");
-  const bool reaches_canary = !strategy_.contains("canaryService") || selects("canaryService", latest_);
+  const bool reaches_canary = json::str(strategy_, "canaryService").empty() || selects("canaryService", latest_);
   if (careful && index >= json::integer(background, "startingStep"))
     analyse("Background", "", background, "currentBackgroundAnalysisRunStatus",
             reaches_canary && (settled || index == steps));

@@ -113,6 +113,12 @@ TEST_CASE("rollouts: a background analysis measures the canary before it is prom
   SUBCASE("it has no result in a minute") { CHECK(w.wait(60) == "Healthy b=2 c>b"); }
 }
 
+TEST_CASE("rollouts: an empty canaryService does not prevent the background analysis") {
+  World w("replicas: 2, strategy: {canary: {canaryService: '', analysis: {}}}");
+  w.deploy("b");
+  CHECK(w.seen.runs.contains("web-b-2"));
+}
+
 TEST_CASE("rollouts: pods come as near to the weight as they can") {
   const struct {
     int64_t replicas, percent;
