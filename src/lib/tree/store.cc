@@ -4,6 +4,7 @@
 #include "lib/tree/store.h"
 
 #include <fcntl.h>
+#include <sys/mman.h>
 #include <sys/statvfs.h>
 
 #include <algorithm>
@@ -13,6 +14,7 @@
 
 #include "lib/archive/deflate.h"
 #include "lib/base/thread.h"
+#include "lib/os/file_cipher.h"
 #include "lib/os/files.h"
 
 namespace skerry::tree {
@@ -293,6 +295,10 @@ Status Store::check_room() const {
 Result<os::Fd> Store::scratch() {
   std::lock_guard lock(disk_->mutex);
   TRY(disk_->make_directories());
+  if (os::cipher_for(disk_->fresh + "scratch") != nullptr) {
+    if (os::Fd file{::memfd_create("skerry-download", MFD_CLOEXEC)}) return file;
+    return errno_error("create a file in memory", errno);
+  }
   std::string path = disk_->fresh + "scratch-XXXXXX";  // not every file system has O_TMPFILE
   os::Fd fd(mkostemp(path.data(), O_CLOEXEC));
   if (!fd) return errno_error("create a file in " + disk_->fresh, errno);

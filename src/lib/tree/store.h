@@ -54,7 +54,7 @@ class Store {
 
   // An error when the disk is nearly full: the last of it is the database's. put() asks by itself.
   Status check_room() const;
-  // A file without a name on the store's disk, for what is too large for memory.
+  // A file without a name on the store's disk, for what is too large for memory. An encrypted store keeps it in memory.
   Result<os::Fd> scratch();
 
  private:

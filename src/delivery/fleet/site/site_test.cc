@@ -1,9 +1,12 @@
 #include <doctest/doctest.h>
+#include <linux/magic.h>
+#include <sys/vfs.h>
 
 #include "delivery/fleet/hub/publisher.h"
 #include "delivery/fleet/site/decisions.h"
 #include "delivery/fleet/site/transfer.h"
 #include "kube/auth/openssl.h"
+#include "lib/os/file_cipher.h"
 #include "lib/os/files.h"
 
 namespace skerry::fleet {
@@ -54,7 +57,35 @@ struct TransferRig {
   Want last;
 };
 
+struct InvertingCipher : os::FileCipher {
+  explicit InvertingCipher(std::string covered) : directory(std::move(covered)) {}
+  static std::string inverted(std::string text) {
+    for (char& byte : text) byte = static_cast<char>(~byte);
+    return text;
+  }
+  bool covers(const std::string& path, Access) const override { return path.starts_with(directory); }
+  Result<std::string> encrypt(std::string_view text) const override { return header + inverted(std::string(text)); }
+  Result<std::string> decrypt(std::string stored) const override { return inverted(stored.substr(header.size())); }
+
+  const std::string directory, header = std::string(os::kEncryptedMagic) + "nonce";
+};
+
 }  // namespace
+
+TEST_CASE_FIXTURE(TransferRig, "site: a sealed machine writes no download in plaintext, and still resumes") {
+  os::add_file_cipher(std::make_unique<InvertingCipher>(folder));
+  publish("one", "red");
+  int lives = 0;
+  for (; last.offset < 2 * kChunkBytes; ++lives) REQUIRE(live().value());
+  const std::string part = os::read_file(folder + "/parts/" + os::list_directory(folder + "/parts")->front()).value();
+  CHECK(part.size() > 3 * kChunkBytes);
+  CHECK(part.find("xxxx") == std::string::npos);
+  CHECK(lives + lives_needed() == 12);
+
+  struct statfs system {};
+  REQUIRE(::fstatfs(tree::Store(folder + "/site").scratch().value().get(), &system) == 0);
+  CHECK(system.f_type == TMPFS_MAGIC);
+}
 
 TEST_CASE_FIXTURE(TransferRig, "site: no chunk travels twice, though the process ends after each") {
   publish("one", "red");

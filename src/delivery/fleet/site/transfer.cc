@@ -1,30 +1,11 @@
 #include "delivery/fleet/site/transfer.h"
 
-#include <sys/stat.h>
-
+#include "delivery/fleet/site/chunk_file.h"
 #include "lib/base/strings.h"
 #include "lib/http/gzip.h"
 #include "lib/os/files.h"
-#include "lib/os/partial_file.h"
 
 namespace skerry::fleet {
-namespace {
-
-// The last chunk is always asked for: its coming completes the file.
-uint64_t resume_offset(const std::string& part, uint64_t size) {
-  struct stat found {};
-  if (size == 0 || ::stat(part.c_str(), &found) != 0) return 0;
-  return std::min(static_cast<uint64_t>(found.st_size), size - 1) / kChunkBytes * kChunkBytes;
-}
-
-// The disk is not waited for. What a power cut spoils fails its digest, and is fetched again.
-Status write_part(const std::string& part, uint64_t offset, std::string_view bytes) {
-  os::PartialFile file = TRY(os::PartialFile::open(part, {}));
-  TRY(file.resume_at(offset));
-  return file.append(bytes);
-}
-
-}  // namespace
 
 Transfer::Transfer(tree::Store& store, std::string parts_folder, const Order& order)
     : store_(store), parts_(std::move(parts_folder)), missing_{{.digest = order.tree, .size = order.size}} {}
@@ -45,7 +26,7 @@ Result<std::vector<Want>> Transfer::wants() {
         missing_.pop_front();
         continue;
       }
-      piece.want.offset = resume_offset(part_file(piece), piece.size);
+      piece.want.offset = ChunkFile(part_file(piece)).resume_offset(piece.size);
     }
     asked_.push_back(piece);
     wants.push_back(piece.want);
@@ -62,9 +43,10 @@ Status Transfer::take(std::string_view packed) {
   std::string content = TRY(http::gunzip(packed, kChunkBytes));
   if (piece.size > kChunkBytes) {
     TRY(os::make_dirs(parts_, 0700));
-    TRY(write_part(part_file(piece), piece.want.offset, content));
+    const ChunkFile file(part_file(piece));
+    TRY(file.write(piece.want.offset, content));
     if (piece.want.offset + kChunkBytes < piece.size) return {};
-    content = TRY(os::read_file(part_file(piece)));
+    content = TRY(file.read());
   }
   const bool sound = tree::digest_of(content) == piece.digest;
   if (sound) TRY(store_.put(content));

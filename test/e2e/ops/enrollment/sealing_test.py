@@ -14,11 +14,13 @@ from machines import Office, fleet, mac, remedy
 from swtpm import Tpm
 
 PASSWORD, S3_KEY = "password-of-the-database", "key-of-the-bucket"
+IN_GIT = "plain-secret-from-git"
+LARGE_SECRET = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "large"}, "stringData": {"text": IN_GIT * 3000}}
 WORKLOAD = json.loads(deployment("db", "exec sleep 9999", envFrom=[{"secretRef": {"name": "db"}}])) | {"kind": "DaemonSet"}
 del WORKLOAD["spec"]["strategy"]
 PLACES = [{"name": "box", "mac": mac(1)}, {"name": "till", "role": "agent", "mac": mac(2)}]
 hub = Office({"applications": [{"name": "db", "path": "db", "targetNamespace": "kube-system"}], "sites": {"oslo": {"machines": PLACES}},
-              "settings": {"cluster-init": True}}, {"db/db.yaml": json.dumps(WORKLOAD)})
+              "settings": {"cluster-init": True}}, {"db/db.yaml": json.dumps(WORKLOAD), "db/secret.yaml": json.dumps(LARGE_SECRET)})
 hub.set_secret("oslo.db", {"PASSWORD": PASSWORD})
 hub.set_secret("oslo.skerry-settings", {"s3-secret-key": S3_KEY})
 
@@ -132,7 +134,7 @@ made = hub.until("the new TPM unlocks it", lambda: box.kubectl("get", "secret", 
 check(base64.b64decode(made) == b"at-the-site-itself", "no data is lost")
 
 print("the disks are stolen")
-secrets = [PASSWORD, S3_KEY, "at-the-site-itself", "PRIVATE KEY-----", '{"alg":"', hub.do("machines", "passphrase", "oslo"), *keys,
+secrets = [PASSWORD, S3_KEY, IN_GIT, "at-the-site-itself", "PRIVATE KEY-----", '{"alg":"', hub.do("machines", "passphrase", "oslo"), *keys,
            *(plaintext(box, "server/" + name) for name in ("token", "server-token", "site/key")), plaintext(till, "agent/node-password"),
            re.findall(r'"secret": ?"([^"]+)', plaintext(box, "server/encryption-config.json"))[0]]
 for one in box, till:
