@@ -103,6 +103,7 @@ Result<Json> Assigner::assignment(const Commits& commits, Json machine, const Fa
     described["voucher"] = TRY(voucher_of(context_, place.site, json::str(site, {"spec", "keyHash"})));
   if (!is_in_cluster(machine, site)) {
     machine["spec"]["cluster"] = json::str(site, {"spec", "keyHash"});
+    machine["metadata"]["annotations"][kHubKeyAnnotation] = TRY(hub_key_id(context_));
     TRY(records_.save(machine));
   }
   return described;

@@ -17,8 +17,8 @@ HubEnd::HubEnd(client::AddOnContext& context, std::shared_ptr<Slot> slot, std::s
       proof_key_(context.random.bytes(32)),
       broker_(context.clock),
       sites_(context),
-      missing_(context),
-      key_(context),
+      faults_(context),
+      key_(context, [this](const std::string& id) { faults_.follow_key(id); }),
       records_(context.client),
       approver_(context.client, records_, context.clock),
       assigner_(context, records_, broker_) {}
@@ -26,26 +26,26 @@ HubEnd::HubEnd(client::AddOnContext& context, std::shared_ptr<Slot> slot, std::s
 void HubEnd::start() {
   key_.start();
   sites_.start();
-  missing_.start();
+  faults_.start();
   slot_->set(*this);
 }
 
 void HubEnd::stop() {
   slot_->clear();
   sites_.stop();
-  missing_.stop();
   key_.stop();
+  faults_.stop();
 }
 
 void HubEnd::connected(const fleet::VisitPtr& visit, Json& /*welcome*/) {
   broker_.connected(visit);
-  missing_.connected(visit);
+  faults_.connected(visit);
   queue_.lock()->remove(visit->key_hash.substr(0, 32));
 }
 
 void HubEnd::declared(const Commits& commits) {
   sites_.follow(commits);
-  missing_.follow(commits.newest);
+  faults_.follow(commits.newest);
   *commits_.lock() = commits;
 }
 
@@ -71,7 +71,7 @@ Result<Commits> HubEnd::commits() const {
 }
 
 std::vector<std::string> HubEnd::notes() {
-  missing_.publish();
+  faults_.publish();
   const auto known = commits();
   std::vector<std::string> lines = known ? known->newest->notes : std::vector<std::string>();
   if (std::string fault = key_.fault(); !fault.empty()) lines.insert(lines.begin(), std::move(fault));
@@ -181,6 +181,7 @@ Result<std::string> HubEnd::recovery_key(const std::string& fingerprint, const s
   const std::string disk = waiting ? json::str(waiting->second.identifiers, "locked", fingerprint) : fingerprint;
   if (!disk_key::is_fingerprint(disk))
     return Error(Reason::kBadRequest, "give all 32 digits of the fingerprint with which the machine has enrolled");
+  TRY(check_same_hub_key(context_, "fingerprint", disk));
   LOG_INFO("hub", user << " read the recovery key of " << disk);
   return recovery_key_of(context_, disk);
 }

@@ -10,8 +10,8 @@
 #include "ops/enrollment/assigner.h"
 #include "ops/enrollment/declared_sites.h"
 #include "ops/enrollment/hub_key.h"
-#include "ops/enrollment/missing_machines.h"
 #include "ops/enrollment/queue.h"
+#include "ops/enrollment/site_faults.h"
 
 namespace skerry::enrollment {
 
@@ -59,7 +59,7 @@ class HubEnd final : public fleet::HubFeature {
   Guarded<Queue> queue_;
   JoinBroker broker_;
   DeclaredSites sites_;
-  MissingMachines missing_;
+  SiteFaults faults_;
   HubKeyMonitor key_;
 
   Mutex deciding_;  // It is held during writes, so nothing under the hub's lock takes it.

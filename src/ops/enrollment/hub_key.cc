@@ -2,6 +2,7 @@
 
 #include "delivery/fleet/replication/secret_data.h"
 #include "lib/crypto/primitives.h"
+#include "ops/enrollment/places.h"
 
 namespace skerry::enrollment {
 namespace {
@@ -28,7 +29,10 @@ Result<std::string> load_hub_key(client::AddOnContext& context) {
   const Json before = secret;
   if (fleet::secret_value(secret, "key").empty())
     fleet::set_secret_value(secret, "key", hex_encode(context.random.bytes(32)));
-  if (Json& finalizers = secret["metadata"]["finalizers"]; finalizers.empty()) finalizers.push_back(kHubKeyFinalizer);
+  if (Json& finalizers = secret["metadata"]["finalizers"];
+      std::count(finalizers.begin(), finalizers.end(), kHubKeyFinalizer) == 0 &&
+      !before["metadata"].contains("deletionTimestamp"))
+    finalizers.push_back(kHubKeyFinalizer);
   if (secret != before) TRY(fleet::write_back(context.client, api::kSecrets, secret));
   record["data"]["id"] = id_of_hub_key(secret);
   if (!is_recorded) TRY(fleet::write_back(context.client, api::kConfigMaps, record));
@@ -40,6 +44,22 @@ Result<std::string> derive_from_hub_key(client::AddOnContext& context, const std
 }
 
 }  // namespace
+
+Result<std::string> hub_key_id(client::AddOnContext& context) { return derive_from_hub_key(context, "id"); }
+
+bool has_other_hub_key(const Json& machine, const std::string& key_id) {
+  return json::str(machine, {"metadata", "annotations", kHubKeyAnnotation}, key_id) != key_id;
+}
+
+Status check_same_hub_key(client::AddOnContext& context, const char* field, const std::string& value) {
+  const std::string id = TRY(hub_key_id(context));
+  const api::List machines = TRY(context.client.list(machines_gvr()));
+  for (const api::ObjectPtr& object : machines.items)
+    if (const Json machine = object->json();
+        json::str(machine, {"spec", field}) == value && has_other_hub_key(machine, id))
+      return Error(Reason::kGone, object->meta().name + " has enrolled with a backup key that the hub has lost");
+  return {};
+}
 
 Result<std::string> passphrase_of(client::AddOnContext& context, const std::string& site) {
   return derive_from_hub_key(context, "s3-passphrase " + site);
@@ -53,8 +73,8 @@ Result<std::string> voucher_of(client::AddOnContext& context, const std::string&
   return TRY(derive_from_hub_key(context, "voucher " + site + " " + key_hash)).insert(0, kVoucherPrefix);
 }
 
-HubKeyMonitor::HubKeyMonitor(client::AddOnContext& context)
-    : context_(context), controller_("hub-key", *this, context.executor) {}
+HubKeyMonitor::HubKeyMonitor(client::AddOnContext& context, std::function<void(const std::string&)> on_check)
+    : context_(context), on_check_(std::move(on_check)), controller_("hub-key", *this, context.executor) {}
 
 void HubKeyMonitor::start() {
   (void)reconcile(kHubKeySecret);  // The key exists before the first request. The controller retries after an error.
@@ -63,9 +83,10 @@ void HubKeyMonitor::start() {
 }
 
 Result<client::Outcome> HubKeyMonitor::reconcile(const client::Key& /*key*/) {
-  const Result<std::string> key = load_hub_key(context_);
+  const Result<std::string> key = hub_key_id(context_);
   if (!key && !key.error().is(Reason::kGone)) return key.error();
   *fault_.lock() = key ? "" : key.error().message;
+  on_check_(key.value_or("lost"));
   return client::Outcome{kHubKeyCheckInterval};
 }
 

@@ -4,6 +4,7 @@
 // ConfigMap has the key's ID, so that a lost or changed key is an error instead of the source of wrong values.
 #pragma once
 
+#include <functional>
 #include <string>
 
 #include "kube/client/add_on.h"
@@ -12,6 +13,14 @@
 namespace skerry::enrollment {
 
 inline constexpr std::string_view kVoucherPrefix = "enrolled-";
+
+// An annotation of a Machine: the ID of the key from which it has its passphrase and recovery key.
+inline constexpr char kHubKeyAnnotation[] = "skerry.io/backup-key";
+
+Result<std::string> hub_key_id(client::AddOnContext& context);
+bool has_other_hub_key(const Json& machine, const std::string& key_id);
+// Fails if a Machine with that value in its spec has enrolled with another key.
+Status check_same_hub_key(client::AddOnContext& context, const char* field, const std::string& value);
 
 // A site's snapshot-passphrase and default s3-passphrase.
 Result<std::string> passphrase_of(client::AddOnContext& context, const std::string& site);
@@ -24,7 +33,8 @@ Result<std::string> voucher_of(client::AddOnContext& context, const std::string&
 // Checks the key regularly. Thread-safe.
 class HubKeyMonitor final : private client::Reconciler {
  public:
-  explicit HubKeyMonitor(client::AddOnContext& context);
+  // `on_check` gets the ID of the key, or "lost".
+  HubKeyMonitor(client::AddOnContext& context, std::function<void(const std::string&)> on_check);
   void start();
   void stop() { controller_.stop(); }
 
@@ -35,6 +45,7 @@ class HubKeyMonitor final : private client::Reconciler {
   Result<client::Outcome> reconcile(const client::Key& key) override;
 
   client::AddOnContext& context_;
+  const std::function<void(const std::string&)> on_check_;
   Guarded<std::string> fault_;
   client::Controller controller_;
 };

@@ -21,6 +21,7 @@ Status authorize_machines(const client::RouteCall& call, api::Verb verb, const s
 Result<Json> answer_passphrase(const client::RouteCall& call, HubEnd& hub, const std::string& site) {
   if (!is_dns_label(site)) return Error(Reason::kBadRequest, "site must be the name of a site");
   TRY(authorize_machines(call, api::Verb::kGet, "passphrase", site));
+  TRY(check_same_hub_key(hub.context(), "site", site));
   LOG_INFO("hub", call.user.name << " read the backup passphrase of " << site);
   return json::object_of("passphrase", TRY(passphrase_of(hub.context(), site)));
 }

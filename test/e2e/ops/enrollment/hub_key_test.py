@@ -27,6 +27,11 @@ check(hub.must("GET", KEY)["metadata"]["finalizers"], "and the Secret is protect
 hub.must("PUT", KEY, {"metadata": {"name": "skerry-backup-key"}, "stringData": {"key": "another"}})
 check("has changed" in hub.refusal("machines", "recovery-key", "0" * 32), "a changed key gives no wrong recovery key")
 sh(SKERRY, "kubectl", "--kubeconfig", hub.kubeconfig, *remedy(note, "kubectl"))
-hub.until("a user can accept it", lambda: not hub.refusal("machines", "passphrase", "oslo"))
+hub.until("a user can accept it", lambda: not hub.refusal("machines", "passphrase", "bergen"))
+hub.sees("oslo", "Degraded", "Give it new passphrases")
+for words in (("passphrase", "oslo"), ("recovery-key", hub.shows(1, "Enrolled")["fingerprint"])):
+    check("the hub has lost" in hub.refusal("machines", *words), f"a machine of the old key gets no wrong {words[0]}")
+sh(SKERRY, "kubectl", "--kubeconfig", hub.kubeconfig, *remedy(hub.status("oslo")["message"], "kubectl"))
+hub.sees("oslo", "Healthy")
 check(hub.do("machines", "passphrase", "oslo") != passphrase, "passphrases then come from the new key")
 done()

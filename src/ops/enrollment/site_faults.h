@@ -1,5 +1,5 @@
-// MissingMachines: gives a site the fault MachineMissing while its cluster lacks a machine that Git declares. Like all
-// faults that the hub finds, it stops no rollout. Thread-safe.
+// SiteFaults: gives a site MachineMissing while its cluster lacks a machine that Git declares, and BackupKeyLost. Like
+// all faults that the hub finds, they stop no rollout. Thread-safe.
 #pragma once
 
 #include <map>
@@ -13,12 +13,13 @@
 
 namespace skerry::enrollment {
 
-class MissingMachines final : client::Reconciler {
+class SiteFaults final : client::Reconciler {
  public:
-  explicit MissingMachines(client::AddOnContext& context);
+  explicit SiteFaults(client::AddOnContext& context);
   void start() { controller_.start(); }
   void stop() { controller_.stop(); }
   void follow(const fleet::DeclarationsPtr& declarations);
+  void follow_key(const std::string& id);
 
   // These two need the hub's lock.
   void connected(const fleet::VisitPtr& visit);
@@ -27,7 +28,7 @@ class MissingMachines final : client::Reconciler {
  private:
   struct Entry {
     std::weak_ptr<fleet::Visit> visit{};
-    std::string fault{};
+    std::map<std::string, std::string> faults{};  // by reason
     bool has_changed = false;
   };
 
@@ -36,6 +37,7 @@ class MissingMachines final : client::Reconciler {
   client::Cache& sites_;
   client::Cache& machines_;
   Guarded<fleet::DeclarationsPtr> declarations_;
+  Guarded<std::string> key_id_;
   Guarded<std::map<std::string, Entry>> entries_;  // by site
   client::Controller controller_;
 };

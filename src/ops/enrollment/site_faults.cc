@@ -1,0 +1,80 @@
+#include "ops/enrollment/site_faults.h"
+
+#include "delivery/fleet/hub/hub.h"
+#include "delivery/fleet/protocol/report.h"
+#include "ops/enrollment/hub_key.h"
+#include "ops/enrollment/places.h"
+
+namespace skerry::enrollment {
+namespace {
+
+std::string describe_lost_key(const std::vector<Json>& machines, const std::string& key_id) {
+  for (const Json& machine : machines)
+    if (!key_id.empty() && has_other_hub_key(machine, key_id))
+      return "the hub has lost its recovery keys and passphrases. Give it new passphrases, and run `kubectl annotate "
+             "machines.skerry.io " +
+             json::str(machine, {"metadata", "name"}) + " " + kHubKeyAnnotation + "-`";
+  return "";
+}
+
+// For a Site, or a Machine, whose name is SITE.NODE.
+std::string site_name_of(const api::Object& object) {
+  return object.meta().name.substr(0, object.meta().name.find('.'));
+}
+
+}  // namespace
+
+SiteFaults::SiteFaults(client::AddOnContext& context)
+    : sites_(context.caches.of(fleet::sites_gvr())),
+      machines_(context.caches.of(machines_gvr())),
+      controller_("site-faults", *this, context.executor) {
+  machines_.add_index("site", [](const api::Object& machine) { return std::vector{site_name_of(machine)}; });
+  for (client::Cache* cache : {&sites_, &machines_})
+    cache->add_handler([this](const api::ObjectPtr& before, const api::ObjectPtr& after) {
+      controller_.enqueue(site_name_of(*(after ? after : before)));
+    });
+}
+
+void SiteFaults::follow(const fleet::DeclarationsPtr& declarations) {
+  if (std::exchange(*declarations_.lock(), declarations) == declarations) return;
+  for (const api::ObjectPtr& site : sites_.all()) controller_.enqueue(site->meta().name);
+}
+
+void SiteFaults::follow_key(const std::string& id) {
+  if (std::exchange(*key_id_.lock(), id) == id) return;
+  for (const api::ObjectPtr& site : sites_.all()) controller_.enqueue(site->meta().name);
+}
+
+void SiteFaults::connected(const fleet::VisitPtr& visit) {
+  auto entries = entries_.lock();
+  Entry& entry = (*entries)[visit->occasion.site];
+  entry.visit = visit;
+  for (const auto& [reason, fault] : entry.faults) visit->faults[reason] = fault;
+}
+
+void SiteFaults::publish() {
+  auto entries = entries_.lock();
+  for (auto& [name, entry] : *entries)
+    if (std::exchange(entry.has_changed, false))
+      if (const fleet::VisitPtr visit = entry.visit.lock())
+        for (const auto& [reason, fault] : entry.faults) visit->faults[reason] = fault;
+}
+
+Result<client::Outcome> SiteFaults::reconcile(const client::Key& name) {
+  const fleet::DeclarationsPtr declarations = *declarations_.lock();
+  const fleet::DeclaredSite* declared = declarations ? declarations->site(name) : nullptr;
+  const api::ObjectPtr site = sites_.get(name);
+  std::vector<Json> machines;
+  for (const api::ObjectPtr& machine : machines_.by_index("site", name)) machines.push_back(machine->json());
+  const bool has_places = site && declared != nullptr && !declared->machines.empty();
+  const std::map<std::string, std::string> faults{
+      {"MachineMissing", has_places ? fleet::short_line(describe_missing(*declared, site->json(), machines)) : ""},
+      {"BackupKeyLost", describe_lost_key(machines, *key_id_.lock())}};
+  auto entries = entries_.lock();
+  Entry& entry = (*entries)[name];
+  entry.has_changed |= std::exchange(entry.faults, faults) != faults;
+  if (!site && entry.visit.expired()) entries->erase(name);
+  return client::Outcome{};
+}
+
+}  // namespace skerry::enrollment
