@@ -19,6 +19,7 @@ from typing import Any, TypeVar
 from computer import KERNEL_ARGUMENTS, SLOT_A, SLOT_B, Computer, start_switch
 from lib import IMAGES, IP, SKERRY, check, done, temp_dir
 from lib.os_host import os_plan
+from lib.versions import other_version
 
 # They have no type annotations.
 fleet: Any = importlib.import_module("e2e.delivery.fleet.fleet")
@@ -78,7 +79,7 @@ class Story:
     def assign(self, site: str, computer: Computer) -> None:
         self.layout["sites"][site] = {"machines": [{"name": "box", "serial": computer.serial}]}
 
-    def build(self, version: str, token: str = "", has_printer: bool = True) -> None:
+    def build(self, version: str, token: str = "", has_printer: bool = True, skerry: str = SKERRY) -> None:
         extra, settings = Path(temp_dir()), self.work / "settings.yaml"
         for directory, file in (("usr/share/images", f"{IMAGES}/busybox.tar"), ("etc", f"{self.work}/s3.crt"),
                                 ("etc/systemd/system/systemd-udev-trigger.service.d", f"{HERE}/few-devices.conf")):
@@ -90,7 +91,7 @@ class Story:
         # Only the host's network has the Debian mirror.
         subprocess.run(["nsenter", f"--net=/proc/{os.getpid()}/fd/{self.hub.outer.own}", "make", "image", f"O={self.work}", f"HUB=https://{IP}:7443",
                         "HUB_CA_HASH=" + self.hub.do("machines", "ca-hash"), f"ENROLL_TOKEN={token}", f"IMAGE_VERSION={version}",
-                        f"IMAGE_SKERRY={SKERRY}", f"IMAGE_KEYS={self.work}/keys", f"IMAGE_SETTINGS={settings}", f"IMAGE_EXTRA={extra}"], check=True)
+                        f"IMAGE_SKERRY={skerry}", f"IMAGE_KEYS={self.work}/keys", f"IMAGE_SETTINGS={settings}", f"IMAGE_EXTRA={extra}"], check=True)
 
     def plug_in(self) -> Computer:
         computer = Computer(len(self.computers) + 1, self.output / "skerry_1.raw", LOGS)
@@ -173,7 +174,7 @@ class Story:
             bergen.kernel_arguments = KERNEL_ARGUMENTS
             bergen.flip_bit(bergen.offset(SLOT_A) + EROFS_SUPERBLOCK)
 
-        self.build("3", has_printer=False)
+        self.build("3", has_printer=False, skerry=other_version("0.1.9"))
         oslo.expect_reboot(oslo.disconnect)
         oslo.expect_reboot(oslo.connect)
         bergen.expect_reboot(hang)
@@ -186,6 +187,7 @@ class Story:
         check("sysrq: Resetting" in bergen.console(), "the deadline has ended the boot that hung")
         check("data block 0 is corrupted" in bergen.console(), "dm-verity has found the damage")
         check("version 3: pod shop/till" in oslo.console(), "the health check has named the pod")
+        self.until("oslo's old Skerry keeps the data that the new one has left", lambda: "nothing was lost" in oslo.console())
         self.rollout_is("Stopped")
         for computer in (bergen, oslo):
             self.serves(computer, "2", order_of(computer))

@@ -116,7 +116,7 @@ bool machine_goes_down() {
   ask.argv = {os::exists("/usr/bin/systemctl") ? "/usr/bin/systemctl" : "/bin/systemctl", "is-system-running"};
   // systemd answers late while it stops all units on a slow machine. The unit has 60 s for this and the pods.
   const ShutdownHold until_answered;
-  const auto answer = os::run_command(ask, std::chrono::seconds(25));
+  const auto answer = os::run_command(ask, std::chrono::seconds(18));
   if (!answer) LOG_WARN("app", "cannot tell whether the machine shuts down: " << answer.error().message);
   return answer && trim(answer->output) == "stopping";
 }

@@ -11,6 +11,7 @@
 #include "app/node/lifecycle.h"
 #include "app/node/upgrade_data.h"
 #include "embedded/version.h"
+#include "lib/base/log.h"
 #include "lib/base/strings.h"
 #include "lib/base/thread.h"
 #include "lib/os/files.h"
@@ -18,6 +19,7 @@
 #include "lib/os/signals.h"
 #include "lib/os/sysinfo.h"
 #include "ops/local_api/local_api.h"
+#include "ops/upgrade/os_data.h"
 #include "ops/upgrade/record.h"
 #include "ops/upgrade/trial.h"
 
@@ -115,6 +117,10 @@ upgrade::OsHost host_to_update(const Options& options, const Layout& layout) {
 Status serve_with_upgrades(const Options& options, Result<Ending> (*serve)(const Options&)) {
   const Layout layout = layout_of(options);
   const std::string executable = os::own_executable();
+  if (!options.text("os-update-command").empty() && !upgrade::is_on_trial())
+    if (const Status guarded = upgrade::guard_data_in_os_update(host_to_update(options, layout), SystemClock().now());
+        !guarded)
+      LOG_WARN("upgrade", "the data cannot be rolled back with this OS update: " << guarded.error().message);
   const auto record = upgrade::read_record(layout.upgrade_dir());
   if (record && !upgrade::is_over(record->phase) && !upgrade::is_on_trial()) {
     os::block_signals();

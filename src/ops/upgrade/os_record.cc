@@ -12,6 +12,7 @@ OsRecord read_os_record(const std::string& directory) {
           .last_booted = json::str(stored, "lastBooted"),
           .unverified = json::str(stored, "unverified"),
           .boot_id = json::str(stored, "bootID"),
+          .skerry_build = json::str(stored, "skerryBuild"),
           .starts = json::integer(stored, "starts"),
           .before = health_from_json(json::find(stored, "before"))};
 }
@@ -25,6 +26,7 @@ Status write_os_record(const std::string& directory, const OsRecord& record) {
   stored["lastBooted"] = record.last_booted;
   stored["unverified"] = record.unverified;
   stored["bootID"] = record.boot_id;
+  stored["skerryBuild"] = record.skerry_build;
   stored["starts"] = record.starts;
   stored["before"] = health_to_json(record.before);
   TRY(os::make_dirs(directory, 0700));

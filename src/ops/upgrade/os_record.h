@@ -14,10 +14,11 @@ namespace skerry::upgrade {
 struct OsRecord {
   Report report{};
   std::string to{};
-  std::string last_booted{};  // The last version that was installed and followed by a boot.
-  std::string unverified{};   // The version that ran when this update began, if its own update had not succeeded.
-  std::string boot_id{};      // The boot in which the update command last started.
-  int64_t starts = 0;         // How often it has started.
+  std::string last_booted{};   // The last version that was installed and followed by a boot.
+  std::string unverified{};    // The version that ran when this update began, if its own update had not succeeded.
+  std::string boot_id{};       // The boot in which the update command last started.
+  std::string skerry_build{};  // The Skerry that started it.
+  int64_t starts = 0;          // How often it has started.
   Health before{};
 };
 

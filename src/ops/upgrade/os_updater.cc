@@ -6,6 +6,7 @@
 #include "lib/base/semver.h"
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
+#include "ops/upgrade/os_data.h"
 #include "ops/upgrade/record.h"
 #include "ops/upgrade/staging.h"
 
@@ -120,7 +121,10 @@ Result<os::Fd> OsUpdater::begin_action(const Order& order, const char* state, Os
   // A pod that the update command has broken must still count as ready before the update.
   record.before.in_touch |= health.in_touch;
   record.before.has_default_route |= health.has_default_route;
-  record.before.runs_test_pod = record.before.runs_test_pod || host_.run_test_pod();
+  const Status ran = record.before.runs_test_pod ? Status() : host_.run_test_pod();
+  if (!ran)
+    LOG_WARN("upgrade", "the test pod already fails, so it cannot verify the OS update: " << ran.error().message);
+  record.before.runs_test_pod = ran.has_value();
   for (const auto& [uid, pod] : health.pods)
     if (pod.ready) record.before.pods[uid] = pod;
   OsStatus claimed = status();
@@ -133,7 +137,9 @@ Result<os::Fd> OsUpdater::begin_action(const Order& order, const char* state, Os
 Status OsUpdater::install(const Order& order) {
   OsRecord record = record_;
   record.boot_id = host_.boot_id;
+  record.skerry_build = host_.machine.build;
   ++record.starts;
+  TRY(discard_saved_os_data(host_));
   TRY(host_.clear_update_result());
   const os::Fd lock = TRY(begin_action(order, os_state::kInstalling, std::move(record)));
   const Status started = host_.start_update(record_.to, lock);
@@ -187,12 +193,16 @@ Status OsUpdater::verify() {
   if (!healthy_since_) healthy_since_ = now;
   if (now - *healthy_since_ < machine.soak) return {};
   (void)os::remove_tree(host_.files_directory());
+  TRY(discard_saved_os_data(host_));
   return enter(os_state::kDone);
 }
 
 Status OsUpdater::report_other_version() {
-  const std::string cause =
-      record_.report.state == os_state::kUnhealthy ? ", with which " + record_.report.message : "";
+  const auto rollback = read_record(host_.machine.dir);
+  if (rollback && !is_over(rollback->phase)) return Error(Reason::kConflict, "Skerry is checking its data");
+  std::string cause = record_.report.state == os_state::kUnhealthy ? ", with which " + record_.report.message : "";
+  if (const std::string start = os_fallback_message(record_.to); rollback && rollback->message.starts_with(start))
+    cause += rollback->message.substr(start.size());
   return enter(os_state::kReturned,
                "the host has booted version " + status().version + " instead of " + record_.to + cause);
 }

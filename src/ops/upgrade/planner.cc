@@ -94,8 +94,9 @@ class Planner final : public client::AddOn, client::Reconciler {
     }
     TRY(os_.observe(os_nodes));
     // Workloads that do not recover after an OS update may need another Skerry.
-    const auto is_busy = [](const OsNode& node) {
-      return node.blocks_others() && !(node.ready && node.status.report.state == os_state::kDone);
+    const auto is_busy = [&os](const OsNode& node) {
+      return node.blocks_others() &&
+             !(node.ready && node.status.report.state == os_state::kDone && node.in_state >= os.drain.timeout);
     };
     if (const auto busy = std::ranges::find_if(os_nodes, is_busy); busy != os_nodes.end()) {
       skerry.goal.not_now = busy->name + " is updating its operating system";
