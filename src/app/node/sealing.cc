@@ -29,23 +29,14 @@ bool links_to_memory(const Layout& layout, const std::string& path) {
 // Why Secrets reach the disk although its keys are sealed.
 std::string leak_of(const Options& options, const Layout& layout) {
   if (!disk_key::is_in_memory(layout.run_dir)) return "its run-dir is not a tmpfs, so Secrets are written to its disk";
-  if (!os::exists(state_file(layout))) return "";
+  if (!os::exists(state_file(layout)) || os::exists(layout.trouble_file())) return "";  // No server stores Secrets.
   const std::string own_keys = options.text("encryption-provider-config");
-  if (!own_keys.empty() && !os::exists(own_keys)) return "";  // The server waits for it.
   if (!own_keys.empty() && !disk_key::is_in_memory(own_keys))
     return "its encryption-provider-config is not on a tmpfs, so the keys of its Secrets are on a disk";
   const auto keys =
       crypt::Keyring::parse(os::read_checked(own_keys.empty() ? encryption_file(layout) : own_keys).value_or(""));
   if (keys && keys->key_for("/registry/secrets/default/any") != nullptr) return "";
   return "its cluster has no secrets encryption, so its datastore reveals Secrets";
-}
-
-// The server waits for a missing file, and uses it wherever it appears.
-bool may_get_keys_on_disk(const Options& options, const Layout& layout) {
-  if (!os::exists(state_file(layout)) || options.text("encryption-provider-config").empty()) return false;
-  std::filesystem::path path = absolute_folder(options.text("encryption-provider-config"));
-  while (!os::exists(path) && path.has_relative_path()) path = path.parent_path();
-  return !disk_key::is_in_memory(path);
 }
 
 bool has_tpm(const Options& options) { return options.text("tpm") != "off" && os::exists(options.text("tpm")); }
@@ -67,14 +58,11 @@ std::map<std::string, std::string> sealing_annotations(const Options& options) {
   if (encrypts && options.text("tpm") != "off") {
     leak = leak_of(options, layout);
     if (!leak.empty()) store.note_exposure();
-    else if (may_get_keys_on_disk(options, layout))
-      leak = "its encryption-provider-config was missing at its start, and its directory was not on a tmpfs";
   } else if (has_tpm(options)) {
-    leak = "it could not use its TPM when it enrolled. To accept that, start it with `--tpm off`";
+    leak = "it could not use its TPM when it enrolled";
   }
   return {{api::kSealed, encrypts && leak.empty() && !store.was_exposed() ? "true" : "false"},
-          {api::kSealingFault,
-           tpm.empty() ? leak : "its TPM cannot be used, so it may be locked after its next boot: " + tpm}};
+          {api::kSealingFault, tpm.empty() ? leak : api::kUnusableTpm + tpm}};
 }
 
 Status check_restore_is_sealed(const Options& options) {

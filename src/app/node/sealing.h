@@ -12,7 +12,8 @@ namespace skerry::app {
 
 disk_key::KeyStore disk_key_store(const Options& options);
 
-// The annotations of kube/api/sealing.h, or none if the machine has not enrolled.
+// The annotations of kube/api/sealing.h, or none if the machine has not enrolled. They can change when a server
+// begins to serve.
 std::map<std::string, std::string> sealing_annotations(const Options& options);
 // Fails on a blank machine that could be sealed, but gets its disk key only when it is approved.
 Status check_restore_is_sealed(const Options& options);

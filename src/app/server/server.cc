@@ -17,6 +17,7 @@
 #include "app/node/lifecycle.h"
 #include "app/node/memory.h"
 #include "app/node/node.h"
+#include "app/node/sealing.h"
 #include "app/node/stop_deadline.h"
 #include "app/node/swapping.h"
 #include "app/node/upgrading.h"
@@ -271,7 +272,9 @@ bool ServerProcess::agree() {
       trouble_.tell(begun.error().message);
       return false;
     }
+    const auto reported = sealing_annotations(options_);
     trouble_.end();
+    if (sealing_annotations(options_) != reported) request_restart();  // The node reads them only at its start.
   } else {
     if (ip_ != before) control_plane_->set_ip(ip_);
     api_address_.set_servers(control_plane_->known_servers());

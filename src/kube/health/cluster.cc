@@ -47,6 +47,18 @@ void add_node_backup_causes(const Json& node, Causes& causes) {
   }
 }
 
+void add_sealing_cause(const Json& node, std::vector<Cause>& causes) {
+  const Json& annotations = json::find(node, {"metadata", "annotations"});
+  std::string fault = json::str(annotations, api::kSealingFault);
+  if (fault.empty()) return;
+  if (!fault.starts_with(api::kUnusableTpm)) {
+    if (json::str(annotations, api::kAcceptUnsealed) == "true") return;
+    fault += ". To accept that, run `kubectl annotate node " + json::str(node, {"metadata", "name"}) + " " +
+             api::kAcceptUnsealed + "=true`";
+  }
+  causes.push_back(cause_about(node, "Node", Severity::kWarning, "NotSealed", "is not fully sealed to its TPM", fault));
+}
+
 }  // namespace
 
 bool is_unreachable(const Json& node) { return json::str(api::find_condition(node, "Ready"), "status") == "Unknown"; }
@@ -109,9 +121,7 @@ Causes node_causes(const Json& node) {
     causes.push_back(cause_about(node, "Node", Severity::kWarning, reason::kSettingsFailed,
                                  "has not taken its settings from the hub", settings.message));
   add_node_backup_causes(node, causes);
-  if (const std::string fault = json::str(node, {"metadata", "annotations", api::kSealingFault}); !fault.empty())
-    causes.push_back(
-        cause_about(node, "Node", Severity::kWarning, "NotSealed", "is not fully sealed to its TPM", fault));
+  add_sealing_cause(node, causes);
   if (const std::string path = json::str(node, {"metadata", "annotations", api::node_storage::kOrphanedCopy});
       !path.empty() && api::node_storage::reports_copies(node))
     causes.push_back(cause_about(

@@ -7,8 +7,9 @@ import os
 import shutil
 from pathlib import Path
 
+from e2e.delivery.fleet.health import cause
 from lib import check, done, sh
-from machines import Office, mac
+from machines import Office, mac, remedy
 from swtpm import Tpm
 
 KEYS = json.dumps({"apiVersion": "apiserver.config.k8s.io/v1", "kind": "EncryptionConfiguration", "resources": [
@@ -27,8 +28,8 @@ print("the TPM is switched on after the enrollment")
 oslo = hub.plug_in(1, *hub.with_token, "--tpm", tpm.socket + "-missing", node=True)
 hub.shows(1, "Ready")
 restart(oslo, tpm.socket)
-hub.sees("oslo", "Degraded", "`--tpm off`")
-restart(oslo, "off")
+hub.sees("oslo", "Degraded", "when it enrolled")
+oslo.kubectl(*remedy(cause(hub.status("oslo"), "NotSealed")["message"], "kubectl"))
 hub.sees("oslo", "Healthy")
 
 print("the TPM fails at first")
@@ -47,14 +48,20 @@ hub.until("it retries", lambda: f"cannot use {device}" in bergen.tail(10**6))
 os.replace(tpm.socket, device)
 check(hub.shows(2, "Ready").get("sealed"), "and is sealed")
 
-print("its own encryption keys appear on a disk")
+print("its own encryption keys are incomplete at a start")
+in_memory.write_text("{")
+restart(bergen, in_memory)
+hub.until("the server waits", lambda: "does not serve" in bergen.tail(10**6) and os.path.exists(bergen.dir + "/run/ready"))
+in_memory.write_text(KEYS)
+bergen.wait_ready()
+check('"exposed":false' in Path(bergen.data, "machine/disk-key.json").read_text(), "that exposes nothing")
+
+print("they appear on a disk")
 restart(bergen, on_disk)
 hub.until("the server waits for them", lambda: str(on_disk) in bergen.tail(10**6))
 on_disk.write_text(KEYS)
-hub.sees("bergen", "Degraded", "was missing at its start")
-check(not hub.shows(2, "Ready").get("sealed"), "it is not called sealed")
-restart(bergen, on_disk)
 hub.sees("bergen", "Degraded", "keys of its Secrets are on a disk")
+check(not hub.shows(2, "Ready").get("sealed"), "it is not called sealed")
 bergen.stop()
 shutil.rmtree(bergen.data + "/lock")
 restart(bergen, in_memory)
