@@ -37,3 +37,4 @@ spec:
               observedGeneration: {type: integer}
               state: {type: string, description: "Progressing, Stopped or Complete."}
               message: {type: string}
+              pendingNodes: {type: array, items: {type: string}, description: The reachable nodes that do not have their settings yet.}

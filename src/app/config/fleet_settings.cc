@@ -24,6 +24,7 @@
 #include "ops/hub_images/site_end.h"
 #include "ops/node_settings/coordinator.h"
 #include "ops/status/log_filter.h"
+#include "ops/upgrade/turn.h"
 
 namespace skerry::app {
 namespace {
@@ -197,7 +198,7 @@ void add_fleet(const Options& options, AddOnRow& gitops_row, std::vector<gitops:
     add_site_of_cluster(options, gitops_row, guests, slots);
   }
   if (options.has("hub") && (!options.text("hub").empty() || shares_store(options)))
-    gitops_row.kinds.push_back(node_settings::node_settings_gvr());
+    gitops_row.kinds.push_back(upgrade::node_settings_gvr());
   if (!is_hub(options)) return;
   gitops_row.at_once = true;
   gitops_row.kinds.push_back(fleet::sites_gvr());

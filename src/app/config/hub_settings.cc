@@ -6,6 +6,7 @@
 #include "app/node/upgrading.h"
 #include "lib/base/similar.h"
 #include "lib/base/strings.h"
+#include "lib/http/proxy_rules.h"
 
 namespace skerry::app {
 namespace {
@@ -113,6 +114,9 @@ Result<Options> check_hub_settings(const Invocation& invocation, const node_sett
   Options options = TRY(invocation.load(stored.merged_with(version)));
   TRY(check_not_overridden(invocation.role, options, wanted));
   TRY(check_settings(options));
+  if (const std::string proxy = json::str(wanted, "hub-proxy"); !proxy.empty())
+    if (const auto parsed = http::normalize_proxy(proxy); !parsed)
+      return Error(Reason::kInvalid, "hub-proxy: " + parsed.error().message);
   if ((wanted.contains("upgrade-soak") || wanted.contains("upgrade-timeout")) &&
       options.duration("upgrade-soak") >= options.duration("upgrade-timeout"))
     return Error(Reason::kInvalid, "upgrade-soak must be shorter than upgrade-timeout");

@@ -37,7 +37,7 @@ class Coordinator final : public fleet::SiteFeature, client::Reconciler {
       is_used_ = true;
       plan_soon();
     };
-    context.caches.of(node_settings_gvr()).add_handler(changed);
+    context.caches.of(upgrade::node_settings_gvr()).add_handler(changed);
     secrets_.add_handler([changed](const api::ObjectPtr& before, const api::ObjectPtr& after) {
       if (has_settings((after ? after : before)->meta())) changed(before, after);
     });
@@ -130,7 +130,7 @@ class Coordinator final : public fleet::SiteFeature, client::Reconciler {
   // It reads no cache, because one that is behind the last order would give a second node its turn.
   Result<Inputs> observe() const {
     Inputs inputs;
-    const auto object = client_.get(node_settings_gvr(), "", kTheSettings);
+    const auto object = client_.get(upgrade::node_settings_gvr(), "", kTheSettings);
     if (object || !object.error().is(Reason::kNotFound)) inputs.object = TRY(object)->json();
     inputs.secret = TRY(fleet::read_or_new(client_, api::kSecrets, site_secrets::kSettingsSecret));
     if (!inputs.object.is_null() || !site_secrets::settings_in(inputs.secret).empty()) {
@@ -160,10 +160,13 @@ class Coordinator final : public fleet::SiteFeature, client::Reconciler {
                                   api::node_settings::kKeep));
     if (step.state == "Progressing") controller_.enqueue_after(kTheSettings, seconds(60));  // for is_lost
     if (inputs.object.is_null()) return client::Outcome{};
+    std::vector<std::string> pending;
+    for (const PlannedNode& node : inputs.nodes)
+      if (node.is_reachable && !node.is_done()) pending.push_back(node.name);
     const Json status = json::object_of("observedGeneration", json::integer(inputs.object, {"metadata", "generation"}),
-                                        "state", step.state, "message", step.message);
+                                        "state", step.state, "message", step.message, "pendingNodes", pending);
     if (status != json::find(inputs.object, "status"))
-      TRY(client_.patch(node_settings_gvr(), "", kTheSettings, api::PatchType::kMerge,
+      TRY(client_.patch(upgrade::node_settings_gvr(), "", kTheSettings, api::PatchType::kMerge,
                         json::object_of("status", status), "status"));
     return client::Outcome{};
   }

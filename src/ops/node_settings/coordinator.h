@@ -7,8 +7,6 @@
 
 namespace skerry::node_settings {
 
-inline api::Gvr node_settings_gvr() { return {"skerry.io", "v1", "nodesettings"}; }
-
 std::unique_ptr<fleet::SiteFeature> make_coordinator(client::AddOnContext& context, fleet::HubLink& link);
 
 }  // namespace skerry::node_settings

@@ -47,10 +47,7 @@ Step next_step(std::vector<PlannedNode> nodes, bool reaches_hub, int64_t servers
       if (!other.other_turn.empty()) return progressing("waiting, because " + other.other_turn);
     return {"Progressing", node.name + " has not answered yet", Step::Action::kOrder, node.name};
   }
-  const auto is_done = [](const PlannedNode& node) {
-    return node.is_current && (node.progress.id.empty() || node.progress.state == state::kDone);
-  };
-  if (!std::ranges::all_of(nodes, is_done))
+  if (!std::ranges::all_of(nodes, &PlannedNode::is_done))
     return progressing("waiting until " + std::ranges::find(nodes, false, &PlannedNode::is_reachable)->name +
                        " is reachable");
   if (std::ranges::count(nodes, true, &PlannedNode::is_server) < servers)

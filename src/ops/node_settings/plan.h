@@ -19,6 +19,8 @@ struct PlannedNode {
   bool is_current = false;  // Its last order has what it should have, or it needs none.
   api::node_settings::Progress progress{};
   std::string other_turn{};  // An upgrade or an OS update for which it has the turn.
+
+  bool is_done() const { return is_current && (progress.id.empty() || progress.state == api::node_settings::kDone); }
 };
 
 struct Step {

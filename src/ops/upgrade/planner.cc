@@ -83,10 +83,15 @@ class Planner final : public client::AddOn, client::Reconciler {
     // Not from the cache: one that is behind the last order would give a second node its turn.
     std::vector<PlannedNode> nodes;
     std::vector<OsNode> os_nodes;
+    std::vector<std::string> to_update;
+    bool settings_wait = false;
     for (const api::ObjectPtr& object : TRY(client_.list(api::kNodes)).items) {
       const Json node = object->json();
       nodes.emplace_back(planned_node(node)).selected = skerry.selects(*object);
       os_nodes.emplace_back(os_node(node)).selected = os.selects(*object);
+      if (os_nodes.back().selected && os_nodes.back().status.version != os.goal.version)
+        to_update.push_back(object->meta().name);
+      settings_wait |= !upgrade_turn_of(node, clock_.now()).empty();
       if (const std::string trial = settings_turn_of(node, clock_.now()); !trial.empty()) {
         skerry.goal.not_now = os.goal.not_now = trial;
         skerry.recheck = kRecheckDeparture;
@@ -106,6 +111,10 @@ class Planner final : public client::AddOn, client::Reconciler {
     TRY(write_status(skerry, steps));
 
     if (steps.is_changing) os.goal.not_now = "a node is upgrading Skerry";
+    if (os.goal.not_now.empty() && !to_update.empty() && !settings_wait) {
+      os.goal.not_now = TRY(pending_settings(client_, to_update));
+      if (!os.goal.not_now.empty()) os.recheck = kRecheckDeparture;
+    }
     const OsSteps os_steps = TRY(os_.advance(os.goal, os.drain, os_nodes));
     TRY(write_status(os, os_steps));
     if (!os_steps.evict_from.empty() || os_steps.awaits_recovery) os.recheck = kRecheckDrain;

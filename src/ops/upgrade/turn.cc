@@ -29,6 +29,17 @@ std::string upgrade_turn_of(const Json& node, WallTime now) {
   return is_changing(planned_node(node)) ? os.name + " is upgrading Skerry" : "";
 }
 
+Result<std::string> pending_settings(client::Client& client, const std::vector<std::string>& nodes) {
+  const auto found = client.get(node_settings_gvr(), "", "default");
+  if (!found && found.error().is(Reason::kNotFound)) return std::string();
+  const Json settings = TRY(found)->json();
+  if (json::integer(settings, {"status", "observedGeneration"}) != json::integer(settings, {"metadata", "generation"}))
+    return std::string("the settings from the hub have changed");
+  for (const std::string& node : json::strings(json::find(settings, {"status", "pendingNodes"})))
+    if (std::ranges::count(nodes, node) > 0) return node + " has not taken its settings from the hub";
+  return std::string();
+}
+
 Status check_no_turn(client::Client& client, WallTime now, decltype(settings_turn_of)* turn_of) {
   const api::List nodes = TRY(client.list(api::kNodes));
   for (const api::ObjectPtr& node : nodes.items)
