@@ -5,6 +5,7 @@
 #include "lib/base/log.h"
 #include "lib/base/thread.h"
 #include "lib/crypto/sealed_box.h"
+#include "lib/os/files.h"
 #include "ops/enrollment/machine_key.h"
 
 namespace skerry::app {
@@ -17,9 +18,12 @@ void wait_until_unlocked(const Layout& layout, const disk_key::KeyStore& store,
   // The key of the request is not stored, so that a copy of the disk cannot use its approval.
   std::optional<enrollment::Applicant> applicant;
   if (hub) applicant.emplace(*hub, random.bytes(crypt::kX25519KeyBytes));
+  const std::string remedy = ". To unlock it here, give the output of `skerry hub machines recovery-key " + disk +
+                             "` to `skerry secrets-encrypt unlock`";
   std::string problem;
   for (Status opened = store.open(); !opened; opened = store.open()) {
     std::string state = "the machine " + disk + " is locked, because " + opened.error().message;
+    if (!os::exists(enrollment_state_file(layout))) show_enrollment_state(layout, state + remedy);  // The hub may hang.
     if (applicant) {
       enrollment::Facts facts = enrollment::read_hardware();
       facts.locked = disk;
@@ -33,9 +37,7 @@ void wait_until_unlocked(const Layout& layout, const disk_key::KeyStore& store,
       state += answer ? ". It waits at the hub as " + applicant->fingerprint()
                       : ". It cannot ask the hub: " + answer.error().message;
     }
-    state += ". To unlock it here, give the output of `skerry hub machines recovery-key " + disk +
-             "` to `skerry secrets-encrypt unlock`";
-    show_enrollment_state(layout, state);
+    show_enrollment_state(layout, state + remedy);
     sleep_for(pause.next());
   }
   LOG_INFO("enroll", "this machine is unlocked");

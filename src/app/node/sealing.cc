@@ -4,13 +4,19 @@
 
 #include <cerrno>
 #include <filesystem>
+#include <thread>
 
 #include "app/config/layout_settings.h"
+#include "app/node/lifecycle.h"
 #include "control/cluster/datastore.h"
 #include "control/cluster/secrets_encryption.h"
 #include "kube/api/sealing.h"
+#include "lib/base/backoff.h"
+#include "lib/base/log.h"
+#include "lib/base/thread.h"
 #include "lib/os/checked_file.h"
 #include "lib/os/mounts.h"
+#include "lib/os/signals.h"
 #include "ops/disk_key/secret_files.h"
 
 namespace skerry::app {
@@ -63,6 +69,19 @@ std::map<std::string, std::string> sealing_annotations(const Options& options) {
   }
   return {{api::kSealed, encrypts && leak.empty() && !store.was_exposed() ? "true" : "false"},
           {api::kSealingFault, tpm.empty() ? leak : api::kUnusableTpm + tpm}};
+}
+
+void retry_sealing(const Options& options) {
+  const disk_key::KeyStore store = disk_key_store(options);
+  if (store.tpm_fault().empty()) return;
+  os::block_signals();
+  std::thread([store] {
+    Backoff pause(seconds(5), seconds(300));
+    do sleep_for(pause.next());
+    while (!store.reseal());
+    LOG_INFO("disk", "the disk key is sealed again; restarting to report that");
+    request_restart();
+  }).detach();
 }
 
 Status check_restore_is_sealed(const Options& options) {

@@ -15,6 +15,8 @@ disk_key::KeyStore disk_key_store(const Options& options);
 // The annotations of kube/api/sealing.h, or none if the machine has not enrolled. They can change when a server
 // begins to serve.
 std::map<std::string, std::string> sealing_annotations(const Options& options);
+// If the disk key could not be sealed, it retries in the background, and restarts the process once that works.
+void retry_sealing(const Options& options);
 // Fails on a blank machine that could be sealed, but gets its disk key only when it is approved.
 Status check_restore_is_sealed(const Options& options);
 

@@ -9,6 +9,7 @@
 #include "app/commands/own_server.h"
 #include "app/config/layout_settings.h"
 #include "app/node/lifecycle.h"
+#include "app/node/sealing.h"
 #include "app/node/upgrade_data.h"
 #include "embedded/version.h"
 #include "lib/base/log.h"
@@ -132,6 +133,7 @@ Status serve_with_upgrades(const Options& options, Result<Ending> (*serve)(const
     if (sequel == upgrade::Sequel::kStop) return {};
     if (sequel == upgrade::Sequel::kRestart) return begin_anew_as(record->executable);
   }
+  retry_sealing(options);
   if (TRY(serve(options)) == Ending::kStopped) return {};
   return begin_anew_as(executable);
 }

@@ -31,6 +31,9 @@ class KeyStore {
   Status open() const;
   Status recover(std::string_view recovery_key) const;
 
+  // Tries again to store the copy from memory. The next open() clears tpm_fault().
+  Status reseal() const { return store(TRY(load_copy())); }
+
   // For a locked machine. Returns true if it had only been approved, and so has no data.
   bool discard_if_unused() const;
 

@@ -53,7 +53,7 @@ in_memory.write_text("{")
 restart(bergen, in_memory)
 hub.until("the server waits", lambda: "does not serve" in bergen.tail(10**6) and os.path.exists(bergen.dir + "/run/ready"))
 in_memory.write_text(KEYS)
-bergen.wait_ready()
+hub.until("it serves", lambda: "ok" in bergen.kubectl("get", "--raw", "/readyz"))
 check('"exposed":false' in Path(bergen.data, "machine/disk-key.json").read_text(), "that exposes nothing")
 
 print("they appear on a disk")
