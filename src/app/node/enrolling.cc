@@ -97,6 +97,9 @@ class Enrollment {
       enrollment::Facts facts = enrollment::read_hardware();
       facts.problem = problem;
       facts.seals = key_.is_sealed && !has_assignment;  // Stored files must keep their key.
+      facts.has_volumes =
+          !has_assignment &&
+          !os::list_directory(layout_.data_dir + "/storage").value_or(std::vector<std::string>()).empty();
       const auto answer = applicant_.ask(std::move(facts));
       if (!answer) {
         show("cannot enroll at " + settings_.hub + ": " + answer.error().message);

@@ -1,4 +1,5 @@
 #include "delivery/fleet/hub/door.h"
+#include "delivery/fleet/hub/restored.h"
 #include "delivery/fleet/protocol/report.h"
 #include "delivery/site_secrets/site_secrets.h"
 #include "lib/base/strings.h"
@@ -27,9 +28,17 @@ std::string time_of_last_change(const Json& secret) {
 class HubEnd final : public fleet::HubFeature {
  public:
   explicit HubEnd(client::AddOnContext& context)
-      : random_(context.random),
+      : client_(context.client),
+        random_(context.random),
         sites_(context.caches.of(fleet::sites_gvr())),
-        secrets_(context.client, context.prompt, api::kSecrets, {fleet::kSiteSecretsNamespace, "", ""}) {
+        secrets_(context.client, context.prompt, api::kSecrets, {fleet::kSiteSecretsNamespace, "", ""}),
+        restored_(context.client, context.prompt, api::kConfigMaps,
+                  {fleet::kSharedNamespace, "", std::string("metadata.name=") + fleet::kRestoredMap}) {
+    restored_.add_handler([this](const api::ObjectPtr&, const api::ObjectPtr& after) {
+      has_changed_ = true;
+      if (after) return;
+      for (const api::ObjectPtr& site : sites_.all()) announce(site->meta().name);
+    });
     secrets_.add_index("site", [](const api::Object& secret) { return std::vector{site_of_secret(secret)}; });
     secrets_.add_handler([this](const api::ObjectPtr& before, const api::ObjectPtr& after) {
       has_changed_ = true;
@@ -40,8 +49,14 @@ class HubEnd final : public fleet::HubFeature {
       if (!after) links_.lock()->erase(before->meta().name);
     });
   }
-  void start() override { secrets_.start(); }
-  void stop() override { secrets_.stop(); }
+  void start() override {
+    secrets_.start();
+    restored_.start();
+  }
+  void stop() override {
+    restored_.stop();
+    secrets_.stop();
+  }
 
   void connected(const fleet::VisitPtr& visit, Json& welcome) override {
     (*links_.lock())[visit->occasion.site] = {visit};
@@ -61,6 +76,11 @@ class HubEnd final : public fleet::HubFeature {
     }
     const std::string& site = visit->occasion.site;
     if (std::exchange((*links_.lock())[site].was_sent, true)) return {};
+    if (Status checked = fleet::check_not_restored(client_); !checked) {
+      if (!checked.error().is(Reason::kConflict)) return checked;
+      visit->faults[kNotDelivered] = checked.error().message;
+      return {};
+    }
     const std::string text = json::dump(secrets_of(site));
     Json reply = json::object_of("digest", crypt::sha256_hex(text));
     if (text.size() > kMaxSiteSecretsBytes) {
@@ -76,6 +96,7 @@ class HubEnd final : public fleet::HubFeature {
   std::vector<std::string> notes() override {
     if (!has_changed_.exchange(false)) return notes_;
     notes_ = find_mistakes();
+    if (!restored_.all().empty()) notes_.emplace_back(fleet::kRestoredMessage);
     auto links = links_.lock();
     for (const auto& [site, link] : *links)
       if (const fleet::VisitPtr visit = link.visit.lock(); visit && !visit->features.contains(kFeatureName))
@@ -131,12 +152,13 @@ class HubEnd final : public fleet::HubFeature {
     return found;
   }
 
+  client::Client& client_;
   Random& random_;
   client::Cache& sites_;
   Guarded<std::map<std::string, Link>> links_;
   std::atomic<bool> has_changed_{false};
   std::vector<std::string> notes_;  // under the hub's lock
-  client::Cache secrets_;
+  client::Cache secrets_, restored_;
 };
 
 }  // namespace

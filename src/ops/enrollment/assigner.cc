@@ -1,5 +1,6 @@
 #include "ops/enrollment/assigner.h"
 
+#include "delivery/fleet/hub/restored.h"
 #include "delivery/fleet/replication/secret_data.h"
 #include "delivery/site_secrets/site_secrets.h"
 #include "lib/os/files.h"
@@ -7,16 +8,6 @@
 
 namespace skerry::enrollment {
 namespace {
-
-constexpr char kRestoredMap[] = "skerry-hub-restored";
-
-Status check_not_restored(client::Client& client) {
-  if (TRY(read_object(client, api::kConfigMaps, kRestoredMap, fleet::kSharedNamespace)).is_null()) return {};
-  return Error(Reason::kConflict,
-               std::string("the hub was restored, so its site may already have a cluster. Approve the Refused sites, "
-                           "and then run `kubectl -n kube-system delete configmap ") +
-                   kRestoredMap + "`");
-}
 
 // The servers of a Site that was deleted or reset may still run.
 Status check_has_no_servers(Records& records, const std::string& site) {
@@ -49,7 +40,7 @@ Json first_settings(const Commits& commits, const Place& place, const Json& site
 Status note_restore(client::AddOnContext& context) {
   if (!os::exists(fleet::restore_note_file(context))) return {};
   return fleet::write_back(context.client, api::kConfigMaps,
-                           TRY(fleet::read_or_new(context.client, api::kConfigMaps, kRestoredMap)));
+                           TRY(fleet::read_or_new(context.client, api::kConfigMaps, fleet::kRestoredMap)));
 }
 
 Result<bool> Assigner::creates_cluster(const Json& machine, const Json& site, const Facts& facts) {
@@ -90,13 +81,13 @@ Result<Json> Assigner::assignment(const Commits& commits, Json machine, const Fa
   if (site.is_null()) return Error(Reason::kNotFound, "there is no Site " + place.site);
   if (json::boolean(site, {"spec", "revoked"}))
     return Error(Reason::kForbidden, "the site " + place.site + " is revoked");
+  TRY(fleet::check_not_restored(context_.client));
   Json described = TRY(describe(commits, machine, site, facts));
   if (json::dump(described).size() > 40 << 10)
     return Error(Reason::kRequestEntityTooLarge, "its settings exceed 40 KiB");
   if (!TRY(creates_cluster(machine, site, facts))) {
     described[kJoin] = TRY(broker_.invitation(machine, facts));
   } else if (std::exchange(site["spec"]["keyHash"], facts.site_key_hash) != facts.site_key_hash) {
-    TRY(check_not_restored(context_.client));
     TRY(context_.client.update(fleet::sites_gvr(), "", site));
   }
   if (described.contains("passphrase"))

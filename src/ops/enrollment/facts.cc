@@ -19,6 +19,7 @@ Result<Facts> Facts::from_json(const Json& value) {
               .tpm = {bytes("tpmKey"), bytes("tpmCertificate"), bytes("tpmName")},
               .problem = line("problem", 300),
               .seals = json::boolean(value, "seals"),
+              .has_volumes = json::boolean(value, "hasVolumes"),
               .locked = json::str(value, "locked")};
   if (!facts.locked.empty() && !disk_key::is_fingerprint(facts.locked))
     return Error(Reason::kBadRequest, "locked must be a fingerprint");
@@ -35,7 +36,7 @@ Json Facts::to_json() const {
   return json::object_of("key", base64_encode(public_key), "siteKeyHash", site_key_hash, "serial", serial, "hostname",
                          hostname, "macs", macs, "tpmKey", base64_encode(tpm.key), "tpmCertificate",
                          base64_encode(tpm.certificate), "tpmName", base64_encode(tpm.object_name), "problem", problem,
-                         "seals", seals, "locked", locked);
+                         "seals", seals, "hasVolumes", has_volumes, "locked", locked);
 }
 
 Json Facts::identifiers() const {

@@ -28,9 +28,10 @@ struct Facts {
   std::string serial{}, hostname{};
   std::vector<std::string> macs{};
   identity::Endorsement tpm{};
-  std::string problem{};  // with its TPM, or with its last assignment
-  bool seals = false;     // Its TPM can seal a disk key.
-  std::string locked{};   // If it asks only for a recovery key: the fingerprint with which its disk has enrolled.
+  std::string problem{};     // with its TPM, or with its last assignment
+  bool seals = false;        // Its TPM can seal a disk key.
+  bool has_volumes = false;  // An uninstall has kept them.
+  std::string locked{};      // If it asks only for a recovery key: the fingerprint with which its disk has enrolled.
 };
 
 }  // namespace skerry::enrollment

@@ -1,5 +1,6 @@
 #include "ops/enrollment/hub_end.h"
 
+#include "delivery/fleet/hub/restored.h"
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
 #include "lib/crypto/primitives.h"
@@ -120,6 +121,8 @@ Result<Json> HubEnd::answer(const http::Request& request) {
   } else {
     entry.message = assignment.error().message;
     if (entry.is_approved) reply["waiting"] = entry.message;
+    if (facts.has_volumes)
+      entry.message += ". Its data directory has volumes of an earlier installation, which are kept but not used";
     if (assignment.error().is(Reason::kForbidden)) wants_key = false;  // Its site is revoked.
   }
   reply["approved"] = entry.is_approved;
@@ -140,11 +143,13 @@ Result<Json> HubEnd::answer(const http::Request& request) {
 
 Status HubEnd::release_key(const Facts& facts, Queue::Entry& entry) {
   entry.identifiers["locked"] = facts.locked;
+  const fleet::DeclarationsPtr declared = commits_.lock()->newest;
   const MutexLock lock(deciding_);
   const auto decided = unlocked_.find(facts.fingerprint());
   const bool by_user = decided != unlocked_.end() && decided->second.disk == facts.locked &&
                        entry.seen - decided->second.at < Queue::kLifetime;
-  TRY(check_may_unlock(records_, entry.identifiers, by_user));
+  TRY(check_may_unlock(records_, declared, entry.identifiers, by_user));
+  if (!by_user) TRY(fleet::check_not_restored(context_.client));
   TRY(record_unlock(records_, entry.identifiers));
   LOG_INFO("hub", "sent the recovery key of " << facts.locked << " to " << entry.address);
   entry.is_approved = true;
@@ -190,8 +195,9 @@ Result<Json> HubEnd::unlock(const std::string& fingerprint, const std::string& u
   auto [whole, entry] = TRY(find_waiting(fingerprint));
   const std::string disk = json::str(entry.identifiers, "locked");
   if (disk.empty()) return Error(Reason::kConflict, "that machine is not locked");
+  const fleet::DeclarationsPtr declared = commits_.lock()->newest;
   const MutexLock lock(deciding_);
-  TRY(check_may_unlock(records_, entry.identifiers, true));
+  TRY(check_may_unlock(records_, declared, entry.identifiers, true));
   const MonoTime now = context_.clock.mono();
   std::erase_if(unlocked_, [&](const auto& earlier) { return now - earlier.second.at >= Queue::kLifetime; });
   unlocked_[whole] = {disk, now};

@@ -1,13 +1,32 @@
 #include "ops/enrollment/unlocking.h"
 
 namespace skerry::enrollment {
+namespace {
 
-Status check_may_unlock(Records& records, Json& identifiers, bool by_user) {
-  const std::string disk = json::str(identifiers, "locked");
-  const Json machine = TRY(records.machine_with(disk));
-  if (machine.is_null())
-    return Error(Reason::kForbidden, "it claims the disk of the machine " + disk + ", which holds no place");
-  const Place place = Place::of_machine(machine);
+// A site that a user has admitted again has no Machines, or those of its replacement.
+Result<Place> unrecorded_place(Records& records, const fleet::DeclarationsPtr& declared, const Json& identifiers) {
+  const auto refusal = [&](const std::string& cause) {
+    return Error(Reason::kForbidden, "it claims the disk of the machine " + json::str(identifiers, "locked") +
+                                         ", which holds no place, and " + cause);
+  };
+  if (!declared) return refusal("the hub has no valid commit yet");
+  Json claimed = identifiers;
+  claimed["fingerprint"] = json::str(identifiers, "locked");
+  auto place = declared_place(*declared, claimed);
+  if (!place) return refusal(place.error().message);
+  const Json site = TRY(records.site(place->site));
+  const Json holder = TRY(records.holder(*place));
+  if (!holder.is_null() && (!json::find(holder, "spec").contains("cluster") || is_in_cluster(holder, site)))
+    return refusal("another machine holds " + place->str());
+  return place;
+}
+
+}  // namespace
+
+Status check_may_unlock(Records& records, const fleet::DeclarationsPtr& declared, Json& identifiers, bool by_user) {
+  const Json machine = TRY(records.machine_with(json::str(identifiers, "locked")));
+  const Place place = TRY(machine.is_null() ? unrecorded_place(records, declared, identifiers)
+                                            : Result<Place>(Place::of_machine(machine)));
   identifiers.update(json::object_of("site", place.site, "node", place.node));
   const Json site = TRY(records.site(place.site));
   if (json::boolean(site, {"spec", "revoked"}))
@@ -19,14 +38,15 @@ Status check_may_unlock(Records& records, Json& identifiers, bool by_user) {
     return Error(Reason::kConflict,
                  "the machine at " + place.str() + " is still Ready, so this may be a copy of its disk");
   if (by_user) return {};
-  return Error(Reason::kUnauthorized,
-               "its TPM is missing, unusable or another one. If you know that it is not stolen, run `skerry hub "
-               "machines unlock " +
-                   json::str(identifiers, "fingerprint") + "`");
+  const std::string cause = machine.is_null() ? "the hub has no record of its disk, which may be from any site"
+                                              : "its TPM is missing, unusable or another one";
+  return Error(Reason::kUnauthorized, cause + ". If you know that it is not stolen, run `skerry hub machines unlock " +
+                                          json::str(identifiers, "fingerprint") + "`");
 }
 
 Status record_unlock(Records& records, const Json& identifiers) {
   Json machine = TRY(records.machine_with(json::str(identifiers, "locked")));
+  if (machine.is_null()) return {};
   Json& spec = machine["spec"];
   if (identifiers.contains("tpm")) spec.erase("tpmCertified");  // Otherwise the known TPM may return.
   for (const char* name : {"serial", "macs", "tpm", "tpmCertified"})

@@ -1,0 +1,19 @@
+// A restored hub may have forgotten sites and revocations. It gives out no secret by itself until a user has checked
+// it.
+#pragma once
+
+#include "delivery/fleet/replication/secret_data.h"
+
+namespace skerry::fleet {
+
+inline constexpr char kRestoredMap[] = "skerry-hub-restored";
+inline constexpr char kRestoredMessage[] =
+    "the hub was restored, and withholds secrets. Repeat newer revocations, approve Refused sites, and run "
+    "`kubectl -n kube-system delete configmap skerry-hub-restored` there";
+
+inline Status check_not_restored(client::Client& client) {
+  if (!is_stored_object(TRY(read_or_new(client, api::kConfigMaps, kRestoredMap)))) return {};
+  return Error(Reason::kConflict, kRestoredMessage);
+}
+
+}  // namespace skerry::fleet
