@@ -179,8 +179,12 @@ Json SiteRecord::claims() const {
     fields["hasUnlistedClaims"] = true;
   if (taken.empty()) return fields;
   if (said.contains("namespacesWithoutBackups")) fields["namespacesWithoutBackups"] = said["namespacesWithoutBackups"];
-  for (const Json& backup : json::list_of(said, "backups"))
-    if (backup.contains("lastSuccessTime")) fields["namespacesWithBackups"].push_back(json::str(backup, "namespace"));
+  for (const Json& backup : json::list_of(said, "backups")) {
+    if (!backup.contains("lastSuccessTime")) continue;
+    const std::string ns = json::str(backup, "namespace");
+    fields["namespacesWithBackups"].push_back(ns);
+    fields["backupTimes"][ns] = std::max(json::str(backup, "lastSuccessTime"), json::str(fields, {"backupTimes", ns}));
+  }
   return fields;
 }
 

@@ -287,7 +287,7 @@ Status Uplink::hear(Talk& talk, const Frame& frame) {
       TRY(inherit_hold(client_, json::find(has, "hold")));
       TRY(gitops::inherit_lost_claims(client_, json::strings(json::find(has, "namespacesWithoutBackups")),
                                       json::strings(json::find(has, "namespacesWithBackups")),
-                                      json::boolean(has, "hasUnlistedClaims")));
+                                      json::find(has, "backupTimes"), json::boolean(has, "hasUnlistedClaims")));
     }
     talk.rules = json::str(has, "rules");
     talk.room = json::str(has, "room");

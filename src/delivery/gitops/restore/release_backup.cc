@@ -305,11 +305,12 @@ Status decline_restore(client::Client& client, const std::string& ns) {
   return merge_into_site_map(client, health::kFormerSiteMap, data);
 }
 
-Status review_restore(client::Client& client, const std::string& ns, const Json& contents) {
+Status review_restore(client::Client& client, const std::string& ns, const Json& contents, WallTime newest_foreign) {
   const bool is_foreign = !TRY(is_of_same_cluster(client, ns, contents));
   if (is_foreign)
     TRY(note_lost_claims(client,
                          json::strings(json::find(contents, {"releases", kWholeSite, "namespacesWithoutBackups"}))));
+  if (is_foreign) TRY(note_missing_backup(client, ns, newest_foreign));
   if (is_foreign) TRY(note_lost_keys(client, ns, refill_config_maps(client, ns, contents)));
   return note_restore_gaps(client, ns, contents, is_foreign);
 }

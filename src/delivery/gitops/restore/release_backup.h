@@ -17,7 +17,7 @@ Status announce_restore(client::Client& client, const std::string& ns, const Jso
 // has other passwords.
 Status restore_releases(client::AddOnContext& context, const std::string& ns, const Json& contents);
 // Comes last, and records what is still missing.
-Status review_restore(client::Client& client, const std::string& ns, const Json& contents);
+Status review_restore(client::Client& client, const std::string& ns, const Json& contents, WallTime newest_foreign);
 // The backup of the former machine is no longer reported as missing.
 Status decline_restore(client::Client& client, const std::string& ns);
 

@@ -15,6 +15,7 @@ namespace skerry::gitops {
 namespace {
 
 constexpr size_t kMostNamesInGap = 20;
+constexpr char kLastBackupKey[] = "last-backup.";
 
 // Null if there are no names, which removes what an earlier restore has noted.
 Json gap_clause(const std::string& ns, const char* what, std::vector<std::string> names) {
@@ -111,18 +112,33 @@ Status note_lost_claims(client::Client& client, const std::vector<std::string>& 
 }
 
 Status inherit_lost_claims(client::Client& client, const std::vector<std::string>& without_backups,
-                           const std::vector<std::string>& with_backups, bool has_unlisted) {
+                           const std::vector<std::string>& with_backups, const Json& backup_times, bool has_unlisted) {
   if (without_backups.empty() && with_backups.empty() && !has_unlisted) return {};
   // A cluster that has Sources from the hub has made that report itself, on another server or before a snapshot.
   const api::List sources = TRY(client.list(sources_gvr(), kAdministratorsNamespace));
   for (const api::ObjectPtr& source : sources.items)
     if (!annotation_in(source->json(), kExpectedRevision).empty()) return {};
   Json expected;
-  for (const std::string& ns : with_backups)
-    if (is_dns_label(ns)) expected[health::kExpectedNamespaceKey + ns] = ns;
+  for (const std::string& ns : with_backups) {
+    if (!is_dns_label(ns)) continue;
+    expected[health::kExpectedNamespaceKey + ns] = ns;
+    if (backup_times.contains(ns)) expected[kLastBackupKey + ns] = json::str(backup_times, ns);
+  }
   if (has_unlisted) expected[health::kUnlistedClaimsKey] = "true";
   TRY(merge_into_site_map(client, health::kFormerSiteMap, expected));
   return note_claims_without_backup(client, TRY(data_of_site_map(client, health::kFormerSiteMap)), without_backups);
+}
+
+Status note_missing_backup(client::Client& client, const std::string& ns, WallTime newest) {
+  const std::string last = json::str(TRY(data_of_site_map(client, health::kFormerSiteMap)), kLastBackupKey + ns);
+  if (last.empty()) return {};
+  const bool is_missing = format_rfc3339(newest) < last;
+  const Json gap =
+      "in namespace " + ns + ", the backup of " + last + " is missing, and the newest is of " + format_rfc3339(newest);
+  TRY(merge_into_site_map(client, health::kNotRestoredMap, Json{{ns + ".backup", is_missing ? gap : Json()}}));
+  // Retention deletes that backup later.
+  return is_missing ? Status()
+                    : merge_into_site_map(client, health::kFormerSiteMap, Json{{kLastBackupKey + ns, nullptr}});
 }
 
 Status note_lost_keys(client::Client& client, const std::string& ns, std::vector<std::string> config_maps) {

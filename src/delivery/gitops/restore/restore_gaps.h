@@ -20,7 +20,9 @@ Status note_lost_claims(client::Client& client, const std::vector<std::string>& 
 // For the namespaces in the last report that the hub has from the former machine. With `has_unlisted`, other
 // namespaces may have had claims too.
 Status inherit_lost_claims(client::Client& client, const std::vector<std::string>& without_backups,
-                           const std::vector<std::string>& with_backups, bool has_unlisted);
+                           const std::vector<std::string>& with_backups, const Json& backup_times, bool has_unlisted);
+// Compares the newest backup of other machines in the repository with the last one in that report.
+Status note_missing_backup(client::Client& client, const std::string& ns, WallTime newest);
 Status note_lost_keys(client::Client& client, const std::string& ns, std::vector<std::string> config_maps);
 // Notes the restored values that programs wrote, and that applying these ConfigMaps and Secrets will replace.
 Status note_overwritten_keys(client::Client& client, Account& account, const ToolRules& rules,

@@ -362,7 +362,10 @@ Result<std::string> NamespaceBackups::restore_with(const StoredBackup& backup, R
   options.replacement = how;
   // Pods use the volumes again before the objects are created, so a retry would replace what they have written since.
   options.skips_refused_objects = how != Replacement::kNone;
-  options.review = [&](const Json& contents) { return steps_.review(context_.client, options_.ns, contents); };
+  WallTime newest = backup.taken;
+  for (const StoredBackup& other : stored_)
+    if (other.origin != origin_) newest = std::max(newest, other.taken);
+  options.review = [&](const Json& contents) { return steps_.review(context_.client, options_.ns, contents, newest); };
   archive::Source tar = TRY(store().get(backup.name()));
   const std::string summary = TRY(restore_backup(cluster_, options, std::move(tar)));
   TRY(supersede());

@@ -15,8 +15,8 @@ struct RestoreSteps {
   // Returns an Application that may still create a hook, or an empty text.
   std::function<Result<std::string>(client::Client&)> behind_barrier{};
   std::function<Status(client::AddOnContext&, const std::string& ns)> check_no_installation{};
-  // After the restore.
-  std::function<Status(client::Client&, const std::string& ns, const Json& contents)> review{};
+  // After the restore, with the time of the newest backup that another machine has made.
+  std::function<Status(client::Client&, const std::string& ns, const Json& contents, WallTime)> review{};
   // Instead of all others, if a user keeps the present data.
   std::function<Status(client::Client&, const std::string& ns)> decline{};
 };

@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """A spare takes the place of a site's only machine with its data, but never that of a machine that was seen running."""
 import json
+import os
 
-from e2e.delivery.fleet.health import deployment
+from e2e.delivery.fleet.health import cause, deployment
 from e2e.ops.backup.s3_server import S3
 from lib import IP, check, done, temp_dir
 from machines import Office, mac, remedy
@@ -40,8 +41,10 @@ add_row(old, 1)
 check("shop_nightly" in old.skerry("backup", "list").stdout, "commands on the machine have the secrets from the hub")
 old.lose_power()
 hub.shows(1, "Offline")
-reinstalled = hub.plug_in(1, *hub.with_token)
-hub.shows(1, "Pending", "another installation holds oslo/box")
+reinstalled = hub.blank(1, *hub.with_token)
+os.makedirs(reinstalled.data + "/storage/pvc-1_shop_data")
+reinstalled.start(wait=False)
+check("has volumes" in hub.shows(1, "Pending", "another installation holds oslo/box")["message"], "the hub names the data that an uninstall has kept")
 reinstalled.stop()
 
 PLACE["mac"] = mac(2)
@@ -65,4 +68,20 @@ hub.do(*remedy(hub.shows(3, "Pending")["message"], "skerry hub"))
 hub.shows(3, "Ready")
 hub.sees("oslo", "Healthy")
 check(in_database(early, "cat /data/row-*") == "1\n2\n", "until a user decides")
+
+print("the bucket loses the newest backups")
+older = dict(s3.objects)
+add_row(early, 3)
+last = status(early)["lastSuccessTime"]
+hub.until("the hub knows of them", lambda: hub.status("oslo")["backups"][0]["lastSuccessTime"] >= last)
+early.lose_power()
+hub.shows(3, "Offline")
+s3.objects = older
+PLACE["mac"] = mac(4)
+hub.commit()
+late = hub.plug_in(4, *hub.with_token, node=True)
+hub.sees("oslo", "Degraded", "is missing")
+check(in_database(late, "cat /data/row-*") == "1\n2\n", "the spare runs with the older data, and reports that")
+late.kubectl(*remedy(cause(hub.status("oslo"), "RestoreIncomplete")["message"], "kubectl"))
+hub.sees("oslo", "Healthy")
 done()
