@@ -83,14 +83,14 @@ class Planner final : public client::AddOn, client::Reconciler {
     // Not from the cache: one that is behind the last order would give a second node its turn.
     std::vector<PlannedNode> nodes;
     std::vector<OsNode> os_nodes;
-    std::vector<std::string> to_update;
+    std::vector<api::ObjectPtr> to_update;
     bool settings_wait = false;
     for (const api::ObjectPtr& object : TRY(client_.list(api::kNodes)).items) {
       const Json node = object->json();
       nodes.emplace_back(planned_node(node)).selected = skerry.selects(*object);
       os_nodes.emplace_back(os_node(node)).selected = os.selects(*object);
-      if (os_nodes.back().selected && os_nodes.back().status.version != os.goal.version)
-        to_update.push_back(object->meta().name);
+      if (const OsNode& last = os_nodes.back(); last.selected && last.ready && last.status.version != os.goal.version)
+        to_update.push_back(object);
       settings_wait |= !upgrade_turn_of(node, clock_.now()).empty();
       if (const std::string trial = settings_turn_of(node, clock_.now()); !trial.empty()) {
         skerry.goal.not_now = os.goal.not_now = trial;

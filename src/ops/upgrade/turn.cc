@@ -29,14 +29,20 @@ std::string upgrade_turn_of(const Json& node, WallTime now) {
   return is_changing(planned_node(node)) ? os.name + " is upgrading Skerry" : "";
 }
 
-Result<std::string> pending_settings(client::Client& client, const std::vector<std::string>& nodes) {
+Result<std::string> pending_settings(client::Client& client, const std::vector<api::ObjectPtr>& nodes) {
   const auto found = client.get(node_settings_gvr(), "", "default");
-  if (!found && found.error().is(Reason::kNotFound)) return std::string();
-  const Json settings = TRY(found)->json();
+  if (!found && !found.error().is(Reason::kNotFound)) return found.error();
+  const Json settings = found ? (*found)->json() : Json();  // A site may have only secret settings.
   if (json::integer(settings, {"status", "observedGeneration"}) != json::integer(settings, {"metadata", "generation"}))
     return std::string("the settings from the hub have changed");
-  for (const std::string& node : json::strings(json::find(settings, {"status", "pendingNodes"})))
-    if (std::ranges::count(nodes, node) > 0) return node + " has not taken its settings from the hub";
+  const std::vector<std::string> pending = json::strings(json::find(settings, {"status", "pendingNodes"}));
+  for (const api::ObjectPtr& node : nodes) {
+    std::string waiting = node->meta().name + " has not taken its settings from the hub";
+    const auto progress = api::node_settings::progress_of(node->json());
+    if (progress.state == api::node_settings::kFailed) return waiting + ". Correct or revert them first";
+    if (std::ranges::count(pending, node->meta().name) > 0 || (!progress.id.empty() && progress.state.empty()))
+      return waiting;
+  }
   return std::string();
 }
 

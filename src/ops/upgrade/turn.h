@@ -22,7 +22,7 @@ std::string settings_turn_of(const Json& node, WallTime now);
 std::string upgrade_turn_of(const Json& node, WallTime now);  // Of Skerry or of the OS.
 
 // Says which settings from the hub have not arrived, or is empty. They may change the commands of an OS update.
-Result<std::string> pending_settings(client::Client& client, const std::vector<std::string>& nodes);
+Result<std::string> pending_settings(client::Client& client, const std::vector<api::ObjectPtr>& nodes);
 
 // Fails while any node has that kind of turn.
 Status check_no_turn(client::Client& client, WallTime now, decltype(settings_turn_of)* turn_of);
