@@ -9,8 +9,11 @@
 #include <filesystem>
 
 #include "app/config/module_settings.h"
+#include "app/node/lifecycle.h"
 #include "control/cluster/datastore.h"
+#include "control/cluster/restore_journal.h"
 #include "control/cluster/restored_volumes.h"
+#include "lib/base/strings.h"
 #include "lib/os/files.h"
 #include "node/agent/disk_reserve.h"
 #include "store/store/files.h"
@@ -110,6 +113,13 @@ Status roll_back_store(const std::string& path) {
   return {};
 }
 
+// A boot during an upgrade can cause these.
+std::string fault_outside_data(const Options& options, const Layout& layout) {
+  const std::string keys = options.text("encryption-provider-config");
+  if (!keys.empty() && !os::exists(keys)) return keys + " is missing";
+  return join(stale_address_settings(options, layout), "; ");
+}
+
 }  // namespace
 
 Status save_upgrade_data(const Options& options, const Layout& layout, const std::string& to) {
@@ -120,8 +130,16 @@ Status save_upgrade_data(const Options& options, const Layout& layout, const std
   return sync_data(layout);
 }
 
-Status prepare_data_rollback(const Layout& layout, const std::string& saved, const std::string& aside) {
+bool needs_saved_store(const Layout& layout, const std::string& saved) {
+  return os::exists(saved + "/state.db") && !store::check_snapshot(state_file(layout));
+}
+
+Status prepare_data_rollback(const Options& options, const Layout& layout, const std::string& saved,
+                             const std::string& aside) {
   if (os::exists(rollback_marker(saved))) return {};
+  if (const std::string fault = fault_outside_data(options, layout);
+      !fault.empty() && !needs_saved_store(layout, saved))
+    return Error(Reason::kConflict, "that would lose writes, and not help while " + fault);
   Status staged = stage_rollback(layout, saved, aside);
   // The marker may be in place although writing it has failed. All that it vouches for is on the disk then.
   if (staged || os::exists(rollback_marker(saved))) return {};
@@ -145,6 +163,7 @@ Status finish_data_rollback(const Layout& layout, const std::string& saved) {
   }
   if (os::exists(saved + "/state.db")) {
     TRY(note_lost_writes(layout));
+    TRY(note_restored_hub(layout, "the copy from before an upgrade"));
     TRY(roll_back_store(state_file(layout)));
     TRY(store::check_snapshot(state_file(layout)));
   }

@@ -132,6 +132,11 @@ Status commit_restore(const Layout& layout, const Files& files, RestoreJournal& 
   return write_restore_journal(layout, journal);
 }
 
+Status note_restored_hub(const Layout& layout, const std::string& snapshot) {
+  if (!os::exists(layout.server_dir() + "/tls/hub-ca.crt")) return {};
+  return os::write_file_atomic(layout.server_dir() + "/restored-hub", snapshot, 0600);
+}
+
 Status finish_restore(const ClusterOptions& options, const Layout& layout, const RestoreJournal& journal) {
   if (!journal.failure.empty()) return unfinished_restore(journal, journal.failure);
   Status done = install_restored_keys(layout, journal);
@@ -144,9 +149,7 @@ Status finish_restore(const ClusterOptions& options, const Layout& layout, const
     return unfinished_restore(journal, failed.failure);
   }
   TRY(note_lost_writes(layout));
-  // A restored hub must not trust the stored state of its sites.
-  if (os::exists(layout.server_dir() + "/tls/hub-ca.crt"))
-    TRY(os::write_file_atomic(layout.server_dir() + "/restored-hub", journal.snapshot, 0600));
+  TRY(note_restored_hub(layout, journal.snapshot));
   TRY(os::remove_tree(restore_work_dir(layout)));
   TRY(os::remove_file(restore_journal_file(layout)));
   return os::sync_directory(layout.server_dir());

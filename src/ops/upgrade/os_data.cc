@@ -1,5 +1,6 @@
 #include "ops/upgrade/os_data.h"
 
+#include "lib/base/log.h"
 #include "lib/os/files.h"
 #include "ops/upgrade/os_record.h"
 #include "ops/upgrade/os_status.h"
@@ -29,9 +30,14 @@ Status save_os_data(const OsHost& host, WallTime now) {
 Status begin_os_data_rollback(const OsHost& host, const OsRecord& update, WallTime now) {
   const Machine& machine = host.machine;
   const Json note = json::parse_json(os::read_file(saved_os_note(host), 4096).value_or("")).value_or(Json());
-  if (std::chrono::abs(now - parse_rfc3339(json::str(note, "time")).value_or(WallTime())) > kSavedOsDataLifetime)
+  if (now - parse_rfc3339(json::str(note, "time")).value_or(WallTime()) > kSavedOsDataLifetime)
     return discard_saved_os_data(host);
   if (os::exists(saved_os_data(host))) {
+    // After a boot, a server may fail to start for many reasons that older data does not cure.
+    if (!machine.needs_saved_store(saved_os_data(host))) {
+      LOG_INFO("upgrade", os_fallback_message(update.to) << "; Skerry keeps its current data");
+      return discard_saved_os_data(host);
+    }
     TRY(os::remove_tree(machine.dir + "/saved"));
     TRY(os::rename_file(saved_os_data(host), machine.dir + "/saved"));
   }

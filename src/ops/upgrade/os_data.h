@@ -9,7 +9,7 @@
 namespace skerry::upgrade {
 
 // Call it at each start, before the data is opened. The update's Skerry saves a copy at its first start. After a
-// fallback, the old one hands that copy to carry_on(), which restores it only if the current data is unusable.
+// fallback, the old one hands that copy to carry_on() if it cannot read the current store.
 Status guard_data_in_os_update(const OsHost& host, WallTime now);
 
 // The message of that rollback's Record begins with this text.

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """A host falls back from an image with another Skerry. Its data is rolled back only if the old Skerry cannot use it."""
+import json
 from pathlib import Path
 
 from lib import SKERRY, Lan, check, done, require
@@ -11,7 +12,12 @@ NEW = other_version("0.1.9")
 lan, host = Lan(), OsHost()
 host.add_program("systemd-sysupdate", "")
 box = lan.machine("box")
-box.set_up("server", "--os-update-command", "systemd-sysupdate", *host.flags, "--upgrade-timeout", "2m", "--upgrade-soak", "100s", node=True)
+KEYS = Path(box.dir, "keys.json")
+KEYS.write_text(json.dumps({"apiVersion": "apiserver.config.k8s.io/v1", "kind": "EncryptionConfiguration", "resources": [
+    {"resources": ["secrets"], "providers": [{"aescbc": {"keys": [{"name": "a", "secret": "A" * 32}]}}]}]}))
+RECORD = Path(box.data, "upgrade/record.json")
+box.set_up("server", "--encryption-provider-config", str(KEYS),
+           "--os-update-command", "systemd-sysupdate", *host.flags, "--upgrade-timeout", "2m", "--upgrade-soak", "100s", node=True)
 box.argv = host.wrapper + box.argv
 EXECUTABLE = box.argv.index(SKERRY)
 box.start()
@@ -27,6 +33,17 @@ def update_to(version):
     host.reboot(box, version)
 
 
+def has_returned():
+    return RECORD.exists() and "Returned" in RECORD.read_text()
+
+
+def start_with_late_keys(has_decided):
+    away = KEYS.rename(KEYS.with_suffix(".away"))
+    box.start(wait=False)
+    require("the old Skerry has checked its data", has_decided, seconds=600, explain=lan.explain)
+    away.rename(KEYS)
+
+
 def fall_back_from(version, damage=b""):
     update_to(version)
     reports("Verifying")
@@ -37,16 +54,13 @@ def fall_back_from(version, damage=b""):
             file.write_bytes(damage)
     host.prepare_boot("1")
     box.argv[EXECUTABLE] = SKERRY
-    box.start(wait=False)
-    record = Path(box.data, "upgrade/record.json")
-    require("the old Skerry has checked its data", lambda: record.exists() and all(
-        words in record.read_text() for words in ("Returned", "version " + version)), seconds=600, explain=lan.explain)
+    start_with_late_keys(lambda: has_returned() if damage else "does not serve" in box.tail(10**6))
     reports("instead of " + version)
 
 
 box.must("POST", PLANS, os_plan("1"))
 fall_back_from("2")
-check(box.ask("GET", MAPS + "/with-2")[0] == 200, "what the new version has acknowledged is kept")
+check(box.ask("GET", MAPS + "/with-2")[0] == 200 and not RECORD.exists(), "an intact store is kept without a deadline for the start")
 fall_back_from("3", damage=b"no database")
 check(box.ask("GET", MAPS + "/with-2")[0] == 200, "a store that it has damaged is restored")
 reports("the data from before the upgrade was restored")

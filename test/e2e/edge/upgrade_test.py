@@ -127,6 +127,16 @@ alone.wait_ready()
 check("the data from before the upgrade was restored" in said and alone.ask("GET", MAPS + "/meanwhile")[0] == 200, "data that it has spoiled come back")
 check(not os.path.exists(alone.data + "/upgrade/spoiled/agent/reserve"), "the reserve of the disk is no data, and is not copied")
 
+KEYS = place + "/keys.yaml"
+with open(KEYS, "w") as file:
+    file.write("{apiVersion: apiserver.config.k8s.io/v1, kind: EncryptionConfiguration,"
+               " resources: [{resources: [secrets], providers: [{aescbc: {keys: [{name: a, secret: %s}]}}]}]}" % ("A" * 32))
+keyed = box("keyed", "server", "--encryption-provider-config", KEYS)
+waiting = begin(keyed, "--executable", script("0.8.0", "rm %s; exit 1" % KEYS))
+lan.until("an intact store is not rolled back because its keys are missing", lambda: "would lose writes" in keyed.tail(10**6))
+check(not os.path.exists(keyed.data + "/server/state.db-old"), "it stays in place")
+waiting.kill()
+
 waiting = begin(alone, *LONG)
 for _ in range(3):
     child = on_trial(alone)
