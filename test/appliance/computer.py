@@ -15,8 +15,8 @@ from lib import IP, sh, temp_dir
 
 SUBNET = IP.rpartition(".")[0]
 SLOT_A, SLOT_B = 3, 5  # The numbers of the root partitions.
-# All but the console are there because emulation is slow.
-KERNEL_ARGUMENTS = ("console=ttyS0 mitigations=off cryptomgr.notests norandmaps preempt=none init_on_alloc=0 udev.children_max=2 "
+# They are there because emulation is slow.
+KERNEL_ARGUMENTS = ("mitigations=off cryptomgr.notests norandmaps preempt=none init_on_alloc=0 udev.children_max=2 "
                     "systemd.mask=systemd-timesyncd.service systemd.default_timeout_start_sec=600 systemd.default_device_timeout_sec=600")
 
 
@@ -33,6 +33,10 @@ def start_switch(log: Path) -> None:
 
 
 class Computer:
+    QEMU = "qemu-system-x86_64 -machine q35,smm=on,sata=off"
+    FIRMWARE, VARIABLES = "/usr/share/OVMF/OVMF_CODE_4M.secboot.fd", "/usr/share/OVMF/OVMF_VARS_4M.fd"
+    TPM, CONSOLE = "tpm-crb", "ttyS0"
+
     def __init__(self, number: int, image: Path, logs: Path) -> None:
         self.number, self.serial, self.address = number, f"BOX{number}", f"{SUBNET}.1{number}"
         self.directory = Path(temp_dir())
@@ -42,7 +46,7 @@ class Computer:
         self.expected_reboots: list[Callable[[], None]] = []
         sh("cp", "--sparse=always", str(image), str(self.disk))
         os.truncate(self.disk, 8 << 30)
-        shutil.copy("/usr/share/OVMF/OVMF_VARS_4M.fd", self.directory / "variables")
+        shutil.copy(self.VARIABLES, self.directory / "variables")
         sh("swtpm_setup", "--tpm2", "--tpmstate", str(self.directory), "--pcr-banks", "sha256")
         sh("ip", "tuntap", "add", self.serial, "mode", "tap")
         self.connect()
@@ -74,14 +78,14 @@ class Computer:
 
     def qemu_command(self) -> list[str]:
         return [
-            "qemu-system-x86_64", "-accel", "tcg", "-machine", "q35,smm=on,sata=off", "-m", "1024", "-nodefaults", "-display", "none", "-no-reboot",
-            "-drive", "if=pflash,format=raw,readonly=on,file=/usr/share/OVMF/OVMF_CODE_4M.secboot.fd",
+            *self.QEMU.split(), "-accel", "tcg", "-m", "1024", "-nodefaults", "-display", "none", "-no-reboot",
+            "-drive", f"if=pflash,format=raw,readonly=on,file={self.FIRMWARE}",
             "-drive", f"if=pflash,format=raw,file={self.directory}/variables",
             "-drive", f"id=disk,if=none,format=raw,file={self.disk}", "-device", "virtio-blk-pci,drive=disk,bootindex=0",
             "-netdev", f"tap,id=lan,ifname={self.serial},script=no,downscript=no",
             "-device", f"virtio-net-pci,netdev=lan,mac=52:54:00:00:00:0{self.number},romfile=", "-device", "virtio-rng-pci",
-            "-chardev", f"socket,id=tpm,path={self.directory}/tpm.sock", "-tpmdev", "emulator,id=tpm,chardev=tpm", "-device", "tpm-crb,tpmdev=tpm",
-            "-smbios", f"type=1,serial={self.serial}", "-smbios", f"type=11,value=io.systemd.stub.kernel-cmdline-extra={self.kernel_arguments}",
+            "-chardev", f"socket,id=tpm,path={self.directory}/tpm.sock", "-tpmdev", "emulator,id=tpm,chardev=tpm", "-device", self.TPM + ",tpmdev=tpm",
+            "-smbios", f"type=1,serial={self.serial}", "-smbios", f"type=11,value=io.systemd.stub.kernel-cmdline-extra=console={self.CONSOLE} {self.kernel_arguments}",
             "-chardev", f"file,id=console,append=on,path={self.log}", "-serial", "chardev:console"]
 
     def cut_power(self) -> None:

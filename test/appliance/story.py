@@ -52,9 +52,10 @@ def order_of(computer: Computer) -> str:
 
 
 class Story:
-    def __init__(self) -> None:
+    def __init__(self, arch: str = "amd64", hardware: type[Computer] = Computer) -> None:
+        self.arch, self.hardware = arch, hardware
         self.start, self.work = time.monotonic(), Path(temp_dir())
-        self.output = self.work / "appliance/amd64"
+        self.output = self.work / "appliance" / arch
         self.computers: list[Computer] = []
         self.machine_ids: dict[str, str] = {}
         self.ordered_at = ""
@@ -90,11 +91,11 @@ class Story:
         settings.write_text(json.dumps(SETTINGS))
         # Only the host's network has the Debian mirror.
         subprocess.run(["nsenter", f"--net=/proc/{os.getpid()}/fd/{self.hub.outer.own}", "make", "image", f"O={self.work}", f"HUB=https://{IP}:7443",
-                        "HUB_CA_HASH=" + self.hub.do("machines", "ca-hash"), f"ENROLL_TOKEN={token}", f"IMAGE_VERSION={version}",
+                        "HUB_CA_HASH=" + self.hub.do("machines", "ca-hash"), f"ENROLL_TOKEN={token}", f"IMAGE_VERSION={version}", f"ARCH={self.arch}",
                         f"IMAGE_SKERRY={skerry}", f"IMAGE_KEYS={self.work}/keys", f"IMAGE_SETTINGS={settings}", f"IMAGE_EXTRA={extra}"], check=True)
 
     def plug_in(self) -> Computer:
-        computer = Computer(len(self.computers) + 1, self.output / "skerry_1.raw", LOGS)
+        computer = self.hardware(len(self.computers) + 1, self.output / "skerry_1.raw", LOGS)
         self.computers.append(computer)
         computer.power_on()
         return computer
@@ -187,7 +188,7 @@ class Story:
         check("sysrq: Resetting" in bergen.console(), "the deadline has ended the boot that hung")
         check("data block 0 is corrupted" in bergen.console(), "dm-verity has found the damage")
         check("version 3: pod shop/till" in oslo.console(), "the health check has named the pod")
-        self.until("oslo's old Skerry keeps the data that the new one has left", lambda: "nothing was lost" in oslo.console())
+        self.until("oslo's old Skerry keeps the data that the new one has left", lambda: "keeps its current data" in oslo.console())
         self.rollout_is("Stopped")
         for computer in (bergen, oslo):
             self.serves(computer, "2", order_of(computer))

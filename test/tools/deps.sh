@@ -36,9 +36,9 @@ if [ "${1:-}" = dist ]; then
     [ "${arch%%:*}" = "$(dpkg --print-architecture)" ] || dist+=("g++-${arch#*:}")
   done
 fi
-# `deps.sh image [FOREIGN_ARCH]`: only what `make image` needs.
+# `deps.sh image [FOREIGN_ARCH [PACKAGE...]]`: only what `make image` needs.
 if [ "${1:-}" = image ]; then
-  lint=() tests=(mmdebstrap debian-archive-keyring fdisk mount openssl openssh-client)
+  lint=() tests=(mmdebstrap debian-archive-keyring fdisk mount openssl openssh-client "${@:3}")
   case ${2:-} in
     amd64) dist=(g++-x86-64-linux-gnu qemu-user-static) ;;
     arm64) dist=(g++-aarch64-linux-gnu qemu-user-static) ;;
