@@ -95,12 +95,20 @@ Status KeyStore::store(const Key& key) const {
   return os::write_checked(file(), json::dump(record));
 }
 
+Status KeyStore::write_copy(const Key& key, const std::string& fault) const {
+  return os::write_file_atomic(copy_file(), json::dump(json::object_of("key", key.secret, "fault", fault)), 0600,
+                               os::Durability::kProcess);
+}
+
+Status KeyStore::reseal() const {
+  const Key key = TRY(load_copy());
+  TRY(store(key));
+  return write_copy(key, "");
+}
+
 Status KeyStore::use(const Key& key, const Status& stored) const {
   const std::string fault = stored ? "" : stored.error().message;
-  const bool is_copied =
-      os::make_dirs(run_dir_, 0700) && is_in_memory(run_dir_) &&
-      os::write_file_atomic(copy_file(), json::dump(json::object_of("key", key.secret, "fault", fault)), 0600,
-                            os::Durability::kProcess);
+  const bool is_copied = os::make_dirs(run_dir_, 0700) && is_in_memory(run_dir_) && write_copy(key, fault);
   if (!stored && !is_copied)
     return internal_error("the key can be neither sealed (" + fault + ") nor kept in memory in " + run_dir_);
   if (!stored)

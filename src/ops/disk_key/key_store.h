@@ -31,8 +31,8 @@ class KeyStore {
   Status open() const;
   Status recover(std::string_view recovery_key) const;
 
-  // Tries again to store the copy from memory. The next open() clears tpm_fault().
-  Status reseal() const { return store(TRY(load_copy())); }
+  // Tries again to store the copy from memory. Success clears tpm_fault().
+  Status reseal() const;
 
   // For a locked machine. Returns true if it had only been approved, and so has no data.
   bool discard_if_unused() const;
@@ -52,6 +52,7 @@ class KeyStore {
   Result<Key> load_stored(const std::string& tpm) const;
   Result<Key> load_copy() const;
   Status store(const Key& key) const;
+  Status write_copy(const Key& key, const std::string& fault) const;
   Status use(const Key& key, const Status& stored) const;
 
   std::string data_dir_, run_dir_, tpm_;
