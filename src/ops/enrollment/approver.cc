@@ -1,8 +1,10 @@
 #include "ops/enrollment/approver.h"
 
 #include "delivery/fleet/hub/hub.h"
+#include "delivery/fleet/hub/restored.h"
 #include "delivery/fleet/replication/secret_data.h"
 #include "lib/base/log.h"
+#include "ops/enrollment/hub_key.h"
 
 namespace skerry::enrollment {
 namespace {
@@ -53,6 +55,7 @@ Result<Json> Approver::approve_by_git(const fleet::DeclaringCommits& commits, co
   const Place place = TRY(declared_place(declarations, identifiers));
   const fleet::DeclaredMachine& entry = *declarations.machine(place.site, place.node);
   const std::string fingerprint = json::str(identifiers, "fingerprint");
+  TRY(fleet::check_not_restored(client_));  // A deleted token may be back.
   fleet::SiteToken used;
   if (needs_token(entry)) used = TRY(valid_token(token, place, fingerprint));
   const Occupancy occupancy = TRY(occupancy_of(place));
@@ -140,13 +143,14 @@ Result<Json> Approver::approve(const fleet::Declarations& declarations, const Js
   return record(declarations, identifiers, decision, occupancy);
 }
 
-Status Approver::readmit(const std::string& name, const std::string& key_hash) {
+Status Approver::readmit(const std::string& name, const std::string& key_hash, const std::string& hub_key_id) {
   Json site = TRY(occupancy_of({name, name})).site;
   if (may_be_connected(site))
     return Error(Reason::kConflict,
                  "another cluster is connected as " + name + ". Switch it off, and wait until the hub shows that");
   if (site.is_null()) site = TRY(client_.create(fleet::sites_gvr(), "", new_site(name)))->json();
   site["spec"]["keyHash"] = key_hash;
+  site["metadata"]["annotations"][kHubKeyAnnotation] = hub_key_id;
   TRY(client_.update(fleet::sites_gvr(), "", std::move(site)));
   return {};
 }

@@ -26,7 +26,7 @@ class Approver {
                                const std::string& token);
   Result<Json> approve(const fleet::Declarations& declarations, const Json& identifiers, Decision decision);
   // Makes the cluster with that key the site again, unless another one is connected.
-  Status readmit(const std::string& name, const std::string& key_hash);
+  Status readmit(const std::string& name, const std::string& key_hash, const std::string& hub_key_id);
 
  private:
   struct Occupancy {

@@ -215,7 +215,8 @@ Result<Json> HubEnd::approve(const std::string& fingerprint, const Decision& dec
     const std::string site = json::str(entry.identifiers, "site");
     if (!decision.place.site.empty() && decision.place.site != site)
       return Error(Reason::kBadRequest, "it can only be the site " + site + " again");
-    TRY(approver_.readmit(site, entry.refused_key_hash));
+    const std::string key_id = TRY(hub_key_id(context_));
+    TRY(approver_.readmit(site, entry.refused_key_hash, key_id));
     LOG_INFO("hub", decision.user << " admitted " << whole << " as the site " << site << " again");
     queue_.lock()->remove(whole);
     return json::object_of("site", site);

@@ -14,7 +14,8 @@ namespace skerry::enrollment {
 
 inline constexpr std::string_view kVoucherPrefix = "enrolled-";
 
-// An annotation of a Machine: the ID of the key from which it has its passphrase and recovery key.
+// An annotation of a Machine, or of a Site that was admitted again: the ID of the key from which it has its passphrase
+// and recovery key.
 inline constexpr char kHubKeyAnnotation[] = "skerry.io/backup-key";
 
 Result<std::string> hub_key_id(client::AddOnContext& context);

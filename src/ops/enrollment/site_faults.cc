@@ -8,13 +8,15 @@
 namespace skerry::enrollment {
 namespace {
 
-std::string describe_lost_key(const std::vector<Json>& machines, const std::string& key_id) {
+std::string describe_lost_key(const Json& site, const std::vector<Json>& machines, const std::string& key_id) {
+  const auto fault = [](const std::string& resource, const Json& object) {
+    return "the hub has lost its recovery keys and passphrases. Give it new passphrases, and run `kubectl annotate " +
+           resource + ".skerry.io " + json::str(object, {"metadata", "name"}) + " " + kHubKeyAnnotation + "-`";
+  };
+  if (key_id.empty()) return "";
   for (const Json& machine : machines)
-    if (!key_id.empty() && has_other_hub_key(machine, key_id))
-      return "the hub has lost its recovery keys and passphrases. Give it new passphrases, and run `kubectl annotate "
-             "machines.skerry.io " +
-             json::str(machine, {"metadata", "name"}) + " " + kHubKeyAnnotation + "-`";
-  return "";
+    if (has_other_hub_key(machine, key_id)) return fault("machines", machine);
+  return has_other_hub_key(site, key_id) ? fault("sites", site) : "";
 }
 
 // For a Site, or a Machine, whose name is SITE.NODE.
@@ -66,10 +68,11 @@ Result<client::Outcome> SiteFaults::reconcile(const client::Key& name) {
   const api::ObjectPtr site = sites_.get(name);
   std::vector<Json> machines;
   for (const api::ObjectPtr& machine : machines_.by_index("site", name)) machines.push_back(machine->json());
+  const Json stored = site ? site->json() : Json();
   const bool has_places = site && declared != nullptr && !declared->machines.empty();
   const std::map<std::string, std::string> faults{
-      {"MachineMissing", has_places ? fleet::short_line(describe_missing(*declared, site->json(), machines)) : ""},
-      {"BackupKeyLost", describe_lost_key(machines, *key_id_.lock())}};
+      {"MachineMissing", has_places ? fleet::short_line(describe_missing(*declared, stored, machines)) : ""},
+      {"BackupKeyLost", describe_lost_key(stored, machines, *key_id_.lock())}};
   auto entries = entries_.lock();
   Entry& entry = (*entries)[name];
   entry.has_changed |= std::exchange(entry.faults, faults) != faults;

@@ -1,5 +1,7 @@
 #include "ops/enrollment/unlocking.h"
 
+#include "ops/enrollment/hub_key.h"
+
 namespace skerry::enrollment {
 namespace {
 
@@ -15,6 +17,8 @@ Result<Place> unrecorded_place(Records& records, const fleet::DeclarationsPtr& d
   auto place = declared_place(*declared, claimed);
   if (!place) return refusal(place.error().message);
   const Json site = TRY(records.site(place->site));
+  if (json::str(site, {"metadata", "annotations", kHubKeyAnnotation}).empty())
+    return refusal(place->site + " is not a site that was admitted again");
   const Json holder = TRY(records.holder(*place));
   if (!holder.is_null() && (!json::find(holder, "spec").contains("cluster") || is_in_cluster(holder, site)))
     return refusal("another machine holds " + place->str());

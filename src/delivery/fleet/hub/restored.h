@@ -8,7 +8,7 @@ namespace skerry::fleet {
 
 inline constexpr char kRestoredMap[] = "skerry-hub-restored";
 inline constexpr char kRestoredMessage[] =
-    "the hub was restored, and withholds secrets. Repeat newer revocations, approve Refused sites, and run "
+    "the hub was restored, and withholds secrets. Revoke sites and tokens again, approve Refused sites, and run "
     "`kubectl -n kube-system delete configmap skerry-hub-restored` there";
 
 inline Status check_not_restored(client::Client& client) {
