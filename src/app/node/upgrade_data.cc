@@ -9,15 +9,16 @@
 #include <filesystem>
 
 #include "app/config/module_settings.h"
-#include "app/node/lifecycle.h"
 #include "control/cluster/datastore.h"
 #include "control/cluster/restore_journal.h"
 #include "control/cluster/restored_volumes.h"
-#include "lib/base/strings.h"
+#include "kube/auth/jwt.h"
+#include "lib/os/checked_file.h"
 #include "lib/os/files.h"
 #include "node/agent/disk_reserve.h"
 #include "store/store/files.h"
 #include "store/store/restore_steps.h"
+#include "store/store/revision_mark.h"
 #include "store/store/snapshots.h"
 
 namespace skerry::app {
@@ -113,13 +114,6 @@ Status roll_back_store(const std::string& path) {
   return {};
 }
 
-// A boot during an upgrade can cause these.
-std::string fault_outside_data(const Options& options, const Layout& layout) {
-  const std::string keys = options.text("encryption-provider-config");
-  if (!keys.empty() && !os::exists(keys)) return keys + " is missing";
-  return join(stale_address_settings(options, layout), "; ");
-}
-
 }  // namespace
 
 Status save_upgrade_data(const Options& options, const Layout& layout, const std::string& to) {
@@ -130,16 +124,18 @@ Status save_upgrade_data(const Options& options, const Layout& layout, const std
   return sync_data(layout);
 }
 
-bool needs_saved_store(const Layout& layout, const std::string& saved) {
-  return os::exists(saved + "/state.db") && !store::check_snapshot(state_file(layout));
+upgrade::ServerData examine_server_data(const Layout& layout, const std::string& saved) {
+  using enum upgrade::ServerData;
+  if (!os::exists(saved + "/state.db")) return kNotSaved;
+  const auto store = store::check_snapshot(state_file(layout));
+  if (!store || store->revision < store::RevisionMark::read(state_file(layout))) return kUnusable;
+  for (const char* key : {"/tls/service.key", "/tls/server-ca.key", "/tls/client-ca.key"})
+    if (!auth::JwtKey::from_pem(os::read_checked(layout.server_dir() + key).value_or(""))) return kUnusable;
+  return kIntact;
 }
 
-Status prepare_data_rollback(const Options& options, const Layout& layout, const std::string& saved,
-                             const std::string& aside) {
+Status prepare_data_rollback(const Layout& layout, const std::string& saved, const std::string& aside) {
   if (os::exists(rollback_marker(saved))) return {};
-  if (const std::string fault = fault_outside_data(options, layout);
-      !fault.empty() && !needs_saved_store(layout, saved))
-    return Error(Reason::kConflict, "that would lose writes, and not help while " + fault);
   Status staged = stage_rollback(layout, saved, aside);
   // The marker may be in place although writing it has failed. All that it vouches for is on the disk then.
   if (staged || os::exists(rollback_marker(saved))) return {};

@@ -8,17 +8,17 @@
 #include "app/config/options.h"
 #include "kube/layout/layout.h"
 #include "lib/base/result.h"
+#include "ops/upgrade/machine.h"
 
 namespace skerry::app {
 
 Status save_upgrade_data(const Options& options, const Layout& layout, const std::string& to);
 
-bool needs_saved_store(const Layout& layout, const std::string& saved);
+upgrade::ServerData examine_server_data(const Layout& layout, const std::string& saved);
 
 // Copies the current files to `aside`, and each file of `saved` next to the one that it will replace. If that fails,
 // the data are as they were.
-Status prepare_data_rollback(const Options& options, const Layout& layout, const std::string& saved,
-                             const std::string& aside);
+Status prepare_data_rollback(const Layout& layout, const std::string& saved, const std::string& aside);
 
 // Renames the prepared files into place. It needs no free space.
 Status finish_data_rollback(const Layout& layout, const std::string& saved);

@@ -98,11 +98,9 @@ upgrade::Machine machine_to_upgrade(const Options& options, const Layout& layout
           .running = [layout] { return running_process(layout); },
           .look = [&options, layout](pid_t pid) { return health_of(options, layout, pid); },
           .save_data = [&options, layout](const std::string& to) { return save_upgrade_data(options, layout, to); },
-          .needs_saved_store = [layout](const std::string& saved) { return needs_saved_store(layout, saved); },
-          .prepare_rollback =
-              [&options, layout](const std::string& from, const std::string& aside) {
-                return prepare_data_rollback(options, layout, from, aside);
-              },
+          .examine_data = [layout](const std::string& saved) { return examine_server_data(layout, saved); },
+          .prepare_rollback = [layout](const std::string& from,
+                                       const std::string& aside) { return prepare_data_rollback(layout, from, aside); },
           .finish_rollback = [layout](const std::string& from) { return finish_data_rollback(layout, from); }};
 }
 

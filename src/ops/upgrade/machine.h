@@ -12,6 +12,9 @@
 
 namespace skerry::upgrade {
 
+// The current store and keys of a single server. Other machines save no store.
+enum class ServerData { kNotSaved, kIntact, kUnusable };
+
 struct Machine {
   std::string dir;         // for the record and the saved data
   std::string executable;  // the one that is installed
@@ -24,8 +27,7 @@ struct Machine {
   std::function<Health(pid_t)> look{};
   // While nothing runs. Each may be repeated after a crash.
   std::function<Status(const std::string& to)> save_data{};
-  // Whether `saved` has a store, and the current one is damaged or has a format that this version does not know.
-  std::function<bool(const std::string& saved)> needs_saved_store{};
+  std::function<ServerData(const std::string& saved)> examine_data{};
   // Prepares the rollback to the data saved in `from`, and copies the current data to `aside`. Replaces nothing.
   std::function<Status(const std::string& from, const std::string& aside)> prepare_rollback{};
   // Renames what was prepared into place. If it fails, the data are a mixture until it has been repeated.

@@ -34,7 +34,7 @@ Status begin_os_data_rollback(const OsHost& host, const OsRecord& update, WallTi
     return discard_saved_os_data(host);
   if (os::exists(saved_os_data(host))) {
     // After a boot, a server may fail to start for many reasons that older data does not cure.
-    if (!machine.needs_saved_store(saved_os_data(host))) {
+    if (machine.examine_data(saved_os_data(host)) != ServerData::kUnusable) {
       LOG_INFO("upgrade", os_fallback_message(update.to) << "; Skerry keeps its current data");
       return discard_saved_os_data(host);
     }

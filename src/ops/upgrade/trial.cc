@@ -128,6 +128,14 @@ class Trial {
     if (why.empty())
       return finish(Phase::kReturned,
                     record_.message + "; rolled back to " + bare_version(record_.from) + ", nothing was lost");
+    // The host may lack its address or its encryption keys after a boot, which older data does not cure.
+    if (machine_.examine_data(saved()) == ServerData::kIntact) {
+      record_.message += "; " + bare_version(record_.from) + " does not serve either (" + why +
+                         "). Its store is intact, so restoring " + saved() + " would lose writes";
+      LOG_ERROR("upgrade", record_.message);
+      (void)note(Phase::kReturned);
+      return;
+    }
     record_.message +=
         "; " + bare_version(record_.from) + " could not use the data that the new version left (" + why + ")";
     (void)note(Phase::kRestoring);
