@@ -10,6 +10,7 @@ namespace skerry::enrollment {
 namespace {
 
 constexpr char kByGit[] = "Git";
+constexpr char kTokenAnnotation[] = "skerry.io/enrollment-token";
 
 std::string replace_command(const Json& identifiers, const Place& place) {
   return "`skerry hub machines replace " + json::str(identifiers, "fingerprint") + " " + place.str() + "`";
@@ -40,11 +41,17 @@ Result<Json> Approver::find_or_approve(const fleet::DeclaringCommits& commits, c
   const Place place = Place::of_machine(machine);
   if (spec.contains("tpm") && json::str(spec, "tpm") != json::str(identifiers, "tpm"))
     return Error(Reason::kForbidden, "it has the key of " + place.str() + " without its TPM, so it may be a clone");
-  // Until a machine has its assignment, Git can take its approval back.
+  // Until a machine has its assignment, Git or the deletion of its token can take its approval back.
   const fleet::DeclaredMachine* entry = commits.newest->machine(place.site, place.node);
   const bool is_declared =
       entry != nullptr && matches(*entry, spec) && entry->is_server == (json::str(spec, "role") == "server");
-  if (is_declared || spec.contains("cluster") || json::str(spec, "approvedBy") != kByGit) return machine;
+  if (spec.contains("cluster") || json::str(spec, "approvedBy") != kByGit) return machine;
+  const std::string token_id = json::str(machine, {"metadata", "annotations", kTokenAnnotation});
+  const bool has_lost_token =
+      !token_id.empty() &&
+      TRY(read_object(client_, api::kSecrets, fleet::SiteToken::secret_name(token_id), fleet::kSharedNamespace))
+          .is_null();
+  if (is_declared && !has_lost_token) return machine;
   TRY(records_.remove(place));
   return approve_by_git(commits, identifiers, token);
 }
@@ -66,8 +73,8 @@ Result<Json> Approver::approve_by_git(const fleet::DeclaringCommits& commits, co
     used.unfinished = fingerprint;
     TRY(client_.update(api::kSecrets, fleet::kSharedNamespace, used.to_secret()));
   }
-  return record(declarations, identifiers, {place, entry.is_server ? "server" : "agent", occupancy.is_taken, kByGit},
-                occupancy);
+  return record(declarations, identifiers,
+                {place, entry.is_server ? "server" : "agent", occupancy.is_taken, kByGit, used.limits.id}, occupancy);
 }
 
 // Only a change of the entry replaces a machine. The same hardware with a blank disk may have failed to mount its data.
@@ -174,6 +181,7 @@ Result<Json> Approver::record(const fleet::Declarations& declarations, const Jso
     machine = json::object_of("apiVersion", "skerry.io/v1", "kind", "Machine", "metadata",
                               json::object_of("name", place.machine_name()));
   machine["spec"] = std::move(spec);
+  machine["metadata"]["annotations"][kTokenAnnotation] = decision.token_id;
   machine = TRY(records_.save(machine));
   LOG_INFO("hub", decision.user << " approved the machine " << json::str(identifiers, "fingerprint")
                                 << (decision.replaces ? " to replace " : " as ") << place.str());

@@ -14,6 +14,7 @@ struct Decision {
   std::string role{};  // likewise
   bool replaces = false;
   std::string user{};
+  std::string token_id{};  // if it has needed an enrollment token
 };
 
 class Approver {

@@ -5,7 +5,7 @@
 namespace skerry::enrollment {
 namespace {
 
-// A site that a user has admitted again has no Machines, or those of its replacement.
+// A restored hub lacks newer Machines, and a site that a user has admitted again may have those of its replacement.
 Result<Place> unrecorded_place(Records& records, const fleet::DeclarationsPtr& declared, const Json& identifiers) {
   const auto refusal = [&](const std::string& cause) {
     return Error(Reason::kForbidden, "it claims the disk of the machine " + json::str(identifiers, "locked") +
@@ -17,8 +17,10 @@ Result<Place> unrecorded_place(Records& records, const fleet::DeclarationsPtr& d
   auto place = declared_place(*declared, claimed);
   if (!place) return refusal(place.error().message);
   const Json site = TRY(records.site(place->site));
-  if (json::str(site, {"metadata", "annotations", kHubKeyAnnotation}).empty())
-    return refusal(place->site + " is not a site that was admitted again");
+  if (json::str(site, {"metadata", "annotations", kHubKeyAnnotation}).empty() &&
+      !json::boolean(reported_node(site, place->node), "sealed"))
+    return refusal(place->site + " was not admitted again and reports no such sealed node");
+  if (json::str(site, {"spec", "keyHash"}).empty()) return refusal(place->site + " has no cluster");
   const Json holder = TRY(records.holder(*place));
   if (!holder.is_null() && (!json::find(holder, "spec").contains("cluster") || is_in_cluster(holder, site)))
     return refusal("another machine holds " + place->str());
