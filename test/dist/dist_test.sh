@@ -61,6 +61,14 @@ check_package() {
   dpkg-deb --fsys-tarfile "$deb" | tar -xO ./usr/bin/skerry | cmp -s - "$exe" || fail "the package holds another executable"
 }
 
+check_image() { # GOARCH
+  local image=$DIST/skerry-image-$arch.tar config layer tag
+  read -r config layer tag < <(tar -xOf "$image" manifest.json | jq -r '.[0] | [.Config, .Layers[0], .RepoTags[0]] | @tsv')
+  want "the image's name" "localhost/skerry:$(cat "$DIST/version")" "$tag"
+  want "the image's architecture" "$1" "$(tar -xOf "$image" "$config" | jq -r .architecture)"
+  tar -xOf "$image" "$layer" | tar -xzO bin/skerry | cmp -s - "$exe" || fail "the image holds another executable"
+}
+
 # The SBOM describes this executable, and each part that is only under the GPL or LGPL comes with its source.
 check_sbom_and_sources() {
   local sbom=$exe.cdx.json source
@@ -177,6 +185,7 @@ for arch in amd64 arm64 armhf; do
   fi
   check_archive
   check_package
+  check_image "$name"
   check_sbom_and_sources
   check_executable "$machine" "$name"
   check_server "$arch" "$name"

@@ -71,6 +71,7 @@ END
   (cd "$new/work/$top" && sums)
   archive "$top" | gzip -n -9 >"$new/$top.tar.gz"
   "$here/make_deb.sh" "$new/skerry_${version#v}_$arch.deb" "$arch" "$version" "$new/$name" "$new/work/$top/NOTICES" "$new/install.sh"
+  "$here/make_container_image.py" "$new/skerry-image-$arch.tar" "$arch" "$version" "$new/$name" LICENSE "$new/work/$top/NOTICES"
   "$here/make_sbom.py" "$new/$name" "$arch" "$version" "$generated/components.tsv" >"$new/$name.cdx.json"
   component_lists+=("$generated/components.tsv")
   rm -rf "$new/work"

@@ -5,7 +5,7 @@ DIST_ARCHES ?= $(ARCHES)
 deps-dist: ## install the cross compilers that `make dist` needs, and updates of the linked libraries (root)
 	@test/tools/deps.sh dist
 # One architecture after the other: they share the locks of third-party builds and of generated code.
-dist: deps-dist ## a release for amd64, arm64 and armhf in dist/: executables, packages, air-gap archives, SBOMs and sources
+dist: deps-dist ## a release for amd64, arm64 and armhf in dist/: executables, packages, container images, air-gap archives, SBOMs and sources
 	@for a in $(DIST_ARCHES); do $(MAKE) V=release ARCH=$$a skerry || exit 1; done
 	@test/dist/make_dist.sh $(DIST) $(TP) $(foreach a,$(DIST_ARCHES),$a=$(O)/release$(if $(filter $(NATIVE),$a),,-$a)/skerry=build/gen$(if $(filter $(NATIVE),$a),,-$a)/embedded)
 test-dist: test-tools $(QEMU) ## try what `make dist` has built, arm64 and armhf in user-mode emulation

@@ -4,6 +4,7 @@
 #   cgroup2_vm.sh SKERRY IMAGES_DIR KUBECTL CACHE_DIR [UNIT_TESTS...]
 # KUBECTL must be static (kubectl-1.20 of `make test-tools`). UNIT_TESTS are run there too. Needs qemu-system-x86 and busybox-static.
 # With SECURITY=apparmor or selinux it runs cgroup2_vm_confinement.sh instead of its usual checks.
+# With CONTAINER=1 it runs cgroup2_vm_container.sh instead, with the host's Podman.
 set -eu
 [ $# -ge 4 ] || { echo "usage: ${0##*/} SKERRY IMAGES_DIR KUBECTL CACHE_DIR [UNIT_TESTS...]" >&2; exit 2; }
 skerry=$(realpath "$1") images=$(realpath "$2") kubectl=$(realpath "$3")
@@ -28,7 +29,7 @@ modules=lib/modules/$version
 
 # The guest's files. The kernel loads what it misses through /sbin/modprobe.
 guest=$work/guest
-mkdir -p "$guest"/{bin,sbin,etc,dev,proc,sys,tmp,run,root,var/log,images,"$modules/kernel"/{drivers/net,fs}}
+mkdir -p "$guest"/{bin,sbin,etc,dev,proc,sys,tmp,run,root,usr,var/log,images,"$modules/kernel"/{drivers/net,fs}}
 cp "$(command -v busybox)" "$guest/bin/busybox"
 for applet in $(busybox --list); do [ "$applet" = busybox ] || ln -sf busybox "$guest/bin/$applet"; done
 ln -s ../bin/busybox "$guest/sbin/modprobe"
@@ -51,6 +52,15 @@ if [ -n "${SECURITY:-}" ]; then
   ldd "$guest/sbin/apparmor_parser" | grep -o '/lib[^ ]*' | xargs cp --parents -t "$guest"
   LD_LIBRARY_PATH=$work/tools/lib/x86_64-linux-gnu "$work/tools/usr/bin/secilc" -f /dev/null -o "$guest/root/policy" "$(dirname "$0")/cgroup2_vm_policy.cil"
 fi
+if [ -n "${CONTAINER:-}" ]; then
+  "$(dirname "$0")/../dist/make_container_image.py" "$guest/images/skerry.tar" amd64 test "$skerry"
+  cp "$(dirname "$0")"/{cgroup2_vm_container.sh,../e2e/install/container_workload.yaml} "$guest/root/"
+  engine=(/usr/bin/{podman,conmon} /usr/sbin/runc)
+  plugins=(/usr/lib/cni/{bridge,host-local,loopback})
+  cp "${engine[@]}" "$guest/bin/"
+  cp --parents "${plugins[@]}" "$guest"
+  ldd "${engine[@]}" "${plugins[@]}" | grep -oP '\s\K/lib\S*' | sort -u | xargs cp --parents -t "$guest"
+fi
 busybox depmod -b "$guest" "$version" 2>/dev/null || true
 [ -s "$guest/$modules/modules.dep" ] || (cd "$guest/$modules" && busybox depmod -n -b "$guest" "$version" >modules.dep)
 echo 'root:x:0:0:root:/root:/bin/sh' >"$guest/etc/passwd"
@@ -65,7 +75,7 @@ export PATH=/bin:/sbin
 mount -t proc proc /proc
 mkdir /new
 mount -t tmpfs -o size=1500m tmpfs /new
-cp -a /bin /sbin /etc /lib* /images /root /config /var /run /tmp /checks /new/
+cp -a /bin /sbin /etc /lib* /images /root /config /usr /var /run /tmp /checks /new/
 mkdir /new/proc /new/sys /new/dev
 umount /proc
 exec switch_root /new /checks
@@ -133,6 +143,7 @@ finish() {
 }
 
 [ ! -e /root/confinement.sh ] || { . /root/confinement.sh; finish; }
+[ ! -e /root/cgroup2_vm_container.sh ] || { . /root/cgroup2_vm_container.sh; finish; }
 for program in /root/tests/*; do
   [ ! -x "$program" ] || { "$program" >/root/test.log 2>&1 && ! grep 'skipped:' /root/test.log && echo "ok ${program##*/}: $(grep 'test cases' /root/test.log)"; } ||
     { fail "${program##*/}"; tail -n 60 /root/test.log; }

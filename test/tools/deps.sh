@@ -19,6 +19,7 @@ tests+=(swtpm swtpm-tools) # a TPM
 tests+=(default-jdk-headless) # for a JAR as a host program
 tests+=(qemu-utils bzip2) # disk images to import
 tests+=(runc) # another OCI runtime
+tests+=(podman) # runs the container image
 tests+=(valgrind) # counts instructions for test/budgets
 tests+=(zsh fish) # for the completion scripts
 tests+=(openssh-client gpg gpg-agent) # keys, and signed commits

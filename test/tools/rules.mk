@@ -4,6 +4,10 @@ test-cgroup2: $(B)/skerry $(B)/test_os $(B)/test_runtime test-tools ## Skerry on
 	@test/tools/cgroup2_vm.sh $(B)/skerry $(TEST_TOOLS)/images $(TEST_TOOLS)/bin/kubectl-1.20 $(TEST_TOOLS)/cgroup2 \
 	  $(B)/test_os $(B)/test_runtime
 
+.PHONY: test-container-cgroup2
+test-container-cgroup2: $(B)/skerry test-tools ## the container image under Podman in the same virtual machine
+	@CONTAINER=1 test/tools/cgroup2_vm.sh $(B)/skerry $(TEST_TOOLS)/images $(B)/skerry $(TEST_TOOLS)/cgroup2
+
 .PHONY: test-confinement
 test-confinement: $(B)/skerry test-tools ## AppArmor, SELinux and swap in the same virtual machine
 	@for module in apparmor selinux; do \

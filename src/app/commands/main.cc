@@ -13,6 +13,7 @@
 #include "app/commands/hub_client.h"
 #include "app/commands/standard_streams.h"
 #include "app/commands/usage.h"
+#include "app/node/container_init.h"
 #include "app/node/memory.h"
 #include "delivery/render/isolated.h"
 #include "embedded/version.h"
@@ -52,6 +53,9 @@ int main(int argc, char** argv) {
     skerry::render::child_main(argc, argv);
   skerry::os::install_crash_log(skerry::embedded::kVersion, skerry::embedded::kGitCommit);
   if (called_as == "kubectl") return run_kubectl(Args(argv + 1, argv + argc));
+  if (called_as == kContainerInitName) {
+    if (const auto exit_code = run_container_init(Args(argv + 1, argv + argc))) return *exit_code;
+  }
   // kubectl decides for each command, and also prints the completions of its own arguments.
   const std::string_view first = argc > 1 ? argv[1] : "";
   const bool runs_kubectl =

@@ -18,6 +18,7 @@
 #include <fstream>
 #include <sstream>
 
+#include "app/node/container_init.h"
 #include "app/node/enrolling.h"
 #include "app/node/memory.h"
 #include "app/node/stop_deadline.h"
@@ -109,6 +110,7 @@ void request_restart() {
 }
 
 bool machine_goes_down() {
+  if (is_container_stopping()) return true;
   if (auto level = os::read_file("/run/openrc/softlevel", 64))
     return trim(*level) == "shutdown" || trim(*level) == "reboot";
   if (!os::is_directory("/run/systemd/system")) return false;
