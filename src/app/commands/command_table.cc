@@ -9,6 +9,7 @@
 #include "app/commands/hub_keys.h"
 #include "app/commands/hub_machines.h"
 #include "app/commands/hub_plan.h"
+#include "app/commands/migrate.h"
 #include "app/commands/status.h"
 #include "app/commands/vm.h"
 #include "kube/api/volume_copy.h"
@@ -370,6 +371,16 @@ std::vector<Command> host_commands() {
         .notes = "POD is a pod's name, NAMESPACE/POD, or a prefix of a container ID from `skerry ps`. The exit code is "
                  "that of COMMAND.",
         .settings = kFindsNode}},
+      {"migrate",
+       kHeading,
+       run_migrate,
+       "Check whether a k3s cluster can move to Skerry (experimental)",
+       migrate_options,
+       {.forms = {{"check", "[FLAGS]", "List what will work, what is replaced and what will not work"}},
+        .notes = "This command is experimental and has not been tested with a real k3s.\n"
+                 "It reads the cluster through its kubeconfig, and k3s's files if they are on this host. It changes "
+                 "nothing. The exit code is 1 if something will not work, and otherwise 3 if something could not be "
+                 "checked."}},
       {"check-config",
        kHeading,
        run_check_config,

@@ -1,0 +1,72 @@
+#include "app/commands/migrate.h"
+
+#include <cstdio>
+#include <iostream>
+
+#include "app/commands/command_line.h"
+#include "app/commands/migrate_settings.h"
+#include "app/commands/usage.h"
+#include "kube/kubeconfig/client_config.h"
+#include "ops/migrate/assess_cluster.h"
+#include "ops/migrate/assess_host.h"
+#include "ops/migrate/read_cluster.h"
+#include "ops/migrate/read_host.h"
+
+namespace skerry::app {
+namespace {
+
+migrate::ClusterFacts read_cluster_to_migrate(const Options& options) {
+  kubeconfig::Environment environment = kubeconfig::Environment::of_process();
+  environment.node_kubeconfig = "/etc/rancher/k3s/k3s.yaml";
+  kubeconfig::ClientConfig config({.kubeconfig = options.text("kubeconfig"), .context = options.text("context")},
+                                  environment);
+  const auto rest = config.rest_config();
+  if (!rest) return {.error = rest.error().message};
+  return migrate::read_cluster(*rest, SystemClock());
+}
+
+// Returns the exit code.
+Result<int> check_migration(const Args& args) {
+  Options options(migrate_options());
+  TRY(options.load(args, process_environment()));
+  if (options.rest().size() != 1) return wrong_arguments("migrate", options.rest());
+  if (!options.text("data-dir").starts_with('/'))
+    return Error(Reason::kBadRequest, "--data-dir must be an absolute path");
+
+  const migrate::ClusterFacts cluster = read_cluster_to_migrate(options);
+  const migrate::HostFacts host =
+      migrate::read_host(read_k3s_host_settings(options.text("k3s-data-dir"), options.text("data-dir")));
+  migrate::Findings findings = migrate::assess_cluster(cluster);
+  for (migrate::Finding& finding : migrate::assess_host(host, cluster)) findings.push_back(std::move(finding));
+
+  if (options.text("output") == "json")
+    std::cout << migrate::to_json(findings).dump(2, ' ', false, Json::error_handler_t::replace) << "\n";
+  else std::cout << migrate::to_text(findings);
+  if (!std::cout.flush() || std::fflush(stdout) != 0) return internal_error("cannot write the report");
+  if (migrate::count(findings, migrate::Verdict::kBlocker) > 0) return 1;
+  return migrate::count(findings, migrate::Verdict::kNotChecked) > 0 ? 3 : 0;
+}
+
+}  // namespace
+
+// Naming the variable of data-dir makes it a flag of this command, which reads no configuration file.
+std::vector<Option> migrate_options() {
+  using enum OptionType;
+  constexpr std::string_view kGroup = "Migration";
+  return {{"output", 'o', kString, "text", kGroup, "Format of the report", "text|json"},
+          {"kubeconfig", 0, kString, "", kGroup,
+           "Kubeconfig file to use (default: the same as kubectl, or else that of k3s)", "FILE"},
+          {"context", 0, kString, "", kGroup, "Kubeconfig context to use (default: the current one)", "NAME"},
+          {"k3s-data-dir", 0, kString, "", kGroup, "Data directory of k3s (default: the one in its settings)", "DIR"},
+          {"data-dir", 'd', kString, "/var/lib/skerry", kGroup, "Data directory that Skerry would use", "DIR",
+           "SKERRY_DATA_DIR"}};
+}
+
+int run_migrate(const Args& args) {
+  if (const auto code = handle_usage("migrate", args)) return *code;
+  const Result<int> code = check_migration(args);
+  if (!code) std::cerr << "skerry migrate: " << code.error().message << "\n";
+  return code.value_or(2);
+}
+
+}  // namespace skerry::app

@@ -1,0 +1,14 @@
+// `skerry migrate`: reports what would happen to a k3s cluster under Skerry.
+#pragma once
+
+#include <vector>
+
+#include "app/commands/commands.h"
+#include "app/config/options.h"
+
+namespace skerry::app {
+
+std::vector<Option> migrate_options();
+int run_migrate(const Args& args);
+
+}  // namespace skerry::app

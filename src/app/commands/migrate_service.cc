@@ -1,0 +1,78 @@
+#include "app/commands/migrate_service.h"
+
+#include <array>
+
+#include "lib/base/strings.h"
+#include "lib/os/files.h"
+
+namespace skerry::app {
+namespace {
+
+// In the order of their precedence.
+constexpr auto kK3sUnitDirectories =
+    std::to_array<const char*>({"/etc/systemd/system/", "/run/systemd/system/", "/usr/local/lib/systemd/system/",
+                                "/usr/lib/systemd/system/", "/lib/systemd/system/"});
+
+// Returns paths by the name of the service. INSTALL_K3S_NAME gives names such as k3s-edge.
+std::map<std::string, std::string> find_k3s_units() {
+  std::map<std::string, std::string> units;
+  for (const char* directory : kK3sUnitDirectories)
+    for (const std::string& file : os::list_directory(directory).value_or(std::vector<std::string>()))
+      if (file.starts_with("k3s") && file.ends_with(".service"))
+        units.emplace(file.substr(0, file.rfind('.')), directory + file);
+  return units;
+}
+
+void read_k3s_environment_file(std::string path, Service& service, migrate::HostSettings& settings) {
+  const bool optional = path.starts_with('-');
+  if (optional) path.erase(0, 1);
+  if (const size_t at = path.find("%N"); at != std::string::npos) path.replace(at, 2, service.name);
+  const auto text = os::read_file(path);
+  if (text) {
+    settings.sources.push_back(path);
+    for (const auto& [name, value] : parse_environment(*text)) service.environment[name] = value;
+  } else if (!optional || !text.error().is(Reason::kNotFound) || path.find_first_of("%*") != std::string::npos) {
+    settings.unread[path] = text.error().message;
+  }
+}
+
+void read_k3s_environment(const std::string& unit, Service& service, migrate::HostSettings& settings) {
+  constexpr std::string_view kFileKey = "EnvironmentFile=";
+  for (const std::string_view line : split(unit, '\n')) {
+    if (line.starts_with(kFileKey))
+      read_k3s_environment_file(std::string(trim(line.substr(kFileKey.size()))), service, settings);
+    if (line.starts_with("Environment=")) settings.unread[service.file] = "The unit's Environment lines are not read.";
+  }
+  if (join(service.args, " ").find('$') != std::string::npos)
+    settings.unread[service.file] = "Variables in ExecStart are not expanded.";
+  for (const char* directory : kK3sUnitDirectories)
+    if (const std::string drop_ins = directory + service.name + ".service.d"; os::exists(drop_ins))
+      settings.unread[drop_ins] = "The unit's drop-ins are not read.";
+}
+
+}  // namespace
+
+Service read_k3s_service(migrate::HostSettings& settings) {
+  Service chosen;
+  for (const auto& [name, path] : find_k3s_units()) {
+    const auto text = os::read_file(path);
+    if (!text) settings.unread[path] = text.error().message;
+    Service service;
+    // parse_unit() takes only units with the mark, so that uninstalling never touches another program's service.
+    if (!text || !parse_unit(std::string(kInstallMark) + "\n" + *text, service)) continue;
+    if (!chosen.command.empty()) {
+      settings.unread[path] = "Only the first k3s service of a host is checked.";
+      continue;
+    }
+    service.name = name;
+    service.file = path;
+    settings.sources.push_back(path);
+    read_k3s_environment(*text, service, settings);
+    chosen = std::move(service);
+  }
+  if (chosen.command.empty())
+    settings.unread["k3s.service"] = "No systemd unit of k3s was recognized, so its flags and variables are unknown.";
+  return chosen;
+}
+
+}  // namespace skerry::app

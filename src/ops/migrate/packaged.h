@@ -1,0 +1,18 @@
+// The objects that k3s installs, and the parts of Skerry that replace them. Pure.
+#pragma once
+
+#include <string_view>
+
+#include "ops/migrate/cluster_facts.h"
+
+namespace skerry::migrate {
+
+// Whether this is one of Traefik's resources that the built-in ingress does not read.
+bool needs_traefik(const api::Gvr& gvr);
+// Whether k3s's Traefik is installed, and is known to have no objects of such resources.
+bool can_replace_traefik(const ClusterFacts& cluster);
+
+// Returns a sentence that names the replacement, or "" if the object stays.
+std::string_view replacement_of(const ClusterFacts& cluster, const api::Gvr& gvr, const api::Object& object);
+
+}  // namespace skerry::migrate
