@@ -269,7 +269,7 @@ bool verified_by(const std::vector<JwtKey>& keys, const Jwt& token) {
                      [&](const JwtKey& key) { return (!known || is_named(key)) && key.verifies(token); });
 }
 
-Result<std::string> sign_es256(EVP_PKEY* key, std::string_view text) {
+Result<std::string> sign_sha256(EVP_PKEY* key, std::string_view text) {
   const DigestPtr digest(EVP_MD_CTX_new());
   size_t size = 0;
   auto* data = reinterpret_cast<const unsigned char*>(text.data());
@@ -279,8 +279,14 @@ Result<std::string> sign_es256(EVP_PKEY* key, std::string_view text) {
   std::string der(size, '\0');
   if (EVP_DigestSign(digest.get(), reinterpret_cast<unsigned char*>(der.data()), &size, data, text.size()) != 1)
     return openssl_error("signing a token");
+  der.resize(size);
+  return der;
+}
+
+Result<std::string> sign_es256(EVP_PKEY* key, std::string_view text) {
+  const std::string der = TRY(sign_sha256(key, text));
   auto* at = reinterpret_cast<const unsigned char*>(der.data());
-  const SignaturePtr signature(d2i_ECDSA_SIG(nullptr, &at, static_cast<long>(size)));
+  const SignaturePtr signature(d2i_ECDSA_SIG(nullptr, &at, static_cast<long>(der.size())));
   if (!signature) return openssl_error("reading a signature");
   return number_bytes(ECDSA_SIG_get0_r(signature.get()), 32) + number_bytes(ECDSA_SIG_get0_s(signature.get()), 32);
 }

@@ -61,5 +61,7 @@ bool verified_by(const std::vector<JwtKey>& keys, const Jwt& token);
 
 // `text` signed by a private key of P-256, as a token wants it.
 Result<std::string> sign_es256(EVP_PKEY* key, std::string_view text);
+// With an RSA key, this is RS256.
+Result<std::string> sign_sha256(EVP_PKEY* key, std::string_view text);
 
 }  // namespace skerry::auth

@@ -101,7 +101,12 @@ Result<TokenSigner> TokenSigner::create(const std::string& private_key_pem, std:
   signer.verified_ = std::make_shared<VerifiedTokens>();
   signer.signing_ = TRY(parse_private_key(private_key_pem));
   signer.keys_ = TRY(JwtKey::from_pem(private_key_pem));
-  if (signer.keys_.front().algorithm() != "ES256") return internal_error("the token key is not a P-256 key");
+  const std::string algorithm(signer.keys_.front().algorithm());
+  const bool is_supported =
+      algorithm == "ES256" || (algorithm == "RS256" && EVP_PKEY_get_bits(signer.signing_.get()) >= 2048);
+  const size_t first_block = private_key_pem.find(" KEY-----");
+  if (!is_supported || !private_key_pem.substr(0, first_block).ends_with("PRIVATE"))
+    return internal_error("service.key must begin with a private key: P-256, or RSA with at least 2048 bits");
   for (const std::string& pem : trust.keys_pem)
     for (JwtKey& key : TRY(JwtKey::from_pem(pem))) signer.keys_.push_back(std::move(key));
   signer.issuers_ = {std::move(issuer)};
@@ -130,9 +135,10 @@ Result<std::string> TokenSigner::sign(const ServiceAccountClaims& claims) const 
                {"kubernetes.io", std::move(own)}};
     if (!claims.id.empty()) payload["jti"] = claims.id;
   }
-  const Json header = {{"alg", "ES256"}, {"kid", keys_.front().id()}};
+  const Json header = {{"alg", keys_.front().algorithm()}, {"kid", keys_.front().id()}};
   std::string text = base64url_encode(json::dump(header)) + "." + base64url_encode(json::dump(payload));
-  const std::string signature = TRY(sign_es256(signing_.get(), text));
+  const std::string signature =
+      TRY((keys_.front().algorithm() == "RS256" ? sign_sha256 : sign_es256)(signing_.get(), text));
   return text + "." + base64url_encode(signature);
 }
 
