@@ -324,6 +324,36 @@
 # Prefix of the headers in which the authenticating proxy sends extra user attributes.
 #requestheader-extra-headers-prefix: [X-Remote-Extra-]
 
+# ---- Access webhooks ----
+# For servers.
+
+# Kubeconfig of a webhook that verifies bearer tokens.
+#authentication-token-webhook-config-file: ""
+
+# Version of its TokenReviews: v1 or v1beta1.
+#authentication-token-webhook-version: v1beta1
+
+# Time for which its answers are cached, or 0s.
+#authentication-token-webhook-cache-ttl: 2m
+
+# Authorizers in the order in which they are asked: Node, RBAC or Webhook (default: Node,RBAC).
+#authorization-mode: []
+
+# Kubeconfig of the authorization webhook.
+#authorization-webhook-config-file: ""
+
+# Version of its SubjectAccessReviews: v1 or v1beta1.
+#authorization-webhook-version: v1beta1
+
+# Time for which an allowed request is cached, or 0s.
+#authorization-webhook-cache-authorized-ttl: 5m
+
+# Time for which any other answer is cached, or 0s.
+#authorization-webhook-cache-unauthorized-ttl: 30s
+
+# AuthorizationConfiguration file; replaces the other authorization- settings.
+#authorization-config: ""
+
 # ---- Audit log ----
 # For servers. See docs/operate/security.md.
 

@@ -1,9 +1,6 @@
 #include "app/config/audit_log.h"
 
-#include "control/audit/webhook.h"
-#include "kube/kubeconfig/client_config.h"
-#include "kube/kubeconfig/credentials.h"
-#include "lib/http/outbound.h"
+#include "app/config/webhook_endpoint.h"
 #include "lib/os/files.h"
 #include "lib/os/log_file.h"
 
@@ -26,34 +23,13 @@ Result<audit::Policy> read_policy(const Options& options) {
   return policy;
 }
 
-// What this process' own user has at home has nothing to do with it.
-kubeconfig::Environment no_environment() {
-  kubeconfig::Environment environment = kubeconfig::Environment::of_process();
-  environment.variable = [](const std::string&) { return std::nullopt; };
-  environment.service_account_dir.clear();
-  environment.node_kubeconfig.clear();
-  return environment;
+Result<audit::WebhookOptions> read_webhook(const Options& options, const Clock& clock) {
+  auto webhook = read_webhook_endpoint(options.text(kWebhook), clock);
+  if (!webhook) return bad(kWebhook, webhook.error().message);
+  return webhook;
 }
 
-Result<kubeconfig::RestConfig> read_webhook(const Options& options) {
-  kubeconfig::Overrides file;
-  file.kubeconfig = options.text(kWebhook);
-  auto config = kubeconfig::ClientConfig(file, no_environment()).rest_config();
-  if (!config) return bad(kWebhook, config.error().message);
-  return config;
-}
-
-std::unique_ptr<audit::Outlet> webhook_outlet(const kubeconfig::RestConfig& config, const Clock& clock) {
-  audit::WebhookOptions webhook;
-  webhook.url = config.server;
-  webhook.client = kubeconfig::client_options(config);
-  webhook.client.proxy = config.proxy;
-  webhook.client = http::outbound_options(std::move(webhook.client));
-  webhook.client.user_agent = "skerry";
-  webhook.credentials = [credentials = std::make_shared<kubeconfig::Credentials>(config, no_environment(),
-                                                                                 clock)]() -> Result<http::Headers> {
-    return TRY(credentials->access()).headers;
-  };
+std::unique_ptr<audit::Outlet> webhook_outlet(const audit::WebhookOptions& webhook) {
   return std::make_unique<audit::Outlet>(audit::OutletOptions{.name = "webhook", .gather = std::chrono::seconds(10)},
                                          audit::webhook_sink(webhook));
 }
@@ -88,7 +64,7 @@ Status check_audit_log(const Options& options) {
   if (options.number("audit-log-maxage") > kMostDays)
     return bad("audit-log-maxage", "it must not exceed 100 years. Give the age in days");
   (void)TRY(read_policy(options));
-  if (!webhook.empty()) (void)TRY(read_webhook(options));
+  if (!webhook.empty()) (void)TRY(read_webhook(options, SystemClock()));
   return {};
 }
 
@@ -97,7 +73,7 @@ Result<std::unique_ptr<audit::Auditor>> open_audit_log(const Options& options, c
   audit::Policy policy = TRY(read_policy(options));
   std::vector<std::unique_ptr<audit::Outlet>> outlets;
   if (!options.text(kLogPath).empty()) outlets.push_back(TRY(log_outlet(options, clock)));
-  if (!options.text(kWebhook).empty()) outlets.push_back(webhook_outlet(TRY(read_webhook(options)), clock));
+  if (!options.text(kWebhook).empty()) outlets.push_back(webhook_outlet(TRY(read_webhook(options, clock))));
   return std::make_unique<audit::Auditor>(std::move(policy), std::move(outlets), clock);
 }
 

@@ -184,7 +184,12 @@ constexpr K3sRow kK3sRows[] = {
     {"kube-apiserver", "service-cluster-ip-range", kSet, "service-cidr"},
     {"kube-apiserver", "admission-control-config-file", kFromFile, "admission"},
     {"kube-apiserver", "enable-admission-plugins", kEach, "admission-plugin"},
-    {"kube-apiserver", "authorization-mode", kEach, "authorizer"},
+    {"kube-apiserver",
+     "authentication-token-webhook-config-file authentication-token-webhook-version "
+     "authentication-token-webhook-cache-ttl authorization-mode authorization-config authorization-webhook-config-file "
+     "authorization-webhook-version authorization-webhook-cache-authorized-ttl "
+     "authorization-webhook-cache-unauthorized-ttl",
+     kSet},
     {"kube-apiserver", "disable-admission-plugins", kIgnore, "the built-in admission plugins are always enabled"},
     {"kube-apiserver", "anonymous-auth", kIgnore,
      "unauthenticated clients can check health and version, and can never access resources"},
@@ -194,20 +199,13 @@ constexpr K3sRow kK3sRows[] = {
      "tokens are signed with the cluster's own key, which is published at /openid/v1/jwks"},
     {"kube-apiserver", "client-ca-file tls-cert-file tls-private-key-file tls-sni-cert-key", kIgnore,
      "the API uses the cluster's own CAs; tls-san adds names to its certificate"},
-    {"kube-apiserver", "authentication-token-webhook-*", kIgnore,
-     "tokens are not sent to a webhook, so its users cannot log in; use oidc-* or authentication-config"},
     {"kube-apiserver", "tls-min-version tls-cipher-suites", kIgnore, kFixedTls},
     {"kube-apiserver", "feature-gates runtime-config", kIgnore, kFixedGates},
     {"kube-apiserver", "allow-privileged", kRefuse,
      "privileged containers would be admitted. Set pod-security: enforce=baseline instead", kFalseInGo},
-    {"kube-apiserver", "authorization-config authorization-webhook-config-file", kRefuse,
-     "requests that the webhook denies could be allowed. Express the rules with RBAC and admission policies instead"},
     {"kube-apiserver", "*", kIgnore, kNoSuchTuning},
 
-    {"authorizer", "Node RBAC", kIgnore, "it is always enabled"},
-    {"authorizer", "AlwaysAllow ABAC", kIgnore, "only Node and RBAC grant access"},
-    {"authorizer", "*", kRefuse,
-     "requests that it denies could be allowed. Use Node,RBAC and express the rules with RBAC and admission policies"},
+    {"authorization-mode", "AlwaysAllow ABAC", kIgnore, "only Node, RBAC and webhooks grant access"},
 
     {"admission-plugin",
      "NamespaceLifecycle NamespaceExists LimitRanger ServiceAccount NodeRestriction TaintNodesByCondition PodSecurity "

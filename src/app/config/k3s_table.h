@@ -42,7 +42,7 @@ inline constexpr std::string_view kK3sJoinsLists = "cluster-cidr service-cidr cl
 // One YAML value may hold several comma-separated items.
 inline constexpr std::string_view kK3sSplitsValues =
     "disable tls-san node-label node-taint system-reserved kube-reserved eviction-hard eviction-soft "
-    "eviction-soft-grace-period no-proxy enable-runtime";
+    "eviction-soft-grace-period no-proxy enable-runtime authorization-mode";
 // An empty string in a file selects the default.
 inline constexpr std::string_view kK3sEmptyIsDefault =
     "bind-address cluster-cidr cluster-domain flannel-backend service-cidr service-node-port-range write-kubeconfig "

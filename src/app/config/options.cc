@@ -34,6 +34,8 @@ std::string complaint(const Option& o, const std::string& value) {
     if (o.takes == "PORT" && (*number < 0 || *number > 65535)) return " must be a port from 0 to 65535" + not_this;
     if (*number < 0) return " must be 0 or greater" + not_this;
   }
+  if (o.takes == "TTL" && parse_duration(value).value_or(-kShortest).count() < 0)
+    return " must be a duration such as 2m or 0s" + not_this;
   if (o.takes == "DURATION") {
     auto time = parse_duration(value);
     if (!time || *time < kShortest || *time > kLongest)

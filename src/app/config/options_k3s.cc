@@ -56,6 +56,8 @@ std::string_view reason_to_ignore(const GivenValue& setting) {
   if (setting.name == "requestheader-client-ca-file" && !os::exists(setting.value) &&
       setting.value == "/var/lib/rancher/k3s/server/tls/request-header-ca.crt")
     return "k3s generates that file; aggregated APIs use the cluster's own CA";
+  if (setting.name == "authentication-token-webhook-config-file" && !os::exists(setting.value))
+    return "the file does not exist, so the webhook's users cannot log in";
   return "";
 }
 

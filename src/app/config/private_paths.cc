@@ -18,6 +18,8 @@ std::vector<std::string> private_paths(const Options& options) {
                            "pod-manifest-path",   "images-dir"})
     if (options.has(name) && !options.text(name).empty()) paths.push_back(options.text(name));
   for (std::string& file : options.list("service-account-key-file")) paths.push_back(std::move(file));
+  for (const char* name : {"authentication-token-webhook-config-file", "authorization-webhook-config-file"})
+    if (!options.text(name).empty()) paths.push_back(options.text(name));
   if (!options.text("config").empty()) paths.push_back(options.text("config") + ".d");
   for (const char* logs : {"/pods", "/containers", "/skerry-ingress"}) paths.push_back(options.text("log-dir") + logs);
   // Each of these may have been moved to another disk, and linked or mounted here.

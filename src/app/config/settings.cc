@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "app/config/access_webhooks.h"
 #include "app/config/audit_log.h"
 #include "app/config/authentication_settings.h"
 #include "app/config/cluster_ranges.h"
@@ -165,6 +166,8 @@ Status check_server(const Options& options) {
       admission::PodSecurityOptions::parse(options.list("pod-security"), options.list("pod-security-exempt"));
   if (!security) return bad_setting("pod-security", security.error().message);
   (void)TRY(authentication_settings(options));
+  (void)TRY(token_webhook_of(options, SystemClock()));
+  (void)TRY(authorizers_of(options, SystemClock()));
   TRY(check_audit_log(options));
   (void)TRY(ingress_settings(options));
   (void)TRY(scheduler_profiles(options));

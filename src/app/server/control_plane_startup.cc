@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "app/config/access_webhooks.h"
 #include "app/config/audit_log.h"
 #include "app/config/authentication_settings.h"
 #include "app/config/fleet_settings.h"
@@ -279,6 +280,8 @@ struct ControlPlaneProcess::Startup {
     control.trust = std::move(known.trust);
     control.static_tokens = std::move(known.tokens);
     control.providers = known.providers;
+    control.token_webhook = TRY(token_webhook_of(options, clock));
+    control.authorizers = TRY(authorizers_of(options, clock));
     control.pod_security =
         TRY(admission::PodSecurityOptions::parse(options.list("pod-security"), options.list("pod-security-exempt")));
     control.tolerations = {options.number("default-not-ready-toleration-seconds"),

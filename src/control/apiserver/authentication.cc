@@ -116,7 +116,7 @@ Status Authentication::impersonate(const http::Request& request, const auth::Aut
     a.ns = ns;
     auth::Decision decision = authorizer.authorize(a);
     if (decision.allowed()) return {};
-    return auth::forbidden(a, decision.reason);
+    return auth::denial(a, decision);
   };
   const auto account = starts_with(wanted.name, kServiceAccount)
                            ? split(std::string_view(wanted.name).substr(kServiceAccount.size()), ':')

@@ -145,10 +145,12 @@ struct ControlPlane::State {
         pki(p),
         executor(e),
         signer(std::move(s)),
-        tokens(signer, clock, make_lookup(r), options.static_tokens, options.providers,
-               [this](const auth::ServiceAccountClaims& claims) { kept_tokens.used(claims); }),
+        tokens(
+            signer, clock, make_lookup(r), options.static_tokens, options.providers,
+            [this](const auth::ServiceAccountClaims& claims) { kept_tokens.used(claims); }, options.token_webhook),
         indexes(std::make_shared<Indexes>()),
-        authorizer({&indexes->hub_access, &indexes->nodes, &indexes->rbac}),
+        user_authorizers(options.authorizers, indexes->rbac, clock),
+        authorizer({&indexes->hub_access, &indexes->nodes, &user_authorizers}),
         admission(admission::make_default_chain(make_reader(r, c), random, authorizer, options.cluster_ranges,
                                                 options.pod_security, options.tolerations)),
         tunnels([&p] { return among_servers(p); }, random),
@@ -156,7 +158,7 @@ struct ControlPlane::State {
         metrics(r, tunnels, p, clock),
         pipeline({r, c, authorizer, indexes->rbac, admission, signer, tokens, aggregation, metrics, tunnels,
                   indexes->flow_control, clock, random, p.earliest(), options.auditor,
-                  [this] { custom_kinds.settle(); }}),
+                  [this] { custom_kinds.settle(); }, user_authorizers.has_webhook()}),
         own_client(pipeline, e, component_identity("system:apiserver")),
         kept_tokens(r, own_client, e),
         aggregator(r, own_client),
@@ -202,6 +204,7 @@ struct ControlPlane::State {
   auth::TokenSigner signer;
   BearerTokens tokens;
   std::shared_ptr<Indexes> indexes;
+  UserAuthorizers user_authorizers;
   auth::AuthorizerChain authorizer;
   admission::Chain admission;
   tunnel::ServerEnd tunnels;

@@ -15,6 +15,7 @@
 #include "control/apiserver/bearer_tokens.h"
 #include "control/apiserver/local_client.h"
 #include "control/apiserver/pipeline.h"
+#include "control/apiserver/webhook_authorizer.h"
 #include "kube/api/catalog.h"
 #include "kube/auth/pki.h"
 #include "kube/auth/tokens.h"
@@ -28,6 +29,8 @@ struct ControlPlaneOptions {
   auth::TokenTrust trust;                                               // what else is believed of such
   auth::StaticTokens static_tokens;
   std::vector<auth::JwtAuthenticator> providers;
+  std::optional<ReviewWebhookOptions> token_webhook{};
+  AuthorizerOrder authorizers{};
   admission::PodSecurityOptions pod_security;
   admission::TolerationSeconds tolerations;
   std::vector<std::string> cluster_ranges;  // of pods and Services: no address from outside is in them

@@ -39,7 +39,7 @@ Status Pipeline::authorize(const api::Request& request, audit::Record* record) c
   auth::Decision decision = p_.authorizer.authorize(attributes);
   if (record != nullptr) record->decided(decision);
   if (decision.allowed()) return {};
-  return auth::forbidden(attributes, decision.reason);
+  return auth::denial(attributes, decision);
 }
 
 Result<api::ResourcePtr> Pipeline::row_of(const api::Request& request) const {

@@ -52,6 +52,7 @@ class Pipeline {
     const audit::Auditor* auditor = nullptr;  // null: there is no audit log
     // Returns when the catalog is as the definitions in the registry say. May be empty.
     std::function<void()> settle_kinds{};
+    bool has_webhook_authorizer = false;
   };
   explicit Pipeline(Parts parts) : p_(parts) {}
 

@@ -55,7 +55,9 @@ Result<Form> form_for(const http::Request& request, const api::Resource& row) {
 // What the URL alone says: enough to authorise.
 api::Request addressed(const http::Request& request, const Route& route, const api::UserInfo& user) {
   api::Request out;
-  out.options.field_selector = request.query().get("fieldSelector");
+  const auto& query = request.query();
+  out.options.field_selector = query.get("fieldSelector");
+  out.options.label_selector = query.get("labelSelector");
   out.verb = route.verb;
   out.gvr = route.gvr;
   out.ns = route.ns;

@@ -73,6 +73,12 @@ api::FieldSelector fields_of(const Json& selector) {
   return api::FieldSelector::parse_any(text).value_or(api::FieldSelector());
 }
 
+std::string labels_of(const Json& selector) {
+  const auto parsed =
+      api::LabelSelector::from_json(json::object_of("matchExpressions", json::list_of(selector, "requirements")));
+  return json::str(selector, "rawSelector", parsed ? parsed->to_string() : "");
+}
+
 api::Response created(const Json& object) { return {201, api::Object::from_json(object), nullptr, {}}; }
 
 }  // namespace
@@ -89,6 +95,7 @@ Json Pipeline::review_access(const api::UserInfo& user, const Json& spec) const 
     a.subresource = json::str(r, "subresource");
     a.name = json::str(r, "name");
     a.fields = fields_of(json::find(r, "fieldSelector"));
+    a.labels = labels_of(json::find(r, "labelSelector"));
   } else {
     const Json& n = json::find(spec, "nonResourceAttributes");
     a.verb = json::str(n, "verb");
@@ -100,6 +107,7 @@ Json Pipeline::review_access(const api::UserInfo& user, const Json& spec) const 
   if (!decision.reason.empty()) status["reason"] = decision.reason;
   if (std::string note = ignored_selectors(json::find(spec, "resourceAttributes")); !note.empty())
     status["evaluationError"] = note;
+  if (decision.failure) status["evaluationError"] = decision.failure->message;
   return status;
 }
 
@@ -115,6 +123,10 @@ Json Pipeline::review_rules(const api::UserInfo& user, const std::string& ns) co
   for (const auto& rule : rules)
     (rule.non_resource_urls.empty() ? resource_rules : url_rules).push_back(auth::rule_json(rule));
   Json status = {{"resourceRules", resource_rules}, {"nonResourceRules", url_rules}, {"incomplete", false}};
+  if (p_.has_webhook_authorizer) {
+    status["incomplete"] = true;
+    status["evaluationError"] = "webhook authorizer does not support user rule resolution";
+  }
   if (!auth::node_of(user).empty()) {
     status["incomplete"] = true;
     status["evaluationError"] = "node authorizer does not support user rule resolution";

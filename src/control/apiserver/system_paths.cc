@@ -110,7 +110,7 @@ Status SystemPaths::serve(const http::Request& request, http::ResponseWriter& wr
     a.path = request.path;
     auth::Decision decision = parts_.pipeline.authorizer().authorize(a);
     if (asker.record) asker.record->decided(decision);
-    if (!decision.allowed()) return is_anonymous(user) ? unauthorized() : auth::forbidden(a, decision.reason);
+    if (!decision.allowed()) return is_anonymous(user) ? unauthorized() : auth::denial(a, decision);
   }
   if (!allows_method(request)) return registry::wrong_method();
   if (const auto remote = openapi_elsewhere(request.path)) {

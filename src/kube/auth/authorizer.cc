@@ -25,6 +25,9 @@ Attributes attributes_of(const api::Request& request) {
   } else if (request.verb == api::Verb::kDeleteCollection) {
     a.fields = api::FieldSelector::parse_any(request.options.field_selector).value_or(api::FieldSelector());
   }
+  if (request.verb == api::Verb::kList || request.verb == api::Verb::kWatch ||
+      request.verb == api::Verb::kDeleteCollection)
+    a.labels = request.options.label_selector;
   // A namespace counts as living in itself, so that roles inside it can speak of it.
   if (a.group.empty() && a.resource == "namespaces") a.ns = a.name;
   return a;
@@ -37,14 +40,20 @@ bool in_group(const api::UserInfo& user, std::string_view group) {
 Decision AuthorizerChain::authorize(const Attributes& attributes) const {
   if (in_group(attributes.user, "system:masters")) return {Decision::Kind::kAllow, ""};
   std::string reasons;
+  std::optional<Error> failure;
   for (const Authorizer* authorizer : chain_) {
     Decision decision = authorizer->authorize(attributes);
     if (decision.kind != Decision::Kind::kNoOpinion) return decision;
+    if (decision.failure) failure = std::move(decision.failure);
     if (decision.reason.empty()) continue;
     if (!reasons.empty()) reasons += ", ";
     reasons += decision.reason;
   }
-  return {Decision::Kind::kNoOpinion, reasons};
+  return {Decision::Kind::kNoOpinion, reasons, failure};
+}
+
+Error denial(const Attributes& attributes, const Decision& decision) {
+  return decision.failure ? *decision.failure : forbidden(attributes, decision.reason);
 }
 
 Error forbidden(const Attributes& a, const std::string& reason) {

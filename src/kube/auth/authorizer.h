@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -18,6 +19,7 @@ struct Attributes {
   std::string ns, group, version, resource, subresource, name;
   std::string path;
   api::FieldSelector fields;  // of a list or watch
+  std::string labels{};       // likewise, unparsed
 
   bool is_resource() const { return path.empty(); }
 };
@@ -27,6 +29,7 @@ struct Decision {
   enum class Kind { kNoOpinion, kAllow, kDeny };
   Kind kind = Kind::kNoOpinion;
   std::string reason;
+  std::optional<Error> failure{};  // An authorizer could not decide.
   bool allowed() const { return kind == Kind::kAllow; }
 };
 
@@ -48,6 +51,9 @@ class AuthorizerChain final : public Authorizer {
 
 // `pods is forbidden: User "x" cannot list resource "pods" in API group "" in the namespace "y"[: reason]`.
 Error forbidden(const Attributes& attributes, const std::string& reason = "");
+
+// The error for a request that is not allowed. After a failure, it may be allowed later.
+Error denial(const Attributes& attributes, const Decision& decision);
 
 bool in_group(const api::UserInfo& user, std::string_view group);
 
