@@ -12,8 +12,6 @@
 #include "control/cluster/datastore.h"
 #include "control/cluster/restore_journal.h"
 #include "control/cluster/restored_volumes.h"
-#include "kube/auth/jwt.h"
-#include "lib/os/checked_file.h"
 #include "lib/os/files.h"
 #include "node/agent/disk_reserve.h"
 #include "store/store/files.h"
@@ -128,10 +126,7 @@ upgrade::ServerData examine_server_data(const Layout& layout, const std::string&
   using enum upgrade::ServerData;
   if (!os::exists(saved + "/state.db")) return kNotSaved;
   const auto store = store::check_snapshot(state_file(layout));
-  if (!store || store->revision < store::RevisionMark::read(state_file(layout))) return kUnusable;
-  for (const char* key : {"/tls/service.key", "/tls/server-ca.key", "/tls/client-ca.key"})
-    if (!auth::JwtKey::from_pem(os::read_checked(layout.server_dir() + key).value_or(""))) return kUnusable;
-  return kIntact;
+  return store && store->revision >= store::RevisionMark::read(state_file(layout)) ? kIntact : kUnusable;
 }
 
 Status prepare_data_rollback(const Layout& layout, const std::string& saved, const std::string& aside) {

@@ -12,7 +12,7 @@
 
 namespace skerry::upgrade {
 
-// The current store and keys of a single server. Other machines save no store.
+// The current store of a single server. Other machines save no store.
 enum class ServerData { kNotSaved, kIntact, kUnusable };
 
 struct Machine {
