@@ -28,6 +28,7 @@ void read_ca(const std::string& stem, HostFacts& host) {
   if (!expect_file(path, host)) return;
   const auto pem = os::read_file(path);
   if (!pem) host.unread[path] = pem.error().message;
+  else if (pem->find(kBegin) == std::string::npos) host.unread[path] = "The file has no certificate.";
   else if (pem->find(kBegin) != pem->rfind(kBegin)) host.ca_chains.push_back(path);
 }
 
@@ -66,6 +67,10 @@ HostFacts read_host(const HostSettings& settings) {
     expect_file(settings.k3s_dir + "/agent/client-kubelet.crt", host);
     host.image_bytes = size_behind_links(settings.k3s_dir + "/agent/containerd");
   }
+  const std::string containerd = settings.k3s_dir + "/agent/etc/containerd/";
+  for (const std::string& path : {std::string("/etc/rancher/k3s/registries.yaml"), containerd + "config.toml.tmpl",
+                                  containerd + "config-v3.toml.tmpl"})
+    if (is_present(path, host)) host.unread[path] = "This command does not examine the file.";
   host.disk = disk_of_nearest_directory(settings.skerry_dir);
   return host;
 }
