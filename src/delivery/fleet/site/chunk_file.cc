@@ -29,9 +29,10 @@ uint64_t ChunkFile::resume_offset(uint64_t size) const {
 }
 
 Status ChunkFile::write(uint64_t offset, std::string_view chunk) const {
-  os::PartialFile file = TRY(os::PartialFile::open(path_, {}));
-  TRY(file.resume_at(offset / kChunkBytes * stored_chunk_bytes_));
-  return file.append(TRY(encode(chunk)));
+  auto file = os::PartialFile::open(path_, {});
+  if (!file) return file.error();
+  TRY(file->resume_at(offset / kChunkBytes * stored_chunk_bytes_));
+  return file->append(TRY(encode(chunk)));
 }
 
 Result<std::string> ChunkFile::read() const {
