@@ -28,14 +28,6 @@ Result<std::string> one_of_values(const std::string& name, const std::string& va
   return value;
 }
 
-// A kubeconfig without a server means localhost:8080, where any local user could listen.
-Result<audit::WebhookOptions> read_access_endpoint(const std::string& file, const Clock& clock) {
-  audit::WebhookOptions endpoint = TRY(read_webhook_endpoint(file, clock));
-  if (endpoint.url == "http://localhost:8080")
-    return Error(Reason::kBadRequest, file + " has no current context with a server other than http://localhost:8080");
-  return endpoint;
-}
-
 Result<apiserver::ReviewWebhookOptions> webhook_of_flags(const Options& options, const std::string& prefix,
                                                          const Clock& clock) {
   apiserver::ReviewWebhookOptions webhook;

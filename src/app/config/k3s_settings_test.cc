@@ -153,6 +153,8 @@ TEST_CASE("k3s: a harmless setting is a warning that names it") {
       {"--kube-scheduler-arg bind-address=0.0.0.0", "--kube-scheduler-arg bind-address is ignored"},
       {"--kube-apiserver-arg enable-admission-plugins=NodeRestriction,EventRateLimit", "=EventRateLimit is ignored"},
       {"--kube-apiserver-arg authorization-mode=Node,ABAC", "ABAC is ignored: only Node, RBAC and webhooks"},
+      {"--kube-apiserver-arg authentication-token-webhook-config-file=/dev/null", "missing or unusable"},
+      {"--kube-apiserver-arg authentication-token-webhook-cache-ttl=30", "is ignored: it must be a duration"},
       {"--tls-san pi.example:6443", "--tls-san takes a name or an address, so \"pi.example\" is used"},
       {"--cluster-dns 169.254.20.10", "--cluster-dns is ignored: each node has its own DNS server"},
       {"--node-ip 192.0.2.1 --node-ip 2001:db8::1", "--node-ip is given more than once"},

@@ -4,6 +4,7 @@
 #include "app/config/k3s_table.h"
 #include "app/config/k3s_values.h"
 #include "app/config/options.h"
+#include "app/config/webhook_endpoint.h"
 #include "lib/base/duration.h"
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
@@ -56,8 +57,15 @@ std::string_view reason_to_ignore(const GivenValue& setting) {
   if (setting.name == "requestheader-client-ca-file" && !os::exists(setting.value) &&
       setting.value == "/var/lib/rancher/k3s/server/tls/request-header-ca.crt")
     return "k3s generates that file; aggregated APIs use the cluster's own CA";
-  if (setting.name == "authentication-token-webhook-config-file" && !os::exists(setting.value))
-    return "the file does not exist, so the webhook's users cannot log in";
+  // Commit 7a9bd3d9 ignores these, so they must not stop a server.
+  if (setting.name == "authentication-token-webhook-config-file" && !setting.value.empty() &&
+      !read_access_endpoint(setting.value, SystemClock()))
+    return "the file is missing or unusable, so the webhook's users cannot log in";
+  if (setting.name == "authentication-token-webhook-version" && setting.value != "v1" && setting.value != "v1beta1")
+    return "it must be v1 or v1beta1";
+  if (setting.name == "authentication-token-webhook-cache-ttl" &&
+      (!parse_duration(setting.value) || setting.value.starts_with('-')))
+    return "it must be a duration such as 2m or 0s";
   return "";
 }
 

@@ -33,4 +33,11 @@ Result<audit::WebhookOptions> read_webhook_endpoint(const std::string& kubeconfi
   return webhook;
 }
 
+Result<audit::WebhookOptions> read_access_endpoint(const std::string& file, const Clock& clock) {
+  audit::WebhookOptions endpoint = TRY(read_webhook_endpoint(file, clock));
+  if (endpoint.url == "http://localhost:8080")
+    return Error(Reason::kBadRequest, file + " has no current context with a server other than http://localhost:8080");
+  return endpoint;
+}
+
 }  // namespace skerry::app

@@ -30,6 +30,7 @@ class ApplicationRights final : public Plugin {
     auth::Attributes asked;
     asked.user = a.request.user;
     asked.verb = "get";
+    asked.version = "v1";
     asked.resource = "secrets";
     asked.ns = json::str(*a.object, {"spec", "secretNamespace"}, a.request.ns);
     for (const char* field : {"secretRef", "certSecretRef"}) {

@@ -131,9 +131,10 @@ cel::AuthorizationAnswer Subject::authorize(const cel::AuthorizationQuery& query
     wanted.name = query.name;
     // What cannot be parsed asks for everything.
     wanted.fields = api::FieldSelector::parse_any(query.field_selector).value_or(api::FieldSelector());
+    wanted.labels = query.label_selector;
   }
   const auth::Decision decision = authorizer_.authorize(wanted);
-  return {decision.allowed(), decision.reason, ""};
+  return {decision.allowed(), decision.reason, decision.failure ? decision.failure->message : ""};
 }
 
 Result<Value> Round::run(const api::AdmissionExpression& expression) {

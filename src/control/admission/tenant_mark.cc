@@ -21,7 +21,7 @@ class TenantMark final : public Plugin {
     if (!names_urls(attempt.request.gvr) || !attempt.request.subresource.empty()) return {};
     if (client::is_written_by_tenant(object) || (attempt.existing && !may_change_urls(*attempt.existing, object)))
       return {};
-    if (!reaches_all_services(attempt.request.user))
+    if (!TRY(reaches_all_services(attempt.request.user)))
       object["metadata"]["annotations"][client::kWrittenByTenant] = "true";
     return {};
   }
@@ -37,13 +37,15 @@ class TenantMark final : public Plugin {
             (differs({"metadata", "labels"}) || differs({"metadata", "annotations"})));
   }
 
-  bool reaches_all_services(const api::UserInfo& user) const {
+  Result<bool> reaches_all_services(const api::UserInfo& user) const {
     auth::Attributes asked;
     asked.user = user;
     asked.verb = "create";
     asked.resource = "services";
     asked.subresource = "proxy";
-    return authorizer_.authorize(asked).allowed();
+    const auth::Decision decision = authorizer_.authorize(asked);
+    if (decision.failure) return *decision.failure;
+    return decision.allowed();
   }
 
   const auth::Authorizer& authorizer_;

@@ -28,13 +28,14 @@ class TranslatedRights final : public Plugin {
   Status mutate(Attempt& a, Json& object) override {
     if (!is_translated(a) || !a.request.subresource.empty()) return {};
     if (a.existing && !client::is_written_by_tenant(*a.existing)) return {};
-    if (concerns(a) || (a.existing && is_apply(a, object)))
+    if (TRY(concerns(a)) || (a.existing && is_apply(a, object)))
       object["metadata"]["annotations"][client::kWrittenByTenant] = "true";
     return {};
   }
 
   Status validate(Attempt& a) override {
-    if (!concerns(a) || (a.existing && a.object && steering_part(*a.existing) == steering_part(*a.object))) return {};
+    if (!TRY(concerns(a)) || (a.existing && a.object && steering_part(*a.existing) == steering_part(*a.object)))
+      return {};
     for (const Json* object : {a.existing, a.object})
       if (object && !client::is_written_by_tenant(*object))
         return refuse(a, "an administrator wrote it, and it is applied with rights that the user does not have");
@@ -58,12 +59,14 @@ class TranslatedRights final : public Plugin {
            (a.request.patch_type == api::PatchType::kApply || last_applied(*a.existing) != last_applied(object));
   }
 
-  bool concerns(const Attempt& a) const {
+  Result<bool> concerns(const Attempt& a) const {
     if (!is_translated(a)) return false;
     auth::Attributes everything;
     everything.user = a.request.user;
     everything.verb = everything.group = everything.resource = "*";
-    return !authorizer_.authorize(everything).allowed();
+    const auth::Decision decision = authorizer_.authorize(everything);
+    if (decision.failure) return *decision.failure;
+    return !decision.allowed();
   }
 
   bool may(const Attempt& a, const char* verb, const char* resource) const {

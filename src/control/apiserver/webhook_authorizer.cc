@@ -49,9 +49,9 @@ void add_review_selectors(const auth::Attributes& a, Json& resource) {
 Json access_review_spec(const auth::Attributes& a) {
   Json spec = json::object_of("user", a.user.name, "uid", a.user.uid, "groups", a.user.groups, "extra", a.user.extra);
   if (a.is_resource()) {
-    spec["resourceAttributes"] =
-        json::object_of("namespace", a.ns, "verb", a.verb, "group", a.group, "version", a.version, "resource",
-                        a.resource, "subresource", a.subresource, "name", a.name);
+    spec["resourceAttributes"] = json::object_of("namespace", a.ns, "verb", a.verb, "group", a.group, "version",
+                                                 a.version.empty() ? "*" : a.version, "resource", a.resource,
+                                                 "subresource", a.subresource, "name", a.name);
     add_review_selectors(a, spec["resourceAttributes"]);
   } else {
     spec["nonResourceAttributes"] = json::object_of("path", a.path, "verb", a.verb);
@@ -131,8 +131,9 @@ UserAuthorizers::UserAuthorizers(const AuthorizerOrder& order, const auth::Autho
 }
 
 auth::Decision UserAuthorizers::authorize(const auth::Attributes& attributes) const {
-  return has_webhook() && auth::node_of(attributes.user).empty() ? chain_.authorize(attributes)
-                                                                 : rbac_.authorize(attributes);
+  const bool asks_webhooks =
+      has_webhook() && auth::node_of(attributes.user).empty() && attributes.user.name != "system:anonymous";
+  return asks_webhooks ? chain_.authorize(attributes) : rbac_.authorize(attributes);
 }
 
 }  // namespace skerry::apiserver

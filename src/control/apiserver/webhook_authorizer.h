@@ -1,6 +1,7 @@
 // UserAuthorizers: RBAC and the authorization webhooks, in the configured order. Thread-safe.
 //
 // Nodes get only RBAC here. They need more permissions than a kubelet, and must keep working without the uplink.
+// So do anonymous requests, which include the probes of load balancers and must not use up the calls.
 #pragma once
 
 #include <memory>

@@ -121,6 +121,9 @@ print("differences")
 server = start("authorization-mode=Webhook,RBAC,AlwaysAllow", FILE)
 check(code("other", method="DELETE") == 403 and "AlwaysAllow is ignored" in server.tail(10**6), "AlwaysAllow is ignored")
 check(code("denied", "node") == 404, "nodes do not depend on the webhook")
+check(server.call("GET", "/livez")[0] == 200 and "system:anonymous" not in str(received), "nor do anonymous probes")
+server.must("POST", "/apis/authorization.k8s.io/v1/subjectaccessreviews", {"spec": {"user": "ann", "resourceAttributes": {"verb": "get", "resource": "pods"}}})
+check(received[-1]["spec"]["resourceAttributes"]["version"] == "*", "a check without a version is about all")
 with ThreadPoolExecutor(24) as pool:
     waiting = pool.map(lambda number: code("other", f"slow-{number}"), range(24))
     try:
