@@ -24,6 +24,14 @@ def serves_again(what):
     check(poll(lambda: "API server is unavailable" not in skerry("ready")), "`skerry ready` has nothing to complain of")
 
 
+def take_port():
+    """A child that the killed server was just starting holds a copy of its socket until it is scheduled."""
+    try:
+        return socket.create_server(("0.0.0.0", 6443))
+    except OSError:
+        return None
+
+
 s = Server(node=True)
 s.wait_node()
 s.account_token()  # there is a service account for pods
@@ -45,7 +53,7 @@ serves_again("with a snapshot restored the next start is as any other")
 
 # ---- what goes by itself
 s.lose_power()
-taken = socket.create_server(("0.0.0.0", 6443))
+taken = require("another program takes the server's port", take_port)
 s.start(wait=False)
 runs_alone("6443")
 taken.close()
