@@ -113,6 +113,7 @@ Result<client::Outcome> AnalysisController::measure(const api::Object& run, cons
     if (metric.dry_run) result["dryRun"] = true;
     for (const Json& known : json::list_of(status, "metricResults"))
       if (json::str(known, "name") == metric.name) result = known;
+    if (metric.window_s > 0) result["metadata"][kWindowSeconds] = std::to_string(metric.window_s);
     if (terminate || is_finished(json::str(result, "phase"))) continue;
     if (const int64_t wait = seconds_to_next(metric, result, json::str(status, "startedAt"), age); wait > 0) {
       waits.insert(wait);

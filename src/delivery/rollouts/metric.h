@@ -7,6 +7,9 @@
 
 namespace skerry::rollouts {
 
+// The key of Metric::window_s in the metadata of a metric's result.
+inline constexpr const char* kWindowSeconds = "windowSeconds";
+
 struct Metric {
   std::string name;
   std::string provider;          // "prometheus", "web", "job", "skerry"

@@ -3,8 +3,10 @@
 #include <algorithm>
 
 #include "control/controllers/object_util.h"
+#include "delivery/rollouts/metric.h"
 #include "delivery/rollouts/sizes.h"
 #include "delivery/rollouts/status.h"
+#include "lib/base/strings.h"
 
 namespace skerry::rollouts {
 namespace {
@@ -134,30 +136,37 @@ void Planner::canary() {
   const bool settled = weighed && plan_.selected == seen_.selected;
 
   const Json& background = json::find(strategy_, "analysis");
-  const bool reaches_canary = json::str(strategy_, "canaryService").empty() || selects("canaryService", latest_);
+  const bool reaches_canary = json::str(strategy_, "canaryService").empty() ? replicas_ == 0 || carries(latest_, 1)
+                                                                            : selects("canaryService", latest_);
   if (careful && index >= json::integer(background, "startingStep"))
     analyse("Background", "", background, "currentBackgroundAnalysisRunStatus",
             reaches_canary && (settled || index == steps));
   // The run is created only when the Services lead to the canary on all nodes. Until then, no step counts.
   const std::string run = plan_.runs.empty() ? "" : plan_.runs.back().name;
   const bool counts = settled && (run.empty() || seen_.runs.contains(run));
-  if (index < steps) take_step(static_cast<size_t>(index), counts);
-  else if (counts && may_go_on() && (run.empty() || has_had_time_to_measure(seen_.runs.at(run)))) make_stable();
+  if (index < steps) return take_step(static_cast<size_t>(index), counts);
+  if (!counts || !may_go_on()) return;
+  plan_.awaits_measurement = !run.empty() && !has_had_time_to_measure(seen_.runs.at(run));
+  if (!plan_.awaits_measurement) make_stable();
 }
 
 // The wait has a limit, because a background Job need never end, and Argo does not wait for an initialDelay.
 bool Planner::has_had_time_to_measure(const Json& run) {
   const Json& results = json::list_of(run, "metricResults");
   if (is_finished(json::str(run, "phase"))) return true;
+  // Such a metric is measured again until it passes or reaches one of its limits.
+  const auto has_never_passed = [](const Json& one) {
+    return json::integer(one, "count") + json::integer(one, "consecutiveError") > 0 &&
+           json::integer(one, "successful") == 0 && !is_finished(json::str(one, "phase")) &&
+           !json::boolean(one, "dryRun");
+  };
+  if (!run.contains("startedAt") || std::ranges::any_of(results, has_never_passed)) return false;
   if (!results.empty() && std::ranges::all_of(results, [](const Json& one) { return json::integer(one, "count") > 0; }))
     return true;
-  // A metric with errors is retried until it has a result or reaches its consecutiveErrorLimit.
-  const auto has_only_errors = [](const Json& one) {
-    return json::integer(one, "count") == 0 && json::integer(one, "consecutiveError") > 0 &&
-           !is_finished(json::str(one, "phase")) && !json::boolean(one, "dryRun");
-  };
-  if (!run.contains("startedAt") || std::ranges::any_of(results, has_only_errors)) return false;
-  const int64_t left = kFirstMeasurementWait - seen_.age("background", json::str(run, "startedAt"));
+  int64_t window_s = 0;  // The built-in provider first collects requests for that long.
+  for (const Json& one : results)
+    window_s = std::max(window_s, parse_int(json::str(one, {"metadata", kWindowSeconds})).value_or(0));
+  const int64_t left = window_s + kFirstMeasurementWait - seen_.age("background", json::str(run, "startedAt"));
   if (left > 0) plan_.look_again(left);
   return left <= 0;
 }

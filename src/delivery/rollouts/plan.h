@@ -45,7 +45,8 @@ struct Plan {
   std::vector<Version> versions;
   std::map<std::string, std::string> selected;
   Route route;
-  std::vector<WantedRun> runs;  // all others are to end
+  std::vector<WantedRun> runs;      // all others are to end
+  bool awaits_measurement = false;  // Only the background run delays the promotion.
   Json status;
   std::vector<Event> events;  // to be told if the status is written
   int64_t again_s = 0;        // 0: when something changes

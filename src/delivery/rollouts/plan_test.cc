@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include "delivery/rollouts/metric.h"
 #include "delivery/rollouts/sizes.h"
 #include "delivery/rollouts/status.h"
 #include "lib/json/yaml.h"
@@ -54,8 +55,9 @@ struct World {
     seen.selected = last.selected;
     seen.weight = last.route.weight;
     for (const WantedRun& run : last.runs)
-      seen.runs.try_emplace(
-          run.name, Json{{"startedAt", std::to_string(time)}, {"metricResults", {Json{{"count", measurements}}}}});
+      seen.runs.try_emplace(run.name,
+                            Json{{"startedAt", std::to_string(time)},
+                                 {"metricResults", {Json{{"count", measurements}, {"successful", measurements}}}}});
     int64_t available = 0, pods = 0;
     for (Version& v : seen.versions) {
       pods += v.actual = v.replicas;
@@ -106,11 +108,26 @@ TEST_CASE("rollouts: a background analysis measures the canary before it is prom
   CHECK(w.seen.runs.empty());
   CHECK(w.order(Order::kPromote) == "Progressing b=2 c>b");
   SUBCASE("it fails") { CHECK(w.verdict("web-b-2", "Failed") == "Degraded a=2 c>a"); }
-  SUBCASE("it passes") {
-    w.seen.runs.at("web-b-2")["metricResults"][0]["count"] = 1;
+  SUBCASE("it passes after a failure") {
+    Json& result = w.seen.runs.at("web-b-2")["metricResults"][0];
+    result["count"] = 1;
+    CHECK(w.wait(600) == "Progressing b=2 c>b");
+    result["count"] = 2;
+    result["successful"] = 1;
     CHECK(w.wait() == "Healthy b=2 c>b");
   }
   SUBCASE("it has no result in a minute") { CHECK(w.wait(60) == "Healthy b=2 c>b"); }
+  SUBCASE("the built-in provider fills its window first") {
+    w.seen.runs.at("web-b-2")["metricResults"][0]["metadata"][kWindowSeconds] = "60";
+    CHECK(w.wait(61) == "Progressing b=2 c>b");
+    CHECK(w.wait(59) == "Healthy b=2 c>b");
+  }
+  SUBCASE("the wait does not count towards the progress deadline") {
+    w.seen.spec["progressDeadlineSeconds"] = 30;
+    w.seen.spec["progressDeadlineAbort"] = true;
+    CHECK(w.wait(59) == "Progressing b=2 c>b");
+    CHECK(w.wait(1) == "Healthy b=2 c>b");
+  }
   SUBCASE("its provider is down") {
     Json& result = w.seen.runs.at("web-b-2")["metricResults"][0];
     result["consecutiveError"] = 1;
@@ -123,9 +140,13 @@ TEST_CASE("rollouts: a background analysis measures the canary before it is prom
   }
 }
 
-TEST_CASE("rollouts: an empty canaryService does not prevent the background analysis") {
+TEST_CASE("rollouts: without a canaryService, the background analysis starts with the first available pod") {
   World w("replicas: 2, strategy: {canary: {canaryService: '', analysis: {}}}");
+  w.broken = "b";
   w.deploy("b");
+  CHECK(w.seen.runs.empty());
+  w.broken.clear();
+  w.wait();
   CHECK(w.seen.runs.contains("web-b-2"));
 }
 

@@ -117,8 +117,8 @@ std::pair<const char*, std::string> phase_of(const Observed& seen, Plan& plan) {
     }
     for (const WantedRun& run : plan.runs) {
       const auto found = seen.runs.find(run.name);
-      if (run.type == "Background" || (found != seen.runs.end() && is_finished(json::str(found->second, "phase"))))
-        continue;
+      if (run.type == "Background" && !plan.awaits_measurement) continue;
+      if (found != seen.runs.end() && is_finished(json::str(found->second, "phase"))) continue;
       put_condition(status, "Progressing", "True", "AnalysisRunRunning",
                     "AnalysisRun " + in_quotes(run.name) + " is running.", seen.now);
       return {"Progressing", "waiting for analysis to complete"};

@@ -84,6 +84,8 @@ s.becomes("then it is the stable one", "shop", "Healthy", meanwhile=lambda: answ
 s.until("and gets all", lambda: {ask(IP) for _ in range(10)} == {"two"})
 check(answers <= {"one", "two"}, "no customer has seen an error: %s" % answers)
 
+check("windowSeconds" in s.kubectl("get", "ar", "-o", "json"), "a run shows how long the built-in provider collects requests")
+
 print("a large cluster delays the background analysis")
 for number in range(500):
     s.must("POST", "/api/v1/nodes", {"metadata": {"name": "idle-%d" % number}, "spec": {"unschedulable": True}})
