@@ -185,6 +185,17 @@ TEST_CASE("registry: a shorter grace period that has passed already ends now") {
   CHECK(remove_later(0)["deletionTimestamp"] == metadata["deletionTimestamp"]);
 }
 
+TEST_CASE("registry: a second deletion without a grace period keeps that of the first") {
+  World w;
+  Json bound = pod("a");
+  bound["spec"]["nodeName"] = "n1";
+  REQUIRE(w.create(api::kPods, "default", bound));
+  auto request = w.request(api::Verb::kDelete, api::kPods, "default", "a");
+  request.options.grace_period_s = 300;
+  const Json first = w.call(request).value().object->json();
+  CHECK((*w.remove(api::kPods, "default", "a"))->json() == first);
+}
+
 TEST_CASE("registry: pods go gracefully when they run, at once when they do not") {
   World w;
   REQUIRE(w.create(api::kPods, "default", pod("a")));

@@ -39,7 +39,9 @@ void set_propagation(Json& object, const std::string& policy, bool orphans_by_de
 // How long the object may take to go; pods only. Negative options count as 1, as in Kubernetes.
 int64_t grace_of(const api::Resource& row, const Json& object, const std::optional<int64_t>& asked) {
   if (!row.is("", "Pod")) return 0;
-  int64_t grace = asked.value_or(json::integer(object, {"spec", "terminationGracePeriodSeconds"}));
+  const int64_t of_spec = json::integer(object, {"spec", "terminationGracePeriodSeconds"});
+  // A second deletion that names no period keeps that of the first.
+  int64_t grace = asked.value_or(json::integer(json::find(object, "metadata"), "deletionGracePeriodSeconds", of_spec));
   if (json::str(object, {"spec", "nodeName"}).empty()) grace = 0;  // nobody runs it
   std::string phase = json::str(object, {"status", "phase"});
   if (phase == "Failed" || phase == "Succeeded") grace = 0;
