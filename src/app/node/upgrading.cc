@@ -55,6 +55,8 @@ upgrade::Health health_of(const Options& options, const Layout& layout, pid_t pi
   if (!pods) return {"the node does not answer: " + pods.error().message};
   health.pods = upgrade::pods_in(json::parse_json(*pods).value_or(Json()));
   health.in_touch = ask_own_node(layout, kUplinkPath, kTimeToAnswer).value_or("silent").empty();
+  health.network_fault = ask_own_node(layout, kPodNetworkPath, kTimeToAnswer).value_or("the node does not answer");
+  health.has_pod_network = health.network_fault.empty();
   return health;
 }
 

@@ -62,6 +62,7 @@ class Agent final : public KubeletApi {
   StaticPods& static_pods() { return *static_pods_; }
   OwnParts own_parts(client::Client& uplink);
   void node_event(const NodeEvent& event);
+  std::string network_fault() const { return core_.status().network_fault(); }
 
   // The node's address, or one of each IP family, joined by a comma.
   std::string node_ip() const;

@@ -545,6 +545,13 @@ void Node::set_data_path_fault(std::optional<std::string> fault) {
   if (verdict) state_->look_now();
 }
 
+std::string Node::network_fault() const {
+  std::lock_guard l(state_->mutex);
+  if (std::string fault = state_->data_path_fault.value_or(""); !fault.empty()) return fault;
+  if (!state_->network_ready) return "it is not set up";
+  return state_->data_path_fault ? state_->network_trouble : "its test has not finished";
+}
+
 void Node::set_pressure(const NodePressure& pressure) {
   {
     std::lock_guard l(state_->mutex);

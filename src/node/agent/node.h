@@ -84,6 +84,8 @@ class Node {
   // The verdict of the data path test: a fault, with which the node is not ready, or "". While it is unset, a node that
   // is not ready stays so, and one that is ready stays so too. A node that is never told has no fault.
   void set_data_path_fault(std::optional<std::string> fault);
+  // Why the pod network is not fully usable, or "". Unlike the Node's conditions, this is current without a server.
+  std::string network_fault() const;
   void address_changed();
   void set_pressure(const NodePressure& pressure);
   void set_shutting_down();

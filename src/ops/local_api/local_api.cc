@@ -192,6 +192,10 @@ Status LocalApi::serve(const http::Request& request, http::ResponseWriter& write
     writer.send(200, "text/plain", state.reachable ? std::string() : silence_text(state));
     return {};
   }
+  if (request.path == kPodNetworkPath) {
+    writer.send(200, "text/plain", agent_.network_fault());
+    return {};
+  }
   if (!route.is_resource) {
     std::vector<std::string_view> parts;
     for (auto part : split(request.path, '/'))

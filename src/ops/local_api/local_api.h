@@ -38,6 +38,8 @@ struct Uplink {
 
 // Answers with silence_text() while the server cannot be reached, and with nothing otherwise.
 inline constexpr std::string_view kUplinkPath = "/uplink";
+// Answers with the fault of the pod network, and with nothing if it works.
+inline constexpr std::string_view kPodNetworkPath = "/pod-network";
 
 // Pure: since when the server is silent.
 std::string silence_text(const Uplink& uplink);

@@ -22,6 +22,7 @@ Json health_to_json(const Health& health) {
   kept["inTouch"] = health.in_touch;
   kept["testPod"] = health.runs_test_pod;
   kept["defaultRoute"] = health.has_default_route;
+  kept["podNetwork"] = health.has_pod_network;
   for (const auto& [uid, pod] : health.pods)
     if (pod.ready && pod.lasts) kept["readyPods"][uid] = pod.name;
   return kept;
@@ -30,7 +31,8 @@ Json health_to_json(const Health& health) {
 Health health_from_json(const Json& kept) {
   Health health{.in_touch = json::boolean(kept, "inTouch"),
                 .has_default_route = json::boolean(kept, "defaultRoute"),
-                .runs_test_pod = json::boolean(kept, "testPod")};
+                .runs_test_pod = json::boolean(kept, "testPod"),
+                .has_pod_network = json::boolean(kept, "podNetwork")};
   const Json& pods = json::object_or_empty(json::find(kept, "readyPods"));
   for (auto it = pods.begin(); it != pods.end(); ++it) health.pods[it.key()] = {json::str(pods, it.key()), true, true};
   return health;

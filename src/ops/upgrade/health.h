@@ -16,8 +16,10 @@ struct Health {
     bool ready = false;
     bool lasts = false;  // it is not meant to end
   };
-  std::map<std::string, Pod> pods{};                      // by uid
-  bool has_default_route = false, runs_test_pod = false;  // Only OS updates check these.
+  std::map<std::string, Pod> pods{};  // by uid
+  // Only OS updates check these.
+  bool has_default_route = false, runs_test_pod = false, has_pod_network = false;
+  std::string network_fault{};
 };
 
 // Of a PodList.

@@ -13,6 +13,7 @@ OsRecord read_os_record(const std::string& directory) {
           .unverified = json::str(stored, "unverified"),
           .boot_id = json::str(stored, "bootID"),
           .skerry_build = json::str(stored, "skerryBuild"),
+          .source = json::str(stored, "source"),
           .starts = json::integer(stored, "starts"),
           .before = health_from_json(json::find(stored, "before"))};
 }
@@ -27,6 +28,7 @@ Status write_os_record(const std::string& directory, const OsRecord& record) {
   stored["unverified"] = record.unverified;
   stored["bootID"] = record.boot_id;
   stored["skerryBuild"] = record.skerry_build;
+  stored["source"] = record.source;
   stored["starts"] = record.starts;
   stored["before"] = health_to_json(record.before);
   TRY(os::make_dirs(directory, 0700));

@@ -18,6 +18,7 @@ struct OsRecord {
   std::string unverified{};    // The version that ran when this update began, if its own update had not succeeded.
   std::string boot_id{};       // The boot in which the update command last started.
   std::string skerry_build{};  // The Skerry that started it.
+  std::string source{};        // A digest of the settings of the last download.
   int64_t starts = 0;          // How often it has started.
   Health before{};
 };

@@ -5,6 +5,7 @@
 #include "lib/base/log.h"
 #include "lib/base/semver.h"
 #include "lib/base/strings.h"
+#include "lib/crypto/sha256.h"
 #include "lib/os/files.h"
 #include "ops/upgrade/os_data.h"
 #include "ops/upgrade/record.h"
@@ -25,6 +26,12 @@ Status check_included_skerry(const OsHost& host) {
   if (!SemanticVersion::parse(included))
     return Error(Reason::kInvalid, "the update's file skerry-version must contain a version such as 1.2.0");
   return check_step(bare_version(host.machine.build), included);
+}
+
+// It changes with the location of updates and with the keys that must sign them. A URL may contain a password.
+std::string source_digest(const Machine& machine) {
+  if (machine.releases.empty()) return "";
+  return crypt::sha256_hex(machine.releases + "\n" + os::read_file(machine.signers_file).value_or(""));
 }
 
 }  // namespace
@@ -58,6 +65,9 @@ Status OsUpdater::step(const Order& order) {
   if (!is_os_version(order.version)) return {};
   if (order.id != record_.report.id || order.version != record_.to) return accept(order);
   if (state == kFetching) return fetch(order);
+  // The commit that brings a plan may also bring new settings, which can arrive after the download.
+  const bool is_at_download = state == kFetched || (state == os_state::kFailed && record_.starts == 0);
+  if (is_at_download && record_.source != source_digest(host_.machine)) return enter(kFetching);
   // The maintenance window of the interrupted turn may have closed.
   if (state == os_state::kInterrupted && !order.go) return enter(kFetched);
   if (state == kFetched && order.go) return install(order);
@@ -102,6 +112,7 @@ Status OsUpdater::accept(const Order& order) {
 }
 
 Status OsUpdater::fetch(const Order& order) {
+  record_.source = source_digest(host_.machine);
   Status fetched = uplink_.fetch(order);
   if (fetched) fetched = check_included_skerry(host_);
   if (fetched) return enter(kFetched);
@@ -121,6 +132,7 @@ Result<os::Fd> OsUpdater::begin_action(const Order& order, const char* state, Os
   // A pod that the update command has broken must still count as ready before the update.
   record.before.in_touch |= health.in_touch;
   record.before.has_default_route |= health.has_default_route;
+  record.before.has_pod_network |= health.has_pod_network;
   const Status ran = record.before.runs_test_pod ? Status() : host_.run_test_pod();
   if (!ran)
     LOG_WARN("upgrade", "the test pod already fails, so it cannot verify the OS update: " << ran.error().message);
@@ -183,6 +195,8 @@ Status OsUpdater::verify() {
   // A single server is healthy without a network driver. The hub is no test of that, because the uplink may be down.
   if (fault.empty() && record_.before.has_default_route && !health.has_default_route)
     fault = "the host has no default route any more";
+  if (fault.empty() && record_.before.has_pod_network && !health.has_pod_network)
+    fault = "the pod network has a fault: " + health.network_fault;
   if (fault.empty() && !healthy_since_ && record_.before.runs_test_pod)
     if (const Status ran = host_.run_test_pod(); !ran) fault = "it cannot run a test pod: " + ran.error().message;
   const MonoTime now = clock_.mono();

@@ -167,6 +167,30 @@ TEST_CASE_FIXTURE(TestOsHost, "os updater: the next version must repair the pod 
   run_to("Done");
 }
 
+TEST_CASE_FIXTURE(TestOsHost, "os updater: an update that breaks the pod network fails") {
+  health.has_pod_network = true;
+  run_to("Installed");
+  health.has_pod_network = false;
+  health.network_fault = "no bridge";
+  run_to("Unhealthy");
+  CHECK(updater->status().report.message == "the pod network has a fault: no bridge");
+}
+
+TEST_CASE_FIXTURE(TestOsHost, "os updater: a download is repeated if its source or its signers change") {
+  order.go = false;
+  run_to("Fetched");
+  host.machine.releases = "/updates";
+  host.machine.signers_file = dir / "signers";
+  for (const char* signers : {"one key", "another key"}) {
+    write("signers", signers);
+    restart();
+    CHECK(step() == "Fetching");
+    CHECK(step() == "Fetched");
+    restart();
+    CHECK(step() == "Fetched");
+  }
+}
+
 TEST_CASE_FIXTURE(TestOsHost, "os updater: an update without a network fails, and the fallback names that cause") {
   health.has_default_route = true;
   run_to("Installed");
