@@ -74,10 +74,12 @@ $(LINT)/%.tidy: % .clang-tidy $(filter %.h,$(FILES)) $(PCH)/quick.pch | $(LINT_N
 $(LINT)/%.grave: % $(HEADERS) $(PCH)/quick.pch | $(LINT_NEEDS)
 	$(tidy)
 
+# The names do not fit into one command line.
+FIND_HANDWRITTEN := find src test \( -name '*.cc' -o -name '*.h' -o -name '*.c' \)
 format: ## clang-format everything written by hand
-	@$(CLANG_FORMAT) -i $(FILES)
+	@$(FIND_HANDWRITTEN) -exec $(CLANG_FORMAT) -i {} +
 format-check: ## does clang-format find nothing to do?
-	@$(CLANG_FORMAT) --dry-run -Werror $(FILES)
+	@$(FIND_HANDWRITTEN) -exec $(CLANG_FORMAT) --dry-run -Werror {} +
 layers: ## do the #includes keep to src/LAYERS, does no file hide a name of src/lib/base, and does no view outlive an object's text?
 	@$(PYTHON) test/tools/layers.py
 	@$(PYTHON) test/tools/units.py --names
