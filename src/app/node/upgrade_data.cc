@@ -10,7 +10,7 @@
 
 #include "app/config/module_settings.h"
 #include "control/cluster/datastore.h"
-#include "control/cluster/restore_journal.h"
+#include "control/cluster/restored_hub.h"
 #include "control/cluster/restored_volumes.h"
 #include "lib/os/files.h"
 #include "node/agent/disk_reserve.h"

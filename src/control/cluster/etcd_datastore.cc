@@ -2,6 +2,7 @@
 
 #include <filesystem>
 
+#include "control/cluster/restored_volumes.h"
 #include "control/cluster/secrets_encryption.h"
 #include "control/cluster/server_tokens.h"
 #include "control/cluster/shared_files.h"
@@ -271,7 +272,8 @@ Status check_etcd_can_be_loaded(const ClusterOptions& options, const Layout& lay
                                       ". Stop them first (a killed server stays listed for a few seconds)");
 }
 
-Status load_into_etcd(const ClusterOptions& options, const Layout& layout, const std::string& snapshot, int64_t seen) {
+Status load_into_etcd(const ClusterOptions& options, const Layout& layout, const std::string& snapshot, int64_t seen,
+                      const std::string& name) {
   const Json settings = TRY(etcd_settings(options, layout));
   const auto keys = TRY(reach_etcd(settings));
   // One that is closed is half loaded, or was kept when it was closed.
@@ -281,7 +283,7 @@ Status load_into_etcd(const ClusterOptions& options, const Layout& layout, const
     TRY(keys->save(state_file(layout) + "-old", {}));
   }
   seen = std::max(seen, store::RevisionMark::read(etcd_mark_path(layout)));
-  TRY(keys->load(snapshot, seen, kClosedForRestore));
+  TRY(keys->load(snapshot, seen, kClosedForRestore, {{kRestoreNoteKey, name}}));
   return keep_etcd_settings(layout, settings);
 }
 

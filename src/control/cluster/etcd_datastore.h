@@ -41,7 +41,8 @@ Status save_from_etcd(const ClusterOptions& options, const Layout& layout, const
 // The steps of a restore. No server may run. Loading keeps what it replaces as "<state_file>-old", and leaves the store
 // closed to all servers until it is opened. Each step can be repeated.
 Status check_etcd_can_be_loaded(const ClusterOptions& options, const Layout& layout);
-Status load_into_etcd(const ClusterOptions& options, const Layout& layout, const std::string& snapshot, int64_t seen);
+Status load_into_etcd(const ClusterOptions& options, const Layout& layout, const std::string& snapshot, int64_t seen,
+                      const std::string& name);
 Status open_loaded_etcd(const ClusterOptions& options, const Layout& layout);
 
 }  // namespace skerry::app

@@ -6,6 +6,7 @@
 #include "control/cluster/datastore.h"
 #include "control/cluster/etcd_datastore.h"
 #include "control/cluster/member_files.h"
+#include "control/cluster/restored_hub.h"
 #include "control/cluster/restored_volumes.h"
 #include "kube/auth/certificates.h"
 #include "lib/base/log.h"
@@ -74,7 +75,7 @@ Status install_restored_store(const ClusterOptions& options, const Layout& layou
   }
   // Once etcd is open, other servers may write to it, so the draft must be gone by then.
   if (os::exists(draft)) {
-    TRY(load_into_etcd(options, layout, draft, journal.revision));
+    TRY(load_into_etcd(options, layout, draft, journal.revision, journal.snapshot));
     TRY(os::remove_file(draft));
   }
   TRY(os::sync_directory(os::exists(restore_work_dir(layout)) ? restore_work_dir(layout) : layout.server_dir()));
@@ -132,11 +133,6 @@ Status commit_restore(const Layout& layout, const Files& files, RestoreJournal& 
   return write_restore_journal(layout, journal);
 }
 
-Status note_restored_hub(const Layout& layout, const std::string& snapshot) {
-  if (!os::exists(layout.server_dir() + "/tls/hub-ca.crt")) return {};
-  return os::write_file_atomic(layout.server_dir() + "/restored-hub", snapshot, 0600);
-}
-
 Status finish_restore(const ClusterOptions& options, const Layout& layout, const RestoreJournal& journal) {
   if (!journal.failure.empty()) return unfinished_restore(journal, journal.failure);
   Status done = install_restored_keys(layout, journal);
@@ -148,8 +144,10 @@ Status finish_restore(const ClusterOptions& options, const Layout& layout, const
     (void)write_restore_journal(layout, failed);  // otherwise the next attempt verifies again
     return unfinished_restore(journal, failed.failure);
   }
-  TRY(note_lost_writes(layout));
-  TRY(note_restored_hub(layout, journal.snapshot));
+  if (!journal.into_etcd) {  // etcd has its own note, because any of its servers may start first.
+    TRY(note_lost_writes(layout, journal.snapshot));
+    TRY(note_restored_hub(layout, journal.snapshot));
+  }
   TRY(os::remove_tree(restore_work_dir(layout)));
   TRY(os::remove_file(restore_journal_file(layout)));
   return os::sync_directory(layout.server_dir());

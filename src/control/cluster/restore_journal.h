@@ -50,7 +50,4 @@ Status recover_from_restore(const ClusterOptions& options, const Layout& layout)
 // Conflict while a committed restore is unfinished.
 Status check_not_restoring(const Layout& layout);
 
-// A restored hub must not trust the stored state of its sites. It does nothing on other servers.
-Status note_restored_hub(const Layout& layout, const std::string& snapshot);
-
 }  // namespace skerry::app

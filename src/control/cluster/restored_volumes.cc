@@ -3,6 +3,7 @@
 #include <set>
 #include <string>
 
+#include "control/cluster/restored_hub.h"
 #include "kube/api/local_path.h"
 #include "kube/api/replication_reports.h"
 #include "kube/api/replication_status.h"
@@ -46,9 +47,19 @@ void report_copies_unconfirmed(Json& claim) {
   }
 }
 
+Status remove_restore_note(store::Store& store) {
+  store::Transaction removal;
+  removal.deletes = true;
+  removal.operations.push_back({store::Operation::Kind::kDelete, kRestoreNoteKey, nullptr});
+  TRY(store.commit(std::move(removal)));
+  return {};
+}
+
 }  // namespace
 
-Status note_lost_writes(const Layout& layout) { return os::write_file_atomic(lost_writes_note(layout), "", 0600); }
+Status note_lost_writes(const Layout& layout, std::string_view snapshot) {
+  return os::write_file_atomic(lost_writes_note(layout), snapshot, 0600);
+}
 
 Status mark_synchronous_volumes(store::Store& store, const Clock& clock, std::string_view only_on) {
   std::set<std::string> marked;
@@ -71,12 +82,18 @@ Status mark_synchronous_volumes(store::Store& store, const Clock& clock, std::st
 }
 
 Status mark_restored_volumes(const Layout& layout, store::Store& store, const Clock& clock) {
-  if (!os::exists(lost_writes_note(layout))) return {};
+  const Result<store::Value> in_store = store.get(kRestoreNoteKey);
+  if (!in_store && !in_store.error().is(Reason::kNotFound)) return in_store.error();
+  if (!in_store && !os::exists(lost_writes_note(layout))) return {};
+  const std::string snapshot =
+      in_store && in_store->value ? *in_store->value : os::read_file(lost_writes_note(layout), 4096).value_or("");
   for (const MonoTime end = clock.mono() + kTimeToMarkVolumes;; sleep_for(milliseconds(100))) {
     Status marked = store.barrier();
     if (marked) marked = mark_synchronous_volumes(store, clock);
     if (marked) marked = backup::change_objects(store, "persistentvolumes/", cancel_volume_deletion);
     if (marked) marked = backup::change_objects(store, "backupschedules.skerry.io/", cancel_overwrite);
+    if (marked) marked = mark_restored_hub(layout, store, clock, snapshot);
+    if (marked && in_store) marked = remove_restore_note(store);
     if (marked) break;
     if (clock.mono() > end) return marked;
   }

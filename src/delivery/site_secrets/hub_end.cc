@@ -33,7 +33,7 @@ class HubEnd final : public fleet::HubFeature {
         sites_(context.caches.of(fleet::sites_gvr())),
         secrets_(context.client, context.prompt, api::kSecrets, {fleet::kSiteSecretsNamespace, "", ""}),
         restored_(context.client, context.prompt, api::kConfigMaps,
-                  {fleet::kSharedNamespace, "", std::string("metadata.name=") + fleet::kRestoredMap}) {
+                  {fleet::kSharedNamespace, "", std::string("metadata.name=") + api::kRestoredHubMap}) {
     restored_.add_handler([this](const api::ObjectPtr&, const api::ObjectPtr& after) {
       has_changed_ = true;
       if (after) return;
@@ -119,8 +119,8 @@ class HubEnd final : public fleet::HubFeature {
     for (const api::ObjectPtr& object : secrets_.by_index("site", site)) {
       const Json secret = object->json_to_show();
       all[object->meta().name.substr(site.size() + 1)] =
-          json::object_of("changed", time_of_last_change(secret), "type", json::str(secret, "type"), "data",
-                          json::object_or_empty(json::find(secret, "data")));
+          json::object_of("changed", time_of_last_change(secret), "revision", object->meta().revision, "type",
+                          json::str(secret, "type"), "data", json::object_or_empty(json::find(secret, "data")));
     }
     return all;
   }

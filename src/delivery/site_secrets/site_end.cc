@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <optional>
 
 #include "delivery/fleet/protocol/report.h"
@@ -7,6 +8,7 @@
 #include "kube/auth/certificates.h"
 #include "kube/client/controller.h"
 #include "lib/base/guarded.h"
+#include "lib/base/strings.h"
 #include "lib/base/user_text.h"
 #include "lib/crypto/primitives.h"
 #include "lib/crypto/sealed_box.h"
@@ -14,7 +16,13 @@
 namespace skerry::site_secrets {
 namespace {
 
-constexpr char kChangedAtHub[] = "skerry.io/changed-at-hub";
+constexpr char kChangedAtHub[] = "skerry.io/changed-at-hub", kRevisionAtHub[] = "skerry.io/revision-at-hub";
+
+// The time alone misses the removal of a key, and the revisions of a hub that was set up again start from 1.
+bool is_newer_at_hub(const Json& content, const Json& annotations) {
+  return json::str(content, "changed") > json::str(annotations, kChangedAtHub) ||
+         json::integer(content, "revision") > parse_int(json::str(annotations, kRevisionAtHub)).value_or(0);
+}
 
 class SiteEnd final : public fleet::SiteFeature, client::Reconciler {
  public:
@@ -98,8 +106,8 @@ class SiteEnd final : public fleet::SiteFeature, client::Reconciler {
       return Error(Reason::kAlreadyExists,
                    "the site has its own. To overwrite it, run `kubectl -n kube-system label secret " + name + " " +
                        fleet::kFromHub + "=true` there");
-    const std::string changed = json::str(content, "changed");
-    if (!has_same_data && changed < json::str(before, {"metadata", "annotations", kChangedAtHub}))
+    const Json& annotations = json::find(before, {"metadata", "annotations"});
+    if (!has_same_data && !is_newer_at_hub(content, annotations))
       return Error(Reason::kConflict,
                    "the site has a newer one than the hub. Update it at the hub, or run `kubectl -n kube-system "
                    "annotate secret " +
@@ -110,7 +118,9 @@ class SiteEnd final : public fleet::SiteFeature, client::Reconciler {
       TRY(context_.client.remove(api::kSecrets, fleet::kSharedNamespace, name));
       secret["metadata"] = json::object_of("name", name);
     }
-    secret["metadata"]["annotations"][kChangedAtHub] = changed;
+    secret["metadata"]["annotations"][kChangedAtHub] =
+        std::max(json::str(content, "changed"), json::str(annotations, kChangedAtHub));
+    secret["metadata"]["annotations"][kRevisionAtHub] = std::to_string(json::integer(content, "revision"));
     secret["metadata"]["labels"][fleet::kFromHub] = "true";
     secret["type"] = json::str(content, "type");
     if (!has_same_data) secret["data"] = json::find(content, "data");

@@ -13,10 +13,6 @@ namespace skerry::enrollment {
 
 using Commits = fleet::DeclaringCommits;
 
-// A restored hub does not know the clusters that were created since its snapshot. After this, it lets no machine create
-// one until a user allows that.
-Status note_restore(client::AddOnContext& context);
-
 class Assigner {
  public:
   Assigner(client::AddOnContext& context, Records& records, JoinBroker& broker)

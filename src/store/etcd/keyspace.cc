@@ -137,7 +137,8 @@ Result<store::SnapshotInfo> Keyspace::save(const std::string& to, const std::vec
   return saved;
 }
 
-Status Keyspace::load(const std::string& snapshot, int64_t seen, const std::string& why) {
+Status Keyspace::load(const std::string& snapshot, int64_t seen, const std::string& why,
+                      const std::map<std::string, std::string>& notes) {
   const store::SnapshotInfo info = TRY(store::check_snapshot(snapshot));
   seen = std::max(seen, TRY(store::last_revision_given(snapshot)));
   const Look before = TRY(look());
@@ -176,6 +177,8 @@ Status Keyspace::load(const std::string& snapshot, int64_t seen, const std::stri
   const Json counted =
       TRY(gateway.ask("kv/range", "{" + span_below(names.data) + R"(,"count_only":true})", kPagePatience));
   if (number(counted, "count") != info.objects) return internal_error("etcd does not have all that was written to it");
+  for (const auto& [key, value] : notes) batch += put(names.data + key, stamp({info.revision, value}));
+  if (!notes.empty()) TRY(send());
   const Look loaded = TRY(look());
   state.base = loaded.revision();
   return set_state(ours, state, true);

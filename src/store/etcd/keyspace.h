@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -54,8 +55,9 @@ class Keyspace {
   Result<store::SnapshotInfo> save(const std::string& to, const std::vector<store::AttachedFile>& files);
   // Replaces all values and keys of the cluster by those of a snapshot, which keep their revisions; later ones are
   // greater than those, than `seen`, and than all that were given out here. No server may run. It leaves the state
-  // closed, saying `why`, from before the first change; set_closed() opens it.
-  Status load(const std::string& snapshot, int64_t seen, const std::string& why);
+  // closed, saying `why`, from before the first change; set_closed() opens it. `notes` are further keys and values.
+  Status load(const std::string& snapshot, int64_t seen, const std::string& why,
+              const std::map<std::string, std::string>& notes = {});
 
   Gateway gateway;
   const Names names;
