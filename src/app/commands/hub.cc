@@ -13,9 +13,11 @@
 #include "delivery/alerts/route.h"
 #include "delivery/fleet/hub/command_routes.h"
 #include "delivery/fleet/hub/site_tokens.h"
+#include "kube/api/restored_hub.h"
 #include "kubectl/output/tab_writer.h"
 #include "lib/base/strings.h"
 #include "lib/base/terminal_text.h"
+#include "ops/enrollment/records.h"
 
 namespace skerry::app {
 namespace {
@@ -49,7 +51,9 @@ class HubCommand {
   Status tokens();
   Status create_token(const std::string& site);
   Result<std::vector<api::ObjectPtr>> chosen_sites();
+  Result<api::ObjectPtr> named_site(const std::string& name);
   Status show_sites();
+  Status remember_revoked_key(const api::Object& site);
   Status change_sites();
   Result<Json> fleet();
   Status show_fleet();
@@ -126,8 +130,19 @@ Result<std::vector<api::ObjectPtr>> HubCommand::chosen_sites() {
   if (words_.empty()) return client_.list_sites(selector);
   if (!selector.empty()) return hub_misuse("give either site names or --selector, not both");
   std::vector<api::ObjectPtr> sites;
-  for (const std::string& name : words_) sites.push_back(TRY(client_.get(fleet::sites_gvr(), "", name)));
+  for (const std::string& name : words_) sites.push_back(TRY(named_site(name)));
   return sites;
+}
+
+// A restored hub may lack a site that was revoked after its snapshot, and accept that site's token again.
+Result<api::ObjectPtr> HubCommand::named_site(const std::string& name) {
+  auto found = client_.get(fleet::sites_gvr(), "", name);
+  if (found || !found.error().is(Reason::kNotFound) || verb_ != "revoke" ||
+      !client_.get(api::kConfigMaps, "kube-system", api::kRestoredHubMap))
+    return found;
+  Json site = enrollment::new_site(name);
+  site["spec"]["revoked"] = true;
+  return client_.create(fleet::sites_gvr(), "", std::move(site));
 }
 
 // Why the stored status of the Fleet and its Sites may be outdated. Empty if the hub names no reason.
@@ -157,6 +172,16 @@ Status HubCommand::show_sites() {
   return {};
 }
 
+// It lets the hub tell a stolen machine from its replacement.
+Status HubCommand::remember_revoked_key(const api::Object& site) {
+  const Json spec = json::find(site.json(), "spec");
+  if (!json::boolean(spec, "revoked") || json::str(spec, "keyHash").empty()) return {};
+  Json patch;
+  patch["metadata"]["annotations"][fleet::kRevokedKeyAnnotation] = json::str(spec, "keyHash");
+  TRY(client_.patch(fleet::sites_gvr(), "", site.meta().name, api::PatchType::kMerge, patch));
+  return {};
+}
+
 Status HubCommand::change_sites() {
   Json spec;
   if (verb_ == "pause" || verb_ == "resume") spec["paused"] = verb_ == "pause";
@@ -168,6 +193,7 @@ Status HubCommand::change_sites() {
   for (const api::ObjectPtr& site : sites) {
     if (verb_ == "confirm") spec["confirmedTree"] = json::str(site->json(), {"status", "offer", "content"});
     if (verb_ == "retry") spec["attempt"] = json::integer(site->json(), {"spec", "attempt"}) + 1;
+    if (verb_ == "reset") TRY(remember_revoked_key(*site));
     TRY(patch_spec(fleet::sites_gvr(), site->meta().name, spec));
     row({site->meta().name + ": done"});
   }

@@ -25,6 +25,13 @@ std::string fallback_passphrase(const Options& options) {
   return stored ? json::str(stored->assigned, "s3-passphrase") : "";
 }
 
+// The assigned s3-passphrase may instead come from another server of the site.
+std::string passphrase_of_hub(const Options& options) {
+  const auto stored = node_settings::SettingsStore(options.text("data-dir")).read();
+  const std::string assigned = stored ? json::str(stored->assigned, "snapshot-passphrase") : "";
+  return assigned == options.text("snapshot-passphrase") || assigned == options.text("s3-passphrase") ? assigned : "";
+}
+
 }  // namespace
 
 Result<std::string> tpm_authorities(const Options& options) {
@@ -52,7 +59,7 @@ void add_site_features(const Options& options, fleet::SiteOptions& site) {
   add_inventory_to_site(options, site);
   site.features[site_secrets::kFeatureName] = site_secrets::make_site_end;
   site.features[enrollment::kFeatureName] =
-      enrollment::site_feature(shares_store(options), fallback_passphrase(options));
+      enrollment::site_feature({shares_store(options), fallback_passphrase(options), passphrase_of_hub(options)});
   site.features["settings"] = node_settings::make_coordinator;
   if (options.has("flight-recorder") && options.flag("flight-recorder"))
     site.features["link-events"] = fleet::make_link_events;

@@ -1,5 +1,7 @@
 #include "ops/enrollment/approver.h"
 
+#include <algorithm>
+
 #include "delivery/fleet/hub/hub.h"
 #include "delivery/fleet/hub/restored.h"
 #include "delivery/fleet/replication/secret_data.h"
@@ -22,6 +24,20 @@ Error place_is_taken(const Json& identifiers, const Place& place) {
 }
 
 }  // namespace
+
+Status keep_running_holders(client::Client& client, const fleet::DeclaredSite& declared, const Json& site,
+                            const std::vector<Json>& machines) {
+  for (const Json& machine : machines) {
+    const auto entry =
+        std::ranges::find(declared.machines, Place::of_machine(machine).node, &fleet::DeclaredMachine::name);
+    if (entry == declared.machines.end() || json::str(machine, {"spec", "entry"}) == entry->identifiers()) continue;
+    if (const std::string state = state_of_machine(machine, site); state != "Ready" && state != "Enrolled") continue;
+    Json holder = machine;
+    holder["spec"]["entry"] = entry->identifiers();
+    TRY(client.update(machines_gvr(), "", std::move(holder)));
+  }
+  return {};
+}
 
 Result<Approver::Occupancy> Approver::occupancy_of(const Place& place) {
   Occupancy occupancy;
@@ -155,10 +171,11 @@ Status Approver::readmit(const std::string& name, const std::string& key_hash, c
   if (may_be_connected(site))
     return Error(Reason::kConflict,
                  "another cluster is connected as " + name + ". Switch it off, and wait until the hub shows that");
-  if (site.is_null()) site = TRY(client_.create(fleet::sites_gvr(), "", new_site(name)))->json();
+  const bool is_new = site.is_null();
+  if (is_new) site = new_site(name);
   site["spec"]["keyHash"] = key_hash;
   site["metadata"]["annotations"][kHubKeyAnnotation] = hub_key_id;
-  TRY(client_.update(fleet::sites_gvr(), "", std::move(site)));
+  TRY(is_new ? client_.create(fleet::sites_gvr(), "", site) : client_.update(fleet::sites_gvr(), "", site));
   return {};
 }
 

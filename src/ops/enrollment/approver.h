@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "delivery/fleet/hub/feature.h"
 #include "delivery/fleet/hub/registrar.h"
@@ -16,6 +17,10 @@ struct Decision {
   std::string user{};
   std::string token_id{};  // if it has needed an enrollment token
 };
+
+// A machine that runs after its entry has changed may have got new hardware, so that change replaces it no longer.
+Status keep_running_holders(client::Client& client, const fleet::DeclaredSite& declared, const Json& site,
+                            const std::vector<Json>& machines);
 
 class Approver {
  public:

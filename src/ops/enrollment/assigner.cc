@@ -3,7 +3,6 @@
 #include "delivery/fleet/hub/restored.h"
 #include "delivery/fleet/replication/secret_data.h"
 #include "delivery/site_secrets/site_secrets.h"
-#include "lib/os/files.h"
 #include "ops/node_settings/plan.h"
 
 namespace skerry::enrollment {
@@ -36,12 +35,6 @@ Json first_settings(const Commits& commits, const Place& place, const Json& site
 }
 
 }  // namespace
-
-Status note_restore(client::AddOnContext& context) {
-  if (!os::exists(fleet::restore_note_file(context))) return {};
-  return fleet::write_back(context.client, api::kConfigMaps,
-                           TRY(fleet::read_or_new(context.client, api::kConfigMaps, fleet::kRestoredMap)));
-}
 
 Result<bool> Assigner::creates_cluster(const Json& machine, const Json& site, const Facts& facts) {
   const Json& spec = json::find(machine, "spec");
@@ -88,6 +81,8 @@ Result<Json> Assigner::assignment(const Commits& commits, Json machine, const Fa
   if (!TRY(creates_cluster(machine, site, facts))) {
     described[kJoin] = TRY(broker_.invitation(machine, facts));
   } else if (std::exchange(site["spec"]["keyHash"], facts.site_key_hash) != facts.site_key_hash) {
+    if (json::find(site, {"metadata", "annotations"}).contains(kHubKeyAnnotation))  // It was for the previous cluster.
+      site["metadata"]["annotations"].erase(kHubKeyAnnotation);
     TRY(context_.client.update(fleet::sites_gvr(), "", site));
   }
   if (described.contains("passphrase"))

@@ -38,10 +38,18 @@ void HubEnd::stop() {
   faults_.stop();
 }
 
-void HubEnd::connected(const fleet::VisitPtr& visit, Json& /*welcome*/) {
+void HubEnd::connected(const fleet::VisitPtr& visit, Json& welcome) {
+  if (visit->features.contains(kFeatureName)) welcome[kAsksForPassphraseId] = true;
   broker_.connected(visit);
   faults_.connected(visit);
   queue_.lock()->remove(visit->key_hash.substr(0, 32));
+}
+
+Status HubEnd::receive(const fleet::VisitPtr& visit, const fleet::Frame& frame) {
+  if (frame.type == fleet::FrameType::kJoinReply) return broker_.receive(*visit, frame.body);
+  if (frame.body.size() > 64) return Error(Reason::kRequestEntityTooLarge, "the ID of its passphrase is too large");
+  faults_.follow_passphrase(visit->occasion.site, frame.body);
+  return {};
 }
 
 void HubEnd::declared(const Commits& commits) {
@@ -55,12 +63,17 @@ void HubEnd::refused(const fleet::Applicant& site, const std::string& address) {
       !crypt::same_secret(voucher_of(context_, site.name, site.key_hash).value_or(""), site.token))
     return;
   const std::string fingerprint = site.key_hash.substr(0, 32);
+  const Json stored = read_object(context_.client, fleet::sites_gvr(), site.name).value_or(Json());
+  const std::string message =
+      json::str(stored, {"metadata", "annotations", fleet::kRevokedKeyAnnotation}) == site.key_hash
+          ? "it was revoked as " + site.name + ", so it may be stolen"
+          : "it has enrolled as " + site.name +
+                ", but was replaced or reset, or the hub was restored. To make it that site again, run `skerry hub "
+                "machines approve " +
+                fingerprint + "`";
   queue_.lock()->put(fingerprint, {.identifiers = json::object_of("fingerprint", fingerprint, "site", site.name),
                                    .address = address,
-                                   .message = "it has enrolled as " + site.name +
-                                              ", but was replaced or reset, or the hub was restored. To make it that "
-                                              "site again, run `skerry hub machines approve " +
-                                              fingerprint + "`",
+                                   .message = message,
                                    .seen = context_.clock.mono(),
                                    .refused_key_hash = site.key_hash});
 }

@@ -25,10 +25,10 @@ class HubEnd final : public fleet::HubFeature {
   void stop() override;
 
   void connected(const fleet::VisitPtr& visit, Json& welcome) override;
-  bool handles(fleet::FrameType type) const override { return type == fleet::FrameType::kJoinReply; }
-  Status receive(const fleet::VisitPtr& visit, const fleet::Frame& frame) override {
-    return broker_.receive(*visit, frame.body);
+  bool handles(fleet::FrameType type) const override {
+    return type == fleet::FrameType::kJoinReply || type == fleet::FrameType::kPassphraseId;
   }
+  Status receive(const fleet::VisitPtr& visit, const fleet::Frame& frame) override;
   void declared(const Commits& commits) override;
   void refused(const fleet::Applicant& site, const std::string& address) override;
   std::vector<std::string> notes() override;

@@ -1,8 +1,10 @@
 #include "ops/enrollment/hub_key.h"
 
+#include "delivery/fleet/hub/hub.h"
 #include "delivery/fleet/replication/secret_data.h"
 #include "lib/crypto/primitives.h"
 #include "ops/enrollment/places.h"
+#include "ops/enrollment/records.h"
 
 namespace skerry::enrollment {
 namespace {
@@ -59,6 +61,17 @@ Status check_same_hub_key(client::AddOnContext& context, const char* field, cons
         json::str(machine, {"spec", field}) == value && has_other_hub_key(machine, id))
       return Error(Reason::kGone, object->meta().name + " has enrolled with a backup key that the hub has lost");
   return {};
+}
+
+Status check_site_has_hub_key(client::AddOnContext& context, const std::string& site) {
+  TRY(check_same_hub_key(context, "site", site));
+  if (!has_other_hub_key(TRY(read_object(context.client, fleet::sites_gvr(), site)), TRY(hub_key_id(context))))
+    return {};
+  return Error(Reason::kGone, site + " has its passphrase from a backup key that the hub has lost");
+}
+
+std::string passphrase_id(const std::string& passphrase) {
+  return hex_encode(crypt::hmac_sha256(passphrase, "id")).substr(0, 16);
 }
 
 Result<std::string> passphrase_of(client::AddOnContext& context, const std::string& site) {

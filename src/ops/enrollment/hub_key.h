@@ -15,13 +15,20 @@ namespace skerry::enrollment {
 inline constexpr std::string_view kVoucherPrefix = "enrolled-";
 
 // An annotation of a Machine, or of a Site that was admitted again: the ID of the key from which it has its passphrase
-// and recovery key.
+// and recovery key. It is kUnknownHubKey on a Site that has reported a passphrase which the hub cannot derive.
 inline constexpr char kHubKeyAnnotation[] = "skerry.io/backup-key";
+inline constexpr char kUnknownHubKey[] = "unknown";
+
+// The member of the hub's welcome that asks for a site's kPassphraseId frame.
+inline constexpr char kAsksForPassphraseId[] = "passphraseID";
+std::string passphrase_id(const std::string& passphrase);
 
 Result<std::string> hub_key_id(client::AddOnContext& context);
 bool has_other_hub_key(const Json& machine, const std::string& key_id);
 // Fails if a Machine with that value in its spec has enrolled with another key.
 Status check_same_hub_key(client::AddOnContext& context, const char* field, const std::string& value);
+// The same for a Site and all its Machines.
+Status check_site_has_hub_key(client::AddOnContext& context, const std::string& site);
 
 // A site's snapshot-passphrase and default s3-passphrase.
 Result<std::string> passphrase_of(client::AddOnContext& context, const std::string& site);

@@ -21,7 +21,7 @@ Status authorize_machines(const client::RouteCall& call, api::Verb verb, const s
 Result<Json> answer_passphrase(const client::RouteCall& call, HubEnd& hub, const std::string& site) {
   if (!is_dns_label(site)) return Error(Reason::kBadRequest, "site must be the name of a site");
   TRY(authorize_machines(call, api::Verb::kGet, "passphrase", site));
-  TRY(check_same_hub_key(hub.context(), "site", site));
+  TRY(check_site_has_hub_key(hub.context(), site));
   LOG_INFO("hub", call.user.name << " read the backup passphrase of " << site);
   return json::object_of("passphrase", TRY(passphrase_of(hub.context(), site)));
 }
@@ -66,7 +66,6 @@ fleet::MakeHubFeature add_enrollment(std::vector<client::ApiRoute>& routes, std:
   routes.push_back({.path = kMachinesPath, .on_leader = true, .serve = serve});
   return [slot, authorities = std::move(tpm_authorities)](
              client::AddOnContext& context) -> Result<std::unique_ptr<fleet::HubFeature>> {
-    TRY(note_restore(context));
     return std::unique_ptr<fleet::HubFeature>(std::make_unique<HubEnd>(context, slot, authorities));
   };
 }

@@ -10,6 +10,7 @@
 #include "lib/base/url.h"
 #include "lib/crypto/sealed_box.h"
 #include "ops/enrollment/facts.h"
+#include "ops/enrollment/hub_key.h"
 #include "ops/enrollment/records.h"
 #include "ops/replace/name_transfer.h"
 
@@ -18,14 +19,17 @@ namespace {
 
 class SiteEnd final : public fleet::SiteFeature, client::Reconciler {
  public:
-  SiteEnd(client::AddOnContext& context, fleet::HubLink& link, bool is_ha, std::string passphrase)
+  SiteEnd(client::AddOnContext& context, fleet::HubLink& link, SiteSettings settings)
       : context_(context),
         link_(link),
-        is_ha_(is_ha),
-        passphrase_(std::move(passphrase)),
+        settings_(std::move(settings)),
         requests_("enrollment", *this, context.executor) {}
   void start() override { requests_.start(); }
   void stop() override { requests_.stop(); }
+  void connected(const Json& welcome) override {
+    if (json::boolean(welcome, kAsksForPassphraseId) && !settings_.passphrase_of_hub.empty())
+      link_.send(fleet::FrameType::kPassphraseId, passphrase_id(settings_.passphrase_of_hub));
+  }
   void receive(const fleet::Frame& frame) override {
     if (frame.type == fleet::FrameType::kJoinRequest) requests_.enqueue(frame.body);
   }
@@ -62,7 +66,7 @@ class SiteEnd final : public fleet::SiteFeature, client::Reconciler {
     const auth::JoinToken token{auth::sha256_hex(authority), is_server ? "server" : "node", secret};
     return crypt::seal_to_key(base64_decode(json::str(request, "key")).value_or(""), kJoin,
                               json::dump(json::object_of("server", url, "token", token.format(), "replaces", replaces,
-                                                         "passphrase", is_server ? passphrase_ : "")),
+                                                         "passphrase", is_server ? settings_.passphrase : "")),
                               context_.random);
   }
 
@@ -76,7 +80,7 @@ class SiteEnd final : public fleet::SiteFeature, client::Reconciler {
   }
 
   Result<std::string> server_token() const {
-    if (!is_ha_)
+    if (!settings_.is_ha)
       return Error(Reason::kConflict, "it is not an HA cluster. Add `cluster-init: true` to its settings in Git");
     return std::string(trim(TRY(auth::read_secret_file(context_.server_dir + "/server-token"))));
   }
@@ -92,16 +96,15 @@ class SiteEnd final : public fleet::SiteFeature, client::Reconciler {
 
   client::AddOnContext& context_;
   fleet::HubLink& link_;
-  const bool is_ha_;
-  const std::string passphrase_;
+  const SiteSettings settings_;
   client::Controller requests_;
 };
 
 }  // namespace
 
-fleet::MakeSiteFeature site_feature(bool is_ha, const std::string& passphrase) {
+fleet::MakeSiteFeature site_feature(const SiteSettings& settings) {
   return [=](client::AddOnContext& context, fleet::HubLink& link) {
-    return std::make_unique<SiteEnd>(context, link, is_ha, passphrase);
+    return std::make_unique<SiteEnd>(context, link, settings);
   };
 }
 

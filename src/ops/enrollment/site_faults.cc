@@ -2,6 +2,7 @@
 
 #include "delivery/fleet/hub/hub.h"
 #include "delivery/fleet/protocol/report.h"
+#include "ops/enrollment/approver.h"
 #include "ops/enrollment/hub_key.h"
 #include "ops/enrollment/places.h"
 
@@ -27,7 +28,8 @@ std::string site_name_of(const api::Object& object) {
 }  // namespace
 
 SiteFaults::SiteFaults(client::AddOnContext& context)
-    : sites_(context.caches.of(fleet::sites_gvr())),
+    : context_(context),
+      sites_(context.caches.of(fleet::sites_gvr())),
       machines_(context.caches.of(machines_gvr())),
       controller_("site-faults", *this, context.executor) {
   machines_.add_index("site", [](const api::Object& machine) { return std::vector{site_name_of(machine)}; });
@@ -47,10 +49,15 @@ void SiteFaults::follow_key(const std::string& id) {
   for (const api::ObjectPtr& site : sites_.all()) controller_.enqueue(site->meta().name);
 }
 
+void SiteFaults::follow_passphrase(const std::string& site, const std::string& id) {
+  if (std::exchange((*entries_.lock())[site].passphrase_id, id).empty()) controller_.enqueue(site);
+}
+
 void SiteFaults::connected(const fleet::VisitPtr& visit) {
   auto entries = entries_.lock();
   Entry& entry = (*entries)[visit->occasion.site];
   entry.visit = visit;
+  entry.passphrase_id.clear();
   for (const auto& [reason, fault] : entry.faults) visit->faults[reason] = fault;
 }
 
@@ -62,6 +69,31 @@ void SiteFaults::publish() {
         for (const auto& [reason, fault] : entry.faults) visit->faults[reason] = fault;
 }
 
+// The mark outlasts the server that has reported the passphrase, because later servers take it over.
+Status SiteFaults::check_passphrase(const Json& site) {
+  const std::string name = json::str(site, {"metadata", "name"});
+  const std::string key_id = *key_id_.lock();
+  std::string reported;
+  {
+    auto entries = entries_.lock();
+    const Entry& entry = (*entries)[name];
+    if (!entry.visit.expired() && entry.verified != std::pair(entry.passphrase_id, key_id))
+      reported = entry.passphrase_id;
+  }
+  if (reported.empty() || has_other_hub_key(site, key_id)) return {};
+  const Result<std::string> derived = passphrase_of(context_, name);
+  if (!derived) return derived.error().is(Reason::kGone) ? Status() : derived.error();
+  if (passphrase_id(*derived) == reported) {
+    (*entries_.lock())[name].verified = {reported, key_id};
+    return {};
+  }
+  Json mark;
+  mark["metadata"]["annotations"][kHubKeyAnnotation] = kUnknownHubKey;
+  mark["metadata"]["resourceVersion"] = json::find(site, {"metadata", "resourceVersion"});
+  TRY(context_.client.patch(fleet::sites_gvr(), "", name, api::PatchType::kMerge, std::move(mark)));
+  return {};
+}
+
 Result<client::Outcome> SiteFaults::reconcile(const client::Key& name) {
   const fleet::DeclarationsPtr declarations = *declarations_.lock();
   const fleet::DeclaredSite* declared = declarations ? declarations->site(name) : nullptr;
@@ -69,7 +101,9 @@ Result<client::Outcome> SiteFaults::reconcile(const client::Key& name) {
   std::vector<Json> machines;
   for (const api::ObjectPtr& machine : machines_.by_index("site", name)) machines.push_back(machine->json());
   const Json stored = site ? site->json() : Json();
+  if (site) TRY(check_passphrase(stored));
   const bool has_places = site && declared != nullptr && !declared->machines.empty();
+  if (has_places) TRY(keep_running_holders(context_.client, *declared, stored, machines));
   const std::map<std::string, std::string> faults{
       {"MachineMissing", has_places ? fleet::short_line(describe_missing(*declared, stored, machines)) : ""},
       {"BackupKeyLost", describe_lost_key(stored, machines, *key_id_.lock())}};

@@ -54,7 +54,8 @@ Status record_unlock(Records& records, const Json& identifiers) {
   Json machine = TRY(records.machine_with(json::str(identifiers, "locked")));
   if (machine.is_null()) return {};
   Json& spec = machine["spec"];
-  if (identifiers.contains("tpm")) spec.erase("tpmCertified");  // Otherwise the known TPM may return.
+  // The former TPM must not unlock a copy of the disk, and the hub does not learn of one that is added later.
+  for (const char* name : {"tpm", "tpmCertified"}) spec.erase(name);
   for (const char* name : {"serial", "macs", "tpm", "tpmCertified"})
     if (identifiers.contains(name)) spec[name] = identifiers[name];
   TRY(records.save(machine));

@@ -15,6 +15,8 @@
 namespace skerry::fleet {
 
 inline api::Gvr sites_gvr() { return {"skerry.io", "v1", "sites"}; }
+// An annotation of a Site: the key hash that it had when it was last reset while revoked.
+inline constexpr char kRevokedKeyAnnotation[] = "skerry.io/revoked-key";
 inline api::Gvr fleets_gvr() { return {"skerry.io", "v1", "fleets"}; }
 inline constexpr char kFleetName[] = "default";
 

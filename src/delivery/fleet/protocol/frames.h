@@ -37,6 +37,7 @@ enum class FrameType : char {
   kTrustedKeys = 'k',   // TrustedCards::ids()
   kSecretsState = 's',  // site_secrets
   kJoinReply = 'j',     // enrollment
+  kPassphraseId = 'd',  // enrollment
   // From the hub.
   kWelcome = 'W',           // {"rules": digest, "room": digest} of those that it has
   kOrder = 'O',             // order.h
