@@ -123,6 +123,11 @@ Result<Options> check_hub_settings(const Invocation& invocation, const node_sett
   return options;
 }
 
+Status check_settings_in_effect(const Invocation& invocation, const node_settings::Stored& stored) {
+  return check_not_overridden(invocation.role, TRY(invocation.load(stored.merged_with(stored.accepted))),
+                              node_settings::Stored().merged_with(stored.accepted));
+}
+
 Result<std::optional<node_settings::Trial>> check_settings_change(const Invocation& invocation,
                                                                   const node_settings::Stored& stored,
                                                                   const node_settings::Version& version) {

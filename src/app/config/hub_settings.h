@@ -28,6 +28,8 @@ Status check_settings_in_git(const Json& settings);
 // Returns the settings that the machine would run with, or why it refuses them.
 Result<Options> check_hub_settings(const Invocation& invocation, const node_settings::Stored& stored,
                                    const node_settings::Version& version);
+// Fails if the machine's own settings override one that it has accepted.
+Status check_settings_in_effect(const Invocation& invocation, const node_settings::Stored& stored);
 // For a machine that runs. Returns nothing if it does not have to restart.
 Result<std::optional<node_settings::Trial>> check_settings_change(const Invocation& invocation,
                                                                   const node_settings::Stored& stored,

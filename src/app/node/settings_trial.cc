@@ -69,12 +69,16 @@ node_settings::Host settings_host(const Options& options, const Layout& layout) 
   const auto check = [](const node_settings::Stored& stored, const node_settings::Version& version) {
     return check_settings_change(Invocation::of_process(), stored, version);
   };
+  const auto check_in_effect = [](const node_settings::Stored& stored) {
+    return check_settings_in_effect(Invocation::of_process(), stored);
+  };
   const auto is_upgrading = [directory = layout.upgrade_dir()] {
     const auto record = upgrade::read_record(directory);
     return record && !upgrade::is_over(record->phase);
   };
   return {.store = node_settings::SettingsStore(layout.data_dir),
           .check = check,
+          .check_in_effect = check_in_effect,
           .is_upgrading = is_upgrading,
           .restart = request_restart,
           .probe = std::bind_front(probe_settings, std::cref(options), layout)};

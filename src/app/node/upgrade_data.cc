@@ -126,7 +126,28 @@ upgrade::ServerData examine_server_data(const Layout& layout, const std::string&
   using enum upgrade::ServerData;
   if (!os::exists(saved + "/state.db")) return kNotSaved;
   const auto store = store::check_snapshot(state_file(layout));
-  return store && store->revision >= store::RevisionMark::read(state_file(layout)) ? kIntact : kUnusable;
+  // A start without a store creates an empty one, and a new mark with it.
+  const int64_t least = std::max(store::RevisionMark::read(state_file(layout)),
+                                 store::check_snapshot(saved + "/state.db").value_or(store::SnapshotInfo()).revision);
+  return store && store->revision >= least ? kIntact : kUnusable;
+}
+
+Result<bool> restore_damaged_keys(const Layout& layout, const std::string& saved, const std::string& aside) {
+  const auto has_pem = [](const std::string& path) {
+    return os::read_file(path).value_or("").find("-----BEGIN ") != std::string::npos;
+  };
+  bool has_restored = false;
+  for (const std::string& file : TRY(data_files_in(saved))) {
+    const std::string path = layout.data_dir + "/" + file;
+    if (!file.starts_with("server/tls/") || has_pem(path) || !has_pem(saved + "/" + file)) continue;
+    if (os::exists(path)) TRY(copy_data_file(path, aside + "/" + file));
+    TRY(copy_data_file(saved + "/" + file, path + kRollbackSuffix));
+    TRY(sync_data(layout));
+    TRY(os::rename_file(path + kRollbackSuffix, path));
+    has_restored = true;
+  }
+  if (has_restored) TRY(sync_data(layout));
+  return has_restored;
 }
 
 Status prepare_data_rollback(const Layout& layout, const std::string& saved, const std::string& aside) {

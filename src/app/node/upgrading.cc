@@ -101,6 +101,8 @@ upgrade::Machine machine_to_upgrade(const Options& options, const Layout& layout
           .look = [&options, layout](pid_t pid) { return health_of(options, layout, pid); },
           .save_data = [&options, layout](const std::string& to) { return save_upgrade_data(options, layout, to); },
           .examine_data = [layout](const std::string& saved) { return examine_server_data(layout, saved); },
+          .restore_keys = [layout](const std::string& from,
+                                   const std::string& aside) { return restore_damaged_keys(layout, from, aside); },
           .prepare_rollback = [layout](const std::string& from,
                                        const std::string& aside) { return prepare_data_rollback(layout, from, aside); },
           .finish_rollback = [layout](const std::string& from) { return finish_data_rollback(layout, from); }};

@@ -43,7 +43,11 @@ Status Follower::follow(const Progress& progress) {
     return continued;
   }
   Stored stored = TRY(host_.store.read());
-  if (stored.accepted.id == progress.id) return report(progress, protocol::kDone);
+  if (stored.accepted.id == progress.id) {
+    if (std::exchange(checked_id_, progress.id) != progress.id) in_effect_ = host_.check_in_effect(stored);
+    return in_effect_ ? report(progress, protocol::kDone)
+                      : report(progress, protocol::kFailed, in_effect_.error().message);
+  }
   if (stored.failed_id == progress.id) return report(progress, protocol::kFailed, stored.failure);
   return begin(progress, std::move(stored));
 }

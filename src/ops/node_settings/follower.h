@@ -19,6 +19,8 @@ struct Host {
   SettingsStore store;
   // Returns the trial that the version needs, nothing if it changes no setting here, or why it cannot be used.
   std::function<Result<std::optional<Trial>>(const Stored&, const Version&)> check{};
+  // Fails if the machine's own settings override the accepted ones.
+  std::function<Status(const Stored&)> check_in_effect{};
   std::function<bool()> is_upgrading{};
   std::function<void()> restart{};
   // Fails unless the process works and, if it has a hub, reaches it. `hub` is that part of the order.
@@ -48,7 +50,10 @@ class Follower final : client::Reconciler {
   client::Client& uplink_;
   const Clock& clock_;
   const MonoTime started_ = clock_.mono();
-  bool is_restarting_ = false;  // the reconciler's own
+  // The reconciler's own.
+  bool is_restarting_ = false;
+  std::string checked_id_;  // The machine's own settings change only with a restart.
+  Status in_effect_;
 
   const os::Fd stop_;
   upgrade::LazyController controller_{"settings", *this, clock_};

@@ -16,6 +16,8 @@ namespace skerry::upgrade {
 enum class ServerData { kNotSaved, kIntact, kUnusable };
 
 struct Machine {
+  std::string aside_dir() const { return dir + "/spoiled"; }  // for the files that a rollback replaces
+
   std::string dir;         // for the record and the saved data
   std::string executable;  // the one that is installed
   std::string instance;
@@ -28,6 +30,8 @@ struct Machine {
   // While nothing runs. Each may be repeated after a crash.
   std::function<Status(const std::string& to)> save_data{};
   std::function<ServerData(const std::string& saved)> examine_data{};
+  // For an intact store: restores only the damaged key files, and returns whether there were any.
+  std::function<Result<bool>(const std::string& from, const std::string& aside)> restore_keys{};
   // Prepares the rollback to the data saved in `from`, and copies the current data to `aside`. Replaces nothing.
   std::function<Status(const std::string& from, const std::string& aside)> prepare_rollback{};
   // Renames what was prepared into place. If it fails, the data are a mixture until it has been repeated.

@@ -11,6 +11,7 @@ OsRecord read_os_record(const std::string& directory) {
           .to = json::str(stored, "to"),
           .last_booted = json::str(stored, "lastBooted"),
           .unverified = json::str(stored, "unverified"),
+          .installed = json::str(stored, "installed"),
           .boot_id = json::str(stored, "bootID"),
           .skerry_build = json::str(stored, "skerryBuild"),
           .source = json::str(stored, "source"),
@@ -26,6 +27,7 @@ Status write_os_record(const std::string& directory, const OsRecord& record) {
   stored["to"] = record.to;
   stored["lastBooted"] = record.last_booted;
   stored["unverified"] = record.unverified;
+  stored["installed"] = record.installed;
   stored["bootID"] = record.boot_id;
   stored["skerryBuild"] = record.skerry_build;
   stored["source"] = record.source;

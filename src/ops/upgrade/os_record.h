@@ -16,6 +16,7 @@ struct OsRecord {
   std::string to{};
   std::string last_booted{};   // The last version that was installed and followed by a boot.
   std::string unverified{};    // The version that ran when this update began, if its own update had not succeeded.
+  std::string installed{};     // A version that an earlier order has installed for the next boot.
   std::string boot_id{};       // The boot in which the update command last started.
   std::string skerry_build{};  // The Skerry that started it.
   std::string source{};        // A digest of the settings of the last download.

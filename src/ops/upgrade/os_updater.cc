@@ -45,7 +45,8 @@ OsUpdater::OsUpdater(OsHost host, Uplink uplink, const Clock& clock)
 
 OsStatus OsUpdater::status() const {
   const std::string& version = host_.has_version() ? version_ : record_.last_booted;
-  const bool needs_check = !version.empty() && (version == record_.to || version == record_.unverified);
+  const bool needs_check =
+      !version.empty() && (version == record_.to || version == record_.unverified || version == record_.installed);
   return {version, needs_check && record_.report.state != os_state::kDone, record_.report};
 }
 
@@ -103,11 +104,13 @@ Status OsUpdater::accept(const Order& order) {
   if (is_retry && record_.report.state == os_state::kUnhealthy) return begin_verifying(order.id);
   // Otherwise anybody who may annotate a Node could install a version with a known vulnerability.
   if (!is_retry && !is_later_os_version(order.version, now.version)) return {};
+  const std::string installed = record_.starts > 0 ? record_.to : record_.installed;
   // The pods that an unsuccessful update has broken must be ready after this one.
   return store({.report = {order.id, kFetching},
                 .to = order.version,
                 .last_booted = record_.last_booted,
                 .unverified = now.is_unverified ? now.version : "",
+                .installed = is_later_os_version(installed, now.version) ? installed : "",
                 .before = record_.report.state == os_state::kDone ? Health() : record_.before});
 }
 

@@ -167,6 +167,19 @@ TEST_CASE_FIXTURE(TestOsHost, "os updater: the next version must repair the pod 
   run_to("Done");
 }
 
+TEST_CASE_FIXTURE(TestOsHost, "os updater: a version that boots after the plan has moved on is unverified") {
+  order.reboot = false;
+  run_to("Installed");
+  for (const char* version : {"3", "4"}) {
+    order = {version, version};
+    CHECK(step() == "Fetching");
+  }
+  boot();
+  step();
+  CHECK(updater->status().version == "2");
+  CHECK(updater->status().is_unverified);
+}
+
 TEST_CASE_FIXTURE(TestOsHost, "os updater: an update that breaks the pod network fails") {
   health.has_pod_network = true;
   run_to("Installed");

@@ -48,7 +48,7 @@ class Trial {
     if (record_.phase == Phase::kStaged) save();
     if (record_.phase == Phase::kTrying) try_next();
     if (record_.phase == Phase::kKeeping) keep();
-    if (record_.phase == Phase::kReturning && !stopped_) try_own();
+    while (record_.phase == Phase::kReturning && !stopped_) try_own();
     if (record_.phase == Phase::kRestoring) TRY(restore());
     // Also what this process had started when it served, and the other version has replaced.
     while (::waitpid(-1, nullptr, WNOHANG) > 0) continue;
@@ -130,6 +130,11 @@ class Trial {
                     record_.message + "; rolled back to " + bare_version(record_.from) + ", nothing was lost");
     // The host may lack its address or its encryption keys after a boot, which older data does not cure.
     if (machine_.examine_data(saved()) == ServerData::kIntact) {
+      if (!std::exchange(has_checked_keys_, true) &&
+          machine_.restore_keys(saved(), machine_.aside_dir()).value_or(false)) {
+        record_.message += "; damaged key files were restored";
+        return;  // The phase stays, so it is tried once more.
+      }
       record_.message += "; " + bare_version(record_.from) + " does not serve either (" + why +
                          "). Its store is intact, so restoring " + saved() + " would lose writes";
       LOG_ERROR("upgrade", record_.message);
@@ -142,7 +147,7 @@ class Trial {
   }
 
   Status restore() {
-    const std::string aside = machine_.dir + "/spoiled";
+    const std::string aside = machine_.aside_dir();
     if (const Status prepared = machine_.prepare_rollback(saved(), aside); !prepared) {
       // The saved ones stay for a person: nobody knows what would be lost at some later start.
       record_.message += ", and the data saved in " + saved() + " could not be restored: " + prepared.error().message;
@@ -197,7 +202,7 @@ class Trial {
   const Machine& machine_;
   const std::vector<std::string>& argv_;
   Record record_;
-  bool stopped_ = false;
+  bool stopped_ = false, has_checked_keys_ = false;
 };
 
 }  // namespace

@@ -68,6 +68,16 @@ stops_with("returned to its previous settings")
 hub.until("it has undone them by itself, after a power cut too", lambda: max_pods(oslo) == "50")
 check(restarts(bergen) == 1 and not os.path.exists(oslo.data + "/machine/trial.json"), "the next wave got none of them")
 
+print("a machine's own setting appears later")
+oslo.stop()
+oslo.argv += ["--max-pods", "70"]
+oslo.start()
+hub.until("the hub shows it", lambda: "max-pods has another value" in str(hub.status("oslo")))
+oslo.stop()
+del oslo.argv[-2:]
+oslo.start()
+hub.until("and its end", lambda: "max-pods has another value" not in str(hub.status("oslo")))
+
 print("secret settings, and a site that grows")
 hub.set_secret("bergen.skerry-settings", {"s3-acess-key": "x"})
 hub.until("a wrong secret setting shows at the hub", lambda: "s3-access-key" in cause(hub.status("bergen"), "SettingsFailed").get("message", ""))
