@@ -140,6 +140,8 @@ Result<api::ObjectPtr> HubCommand::named_site(const std::string& name) {
   if (found || !found.error().is(Reason::kNotFound) || verb_ != "revoke" ||
       !client_.get(api::kConfigMaps, "kube-system", api::kRestoredHubMap))
     return found;
+  std::fprintf(stderr, "Warning: the restored hub has no site %s, so it creates a revoked one. Check the name\n",
+               escape_for_terminal(name).c_str());
   Json site = enrollment::new_site(name);
   site["spec"]["revoked"] = true;
   return client_.create(fleet::sites_gvr(), "", std::move(site));
@@ -175,9 +177,10 @@ Status HubCommand::show_sites() {
 // It lets the hub tell a stolen machine from its replacement.
 Status HubCommand::remember_revoked_key(const api::Object& site) {
   const Json spec = json::find(site.json(), "spec");
-  if (!json::boolean(spec, "revoked") || json::str(spec, "keyHash").empty()) return {};
+  if (!json::boolean(spec, "revoked")) return {};
+  const std::string key = json::str(spec, "keyHash");
   Json patch;
-  patch["metadata"]["annotations"][fleet::kRevokedKeyAnnotation] = json::str(spec, "keyHash");
+  patch["metadata"]["annotations"][fleet::kRevokedKeyAnnotation] = key.empty() ? fleet::kUnknownRevokedKey : key;
   TRY(client_.patch(fleet::sites_gvr(), "", site.meta().name, api::PatchType::kMerge, patch));
   return {};
 }

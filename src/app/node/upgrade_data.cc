@@ -12,6 +12,7 @@
 #include "control/cluster/datastore.h"
 #include "control/cluster/restored_hub.h"
 #include "control/cluster/restored_volumes.h"
+#include "lib/base/strings.h"
 #include "lib/os/files.h"
 #include "node/agent/disk_reserve.h"
 #include "store/store/files.h"
@@ -26,6 +27,7 @@ namespace {
 // never put back: a member that forgot its votes would harm the others.
 constexpr const char* kSavedFolders[] = {"agent", "images", "server", "server/tls", "server/site"};
 constexpr const char* kRollbackSuffix = ".rollback.tmp";
+constexpr size_t kUuidLength = 36;
 
 // Exists in the saved directory once all files are prepared.
 std::string rollback_marker(const std::string& saved) { return saved + "/prepared"; }
@@ -133,21 +135,26 @@ upgrade::ServerData examine_server_data(const Layout& layout, const std::string&
 }
 
 Result<bool> restore_damaged_keys(const Layout& layout, const std::string& saved, const std::string& aside) {
-  const auto has_pem = [](const std::string& path) {
-    return os::read_file(path).value_or("").find("-----BEGIN ") != std::string::npos;
-  };
-  bool has_restored = false;
+  const std::string root = layout.data_dir + "/";
+  // A single missing file may have been deleted by a rotation.
+  const bool has_lost_all = !os::exists(root + "server/tls/server-ca.crt");
+  std::vector<std::string> damaged;
   for (const std::string& file : TRY(data_files_in(saved))) {
-    const std::string path = layout.data_dir + "/" + file;
-    if (!file.starts_with("server/tls/") || has_pem(path) || !has_pem(saved + "/" + file)) continue;
-    if (os::exists(path)) TRY(copy_data_file(path, aside + "/" + file));
-    TRY(copy_data_file(saved + "/" + file, path + kRollbackSuffix));
-    TRY(sync_data(layout));
-    TRY(os::rename_file(path + kRollbackSuffix, path));
-    has_restored = true;
+    const bool is_id = file == "server/tls/cluster-id";
+    if (!is_id && !(file.starts_with("server/tls/") && (file.ends_with(".key") || file.ends_with(".crt")))) continue;
+    const std::string text = os::read_file(root + file).value_or("");
+    const bool is_valid = is_id ? trim(text).size() == kUuidLength : text.find("-----BEGIN ") != std::string::npos;
+    if (os::exists(root + file) ? !is_valid : has_lost_all) damaged.push_back(file);
   }
-  if (has_restored) TRY(sync_data(layout));
-  return has_restored;
+  if (damaged.empty()) return false;
+  for (const std::string& file : damaged) {
+    if (os::exists(root + file)) TRY(copy_data_file(root + file, aside + "/" + file));
+    TRY(copy_data_file(saved + "/" + file, root + file + kRollbackSuffix));
+  }
+  TRY(sync_data(layout));
+  for (const std::string& file : damaged) TRY(os::rename_file(root + file + kRollbackSuffix, root + file));
+  TRY(sync_data(layout));
+  return true;
 }
 
 Status prepare_data_rollback(const Layout& layout, const std::string& saved, const std::string& aside) {

@@ -15,7 +15,8 @@ namespace skerry::app {
 Status save_upgrade_data(const Options& options, const Layout& layout, const std::string& to);
 
 upgrade::ServerData examine_server_data(const Layout& layout, const std::string& saved);
-// Restores only those keys and certificates that are missing or are not PEM. Returns whether there were any.
+// Restores only the malformed keys, certificates and cluster ID, or all if they are gone. Returns whether there were
+// any.
 Result<bool> restore_damaged_keys(const Layout& layout, const std::string& saved, const std::string& aside);
 
 // Copies the current files to `aside`, and each file of `saved` next to the one that it will replace. If that fails,

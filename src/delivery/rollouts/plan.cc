@@ -18,6 +18,13 @@ constexpr char kInconclusivePause[] = "InconclusiveAnalysisRun";
 // Has it that many pods that serve, and will it keep them?
 bool carries(const Version& version, int64_t pods) { return std::min(version.available, version.replicas) >= pods; }
 
+// Such a metric is measured again until it passes or reaches one of its limits.
+bool has_never_passed(const Json& result) {
+  return json::integer(result, "count") + json::integer(result, "consecutiveError") > 0 &&
+         json::integer(result, "successful") == 0 && !is_finished(json::str(result, "phase")) &&
+         !json::boolean(result, "dryRun");
+}
+
 class Planner {
  public:
   explicit Planner(const Observed& observed);
@@ -146,20 +153,17 @@ void Planner::canary() {
   const bool counts = settled && (run.empty() || seen_.runs.contains(run));
   if (index < steps) return take_step(static_cast<size_t>(index), counts);
   if (!counts || !may_go_on()) return;
-  plan_.awaits_measurement = !run.empty() && !has_had_time_to_measure(seen_.runs.at(run));
-  if (!plan_.awaits_measurement) make_stable();
+  if (run.empty() || has_had_time_to_measure(seen_.runs.at(run))) return make_stable();
+  // A metric that keeps failing need not have a limit, so the progress deadline applies to it.
+  plan_.awaits_measurement =
+      std::ranges::none_of(json::list_of(seen_.runs.at(run), "metricResults"),
+                           [](const Json& one) { return json::integer(one, "count") > 0 && has_never_passed(one); });
 }
 
 // The wait has a limit, because a background Job need never end, and Argo does not wait for an initialDelay.
 bool Planner::has_had_time_to_measure(const Json& run) {
   const Json& results = json::list_of(run, "metricResults");
   if (is_finished(json::str(run, "phase"))) return true;
-  // Such a metric is measured again until it passes or reaches one of its limits.
-  const auto has_never_passed = [](const Json& one) {
-    return json::integer(one, "count") + json::integer(one, "consecutiveError") > 0 &&
-           json::integer(one, "successful") == 0 && !is_finished(json::str(one, "phase")) &&
-           !json::boolean(one, "dryRun");
-  };
   if (!run.contains("startedAt") || std::ranges::any_of(results, has_never_passed)) return false;
   if (!results.empty() && std::ranges::all_of(results, [](const Json& one) { return json::integer(one, "count") > 0; }))
     return true;

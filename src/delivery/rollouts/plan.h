@@ -46,7 +46,7 @@ struct Plan {
   std::map<std::string, std::string> selected;
   Route route;
   std::vector<WantedRun> runs;      // all others are to end
-  bool awaits_measurement = false;  // Only the background run delays the promotion.
+  bool awaits_measurement = false;  // The promotion waits only for a first result of the background run.
   Json status;
   std::vector<Event> events;  // to be told if the status is written
   int64_t again_s = 0;        // 0: when something changes

@@ -117,6 +117,12 @@ TEST_CASE("rollouts: a background analysis measures the canary before it is prom
     CHECK(w.wait() == "Healthy b=2 c>b");
   }
   SUBCASE("it has no result in a minute") { CHECK(w.wait(60) == "Healthy b=2 c>b"); }
+  SUBCASE("it keeps failing without a limit") {
+    w.seen.spec["progressDeadlineAbort"] = true;
+    w.seen.runs.at("web-b-2")["metricResults"][0]["count"] = 1;
+    w.wait();
+    CHECK(w.wait(601) == "Degraded a=2 c>a");
+  }
   SUBCASE("the built-in provider fills its window first") {
     w.seen.runs.at("web-b-2")["metricResults"][0]["metadata"][kWindowSeconds] = "60";
     CHECK(w.wait(61) == "Progressing b=2 c>b");

@@ -64,13 +64,15 @@ void HubEnd::refused(const fleet::Applicant& site, const std::string& address) {
     return;
   const std::string fingerprint = site.key_hash.substr(0, 32);
   const Json stored = read_object(context_.client, fleet::sites_gvr(), site.name).value_or(Json());
-  const std::string message =
-      json::str(stored, {"metadata", "annotations", fleet::kRevokedKeyAnnotation}) == site.key_hash
-          ? "it was revoked as " + site.name + ", so it may be stolen"
-          : "it has enrolled as " + site.name +
-                ", but was replaced or reset, or the hub was restored. To make it that site again, run `skerry hub "
-                "machines approve " +
-                fingerprint + "`";
+  const std::string revoked = json::str(stored, {"metadata", "annotations", fleet::kRevokedKeyAnnotation});
+  std::string message = "it has enrolled as " + site.name +
+                        ", but was replaced or reset, or the hub was restored. To make it that site again, run `skerry "
+                        "hub machines approve " +
+                        fingerprint + "`";
+  if (revoked == site.key_hash) message = "it was revoked as " + site.name + ", so it may be stolen";
+  if (revoked == fleet::kUnknownRevokedKey)
+    message = "a machine of " + site.name +
+              " was revoked, so it may be stolen. Approve it only if the replacement connects from " + address;
   queue_.lock()->put(fingerprint, {.identifiers = json::object_of("fingerprint", fingerprint, "site", site.name),
                                    .address = address,
                                    .message = message,
@@ -200,6 +202,14 @@ Result<std::string> HubEnd::recovery_key(const std::string& fingerprint, const s
   if (!disk_key::is_fingerprint(disk))
     return Error(Reason::kBadRequest, "give all 32 digits of the fingerprint with which the machine has enrolled");
   TRY(check_same_hub_key(context_, "fingerprint", disk));
+  {
+    const MutexLock lock(deciding_);
+    // It may be unlocked on another mainboard now, which the hub would not learn of.
+    const Json machine = TRY(records_.machine_with(disk));
+    const std::string state =
+        machine.is_null() ? "" : state_of_machine(machine, TRY(records_.site(Place::of_machine(machine).site)));
+    if (state != "Ready" && state != "Enrolled") TRY(record_unlock(records_, json::object_of("locked", disk)));
+  }
   LOG_INFO("hub", user << " read the recovery key of " << disk);
   return recovery_key_of(context_, disk);
 }

@@ -1,10 +1,26 @@
 #include "ops/upgrade/turn.h"
 
+#include "delivery/fleet/replication/secret_data.h"
+#include "delivery/fleet/site/decisions.h"
+#include "delivery/site_secrets/site_secrets.h"
 #include "kube/api/node_settings.h"
 #include "kube/api/pod.h"
 #include "ops/upgrade/os_plan.h"
 
 namespace skerry::upgrade {
+namespace {
+
+// A server gets no order for them while the site is disconnected from its hub.
+Result<bool> lacks_secret_settings(client::Client& client, const PlannedNode& node) {
+  if (!node.server) return false;
+  const Json wanted = TRY(fleet::read_or_new(client, api::kSecrets, site_secrets::kSettingsSecret));
+  if (!json::find(wanted, {"metadata", "labels"}).contains(fleet::kFromHub)) return false;
+  const Json secret = TRY(fleet::read_or_new(client, api::kSecrets, api::node_settings::order_secret(node.name)));
+  const Json order = json::parse_json(fleet::secret_value(secret, "order")).value_or(Json());
+  return json::find(order, "secrets") != site_secrets::settings_in(wanted);
+}
+
+}  // namespace
 
 bool is_lost_node(const Json& node, WallTime now) {
   const Json& ready = api::find_condition(node, "Ready");
@@ -42,6 +58,7 @@ Result<std::string> pending_settings(client::Client& client, const std::vector<a
     if (progress.state == api::node_settings::kFailed) return waiting + ". Correct or revert them first";
     if (std::ranges::count(pending, node->meta().name) > 0 || (!progress.id.empty() && progress.state.empty()))
       return waiting;
+    if (TRY(lacks_secret_settings(client, planned_node(node->json())))) return waiting;
   }
   return std::string();
 }

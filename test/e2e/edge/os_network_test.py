@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""An OS update whose firewall breaks the pod network is Unhealthy, although the pods are ready."""
+"""An OS update waits for secret settings that have no order yet, and is Unhealthy if its firewall breaks the pod network."""
 from lib import Lan, done, sh
 from lib.os_host import PLANS, OsHost, os_plan
 
@@ -18,7 +18,11 @@ def reports(words):
 
 
 lan.until("the node is Ready", lambda: box.is_ready(box))
+SECRETS = "/api/v1/namespaces/kube-system/secrets"
+box.must("POST", SECRETS, {"metadata": {"name": "skerry-settings", "labels": {"skerry.io/from-hub": "true"}}, "stringData": {"os-update-command": "new"}})
 box.must("POST", PLANS, os_plan("2"))
+reports("has not taken its settings from the hub")
+box.must("DELETE", SECRETS + "/skerry-settings")
 box.until("it asks for a reboot", host.reboot_request.exists)
 sh(*box.inside, "nft", FIREWALL)
 box.argv += ["--upgrade-timeout", "20s"]

@@ -128,7 +128,7 @@ check("the data from before the upgrade was restored" in said and alone.ask("GET
 check(not os.path.exists(alone.data + "/upgrade/spoiled/agent/reserve"), "the reserve of the disk is no data, and is not copied")
 
 for damage, words in (("rm %s/server/state.db*", "the data from before the upgrade was restored"),
-                      ("for f in %s/server/tls/*.key; do echo v2 >$f; done", "damaged key files were restored")):
+                      ("for f in %s/server/tls/*; do [ -f $f ] && echo v2 >$f; done", "damaged key files were restored")):
     said = upgrade(alone, "--executable", script("0.8.0", damage % alone.data + "; exit 1"))
     alone.wait_ready()
     check(words in said and alone.ask("GET", MAPS + "/meanwhile")[0] == 200, words + ": " + said)

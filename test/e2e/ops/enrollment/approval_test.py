@@ -80,7 +80,9 @@ blank.stop()
 hub.do("reset", "oslo")
 oslo.stop()
 oslo.start()
-hub.until("after a reset, its cluster is listed as revoked", lambda: any("may be stolen" in row.get("message", "") for row in hub.machines()))
+stolen = hub.until("after a reset, its cluster is listed as revoked", lambda: [row for row in hub.machines() if "may be stolen" in row.get("message", "")])[0]
+hub.kubectl(*remedy(hub.refusal("machines", "approve", stolen["fingerprint"]), "kubectl"))
+hub.until("it can be approved only after a further command", lambda: not hub.refusal("machines", "approve", stolen["fingerprint"]))
 
 print("a running machine's entry changes, and its disk is blank later")
 hub.push({"machines.csv": TABLE.replace(mac(2), mac(9))})
