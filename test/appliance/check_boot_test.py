@@ -25,8 +25,8 @@ def decide(service="active", restarts=0, **record):
 
 check(decide(state="Done") == KEEPS, "a healthy system is kept")
 check(decide() == KEEPS, "so is one without a record, as on a machine that waits for approval")
-check(decide(state="Fetching", to="2.1", lastBooted="2") == KEEPS, "and one that has passed just before the next update began")
-check(decide(state="Fetching", to="2.1", lastBooted="2", unverified="2") == REJECTS, "but not one that has failed then")
+check(decide(state="Fetching", to="2.1", lastBooted="2", unverified=["1.2"]) == KEEPS, "and one that has passed just before the next update began")
+check(decide(state="Fetching", to="2.1", lastBooted="2", unverified=["1.5", "2"]) == REJECTS, "but not one that has failed then")
 check(decide(state="Fetched", to="2.1") == decide(state="Interrupted") == REJECTS, "nor one that Skerry will not check")
 check(decide(state="Unhealthy", message="the host has no default route any more") == REJECTS, "a lost network rejects the system")
 check(decide(state="Unhealthy", message="pod shop/till is not ready any more") == REJECTS, "a broken pod rejects the system")

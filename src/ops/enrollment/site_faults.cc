@@ -101,16 +101,20 @@ Result<client::Outcome> SiteFaults::reconcile(const client::Key& name) {
   std::vector<Json> machines;
   for (const api::ObjectPtr& machine : machines_.by_index("site", name)) machines.push_back(machine->json());
   const Json stored = site ? site->json() : Json();
-  if (site) TRY(check_passphrase(stored));
   const bool has_places = site && declared != nullptr && !declared->machines.empty();
-  if (has_places) TRY(keep_running_holders(context_.client, *declared, stored, machines));
   const std::map<std::string, std::string> faults{
       {"MachineMissing", has_places ? fleet::short_line(describe_missing(*declared, stored, machines)) : ""},
       {"BackupKeyLost", describe_lost_key(stored, machines, *key_id_.lock())}};
-  auto entries = entries_.lock();
-  Entry& entry = (*entries)[name];
-  entry.has_changed |= std::exchange(entry.faults, faults) != faults;
-  if (!site && entry.visit.expired()) entries->erase(name);
+  {
+    auto entries = entries_.lock();
+    Entry& entry = (*entries)[name];
+    entry.has_changed |= std::exchange(entry.faults, faults) != faults;
+    if (!site && entry.visit.expired()) entries->erase(name);
+  }
+  // A failed write must hide neither a fault nor the other write.
+  const Status checked = site ? check_passphrase(stored) : Status();
+  if (has_places) TRY(keep_running_holders(context_.client, *declared, stored, machines));
+  TRY(checked);
   return client::Outcome{};
 }
 

@@ -17,8 +17,9 @@ Result<Place> unrecorded_place(Records& records, const fleet::DeclarationsPtr& d
   auto place = declared_place(*declared, claimed);
   if (!place) return refusal(place.error().message);
   const Json site = TRY(records.site(place->site));
-  if (json::str(site, {"metadata", "annotations", kHubKeyAnnotation}).empty() &&
-      !json::boolean(reported_node(site, place->node), "sealed"))
+  const bool was_admitted_again =
+      json::str(site, {"metadata", "annotations", kHubKeyAnnotation}, kUnknownHubKey) != kUnknownHubKey;
+  if (!was_admitted_again && !json::boolean(reported_node(site, place->node), "sealed"))
     return refusal(place->site + " was not admitted again and reports no such sealed node");
   if (json::str(site, {"spec", "keyHash"}).empty()) return refusal(place->site + " has no cluster");
   const Json holder = TRY(records.holder(*place));

@@ -10,13 +10,12 @@ OsRecord read_os_record(const std::string& directory) {
   return {.report = {json::str(stored, "id"), json::str(stored, "state"), json::str(stored, "message")},
           .to = json::str(stored, "to"),
           .last_booted = json::str(stored, "lastBooted"),
-          .unverified = json::str(stored, "unverified"),
-          .installed = json::str(stored, "installed"),
           .boot_id = json::str(stored, "bootID"),
           .skerry_build = json::str(stored, "skerryBuild"),
           .source = json::str(stored, "source"),
           .starts = json::integer(stored, "starts"),
-          .before = health_from_json(json::find(stored, "before"))};
+          .before = health_from_json(json::find(stored, "before")),
+          .unverified = json::strings(json::find(stored, "unverified"))};
 }
 
 Status write_os_record(const std::string& directory, const OsRecord& record) {
@@ -27,7 +26,6 @@ Status write_os_record(const std::string& directory, const OsRecord& record) {
   stored["to"] = record.to;
   stored["lastBooted"] = record.last_booted;
   stored["unverified"] = record.unverified;
-  stored["installed"] = record.installed;
   stored["bootID"] = record.boot_id;
   stored["skerryBuild"] = record.skerry_build;
   stored["source"] = record.source;

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "lib/base/result.h"
 #include "ops/upgrade/health.h"
@@ -15,13 +16,13 @@ struct OsRecord {
   Report report{};
   std::string to{};
   std::string last_booted{};   // The last version that was installed and followed by a boot.
-  std::string unverified{};    // The version that ran when this update began, if its own update had not succeeded.
-  std::string installed{};     // A version that an earlier order has installed for the next boot.
   std::string boot_id{};       // The boot in which the update command last started.
   std::string skerry_build{};  // The Skerry that started it.
   std::string source{};        // A digest of the settings of the last download.
   int64_t starts = 0;          // How often it has started.
   Health before{};
+  // The most recent versions whose update command has started, and which have not passed the health check since.
+  std::vector<std::string> unverified{};
 };
 
 // The record is empty if the file is missing or corrupt.

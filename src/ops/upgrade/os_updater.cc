@@ -1,5 +1,6 @@
 #include "ops/upgrade/os_updater.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "lib/base/log.h"
@@ -15,6 +16,7 @@ namespace skerry::upgrade {
 namespace {
 
 constexpr int kMostInstallStarts = 3;
+constexpr size_t kMostUnverifiedVersions = 1000;
 constexpr std::chrono::minutes kTimeToShutDown{15};
 
 // After a fallback, this Skerry must be able to use the data that the update's Skerry has written.
@@ -45,9 +47,8 @@ OsUpdater::OsUpdater(OsHost host, Uplink uplink, const Clock& clock)
 
 OsStatus OsUpdater::status() const {
   const std::string& version = host_.has_version() ? version_ : record_.last_booted;
-  const bool needs_check =
-      !version.empty() && (version == record_.to || version == record_.unverified || version == record_.installed);
-  return {version, needs_check && record_.report.state != os_state::kDone, record_.report};
+  const bool is_under_way = !version.empty() && version == record_.to && record_.report.state != os_state::kDone;
+  return {version, is_under_way || std::ranges::count(record_.unverified, version) > 0, record_.report};
 }
 
 Status OsUpdater::step(const Order& order) {
@@ -104,14 +105,12 @@ Status OsUpdater::accept(const Order& order) {
   if (is_retry && record_.report.state == os_state::kUnhealthy) return begin_verifying(order.id);
   // Otherwise anybody who may annotate a Node could install a version with a known vulnerability.
   if (!is_retry && !is_later_os_version(order.version, now.version)) return {};
-  const std::string installed = record_.starts > 0 ? record_.to : record_.installed;
   // The pods that an unsuccessful update has broken must be ready after this one.
   return store({.report = {order.id, kFetching},
                 .to = order.version,
                 .last_booted = record_.last_booted,
-                .unverified = now.is_unverified ? now.version : "",
-                .installed = is_later_os_version(installed, now.version) ? installed : "",
-                .before = record_.report.state == os_state::kDone ? Health() : record_.before});
+                .before = record_.report.state == os_state::kDone ? Health() : record_.before,
+                .unverified = record_.unverified});
 }
 
 Status OsUpdater::fetch(const Order& order) {
@@ -154,6 +153,9 @@ Status OsUpdater::install(const Order& order) {
   record.boot_id = host_.boot_id;
   record.skerry_build = host_.machine.build;
   ++record.starts;
+  std::erase(record.unverified, record.to);
+  record.unverified.push_back(record.to);
+  if (record.unverified.size() > kMostUnverifiedVersions) record.unverified.erase(record.unverified.begin());
   TRY(discard_saved_os_data(host_));
   TRY(host_.clear_update_result());
   const os::Fd lock = TRY(begin_action(order, os_state::kInstalling, std::move(record)));
@@ -211,7 +213,10 @@ Status OsUpdater::verify() {
   if (now - *healthy_since_ < machine.soak) return {};
   (void)os::remove_tree(host_.files_directory());
   TRY(discard_saved_os_data(host_));
-  return enter(os_state::kDone);
+  OsRecord record = record_;
+  record.report = {record_.report.id, os_state::kDone};
+  std::erase(record.unverified, record.to);
+  return store(std::move(record));
 }
 
 Status OsUpdater::report_other_version() {

@@ -180,6 +180,21 @@ TEST_CASE_FIXTURE(TestOsHost, "os updater: a version that boots after the plan h
   CHECK(updater->status().is_unverified);
 }
 
+TEST_CASE_FIXTURE(TestOsHost, "os updater: an installed version stays unverified after a later command has failed") {
+  order.reboot = false;
+  run_to("Installed");
+  host.update_command = "false";
+  restart();
+  order = {"3", "second", true};
+  run_to("Failed");
+  order = {"4", "third"};
+  CHECK(step() == "Fetching");
+  boot();
+  step();
+  CHECK(updater->status().version == "2");
+  CHECK(updater->status().is_unverified);
+}
+
 TEST_CASE_FIXTURE(TestOsHost, "os updater: an update that breaks the pod network fails") {
   health.has_pod_network = true;
   run_to("Installed");

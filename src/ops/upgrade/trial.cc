@@ -130,8 +130,11 @@ class Trial {
                     record_.message + "; rolled back to " + bare_version(record_.from) + ", nothing was lost");
     // The host may lack its address or its encryption keys after a boot, which older data does not cure.
     if (machine_.examine_data(saved()) == ServerData::kIntact) {
-      if (!std::exchange(has_checked_keys_, true) &&
-          machine_.restore_keys(saved(), machine_.aside_dir()).value_or(false)) {
+      const Result<bool> has_restored_keys =
+          std::exchange(has_checked_keys_, true) ? false : machine_.restore_keys(saved(), machine_.aside_dir());
+      if (!has_restored_keys)
+        record_.message += "; its key files could not be restored: " + has_restored_keys.error().message;
+      if (has_restored_keys.value_or(false)) {
         record_.message += "; damaged key files were restored";
         return;  // The phase stays, so it is tried once more.
       }
