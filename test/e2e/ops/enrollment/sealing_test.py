@@ -60,6 +60,10 @@ def runs(machine, what):
     hub.until(what, has_password)
 
 
+def recorded_tpm(node):
+    return hub.must("GET", "/apis/skerry.io/v1/machines/oslo." + node)["spec"].get("tpm")
+
+
 def plaintext(machine, name):
     return on(machine, "secrets-encrypt", "print", f"{machine.data}/{name}").stdout.strip()
 
@@ -71,6 +75,8 @@ check(all(row["sealed"] for row in rows), "the hub lists both as sealed")
 for one in box, till:
     runs(one, "a pod has its Secret")
 hub.sees("oslo", "Healthy")
+hub.do("machines", "recovery-key", rows[1]["fingerprint"])
+check(recorded_tpm("till") == tills_tpm.key, "the hub keeps the TPM of a Ready machine whose recovery key is read")
 box.kubectl("create", "secret", "generic", "local", "--from-literal=made=at-the-site-itself")
 check(on(box, "snapshot", "save").returncode == 0, "commands open the sealed files")
 traced = sh(*box.inside, "strace", "-f", "--seccomp-bpf", "-e", "memfd_create", SKERRY, "backup", "create", "default", box.dir + "/backup.tar.gz",
@@ -110,19 +116,24 @@ for file in damaged:
     os.truncate(file, 70)
 locked = hub.shows(1, "Locked", "TPM is missing")
 hub.until("its status shows the same fingerprint", lambda: locked["fingerprint"] in on(box, "status").stdout)
-check(len({hub.do("machines", "recovery-key", row["fingerprint"]) for row in (locked, rows[0])}) == 1, "both of its rows have one recovery key")
 check("Correct it" not in on(box, "status").stdout and "is locked" in on(box, "snapshot", "save").stderr, "commands name the cause")
 check("is locked" in hub.refusal("machines", "approve", locked["fingerprint"]), "it cannot be approved as a new machine")
+check(recorded_tpm("box") == tpm.key, "its request alone does not change the recorded TPM")
 hub.do(*remedy(locked["message"], "skerry hub"))
 runs(box, "a user unlocks it at the hub")
+check(not recorded_tpm("box"), "the hub forgets its former TPM")
 hub.sees("oslo", "Degraded", "not fully sealed")
 tpm = Tpm()
 reboot(box, tpm.socket)
 shutil.rmtree(box.data + "/machine/.twins")
 os.remove(box.data + "/machine/disk-key.json")
+locked = hub.shows(1, "Locked")
+check(len({hub.do("machines", "recovery-key", row["fingerprint"]) for row in (locked, rows[0])}) == 1, "both of its rows have one recovery key")
 advice = hub.until("it is locked again", lambda: (text := on(box, "status").stdout) and "recovery-key" in text and " ".join(text.split()))
 unlock = ["secrets-encrypt", *remedy(advice, "skerry secrets-encrypt"), "--tpm", tpm.socket]
+hub.shows(2, "Offline")
 keys = [hub.do(*remedy(advice, "skerry hub")), hub.do("machines", "recovery-key", rows[1]["fingerprint"])]
+check(not recorded_tpm("till"), "the hub forgets the TPM of an offline machine whose recovery key is read")
 check("not the key" in on(box, *unlock, input=keys[1]).stderr, "another machine's recovery key is refused")
 check(on(box, *unlock, input=keys[0]).returncode == 0, "its own works at the machine, even without the record of the sealed key")
 hub.push({"db/more.yaml": fleet.config_map("more", "text")})
