@@ -3,6 +3,7 @@
 # may be there already): kubectl-1.20 (SPDY), kubectl-1.32 and kubectl-1.36 (WebSocket), docker-registry, etcd, pebble; DIR/alertmanager, DIR/cni, DIR/redis, DIR/postgresql, DIR/sqlite, DIR/sshd and DIR/sysupdate.
 # Debian 12 has no cosign, flux, helm, minio or sops. They come from conda-forge if micromamba is installed.
 #   fetch_tools.sh DIR [THIRD_PARTY_DIR]
+# DIR/k3s-host and DIR/kubernetes hold the parts of the stand-in for k3s (test/e2e/ops/migrate).
 # With a third word, `qemu`: the user-mode emulators of the other architectures instead; `kubectl`: only DIR/bin/kubectl;
 # `nginx`: only DIR/bench, with nginx and wrk; `ruff`: only DIR/bin/ruff.
 out=$(realpath -m "${1:-build/test-tools}") what=${3:-}
@@ -48,6 +49,18 @@ fetch_from_conda_forge() { # PACKAGE=VERSION NAME [NAME_IN_PACKAGE]
   rm -rf "$out/conda"
   micromamba create --quiet --yes --prefix "$out/conda" --override-channels --channel conda-forge "$1" >/dev/null &&
     install -m 755 "$out/conda/bin/${3:-$2}" "$out/bin/.$2" && mv "$out/bin/.$2" "$out/bin/$2" && rm -rf "$out/conda"
+}
+fetch_kubernetes() {
+  [ ! -d "$out/kubernetes" ] || return 0
+  if ! command -v micromamba >/dev/null; then
+    echo "The tests of the migration from k3s will be skipped. Install micromamba." >&2
+    return 0
+  fi
+  rm -rf "$out/conda"
+  micromamba create --quiet --yes --prefix "$out/conda" --override-channels --channel conda-forge --no-deps \
+    kubernetes-server=1.34.3 kubernetes-node=1.34.3 >/dev/null &&
+    mkdir "$out/conda/chosen" && mv "$out"/conda/bin/{kube-apiserver,kube-controller-manager,kube-scheduler,kube-proxy,kubelet} "$out/conda/chosen" &&
+    mv "$out/conda/chosen" "$out/kubernetes" && rm -rf "$out/conda"
 }
 # No stable Debian release has kubectl 1.36. Testing keeps it for a while after unstable has moved to the next version.
 fetch_kubectl_136() {
@@ -104,6 +117,9 @@ fetch_from_conda_forge kubernetes-helm=4.2 helm || failed=1
 fetch_from_conda_forge minio-server=2025.01 minio || failed=1
 fetch_from_conda_forge go-sops=3.13 sops || failed=1
 fetch_tree cni containernetworking-plugins || failed=1
+fetch_kubernetes || failed=1
+fetch_tree k3s-host containerd runc iptables iproute2 libip4tc2 libip6tc2 libxtables12 libmnl0 libnftnl11 libnetfilter-conntrack3 \
+  libnfnetlink0 libbpf1 libelf1 libbsd0 libmd0 netbase || failed=1
 fetch_tree redis redis-tools libjemalloc2 liblzf1 || failed=1
 fetch_tree postgresql postgresql-15 postgresql-client-15 libpq5 libicu72 libldap-2.5-0 || failed=1
 fetch_tree sqlite sqlite3 libsqlite3-0 libreadline8 || failed=1
