@@ -178,9 +178,11 @@ Status HubCommand::show_sites() {
 Status HubCommand::remember_revoked_key(const api::Object& site) {
   const Json spec = json::find(site.json(), "spec");
   if (!json::boolean(spec, "revoked")) return {};
-  const std::string key = json::str(spec, "keyHash");
+  const std::string key = json::str(spec, "keyHash").empty() ? fleet::kUnknownRevokedKey : json::str(spec, "keyHash");
+  const std::string earlier = json::str(site.json(), {"metadata", "annotations", fleet::kRevokedKeyAnnotation});
+  if (earlier.find(key) != std::string::npos) return {};
   Json patch;
-  patch["metadata"]["annotations"][fleet::kRevokedKeyAnnotation] = key.empty() ? fleet::kUnknownRevokedKey : key;
+  patch["metadata"]["annotations"][fleet::kRevokedKeyAnnotation] = earlier.empty() ? key : earlier + "," + key;
   TRY(client_.patch(fleet::sites_gvr(), "", site.meta().name, api::PatchType::kMerge, patch));
   return {};
 }

@@ -136,15 +136,15 @@ upgrade::ServerData examine_server_data(const Layout& layout, const std::string&
 
 Result<bool> restore_damaged_keys(const Layout& layout, const std::string& saved, const std::string& aside) {
   const std::string root = layout.data_dir + "/";
-  // A single missing file may have been deleted by a rotation.
-  const bool has_lost_all = !os::exists(root + "server/tls/server-ca.crt");
   std::vector<std::string> damaged;
   for (const std::string& file : TRY(data_files_in(saved))) {
     const bool is_id = file == "server/tls/cluster-id";
     if (!is_id && !(file.starts_with("server/tls/") && (file.ends_with(".key") || file.ends_with(".crt")))) continue;
     const std::string text = os::read_file(root + file).value_or("");
     const bool is_valid = is_id ? trim(text).size() == kUuidLength : text.find("-----BEGIN ") != std::string::npos;
-    if (os::exists(root + file) ? !is_valid : has_lost_all) damaged.push_back(file);
+    // A rotation deletes the other certificates, and a start issues them again.
+    const bool is_essential = is_id || file.find("-ca.") != std::string::npos || file.ends_with("/service.key");
+    if (!is_valid && (is_essential || os::exists(root + file))) damaged.push_back(file);
   }
   if (damaged.empty()) return false;
   for (const std::string& file : damaged) {

@@ -171,7 +171,7 @@ Status Approver::readmit(const std::string& name, const std::string& key_hash, c
   if (may_be_connected(site))
     return Error(Reason::kConflict,
                  "another cluster is connected as " + name + ". Switch it off, and wait until the hub shows that");
-  if (json::str(site, {"metadata", "annotations", fleet::kRevokedKeyAnnotation}) == key_hash)
+  if (json::str(site, {"metadata", "annotations", fleet::kRevokedKeyAnnotation}).find(key_hash) != std::string::npos)
     return Error(Reason::kForbidden,
                  "it was revoked. If you have it back, first run `kubectl annotate sites.skerry.io " + name + " " +
                      fleet::kRevokedKeyAnnotation + "-`");

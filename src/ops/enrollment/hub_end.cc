@@ -69,8 +69,9 @@ void HubEnd::refused(const fleet::Applicant& site, const std::string& address) {
                         ", but was replaced or reset, or the hub was restored. To make it that site again, run `skerry "
                         "hub machines approve " +
                         fingerprint + "`";
-  if (revoked == site.key_hash) message = "it was revoked as " + site.name + ", so it may be stolen";
-  if (revoked == fleet::kUnknownRevokedKey)
+  if (revoked.find(site.key_hash) != std::string::npos)
+    message = "it was revoked as " + site.name + ", so it may be stolen";
+  else if (revoked.find(fleet::kUnknownRevokedKey) != std::string::npos)
     message = "a machine of " + site.name +
               " was revoked, so it may be stolen. Approve it only if the replacement connects from " + address;
   queue_.lock()->put(fingerprint, {.identifiers = json::object_of("fingerprint", fingerprint, "site", site.name),
@@ -208,7 +209,8 @@ Result<std::string> HubEnd::recovery_key(const std::string& fingerprint, const s
     const Json machine = TRY(records_.machine_with(disk));
     const std::string state =
         machine.is_null() ? "" : state_of_machine(machine, TRY(records_.site(Place::of_machine(machine).site)));
-    if (state != "Ready" && state != "Enrolled") TRY(record_unlock(records_, json::object_of("locked", disk)));
+    if (state != "Ready" && state != "Enrolled" && json::find(machine, "spec").contains("tpm"))
+      TRY(record_unlock(records_, json::object_of("locked", disk)));
   }
   LOG_INFO("hub", user << " read the recovery key of " << disk);
   return recovery_key_of(context_, disk);

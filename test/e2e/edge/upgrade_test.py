@@ -128,6 +128,7 @@ check("the data from before the upgrade was restored" in said and alone.ask("GET
 check(not os.path.exists(alone.data + "/upgrade/spoiled/agent/reserve"), "the reserve of the disk is no data, and is not copied")
 
 for damage, words in (("rm %s/server/state.db*", "the data from before the upgrade was restored"),
+                      ("cd %s/server/tls; rm service.key .twins/service.key", "damaged key files were restored"),
                       ("for f in %s/server/tls/*; do [ -f $f ] && echo v2 >$f; done", "damaged key files were restored")):
     said = upgrade(alone, "--executable", script("0.8.0", damage % alone.data + "; exit 1"))
     alone.wait_ready()

@@ -15,7 +15,7 @@
 namespace skerry::fleet {
 
 inline api::Gvr sites_gvr() { return {"skerry.io", "v1", "sites"}; }
-// An annotation of a Site: the key hash that it had when it was last reset while revoked.
+// An annotation of a Site: the key hashes that it had when it was reset while revoked, separated by commas.
 inline constexpr char kRevokedKeyAnnotation[] = "skerry.io/revoked-key";
 inline constexpr char kUnknownRevokedKey[] = "unknown";  // The hub's snapshot lacked the site.
 inline api::Gvr fleets_gvr() { return {"skerry.io", "v1", "fleets"}; }

@@ -77,7 +77,8 @@ hub.shows(1, "Revoked")
 blank = hub.plug_in(1, *hub.with_token)
 hub.shows(1, "Pending", "revoked")
 blank.stop()
-hub.do("reset", "oslo")
+for verb in ("reset", "revoke", "reset"):  # The second reset finds no key, and must keep the first.
+    hub.do(verb, "oslo")
 oslo.stop()
 oslo.start()
 stolen = hub.until("after a reset, its cluster is listed as revoked", lambda: [row for row in hub.machines() if "may be stolen" in row.get("message", "")])[0]
