@@ -374,13 +374,21 @@ std::vector<Command> host_commands() {
       {"migrate",
        kHeading,
        run_migrate,
-       "Check whether a k3s cluster can move to Skerry (experimental)",
+       "Move a k3s cluster to Skerry in place, and back (experimental)",
        migrate_options,
-       {.forms = {{"check", "[FLAGS]", "List what will work, what is replaced and what will not work"}},
-        .notes = "This command is experimental and has not been tested with a real k3s.\n"
-                 "It reads the cluster through its kubeconfig, and k3s's files if they are on this host. It changes "
-                 "nothing. The exit code is 1 if something will not work, and otherwise 3 if something could not be "
-                 "checked."}},
+       {.forms = {{"check", "[FLAGS]", "List what will work, what is replaced and what will not work"},
+                  {"from-k3s", "[FLAGS]", "Take over this host's k3s; run it on every host of the cluster"},
+                  {"status", "[FLAGS]", "Show the progress of this host's migration"},
+                  {"rollback", "[FLAGS]", "Return to k3s with the volumes' current data"},
+                  {"finish", "", "Remove k3s from this host, which ends the possibility of a rollback"},
+                  {"resume", "", "Continue the migration; only the service skerry-migrate runs this"}},
+        .notes =
+            "This command is experimental and has not been tested with a real k3s.\n"
+            "`check` reads the cluster through its kubeconfig, and k3s's files if they are on this host. It changes "
+            "nothing. The exit code is 1 if something will not work, and otherwise 3 if something could not be "
+            "checked.\n"
+            "`from-k3s` restarts each pod once, and rolls back by itself if the workloads are not healthy again in "
+            "time. It does not write to k3s's datastore."}},
       {"check-config",
        kHeading,
        run_check_config,

@@ -1,4 +1,4 @@
-// `skerry migrate`: reports what would happen to a k3s cluster under Skerry.
+// `skerry migrate`: checks a k3s cluster, takes it over, and gives it back.
 #pragma once
 
 #include <vector>

@@ -45,9 +45,13 @@ void read_k3s_environment(const std::string& unit, Service& service, migrate::Ho
   }
   if (join(service.args, " ").find('$') != std::string::npos)
     settings.unread[service.file] = "Variables in ExecStart are not expanded.";
-  for (const char* directory : kK3sUnitDirectories)
-    if (const std::string drop_ins = directory + service.name + ".service.d"; os::exists(drop_ins))
-      settings.unread[drop_ins] = "The unit's drop-ins are not read.";
+  for (const char* directory : kK3sUnitDirectories) {
+    const std::string drop_ins = directory + service.name + ".service.d/";
+    for (const std::string& name : os::list_directory(drop_ins).value_or(std::vector<std::string>()))
+      if (const auto text = os::read_file(drop_ins + name);
+          !text || text->find("ExecStart=") != std::string::npos || text->find("Environment") != std::string::npos)
+        settings.unread[drop_ins + name] = "The command lines and variables in the unit's drop-ins are not read.";
+  }
 }
 
 }  // namespace

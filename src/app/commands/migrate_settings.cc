@@ -1,11 +1,11 @@
 #include "app/commands/migrate_settings.h"
 
 #include "app/commands/migrate_service.h"
-#include "app/config/module_settings.h"
 #include "app/config/options.h"
 #include "app/config/settings.h"
 #include "app/node/lifecycle.h"
-#include "control/cluster/etcd_datastore.h"
+#include "kube/api/node.h"
+#include "kube/auth/certificates.h"
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
 #include "ops/support/scrubber.h"
@@ -49,13 +49,30 @@ void check_translated_k3s_settings(const Options& options, migrate::HostSettings
     if (settings.unread.empty()) settings.refused.push_back(valid.error().message);
     else settings.unread["settings"] = valid.error().message;
   }
-  const std::string endpoint = options.text("datastore-endpoint");
-  settings.has_external_datastore = !endpoint.empty();
-  if (settings.has_external_datastore)
-    if (const auto etcd = given_etcd_settings(cluster_options(options), endpoint); !etcd)
-      settings.refused.push_back(etcd.error().message);
+  settings.has_external_datastore = options.has("datastore-endpoint") && !options.text("datastore-endpoint").empty();
   settings.has_node = !options.flag("disable-agent");
-  if (settings.has_node && settings.unread.empty()) settings.node_name = node_name(options);
+  if (!settings.has_node) return;
+  // The certificate has the name with the suffix of with-node-id, and whatever the host's name was at the last start.
+  const auto kubelet =
+      auth::parse_certificate(os::read_file(settings.k3s_dir + "/agent/client-kubelet.crt").value_or(""));
+  if (kubelet) settings.node_name = api::node_of_user(kubelet->common_name);
+  if (settings.node_name.empty() && settings.unread.empty()) settings.node_name = node_name(options);
+}
+
+// The settings about k3s's datastore do not apply to Skerry's.
+Json given_settings(const Options& options) {
+  Json given = Json::object();
+  for (const Option& option : all_options()) {
+    const std::string name(option.name);
+    if (!options.has(name) || !options.given(name) || name == "config" || name == "data-dir" ||
+        name == "snapshot-dir" || name.starts_with("datastore-") || name.starts_with("cluster-reset"))
+      continue;
+    if (option.type == OptionType::kList) given[name] = options.list(name);
+    else if (option.type == OptionType::kBool) given[name] = options.flag(name);
+    else if (option.type == OptionType::kInt) given[name] = options.number(name);
+    else given[name] = options.text(name);
+  }
+  return given;
 }
 
 // A message may quote a value that was given in the wrong place.
@@ -89,6 +106,7 @@ migrate::HostSettings read_k3s_host_settings(const std::string& k3s_dir, const s
   note_k3s_file_errors(options, locations.config, settings);
   if (loaded) {
     check_translated_k3s_settings(options, settings);
+    settings.translated = given_settings(options);
   } else {
     settings.refused.push_back(loaded.error().message);
     settings.unread["settings"] = "The settings after an invalid flag or variable were not read.";

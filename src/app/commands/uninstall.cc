@@ -13,6 +13,7 @@
 #include "app/commands/command_line.h"
 #include "app/commands/departure.h"
 #include "app/commands/installed_files.h"
+#include "app/commands/migrate_takeover.h"
 #include "app/commands/retained_data.h"
 #include "app/commands/take_down.h"
 #include "app/config/options.h"
@@ -25,6 +26,7 @@
 #include "lib/os/mounts.h"
 #include "lib/os/process.h"
 #include "lib/os/tools.h"
+#include "ops/migrate/record.h"
 #include "ops/upgrade/package.h"
 #include "ops/upgrade/record.h"
 
@@ -365,6 +367,7 @@ int uninstall(const Targets& found, const Args& args, const Witnesses& witnesses
   if (names.empty()) names = {"skerry", "skerry-agent", "skerry-hub"};  // the services are gone already: what they left
   remove_programs(executable, names, others_stay, remove);
   remove.record();
+  if (!others_stay) complaints.add(os::remove_tree(migrate::kRecordDirectory));
   for (const std::string& directory : config_directories) remove.empty_folder(directory, true);
   return finish("uninstall", complaints);
 }
@@ -396,6 +399,10 @@ int run_uninstall(const Args& all_args) {
   }
   if (geteuid() != 0) {
     std::cerr << "skerry uninstall: this needs root. Run it with sudo\n";
+    return 1;
+  }
+  if (const Status settled = only_witness ? Status() : check_no_open_migration(); !settled) {
+    std::cerr << "skerry uninstall: " << settled.error().message << "\n";
     return 1;
   }
   if (const Status may_go = check_departures(*found, args, force); !may_go) {

@@ -110,7 +110,7 @@ void request_restart() {
 }
 
 bool machine_goes_down() {
-  if (is_container_stopping()) return true;
+  if (is_container_stopping() || os::exists(kStopPodsMarker)) return true;
   if (auto level = os::read_file("/run/openrc/softlevel", 64))
     return trim(*level) == "shutdown" || trim(*level) == "reboot";
   if (!os::is_directory("/run/systemd/system")) return false;

@@ -22,7 +22,9 @@ bool wait_for_stop(const std::function<bool()>& restarts = nullptr);
 Ending serve_until_stopped(const Layout& layout, const std::function<bool()>& ready);
 // Makes serve_until_stopped() return kForUpgrade, so that the process executes itself again. Any thread.
 void request_restart();
-// Is the service manager stopping everything, and not just this service?
+// While this file exists, a stop of the service also stops the pods gracefully.
+inline constexpr char kStopPodsMarker[] = "/run/skerry-stop-pods";
+// Is the service manager stopping everything, and not just this service? Also true with that file.
 bool machine_goes_down();
 
 // The name that this box has inherited (swapping.h); else --node-name, the stored name, or the host's name in lower

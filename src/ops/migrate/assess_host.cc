@@ -26,18 +26,17 @@ void assess_layout(const HostFacts& host, Findings& findings) {
   const Verdict if_missing = host.settings.unread.empty() ? Verdict::kBlocker : Verdict::kNotChecked;
   for (const std::string& path : host.missing_files)
     findings.push_back({if_missing, "Layout", path, "The file is missing, so the layout of k3s's data is unknown."});
-  for (const std::string& path : host.ca_chains)
-    findings.push_back({Verdict::kBlocker, "CAChain", path, "Skerry does not support a CA with a certificate chain."});
   if (host.unread.empty() && host.missing_files.empty())
     findings.push_back({Verdict::kWorks, "Layout", host.settings.k3s_dir, "The data directory has a known layout."});
 }
 
 void assess_datastore(Datastore datastore, Findings& findings) {
-  if (datastore == Datastore::kExternal)
-    findings.push_back({Verdict::kNotChecked, "Datastore", "external datastore", "The datastore was not contacted."});
-  else if (datastore != Datastore::kNone)
-    findings.push_back({Verdict::kReplaced, "Datastore", datastore == Datastore::kSqlite ? "SQLite" : "embedded etcd",
-                        "Skerry has its own datastore, and does not open that of k3s."});
+  if (datastore == Datastore::kNone) return;
+  const char* name = datastore == Datastore::kSqlite     ? "SQLite"
+                     : datastore == Datastore::kExternal ? "external datastore"
+                                                         : "embedded etcd";
+  findings.push_back(
+      {Verdict::kReplaced, "Datastore", name, "Skerry has its own datastore, and does not open that of k3s."});
 }
 
 // k3s's data stays, so both copies must fit. A tenth of the disk is kept free, because a full node evicts pods.

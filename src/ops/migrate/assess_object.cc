@@ -2,8 +2,8 @@
 
 #include "kube/api/decode.h"
 #include "kube/api/defaults.h"
-#include "kube/api/local_path.h"
 #include "kube/api/not_honoured.h"
+#include "kube/api/pod.h"
 #include "kube/api/validation.h"
 #include "kube/corefile/translate.h"
 #include "lib/base/strings.h"
@@ -43,12 +43,11 @@ class ObjectAssessment {
   Findings run(const ClusterFacts& cluster) {
     if (!decode()) return findings_;
     validate();
-    check_finalizers();
     if (row_.custom == nullptr && !is_past_workload(row_, object_)) {
       check_ignored_fields();
       check_runtime(cluster, pod_spec_in(object_));
     }
-    if (row_.is("", "PersistentVolume")) check_local_volume();
+    if (row_.is("", "Pod")) check_restart();
     if (row_.is("", "Node")) check_operating_system();
     if (row_.is("", "ConfigMap") && key_ == corefile::kCustomKey) check_dns_settings();
     if (row_.is("helm.cattle.io", "HelmChartConfig") && key_ == "kube-system/traefik" && can_replace_traefik(cluster))
@@ -87,13 +86,6 @@ class ObjectAssessment {
           "In a new object, Skerry rejects " + rejected_fields(created.error()) + ".");
   }
 
-  void check_finalizers() {
-    for (const std::string& name : json::strings(json::find(object_, {"metadata", "finalizers"})))
-      if (name == "wrangler.cattle.io/node" || name == "wrangler.cattle.io/managed-etcd-controller" ||
-          name == "wrangler.cattle.io/on-helm-chart-remove")
-        add(Verdict::kDiffers, "Finalizer", "Only k3s clears the finalizer " + name + ", which blocks deletion.");
-  }
-
   void check_ignored_fields() {
     for (const std::string& text : api::not_honoured(row_, object_)) {
       // An unsupported kind of volume or projected source keeps a pod from starting.
@@ -115,13 +107,10 @@ class ObjectAssessment {
           "The RuntimeClass " + name + " needs an OCI runtime on the node. A containerd shim does not work.");
   }
 
-  void check_local_volume() {
-    if (json::str(object_, {"metadata", "annotations", "pv.kubernetes.io/provisioned-by"}) ==
-            api::local_path::kProvisioner &&
-        api::local_path::node_of(object_).empty())
-      add(Verdict::kDiffers, "LocalVolume",
-          "Skerry mounts the volume, but does not delete it with its claim. k3s-uninstall.sh deletes k3s's storage "
-          "directory.");
+  void check_restart() {
+    if (api::is_pod_active(object_) && json::str(object_, {"spec", "restartPolicy"}) == "Never" &&
+        json::str(object_, {"status", "phase"}) == "Running")
+      add(Verdict::kDiffers, "Interrupted", "A migration ends this pod as Failed, because it may not restart.");
   }
 
   void check_operating_system() {

@@ -20,6 +20,7 @@ struct ClusterFacts {
   std::string error{};                                    // If it is set, nothing was read.
   std::map<std::string, std::string> discovery_errors{};  // by API version
   std::map<std::string, Collection> collections{};        // by "deployments.apps"
+  int64_t revision = 0;                                   // if all were read at one
 
   // The next three ignore the version. A resource that the cluster does not serve is complete and empty.
   bool is_complete(const api::Gvr& gvr) const;

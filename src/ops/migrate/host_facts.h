@@ -1,4 +1,4 @@
-// What was read about the k3s installation on this host. It includes no secrets.
+// What was read about the k3s installation on this host.
 #pragma once
 
 #include <cstdint>
@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "lib/base/disk_info.h"
+#include "lib/json/json.h"
 
 namespace skerry::migrate {
 
@@ -19,6 +20,7 @@ struct HostSettings {
   std::vector<std::string> sources{};             // the files that were read
   std::vector<std::string> ignored{}, refused{};  // messages
   std::map<std::string, std::string> unread{};    // why, by path
+  Json translated{};                              // all settings under Skerry's names, which include secrets
 };
 
 enum class Datastore { kNone, kSqlite, kEmbeddedEtcd, kExternal };
@@ -28,7 +30,6 @@ struct HostFacts {
   std::string error{};  // If it is set, the data directory was not read.
   Datastore datastore = Datastore::kNone;
   std::vector<std::string> missing_files{};
-  std::vector<std::string> ca_chains{};         // the CA files with more than one certificate
   std::map<std::string, std::string> unread{};  // why, by path
   Result<uint64_t> image_bytes = Error(), datastore_bytes = Error();
   Result<DiskInfo> disk = Error();  // of Skerry's data directory

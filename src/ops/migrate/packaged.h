@@ -11,6 +11,13 @@ namespace skerry::migrate {
 bool needs_traefik(const api::Gvr& gvr);
 // Whether k3s's Traefik is installed, and is known to have no objects of such resources.
 bool can_replace_traefik(const ClusterFacts& cluster);
+// Whether it is installed and stays, so that the built-in ingress must be off.
+bool keeps_traefik(const ClusterFacts& cluster);
+
+// Whether only a controller of k3s would remove this finalizer.
+bool is_k3s_finalizer(std::string_view name);
+// Whether Skerry creates its own object in place of this one.
+bool is_recreated(const api::Gvr& gvr, const api::Object& object);
 
 // Returns a sentence that names the replacement, or "" if the object stays.
 std::string_view replacement_of(const ClusterFacts& cluster, const api::Gvr& gvr, const api::Object& object);

@@ -1,5 +1,7 @@
-// Reads all objects that a cluster stores, except events, with GET requests and in pages.
+// Reads the objects that a cluster stores, with GET requests and in pages. Failures are recorded in the result.
 #pragma once
+
+#include <vector>
 
 #include "kube/kubeconfig/rest_config.h"
 #include "lib/base/clock.h"
@@ -7,8 +9,19 @@
 
 namespace skerry::migrate {
 
-// Failures are recorded in the result. Each resource is read at its own revision. Aggregated APIs are asked only for
-// discovery, because their objects are not in the cluster's datastore.
-ClusterFacts read_cluster(const kubeconfig::RestConfig& config, const Clock& clock);
+struct ReadOptions {
+  bool at_one_revision = false;  // Otherwise each resource has its own, and most objects lack their managedFields.
+  http::FindDetour detour{};
+};
+
+// All objects but events, each in the version in which Skerry would store it, if the cluster serves that. Aggregated
+// APIs are not asked, because their objects are not in the cluster's datastore.
+ClusterFacts read_cluster(const kubeconfig::RestConfig& config, const Clock& clock, const ReadOptions& options = {});
+
+ClusterFacts read_resources(const kubeconfig::RestConfig& config, const std::vector<api::Gvr>& resources,
+                            const Clock& clock);
+
+// An array, which is empty after an error. A kubelet's credentials suffice.
+Json read_pods_of_node(const kubeconfig::RestConfig& config, const std::string& node, const Clock& clock);
 
 }  // namespace skerry::migrate

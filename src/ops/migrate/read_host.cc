@@ -29,7 +29,6 @@ void read_ca(const std::string& stem, HostFacts& host) {
   const auto pem = os::read_file(path);
   if (!pem) host.unread[path] = pem.error().message;
   else if (pem->find(kBegin) == std::string::npos) host.unread[path] = "The file has no certificate.";
-  else if (pem->find(kBegin) != pem->rfind(kBegin)) host.ca_chains.push_back(path);
 }
 
 // Large directories are often links to another disk.
@@ -44,7 +43,6 @@ Result<uint64_t> size_behind_links(const std::string& path) {
 void read_server_directory(const std::string& server, HostFacts& host) {
   for (const char* ca : {"/tls/server-ca", "/tls/client-ca", "/tls/request-header-ca"}) read_ca(server + ca, host);
   for (const char* file : {"/tls/service.key", "/token", "/cred/passwd"}) expect_file(server + file, host);
-  host.datastore_bytes = Error(Reason::kNotFound, "the datastore was not found on this host");
   if (is_present(server + "/db/etcd/member/wal", host)) {
     host.datastore = Datastore::kEmbeddedEtcd;
     host.datastore_bytes = size_behind_links(server + "/db/etcd");
@@ -64,7 +62,8 @@ HostFacts read_host(const HostSettings& settings) {
     return {.settings = settings, .error = names.error().message};
   if (settings.is_server) read_server_directory(settings.k3s_dir + "/server", host);
   if (settings.has_node) {
-    expect_file(settings.k3s_dir + "/agent/client-kubelet.crt", host);
+    for (const char* file : {"/agent/client-kubelet.crt", "/agent/client-kubelet.key", "/agent/server-ca.crt"})
+      expect_file(settings.k3s_dir + file, host);
     host.image_bytes = size_behind_links(settings.k3s_dir + "/agent/containerd");
   }
   const std::string containerd = settings.k3s_dir + "/agent/etc/containerd/";

@@ -42,6 +42,22 @@ std::string section_text(const Findings& findings, const ReportSection& section)
 
 }  // namespace
 
+Findings refusals_among(const Findings& findings, bool is_forced) {
+  Findings refusals;
+  for (const Finding& finding : findings) {
+    const std::string& reason = finding.reason;
+    const bool is_blocker = finding.verdict == Verdict::kBlocker;
+    // Each host checks itself. registries.yaml is copied, and an aggregated API has no objects in the datastore.
+    const bool is_irrelevant = reason == "OtherHost" || finding.subject.ends_with("/registries.yaml") ||
+                               finding.subject.starts_with("apiservices.apiregistration.k8s.io ");
+    if (!is_blocker && (finding.verdict != Verdict::kNotChecked || is_irrelevant)) continue;
+    const bool is_about_host =
+        reason == "Layout" || reason == "Settings" || reason == "NodeName" || reason == "DiskSpace";
+    if (!is_forced || reason == "Unreadable" || (is_blocker && is_about_host)) refusals.push_back(finding);
+  }
+  return refusals;
+}
+
 size_t count(const Findings& findings, Verdict verdict) {
   return static_cast<size_t>(std::ranges::count(findings, verdict, &Finding::verdict));
 }

@@ -19,6 +19,10 @@ struct Finding {
 };
 using Findings = std::vector<Finding>;
 
+// The findings because of which `migrate from-k3s` does not start. `is_forced` accepts those that are about single
+// objects, or about settings that could not be read.
+Findings refusals_among(const Findings& findings, bool is_forced);
+
 size_t count(const Findings& findings, Verdict verdict);
 
 // Findings with the same message are grouped. No subject or message can start a line or control the terminal.

@@ -55,6 +55,7 @@ Result<std::string> Cluster::send(const std::string& method, const std::string& 
   if (std::exchange(tls_generation_, access.generation) != access.generation) client_.set_tls(access.tls);
   http::ClientRequest request{.method = method, .url = config_.server + path, .headers = access.headers};
   request.max_body_bytes = max_bytes;
+  request.detour = detour_;
   if (content_type != nullptr) {
     request.headers.set("Content-Type", content_type);
     request.body = make_bytes(std::move(body));
@@ -73,10 +74,13 @@ Result<Json> Cluster::list(const std::string& path) {
   return items;
 }
 
-Status Cluster::for_each(const std::string& path, const std::function<Status(Json)>& take) {
+Status Cluster::for_each(const std::string& path, const std::function<Status(Json)>& take, int64_t revision) {
+  const std::string start =
+      revision == 0 ? "" : "&resourceVersionMatch=Exact&resourceVersion=" + std::to_string(revision);
   std::string next;
   for (size_t limit = kFirstPageItems;;) {
-    const std::string query = "?limit=" + std::to_string(limit) + (next.empty() ? "" : "&continue=" + url_encode(next));
+    const std::string query =
+        "?limit=" + std::to_string(limit) + (next.empty() ? start : "&continue=" + url_encode(next));
     const auto text = send("GET", path + query, limit > 1 ? kMaxPageBytes : kMaxAnswerBytes);
     if (!text && text.error().is(Reason::kRequestEntityTooLarge) && limit > 1) {
       limit = (limit + 7) / 8;
@@ -90,7 +94,8 @@ Status Cluster::for_each(const std::string& path, const std::function<Status(Jso
       if (!item.contains("kind")) item["kind"] = kind.substr(0, kind.rfind("List"));
       item["apiVersion"] = version;
       // A restore gives an Application's Secret or ConfigMap its field managers back.
-      if (!path.ends_with("/secrets") && !path.ends_with("/configmaps")) item["metadata"].erase("managedFields");
+      if (revision == 0 && !path.ends_with("/secrets") && !path.ends_with("/configmaps"))
+        item["metadata"].erase("managedFields");
       TRY(take(std::move(item)));
     }
     next = json::str(page, {"metadata", "continue"});

@@ -25,7 +25,9 @@ class Cluster {
   // All pages; the items have kind and apiVersion.
   Result<Json> list(const std::string& path);
   // The same, one item at a time. No more than a few megabytes of them are in memory.
-  Status for_each(const std::string& path, const std::function<Status(Json)>& take);
+  // With a `revision`, the items are as they were at it, and all have their managedFields.
+  Status for_each(const std::string& path, const std::function<Status(Json)>& take, int64_t revision = 0);
+  void set_detour(http::FindDetour detour) { detour_ = std::move(detour); }
 
   struct Kind {
     std::string api_version, kind, plural;
@@ -52,6 +54,7 @@ class Cluster {
   const std::atomic<bool>& interrupted_;
   kubeconfig::Credentials credentials_;
   http::Client client_;
+  http::FindDetour detour_;
   uint64_t tls_generation_ = 0;
   const std::shared_ptr<http::EventLoop> loop_ = std::make_shared<http::EventLoop>();
   bool loop_runs_ = false;

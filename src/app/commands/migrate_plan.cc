@@ -1,0 +1,204 @@
+#include "app/commands/migrate_plan.h"
+
+#include <iostream>
+
+#include "app/commands/migrate_service.h"
+#include "app/commands/migrate_settings.h"
+#include "kube/api/pod.h"
+#include "lib/base/strings.h"
+#include "lib/os/files.h"
+#include "lib/os/process.h"
+#include "ops/migrate/assess_cluster.h"
+#include "ops/migrate/assess_host.h"
+#include "ops/migrate/fence.h"
+#include "ops/migrate/host_files.h"
+#include "ops/migrate/k3s_runtime.h"
+#include "ops/migrate/notice.h"
+#include "ops/migrate/packaged.h"
+#include "ops/migrate/read_cluster.h"
+#include "ops/migrate/read_host.h"
+#include "ops/migrate/site_copy.h"
+#include "ops/migrate/units.h"
+
+namespace skerry::app {
+namespace {
+
+using migrate::ClusterFacts, migrate::Record, migrate::Role;
+
+Error migration_refusal(const std::string& cause) { return Error(Reason::kInvalid, cause + ". Nothing was changed"); }
+
+Status check_no_skerry_installed(const Layout& layout) {
+  if (const std::vector<Service> services = find_services(); !services.empty())
+    return migration_refusal("this host has the service " + services[0].name + " already");
+  for (const std::string& path : {layout.server_dir(), layout.agent_dir(), std::string(migrate::kConfigFile),
+                                  std::string(migrate::kConfigFile) + ".d"})
+    if (os::exists(path))
+      return migration_refusal(path + " exists. Move it away, because Skerry takes its state and settings from k3s");
+  return {};
+}
+
+void add_setting_value(Json& settings, const char* name, const std::string& value) {
+  if (std::ranges::count(json::strings(json::find(settings, name)), value) == 0) settings[name].push_back(value);
+}
+
+std::string https_url(const std::string& address, uint16_t port) {
+  return "https://" + (address.find(':') == std::string::npos ? address : "[" + address + "]") + ":" +
+         std::to_string(port);
+}
+
+// What k3s does without a setting, and what it has learned while it ran.
+void add_implied_settings(const ClusterFacts& cluster, Json& settings) {
+  if (!settings.contains("api-audiences"))
+    settings["api-audiences"] = Json::array(
+        {"https://kubernetes.default.svc." + json::str(settings, "cluster-domain", "cluster.local"), "k3s"});
+  const Json serving = cluster.find(api::kSecrets, "kube-system/k3s-serving");
+  const Json& names = json::object_or_empty(json::find(serving, {"metadata", "annotations"}));
+  for (const auto& entry : names.items())
+    if (const std::string name = json::str(names, entry.key());
+        entry.key().starts_with("listener.cattle.io/cn-") && (is_dns_subdomain(name) || IpAddress::parse(name)))
+      add_setting_value(settings, "tls-san", name);
+  if (migrate::keeps_traefik(cluster))
+    for (const char* component : {"ingress", "gateway"}) add_setting_value(settings, "disable", component);
+}
+
+Status plan_server(const ClusterFacts& cluster, bool has_etcd, Record& record) {
+  std::vector<migrate::SiteNode> servers = migrate::site_nodes(cluster);
+  std::erase_if(servers, [](const migrate::SiteNode& node) { return !node.is_server; });
+  const Json endpoints = cluster.find(api::kEndpoints, "default/kubernetes");
+  size_t api_servers = 0;
+  for (const Json& subset : json::list_of(endpoints, "subsets"))
+    api_servers += json::list_of(subset, "addresses").size();
+  const bool is_listed = std::ranges::count(servers, record.node, &migrate::SiteNode::name) > 0;
+  if (api_servers > std::max<size_t>(servers.size(), 1) || (!is_listed && !servers.empty()))
+    return migration_refusal("each of several servers must run a node, because they coordinate through their kubelets");
+  add_implied_settings(cluster, record.settings);
+  record.settings.erase("server");
+  record.settings.erase("cluster-init");
+  if (servers.empty() || servers[0].name == record.node) {
+    if (has_etcd || servers.size() > 1) record.settings["cluster-init"] = true;
+    return {};
+  }
+  record.role = Role::kServer;
+  record.first_server = servers[0].name;
+  record.server_urls = {https_url(servers[0].address, record.api_port())};
+  record.settings["server"] = record.server_urls[0];
+  record.settings.erase("token-file");
+  record.settings["token"] = trim(TRY(os::read_file(record.k3s_dir + "/server/token")));
+  return {};
+}
+
+// The agent's URL may lead to an address that a pod holds, so the servers' own addresses count too.
+Status plan_agent(Record& record) {
+  record.role = Role::kAgent;
+  std::string url = json::str(record.settings, "server");
+  while (url.ends_with('/')) url.pop_back();
+  record.server_urls = {url};
+  const Json balancer =
+      json::parse_json(os::read_file(record.k3s_dir + "/agent/etc/k3s-agent-load-balancer.json").value_or(""))
+          .value_or(Json());
+  for (const std::string& address : json::strings(json::find(balancer, "ServerAddresses")))
+    if ("https://" + address != url) record.server_urls.push_back("https://" + address);
+  if (json::str(record.settings, "token").empty() && json::str(record.settings, "token-file").empty())
+    return migration_refusal("k3s's settings have no token, which the node needs to join Skerry");
+  if (TRY(migrate::ServerPoller::open(record)).poll() == migrate::Answer::kNone)
+    return migration_refusal("the server " + url + " does not answer");
+  return {};
+}
+
+// Without the list, sidecars stop together with the other containers.
+std::vector<std::string> find_sidecars(const Record& record) {
+  const auto config = migrate::load_kubeconfig(record.k3s_dir + "/agent/kubelet.kubeconfig");
+  std::vector<std::string> sidecars;
+  for (const Json& pod : config ? migrate::read_pods_of_node(*config, record.node, SystemClock()) : Json::array())
+    for (const Json& container : json::list_of(json::find(pod, "spec"), "initContainers"))
+      if (api::is_sidecar(container))
+        sidecars.push_back(json::str(pod, {"metadata", "uid"}) + "/" + json::str(container, "name"));
+  return sidecars;
+}
+
+Status plan_node(Record& record) {
+  if (!os::exists("/etc/rancher/node/password")) return migration_refusal("/etc/rancher/node/password is missing");
+  const auto containerd = migrate::describe_containerd();
+  if (!containerd) return migration_refusal(containerd.error().message);
+  record.containerd = *containerd;
+  record.sidecars = find_sidecars(record);
+  record.settings["node-name"] = record.node;
+  record.storage = migrate::plan_storage_move(record.k3s_dir, record.layout().data_dir);
+  if (!record.storage.to.empty() && !record.settings.contains("default-local-storage-path"))
+    record.settings["default-local-storage-path"] = record.storage.to;
+  return {};
+}
+
+// The variables of k3s have become settings. Others, such as those for a proxy, stay.
+std::string other_variables(const Service& service) {
+  std::string text;
+  for (const auto& [name, value] : service.environment) {
+    if (name.starts_with("K3S_")) continue;
+    text += name + "=\"";
+    for (const char c : value)
+      text += std::string_view("\\\"$`").find(c) == std::string_view::npos ? std::string{c} : std::string{'\\', c};
+    text += "\"\n";
+  }
+  return text;
+}
+
+Status report_findings(const migrate::Findings& findings, bool is_forced) {
+  if (const migrate::Findings refusals = migrate::refusals_among(findings, is_forced); !refusals.empty()) {
+    std::cout << migrate::to_text(refusals);
+    const bool can_force = migrate::refusals_among(findings, true).empty();
+    return migration_refusal(std::string("the findings above prevent the migration") +
+                             (can_force ? ", unless you accept them with --force" : ""));
+  }
+  if (const size_t differences = migrate::count(findings, migrate::Verdict::kDiffers); differences > 0)
+    std::cout << "`skerry migrate check` lists " << differences
+              << " differences between k3s and Skerry on this cluster.\n";
+  return {};
+}
+
+}  // namespace
+
+Result<Record> plan_migration(const Options& options) {
+  if (!os::is_directory("/run/systemd/system")) return migration_refusal("the migration needs systemd");
+  const migrate::HostFacts host = migrate::read_host(
+      read_k3s_host_settings(options.text("k3s-data-dir"), absolute_folder(options.text("data-dir"))));
+  migrate::HostSettings unused;
+  const Service service = read_k3s_service(unused);
+  if (service.command.empty()) return migration_refusal("no systemd unit of k3s was recognized");
+
+  Record record{.node = host.settings.node_name,
+                .timeout_s = std::chrono::ceil<seconds>(options.duration("timeout")).count(),
+                .is_forced = options.flag("force"),
+                .k3s_dir = absolute_folder(host.settings.k3s_dir),
+                .k3s_service = service.name,
+                .k3s_executable = service.executable,
+                .k3s_kubeconfig = json::str(host.settings.translated, "write-kubeconfig", "/etc/rancher/k3s/k3s.yaml"),
+                .executable = os::own_executable() == "/usr/bin/skerry" ? "/usr/bin/skerry" : "/usr/local/bin/skerry",
+                .settings = host.settings.translated,
+                .environment = other_variables(service)};
+  if (options.given("data-dir")) record.settings["data-dir"] = host.settings.skerry_dir;
+  TRY(check_no_skerry_installed(record.layout()));
+  if ((record.layout().data_dir + "/").starts_with(record.k3s_dir + "/"))
+    return migration_refusal("--data-dir must be outside k3s's data directory");
+
+  ClusterFacts cluster{.error = "this host is an agent"};
+  migrate::Findings findings;
+  if (host.settings.is_server) {
+    const auto config = migrate::load_kubeconfig(record.k3s_kubeconfig);
+    cluster = config ? migrate::read_cluster(*config, SystemClock()) : ClusterFacts{.error = config.error().message};
+    if (config && !migrate::detour_through_fence(config->server))
+      return migration_refusal(record.k3s_kubeconfig + " must name this server by an IP address");
+    findings = migrate::assess_cluster(cluster);
+  }
+  for (migrate::Finding& finding : migrate::assess_host(host, cluster)) findings.push_back(std::move(finding));
+  TRY(report_findings(findings, record.is_forced));
+  if (!os::exists(migrate::k3s_killall_script(record)))
+    return migration_refusal(migrate::k3s_killall_script(record) + " is missing, so the layout of k3s is unknown");
+  if (host.settings.has_node && record.node.empty()) return migration_refusal("the name of this node is unknown");
+
+  TRY(host.settings.is_server ? plan_server(cluster, host.datastore == migrate::Datastore::kEmbeddedEtcd, record)
+                              : plan_agent(record));
+  if (host.settings.has_node) TRY(plan_node(record));
+  return record;
+}
+
+}  // namespace skerry::app

@@ -1,0 +1,28 @@
+// What was healthy under k3s, and whether it is healthy under Skerry. Pure.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "kube/api/gvr.h"
+#include "ops/migrate/cluster_facts.h"
+#include "ops/migrate/convert.h"
+
+namespace skerry::migrate {
+
+// The names of the switched nodes, and for each workload the number of its ready pods on them. Pods that are meant to
+// end, and those that `kept` lacks, do not count.
+Json expect_health(const ClusterFacts& cluster, const Conversion& conversion, const StoredObjects& kept);
+
+// The resources that judge_health() needs.
+std::vector<api::Gvr> health_resources();
+
+struct HealthVerdict {
+  std::string fault{};   // empty if all is as expected
+  int64_t restarts = 0;  // of the expected workloads' containers. A pod in a crash loop is ready now and then.
+};
+// A workload that a user or an autoscaler has scaled down needs only its current number of replicas.
+HealthVerdict judge_health(const Json& expected, const ClusterFacts& cluster);
+
+}  // namespace skerry::migrate

@@ -1,0 +1,192 @@
+#include "ops/migrate/host_files.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstdio>
+#include <filesystem>
+
+#include "kube/auth/certificates.h"
+#include "kube/auth/tokens.h"
+#include "lib/os/durable.h"
+#include "lib/os/files.h"
+#include "lib/os/links.h"
+#include "lib/os/mounts.h"
+#include "lib/os/set_aside.h"
+#include "lib/os/tools.h"
+
+namespace skerry::migrate {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr auto kPackagedManifests =
+    std::to_array<std::string_view>({"ccm.yaml", "coredns.yaml", "local-storage.yaml", "metrics-server",
+                                     "rolebindings.yaml", "runtimes.yaml", "traefik.yaml"});
+constexpr char kEmptyDirPlugin[] = "/volumes/kubernetes.io~empty-dir";
+
+// A directory that cannot be read is an error, so that it is not taken for an empty one.
+Result<std::vector<std::string>> names_in(const std::string& directory) {
+  if (!os::exists(directory)) return std::vector<std::string>();
+  return os::list_directory(directory);
+}
+
+bool is_link(const std::string& path) {
+  std::error_code error;
+  return fs::is_symlink(path, error);
+}
+
+std::string mount_point_of(const std::string& path) {
+  const std::string real = os::real_path(path) + "/";
+  std::string longest;
+  for (const os::MountEntry& mount : os::list_mounts().value_or(std::vector<os::MountEntry>()))
+    if (real.starts_with(mount.mount_point + "/") && mount.mount_point.size() > longest.size())
+      longest = mount.mount_point;
+  return longest;
+}
+
+Status copy_private_file(const std::string& from, const std::string& to) {
+  TRY(os::make_dirs(fs::path(to).parent_path(), 0700));
+  return os::write_file_atomic(to, TRY(os::read_file(from)), 0600);
+}
+
+Status copy_entries(const std::string& from, const std::string& to, std::span<const std::string_view> except = {}) {
+  for (const std::string& name : TRY(names_in(from))) {
+    if (std::ranges::count(except, name) > 0) continue;
+    TRY(os::make_dirs(to, 0700));
+    TRY(os::run_tool({"cp", "-a", from + "/" + name, to + "/"}));
+  }
+  return {};
+}
+
+Result<std::string> token_secret_in(const std::string& path) {
+  return TRY(auth::JoinToken::parse(TRY(os::read_file(path)))).secret;
+}
+
+Status copy_cluster_keys(const Record& record) {
+  const std::string from = record.k3s_dir + "/server", to = record.layout().server_dir();
+  for (const std::string ca : {"/tls/server-ca", "/tls/client-ca", "/tls/request-header-ca"})
+    for (const char* suffix : {".key", ".crt"}) TRY(copy_private_file(from + ca + suffix, to + ca + suffix));
+  TRY(copy_private_file(from + "/tls/service.key", to + "/tls/service.key"));
+  const std::string servers = TRY(token_secret_in(from + "/token"));
+  const std::string agents = os::exists(from + "/agent-token") ? TRY(token_secret_in(from + "/agent-token")) : servers;
+  if (agents != servers || json::boolean(record.settings, "cluster-init"))
+    TRY(auth::write_secret_file(to + "/server-token", servers + "\n"));
+  return auth::write_secret_file(record.layout().token_file(), agents + "\n");
+}
+
+// If both exist, a copy between file systems was complete, and only the removal of the source is left.
+Status move_tree(const std::string& from, const std::string& to) {
+  const std::string partial = to + "..partial", moved = from + "..moved";
+  if (os::exists(from) && !os::exists(to)) {
+    TRY(os::make_dirs(fs::path(to).parent_path(), 0750));
+    if (::rename(from.c_str(), to.c_str()) == 0) return {};
+    if (errno != EXDEV) return errno_error("moving " + from, errno);
+    TRY(os::remove_tree(partial));
+    const Status copied = os::run_tool({"cp", "-a", from, partial}, std::chrono::hours(2));
+    if (!copied) (void)os::remove_tree(partial);
+    TRY(copied);
+    if (const os::Fd directory(::open(partial.c_str(), O_RDONLY | O_CLOEXEC)); ::syncfs(directory.get()) != 0)
+      return errno_error("writing " + partial, errno);
+    TRY(os::rename_file(partial, to));
+    TRY(os::sync_folder_of(to));
+  }
+  TRY(os::remove_tree(moved));
+  if (os::exists(from)) TRY(os::rename_file(from, moved));
+  return os::remove_tree(moved);
+}
+
+// Names with two dots belong to an interrupted move_tree(). No volume has one.
+Status move_volumes_in(const std::string& from, const std::string& to) {
+  for (const std::string& name : TRY(names_in(from)))
+    if (name.find("..") == std::string::npos) TRY(move_tree(from + "/" + name, to + "/" + name));
+  return {};
+}
+
+// The kubelet's pod directories wait here. CSI drivers need the usual name for Skerry's pods.
+std::string kept_kubelet_pods(const Record& record) { return record.kubelet_dir() + "/pods.k3s"; }
+
+}  // namespace
+
+StorageMove plan_storage_move(const std::string& k3s_dir, const std::string& skerry_dir) {
+  const std::string from = k3s_dir + "/storage";
+  if (!os::exists(from)) return {};
+  const std::string beside = fs::path(os::real_path(k3s_dir)).parent_path() / "skerry-storage";
+  if (!is_link(from) && !os::is_mount_point(from))
+    for (const std::string& to : {skerry_dir + "/storage", beside})
+      if (!os::exists(to) && mount_point_of(to) == mount_point_of(from)) return {from, to, true};
+  return {from, os::real_path(from)};
+}
+
+Status copy_k3s_files(const Record& record) {
+  const app::Layout layout = record.layout();
+  TRY(os::make_dirs(layout.data_dir, 0700));
+  if (record.role == Role::kFirstServer) TRY(copy_cluster_keys(record));
+  if (record.role != Role::kAgent) {
+    TRY(copy_entries(record.k3s_dir + "/server/manifests", layout.server_dir() + "/manifests", kPackagedManifests));
+    TRY(copy_entries(record.k3s_dir + "/server/static", layout.server_dir() + "/static"));
+  }
+  if (const std::string registries = "/etc/rancher/k3s/registries.yaml";
+      os::exists(registries) && !os::exists("/etc/skerry/registries.yaml"))
+    TRY(copy_private_file(registries, "/etc/skerry/registries.yaml"));
+  if (record.node.empty()) return {};
+  TRY(copy_entries(record.k3s_dir + "/agent/pod-manifests", layout.agent_dir() + "/pod-manifests"));
+  return copy_private_file("/etc/rancher/node/password", layout.node_password_file());
+}
+
+Status move_volumes_to_skerry(const Record& record) {
+  const StorageMove& move = record.storage;
+  if (move.renames && !is_link(move.from)) {
+    if (os::exists(move.from)) TRY(os::rename_file(move.from, move.to));
+    // Pods and volumes that name the former path keep working.
+    if (::symlink(move.to.c_str(), move.from.c_str()) != 0) return errno_error("linking " + move.from, errno);
+  }
+  const std::string kept = kept_kubelet_pods(record);
+  if (const std::string pods = record.kubelet_dir() + "/pods"; os::exists(pods) && !os::exists(kept))
+    TRY(os::rename_file(pods, kept));
+  for (const std::string& uid : TRY(names_in(kept)))
+    TRY(move_volumes_in(kept + "/" + uid + kEmptyDirPlugin, record.layout().agent_dir() + "/pods/" + uid + "/volumes"));
+  return {};
+}
+
+Status move_volumes_to_k3s(const Record& record) {
+  if (const std::string kept = kept_kubelet_pods(record), pods = record.kubelet_dir() + "/pods"; os::exists(kept)) {
+    for (const std::string& uid : TRY(names_in(kept)))
+      TRY(move_volumes_in(record.layout().agent_dir() + "/pods/" + uid + "/volumes",
+                          kept + "/" + uid + kEmptyDirPlugin));
+    if (::rmdir(pods.c_str()) != 0) TRY(os::set_aside(pods));
+    TRY(os::rename_file(kept, pods));
+  }
+  const StorageMove& move = record.storage;
+  if (!move.renames || !os::exists(move.to)) return {};
+  if (is_link(move.from)) TRY(os::remove_file(move.from));
+  return os::exists(move.from) ? Status() : os::rename_file(move.to, move.from);
+}
+
+Status set_aside_skerry_state(const Record& record) {
+  TRY(os::set_aside(record.layout().server_dir()));
+  return os::set_aside(record.layout().agent_dir());
+}
+
+Status remove_k3s_data(const Record& record) {
+  const std::string settings = json::dump(record.settings) + os::read_file(kConfigFile).value_or("");
+  for (const char* part : {"/data", "/agent/containerd", "/server/db", "/server/tls", "/server/cred", "/server/token",
+                           "/server/node-token", "/server/agent-token"})
+    if (const std::string path = record.k3s_dir + part; settings.find(path) == std::string::npos)
+      if (const Status removed = os::remove_tree(path); !removed) log_progress("Warning: " + removed.error().message);
+  for (const std::string& name : TRY(names_in(record.k3s_dir + "/agent")))
+    if (name.ends_with(".key")) TRY(os::remove_file(record.k3s_dir + "/agent/" + name));
+  TRY(os::remove_tree(kept_kubelet_pods(record)));
+  TRY(os::remove_file(record.kubelet_dir() + "/cpu_manager_state"));
+  if (record.role == Role::kAgent || record.k3s_kubeconfig == record.kubeconfig()) return {};
+  // Nobody would renew its certificate.
+  TRY(os::remove_file(record.k3s_kubeconfig));
+  if (::symlink(record.kubeconfig().c_str(), record.k3s_kubeconfig.c_str()) != 0)
+    log_progress("Warning: " + errno_error("linking " + record.k3s_kubeconfig, errno).message);
+  return {};
+}
+
+}  // namespace skerry::migrate

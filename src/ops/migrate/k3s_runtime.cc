@@ -1,0 +1,240 @@
+#include "ops/migrate/k3s_runtime.h"
+
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <map>
+
+#include "lib/base/strings.h"
+#include "lib/base/thread.h"
+#include "lib/http/client.h"
+#include "lib/os/files.h"
+#include "lib/os/mounts.h"
+#include "lib/os/tools.h"
+#include "lib/os/unix_socket.h"
+#include "node/cri/protocol.h"
+#include "node/plugins/grpc/client.h"
+#include "node/runtime/archive.h"
+#include "node/runtime/origins.h"
+
+namespace skerry::migrate {
+namespace {
+
+namespace rpc = cri::rpc;
+using grpc::field, grpc::kInt32, grpc::kInt64, grpc::kListOf, grpc::kMapOf, grpc::kMessage, grpc::kString;
+
+constexpr char kContainerdSocket[] = "/run/k3s/containerd/containerd.sock";
+constexpr seconds kCriTimeout{30};
+
+constexpr api::Field kRunningContainer[] = {field(1, "id", kString),
+                                            field(2, "sandbox", kString),
+                                            field(5, "imageRef", kString),
+                                            field(8, "labels", kMapOf<kString>),
+                                            field(9, "annotations", kMapOf<kString>),
+                                            field(10, "imageId", kString)};
+constexpr api::Field kRunningContainers[] = {field(1, "items", kListOf<kMessage<kRunningContainer>>)};
+constexpr grpc::Method kListWithAnnotations{rpc::kListContainers.path, kMessage<rpc::kContainerQuery>,
+                                            kMessage<kRunningContainers>};
+constexpr api::Field kStopRequest[] = {field(1, "id", kString), field(2, "timeout", kInt64)};
+constexpr grpc::Method kStopContainer{"/runtime.v1.RuntimeService/StopContainer", kMessage<kStopRequest>, grpc::kEmpty};
+constexpr api::Field kExecRequest[] = {field(1, "id", kString), field(2, "command", kListOf<kString>),
+                                       field(3, "timeout", kInt64)};
+constexpr grpc::Method kExecSync{"/runtime.v1.RuntimeService/ExecSync", kMessage<kExecRequest>, grpc::kEmpty};
+
+Result<Json> running_containers() {
+  Json query;
+  query["filter"]["state"]["value"] = 1;  // CONTAINER_RUNNING
+  return json::list_of(TRY(grpc::call(kContainerdSocket, kListWithAnnotations, query, kCriTimeout)), "items");
+}
+
+Result<std::vector<std::string>> read_process_list(const std::string& path) {
+  const std::string text = TRY(os::read_file(path));
+  std::vector<std::string> items;
+  for (const std::string_view item : split(text, '\0'))
+    if (!item.empty()) items.emplace_back(item);
+  return items;
+}
+
+Status copy_image(const Record& record, runtime::ImageStore& store, const Json& image) {
+  const std::string id = json::str(image, "id"), archive = record.layout().data_dir + "/k3s-image.tar";
+  const auto tags = json::strings(json::find(image, "tags")), digests = json::strings(json::find(image, "digests"));
+  if (!store.find(id)) {
+    const std::string name = !tags.empty() ? tags[0] : !digests.empty() ? digests[0] : id;
+    Status copied = os::run_tool({"env", record.k3s_executable, "ctr", "--address", kContainerdSocket, "--namespace", "k8s.io",
+                                  "images", "export", archive, name},
+                                 std::chrono::hours(2));
+    if (const auto imported = copied ? runtime::import_archive(store, archive) : copied.error(); !imported)
+      copied = imported.error();
+    (void)os::remove_file(archive);
+    TRY(copied);
+  }
+  TRY(store.add(
+      {.config = TRY(runtime::config_text(store, id)),
+       .open_layer = [](size_t) -> Result<runtime::ByteSource> { return internal_error("a layer is missing"); },
+       .tags = tags,
+       .digests = digests}));
+  return {};
+}
+
+std::string hook_url(const Json& container, const Json& action) {
+  std::string host = json::str(action, "host"), port = std::to_string(json::integer(action, "port"));
+  const auto sandbox = grpc::call(kContainerdSocket, rpc::kPodSandboxStatus,
+                                  json::object_of("id", json::str(container, "sandbox")), kCriTimeout);
+  // A pod on the host's network has no address here.
+  if (host.empty()) host = json::str(sandbox.value_or(Json()), {"status", "network", "ip"}, "127.0.0.1");
+  const auto ports = json::parse_json(json::str(container, {"annotations", "io.kubernetes.container.ports"}));
+  for (const Json& named : ports ? *ports : Json::array())
+    if (!json::str(action, "port").empty() && json::str(named, "name") == json::str(action, "port"))
+      port = std::to_string(json::integer(named, "containerPort"));
+  const std::string path = json::str(action, "path");
+  return to_lower(json::str(action, "scheme", "HTTP")) + "://" +
+         (host.find(':') == std::string::npos ? host : "[" + host + "]") + ":" + port +
+         (path.starts_with('/') ? "" : "/") + path;
+}
+
+// As with the kubelet, a hook that fails does not prevent the stop.
+void run_pre_stop_hook(const Json& container, seconds time_left) {
+  const Json hook = json::parse_json(json::str(container, {"annotations", "io.kubernetes.container.preStopHandler"}))
+                        .value_or(Json());
+  if (hook.contains("exec"))
+    (void)grpc::call(kContainerdSocket, kExecSync,
+                     json::object_of("id", json::str(container, "id"), "command", json::find(hook, {"exec", "command"}),
+                                     "timeout", time_left.count()),
+                     time_left + kCriTimeout);
+  if (hook.contains("httpGet")) {
+    http::ClientRequest request{.url = hook_url(container, hook["httpGet"]), .timeout = time_left};
+    for (const Json& header : json::list_of(hook["httpGet"], "httpHeaders"))
+      request.headers.set(json::str(header, "name"), json::str(header, "value"));
+    (void)http::Client({.tls = {.insecure = true}}).send(request);
+  }
+  sleep_for(std::min(time_left, seconds(json::integer(hook, {"sleep", "seconds"}))));
+}
+
+void stop_container(const Record& record, const Json& container, MonoTime pod_stop) {
+  constexpr seconds kLeastGrace{2};
+  const seconds grace(
+      parse_int(json::str(container, {"annotations", "io.kubernetes.pod.terminationGracePeriod"})).value_or(30));
+  // The first server waits no longer for this host.
+  const MonoTime deadline = pod_stop + std::min(grace, seconds(record.timeout_s));
+  const auto time_left = [&] {
+    return std::max(kLeastGrace, std::chrono::ceil<seconds>(deadline - SystemClock().mono()));
+  };
+  run_pre_stop_hook(container, time_left());
+  (void)grpc::call(kContainerdSocket, kStopContainer,
+                   json::object_of("id", json::str(container, "id"), "timeout", time_left().count()),
+                   time_left() + kCriTimeout);
+}
+
+// Its sidecars stop after its other containers.
+void stop_pod(const Record& record, const std::string& uid, const std::vector<Json>& containers) {
+  const MonoTime start = SystemClock().mono();
+  for (const bool sidecars : {false, true}) {
+    std::vector<Thread> threads;
+    for (const Json& container : containers) {
+      const std::string name = uid + "/" + json::str(container, {"labels", "io.kubernetes.container.name"});
+      if (sidecars == (std::ranges::count(record.sidecars, name) > 0))
+        threads.emplace_back("stop-container", [&] { stop_container(record, container, start); });
+    }
+  }
+}
+
+Status stop_all_pods(const Record& record) {
+  std::map<std::string, std::vector<Json>> pods;
+  for (const Json& container : TRY(running_containers()))
+    pods[json::str(container, {"labels", "io.kubernetes.pod.uid"})].push_back(container);
+  for (const bool with_remote_volumes : {true, false}) {
+    std::vector<Thread> threads;
+    for (const auto& pod : pods) {
+      const std::string volumes = record.kubelet_dir() + "/pods/" + pod.first + "/volumes/kubernetes.io~";
+      if (with_remote_volumes == (os::exists(volumes + "csi") || os::exists(volumes + "nfs")))
+        threads.emplace_back("stop-pod", [&record, &pod, volumes] {
+          stop_pod(record, pod.first, pod.second);
+          for (const char* plugin : {"csi", "nfs"}) (void)os::unmount_below(volumes + plugin);
+        });
+    }
+    threads.clear();
+    if (with_remote_volumes) (void)os::unmount_below(record.kubelet_dir() + "/plugins");
+  }
+  const Json left = TRY(running_containers());
+  if (left.empty()) return {};
+  return internal_error("a container of pod " + json::str(left[0], {"labels", "io.kubernetes.pod.name"}) +
+                        " did not stop");
+}
+
+}  // namespace
+
+Result<std::vector<std::string>> describe_containerd() {
+  const auto socket = os::connect_unix(kContainerdSocket, SOCK_STREAM);
+  ucred peer{};
+  socklen_t size = sizeof peer;
+  if (!socket || ::getsockopt(socket->get(), SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0)
+    return Error(Reason::kInvalid, std::string("k3s's containerd does not answer at ") + kContainerdSocket);
+  const std::string process = "/proc/" + std::to_string(peer.pid);
+  std::error_code error;
+  std::vector<std::string> command{"PATH=", std::filesystem::canonical(process + "/exe", error)};
+  if (error) return errno_error("the executable of k3s's containerd", error.value());
+  for (const std::string& variable : TRY(read_process_list(process + "/environ")))
+    if (variable.starts_with("PATH=")) command[0] = variable;
+  for (const std::string& argument : TRY(read_process_list(process + "/cmdline"))) command.push_back(argument);
+  return command;
+}
+
+Status copy_images(const Record& record) {
+  const auto store =
+      TRY(runtime::ImageStore::open(record.layout().data_dir + "/images", runtime::ImageStore::Role::kGuest));
+  const Json images =
+      json::list_of(TRY(grpc::call(kContainerdSocket, rpc::kListImages, Json::object(), kCriTimeout)), "items");
+  const Json containers = TRY(running_containers());
+  size_t number = 0;
+  for (const Json& image : images) {
+    std::vector<std::string> names = json::strings(json::find(image, "tags"));
+    for (const std::string& digest : json::strings(json::find(image, "digests"))) names.push_back(digest);
+    names.push_back(json::str(image, "id"));
+    log_progress("Copying image " + std::to_string(++number) + " of " + std::to_string(images.size()) + ": " +
+                 names[0]);
+    const Status copied = copy_image(record, *store, image);
+    if (copied) continue;
+    const std::string fault = "cannot copy the image " + names[0] + ": " + copied.error().message;
+    for (const Json& container : containers)
+      if (std::ranges::count(names, json::str(container, "imageRef")) > 0) return internal_error(fault);
+    log_progress("Warning: " + fault + ". No running container uses it");
+  }
+  return {};
+}
+
+Status stop_k3s_containers(const Record& record) {
+  if (!has_k3s_pod_processes()) return {};
+  if (record.containerd.size() < 3) return internal_error("the command of k3s's containerd is unknown");
+  // containerd exits with k3s, and may take a moment for that. A new one finds the containers again.
+  for (int i = 0; i < 50 && os::connect_unix(kContainerdSocket, SOCK_STREAM); ++i) sleep_for(milliseconds(100));
+  if (os::connect_unix(kContainerdSocket, SOCK_STREAM)) return stop_all_pods(record);
+  const pid_t containerd = TRY(os::spawn({.program = record.containerd[1],
+                                          .argv = {record.containerd.begin() + 2, record.containerd.end()},
+                                          .env = {record.containerd[0]}}));
+  for (int i = 0; i < 600 && !running_containers(); ++i) sleep_for(milliseconds(100));
+  Status stopped = stop_all_pods(record);
+  os::end_process(containerd, seconds(10));
+  (void)os::wait_for(containerd);
+  return stopped;
+}
+
+bool has_k3s_pod_processes() {
+  // If this host is itself in a pod, the paths of all its cgroups contain the word.
+  const auto depth = [](const std::string& process) {
+    const std::string cgroups = os::read_file("/proc/" + process + "/cgroup").value_or("");
+    size_t count = 0;
+    for (size_t at = 0; (at = cgroups.find("/kubepods", at)) != std::string::npos; ++at) ++count;
+    return count;
+  };
+  const size_t own = depth("self");
+  return std::ranges::any_of(os::list_directory("/proc").value_or(std::vector<std::string>()),
+                             [&](const std::string& name) {
+                               // An exited process that nobody has waited for has no executable.
+                               std::error_code error;
+                               return parse_int(name) && depth(name) > own &&
+                                      !std::filesystem::read_symlink("/proc/" + name + "/exe", error).empty();
+                             });
+}
+
+}  // namespace skerry::migrate

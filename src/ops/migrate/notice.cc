@@ -1,0 +1,105 @@
+#include "ops/migrate/notice.h"
+
+#include "kube/api/node.h"
+#include "kube/auth/certificates.h"
+#include "lib/http/certificate_dates.h"
+#include "lib/os/files.h"
+
+namespace skerry::migrate {
+namespace {
+
+// Skerry answers this path without authentication, and k3s refuses it.
+constexpr char kNoticePath[] = "/v1-skerry/challenge";
+// The serving certificates of both have this name.
+constexpr char kApiServerName[] = "kubernetes";
+
+Result<http::ClientResponse> ask_server(const char* method, const std::string& url, const http::ClientTls& tls,
+                                        Bytes body = nullptr) {
+  return http::Client({.tls = tls})
+      .send({.method = method,
+             .url = url + kNoticePath,
+             .body = std::move(body),
+             .connect_timeout = seconds(3),
+             .timeout = seconds(10),
+             .max_body_bytes = 1 << 20});
+}
+
+Answer answer_in(const Result<http::ClientResponse>& response) {
+  if (!response) return Answer::kNone;
+  if (response->status == 401 || response->status == 403 || response->status == 404) return Answer::kK3s;
+  const Json body = response->status == 200 ? json::parse_json(response->body).value_or(Json()) : Json();
+  if (body.contains("challenge")) return Answer::kSkerry;
+  if (json::str(body, "migration") == phase_name(Phase::kSwitching)) return Answer::kSwitchNotice;
+  return json::str(body, "migration") == phase_name(Phase::kRollingBack) ? Answer::kRollbackNotice : Answer::kNone;
+}
+
+}  // namespace
+
+Result<std::unique_ptr<NoticeServer>> NoticeServer::start(const Record& record, Answer notice, const Clock& clock) {
+  const std::string tls = record.k3s_dir + "/server/tls/";
+  const auto ca = TRY(auth::Authority::from_pem(
+      {TRY(os::read_file(tls + "server-ca.crt")), TRY(os::read_file(tls + "server-ca.key"))}));
+  auth::CertificateSpec spec;
+  spec.common_name = "skerry-migration";
+  spec.dns_names = {kApiServerName};
+  spec.server = true;
+  const auth::KeyPair serving = TRY(ca.issue(spec, clock.now()));
+  http::ServerOptions options{
+      .address = json::str(record.settings, "bind-address", os::exists("/proc/net/if_inet6") ? "::" : "0.0.0.0"),
+      .port = record.api_port()};
+  options.tls = {serving.cert_pem, serving.key_pem, TRY(os::read_file(tls + "client-ca.crt"))};
+  // k3s no longer renews the kubelets' certificates.
+  http::disregard_dates_under(options.tls->client_ca_pem);
+
+  auto result = std::make_unique<NoticeServer>();
+  const std::string body = json::dump(json::object_of(
+      "migration", phase_name(notice == Answer::kSwitchNotice ? Phase::kSwitching : Phase::kRollingBack)));
+  result->server_ = std::make_unique<http::Server>(
+      options, [&reports = result->reports_, body](const http::Request& request, http::ResponseWriter& writer) {
+        if (request.path != kNoticePath)
+          return writer.send(503, "text/plain", std::string("the cluster is migrating\n"));
+        if (request.method == "POST" && request.peer && request.peer->verified)
+          (*reports.lock())[std::string(api::node_of_user(request.peer->common_name))] = request.body.substr(0, 1000);
+        writer.send(200, "application/json", body);
+      });
+  TRY(result->server_->start());
+  return result;
+}
+
+Result<std::vector<std::string>> NoticeServer::missing(std::vector<std::string> nodes) {
+  auto reports = reports_.lock();
+  for (const auto& [node, error] : *reports)
+    if (!error.empty() && std::ranges::count(nodes, node) > 0) return internal_error("on node " + node + ", " + error);
+  std::erase_if(nodes, [&](const std::string& node) { return reports->contains(node); });
+  return nodes;
+}
+
+Result<ServerPoller> ServerPoller::open(const Record& record) {
+  const std::string agent = record.k3s_dir + "/agent/";
+  http::ClientTls tls{.ca_pem = TRY(os::read_file(agent + "server-ca.crt")),
+                      .cert_pem = TRY(os::read_file(agent + "client-kubelet.crt")),
+                      .key_pem = TRY(os::read_file(agent + "client-kubelet.key")),
+                      .server_name = kApiServerName};
+  http::disregard_dates_under(tls.ca_pem);
+  return ServerPoller(record.server_urls, std::move(tls));
+}
+
+Answer ServerPoller::poll() {
+  Answer strongest = Answer::kNone;
+  for (const std::string& url : urls_) {
+    const Answer answer = answer_in(ask_server("GET", url, {.ca_pem = tls_.ca_pem, .server_name = kApiServerName}));
+    if (answer >= Answer::kSwitchNotice) {
+      notice_url_ = url;
+      return answer;
+    }
+    strongest = std::max(strongest, answer);
+  }
+  return strongest;
+}
+
+Status ServerPoller::report(const std::string& error) {
+  TRY(ask_server("POST", notice_url_, tls_, make_bytes(error)));
+  return {};
+}
+
+}  // namespace skerry::migrate

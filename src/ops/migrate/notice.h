@@ -1,0 +1,49 @@
+// How the first server leads the other hosts while neither k3s nor Skerry runs on it.
+//
+// It then answers on the API port itself, which is the one port that all hosts can reach. The others poll it, stop
+// their pods, and confirm that with their kubelet's certificate.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "lib/base/guarded.h"
+#include "lib/http/client.h"
+#include "lib/http/server.h"
+#include "ops/migrate/record.h"
+
+namespace skerry::migrate {
+
+// What answers at the servers' addresses. Of several answers, the later one in this list counts.
+enum class Answer { kNone, kK3s, kSkerry, kSwitchNotice, kRollbackNotice };
+
+class NoticeServer {
+ public:
+  // `notice` is one of the two notices.
+  static Result<std::unique_ptr<NoticeServer>> start(const Record& record, Answer notice, const Clock& clock);
+  // Those of `nodes` that have not confirmed. It fails if one has reported an error.
+  Result<std::vector<std::string>> missing(std::vector<std::string> nodes);
+
+ private:
+  Guarded<std::map<std::string, std::string>> reports_;  // by node
+  std::unique_ptr<http::Server> server_;
+};
+
+class ServerPoller {
+ public:
+  static Result<ServerPoller> open(const Record& record);
+  Answer poll();
+  // Reports to the source of the last notice that this host's pods have stopped, or else the error.
+  Status report(const std::string& error);
+
+ private:
+  ServerPoller(std::vector<std::string> urls, http::ClientTls tls) : urls_(std::move(urls)), tls_(std::move(tls)) {}
+
+  std::vector<std::string> urls_;
+  http::ClientTls tls_;
+  std::string notice_url_;
+};
+
+}  // namespace skerry::migrate
