@@ -329,7 +329,8 @@ std::vector<Command> workload_commands() {
                   {"diff", "[APP]", "Show how the cluster differs from the Source (exit code 1 if it does)"},
                   {"sync", "[APP]", "Fetch, retry failures, repair drift, and wait for the result"},
                   {"suspend", "[APP]", "Stop applying changes"},
-                  {"resume", "[APP]", "Start applying changes again"}},
+                  {"resume", "[APP]", "Start applying changes again"},
+                  {"adopt", "", "Stop Flux's controllers and take over their objects (experimental)"}},
         .notes = "Run this on a running server. APP is an Application's NAME or NAMESPACE/NAME, and defaults to all "
                  "Applications.",
         .settings = kFindsServer}},

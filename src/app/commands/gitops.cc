@@ -1,6 +1,7 @@
 // `skerry gitops`: what the Applications of this machine's server do, and telling them to.
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
 
 #include "app/commands/command_line.h"
@@ -8,6 +9,7 @@
 #include "app/commands/usage.h"
 #include "app/config/layout_settings.h"
 #include "delivery/gitops/applications/names.h"
+#include "delivery/gitops/flux/handover.h"
 #include "delivery/gitops/sources/sources.h"
 #include "kube/api/application.h"
 #include "kube/api/pod.h"
@@ -141,6 +143,17 @@ class GitopsCommand {
                        "some Sources or Applications are not ready. See the MESSAGE column for the cause");
   }
 
+  Status adopt() {
+    if (std::ranges::count(options_.list("disable"), "flux") > 0)
+      return Error(Reason::kBadRequest, "the server does not translate Flux's objects. Remove flux from --disable");
+    TRY(gitops::flux::hand_over(client_, clock_, end_, [](const std::string& step) {
+      say(step);
+      std::fflush(stdout);
+    }));
+    say("Skerry now applies Flux's objects. To follow the progress: skerry gitops status");
+    return {};
+  }
+
  private:
   bool is_followed(const api::Meta& source) const {
     return source.ns == gitops::ObjectId::of(applications_[0]).ns &&
@@ -206,14 +219,16 @@ class GitopsCommand {
 Status execute_gitops(const Options& options) {
   const auto& words = options.rest();
   const std::string verb = words.empty() || words.size() > 2 ? "" : words[0];
-  if (verb != "status" && verb != "diff" && verb != "sync" && verb != "suspend" && verb != "resume")
+  if (verb != "status" && verb != "diff" && verb != "sync" && verb != "suspend" && verb != "resume" &&
+      (verb != "adopt" || words.size() > 1))
     return wrong_arguments("gitops", options.rest());
   GitopsCommand command(options, TRY(own_server(options, layout_of(options))));
   TRY(command.select(words.size() == 2 ? words[1] : ""));
-  Status done = verb == "status" ? command.status()
-                : verb == "diff" ? command.diff()
-                : verb == "sync" ? command.sync()
-                                 : command.suspend(verb == "suspend");
+  Status done = verb == "status"  ? command.status()
+                : verb == "diff"  ? command.diff()
+                : verb == "adopt" ? command.adopt()
+                : verb == "sync"  ? command.sync()
+                                  : command.suspend(verb == "suspend");
   std::fflush(stdout);  // before an error is told
   return done;
 }
@@ -224,7 +239,8 @@ std::vector<Option> gitops_options() {
   std::vector<Option> out = all_options();
   out.push_back({"prune", 0, OptionType::kBool, "false", "GitOps",
                  "With sync, confirm the deletions that the Application is holding back"});
-  out.push_back({"timeout", 0, OptionType::kString, "10m", "GitOps", "Maximum time that sync waits", "DURATION"});
+  out.push_back(
+      {"timeout", 0, OptionType::kString, "10m", "GitOps", "Maximum time that sync or adopt waits", "DURATION"});
   return out;
 }
 

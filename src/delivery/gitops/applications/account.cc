@@ -5,6 +5,7 @@
 
 #include "delivery/gitops/applications/blockers.h"
 #include "delivery/gitops/applications/difference.h"
+#include "delivery/gitops/applications/flux_adoption.h"
 #include "delivery/gitops/applications/job_results.h"
 #include "delivery/gitops/applications/prune.h"
 #include "delivery/gitops/applications/tolerance.h"
@@ -236,7 +237,9 @@ Result<Json> Account::lookup(const ObjectId& id, size_t most_weight) {
 bool Account::serves(const ObjectId& id) const {
   return context_.catalog.find_kind(id.api_version, id.kind) != nullptr;
 }
-bool Account::owns(const Json& live) const { return annotation_in(live, kApplicationMark) == key_; }
+bool Account::owns(const Json& live) const {
+  return annotation_in(live, kApplicationMark) == key_ || was_applied_by_flux(live, application_);
+}
 bool Account::is_itself(const ObjectId& id) const { return id.key() == self_.key(); }
 
 Status Account::check_claim(const Json& live) {
@@ -426,6 +429,7 @@ Account::Trial Account::try_to_apply(const Json& live, const api::ManagedEntries
                     is_new_to_gitops(owners) && !is_partial_manifest(wanted)};
   if (json::find(live, {"spec", "replicas"}).is_number() && is_autoscaled(id))
     takeover.spared.emplace_back("/spec/replicas");
+  takeover.spares_kubectl = rules_of(application_).name == "HelmRelease" && was_applied_by_flux(live, application_);
   std::optional<api::ManagedEntries> taken = take_over(owners, takeover);
   if (!taken) return {apply(wanted, secretive, true)};
   Result<Json> would_be = try_with_owners(live, *taken, wanted, secretive);

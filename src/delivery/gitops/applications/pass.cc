@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "delivery/gitops/applications/flux_adoption.h"
 #include "delivery/gitops/applications/rehearsal.h"
 #include "delivery/gitops/applications/submodules.h"
 #include "delivery/gitops/restore/earlier_releases.h"
@@ -228,8 +229,9 @@ Status ApplicationPass::consider(const Release& latest) {
     status_["appliedRevision"] = memory_.revision;
     if (const std::string fields = account_.ignored_fields(); !fields.empty())
       tell(true, "UnknownFields", "unknown fields are ignored: " + fields);
+    const bool jobs_have_run = target.was_applied || (continues_flux_release(latest) && !latest.helm.name.empty());
     return begin(record_.latest, latest, occasion, rehearsal.changes,
-                 target.was_applied ? job_digests(latest) : jobs_skipped_in_move(latest));
+                 jobs_have_run ? job_digests(latest) : jobs_skipped_in_move(latest));
   }
   return {};
 }
@@ -299,6 +301,8 @@ bool ApplicationPass::dependencies_are_ready() {
 Status ApplicationPass::begin(const std::string& id, Release release, const std::string& occasion,
                               const ChangedObjects& changes, const std::set<std::string>& skipped_jobs) {
   const Json definition = TRY(helm_release());
+  if (const Json adopted = record_.run == 0 ? TRY(adopted_definition()) : Json(); !adopted.is_null())
+    TRY(add_flux_leftovers(record_, account_, release, adopted, TRY(helm_record_of_flux(release))));
   record_.disabled_hooks = actions_without_hooks(definition);
   TRY(choose_job_rules(release, occasion, definition));
   if (current_ && !current_->helm.is_same(release.helm)) remove_helm_records(*current_);

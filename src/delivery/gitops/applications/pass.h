@@ -256,6 +256,8 @@ class ApplicationPass {
   Result<HelmHistory> helm_history(const std::string& ns, const std::string& name);
   int64_t next_helm_revision(const std::string& ns, const std::string& name);
   const char* occasion_for(const Release& release);
+  Result<Json> adopted_definition();
+  Result<Json> helm_record_of_flux(const Release& release);
   void record_for_helm();
   void remove_helm_records(const Release& release);
 

@@ -1,5 +1,6 @@
 // What a pass tells Helm about the release of a chart, and what it learns from Helm.
 #include "delivery/gitops/applications/difference.h"
+#include "delivery/gitops/applications/flux_adoption.h"
 #include "delivery/gitops/applications/pass.h"
 #include "delivery/gitops/charts/helm_history.h"
 #include "delivery/gitops/restore/saved_release.h"
@@ -50,6 +51,18 @@ const char* ApplicationPass::occasion_for(const Release& release) {
   return next_helm_revision(release.helm.ns, release.helm.name) > 1 ? "upgrade" : record_.next_occasion();
 }
 
+// The Kustomization or HelmRelease, if Flux's controllers have handed it over. Otherwise null.
+Result<Json> ApplicationPass::adopted_definition() {
+  if (!spec_.contains("flux")) return Json();
+  Json definition = TRY(account_.neighbour(parents_.definition_of(application_)));
+  return annotation_in(definition, kAdoptedFromFlux).empty() ? Json() : definition;
+}
+
+Result<Json> ApplicationPass::helm_record_of_flux(const Release& release) {
+  if (release.helm.name.empty()) return Json();
+  return TRY(helm_history(release.helm.ns, release.helm.name)).last_record_of_helm();
+}
+
 // Record::rewritten for a run of `next`. It includes what an unfinished run has not written.
 Json ApplicationPass::paths_to_rewrite(const Release& next) const {
   Json all;
@@ -95,7 +108,7 @@ void ApplicationPass::record_for_helm() {
                                                       : "deployed";
   revision.description = (occasion == "install"   ? "Installed"
                           : occasion == "upgrade" ? "Upgraded"
-                          : occasion == "restore" ? "Restored"
+                          : occasion == "restore" ? (continues_flux_release(*current_) ? "Adopted" : "Restored")
                                                   : "Rolled back") +
                          (" by the Application " + api::make_key(self_.ns, self_.name));
   // Only who can read the Secrets that the values came from may find them in the record.

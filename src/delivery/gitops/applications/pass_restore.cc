@@ -1,6 +1,7 @@
 // How a pass continues a release that a backup has brought from another machine (../restore/README.md).
 #include <algorithm>
 
+#include "delivery/gitops/applications/flux_adoption.h"
 #include "delivery/gitops/applications/pass.h"
 #include "delivery/gitops/restore/adoption.h"
 #include "delivery/gitops/restore/earlier_releases.h"
@@ -72,6 +73,8 @@ Result<Release> ApplicationPass::render_release(const Inputs& inputs, const tree
   if (!record_.healthy.empty() && cluster.release_revision > 1) return render_for(std::move(cluster));
   if (!record_.healthy.empty() || !restored.is_for(self_.uid)) {
     Release first = TRY(render_for(cluster));
+    if (const Json definition = record_.healthy.empty() ? TRY(adopted_definition()) : Json(); !definition.is_null())
+      TRY(continue_flux_release(first, account_, definition, TRY(helm_record_of_flux(first)), inputs.recipe.values));
     if (!needs_comparison_with_upgrade(first)) return first;
     const size_t own_warnings = warnings.size();
     cluster.release_revision = std::max(cluster.release_revision, 2);

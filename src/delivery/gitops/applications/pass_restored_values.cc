@@ -1,6 +1,7 @@
 // What a pass does where the manifest of a ConfigMap or Secret differs from restored values.
 #include <algorithm>
 
+#include "delivery/gitops/applications/flux_adoption.h"
 #include "delivery/gitops/applications/pass.h"
 #include "delivery/gitops/applications/takeover.h"
 #include "delivery/gitops/restore/restore_gaps.h"
@@ -31,7 +32,8 @@ bool ApplicationPass::restores_edits() const {
 }
 
 Result<Comparison> ApplicationPass::compare_keeping_edits(Release::Item item, bool mend) {
-  if (!item.id.holds_only_values() || TRY(account_.get(item.id)).is_null()) return compare_item(item, mend);
+  const bool keeps_edits = item.id.holds_only_values() || continues_flux_release(*current_);
+  if (!keeps_edits || TRY(account_.get(item.id)).is_null()) return compare_item(item, mend);
   const Json manifest = item.object();
   TRY(keep_restored_values(manifest));
   Json object = manifest;

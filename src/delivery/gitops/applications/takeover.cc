@@ -163,7 +163,7 @@ std::optional<api::ManagedEntries> take_over(api::ManagedEntries entries, const 
   api::ManagedEntry& own = *std::ranges::find_if(entries, is_gitops_entry);
   api::FieldSet ours = fields_of_entry(own), all_taken;
   for (api::ManagedEntry& entry : entries) {
-    if (!is_replaced_manager(entry)) continue;
+    if (!is_replaced_manager(entry) || (takeover.spares_kubectl && entry.manager.name.starts_with("kubectl"))) continue;
     api::FieldSet theirs = fields_of_entry(entry);
     api::FieldSet taken = takeover.whole ? theirs : dropped_fields(theirs, ours, &takeover.previous, &takeover.wanted);
     for (const std::string& pointer : takeover.spared) spare_fields(taken, takeover.live, pointer);

@@ -32,6 +32,7 @@ struct Takeover {
   // All their fields but those that protect the object from deletion. Otherwise only the fields that the Application
   // applied before and that `wanted` does not have.
   bool whole = false;
+  bool spares_kubectl = false;  // Its fields are edits, which Flux's helm-controller has kept too.
 };
 
 // The entries after those fields have gone to kFieldManager; nothing if there are no such fields.

@@ -62,6 +62,13 @@ bool HelmHistory::was_installed_by_another() const {
          });
 }
 
+Result<Json> HelmHistory::last_record_of_helm() const {
+  const auto last =
+      std::find_if(entries_.rbegin(), entries_.rend(), [&](const Entry& one) { return one.writer != uid_; });
+  if (last == entries_.rend() || !last->writer.empty()) return Json();
+  return decode_helm_record(base64_decode(json::str(last->secret->json(), {"data", "release"})).value_or(""));
+}
+
 bool HelmHistory::needs_revision(const Wanted& wanted) const {
   if (entries_.empty()) return true;
   const auto is_wanted = [&](const Entry& entry) { return entry.writer == uid_ && entry.state == wanted.state; };

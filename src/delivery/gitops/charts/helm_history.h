@@ -1,5 +1,6 @@
 // HelmHistory: the Secrets in which Helm keeps the revisions of one release, so that `helm list`, `helm history` and
-// `helm get` show what an Application has installed. Skerry never installs anything from them. For one pass.
+// `helm get` show what an Application has installed. Only a handover from Flux applies their
+// content. For one pass.
 #pragma once
 
 #include <functional>
@@ -21,6 +22,8 @@ class HelmHistory {
   std::string secret_key(int64_t version) const;  // "namespace/name"
   // Whether Helm or another Application has installed the release and not uninstalled it.
   bool was_installed_by_another() const;
+  // The newest revision that this Application has not written, if Helm wrote it. Otherwise null.
+  Result<Json> last_record_of_helm() const;
 
   struct Wanted {
     std::string state{};      // a digest of what the revision records; another one is a new revision

@@ -110,10 +110,15 @@ Result<std::string> encode_helm_record(const Release& release, const HelmRevisio
   return Error(Reason::kRequestEntityTooLarge, "the values do not fit into a Secret");
 }
 
-Result<std::string> helm_record_with_status(std::string_view record, const std::string& status) {
+Result<Json> decode_helm_record(std::string_view record) {
   const std::string text = TRY(http::gunzip(base64_decode(record).value_or(""), kLargestUnpackedRecord));
   Json parsed = TRY(json::parse_json_body(text));
   if (!json::find(parsed, "info").is_object()) return Error(Reason::kInvalid, "it is not a Helm release");
+  return parsed;
+}
+
+Result<std::string> helm_record_with_status(std::string_view record, const std::string& status) {
+  Json parsed = TRY(decode_helm_record(record));
   parsed["info"]["status"] = status;
   return pack_helm_record(parsed);
 }

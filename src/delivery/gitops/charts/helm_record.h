@@ -22,6 +22,7 @@ struct HelmRevision {
 // The text of the Secret's key "release". To stay within a Secret's size it leaves out the chart's default values,
 // then the content of the objects.
 Result<std::string> encode_helm_record(const Release& release, const HelmRevision& revision);
+Result<Json> decode_helm_record(std::string_view record);
 // The same record, whoever wrote it, with another status.
 Result<std::string> helm_record_with_status(std::string_view record, const std::string& status);
 

@@ -29,16 +29,6 @@ bool stands_for_root(const Json& kustomization, const Json& root) {
   return render::is_flux_root_kustomization(kustomization, json::str(root, {"spec", "path"}));
 }
 
-bool installs_controller(const Json& object) {
-  const ObjectId id = ObjectId::of(object);
-  const bool is_crd = id.is("apiextensions.k8s.io", "CustomResourceDefinition") && id.name.ends_with(".fluxcd.io");
-  if (!is_crd && !id.is("apps", "Deployment") && !id.is("", "Service")) return false;
-  const Json& labels = json::find(object, {"metadata", "labels"});
-  const std::string component = json::str(labels, "app.kubernetes.io/component");
-  return json::str(labels, "app.kubernetes.io/part-of") == "flux" &&
-         (component.ends_with("-controller") || component == "source-watcher");
-}
-
 void note_what_flags_override(const Json& repository, const Json& root, api::IgnoredFields& ignored) {
   const api::FieldPlace spec(ignored, json::find(repository, "spec"), "spec");
   const Json& git = json::find(root, {"spec", "git"});
@@ -168,6 +158,16 @@ Status steer_root(Lookup& lookup, const Json& object, const Json& spec, api::Ign
     TRY(lookup.context.client.patch(gvr, kAdministratorsNamespace, name, api::PatchType::kMerge,
                                     {{"metadata", {{"annotations", wanted["metadata"]["annotations"]}}}}));
   return {};
+}
+
+bool installs_controller(const Json& object) {
+  const ObjectId id = ObjectId::of(object);
+  const bool is_crd = id.is("apiextensions.k8s.io", "CustomResourceDefinition") && id.name.ends_with(".fluxcd.io");
+  if (!is_crd && !id.is("apps", "Deployment") && !id.is("", "Service")) return false;
+  const Json& labels = json::find(object, {"metadata", "labels"});
+  const std::string component = json::str(labels, "app.kubernetes.io/component");
+  return json::str(labels, "app.kubernetes.io/part-of") == "flux" &&
+         (component.ends_with("-controller") || component == "source-watcher");
 }
 
 Status drop_controllers(const Json& application, render::Rendered& rendered, client::Client& client) {

@@ -16,6 +16,8 @@ Result<bool> is_root_kustomization(Lookup& lookup, const Json& kustomization);
 // source.
 Status steer_root(Lookup& lookup, const Json& object, const Json& spec, api::IgnoredFields& ignored);
 
+// Whether it is a Deployment, Service or CRD of Flux itself.
+bool installs_controller(const Json& object);
 // Takes the controllers, their Services and their CRDs out of what is rendered from gotk-components.yaml, and
 // a FluxInstance, unless the Flux Operator is to install them.
 Status drop_controllers(const Json& application, render::Rendered& rendered, client::Client& client);

@@ -194,6 +194,7 @@ class FluxDialect final : public Dialect {
     name = "flux";
     home_namespace = kHome;
     kinds = flux::kinds();
+    finalizers = {"finalizers.fluxcd.io"};
   }
 
   Result<Translation> translate(const Json& object, Lookup& lookup) override {

@@ -113,7 +113,8 @@ Json application_status(const Json& object, const Json& application, WallTime no
   if (!applied.empty()) status["lastAppliedRevision"] = applied;
   if (told.contains("revision"))
     status["lastAttemptedRevision"] = shown_revision(json::str(told, "revision"), is_release);
-  if (told.contains("objects")) status["inventory"] = inventory_of(application);
+  // The first run reads the inventory that Flux's controllers have left.
+  if (json::integer(told, {"progress", "run"}) > 0) status["inventory"] = inventory_of(application);
 
   if (json::boolean(application, {"spec", "suspend"})) {  // as in Flux, the conditions stay as they were
     for (const Json& condition : json::list_of(json::find(object, "status"), "conditions"))

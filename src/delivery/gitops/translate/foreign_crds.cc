@@ -36,11 +36,12 @@ Json foreign_crd_spec(const ForeignKind& kind) {
   return spec;
 }
 
-Status install_foreign_crd(client::Client& client, const ForeignKind& kind, bool create) {
+Status install_foreign_crd(client::Client& client, const ForeignKind& kind, bool create, bool replace = false) {
   const std::string name = kind.gvr().group_resource();
   const auto there = client.get(api::kCustomResourceDefinitions, "", name);
   if (!there && !there.error().is(Reason::kNotFound)) return there.error();
-  if (there ? !api::is_translated_definition((*there)->meta()) || (*there)->meta().deleting : !create) return {};
+  const bool is_real = there && !api::is_translated_definition((*there)->meta());
+  if (there ? (is_real && !replace) || (*there)->meta().deleting : !create) return {};
   Json crd = there ? (*there)->json() : Json();
   crd["spec"] = foreign_crd_spec(kind);
   const std::string digest = tree::digest_of(json::dump(crd["spec"])).substr(0, 16) + ".";
@@ -52,7 +53,7 @@ Status install_foreign_crd(client::Client& client, const ForeignKind& kind, bool
     const auto made = client.create(api::kCustomResourceDefinitions, "", std::move(crd));
     return made || made.error().is(Reason::kAlreadyExists) ? Status() : made.error();
   }
-  if (json::str(crd, {"metadata", "labels", api::kTranslatedKindLabel}).starts_with(digest)) return {};
+  if (!is_real && json::str(crd, {"metadata", "labels", api::kTranslatedKindLabel}).starts_with(digest)) return {};
   api::Request trial;  // only the server can tell whether the generation changes
   trial.verb = api::Verb::kUpdate;
   trial.gvr = api::kCustomResourceDefinitions;
@@ -83,6 +84,10 @@ bool has_real_controllers(const api::Catalog& catalog, const Dialect& dialect) {
 Status install_foreign_crds(client::Client& client, const Dialect& dialect, bool create) {
   for (const ForeignKind& kind : dialect.kinds) TRY(install_foreign_crd(client, kind, create));
   return {};
+}
+
+Status replace_real_crd(client::Client& client, const ForeignKind& kind) {
+  return install_foreign_crd(client, kind, /*create=*/false, /*replace=*/true);
 }
 
 }  // namespace skerry::gitops

@@ -12,5 +12,7 @@ bool has_real_controllers(const api::Catalog& catalog, const Dialect& dialect);
 
 // Updates the CRDs that another version of Skerry wrote and, with `create`, creates the missing ones.
 Status install_foreign_crds(client::Client& client, const Dialect& dialect, bool create);
+// Turns the tool's own CRD, if it exists, into Skerry's. The objects stay.
+Status replace_real_crd(client::Client& client, const ForeignKind& kind);
 
 }  // namespace skerry::gitops

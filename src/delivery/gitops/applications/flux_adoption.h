@@ -1,0 +1,33 @@
+// How the first run of an Application continues what Flux's controllers have applied (../flux/handover.h).
+#pragma once
+
+#include <string>
+
+#include "delivery/gitops/applications/release.h"
+
+namespace skerry::gitops {
+
+class Account;
+struct Record;
+
+// On a Kustomization or HelmRelease that was handed over. Its value is adoption_mark().
+inline constexpr char kAdoptedFromFlux[] = "skerry.io/adopted";
+// A digest of the settings that change a release's objects and that Helm does not record.
+std::string adoption_mark(const Json& definition);
+
+// Whether Flux applied it for the definition of this Application, and no Application has written it since.
+bool was_applied_by_flux(const Json& live, const Json& application);
+
+// Below, `definition` has the annotation, and `helm_record` is the last one that Flux wrote, or null.
+
+// If Flux has applied this release already, makes it one that runs no hooks. A chart's objects become those of
+// `helm_record`, because a new rendering would have other random values, times and revision numbers.
+Status continue_flux_release(Release& release, const Account& account, const Json& definition, const Json& helm_record,
+                             const Json& values);
+inline bool continues_flux_release(const Release& release) { return release.provenance.contains("adopted"); }
+
+// Enters the objects that Flux would prune because `release` lacks them.
+Status add_flux_leftovers(Record& record, Account& account, const Release& release, const Json& definition,
+                          const Json& helm_record);
+
+}  // namespace skerry::gitops

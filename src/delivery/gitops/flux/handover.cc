@@ -1,0 +1,157 @@
+#include "delivery/gitops/flux/handover.h"
+
+#include <algorithm>
+#include <thread>
+
+#include "delivery/gitops/applications/flux_adoption.h"
+#include "delivery/gitops/flux/bootstrap.h"
+#include "delivery/gitops/flux/kinds.h"
+#include "delivery/gitops/translate/foreign_crds.h"
+#include "delivery/gitops/translate/generated.h"
+#include "kube/api/translated_kind.h"
+#include "lib/base/strings.h"
+
+namespace skerry::gitops::flux {
+namespace {
+
+constexpr milliseconds kControllerPoll{200};
+
+// In the version that the CRD stores, because an older Flux does not serve the newest. Empty without the CRD.
+struct StoredObjects {
+  api::Gvr gvr{};
+  std::vector<Json> objects{};
+  bool has_real_crd = false;
+};
+
+Result<StoredObjects> stored_objects(client::Client& client, const std::string& group, const std::string& plural) {
+  const auto crd = client.get(api::kCustomResourceDefinitions, "", plural + "." + group);
+  if (!crd) return crd.error().is(Reason::kNotFound) ? Result<StoredObjects>(StoredObjects()) : crd.error();
+  StoredObjects out{.has_real_crd = !api::is_translated_definition((*crd)->meta())};
+  const Json definition = (*crd)->json();
+  for (const Json& version : json::list_of(json::find(definition, "spec"), "versions"))
+    if (json::boolean(version, "storage")) out.gvr = {group, json::str(version, "name"), plural};
+  const api::List all = TRY(client.list(out.gvr));
+  for (const api::ObjectPtr& object : all.items) out.objects.push_back(object->json());
+  return out;
+}
+
+Result<std::vector<Json>> controller_deployments(client::Client& client) {
+  api::Options options;
+  options.label_selector = "app.kubernetes.io/part-of=flux";
+  const api::List all = TRY(client.list(api::kDeployments, "", options));
+  std::vector<Json> found;
+  for (const api::ObjectPtr& one : all.items)
+    if (Json deployment = one->json(); installs_controller(deployment)) found.push_back(std::move(deployment));
+  return found;
+}
+
+// Empty if there is none.
+std::string obstacle_in_controller(const Json& deployment) {
+  if (json::find(deployment, {"metadata", "labels"}).contains("helm.toolkit.fluxcd.io/name") ||
+      !annotation_in(deployment, kApplicationMark).empty())
+    return "a HelmRelease or an Application installs it, and would start it again";
+  for (const Json& container : json::list_of(json::find(deployment, {"spec", "template", "spec"}), "containers"))
+    for (const std::string& argument : json::strings(json::find(container, "args")))
+      for (const char* flag : {"--default-service-account", "--no-cross-namespace-refs", "--watch-label-selector"})
+        if (argument.starts_with(flag) && !argument.ends_with("=false"))
+          return std::string("Skerry would not enforce ") + flag;
+  return "";
+}
+
+std::string obstacle_in_object(const Json& object) {
+  const std::string kind = json::str(object, "kind");
+  if (is_being_deleted(object)) return "Flux has not finished deleting it";
+  if (json::boolean(object, {"spec", "suspend"})) return "";
+  if (kind == "Bucket" || kind == "ImageUpdateAutomation") return "Skerry does not support it; suspend it first";
+  if (!json::find(object, {"spec", "kubeConfig"}).is_null())
+    return "Skerry does not support kubeConfig; suspend it first";
+  return "";
+}
+
+Status check_for_obstacles(client::Client& client) {
+  std::vector<std::string> obstacles;
+  const auto note = [&](const Json& object, const std::string& why) {
+    if (!why.empty()) obstacles.push_back(ObjectId::of(object).text() + ": " + why);
+  };
+  const std::vector<Json> controllers = TRY(controller_deployments(client));
+  for (const Json& deployment : controllers) note(deployment, obstacle_in_controller(deployment));
+  const StoredObjects instances = TRY(stored_objects(client, "fluxcd.controlplane.io", "fluxinstances"));
+  for (const Json& instance : instances.objects) note(instance, "the Flux Operator would start the controllers again");
+  bool has_crds = false;
+  for (const ForeignKind& kind : kinds()) {
+    const StoredObjects stored = TRY(stored_objects(client, kind.group, kind.plural));
+    has_crds |= stored.has_real_crd;
+    if (stored.has_real_crd)
+      for (const Json& object : stored.objects) note(object, obstacle_in_object(object));
+  }
+  if (!obstacles.empty()) return Error(Reason::kConflict, "cannot take over from Flux. " + join(obstacles, ". "));
+  // Controllers with other labels would keep running.
+  if (has_crds && controllers.empty())
+    return Error(Reason::kNotFound, "Flux's CRDs exist, but no Deployment has the labels that `flux install` sets");
+  return controllers.empty() ? Error(Reason::kNotFound, "Flux is not installed") : Status();
+}
+
+// Whether all have stopped. Until it exits, kustomize-controller may scale them up again.
+Result<bool> scale_controllers_down(client::Client& client) {
+  std::vector<Json> controllers = TRY(controller_deployments(client));
+  bool stopped = true;
+  for (const Json& deployment : controllers) {
+    std::vector<std::string> terms;
+    for (const auto& item : json::object_or_empty(json::find(deployment, {"spec", "selector", "matchLabels"})).items())
+      terms.push_back(item.key() + "=" + item.value().get<std::string>());
+    api::Options options;
+    options.label_selector = join(terms, ",");
+    options.field_selector = "status.phase!=Succeeded,status.phase!=Failed";
+    stopped &= TRY(client.list(api::kPods, ObjectId::of(deployment).ns, options)).items.empty() &&
+               has_observed_spec(deployment);
+  }
+  controllers = TRY(controller_deployments(client));  // after the pods, to see what they wrote last
+  for (const Json& deployment : controllers) {
+    if (json::integer(deployment, {"spec", "replicas"}) == 0) continue;
+    const ObjectId id = ObjectId::of(deployment);
+    TRY(client.patch(api::kDeployments, id.ns, id.name, api::PatchType::kMerge, {{"spec", {{"replicas", 0}}}}));
+    stopped = false;
+  }
+  return stopped;
+}
+
+Status mark_objects(client::Client& client, const ForeignKind& kind) {
+  const StoredObjects stored = TRY(stored_objects(client, kind.group, kind.plural));
+  if (!stored.has_real_crd) return {};
+  for (const Json& object : stored.objects) {
+    const ObjectId id = ObjectId::of(object);
+    Json patch;
+    if (kind.kind == "ExternalArtifact") {  // The translator writes only those that it counts as generated.
+      ObjectId generator = ObjectId::from_entry(json::find(object, {"spec", "sourceRef"}));
+      if (generator.ns.empty()) generator.ns = id.ns;
+      if (!is_flux_object(generator, "ArtifactGenerator")) continue;
+      patch["metadata"]["annotations"][kTranslatedFrom] = generator.key();
+    } else {
+      patch["metadata"]["annotations"][kAdoptedFromFlux] = adoption_mark(object);
+    }
+    TRY(client.patch(stored.gvr, id.ns, id.name, api::PatchType::kMerge, std::move(patch)));
+  }
+  return {};
+}
+
+}  // namespace
+
+Status hand_over(client::Client& client, Clock& clock, MonoTime deadline,
+                 const std::function<void(const std::string&)>& progress) {
+  TRY(check_for_obstacles(client));
+  progress("Stopping Flux's controllers");
+  while (!TRY(scale_controllers_down(client))) {
+    if (clock.mono() >= deadline)
+      return Error(Reason::kTimeout, "the pods of Flux's controllers have not exited yet. Run the command again");
+    std::this_thread::sleep_for(kControllerPoll);
+  }
+  progress("Replacing Flux's CRDs");
+  for (const ForeignKind& kind : kinds())
+    if (kind.makes_applications) TRY(mark_objects(client, kind));
+  for (const bool translated : {false, true})
+    for (const ForeignKind& kind : kinds())
+      if (kind.translated == translated) TRY(replace_real_crd(client, kind));
+  return {};
+}
+
+}  // namespace skerry::gitops::flux

@@ -1,0 +1,19 @@
+// Hands a cluster over from Flux's controllers to the translator. applications/flux_adoption.h has the Applications'
+// part.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "kube/client/client.h"
+#include "lib/base/clock.h"
+
+namespace skerry::gitops::flux {
+
+// Scales the controllers to zero, waits for their pods to exit, and replaces their CRDs with Skerry's. The translator
+// starts with the last CRD, so the two never run together. After an interruption, call it again. It changes nothing if
+// the cluster needs a feature that Skerry lacks.
+Status hand_over(client::Client& client, Clock& clock, MonoTime deadline,
+                 const std::function<void(const std::string&)>& progress);
+
+}  // namespace skerry::gitops::flux

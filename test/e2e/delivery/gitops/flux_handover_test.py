@@ -1,0 +1,195 @@
+#!/usr/bin/python3
+"""An installed Flux or Argo CD is left alone, and `skerry gitops adopt` takes over from Flux without a deletion or restart.
+
+Flux's controllers do not run. The test writes what they would, from the output of the real `flux` and `helm`."""
+import json
+import os
+import pathlib
+
+import yaml
+from follower import APPS, CORE, DEPLOYMENTS, HERE, SKERRY, Follower, config, git, job, manifest
+from lib import check, done, sh, skip, temp_dir
+
+TOOLS = os.path.abspath(os.environ.get("TEST_TOOLS", "build/test-tools")) + "/bin/"
+KUSTOMIZE = "kustomize.toolkit.fluxcd.io"
+KUSTOMIZATIONS = f"/apis/{KUSTOMIZE}/v1/namespaces/flux-system/kustomizations/"
+RELEASES = "/apis/helm.toolkit.fluxcd.io/v2/namespaces/default/helmreleases/"
+CONTROLLER = "/apis/apps/v1/namespaces/flux-system/deployments/kustomize-controller"
+SOURCE = {"kind": "GitRepository", "name": "flux-system", "namespace": "flux-system"}
+KINDS = "deployments,services,configmaps,secrets,jobs,crds,clusterroles,kustomizations,gitrepositories,helmreleases,applications.argoproj.io"
+LABELS = "labels: {helm.toolkit.fluxcd.io/name: '{{ .Release.Name }}', helm.toolkit.fluxcd.io/namespace: default}"
+TEMPLATE = """apiVersion: v1
+kind: Secret
+metadata: {name: '{{ .Release.Name }}', LABELS}
+stringData: {password: '{{ randAlphaNum 16 }}'}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: '{{ .Release.Name }}', LABELS}
+spec:
+  replicas: 0
+  selector: {matchLabels: {app: chart}}
+  template:
+    metadata: {labels: {app: chart}, annotations: {roll: '{{ randAlphaNum 8 }}-{{ .Release.Revision }}'}}
+    spec: {containers: [{name: c, image: none {{ if .Values.extra }}, workingDir: /extra {{ end }} }]}
+{{ if .Values.extra }}
+---
+{apiVersion: v1, kind: ConfigMap, metadata: {name: '{{ .Release.Name }}-extra', LABELS}, data: {value: a}}
+{{ end }}
+---
+{apiVersion: v1, kind: ConfigMap, metadata: {name: '{{ .Release.Name }}-hook', annotations: {helm.sh/hook: 'pre-install,pre-upgrade'}}}
+""".replace("LABELS", LABELS)
+
+
+def kustomization(name, **spec):
+    return manifest(KUSTOMIZE + "/v1", "Kustomization", name, ns="flux-system",
+                    spec={"interval": "1h", "path": "./" + name, "prune": True, "sourceRef": SOURCE, **spec})
+
+
+def release(name, extra):
+    return manifest("helm.toolkit.fluxcd.io/v2", "HelmRelease", name, ns="default", spec={
+        "interval": "1h", "chart": {"spec": {"chart": "./chart", "sourceRef": SOURCE}}, "values": {"extra": extra}})
+
+
+def till(*variables):
+    container = {"name": "c", "image": "none", "env": [{"name": name, "value": "${site}"} for name in variables]}
+    return manifest("apps/v1", "Deployment", "till", spec={"replicas": 0, "selector": {"matchLabels": {"app": "till"}}, "template": {
+        "metadata": {"labels": {"app": "till"}}, "spec": {"containers": [container]}}})
+
+
+def apply(text, manager):
+    (scratch / "objects.yaml").write_text(text)
+    s.kubectl("apply", "--server-side", "--force-conflicts", "--field-manager", manager, "-f", str(scratch / "objects.yaml"))
+
+
+def reconcile_as_flux(name):
+    (scratch / "own.yaml").write_text(DEFINITIONS[name])
+    built = sh(TOOLS + "flux", "build", "kustomization", name, "--dry-run", "--path", f"{git.folder()}/{name}",
+               "--kustomization-file", str(scratch / "own.yaml")).stdout
+    apply(built, "kustomize-controller")
+    entries = []
+    for one in filter(None, yaml.load_all(built, yaml.CSafeLoader)):
+        group, _, version = one["apiVersion"].rpartition("/")
+        meta = one["metadata"]
+        entries.append({"id": "_".join([meta.get("namespace", ""), meta["name"].replace(":", "__"), group, one["kind"]]), "v": version})
+    s.patch(KUSTOMIZATIONS + name, {"metadata": {"finalizers": ["finalizers.fluxcd.io"]}})
+    s.patch(KUSTOMIZATIONS + name + "/status", {"status": {"inventory": {"entries": entries}}})
+
+
+def install_as_flux(name):
+    sh(TOOLS + "helm", "install", name, git.folder() + "/chart", "--set", "extra=true", "--server-side=false", "--kubeconfig", s.kubeconfig,
+       env={"HOME": str(scratch)})
+    owners = [{**one, "manager": "helm-controller"} if one["manager"] == "helm" else one for one in s.get(DEPLOYMENTS + name)["metadata"]["managedFields"]]
+    s.patch(DEPLOYMENTS + name, {"metadata": {"managedFields": owners}})
+    s.patch(RELEASES + name, {"metadata": {"finalizers": ["finalizers.fluxcd.io"]}})
+
+
+def snapshot():
+    items = json.loads(s.kubectl("get", KINDS, "-A", "-o", "json"))["items"]
+    return {(one["kind"], one["metadata"].get("namespace"), one["metadata"]["name"]): one for one in items}
+
+
+def changed(before, part):
+    after = snapshot()
+    return [key for key, one in before.items() if key not in after or part(one) != part(after[key])]
+
+
+def adopt():
+    ended = sh(SKERRY, "gitops", "adopt", "--data-dir", s.dir + "/data", "--config", s.dir + "/config.yaml", "--timeout", "2s", check=False)
+    return ended.returncode, ended.stdout + ended.stderr
+
+
+def container(name):
+    return s.get(DEPLOYMENTS + name)["spec"]["template"]["spec"]["containers"][0]
+
+
+if not all(os.path.exists(TOOLS + name) for name in ("flux", "helm", "sops")):
+    skip("flux, helm or sops is not installed")
+scratch = pathlib.Path(temp_dir())
+components = sh(TOOLS + "flux", "install", "--export").stdout
+DEFINITIONS = {
+    "flux-system": kustomization("flux-system"),
+    "apps": kustomization("apps", targetNamespace="default", postBuild={"substitute": {"site": "oslo"}}, commonMetadata={"labels": {"team": "a"}}),
+    "paused": kustomization("paused", targetNamespace="default"),
+    "sealed": kustomization("sealed", targetNamespace="default", decryption={"provider": "sops", "secretRef": {"name": "age"}})}
+git.commit({
+    "flux-system/gotk-components.yaml": components,
+    "flux-system/gotk-sync.yaml": "".join(DEFINITIONS.values()) + release("same", True) + release("behind", False) + manifest(
+        "source.toolkit.fluxcd.io/v1", "GitRepository", "flux-system", ns="flux-system",
+        spec={"interval": "1h", "url": git.url(), "ref": {"branch": "main"}, "secretRef": {"name": "flux-system"}}),
+    "apps/till.yaml": till("A", "B"), "apps/later.yaml": config("later"),
+    "apps/dropped.yaml": config("dropped") + manifest("rbac.authorization.k8s.io/v1", "ClusterRole", "shop:dropped"),
+    "apps/job.yaml": job("migration", {"helm.sh/hook": "pre-install,pre-upgrade"}, suspend=True), "paused/a.yaml": config("paused"),
+    "sealed/secret.yaml": pathlib.Path(HERE, "sealed/secret.yaml").read_text(),
+    "chart/Chart.yaml": "{apiVersion: v2, name: chart, version: 1.0.0}", "chart/templates/all.yaml": TEMPLATE})
+git.authorization = "Basic Zmx1eDpzZWNyZXQ="
+
+s = Follower()
+apply(components, "flux")
+apply(manifest("apiextensions.k8s.io/v1", "CustomResourceDefinition", "applications.argoproj.io", spec={
+    "group": "argoproj.io", "scope": "Namespaced", "names": {"kind": "Application", "plural": "applications"}, "versions": [{
+        "name": "v1alpha1", "served": True, "storage": True, "schema": {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}}]}), "argo")
+s.kubectl("wait", "--for=condition=Established", "crds", "--all")
+apply(manifest("argoproj.io/v1alpha1", "Application", "shop", ns="default", spec={
+    "source": {"repoURL": git.url(), "path": "apps"}, "destination": {"name": "in-cluster"}, "syncPolicy": {"automated": {}}})
+    + manifest("v1", "Secret", "flux-system", ns="flux-system", stringData={"username": "flux", "password": "secret"})
+    + manifest("v1", "Secret", "age", ns="flux-system", stringData={"age.agekey": pathlib.Path(HERE, "sealed/test-only.agekey").read_text()}), "admin")
+for name in ("flux-system", "apps", "paused"):
+    reconcile_as_flux(name)
+apply(sh(TOOLS + "sops", "decrypt", HERE + "/sealed/secret.yaml", env={"SOPS_AGE_KEY_FILE": HERE + "/sealed/test-only.agekey"}).stdout, "kustomize-controller")
+for name in ("same", "behind"):
+    install_as_flux(name)
+sh(TOOLS + "flux", "suspend", "kustomization", "paused", "--kubeconfig", s.kubeconfig, env={"HOME": str(scratch)})
+s.kubectl("patch", "deployment/same", "-p", '{"spec": {"template": {"spec": {"containers": [{"name": "c", "image": "edited", "args": ["edited"]}]}}}}')
+git.commit({"apps/dropped.yaml": None, "paused/a.yaml": config("resumed")})
+
+print("with the controllers")
+before = snapshot()
+s.stop()
+s.argv += ["--gitops-kinds", "flux,argo-cd"]
+s.start()
+s.until("the server is back", lambda: s.get(APPS))
+s.must("POST", KUSTOMIZATIONS.replace(KUSTOMIZE, "source.toolkit.fluxcd.io").replace("kustomizations", "buckets"), {
+    "apiVersion": "source.toolkit.fluxcd.io/v1", "kind": "Bucket", "metadata": {"name": "b"}, "spec": {"bucketName": "b", "endpoint": "localhost", "interval": "1h"}})
+code, said = adopt()
+check(code != 0 and "Bucket flux-system/b" in said and s.get(CONTROLLER)["spec"]["replicas"] == 1, "an unsupported kind is refused: " + said)
+s.kubectl("delete", "-n", "flux-system", "bucket/b")
+s.kubectl("run", "-n", "flux-system", "slow", "--image=none", "--labels=app=kustomize-controller", "--overrides",
+          '{"spec": {"containers": [{"name": "c", "image": "none"}]}}')
+code, said = adopt()
+check(code != 0 and "have not exited" in said, "the handover waits for the controllers' pods: " + said)
+touched = changed({key: one for key, one in before.items() if key[0] != "Deployment"}, lambda one: one["metadata"]["resourceVersion"])
+check(not touched and not s.get(APPS)["items"], f"until then, nothing of Flux or Argo CD is written or translated: {touched}")
+
+print("the handover")
+s.kubectl("delete", "-n", "flux-system", "pod/slow")
+code, said = adopt()
+check(code == 0, "a second attempt completes it: " + said)
+for name in ("ks.flux-system.flux-system", "ks.flux-system.apps", "ks.flux-system.sealed", "hr.default.behind"):
+    s.becomes(name + " is synced", "Synced", name=name)
+s.until("the edited release is synced", lambda: s.get(APPS + "hr.default.same").get("status", {}).get("healthyRevision"))
+s.becomes("a suspended Kustomization stays suspended", "Suspended", name="ks.flux-system.paused")
+gone = sorted(key[2] for key in changed(before, lambda one: one["metadata"]["uid"]))
+check(gone == ["behind-extra", "behind-hook", "dropped", "shop:dropped"], f"only what Flux had yet to apply deletes objects or runs hooks: {gone}")
+different = sorted(key[2] for key in changed(before, lambda one: (one.get("spec", {}).get("template"), one.get("data"))) if key[2] not in gone)
+check(different == ["behind", "behind", "sh.helm.release.v1.behind.v1", "sh.helm.release.v1.same.v1"], f"or changes pod templates and data: {different}")
+check(s.get(CONTROLLER)["spec"]["replicas"] == 0 and adopt()[0] == 0, "the controllers stay stopped, and the command can be repeated")
+
+print("later commits")
+commit = s.push({"apps/till.yaml": till("A"), "apps/later.yaml": None, "apps/job.yaml": None})
+s.until("a removed object is pruned", lambda: not s.value("later"))
+s.until("a removed field is removed", lambda: container("till")["env"] == [{"name": "A", "value": "oslo"}])
+status = s.becomes("an edit of a release is reported", "Drifted", commit, "hr.default.same")
+check(status["progress"]["run"] == 1 and container("same")["image"] == "edited", "and an unrelated commit upgrades nothing")
+s.patch(KUSTOMIZATIONS + "paused", {"spec": {"suspend": None}})
+s.until("a resumed Kustomization prunes Flux's inventory", lambda: s.value("resumed") and not s.value("paused"))
+sync = pathlib.Path(git.folder(), "flux-system/gotk-sync.yaml").read_text()
+s.push({"flux-system/gotk-sync.yaml": sync.replace(release("same", True), release("same", False)).replace(DEFINITIONS["paused"], "")})
+s.until("an upgrade removes fields and objects", lambda: "workingDir" not in container("same") and not s.value("same-extra"))
+check(s.get(CORE + "configmaps/same-hook")["metadata"]["uid"] != before["ConfigMap", "default", "same-hook"]["metadata"]["uid"], "and runs its hooks")
+s.until("Flux's finalizer blocks no deletion", lambda: not s.get(KUSTOMIZATIONS + "paused") and not s.value("resumed"))
+
+apply(components, "flux")
+s.until("installing Flux again ends the translation", lambda: not s.get(APPS)["items"])
+check(s.get(DEPLOYMENTS + "till") and s.get(DEPLOYMENTS + "same") and s.get(CONTROLLER)["spec"]["replicas"] == 1, "and deletes nothing")
+done()
