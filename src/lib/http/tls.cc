@@ -70,6 +70,7 @@ Status trust(SSL_CTX* context, const std::string& ca_pem, bool announce) {
   auto certificates = read_certificates(ca_pem);
   if (certificates.empty()) return internal_error("no CA certificate in the PEM text");
   X509_STORE* store = SSL_CTX_get_cert_store(context);
+  X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);  // As in Go and curl, a trusted CA need not be a root.
   for (auto& certificate : certificates) {
     X509_STORE_add_cert(store, certificate.get());
     if (announce) SSL_CTX_add_client_CA(context, certificate.get());
