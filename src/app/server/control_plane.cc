@@ -167,7 +167,7 @@ Status ControlPlaneProcess::write_files(const Options& options, const Layout& la
   const bool only_six = bound && !bound->is_v4() && bound->str() != "::";
   const std::string url = (only_six ? "https://[" + bound->str() + "]:" : "https://127.0.0.1:") + std::to_string(port_);
   const std::vector<KnownServer> servers = known_servers();
-  const std::string ca = pki_->trusted(pki_->server_ca());
+  const std::string ca = pki_->published_server_ca();
   std::vector<KnownServer> offered = servers;
   const IpAddress floating = TRY(floating_addresses(options)).api;
   if (floating) offered.push_back({.name = "api-address", .addresses = floating.str(), .port = port_});

@@ -38,6 +38,7 @@
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
 #include "lib/base/time_zone.h"
+#include "lib/http/certificate_dates.h"
 #include "lib/os/memory_limit.h"
 #include "net/podnet/tunnels.h"
 #include "store/store/epochs.h"
@@ -270,6 +271,9 @@ struct ControlPlaneProcess::Startup {
     pki_options.earliest = parse_rfc3339(embedded::kCommitDate).value_or(WallTime());
     pki_options.node_lifetime = std::chrono::floor<seconds>(options.duration("node-certificate-lifetime"));
     p->pki_ = std::make_unique<auth::Pki>(TRY(auth::Pki::open(pki_options, clock)));
+    const auth::Pki& pki = *p->pki_;
+    for (const auth::Authority* ca : {&pki.server_ca(), &pki.client_ca(), &pki.kubelet_ca(), &pki.front_proxy_ca()})
+      http::disregard_dates_of(pki.trusted(*ca));
     return {};
   }
 
@@ -387,7 +391,7 @@ struct ControlPlaneProcess::Startup {
 
   Result<controllers::ManagerOptions> manager_options() {
     controllers::ManagerOptions manager;
-    manager.root_ca_pem = p->pki_->trusted(p->pki_->server_ca());
+    manager.root_ca_pem = p->pki_->published_server_ca();
     manager.api_service_ip = service_ip;
     manager.service_cidrs = texts_of(p->cluster_.service_cidrs);
     manager.dns_addresses = texts_of(p->cluster_.cluster_dns);

@@ -146,8 +146,6 @@ Status take_keys_of_secrets(const DatastoreParts& parts, const std::string& reco
 }
 
 // The last that a joiner writes.
-bool has_cluster_keys(const Layout& layout) { return os::exists(layout.server_dir() + "/tls/service.key"); }
-
 }  // namespace
 
 Result<Json> given_etcd_settings(const ClusterOptions& options, const std::string& endpoints) {

@@ -7,6 +7,7 @@
 #include "control/cluster/server_tokens.h"
 #include "control/cluster/versions.h"
 #include "kube/api/request.h"
+#include "kube/auth/bundle.h"
 #include "kube/auth/certificates.h"
 #include "kube/auth/tokens.h"
 #include "kube/client/server_name.h"
@@ -67,11 +68,12 @@ Result<Json> ask_once_to_join(const std::string& url, const auth::JoinToken& tok
   const http::ClientResponse authority = TRY(http::Client(options).send(request));
   if (authority.status != 200)
     return Error(Reason::kServiceUnavailable, "/cacerts answered " + std::to_string(authority.status));
-  if (!token.ca_hash.empty() && auth::sha256_hex(authority.body) != token.ca_hash)
+  const auto ca = auth::pinned_ca(authority.body, token.ca_hash);
+  if (!ca)
     return Error(
         Reason::kForbidden,
         "its CA is not the one the token names: check the server URL and the token, and that no proxy intercepts TLS");
-  options.tls = {.ca_pem = authority.body, .server_name = client::server_name_for(url, authority.body)};
+  options.tls = {.ca_pem = *ca, .server_name = client::server_name_for(url, *ca)};
   options.bearer_token = auth::JoinToken{auth::sha256_hex(authority.body), "server", token.secret}.format();
   request.method = "POST";
   request.url = url + kJoinServerPath;
@@ -192,9 +194,15 @@ Status keep_shared_files(const Layout& layout, const Json& answer) {
   return os::sync_directory(layout.server_dir());
 }
 
+bool has_cluster_keys(const Layout& layout) {
+  const std::string dir = layout.server_dir() + "/";
+  return os::exists(dir + kLastShared) &&
+         (os::exists(dir + "tls/kubelet-ca.crt") || os::exists(dir + "tls/cluster-id"));
+}
+
 Status fetch_shared_files(const DatastoreParts& parts) {
   const std::string url = parts.options.server;
-  if (url.empty() || os::exists(parts.layout.server_dir() + "/" + kLastShared)) return {};
+  if (url.empty() || has_cluster_keys(parts.layout)) return {};
   const Json answer = TRY(ask_to_join(parts, url, Json()));
   TRY(check_shared_files(parts, answer));
   return keep_shared_files(parts.layout, answer);

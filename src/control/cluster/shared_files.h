@@ -40,5 +40,7 @@ Status check_shared_files(const DatastoreParts& parts, const Json& answer);
 Status keep_shared_files(const Layout& layout, const Json& answer);
 // All three, from the setting `server`; nothing if that is not given, or they are all here.
 Status fetch_shared_files(const DatastoreParts& parts);
+// False before this server has created or joined a cluster, even if a user has supplied CAs and service.key.
+bool has_cluster_keys(const Layout& layout);
 
 }  // namespace skerry::app

@@ -46,6 +46,8 @@ bool set_times(X509* cert, const std::string& begin, const std::string& end) {
 }
 
 bool add_extension(X509* cert, X509* issuer, int nid, const std::string& value) {
+  // A user's CA may have no key identifier to refer to.
+  if (nid == NID_authority_key_identifier && X509_get0_subject_key_id(issuer) == nullptr) return true;
   X509V3_CTX ctx;
   X509V3_set_ctx_nodb(&ctx);
   X509V3_set_ctx(&ctx, issuer, cert, nullptr, nullptr, 0);

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "kube/auth/bundle.h"
 #include "kube/auth/openssl.h"
 #include "lib/base/certificate_fields.h"
 #include "lib/base/ip_address.h"
@@ -36,8 +37,8 @@ constexpr const char* kForEver = "99991231235959Z";  // RFC 5280, 4.1.2.5: it do
 
 // `issuer` null: self-signed authority.
 Result<KeyPair> make_certificate(const CertificateSpec& spec, X509* issuer, EVP_PKEY* issuer_key,
-                                 const std::string& end) {
-  KeyPtr key = TRY(generate_key());
+                                 const std::string& end, KeyPtr key = nullptr) {
+  if (!key) key = TRY(generate_key());
   CertPtr cert(X509_new());
   X509_NAME* subject = cert ? X509_get_subject_name(cert.get()) : nullptr;
   bool ok = subject && X509_set_version(cert.get(), X509_VERSION_3) && set_serial(cert.get()) &&
@@ -110,6 +111,19 @@ bool key_matches(std::string_view cert_pem, std::string_view key_pem) {
   return ok;
 }
 
+// The key is written before the certificate, so an interrupted start can leave it alone. Such a key has exactly the
+// form that Skerry writes. Any other is a user's, whose certificate is missing.
+Result<KeyPair> complete_authority(const std::string& path, const std::string& common_name,
+                                   const std::string& key_pem) {
+  auto key = parse_private_key(key_pem);
+  if (!key || !EVP_PKEY_is_a(key->get(), "EC") || TRY(key_to_pem(key->get())) != key_pem)
+    return internal_error(path + ".crt is missing, but " + path +
+                          ".key is there. Add the certificate, or move the key away to get a new CA");
+  CertificateSpec spec;
+  spec.common_name = common_name;
+  return make_certificate(spec, nullptr, nullptr, kForEver, std::move(*key));
+}
+
 }  // namespace
 
 Error openssl_error(std::string_view what) {
@@ -125,7 +139,8 @@ Error openssl_error(std::string_view what) {
 
 Result<KeyPtr> parse_private_key(std::string_view pem) {
   BioPtr bio(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
-  KeyPtr key(bio ? PEM_read_bio_PrivateKey(bio.get(), nullptr, nullptr, nullptr) : nullptr);
+  // With the empty passphrase, an encrypted key fails without a prompt on the terminal.
+  KeyPtr key(bio ? PEM_read_bio_PrivateKey(bio.get(), nullptr, nullptr, const_cast<char*>("")) : nullptr);
   if (!key) return openssl_error("reading a private key");
   return key;
 }
@@ -192,7 +207,9 @@ Result<Authority> Authority::load_or_create(const std::string& path, const std::
   auto cert = read_secret_file(path + ".crt");
   auto key = read_secret_file(path + ".key");
   if (cert && key) {
-    auto authority = from_pem({*cert, *key});
+    if (!parse_private_key(*key)) return internal_error(path + ".key: it contains no unencrypted key in PEM format");
+    const Status is_ca = check_ca_file(*cert);
+    auto authority = is_ca ? from_pem({*cert, *key}) : Result<Authority>(is_ca.error());
     if (!authority) authority.error().message = path + ".crt: " + authority.error().message;
     return authority;
   }
@@ -201,8 +218,8 @@ Result<Authority> Authority::load_or_create(const std::string& path, const std::
   if (!cert && !cert.error().is(Reason::kNotFound)) return cert.error();
   if (!key && !key.error().is(Reason::kNotFound)) return key.error();
   if (cert) return internal_error(path + ".key is missing, but " + path + ".crt is there");
-  Authority authority = TRY(create(common_name));
-  TRY(write_secret_file(path + ".key", authority.pair_.key_pem));
+  Authority authority(TRY(key ? complete_authority(path, common_name, *key) : make_authority(common_name)));
+  if (!key) TRY(write_secret_file(path + ".key", authority.pair_.key_pem));
   TRY(write_secret_file(path + ".crt", authority.pair_.cert_pem, 0644));
   return authority;
 }

@@ -1,11 +1,18 @@
 #include "kube/auth/pki.h"
 
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <cerrno>
 #include <filesystem>
 
 #include "kube/api/node.h"
+#include "kube/auth/bundle.h"
 #include "kube/auth/signing_request.h"
 #include "lib/base/ip_address.h"
 #include "lib/base/strings.h"
+#include "lib/os/fd.h"
+#include "lib/os/files.h"
 
 namespace skerry::auth {
 namespace {
@@ -38,6 +45,19 @@ CertificateSpec client_spec(const std::string& user, const std::vector<std::stri
   return spec;
 }
 
+// A user's files may have been copied a moment before the first start. They must reach the disk before anything that
+// depends on them does.
+Status sync_supplied_files(const std::string& dir) {
+  for (const std::string& name : TRY(os::list_directory(dir))) {
+    if (!name.ends_with(".crt") && !name.ends_with(".key")) continue;
+    const std::string path = dir + name;
+    const os::Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+    if (file.get() >= 0 && ::fsync(file.get()) != 0 && errno != EINVAL && errno != EROFS)
+      return errno_error("fsync " + path, errno);
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<Pki> Pki::open(const PkiOptions& options, const Clock& clock) {
@@ -47,6 +67,7 @@ Result<Pki> Pki::open(const PkiOptions& options, const Clock& clock) {
   std::filesystem::permissions(options.dir, std::filesystem::perms::owner_all, ec);
   const std::string dir = options.dir + "/";
   TRY(carry_out_pending(options.dir));
+  if (!os::exists(dir + "kubelet-ca.crt")) TRY(sync_supplied_files(dir));
   Pki pki(TRY(Authority::load_or_create(dir + "server-ca", "skerry-server-ca")),
           TRY(Authority::load_or_create(dir + "client-ca", "skerry-client-ca")),
           TRY(Authority::load_or_create(dir + "kubelet-ca", "skerry-kubelet-ca")),
@@ -121,10 +142,12 @@ const Lineage& Pki::lineage(const Authority& a) const {
 
 std::string Pki::trusted(const Authority& authority) const {
   const Lineage& past = lineage(authority);
-  std::string all = authority.cert_pem();
-  for (size_t i = 0; i < past.trusted; ++i) all += past.earlier[i];
+  std::string all = first_certificate(authority.cert_pem());
+  for (size_t i = 0; i < past.trusted; ++i) all += first_certificate(past.earlier[i]);
   return all;
 }
+
+std::string Pki::published_server_ca() const { return trusted(server_ca_) + issuers_in(server_ca_.cert_pem()); }
 
 // Without the authority's own certificate, at which a chain would end.
 Result<KeyPair> Pki::chained(const Authority& authority, Result<KeyPair> pair) const {
@@ -134,14 +157,15 @@ Result<KeyPair> Pki::chained(const Authority& authority, Result<KeyPair> pair) c
 }
 
 std::vector<std::string> Pki::ca_hashes() const {
-  std::vector<std::string> all{ca_hash()};
-  for (const std::string& earlier : lineage(server_ca_).earlier) all.push_back(sha256_hex(earlier));
+  std::vector<std::string> all = token_hashes_of(server_ca_.cert_pem());
+  for (const std::string& earlier : lineage(server_ca_).earlier)
+    for (std::string& hash : token_hashes_of(earlier)) all.push_back(std::move(hash));
   return all;
 }
 
 const std::string& Pki::server_ca_named(std::string_view hash) const {
   for (const std::string& earlier : lineage(server_ca_).earlier)
-    if (sha256_hex(earlier) == hash) return earlier;
+    if (!hash.empty() && pinned_ca(earlier, hash)) return earlier;
   return server_ca_.cert_pem();
 }
 

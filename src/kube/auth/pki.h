@@ -49,8 +49,11 @@ class Pki {
   const Authority& client_ca() const { return client_ca_; }
   const Authority& kubelet_ca() const { return kubelet_ca_; }
   const Authority& front_proxy_ca() const { return front_proxy_ca_; }
-  // Of one of these four: its certificate, and those of the earlier ones that are still trusted.
+  // Of one of these four: its certificate, and those of the earlier ones that are still trusted. The issuers of a
+  // user's CA are left out (bundle.h).
   std::string trusted(const Authority& authority) const;
+  // For kubeconfigs and pods. It includes the server CA's issuers, because many TLS libraries need a root.
+  std::string published_server_ca() const;
   KeyPair serving() const { return issued_->lock()->serving; }                        // the API server's own
   KeyPair kubelet_client() const { return issued_->lock()->kubelet_client; }          // API server to kubelet
   KeyPair front_proxy_client() const { return issued_->lock()->front_proxy_client; }  // API server to those behind it
@@ -60,7 +63,7 @@ class Pki {
 
   // What join tokens pin: SHA-256 of what /cacerts answers. JoinToken{pki.ca_hash(), "node", secret}.format().
   std::string ca_hash() const { return sha256_hex(server_ca_.cert_pem()); }
-  // That and the hashes of all earlier authorities, the latest first: tokens that name any lead here.
+  // The token_hashes_of() of the server CA and of all earlier ones, the latest first: tokens that name any lead here.
   std::vector<std::string> ca_hashes() const;
   // What /cacerts answers who asks for that hash: the authority that has it, or else the present one.
   const std::string& server_ca_named(std::string_view hash) const;

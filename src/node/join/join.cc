@@ -5,6 +5,7 @@
 
 #include "kube/api/node.h"
 #include "kube/api/request.h"
+#include "kube/auth/bundle.h"
 #include "kube/auth/key_proof.h"
 #include "kube/client/server_name.h"
 #include "lib/base/ip_families.h"
@@ -67,18 +68,18 @@ Result<std::string> fetch_authority(const std::string& url, const auth::JoinToke
   const auto answer = TRY(http::Client(options).send(small_request(url + "/cacerts?sha256=" + token.ca_hash)));
   if (answer.status != 200)
     return Error(Reason::kServiceUnavailable, url + "/cacerts answered " + std::to_string(answer.status));
-  if (token.ca_hash.empty()) {
+  if (token.ca_hash.empty())
     LOG_WARN("agent", "the token has no CA hash, so the server at "
                           << url
                           << " is trusted without verification. To verify it, use the token that `skerry token` prints "
                              "on the server");
-  } else if (auth::sha256_hex(answer.body) != token.ca_hash) {
+  const auto authority = auth::pinned_ca(answer.body, token.ca_hash);
+  if (!authority)
     return Error(
         Reason::kUnauthorized,
         "the CA of " + url +
             " is not the one the token names: check the server URL and the token, and that no proxy intercepts TLS");
-  }
-  return answer.body;
+  return *authority;
 }
 
 // One try to get certificates, in any of the ways there are.

@@ -7,6 +7,7 @@
 #include "kube/api/on_site.h"
 #include "kube/api/pod.h"
 #include "kube/api/view.h"
+#include "kube/auth/bundle.h"
 #include "kube/auth/certificates.h"
 #include "kube/auth/rotation.h"
 #include "kube/client/controller.h"
@@ -236,9 +237,11 @@ class Keeper final : public client::AddOn, client::Reconciler {
     const Json old = stored ? (*stored)->json() : Json();
     const Ledger before = Ledger::of(old);
     Ledger ledger = before;
-    std::string authorities = TRY(auth::read_secret_file(context_.server_dir + "/tls/client-ca.crt"));
+    std::string authorities =
+        auth::first_certificate(TRY(auth::read_secret_file(context_.server_dir + "/tls/client-ca.crt")));
     const auth::Lineage lineage = TRY(auth::read_lineages(context_.server_dir + "/tls"))[1];
-    for (size_t i = 0; i < lineage.trusted && i < lineage.earlier.size(); ++i) authorities += lineage.earlier[i];
+    for (size_t i = 0; i < lineage.trusted && i < lineage.earlier.size(); ++i)
+      authorities += auth::first_certificate(lineage.earlier[i]);
     ledger.take_in(read_changes(json::str(old, {"data", names::kChanges})), json::str(old, {"metadata", "uid"}));
     // What is new is merged at the next turn, when its number is on record.
     const bool done =
