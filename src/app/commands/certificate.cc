@@ -9,6 +9,7 @@
 #include "control/cluster/cluster_keys.h"
 #include "control/cluster/datastore.h"
 #include "control/cluster/restore_journal.h"
+#include "kube/auth/bundle.h"
 #include "kube/auth/rotation.h"
 #include "lib/base/strings.h"
 #include "lib/os/file_cipher.h"
@@ -20,8 +21,19 @@ namespace {
 
 void print_certificate(const std::string& name, const std::string& pem, const char* remark = "") {
   const auto info = auth::parse_certificate(pem);
-  const std::string ends = !info ? "unreadable" : info->ca ? "never" : format_rfc3339(info->not_after);
+  const auto expiry = info && !info->ca ? info->not_after : auth::expiry_of_chain(pem);
+  const std::string ends = !info ? "unreadable" : expiry ? format_rfc3339(*expiry) : "never";
   std::printf("%-24s %-22s %s%s\n", name.c_str(), ends.c_str(), info ? info->common_name.c_str() : "", remark);
+}
+
+void warn_of_expiring_cas(const std::string& tls) {
+  const WallTime now = SystemClock().now();
+  for (const char* name : auth::kAuthorityNames) {
+    const auto expiry = auth::expiry_of_chain(os::read_file(tls + "/" + name + ".crt").value_or(""));
+    if (expiry && *expiry < now + auth::kRenewBefore)
+      std::printf("\n%s %s. If the clock is right, run `skerry certificate rotate-ca` and restart skerry.\n", name,
+                  *expiry < now ? "has expired" : "expires within 90 days");
+  }
 }
 
 Status check_certificates(const Layout& layout, const std::string& tls) {
@@ -42,6 +54,7 @@ Status check_certificates(const Layout& layout, const std::string& tls) {
   for (const std::string name : auth::kLeafNames)
     print_certificate(name, os::read_file(tls + "/" + name + ".crt").value_or(""));
   if (os::exists(tls + "/" + auth::kPendingFile)) std::puts("\nA rotation is pending until the next start.");
+  else warn_of_expiring_cas(tls);
   return {};
 }
 

@@ -16,6 +16,7 @@
 #include "app/node/lifecycle.h"
 #include "control/cluster/datastore.h"
 #include "embedded/version.h"
+#include "kube/auth/bundle.h"
 #include "kube/auth/certificates.h"
 #include "kube/auth/rotation.h"
 #include "lib/base/log.h"
@@ -82,6 +83,10 @@ void add_facts_from_files(const StatusInstance& instance, status::Facts& facts) 
   for (const std::string name : auth::kLeafNames)
     if (const std::string file = layout.server_dir() + "/tls/" + name + ".crt"; os::exists(file))
       facts.certificates.push_back({name, certificate_expiry(os::read_file(file)), kCertificateWarning});
+  for (const std::string name : auth::kAuthorityNames)
+    if (const auto expiry =
+            auth::expiry_of_chain(os::read_file(layout.server_dir() + "/tls/" + name + ".crt").value_or("")))
+      facts.certificates.push_back({name, *expiry, auth::kRenewBefore, true});
 }
 
 status::Facts gather_status_facts(const StatusInstance& instance, milliseconds timeout) {

@@ -37,6 +37,7 @@ struct Certificate {
   std::string name;
   Result<WallTime> expires;
   seconds warn_before;  // automatic renewal should have happened by then
+  bool is_ca = false;   // A CA is not renewed automatically.
 };
 
 struct FailedUpgrade {

@@ -113,7 +113,11 @@ void check_certificate(const Facts& facts, const Certificate& certificate, Secti
   if (left >= certificate.warn_before) return;
   const std::string when =
       left.count() > 0 ? " expires in " + api::human_duration(left) : " expired " + api::human_duration(-left) + " ago";
-  if (facts.role == Role::kAgent && !facts.server_probe)
+  if (certificate.is_ca)
+    section.add({"CertificateExpiring", subject + when, "",
+                 "If the clock is right, replace the CAs with this command and restart Skerry",
+                 "skerry certificate rotate-ca" + facts.commands.flags});
+  else if (facts.role == Role::kAgent && !facts.server_probe)
     section.add({"CertificateExpiring", subject + when, "", "It is renewed when the uplink returns. To confirm that",
                  "skerry certificate check" + facts.commands.flags});
   else
