@@ -60,6 +60,10 @@ Result<api::UserInfo> JoinCredentials::authenticate(const std::string& user, con
   }
   auto limited = auth::LimitedTokenText::parse(secret);
   if (!limited) return unauthorized();
+  if (tokens_.is_from_k3s(*limited)) {
+    info.name = "skerry:k3s-token:" + limited->id;
+    return info;
+  }
   TRY(tokens_.check(*limited));
   info.name = std::string(kTokenUser) + limited->id;
   return info;

@@ -2,7 +2,7 @@
 //
 //   node:<secret>                  the cluster's permanent join secret
 //   server:<secret>                that of servers, which counts for no more here
-//   node:<id>.<secret>             a limited token
+//   node:<id>.<secret>             a limited token, or a bootstrap token that k3s created for nodes
 //   key.<name>:<proof>             a machine that has joined before, by the key it is enrolled with
 //   (kube/auth/key_proof.h),
 //                                  whatever became of its token and certificate; for its own name only

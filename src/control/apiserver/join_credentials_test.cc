@@ -68,3 +68,38 @@ TEST_CASE("joining: a certificate is good for as long as its machine has the nam
   REQUIRE(client->remove(api::kSecrets, "kube-system", "n3.node-password.skerry"));
   CHECK(!held("system:node:n3", "", now + std::chrono::seconds(1)));
 }
+
+TEST_CASE("joining: a name that k3s reserved needs its password, or is taken") {
+  TestServer server((std::filesystem::temp_directory_path() / ("skerry-names-" + std::to_string(getpid()))).string());
+  auto client = server.control_plane().client("test");
+  SystemRandom random;
+  NodeNames names(*client, random);
+  const std::string password = "0123456789abcdef0123456789abcdef", other = "another-machine-password";
+  const auto reserve = [&](const std::string& name, const std::string& hash) {
+    Json secret;
+    secret["metadata"]["name"] = name + ".node-password.k3s";
+    secret["stringData"]["hash"] = hash;
+    REQUIRE(client->create(api::kSecrets, "kube-system", secret));
+  };
+  reserve("n1",
+          "$1:00f1e2d3c4b5a697:15:8:1:"
+          "QGl2FYDWSnNFuq8pG2vUeSVm26J4tZWkCy+MDrM5ySRPia/+7maIKH4VRd+OJUOpelbZGQo4H45N9Sjpo7R/+g");
+  bool has_spent_token = false;
+  const auto refused = names.claim("n1", other, [&] {
+    has_spent_token = true;
+    return Status();
+  });
+  REQUIRE_FALSE(refused);
+  CHECK(refused.error().is(Reason::kForbidden));
+  CHECK(refused.error().message.ends_with("delete the secret kube-system/n1.node-password.k3s"));
+  CHECK_FALSE(has_spent_token);
+  CHECK(names.check("n1", password).error().is(Reason::kNotFound));  // Without a token, the hash is not computed.
+  REQUIRE(names.claim("n1", password));
+  REQUIRE(client->remove(api::kSecrets, "kube-system", "n1.node-password.skerry"));
+  CHECK(names.claim("n1", other));
+
+  reserve("n2", "unreadable");
+  CHECK_FALSE(names.claim("n2", other));
+  CHECK(names.take("n2", other));
+  CHECK_FALSE(client->get(api::kSecrets, "kube-system", "n2.node-password.k3s"));
+}

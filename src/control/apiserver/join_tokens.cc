@@ -1,5 +1,10 @@
 #include "control/apiserver/join_tokens.h"
 
+#include <algorithm>
+
+#include "kube/auth/bootstrap_token.h"
+#include "kube/auth/k3s_password.h"
+
 namespace skerry::apiserver {
 namespace {
 
@@ -38,6 +43,14 @@ Status JoinTokens::check(const auth::LimitedTokenText& text) const {
   if (!secret) return secret.error().is(Reason::kNotFound) ? token_ended() : secret.error();
   auto token = auth::LimitedToken::from_secret((*secret)->json());
   return token && token->accepts(text.secret, clock_.now()) ? Status() : token_ended();
+}
+
+bool JoinTokens::is_from_k3s(const auth::LimitedTokenText& text) const {
+  const auto lookup = [&](const api::Gvr& gvr, const std::string& ns, const std::string& name) {
+    return client_.get(gvr, ns, name);
+  };
+  const auto owner = auth::owner_of_bootstrap_token(text.format(), lookup, clock_.now());
+  return owner && std::ranges::count(owner->groups, auth::kK3sNodeTokenGroup) > 0;
 }
 
 Status JoinTokens::spend(const std::string& id) {

@@ -28,6 +28,8 @@ class JoinTokens {
 
   // Unauthorized unless it may be joined with now.
   Status check(const auth::LimitedTokenText& text) const;
+  // Whether it is a valid bootstrap token that `k3s token create` made for nodes.
+  bool is_from_k3s(const auth::LimitedTokenText& text) const;
   // One machine more has joined; Unauthorized where none may any more.
   Status spend(const std::string& id);
 

@@ -2,6 +2,7 @@
 
 #include "kube/api/node.h"
 #include "kube/auth/certificates.h"
+#include "kube/auth/k3s_password.h"
 #include "kube/auth/key_proof.h"
 #include "kube/auth/limited_token.h"
 #include "kube/auth/pki.h"
@@ -9,21 +10,53 @@
 #include "lib/base/strings.h"
 
 namespace skerry::apiserver {
+namespace {
+
+Error name_taken(const std::string& name, const std::string& secret) {
+  return Error(Reason::kForbidden, "node password rejected: the name \"" + name +
+                                       "\" belongs to another machine; choose another name, " +
+                                       "or delete the secret kube-system/" + secret);
+}
+
+// Succeeds if k3s has not reserved the name, or has reserved it for this password.
+Status check_k3s_reservation(client::Client& client, const std::string& name, const std::string& password) {
+  const auto secret = client.get(api::kSecrets, "kube-system", auth::k3s_password_secret(name));
+  if (!secret) return secret.error().is(Reason::kNotFound) ? Status() : secret.error();
+  const std::string text = base64_decode(json::str((*secret)->json(), {"data", "hash"})).value_or("");
+  const auto hash = auth::K3sPasswordHash::parse(text);
+  if (hash && TRY(hash->matches(password))) return {};
+  return name_taken(name, auth::k3s_password_secret(name));
+}
+
+// It reads first, because most clusters have no such Secret and a write needs the leader.
+Status remove_k3s_reservation(client::Client& client, const std::string& name) {
+  const std::string secret = auth::k3s_password_secret(name);
+  const auto found = client.get(api::kSecrets, "kube-system", secret);
+  const Status removed = found ? client.remove(api::kSecrets, "kube-system", secret) : Status(found.error());
+  return removed || removed.error().is(Reason::kNotFound) ? Status() : removed;
+}
+
+}  // namespace
 
 Result<std::string> NodeNames::check(const std::string& name, const std::string& password) const {
   auto secret = TRY(client_.get(api::kSecrets, "kube-system", auth::claim_secret(name)));
   auto hash = base64_decode(json::str(secret->json(), {"data", "hash"}));
   const bool sealed = json::str(secret->json(), {"metadata", "annotations", auth::kNodeKeySealedAnnotation}) == "true";
   if (hash && !sealed && auth::is_hash_of(*hash, password)) return secret->meta().uid;
-  return Error(Reason::kForbidden, "node password rejected: the name \"" + name +
-                                       "\" belongs to another machine; choose another name, " +
-                                       "or delete the secret kube-system/" + auth::claim_secret(name));
+  return name_taken(name, auth::claim_secret(name));
 }
 
 Result<std::string> NodeNames::claim(const std::string& name, const std::string& password,
                                      const std::function<Status()>& is_new) {
-  auto known = check(name, password);
-  if (known || !known.error().is(Reason::kNotFound)) return known;
+  auto claimed = check(name, password);
+  if (!claimed && claimed.error().is(Reason::kNotFound)) claimed = create_claim(name, password, is_new);
+  if (claimed) TRY(remove_k3s_reservation(client_, name));
+  return claimed;
+}
+
+Result<std::string> NodeNames::create_claim(const std::string& name, const std::string& password,
+                                            const std::function<Status()>& is_new) {
+  TRY(check_k3s_reservation(client_, name, password));
   if (is_new) TRY(is_new());
   Json secret = {{"apiVersion", "v1"},
                  {"kind", "Secret"},
@@ -37,6 +70,7 @@ Result<std::string> NodeNames::claim(const std::string& name, const std::string&
 }
 
 Status NodeNames::take(const std::string& name, const std::string& password) {
+  TRY(remove_k3s_reservation(client_, name));
   auto claimed = claim(name, password);
   if (claimed) return {};
   if (!claimed.error().is(Reason::kForbidden)) return claimed.error();

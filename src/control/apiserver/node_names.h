@@ -7,6 +7,9 @@
 //
 // An annotation there has the public key with which the machine is enrolled. The password goes on to count, for an
 // agent that is set back to an older version: it lies on the same disk. Not so where a TPM seals the key.
+//
+// In a cluster taken over from k3s, the Secret <name>.node-password.k3s reserves a name until its first claim, which
+// deletes that Secret.
 #pragma once
 
 #include <functional>
@@ -42,6 +45,9 @@ class NodeNames {
   Status enrol(const std::string& name, const std::string& claim, const std::string& key, bool sealed);
 
  private:
+  Result<std::string> create_claim(const std::string& name, const std::string& password,
+                                   const std::function<Status()>& is_new);
+
   client::Client& client_;
   Random& random_;
 };

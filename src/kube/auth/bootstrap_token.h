@@ -1,5 +1,5 @@
-// Bootstrap tokens of kubeadm's kind: "<id>.<secret>", kept in the Secret kube-system/bootstrap-token-<id>. Nodes do
-// not join Skerry with them (limited_token.h), but programs that register one cluster with another use them.
+// Bootstrap tokens of kubeadm's kind: "<id>.<secret>", kept in the Secret kube-system/bootstrap-token-<id>. Programs
+// that register one cluster with another use them. Nodes join only with those that k3s created (k3s_password.h).
 #pragma once
 
 #include <optional>

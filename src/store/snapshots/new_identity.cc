@@ -1,7 +1,9 @@
 #include "store/snapshots/new_identity.h"
 
+#include "kube/auth/k3s_password.h"
 #include "kube/auth/limited_token.h"
 #include "kube/auth/pki.h"
+#include "lib/base/strings.h"
 #include "lib/json/json.h"
 
 namespace skerry::backup {
@@ -11,6 +13,13 @@ constexpr const char* kOfOldMachines[] = {"nodes/", "csinodes.storage.k8s.io/",
                                           "leases.coordination.k8s.io/kube-node-lease/",
                                           "certificatesigningrequests.certificates.k8s.io/"};
 constexpr size_t kKeysAtOnce = 100;
+
+// A name that k3s has reserved, or a token of k3s with which nodes join.
+bool is_k3s_node_secret(const Json& secret) {
+  const std::string groups = base64_decode(json::str(secret, {"data", "auth-extra-groups"})).value_or("");
+  return json::str(secret, {"metadata", "name"}).ends_with(auth::k3s_password_secret("")) ||
+         groups.find(auth::kK3sNodeTokenGroup) != groups.npos;
+}
 
 }  // namespace
 
@@ -45,7 +54,7 @@ Status give_new_identity(store::Store& store, const std::string& identity) {
     const std::string name = json::str(secret, {"metadata", "name"});
     if (json::str(secret, {"metadata", "namespace"}) == "kube-system" &&
         (type == auth::kLimitedTokenType || name.ends_with(auth::claim_secret("")) || name == kSiteKeySecret ||
-         name == "skerry-hub-identity"))
+         name == "skerry-hub-identity" || is_k3s_node_secret(secret)))
       secret = nullptr;
   }));
   return change_objects(store, "namespaces/kube-system", [&](Json& object) {
