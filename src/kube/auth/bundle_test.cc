@@ -1,13 +1,11 @@
 #include "kube/auth/bundle.h"
 
 #include <doctest/doctest.h>
-#include <unistd.h>
-
-#include <filesystem>
 
 #include "kube/auth/pki.h"
 #include "kube/auth/test_tokens.h"
 #include "kube/auth/tokens.h"
+#include "lib/base/testing/temp_dir.h"
 #include "lib/os/files.h"
 
 namespace skerry::auth {
@@ -46,17 +44,14 @@ struct UserCa {
 };
 
 struct SuppliedFiles {
-  SuppliedFiles() {
-    options.dir = std::filesystem::temp_directory_path() / ("skerry-user-ca-" + std::to_string(getpid()));
-    std::filesystem::create_directories(options.dir);
-  }
-  ~SuppliedFiles() { std::filesystem::remove_all(options.dir); }
+  SuppliedFiles() { options.dir = dir.path(); }
   void put(const std::string& name, const std::string& text) const {
     if (!text.empty()) REQUIRE(os::write_file_atomic(options.dir + "/" + name, text));
   }
   std::string get(const std::string& name) const { return os::read_file(options.dir + "/" + name).value_or(""); }
   Result<Pki> open() const { return Pki::open(options, SystemClock()); }
 
+  test_support::TempDir dir;
   PkiOptions options;
 };
 
