@@ -21,6 +21,7 @@ Examples:
   SKERRY_TOKEN=K10... ./install.sh server --server https://SERVER:6443  Add an HA server
   ./install.sh hub --gitops URL                                         Install the hub of a fleet
   ./install.sh --enroll https://HUB:7443 --hub-ca-hash HASH             Let a hub decide what this machine becomes
+  ./install.sh --from-k3s                                               Take over this host's k3s (experimental)
   ./install.sh witness                                                  Install a witness for two servers
 
 Run it again to upgrade or reconfigure. Pods keep running, and the service restarts only if something
@@ -1243,6 +1244,15 @@ read_kept() {
   if [ "$packaged" != true ] && [ -z "${INSTALL_SKERRY_BIN_DIR:-}" ] && [ -n "$kept" ]; then INSTALL_SKERRY_BIN_DIR=${kept%/*}; fi
 }
 
+# `skerry migrate from-k3s` takes the settings from k3s, and writes the service itself.
+take_over_k3s() {
+  [ -z "$(setting_names)${INSTALL_SKERRY_EXEC:-}" ] || warn "--from-k3s takes all settings from k3s, and ignores those in variables"
+  as_root "$executable" migrate from-k3s "$@" || exit
+  if is_ours "$(service_file skerry-agent)"; then name=skerry-agent; else name=skerry; fi
+  write_scripts
+  note_releases
+}
+
 main() {
   for word; do
     case $word in -h | --help) print_help; return ;; esac
@@ -1269,12 +1279,19 @@ main() {
   check_settings
   find_arch
   find_manager
-  read_command "$@"
-  find_name "$@"
+  from_k3s=false
+  if [ "${1:-}" = --from-k3s ]; then
+    shift
+    from_k3s=true keep=false role=server server_url=''
+    [ -z "${INSTALL_SKERRY_BIN_DIR:-}" ] || die "--from-k3s installs to /usr/local/bin: unset INSTALL_SKERRY_BIN_DIR"
+  else
+    read_command "$@"
+    find_name "$@"
+  fi
   [ "$keep" != true ] || read_kept
   [ "$packaged" != true ] || skip_download=true
   if [ "$keep" != true ] && [ "$role" != witness ] && { [ "$role" = agent ] || [ -n "$server_url" ]; }; then check_join; fi
-  if [ "$keep" != true ] && [ "$role" = server ] && [ -n "${SKERRY_TOKEN:-}" ] && [ -z "$server_url" ] && ! configured server && ! on_etcd; then
+  if [ "$keep$from_k3s" = falsefalse ] && [ "$role" = server ] && [ -n "${SKERRY_TOKEN:-}" ] && [ -z "$server_url" ] && ! configured server && ! on_etcd; then
     say "this becomes a server with a cluster of its own, with SKERRY_TOKEN as its join token. To join an existing server instead, set SKERRY_URL"
   fi
   work=$(mktemp -d) || die "cannot create a temporary directory. Check TMPDIR and the free disk space"
@@ -1284,6 +1301,10 @@ main() {
   trap 'exit 143' TERM
   find_bin_dir
   install_executable
+  if [ "$from_k3s" = true ]; then
+    take_over_k3s "$@"
+    return
+  fi
   link_kubectl
   write_scripts
   write_config

@@ -30,8 +30,9 @@ Error migration_refusal(const std::string& cause) { return Error(Reason::kInvali
 Status check_no_skerry_installed(const Layout& layout) {
   if (const std::vector<Service> services = find_services(); !services.empty())
     return migration_refusal("this host has the service " + services[0].name + " already");
-  for (const std::string& path : {layout.server_dir(), layout.agent_dir(), std::string(migrate::kConfigFile),
-                                  std::string(migrate::kConfigFile) + ".d"})
+  for (const std::string& path :
+       {layout.server_dir(), layout.agent_dir() + "/identity.json", layout.agent_dir() + "/mirror.db",
+        std::string(migrate::kConfigFile), std::string(migrate::kConfigFile) + ".d"})
     if (os::exists(path))
       return migration_refusal(path + " exists. Move it away, because Skerry takes its state and settings from k3s");
   return {};
@@ -72,6 +73,9 @@ Status plan_server(const ClusterFacts& cluster, bool has_etcd, Record& record) {
   if (api_servers > std::max<size_t>(servers.size(), 1) || (!is_listed && !servers.empty()))
     return migration_refusal("each of several servers must run a node, because they coordinate through their kubelets");
   add_implied_settings(cluster, record.settings);
+  // Skerry has a copy of that CA, and trusts it without the rest of its chain.
+  if (json::str(record.settings, "requestheader-client-ca-file").starts_with(record.k3s_dir + "/server/tls/"))
+    record.settings.erase("requestheader-client-ca-file");
   record.settings.erase("server");
   record.settings.erase("cluster-init");
   if (servers.empty() || servers[0].name == record.node) {

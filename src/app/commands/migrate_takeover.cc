@@ -144,7 +144,7 @@ Status check_may_finish(const Record& record) {
   return Error(Reason::kServiceUnavailable, "Skerry's API does not answer, so k3s stays");
 }
 
-Status request_phase(Phase phase, bool is_forced) {
+Status request_phase(Phase phase, const Options& options) {
   const os::Fd lock = TRY(lock_migration());
   const auto is_under_way = [&](const Record& record) {
     return record.phase == phase ||
@@ -154,13 +154,14 @@ Status request_phase(Phase phase, bool is_forced) {
   if (is_under_way(seen)) return {};
   if (phase == Phase::kFinishing) TRY(check_may_finish(seen));
   else if (seen.phase >= Phase::kFinishing) return Error(Reason::kGone, "`skerry migrate finish` has removed k3s");
-  else if (!is_forced) TRY(check_may_roll_back(seen));
+  else if (!options.flag("force")) TRY(check_may_roll_back(seen));
   (void)migrate::systemctl({"stop", migrate::kWorkerService});
   Record record = TRY(migrate::read_record());
   if (record.phase == seen.phase || (phase == Phase::kRollingBack && !is_under_way(record))) {
     record.phase = phase;
     record.message = phase == Phase::kRollingBack ? "a user has asked for it" : "";
   }
+  if (options.given("timeout")) record.timeout_s = std::chrono::ceil<seconds>(options.duration("timeout")).count();
   Status started = start_worker(record);
   if (!started) (void)migrate::systemctl({"start", migrate::kWorkerService});
   return started;
@@ -207,7 +208,7 @@ Status run_takeover_command(const std::string& subcommand, const Options& option
     return follow_migration(Phase::kMigrated);
   }
   const bool finishes = subcommand == "finish";
-  TRY(request_phase(finishes ? Phase::kFinishing : Phase::kRollingBack, options.flag("force")));
+  TRY(request_phase(finishes ? Phase::kFinishing : Phase::kRollingBack, options));
   return follow_migration(finishes ? Phase::kFinished : Phase::kRolledBack);
 }
 

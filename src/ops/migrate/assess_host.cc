@@ -26,6 +26,9 @@ void assess_layout(const HostFacts& host, Findings& findings) {
   const Verdict if_missing = host.settings.unread.empty() ? Verdict::kBlocker : Verdict::kNotChecked;
   for (const std::string& path : host.missing_files)
     findings.push_back({if_missing, "Layout", path, "The file is missing, so the layout of k3s's data is unknown."});
+  for (const std::string& path : host.ca_bundles)
+    findings.push_back({Verdict::kDiffers, "CAChain", path,
+                        "Skerry accepts only client certificates that the file's first CA has signed."});
   if (host.unread.empty() && host.missing_files.empty())
     findings.push_back({Verdict::kWorks, "Layout", host.settings.k3s_dir, "The data directory has a known layout."});
 }

@@ -30,6 +30,7 @@ struct HostFacts {
   std::string error{};  // If it is set, the data directory was not read.
   Datastore datastore = Datastore::kNone;
   std::vector<std::string> missing_files{};
+  std::vector<std::string> ca_bundles{};        // the CA files with more than one certificate
   std::map<std::string, std::string> unread{};  // why, by path
   Result<uint64_t> image_bytes = Error(), datastore_bytes = Error();
   Result<DiskInfo> disk = Error();  // of Skerry's data directory

@@ -61,8 +61,8 @@ Status copy_image(const Record& record, runtime::ImageStore& store, const Json& 
   const auto tags = json::strings(json::find(image, "tags")), digests = json::strings(json::find(image, "digests"));
   if (!store.find(id)) {
     const std::string name = !tags.empty() ? tags[0] : !digests.empty() ? digests[0] : id;
-    Status copied = os::run_tool({"env", record.k3s_executable, "ctr", "--address", kContainerdSocket, "--namespace", "k8s.io",
-                                  "images", "export", archive, name},
+    Status copied = os::run_tool({"env", record.k3s_executable, "ctr", "--address", kContainerdSocket, "--namespace",
+                                  "k8s.io", "images", "export", archive, name},
                                  std::chrono::hours(2));
     if (const auto imported = copied ? runtime::import_archive(store, archive) : copied.error(); !imported)
       copied = imported.error();

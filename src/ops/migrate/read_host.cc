@@ -29,6 +29,7 @@ void read_ca(const std::string& stem, HostFacts& host) {
   const auto pem = os::read_file(path);
   if (!pem) host.unread[path] = pem.error().message;
   else if (pem->find(kBegin) == std::string::npos) host.unread[path] = "The file has no certificate.";
+  else if (pem->find(kBegin) != pem->rfind(kBegin)) host.ca_bundles.push_back(path);
 }
 
 // Large directories are often links to another disk.

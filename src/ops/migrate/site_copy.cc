@@ -39,7 +39,8 @@ std::vector<SiteNode> site_nodes(const ClusterFacts& cluster) {
     entry.name = object->meta().name;
     entry.is_ready = api::condition_is_true(node, "Ready");
     // A user may set the labels of roles, but only k3s writes the arguments.
-    entry.is_server = json::str(node, {"metadata", "annotations", "k3s.io/node-args"}).find("\"server\"") != std::string::npos;
+    entry.is_server =
+        json::str(node, {"metadata", "annotations", "k3s.io/node-args"}).find("\"server\"") != std::string::npos;
     for (const Json& address : json::list_of(json::find(node, "status"), "addresses"))
       if (json::str(address, "type") == "InternalIP" && entry.address.empty())
         entry.address = json::str(address, "address");

@@ -55,6 +55,7 @@ struct ScratchStore {
 std::string digest_of_object(std::string_view key, const Json& stored) {
   key.remove_prefix(kRegistryPrefix.size());
   if (std::ranges::any_of(kDerivedObjects, [&](std::string_view prefix) { return key.starts_with(prefix); })) return "";
+  if (key.ends_with(".node-password.k3s")) return "";
   const Json& metadata = json::find(stored, "metadata");
   if (key.starts_with("pods/") && metadata.contains("ownerReferences")) return "";
   Json object = stored;
@@ -64,13 +65,18 @@ std::string digest_of_object(std::string_view key, const Json& stored) {
   return crypt::sha256_hex(json::dump(object));
 }
 
-// Whether the object's last writer is a part of Skerry.
-bool is_written_by_skerry(const Json& object) {
-  std::pair<std::string, bool> last;  // the time, and whether it was a user
-  for (const Json& entry : json::list_of(json::find(object, "metadata"), "managedFields"))
-    if (json::str(entry, "subresource") != "status")
-      last = std::max(last, {json::str(entry, "time"), !json::str(entry, "manager").starts_with("skerry")});
-  return !last.first.empty() && !last.second;
+// Whether parts of Skerry have written the object since that time, and nobody else.
+bool is_written_by_skerry(const Json& object, const std::string& since) {
+  bool is_written = false;
+  for (const Json& entry : json::list_of(json::find(object, "metadata"), "managedFields")) {
+    if (json::str(entry, "time") < since) continue;
+    const std::string manager = json::str(entry, "manager");
+    const bool is_own = manager.starts_with("skerry") || manager == "kube-controller-manager" || manager == "kubelet" ||
+                        manager == "apiserver";
+    if (!is_own && json::str(entry, "subresource") != "status") return false;
+    is_written |= is_own;
+  }
+  return is_written;
 }
 
 }  // namespace
@@ -91,14 +97,18 @@ Status import_objects(const Record& record, const StoredObjects& objects, int64_
     TRY(scratch->store->commit(std::exchange(batch, {})));
     bytes = 0;
   }
-  TRY(os::write_file_atomic(record_path("imported.json"), json::dump(digests), 0600));
+  TRY(os::write_file_atomic(
+      record_path("imported.json"),
+      json::dump(json::object_of("digests", std::move(digests), "time", format_rfc3339(scratch->clock.now()))), 0600));
   const std::string snapshot = scratch->directory + "/snapshot.db";
   TRY(scratch->store->snapshot(snapshot));
   return store::restore_snapshot(snapshot, app::state_file(record.layout()), revision);
 }
 
 Result<std::vector<std::string>> changes_since_import(const Record& record) {
-  Json imported = TRY(json::parse_json(TRY(os::read_file(record_path("imported.json")))));
+  const Json file = TRY(json::parse_json(TRY(os::read_file(record_path("imported.json")))));
+  const std::string since = json::str(file, "time");
+  Json imported = json::object_or_empty(json::find(file, "digests"));
   const auto scratch = TRY(ScratchStore::open(record, app::state_file(record.layout())));
   std::vector<std::string> changes;
   const auto add = [&](const char* verb, std::string key) {
@@ -114,7 +124,8 @@ Result<std::vector<std::string>> changes_since_import(const Record& record) {
       const std::string before = json::str(imported, value.key);
       const std::string now = object.is_object() ? digest_of_object(value.key, object) : "unreadable";
       imported.erase(value.key);
-      if (now != before && !is_written_by_skerry(object)) add(before.empty() ? "created " : "changed ", value.key);
+      if (now != before && !is_written_by_skerry(object, since))
+        add(before.empty() ? "created " : "changed ", value.key);
     }
   }
   for (const auto& entry : imported.items()) add("deleted ", entry.key());

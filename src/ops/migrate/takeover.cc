@@ -7,6 +7,7 @@
 #include "lib/base/strings.h"
 #include "lib/base/thread.h"
 #include "lib/os/files.h"
+#include "node/join/join.h"
 #include "ops/backup/namespaces/cluster.h"
 #include "ops/migrate/expectation.h"
 #include "ops/migrate/fence.h"
@@ -53,6 +54,13 @@ Status annotate_nodes(const Record& record, Phase phase) {
     if (json::find(node, {"metadata", "annotations"}).contains(kMigrationAnnotation))
       TRY(cluster.ask("PATCH", "/api/v1/nodes/" + json::str(node, {"metadata", "name"}), patch));
   return {};
+}
+
+Result<kubeconfig::RestConfig> own_credentials(const Record& record) {
+  if (record.role != Role::kAgent) return load_kubeconfig(record.kubeconfig());
+  return kubeconfig::RestConfig{
+      .server = record.server_urls.at(0),
+      .tls = app::client_tls(TRY(app::kept_identity(record.layout().agent_dir() + "/identity.json")))};
 }
 
 class Takeover {
@@ -244,7 +252,7 @@ class Takeover {
       answers_of_k3s = answer == Answer::kK3s ? answers_of_k3s + 1 : 0;
       if (answer == Answer::kRollbackNotice || answers_of_k3s == 2)
         return internal_error("the first server has rolled back");
-      const std::string phase = site_phase(record_);
+      const std::string phase = answer == Answer::kSkerry ? site_phase(record_) : "";
       const bool is_finished = phase == phase_name(Phase::kFinished);
       if (record_.phase == Phase::kVerifying && (is_finished || phase == phase_name(Phase::kMigrated)))
         (void)enter(Phase::kMigrated);
@@ -325,9 +333,13 @@ Status continue_migration(Record record, const std::function<Status()>& stop_ske
 }
 
 std::string site_phase(const Record& record) {
-  const auto response = http::Client({.unix_path = record.layout().api_socket()})
-                            .send({.url = "http://localhost/api/v1/nodes/" + record.node, .timeout = seconds(5)});
-  const Json node = response ? json::parse_json(response->body).value_or(Json()) : Json();
+  Json node;
+  if (const auto config = own_credentials(record)) {
+    const std::atomic<bool> never_interrupted{false};
+    const SystemClock clock;
+    node =
+        backup::Cluster(*config, clock, never_interrupted).ask("GET", "/api/v1/nodes/" + record.node).value_or(Json());
+  }
   const bool has_joined = !json::str(node, {"status", "nodeInfo", "containerRuntimeVersion"}).empty();
   if (!has_joined || !api::condition_is_true(node, "Ready")) return "";
   return json::str(node, {"metadata", "annotations", kMigrationAnnotation});

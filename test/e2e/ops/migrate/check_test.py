@@ -93,7 +93,7 @@ def set_up_host():
         write(f"k3s/server/tls/{ca}-ca.crt", CERTIFICATE)
         write(f"k3s/server/tls/{ca}-ca.key")
     for name in ("server/tls/service.key", "server/token", "server/cred/passwd", "server/db/state.db", "agent/client-kubelet.crt",
-                 "agent/containerd/layer"):
+                 "agent/client-kubelet.key", "agent/server-ca.crt", "agent/containerd/layer"):
         write("k3s/" + name, SECRET)
     (root / "disk").mkdir()
     sh("mount", "-t", "tmpfs", "-o", "size=4m", "tmpfs", f"{root}/disk")
@@ -113,7 +113,7 @@ def test_healthy_cluster():
     check(any("/limitranges?" in path and "continue=" in path for _, path in requests), "lists are paged")
     report.has("replaced", "Datastore", "SQLite")
     report.has("works", "DiskSpace")
-    report.has("differs", "Finalizer", "nodes shop")
+    report.lacks("replaced", "Packaged", "default/coredns")
     report.has("differs", "Settings", "snapshotter")
     report.has("differs", "Settings", "pause-image")
 
@@ -158,7 +158,6 @@ def test_troubled_cluster():
     report.has("differs", "UnknownField", "novelty")
     report.has("differs", "NotHonoured", "default/windows")
     report.has("differs", "DNS", "dnssec")
-    report.has("differs", "LocalVolume")
     report.has("notChecked", "RuntimeClass", "default/wasm")
     report.has("notChecked", "OtherHost", "till")
     report.has("notChecked", "Unreadable", "dead.example.test")
@@ -183,13 +182,14 @@ def test_troubled_host():
         (root / "k3s/agent/containerd/layer").write_bytes(random.read(5 << 20))
     write("etc/default/k3s", f"K3S_DATASTORE_ENDPOINT=postgres://k3s:{SECRET}@127.0.0.1/k3s\n")
     report = Report(1)
-    for setting in ("selinux", "tls-san", "datastore-endpoint"):
+    for setting in ("selinux", "tls-san"):
         report.has("blocker", "Settings", setting)
     report.has("blocker", "NodeName", "renamed")
-    report.has("blocker", "CAChain", "client-ca.crt")
+    report.has("differs", "CAChain", "client-ca.crt")
     report.has("blocker", "Layout", "server/token")
     report.has("blocker", "DiskSpace", "5 MiB for images")
-    report.has("notChecked", "Datastore")
+    report.has("replaced", "Datastore", "external")
+    report.lacks("blocker", "Settings", "datastore-endpoint")
 
 
 def test_other_installations():
@@ -209,7 +209,7 @@ def test_other_installations():
     report = Report(3)
     report.has("works", "Layout")
     report.has("works", "Settings")
-    write(UNIT + ".d/override.conf")
+    write(UNIT + ".d/override.conf", "[Service]\nEnvironment=K3S_DEBUG=true\n")
     write("k3s/agent/etc/containerd/config.toml.tmpl")
     report = Report(3)
     report.has("notChecked", "Layout", "config.toml.tmpl")

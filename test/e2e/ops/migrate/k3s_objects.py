@@ -3,13 +3,15 @@ from typing import Any
 
 Entry = tuple[str, dict[str, Any]]
 SECRET = "correct-horse-battery"
+ADDON = {"objectset.rio.cattle.io/hash": "0"}
 CONTAINERS = [{"name": "main", "image": "example.test/app:1"}]
 
 
 def workload(resource: str, namespace: str, name: str, **pod: Any) -> Entry:
     template = {"metadata": {"labels": {"app": name}}, "spec": {"containers": CONTAINERS, **pod}}
     return (f"/apis/apps/v1/namespaces/{namespace}/{resource}",
-            {"metadata": {"name": name}, "spec": {"selector": {"matchLabels": {"app": name}}, "template": template}})
+            {"metadata": {"name": name, "labels": ADDON if namespace == "kube-system" else {}},
+             "spec": {"selector": {"matchLabels": {"app": name}}, "template": template}})
 
 
 def crd(group: str, version: str, kind: str) -> Entry:
@@ -36,6 +38,9 @@ HEALTHY: list[Entry] = [
     crd("traefik.io", "v1alpha1", "IngressRoute"),
     custom("k3s.cattle.io/v1", "Addon", "coredns"),
     *(workload("deployments", "kube-system", name) for name in ("coredns", "local-path-provisioner", "metrics-server", "traefik")),
+    ("/apis/helm.cattle.io/v1/namespaces/kube-system/helmcharts", {
+        "apiVersion": "helm.cattle.io/v1", "kind": "HelmChart", "metadata": {"name": "traefik", "labels": ADDON},
+        "spec": {"chart": "https://%{KUBERNETES_API}%/static/charts/traefik-37.1.1.tgz"}}),
     workload("daemonsets", "kube-system", "svclb-traefik-1a2b"),
     workload("deployments", "default", "coredns"),
     ("/apis/batch/v1/namespaces/kube-system/jobs", {

@@ -22,8 +22,8 @@ shop = Shop(site)
 def migrate_site(*flags):
     follower = agent.spawn(SKERRY, "migrate", "from-k3s", *flags)
     result = migrate(server, "from-k3s", *flags)
-    said = follower.communicate(timeout=300)[0]
-    print(result.stdout, result.stderr, "---- agent", said, sep="\n")
+    print(result.stdout, result.stderr, "---- agent", sep="\n")
+    print(follower.communicate(timeout=60)[0])
     check(follower.returncode == result.returncode, "both commands end alike")
     return result
 
