@@ -28,6 +28,7 @@ Result<kubeconfig::RestConfig> load_kubeconfig(const std::string& path) {
   kubeconfig::ClientConfig file({.kubeconfig = path}, kubeconfig::Environment::of_process());
   kubeconfig::RestConfig config = TRY(file.rest_config());
   config.proxy.clear();
+  config.user_agent = "skerry-migrate";
   return config;
 }
 

@@ -279,7 +279,7 @@ class Takeover {
     }
     if (!leads()) confirm_rollback();
     TRY(resume_k3s(record_));
-    if (record_.role != Role::kAgent) await_k3s();
+    if (record_.role != Role::kAgent) TRY(await_k3s());
     return enter(Phase::kRolledBack);
   }
 
@@ -298,15 +298,15 @@ class Takeover {
     });
   }
 
-  void await_k3s() {
-    const Status answers = wait_until(std::max<milliseconds>(timeout_, seconds(120)), [&]() -> std::string {
+  Status await_k3s() {
+    Status answers = wait_until(std::max<milliseconds>(timeout_, seconds(120)), [&]() -> std::string {
       const auto config = load_kubeconfig(record_.k3s_kubeconfig);
       return config && read_resources(*config, {api::kNodes}, clock_).is_complete(api::kNodes)
                  ? ""
                  : "k3s's API does not answer";
     });
-    if (!answers)
-      log_progress(kRetryPrefix + answers.error().message + ". See `journalctl -u " + record_.k3s_service + "`");
+    if (!answers) answers.error().message += ". See `journalctl -u " + record_.k3s_service + "`";
+    return answers;
   }
 
   Status finish() {

@@ -1,0 +1,72 @@
+#include "ops/migrate/host_files.h"
+
+#include <doctest/doctest.h>
+
+#include <filesystem>
+
+#include "lib/base/testing/temp_dir.h"
+#include "lib/os/files.h"
+#include "lib/os/links.h"
+
+namespace skerry::migrate {
+namespace {
+
+struct TestHostFiles {
+  TestHostFiles() {
+    write("k3s/storage/pvc-1/data");
+    write("kubelet/pods/uid/volumes/kubernetes.io~empty-dir/scratch/data");
+  }
+
+  void write(const std::string& path) const {
+    REQUIRE(os::make_dirs(std::filesystem::path(root + path).parent_path()));
+    REQUIRE(os::write_file_atomic(root + path, "x", 0644, os::Durability::kProcess));
+  }
+  bool has(const std::string& path) const { return os::exists(root + path); }
+
+  test_support::TempDir dir;
+  const std::string root = os::real_path(dir.path()) + "/";
+  Record record{.role = Role::kAgent,
+                .k3s_dir = root + "k3s",
+                .settings = json::object_of("data-dir", root + "skerry", "kubelet-dir", root + "kubelet")};
+};
+
+TEST_CASE_FIXTURE(TestHostFiles, "migrate: volumes move to Skerry and back with their current data, also twice") {
+  REQUIRE(os::make_dirs(root + "skerry"));
+  record.storage = plan_storage_move(record.k3s_dir, root + "skerry");
+  REQUIRE(move_volumes_to_k3s(record));
+  for (int i = 0; i < 2; ++i) REQUIRE(move_volumes_to_skerry(record));
+  CHECK(has("k3s/storage/pvc-1/data"));
+  write("skerry/storage/pvc-1/new");
+  write("skerry/agent/pods/uid/volumes/scratch/new");
+  for (int i = 0; i < 2; ++i) REQUIRE(move_volumes_to_k3s(record));
+  CHECK(!has("skerry/storage"));
+  for (const std::string name : {"data", "new"}) {
+    CHECK(has("k3s/storage/pvc-1/" + name));
+    CHECK(has("kubelet/pods/uid/volumes/kubernetes.io~empty-dir/scratch/" + name));
+  }
+}
+
+TEST_CASE_FIXTURE(TestHostFiles, "migrate: a storage directory that is a link stays, and no directory is overwritten") {
+  write("skerry/storage/earlier");
+  CHECK(plan_storage_move(record.k3s_dir, root + "skerry").to == root + "skerry-storage");
+  REQUIRE(os::rename_file(root + "k3s/storage", root + "disk"));
+  std::filesystem::create_directory_symlink(root + "disk", root + "k3s/storage");
+  record.storage = plan_storage_move(record.k3s_dir, root + "skerry");
+  CHECK(record.storage.to == root + "disk");
+  REQUIRE(move_volumes_to_skerry(record));
+  REQUIRE(move_volumes_to_k3s(record));
+  CHECK(has("disk/pvc-1/data"));
+  CHECK(has("k3s/storage/pvc-1/data"));
+}
+
+TEST_CASE_FIXTURE(TestHostFiles, "migrate: finishing keeps volumes, the user's files and what the settings name") {
+  for (const char* path : {"k3s/server/db/state.db", "k3s/server/cred/keys.json", "k3s/server/audit.yaml"}) write(path);
+  record.settings["encryption-provider-config"] = root + "k3s/server/cred/keys.json";
+  REQUIRE(remove_k3s_data(record));
+  CHECK(!has("k3s/server/db"));
+  for (const char* path : {"k3s/storage/pvc-1/data", "k3s/server/cred/keys.json", "k3s/server/audit.yaml"})
+    CHECK(has(path));
+}
+
+}  // namespace
+}  // namespace skerry::migrate
