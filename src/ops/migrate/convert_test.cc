@@ -69,7 +69,8 @@ TEST_CASE_FIXTURE(TestCluster, "migrate: a volume's path changes only where its 
                                                    {"host-b", "/old/pvc-1_x", "/old/pvc-1_x", "b"},
                                                    {"host-a", "/old/custom", "", ""},
                                                    {"deleted", "/old/pvc-1_x", "", ""}}) {
-    INFO(host, path);
+    const std::string row = std::string(host) + " " + path;
+    INFO(row);
     add(api::kPersistentVolumes,
         std::string(
             "{metadata: {name: pvc-1, annotations: {pv.kubernetes.io/provisioned-by: rancher.io/local-path}}, ") +
