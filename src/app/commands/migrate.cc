@@ -23,7 +23,7 @@ migrate::ClusterFacts read_cluster_to_migrate(const Options& options) {
                                   environment);
   const auto rest = config.rest_config();
   if (!rest) return {.error = rest.error().message};
-  return migrate::read_cluster(*rest, SystemClock());
+  return migrate::read_cluster(*rest);
 }
 
 // Returns the exit code.

@@ -5,6 +5,7 @@
 #include "app/commands/migrate_service.h"
 #include "app/commands/migrate_settings.h"
 #include "kube/api/pod.h"
+#include "kube/auth/tokens.h"
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
 #include "lib/os/process.h"
@@ -18,12 +19,13 @@
 #include "ops/migrate/read_cluster.h"
 #include "ops/migrate/read_host.h"
 #include "ops/migrate/site_copy.h"
-#include "ops/migrate/units.h"
 
 namespace skerry::app {
 namespace {
 
 using migrate::ClusterFacts, migrate::Record, migrate::Role;
+
+constexpr size_t kBootstrapTokenLength = 23;
 
 Error migration_refusal(const std::string& cause) { return Error(Reason::kInvalid, cause + ". Nothing was changed"); }
 
@@ -104,16 +106,25 @@ Status plan_agent(Record& record) {
     if ("https://" + address != url) record.server_urls.push_back("https://" + address);
   if (json::str(record.settings, "token").empty() && json::str(record.settings, "token-file").empty())
     return migration_refusal("k3s's settings have no token, which the node needs to join Skerry");
-  if (TRY(migrate::ServerPoller::open(record)).poll() == migrate::Answer::kNone)
-    return migration_refusal("the server " + url + " does not answer");
-  return {};
+  const auto token = auth::JoinToken::parse(json::str(record.settings, "token"));
+  if (token && token->secret.size() == kBootstrapTokenLength && token->secret[6] == '.' && !record.is_forced)
+    return migration_refusal("k3s's token is a bootstrap token, which may have expired. If it has not, add --force");
+  // k3s keeps working after the server in its settings is gone.
+  for (const std::string& candidate : record.server_urls) {
+    Record probe = record;
+    probe.server_urls = {candidate};
+    if (TRY(migrate::ServerPoller::open(probe)).poll() == migrate::Answer::kNone) continue;
+    record.settings["server"] = candidate;
+    return {};
+  }
+  return migration_refusal("the server " + url + " does not answer");
 }
 
 // Without the list, sidecars stop together with the other containers.
 std::vector<std::string> find_sidecars(const Record& record) {
   const auto config = migrate::load_kubeconfig(record.k3s_dir + "/agent/kubelet.kubeconfig");
   std::vector<std::string> sidecars;
-  for (const Json& pod : config ? migrate::read_pods_of_node(*config, record.node, SystemClock()) : Json::array())
+  for (const Json& pod : config ? migrate::read_pods_of_node(*config, record.node) : Json::array())
     for (const Json& container : json::list_of(json::find(pod, "spec"), "initContainers"))
       if (api::is_sidecar(container))
         sidecars.push_back(json::str(pod, {"metadata", "uid"}) + "/" + json::str(container, "name"));
@@ -122,7 +133,9 @@ std::vector<std::string> find_sidecars(const Record& record) {
 
 Status plan_node(Record& record) {
   if (!os::exists("/etc/rancher/node/password")) return migration_refusal("/etc/rancher/node/password is missing");
-  const auto containerd = migrate::describe_containerd();
+  const bool is_late = record.role == Role::kAgent && !migrate::is_containerd_running() &&
+                       TRY(migrate::ServerPoller::open(record)).poll() == migrate::Answer::kSkerry;
+  const auto containerd = is_late ? migrate::usual_containerd(record.k3s_dir) : migrate::describe_containerd();
   if (!containerd) return migration_refusal(containerd.error().message);
   record.containerd = *containerd;
   record.sidecars = find_sidecars(record);
@@ -188,15 +201,13 @@ Result<Record> plan_migration(const Options& options) {
   migrate::Findings findings;
   if (host.settings.is_server) {
     const auto config = migrate::load_kubeconfig(record.k3s_kubeconfig);
-    cluster = config ? migrate::read_cluster(*config, SystemClock()) : ClusterFacts{.error = config.error().message};
+    cluster = config ? migrate::read_cluster(*config) : ClusterFacts{.error = config.error().message};
     if (config && !migrate::detour_through_fence(config->server))
       return migration_refusal(record.k3s_kubeconfig + " must name this server by an IP address");
     findings = migrate::assess_cluster(cluster);
   }
   for (migrate::Finding& finding : migrate::assess_host(host, cluster)) findings.push_back(std::move(finding));
   TRY(report_findings(findings, record.is_forced));
-  if (!os::exists(migrate::k3s_killall_script(record)))
-    return migration_refusal(migrate::k3s_killall_script(record) + " is missing, so the layout of k3s is unknown");
   if (host.settings.has_node && record.node.empty()) return migration_refusal("the name of this node is unknown");
 
   TRY(host.settings.is_server ? plan_server(cluster, host.datastore == migrate::Datastore::kEmbeddedEtcd, record)

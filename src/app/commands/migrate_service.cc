@@ -1,5 +1,6 @@
 #include "app/commands/migrate_service.h"
 
+#include <algorithm>
 #include <array>
 
 #include "lib/base/strings.h"
@@ -21,6 +22,10 @@ std::map<std::string, std::string> find_k3s_units() {
       if (file.starts_with("k3s") && file.ends_with(".service"))
         units.emplace(file.substr(0, file.rfind('.')), directory + file);
   return units;
+}
+
+bool is_k3s_unit_enabled(const std::string& name) {
+  return os::exists("/etc/systemd/system/multi-user.target.wants/" + name + ".service");
 }
 
 void read_k3s_environment_file(std::string path, Service& service, migrate::HostSettings& settings) {
@@ -58,12 +63,17 @@ void read_k3s_environment(const std::string& unit, Service& service, migrate::Ho
 
 Service read_k3s_service(migrate::HostSettings& settings) {
   Service chosen;
-  for (const auto& [name, path] : find_k3s_units()) {
+  const auto units = find_k3s_units();
+  // A host that has changed its role may have kept the unit of the former one.
+  const bool has_enabled_unit =
+      std::ranges::any_of(units, [](const auto& unit) { return is_k3s_unit_enabled(unit.first); });
+  for (const auto& [name, path] : units) {
     const auto text = os::read_file(path);
     if (!text) settings.unread[path] = text.error().message;
     Service service;
     // parse_unit() takes only units with the mark, so that uninstalling never touches another program's service.
     if (!text || !parse_unit(std::string(kInstallMark) + "\n" + *text, service)) continue;
+    if (has_enabled_unit && !is_k3s_unit_enabled(name)) continue;
     if (!chosen.command.empty()) {
       settings.unread[path] = "Only the first k3s service of a host is checked.";
       continue;

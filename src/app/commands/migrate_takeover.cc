@@ -13,6 +13,7 @@
 #include "lib/base/thread.h"
 #include "lib/os/files.h"
 #include "lib/os/process.h"
+#include "lib/os/signals.h"
 #include "ops/migrate/read_cluster.h"
 #include "ops/migrate/site_copy.h"
 #include "ops/migrate/takeover.h"
@@ -75,7 +76,8 @@ Status follow_migration(Phase wanted) {
     std::cout << lines << std::flush;
     shown = end;
     const size_t last_line = lines.rfind('\n', lines.size() - 2) + 1;
-    if (!lines.empty() && std::string_view(lines).substr(last_line).starts_with(migrate::kRetryPrefix))
+    if (!is_at_rest(record.phase) && !lines.empty() &&
+        std::string_view(lines).substr(last_line).starts_with(migrate::kRetryPrefix))
       return internal_error(
           "the step above has failed. The service skerry-migrate keeps trying, and `skerry migrate status` shows its "
           "progress");
@@ -84,6 +86,11 @@ Status follow_migration(Phase wanted) {
     std::cout << describe_phase(record) << std::endl;
     return {};
   }
+}
+
+// An earlier command may have been killed after it had stopped the service.
+Status ensure_worker_runs(const Record& record) {
+  return is_at_rest(record.phase) ? Status() : migrate::systemctl({"start", migrate::kWorkerService});
 }
 
 Status install_own_executable(const std::string& path) {
@@ -96,7 +103,7 @@ Status begin_migration(const Options& options) {
   const os::Fd lock = TRY(lock_migration());
   if (const Result<Record> earlier = migrate::read_record(); earlier && earlier->phase != Phase::kRolledBack) {
     if (earlier->phase == Phase::kFinished) return Error(Reason::kConflict, describe_phase(*earlier));
-    return {};
+    return ensure_worker_runs(*earlier);
   } else if (!earlier && !earlier.error().is(Reason::kNotFound)) {
     return earlier.error();
   }
@@ -109,23 +116,51 @@ Status begin_migration(const Options& options) {
   return {};
 }
 
-// A node that cannot be told keeps its pods running, while k3s may start them elsewhere.
-Status check_may_roll_back(const Record& record) {
-  if (record.phase <= Phase::kWaiting) return {};
-  if (record.role != Role::kFirstServer)
+// These operators record in their objects which copy of the data is current. k3s would give them the former record.
+Status check_no_replicated_state(const kubeconfig::RestConfig& config) {
+  const std::vector<api::Gvr> resources = {{"longhorn.io", "v1beta2", "replicas"},
+                                           {"postgresql.cnpg.io", "v1", "clusters"},
+                                           {"acid.zalan.do", "v1", "postgresqls"},
+                                           {"piraeus.io", "v1", "linstorclusters"}};
+  const migrate::ClusterFacts cluster = migrate::read_resources(config, resources);
+  for (const api::Gvr& gvr : resources)
+    if (!cluster.objects(gvr).empty())
+      return Error(Reason::kConflict, "k3s has the " + gvr.group_resource() +
+                                          " from before the migration, so their operator could choose an outdated copy "
+                                          "of the data. If no copy has failed or taken over since, add --force");
+  return {};
+}
+
+// Returns the other nodes whose pods must stop first. One that cannot be told keeps its pods running, while k3s may
+// start them elsewhere.
+Result<std::vector<std::string>> check_may_roll_back(const Record& record, bool is_forced) {
+  if (record.phase >= Phase::kFinishing) return Error(Reason::kGone, "`skerry migrate finish` has removed k3s");
+  if (record.phase <= Phase::kWaiting) return record.other_nodes;
+  if (record.phase >= Phase::kVerifying) TRY(migrate::check_k3s_is_installed(record));
+  if (record.role != Role::kFirstServer && !is_forced)
     return Error(Reason::kConflict,
                  "run this on the first server, and all hosts follow. To roll back only this host, add --force");
+  if (record.role != Role::kFirstServer || record.phase < Phase::kVerifying) return record.other_nodes;
+  const auto refusal = [](const std::string& cause) {
+    return Error(Reason::kConflict,
+                 cause + ", so pods may keep running under Skerry. If the nodes share no volume, add --force");
+  };
   const auto config = migrate::load_kubeconfig(record.kubeconfig());
-  if (record.phase != Phase::kMigrated || !config) return {};
-  for (const migrate::SiteNode& node :
-       migrate::site_nodes(migrate::read_resources(*config, {api::kNodes}, SystemClock()))) {
+  const auto cluster =
+      config ? migrate::read_resources(*config, {api::kNodes}) : migrate::ClusterFacts{.error = "none"};
+  if (!cluster.is_complete(api::kNodes) && !record.other_nodes.empty() && !is_forced)
+    return refusal("Skerry's API does not answer");
+  if (!cluster.is_complete(api::kNodes)) return record.other_nodes;
+  if (!is_forced) TRY(check_no_replicated_state(*config));
+  std::vector<std::string> others;
+  for (const migrate::SiteNode& node : migrate::site_nodes(cluster)) {
     const bool took_part = std::ranges::count(record.other_nodes, node.name) > 0;
-    if (took_part && !node.is_ready)
-      return Error(Reason::kConflict, "node " + node.name +
-                                          " is not Ready, so its pods may keep running. If it is off, or shares no "
-                                          "volume with other nodes, add --force");
+    if (node.name == record.node || (!node.has_joined && !took_part)) continue;
+    if (!node.has_migrated && !is_forced) return refusal("node " + node.name + " has never run k3s");
+    if (node.has_joined && !node.is_ready && !is_forced) return refusal("node " + node.name + " is not Ready");
+    if (node.has_migrated) others.push_back(node.name);
   }
-  return {};
+  return others;
 }
 
 Status check_may_finish(const Record& record) {
@@ -140,8 +175,8 @@ Status check_may_finish(const Record& record) {
     return {};
   }
   const auto config = migrate::load_kubeconfig(record.kubeconfig());
-  if (config && migrate::read_resources(*config, {api::kNodes}, SystemClock()).is_complete(api::kNodes)) return {};
-  return Error(Reason::kServiceUnavailable, "Skerry's API does not answer, so k3s stays");
+  if (config && migrate::connect_to(*config)->ask_text("/readyz")) return {};
+  return Error(Reason::kServiceUnavailable, "Skerry's API is not ready, so k3s stays");
 }
 
 Status request_phase(Phase phase, const Options& options) {
@@ -151,12 +186,17 @@ Status request_phase(Phase phase, const Options& options) {
            record.phase == (phase == Phase::kFinishing ? Phase::kFinished : Phase::kRolledBack);
   };
   const Record seen = TRY(read_begun_migration());
-  if (is_under_way(seen)) return {};
+  if (is_under_way(seen)) return ensure_worker_runs(seen);
+  std::vector<std::string> others;
   if (phase == Phase::kFinishing) TRY(check_may_finish(seen));
-  else if (seen.phase >= Phase::kFinishing) return Error(Reason::kGone, "`skerry migrate finish` has removed k3s");
-  else if (!options.flag("force")) TRY(check_may_roll_back(seen));
+  else others = TRY(check_may_roll_back(seen, options.flag("force")));
+  // A lost connection must not leave the service stopped.
+  const sigset_t signals = os::stop_signals();
+  sigset_t before;
+  ::sigprocmask(SIG_BLOCK, &signals, &before);
   (void)migrate::systemctl({"stop", migrate::kWorkerService});
   Record record = TRY(migrate::read_record());
+  if (phase == Phase::kRollingBack && seen.phase >= Phase::kVerifying) record.other_nodes = others;
   if (record.phase == seen.phase || (phase == Phase::kRollingBack && !is_under_way(record))) {
     record.phase = phase;
     record.message = phase == Phase::kRollingBack ? "a user has asked for it" : "";
@@ -164,6 +204,7 @@ Status request_phase(Phase phase, const Options& options) {
   if (options.given("timeout")) record.timeout_s = std::chrono::ceil<seconds>(options.duration("timeout")).count();
   Status started = start_worker(record);
   if (!started) (void)migrate::systemctl({"start", migrate::kWorkerService});
+  ::sigprocmask(SIG_SETMASK, &before, nullptr);
   return started;
 }
 
@@ -214,7 +255,8 @@ Status run_takeover_command(const std::string& subcommand, const Options& option
 
 Status check_no_open_migration() {
   const Result<Record> record = migrate::read_record();
-  if (!record || record->phase == Phase::kRolledBack || record->phase == Phase::kFinished) return {};
+  if (!record) return record.error().is(Reason::kNotFound) ? Status() : record.error();
+  if (record->phase == Phase::kRolledBack || record->phase == Phase::kFinished) return {};
   return Error(Reason::kConflict,
                "this would delete the volumes that Skerry has taken over from k3s. First run `skerry migrate rollback` "
                "to keep them, or `skerry migrate finish`");

@@ -5,6 +5,7 @@
 #include "app/config/settings.h"
 #include "control/cluster/datastore.h"
 #include "kube/api/request.h"
+#include "kube/auth/bundle.h"
 #include "kube/auth/certificates.h"
 #include "kube/kubeconfig/client_config.h"
 #include "lib/base/strings.h"
@@ -22,7 +23,8 @@ Result<client::RemoteOptions> own_server(const Options& options, const Layout& l
   if (!ca)
     return Error(ca.error().reason, "cannot read the server's credentials: " + ca.error().message +
                                         ". Run this as root on a server, or set --data-dir");
-  remote.tls.ca_pem = *ca;
+  remote.tls.ca_pem = auth::first_certificate(*ca);
+  http::disregard_dates_of(remote.tls.ca_pem);
   remote.tls.cert_pem = TRY(auth::read_secret_file(tls + "client-admin.crt"));
   remote.tls.key_pem = TRY(auth::read_secret_file(tls + "client-admin.key"));
   remote.user_agent = "skerry";

@@ -19,7 +19,9 @@ constexpr const char* kRangeSettings[] = {"cluster-cidr", "service-cidr"};
 std::string chosen_ranges_path(const Layout& layout) { return layout.server_dir() + "/" + kChosenRangesFile; }
 
 bool is_new_cluster(const Layout& layout) {
-  return !os::exists(layout.server_dir() + "/tls/server-ca.crt") && !os::exists(layout.server_dir() + "/state.db");
+  // A user may have supplied the other CAs.
+  return !os::exists(layout.server_dir() + "/tls/client-admin.crt") &&
+         !os::exists(layout.server_dir() + "/tls/kubelet-ca.crt") && !os::exists(layout.server_dir() + "/state.db");
 }
 
 std::vector<IpRange> ranges_in_setting(const std::string& text) {

@@ -12,6 +12,7 @@
 #include "control/cluster/datastore.h"
 #include "control/cluster/restored_hub.h"
 #include "control/cluster/restored_volumes.h"
+#include "kube/auth/rotation.h"
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
 #include "node/agent/disk_reserve.h"
@@ -142,9 +143,10 @@ Result<bool> restore_damaged_keys(const Layout& layout, const std::string& saved
     if (!is_id && !(file.starts_with("server/tls/") && (file.ends_with(".key") || file.ends_with(".crt")))) continue;
     const std::string text = os::read_file(root + file).value_or("");
     const bool is_valid = is_id ? trim(text).size() == kUuidLength : text.find("-----BEGIN ") != std::string::npos;
-    // A rotation deletes the other certificates, and a start issues them again.
-    const bool is_essential = is_id || file.find("-ca.") != std::string::npos || file.ends_with("/service.key");
-    if (!is_valid && (is_essential || os::exists(root + file))) damaged.push_back(file);
+    // A rotation deletes these certificates, and a start issues them again.
+    const bool is_leaf = std::ranges::any_of(
+        auth::kLeafNames, [&](const std::string& name) { return file.starts_with("server/tls/" + name + "."); });
+    if (!is_valid && (!is_leaf || os::exists(root + file))) damaged.push_back(file);
   }
   if (damaged.empty()) return false;
   for (const std::string& file : damaged) {

@@ -145,7 +145,6 @@ Status take_keys_of_secrets(const DatastoreParts& parts, const std::string& reco
   return os::write_file_atomic(file, keys, 0600);
 }
 
-// The last that a joiner writes.
 }  // namespace
 
 Result<Json> given_etcd_settings(const ClusterOptions& options, const std::string& endpoints) {

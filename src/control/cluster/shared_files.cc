@@ -188,6 +188,8 @@ Status check_shared_files(const DatastoreParts& parts, const Json& answer) {
 Status keep_shared_files(const Layout& layout, const Json& answer) {
   TRY(os::make_dirs(layout.server_dir() + "/tls", 0700));
   TRY(os::remove_checked(layout.server_dir() + "/" + kChosenRangesFile));  // this host's own choice
+  // A key that the user has supplied would make an interrupted join look complete.
+  if (!has_cluster_keys(layout)) TRY(os::remove_checked(layout.server_dir() + "/" + kLastShared));
   for (const char* name : kSharedFiles)
     if (const std::string content = json::str(answer, {"files", name}); !content.empty())
       TRY(auth::write_secret_file(layout.server_dir() + "/" + name, content));

@@ -5,6 +5,7 @@
 #include "control/apiserver/aggregation.h"
 #include "control/apiserver/proxy_rules.h"
 #include "delivery/site_access/policy.h"
+#include "kube/auth/bundle.h"
 #include "kube/auth/certificates.h"
 #include "lib/base/strings.h"
 
@@ -71,7 +72,7 @@ Status Gateway::forward(const http::Request& request, http::ResponseWriter& writ
   // The files are read each time, because the server renews them.
   http::Upstream api_server{.host = settings_.api_host, .port = settings_.api_port};
   http::ClientTls& tls = api_server.tls.emplace();
-  tls.ca_pem = TRY(auth::read_secret_file(tls_dir_ + "/server-ca.crt"));
+  tls.ca_pem = auth::first_certificate(TRY(auth::read_secret_file(tls_dir_ + "/server-ca.crt")));
   tls.cert_pem = TRY(auth::read_secret_file(tls_dir_ + "/client-auth-proxy.crt"));
   tls.key_pem = TRY(auth::read_secret_file(tls_dir_ + "/client-auth-proxy.key"));
   tls.server_name = "kubernetes";

@@ -50,8 +50,10 @@ class ObjectAssessment {
     if (row_.is("", "Pod")) check_restart();
     if (row_.is("", "Node")) check_operating_system();
     if (row_.is("", "ConfigMap") && key_ == corefile::kCustomKey) check_dns_settings();
-    if (row_.is("helm.cattle.io", "HelmChartConfig") && key_ == "kube-system/traefik" && can_replace_traefik(cluster))
-      add(Verdict::kDiffers, "NeedsTraefik", "The built-in ingress does not read Traefik's chart values.");
+    if (row_.is("", "ConfigMap")) check_packaged_settings(cluster);
+    if (row_.is("upgrade.cattle.io", "Plan") &&
+        json::str(object_, {"spec", "upgrade", "image"}).find("k3s-upgrade") != std::string::npos)
+      add(Verdict::kBlocker, "UpgradesK3s", "The Plan would cordon nodes to upgrade k3s. Delete it.");
     if (needs_traefik(row_.gvr()))
       add(Verdict::kDiffers, "NeedsTraefik",
           "The built-in ingress does not read this kind, so it cannot replace Traefik.");
@@ -111,6 +113,20 @@ class ObjectAssessment {
     if (api::is_pod_active(object_) && json::str(object_, {"spec", "restartPolicy"}) == "Never" &&
         json::str(object_, {"status", "phase"}) == "Running")
       add(Verdict::kDiffers, "Interrupted", "A migration ends this pod as Failed, because it may not restart.");
+  }
+
+  void check_packaged_settings(const ClusterFacts& cluster) {
+    if (const std::string paths = json::str(object_, {"data", "config.json"});
+        key_ == "kube-system/local-path-config" && paths.find("/storage") == std::string::npos)
+      add(Verdict::kDiffers, "LocalVolume",
+          "New volumes go to default-local-storage-path, whatever this ConfigMap says.");
+    if (key_ != "kube-system/coredns") return;
+    const std::string hosts = json::str(object_, {"data", "NodeHosts"});
+    for (const std::string_view line : split(hosts, '\n'))
+      if (const std::string name(trim(line).substr(trim(line).find_last_of(" \t") + 1));
+          !name.empty() && cluster.is_complete(api::kNodes) && cluster.find(api::kNodes, name).is_null())
+        add(Verdict::kDiffers, "DNS",
+            "Skerry's DNS server does not read the entry " + name + " in NodeHosts. Move it to coredns-custom.");
   }
 
   void check_operating_system() {

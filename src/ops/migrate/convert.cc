@@ -3,6 +3,7 @@
 #include <set>
 
 #include "control/controllers/storage/local_path_plan.h"
+#include "delivery/gitops/charts/translation.h"
 #include "kube/api/catalog.h"
 #include "kube/api/decode.h"
 #include "kube/api/defaults.h"
@@ -114,6 +115,18 @@ void adopt_local_volume(const ClusterFacts& cluster, const Conversion& conversio
   if (!api::local_path::node_of(adopted).empty()) volume = std::move(adopted);
 }
 
+void mark_installed_chart(const ClusterFacts& cluster, const api::Object& object, Json& chart) {
+  const std::string ns = json::str(chart, {"spec", "targetNamespace"}, object.meta().ns);
+  const auto is_release = [&](const api::ObjectPtr& secret) {
+    const std::string* status = api::find_label(secret->meta().labels, "status");
+    return secret->key().starts_with(ns + "/sh.helm.release.v1." + object.meta().name + ".v") && status != nullptr &&
+           *status == "deployed";
+  };
+  if (std::ranges::any_of(cluster.objects(api::kSecrets), is_release))
+    chart["metadata"]["annotations"][gitops::kInstalledByK3s] =
+        gitops::chart_digest(chart, cluster.find({"helm.cattle.io", "v1", "helmchartconfigs"}, object.key()));
+}
+
 Status convert_built_in(const ClusterFacts& cluster, const Conversion& conversion, const api::Resource& row,
                         Json& object) {
   if (row.is("", "Pod") && !api::is_pod_terminal(object) &&
@@ -141,6 +154,7 @@ Result<StoredObjects> convert_objects(const ClusterFacts& cluster, const Convers
       // The error may quote a value of a Secret.
       if (built_in && !convert_built_in(cluster, conversion, *built_in, value))
         return Error(Reason::kInvalid, "Skerry cannot decode " + subject_of(collection.gvr, key));
+      if (name == "helmcharts.helm.cattle.io") mark_installed_chart(cluster, *object, value);
       value["metadata"].erase("resourceVersion");
       stored["/registry/" + name + "/" + key] = api::encode_object(value, object->managed_fields());
     }

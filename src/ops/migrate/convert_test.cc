@@ -97,6 +97,7 @@ TEST_CASE_FIXTURE(TestCluster, "migrate: a workload needs as many ready pods as 
   add_pod("two", "a", true);
   add_pod("sick", "a", false);
   add_pod("absent", "b", true);
+  add(api::kDeployments, "{metadata: {name: web, namespace: shop}, spec: {replicas: 4}}");
   const Json expected = expect_health(facts, conversion, *convert_objects(facts, conversion));
   add_pod("two", "a", false);
   CHECK(judge_health(expected, facts).fault == "Deployment shop/web has 1 of 2 ready pods");
@@ -105,6 +106,9 @@ TEST_CASE_FIXTURE(TestCluster, "migrate: a workload needs as many ready pods as 
   add_pod("one", "a", false);
   CHECK(!judge_health(expected, facts).fault.empty());
   add_pod("next", "a", true, "2");
+  CHECK(judge_health(expected, facts).fault.empty());
+  add_pod("next", "a", false, "2");
+  facts.collections["deployments.apps"].objects.clear();
   CHECK(judge_health(expected, facts).fault.empty());
   facts.collections["pods"].error = "timeout";
   CHECK(!judge_health(expected, facts).fault.empty());

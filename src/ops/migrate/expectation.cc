@@ -22,12 +22,22 @@ bool is_serving(const Json& pod) {
   return api::is_pod_active(pod) && api::is_pod_ready(pod) && json::str(pod, {"spec", "restartPolicy"}) == "Always";
 }
 
-int64_t wanted_replicas(const ClusterFacts& cluster, const std::string& workload, int64_t before) {
+// Null if the workload is of another kind, or does not exist.
+Json workload_object(const ClusterFacts& cluster, const std::string& workload) {
   const std::string kind = workload.substr(0, workload.find(' '));
-  if (kind != "Deployment" && kind != "StatefulSet") return before;
-  const Json owner =
-      cluster.find(kind == "Deployment" ? api::kDeployments : api::kStatefulSets, workload.substr(kind.size() + 1));
-  return std::min(before, json::integer(owner, {"spec", "replicas"}, before));
+  if (kind != "Deployment" && kind != "StatefulSet" && kind != "DaemonSet") return {};
+  const api::Gvr& gvr = kind == "Deployment"    ? api::kDeployments
+                        : kind == "StatefulSet" ? api::kStatefulSets
+                                                : api::kDaemonSets;
+  return cluster.find(gvr, workload.substr(kind.size() + 1));
+}
+
+int64_t wanted_replicas(const Json& expected, const ClusterFacts& cluster, const std::string& workload) {
+  const int64_t before = json::integer(expected, {"readyPods", workload});
+  if (!json::boolean(expected, {"hadObject", workload})) return before;
+  const Json object = workload_object(cluster, workload);
+  if (object.is_null() || json::find(object, "metadata").contains("deletionTimestamp")) return 0;
+  return std::min(before, json::integer(object, {"spec", "replicas"}, before));
 }
 
 std::string node_fault(const std::string& name, const Json& node) {
@@ -57,11 +67,14 @@ Json expect_health(const ClusterFacts& cluster, const Conversion& conversion, co
       continue;
     const std::string workload = workload_name(*pod);
     expected["readyPods"][workload] = json::integer(expected, {"readyPods", workload}) + 1;
+    expected["hadObject"][workload] = !workload_object(cluster, workload).is_null();
   }
   return expected;
 }
 
-std::vector<api::Gvr> health_resources() { return {api::kNodes, api::kPods, api::kDeployments, api::kStatefulSets}; }
+std::vector<api::Gvr> health_resources() {
+  return {api::kNodes, api::kPods, api::kDeployments, api::kStatefulSets, api::kDaemonSets};
+}
 
 HealthVerdict judge_health(const Json& expected, const ClusterFacts& cluster) {
   for (const api::Gvr& gvr : health_resources())
@@ -86,7 +99,7 @@ HealthVerdict judge_health(const Json& expected, const ClusterFacts& cluster) {
   }
   for (const auto& entry : before.items()) {
     const std::string& workload = entry.key();
-    const int64_t wanted = wanted_replicas(cluster, workload, json::integer(before, workload));
+    const int64_t wanted = wanted_replicas(expected, cluster, workload);
     if (ready[workload] >= wanted) continue;
     verdict.fault = workload + " has " + std::to_string(ready[workload]) + " of " + std::to_string(wanted) +
                     " ready pods" + reasons[workload];

@@ -22,7 +22,7 @@ struct HealthVerdict {
   std::string fault{};   // empty if all is as expected
   int64_t restarts = 0;  // of the expected workloads' containers. A pod in a crash loop is ready now and then.
 };
-// A workload that a user or an autoscaler has scaled down needs only its current number of replicas.
+// A workload that a user or an autoscaler has scaled down or deleted needs only its current number of replicas.
 HealthVerdict judge_health(const Json& expected, const ClusterFacts& cluster);
 
 }  // namespace skerry::migrate

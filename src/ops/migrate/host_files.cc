@@ -1,6 +1,7 @@
 #include "ops/migrate/host_files.h"
 
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -11,6 +12,7 @@
 
 #include "kube/auth/certificates.h"
 #include "kube/auth/tokens.h"
+#include "lib/base/strings.h"
 #include "lib/os/durable.h"
 #include "lib/os/files.h"
 #include "lib/os/links.h"
@@ -26,6 +28,16 @@ namespace fs = std::filesystem;
 constexpr auto kPackagedManifests =
     std::to_array<std::string_view>({"ccm.yaml", "coredns.yaml", "local-storage.yaml", "metrics-server",
                                      "rolebindings.yaml", "runtimes.yaml", "traefik.yaml"});
+// By directory. The keys of a root CA, snapshots and users' directories may be beside them.
+constexpr std::pair<const char*, const char*> kGeneratedFiles[] = {
+    {"/data", "current previous cni .lock"},
+    {"/agent", "containerd client-*.key serving-kubelet.key"},
+    {"/server", "token node-token agent-token"},
+    {"/server/db", "state.db state.db-* etcd"},
+    {"/server/cred", "passwd ipsec.psk *.kubeconfig"},
+    {"/server/tls",
+     "client-* server-ca.* serving-* request-header-ca.* service.* dynamic-cert.json etcd kube-* temporary-certs"}};
+constexpr size_t kDigestLength = 64;
 constexpr char kEmptyDirPlugin[] = "/volumes/kubernetes.io~empty-dir";
 
 // A directory that cannot be read is an error, so that it is not taken for an empty one.
@@ -143,27 +155,33 @@ Status move_volumes_to_skerry(const Record& record) {
     if (os::exists(move.from)) TRY(os::rename_file(move.from, move.to));
     // Pods and volumes that name the former path keep working.
     if (::symlink(move.to.c_str(), move.from.c_str()) != 0) return errno_error("linking " + move.from, errno);
+    log_progress("The volumes are now in " + move.to + ". Change any backup script that reads " + move.from);
   }
   const std::string kept = kept_kubelet_pods(record);
   if (const std::string pods = record.kubelet_dir() + "/pods"; os::exists(pods) && !os::exists(kept))
     TRY(os::rename_file(pods, kept));
   for (const std::string& uid : TRY(names_in(kept)))
     TRY(move_volumes_in(kept + "/" + uid + kEmptyDirPlugin, record.layout().agent_dir() + "/pods/" + uid + "/volumes"));
-  return {};
+  return sync_file_systems(record);
 }
 
 Status move_volumes_to_k3s(const Record& record) {
   if (const std::string kept = kept_kubelet_pods(record), pods = record.kubelet_dir() + "/pods"; os::exists(kept)) {
     for (const std::string& uid : TRY(names_in(kept)))
-      TRY(move_volumes_in(record.layout().agent_dir() + "/pods/" + uid + "/volumes",
-                          kept + "/" + uid + kEmptyDirPlugin));
+      if (const Status moved = move_volumes_in(record.layout().agent_dir() + "/pods/" + uid + "/volumes",
+                                               kept + "/" + uid + kEmptyDirPlugin);
+          !moved)
+        log_progress("Warning: an emptyDir stays in " + record.layout().agent_dir() + "-old/pods/" + uid + ": " +
+                     moved.error().message);
     if (::rmdir(pods.c_str()) != 0) TRY(os::set_aside(pods));
     TRY(os::rename_file(kept, pods));
   }
   const StorageMove& move = record.storage;
-  if (!move.renames || !os::exists(move.to)) return {};
-  if (is_link(move.from)) TRY(os::remove_file(move.from));
-  return os::exists(move.from) ? Status() : os::rename_file(move.to, move.from);
+  if (move.renames && os::exists(move.to)) {
+    if (is_link(move.from)) TRY(os::remove_file(move.from));
+    if (!os::exists(move.from)) TRY(os::rename_file(move.to, move.from));
+  }
+  return sync_file_systems(record);
 }
 
 Status set_aside_skerry_state(const Record& record) {
@@ -173,12 +191,19 @@ Status set_aside_skerry_state(const Record& record) {
 
 Status remove_k3s_data(const Record& record) {
   const std::string settings = json::dump(record.settings) + os::read_file(kConfigFile).value_or("");
-  for (const char* part : {"/data", "/agent/containerd", "/server/db", "/server/tls", "/server/cred", "/server/token",
-                           "/server/node-token", "/server/agent-token"})
-    if (const std::string path = record.k3s_dir + part; settings.find(path) == std::string::npos)
+  for (const auto& [directory, patterns] : kGeneratedFiles)
+    for (const std::string& name : TRY(names_in(record.k3s_dir + directory))) {
+      const std::string path = record.k3s_dir + directory + "/" + name;
+      const auto matches = [&](std::string_view pattern) {
+        return ::fnmatch(std::string(pattern).c_str(), name.c_str(), 0) == 0;
+      };
+      const bool is_release =
+          directory == std::string_view("/data") && name.size() == kDigestLength && os::exists(path + "/bin");
+      if ((!is_release && std::ranges::none_of(split(patterns, ' '), matches)) ||
+          settings.find(path) != std::string::npos)
+        continue;
       if (const Status removed = os::remove_tree(path); !removed) log_progress("Warning: " + removed.error().message);
-  for (const std::string& name : TRY(names_in(record.k3s_dir + "/agent")))
-    if (name.ends_with(".key")) TRY(os::remove_file(record.k3s_dir + "/agent/" + name));
+    }
   TRY(os::remove_tree(kept_kubelet_pods(record)));
   TRY(os::remove_file(record.kubelet_dir() + "/cpu_manager_state"));
   if (record.role == Role::kAgent || record.k3s_kubeconfig == record.kubeconfig()) return {};

@@ -1,11 +1,10 @@
 #include "ops/migrate/host_switch.h"
 
 #include "lib/base/strings.h"
-#include "lib/base/thread.h"
 #include "lib/os/files.h"
-#include "lib/os/mounts.h"
 #include "ops/migrate/fence.h"
 #include "ops/migrate/host_files.h"
+#include "ops/migrate/k3s_cleanup.h"
 #include "ops/migrate/k3s_runtime.h"
 #include "ops/migrate/stored_cluster.h"
 #include "ops/migrate/units.h"
@@ -40,13 +39,8 @@ Status stop_k3s(const Record& record) {
 
 Status stop_k3s_pods(const Record& record) {
   log_progress("Stopping the pods");
-  if (!record.node.empty()) TRY(stop_k3s_containers(record));
-  // The script deletes each mount point after one umount, which would empty a volume that is mounted twice.
-  for (const char* part : {"/pods", "/plugins"}) TRY(os::unmount_below(record.kubelet_dir() + part));
-  const Status cleaned = run_k3s_killall(record);
-  if (!cleaned) log_progress("Warning: k3s-killall.sh has failed: " + cleaned.error().message.substr(0, 200));
-  for (int i = 0; has_k3s_pod_processes(); ++i, sleep_for(milliseconds(100)))
-    if (i == 300) return internal_error("a process of one of k3s's pods does not exit");
+  if (has_k3s_pod_processes()) TRY(stop_k3s_containers(record));
+  if (!record.node.empty()) TRY(clean_up_after_k3s(record));
   TRY(move_volumes_to_skerry(record));
   log_progress("The pods have stopped");
   return {};
@@ -55,7 +49,10 @@ Status stop_k3s_pods(const Record& record) {
 Status undo_switch(const Record& record, const std::function<Status()>& stop_skerry) {
   if (has_skerry_unit(record)) {
     log_progress("Stopping Skerry and its pods");
-    TRY(stop_skerry());
+    if (const Status stopped = stop_skerry(); !stopped) {
+      if (app::running_process(record.layout()) != 0 || has_skerry_pod_processes()) return stopped;
+      log_progress("Warning: " + stopped.error().message);
+    }
     if (record.role == Role::kFirstServer) log_changes(record);
   }
   TRY(remove_skerry_unit(record));

@@ -10,6 +10,7 @@
 #include "lib/base/thread.h"
 #include "lib/http/client.h"
 #include "lib/os/files.h"
+#include "lib/os/links.h"
 #include "lib/os/mounts.h"
 #include "lib/os/tools.h"
 #include "lib/os/unix_socket.h"
@@ -24,7 +25,6 @@ namespace {
 namespace rpc = cri::rpc;
 using grpc::field, grpc::kInt32, grpc::kInt64, grpc::kListOf, grpc::kMapOf, grpc::kMessage, grpc::kString;
 
-constexpr char kContainerdSocket[] = "/run/k3s/containerd/containerd.sock";
 constexpr seconds kCriTimeout{30};
 
 constexpr api::Field kRunningContainer[] = {field(1, "id", kString),
@@ -111,12 +111,11 @@ void run_pre_stop_hook(const Json& container, seconds time_left) {
   sleep_for(std::min(time_left, seconds(json::integer(hook, {"sleep", "seconds"}))));
 }
 
-void stop_container(const Record& record, const Json& container, MonoTime pod_stop) {
+void stop_container(const Json& container, MonoTime pod_stop, MonoTime latest) {
   constexpr seconds kLeastGrace{2};
   const seconds grace(
       parse_int(json::str(container, {"annotations", "io.kubernetes.pod.terminationGracePeriod"})).value_or(30));
-  // The first server waits no longer for this host.
-  const MonoTime deadline = pod_stop + std::min(grace, seconds(record.timeout_s));
+  const MonoTime deadline = std::min(pod_stop + grace, latest);
   const auto time_left = [&] {
     return std::max(kLeastGrace, std::chrono::ceil<seconds>(deadline - SystemClock().mono()));
   };
@@ -127,14 +126,14 @@ void stop_container(const Record& record, const Json& container, MonoTime pod_st
 }
 
 // Its sidecars stop after its other containers.
-void stop_pod(const Record& record, const std::string& uid, const std::vector<Json>& containers) {
+void stop_pod(const Record& record, const std::string& uid, const std::vector<Json>& containers, MonoTime latest) {
   const MonoTime start = SystemClock().mono();
   for (const bool sidecars : {false, true}) {
     std::vector<Thread> threads;
     for (const Json& container : containers) {
       const std::string name = uid + "/" + json::str(container, {"labels", "io.kubernetes.container.name"});
       if (sidecars == (std::ranges::count(record.sidecars, name) > 0))
-        threads.emplace_back("stop-container", [&] { stop_container(record, container, start); });
+        threads.emplace_back("stop-container", [&] { stop_container(container, start, latest); });
     }
   }
 }
@@ -143,18 +142,20 @@ Status stop_all_pods(const Record& record) {
   std::map<std::string, std::vector<Json>> pods;
   for (const Json& container : TRY(running_containers()))
     pods[json::str(container, {"labels", "io.kubernetes.pod.uid"})].push_back(container);
+  const MonoTime latest = SystemClock().mono() + seconds(record.timeout_s);
   for (const bool with_remote_volumes : {true, false}) {
     std::vector<Thread> threads;
     for (const auto& pod : pods) {
-      const std::string volumes = record.kubelet_dir() + "/pods/" + pod.first + "/volumes/kubernetes.io~";
+      const std::string volumes =
+          os::real_path(record.kubelet_dir()) + "/pods/" + pod.first + "/volumes/kubernetes.io~";
       if (with_remote_volumes == (os::exists(volumes + "csi") || os::exists(volumes + "nfs")))
-        threads.emplace_back("stop-pod", [&record, &pod, volumes] {
-          stop_pod(record, pod.first, pod.second);
+        threads.emplace_back("stop-pod", [&record, &pod, volumes, latest] {
+          stop_pod(record, pod.first, pod.second, latest);
           for (const char* plugin : {"csi", "nfs"}) (void)os::unmount_below(volumes + plugin);
         });
     }
     threads.clear();
-    if (with_remote_volumes) (void)os::unmount_below(record.kubelet_dir() + "/plugins");
+    if (with_remote_volumes) (void)os::unmount_below(os::real_path(record.kubelet_dir()) + "/plugins");
   }
   const Json left = TRY(running_containers());
   if (left.empty()) return {};
@@ -162,7 +163,47 @@ Status stop_all_pods(const Record& record) {
                         " did not stop");
 }
 
+Status copy_all_images(const Record& record) {
+  const auto store =
+      TRY(runtime::ImageStore::open(record.layout().data_dir + "/images", runtime::ImageStore::Role::kGuest));
+  const Json images =
+      json::list_of(TRY(grpc::call(kContainerdSocket, rpc::kListImages, Json::object(), kCriTimeout)), "items");
+  const Json containers = TRY(running_containers());
+  size_t number = 0;
+  for (const Json& image : images) {
+    std::vector<std::string> names = json::strings(json::find(image, "tags"));
+    for (const std::string& digest : json::strings(json::find(image, "digests"))) names.push_back(digest);
+    names.push_back(json::str(image, "id"));
+    log_progress("Copying image " + std::to_string(++number) + " of " + std::to_string(images.size()) + ": " +
+                 names[0]);
+    const Status copied = copy_image(record, *store, image);
+    if (copied) continue;
+    const std::string fault = "cannot copy the image " + names[0] + ": " + copied.error().message;
+    for (const Json& container : containers)
+      if (std::ranges::count(names, json::str(container, "imageRef")) > 0 && !record.is_forced)
+        return internal_error(fault + ". If Skerry can pull it, add --force");
+    log_progress("Warning: " + fault);
+  }
+  return {};
+}
+
+// Starts containerd for the time of `work`, unless it runs.
+Status with_containerd(const Record& record, Status (*work)(const Record&)) {
+  if (is_containerd_running()) return work(record);
+  if (record.containerd.size() < 3) return internal_error("the command of k3s's containerd is unknown");
+  const pid_t containerd = TRY(os::spawn({.program = record.containerd[1],
+                                          .argv = {record.containerd.begin() + 2, record.containerd.end()},
+                                          .env = {record.containerd[0]}}));
+  for (int i = 0; i < 600 && !running_containers(); ++i) sleep_for(milliseconds(100));
+  Status done = work(record);
+  os::end_process(containerd, seconds(10));
+  (void)os::wait_for(containerd);
+  return done;
+}
+
 }  // namespace
+
+bool is_containerd_running() { return os::connect_unix(kContainerdSocket, SOCK_STREAM).has_value(); }
 
 Result<std::vector<std::string>> describe_containerd() {
   const auto socket = os::connect_unix(kContainerdSocket, SOCK_STREAM);
@@ -180,61 +221,35 @@ Result<std::vector<std::string>> describe_containerd() {
   return command;
 }
 
-Status copy_images(const Record& record) {
-  const auto store =
-      TRY(runtime::ImageStore::open(record.layout().data_dir + "/images", runtime::ImageStore::Role::kGuest));
-  const Json images =
-      json::list_of(TRY(grpc::call(kContainerdSocket, rpc::kListImages, Json::object(), kCriTimeout)), "items");
-  const Json containers = TRY(running_containers());
-  size_t number = 0;
-  for (const Json& image : images) {
-    std::vector<std::string> names = json::strings(json::find(image, "tags"));
-    for (const std::string& digest : json::strings(json::find(image, "digests"))) names.push_back(digest);
-    names.push_back(json::str(image, "id"));
-    log_progress("Copying image " + std::to_string(++number) + " of " + std::to_string(images.size()) + ": " +
-                 names[0]);
-    const Status copied = copy_image(record, *store, image);
-    if (copied) continue;
-    const std::string fault = "cannot copy the image " + names[0] + ": " + copied.error().message;
-    for (const Json& container : containers)
-      if (std::ranges::count(names, json::str(container, "imageRef")) > 0) return internal_error(fault);
-    log_progress("Warning: " + fault + ". No running container uses it");
-  }
-  return {};
+Result<std::vector<std::string>> usual_containerd(const std::string& k3s_dir) {
+  const std::string bin = os::real_path(k3s_dir + "/data/current/bin"),
+                    config = k3s_dir + "/agent/etc/containerd/config.toml";
+  for (const std::string& path : {bin + "/containerd", config})
+    if (!os::exists(path)) return Error(Reason::kInvalid, "k3s's containerd does not run, and " + path + " is missing");
+  return std::vector<std::string>{"PATH=" + bin + ":/usr/sbin:/usr/bin:/sbin:/bin:" + bin + "/aux",
+                                  bin + "/containerd",
+                                  "containerd",
+                                  "-c",
+                                  config,
+                                  "-a",
+                                  kContainerdSocket,
+                                  "--state",
+                                  "/run/k3s/containerd",
+                                  "--root",
+                                  k3s_dir + "/agent/containerd"};
+}
+
+Status copy_images(const Record& record, bool k3s_has_server) {
+  // After a reboot, k3s may still be starting it.
+  for (int64_t i = 0; k3s_has_server && !running_containers() && i < std::max<int64_t>(record.timeout_s, 120); ++i)
+    sleep_for(seconds(1));
+  return k3s_has_server ? copy_all_images(record) : with_containerd(record, copy_all_images);
 }
 
 Status stop_k3s_containers(const Record& record) {
-  if (!has_k3s_pod_processes()) return {};
-  if (record.containerd.size() < 3) return internal_error("the command of k3s's containerd is unknown");
   // containerd exits with k3s, and may take a moment for that. A new one finds the containers again.
-  for (int i = 0; i < 50 && os::connect_unix(kContainerdSocket, SOCK_STREAM); ++i) sleep_for(milliseconds(100));
-  if (os::connect_unix(kContainerdSocket, SOCK_STREAM)) return stop_all_pods(record);
-  const pid_t containerd = TRY(os::spawn({.program = record.containerd[1],
-                                          .argv = {record.containerd.begin() + 2, record.containerd.end()},
-                                          .env = {record.containerd[0]}}));
-  for (int i = 0; i < 600 && !running_containers(); ++i) sleep_for(milliseconds(100));
-  Status stopped = stop_all_pods(record);
-  os::end_process(containerd, seconds(10));
-  (void)os::wait_for(containerd);
-  return stopped;
-}
-
-bool has_k3s_pod_processes() {
-  // If this host is itself in a pod, the paths of all its cgroups contain the word.
-  const auto depth = [](const std::string& process) {
-    const std::string cgroups = os::read_file("/proc/" + process + "/cgroup").value_or("");
-    size_t count = 0;
-    for (size_t at = 0; (at = cgroups.find("/kubepods", at)) != std::string::npos; ++at) ++count;
-    return count;
-  };
-  const size_t own = depth("self");
-  return std::ranges::any_of(os::list_directory("/proc").value_or(std::vector<std::string>()),
-                             [&](const std::string& name) {
-                               // An exited process that nobody has waited for has no executable.
-                               std::error_code error;
-                               return parse_int(name) && depth(name) > own &&
-                                      !std::filesystem::read_symlink("/proc/" + name + "/exe", error).empty();
-                             });
+  for (int i = 0; i < 50 && is_containerd_running(); ++i) sleep_for(milliseconds(100));
+  return with_containerd(record, stop_all_pods);
 }
 
 }  // namespace skerry::migrate

@@ -9,17 +9,20 @@
 
 namespace skerry::migrate {
 
+inline constexpr char kContainerdSocket[] = "/run/k3s/containerd/containerd.sock";
+bool is_containerd_running();
+
 // Returns the value of Record::containerd. It fails unless k3s's own containerd runs.
 Result<std::vector<std::string>> describe_containerd();
+// The same from k3s's layout, for an agent that does not start containerd because its server is gone.
+Result<std::vector<std::string>> usual_containerd(const std::string& k3s_dir);
 
-// Copies the images that Skerry lacks. It fails only for an image that a running container uses.
-Status copy_images(const Record& record);
+// Copies the images that Skerry lacks. It fails only for an image that a running container uses, unless it is forced.
+// `k3s_has_server` is false if k3s cannot start containerd any more.
+Status copy_images(const Record& record, bool k3s_has_server);
 
 // k3s must have stopped. It runs the preStop hooks, and gives each pod its grace period. Pods with CSI or NFS volumes
 // stop first, because other pods may serve those volumes.
 Status stop_k3s_containers(const Record& record);
-
-// Whether any process is in the cgroup of a kubelet's pod.
-bool has_k3s_pod_processes();
 
 }  // namespace skerry::migrate

@@ -30,7 +30,7 @@ Answer answer_in(const Result<http::ClientResponse>& response) {
   const Json body = response->status == 200 ? json::parse_json(response->body).value_or(Json()) : Json();
   if (body.contains("challenge")) return Answer::kSkerry;
   if (json::str(body, "migration") == phase_name(Phase::kSwitching)) return Answer::kSwitchNotice;
-  return json::str(body, "migration") == phase_name(Phase::kRollingBack) ? Answer::kRollbackNotice : Answer::kNone;
+  return json::str(body, "migration") == phase_name(Phase::kRollingBack) ? Answer::kRollbackNotice : Answer::kBusy;
 }
 
 }  // namespace
@@ -55,12 +55,12 @@ Result<std::unique_ptr<NoticeServer>> NoticeServer::start(const Record& record, 
   const std::string body = json::dump(json::object_of(
       "migration", phase_name(notice == Answer::kSwitchNotice ? Phase::kSwitching : Phase::kRollingBack)));
   result->server_ = std::make_unique<http::Server>(
-      options, [&reports = result->reports_, body](const http::Request& request, http::ResponseWriter& writer) {
+      options, [&reports = result->reports_, body, notice](const http::Request& request, http::ResponseWriter& writer) {
         if (request.path != kNoticePath)
           return writer.send(503, "text/plain", std::string("the cluster is migrating\n"));
         if (request.method == "POST" && request.peer && request.peer->verified)
           (*reports.lock())[std::string(api::node_of_user(request.peer->common_name))] = request.body.substr(0, 1000);
-        writer.send(200, "application/json", body);
+        writer.send(notice == Answer::kK3s ? 404 : 200, "application/json", body);
       });
   TRY(result->server_->start());
   return result;

@@ -17,11 +17,11 @@
 namespace skerry::migrate {
 
 // What answers at the servers' addresses. Of several answers, the later one in this list counts.
-enum class Answer { kNone, kK3s, kSkerry, kSwitchNotice, kRollbackNotice };
+enum class Answer { kNone, kBusy, kK3s, kSkerry, kSwitchNotice, kRollbackNotice };
 
 class NoticeServer {
  public:
-  // `notice` is one of the two notices.
+  // `notice` is one of the two notices, or kK3s, which ends a rollback: k3s itself may need the other servers first.
   static Result<std::unique_ptr<NoticeServer>> start(const Record& record, Answer notice, const Clock& clock);
   // Those of `nodes` that have not confirmed. It fails if one has reported an error.
   Result<std::vector<std::string>> missing(std::vector<std::string> nodes);

@@ -46,6 +46,21 @@ bool has_packaged_traefik(const ClusterFacts& cluster) {
          json::find(chart, {"metadata", "labels"}).contains(kAddonLabel);
 }
 
+// The built-in ingress has neither Traefik's values, nor its Service with an address from another load balancer.
+bool is_traefik_customized(const ClusterFacts& cluster) {
+  if (!cluster.find({"helm.cattle.io", "v1", "helmchartconfigs"}, "kube-system/traefik").is_null()) return true;
+  const auto is_service_lb = [](const api::ObjectPtr& set) {
+    return set->key().starts_with("kube-system/svclb-traefik");
+  };
+  if (std::ranges::none_of(cluster.objects(api::kDaemonSets), is_service_lb)) return true;
+  const auto names_service = [](const api::ObjectPtr& object) {
+    const Bytes text = object->bytes();
+    return text->find("traefik.kube-system") != std::string::npos;
+  };
+  return std::ranges::any_of(cluster.objects(api::kConfigMaps), names_service) ||
+         std::ranges::any_of(cluster.objects(api::kPods), names_service);
+}
+
 bool matches_key(std::string_view pattern, std::string_view key) {
   return pattern.ends_with('*') ? key.starts_with(pattern.substr(0, pattern.size() - 1)) : key == pattern;
 }
@@ -61,7 +76,7 @@ bool can_replace_traefik(const ClusterFacts& cluster) {
     if (is_traefik_group(api::split_api_version(api_version).first)) return false;
   for (const auto& [name, collection] : cluster.collections)
     if (needs_traefik(collection.gvr) && (!collection.objects.empty() || !collection.error.empty())) return false;
-  return has_packaged_traefik(cluster);
+  return has_packaged_traefik(cluster) && !is_traefik_customized(cluster);
 }
 
 bool keeps_traefik(const ClusterFacts& cluster) {

@@ -9,7 +9,7 @@ namespace skerry::migrate {
 
 // Whether this is one of Traefik's resources that the built-in ingress does not read.
 bool needs_traefik(const api::Gvr& gvr);
-// Whether k3s's Traefik is installed, and is known to have no objects of such resources.
+// Whether k3s's Traefik is installed, is known to have no objects of such resources, and is not customized.
 bool can_replace_traefik(const ClusterFacts& cluster);
 // Whether it is installed and stays, so that the built-in ingress must be off.
 bool keeps_traefik(const ClusterFacts& cluster);

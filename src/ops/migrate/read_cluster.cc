@@ -74,9 +74,15 @@ void read_group_version(backup::Cluster& cluster, api::Gvr gvr, ClusterFacts& fa
 
 }  // namespace
 
-ClusterFacts read_cluster(const kubeconfig::RestConfig& config, const Clock& clock, const ReadOptions& options) {
-  const std::atomic<bool> never_interrupted{false};
-  backup::Cluster cluster(config, clock, never_interrupted);
+std::unique_ptr<backup::Cluster> connect_to(const kubeconfig::RestConfig& config) {
+  static const std::atomic<bool> never_interrupted{false};
+  static const SystemClock clock;
+  return std::make_unique<backup::Cluster>(config, clock, never_interrupted);
+}
+
+ClusterFacts read_cluster(const kubeconfig::RestConfig& config, const ReadOptions& options) {
+  const auto connection = connect_to(config);
+  backup::Cluster& cluster = *connection;
   cluster.set_detour(options.detour);
   ClusterFacts facts;
   if (options.at_one_revision) {
@@ -101,19 +107,16 @@ ClusterFacts read_cluster(const kubeconfig::RestConfig& config, const Clock& clo
   return facts;
 }
 
-ClusterFacts read_resources(const kubeconfig::RestConfig& config, const std::vector<api::Gvr>& resources,
-                            const Clock& clock) {
-  const std::atomic<bool> never_interrupted{false};
-  backup::Cluster cluster(config, clock, never_interrupted);
+ClusterFacts read_resources(const kubeconfig::RestConfig& config, const std::vector<api::Gvr>& resources) {
+  const auto connection = connect_to(config);
+  backup::Cluster& cluster = *connection;
   ClusterFacts facts;
   for (const api::Gvr& gvr : resources) read_collection(cluster, gvr, facts);
   return facts;
 }
 
-Json read_pods_of_node(const kubeconfig::RestConfig& config, const std::string& node, const Clock& clock) {
-  const std::atomic<bool> never_interrupted{false};
-  const auto list = backup::Cluster(config, clock, never_interrupted)
-                        .ask("GET", "/api/v1/pods?fieldSelector=spec.nodeName%3D" + url_encode(node));
+Json read_pods_of_node(const kubeconfig::RestConfig& config, const std::string& node) {
+  const auto list = connect_to(config)->ask("GET", "/api/v1/pods?fieldSelector=spec.nodeName%3D" + url_encode(node));
   return json::list_of(list.value_or(Json()), "items");
 }
 

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <iostream>
 
 #include "lib/os/files.h"
@@ -69,12 +70,19 @@ Status write_record(const Record& record) {
       "storageFrom", record.storage.from, "storageTo", record.storage.to, "storageRenames", record.storage.renames);
   for (const auto& [name, field] : kTextFields) stored[name] = record.*field;
   for (const auto& [name, field] : kListFields) stored[name] = record.*field;
-  for (const std::string& path : {std::string("/etc"), record.k3s_dir, record.layout().data_dir, record.kubelet_dir()})
-    if (const os::Fd directory(::open(path.c_str(), O_RDONLY | O_CLOEXEC)); directory) (void)::syncfs(directory.get());
+  TRY(sync_file_systems(record));
   return os::write_file_atomic(record_path("record.json"), json::dump(stored), 0600);
 }
 
-void log_progress(const std::string& line) {
+Status sync_file_systems(const Record& record) {
+  for (const std::string& path : {std::string("/etc"), record.k3s_dir, record.layout().data_dir, record.kubelet_dir()})
+    if (const os::Fd directory(::open(path.c_str(), O_RDONLY | O_CLOEXEC)); directory && ::syncfs(directory.get()) != 0)
+      return errno_error("writing the file system of " + path, errno);
+  return {};
+}
+
+void log_progress(std::string line) {
+  std::ranges::replace(line, '\n', ' ');
   std::cerr << line << "\n";
   const os::Fd log(::open(record_path("log").c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600));
   (void)os::write_all(log.get(), line + "\n");

@@ -72,8 +72,9 @@ std::string record_path(const std::string& name);
 Result<Record> read_record();
 // Everything that was written to the file systems of k3s and Skerry before is durable first.
 Status write_record(const Record& record);
+Status sync_file_systems(const Record& record);
 
 // Appends a line to the log that the commands show.
-void log_progress(const std::string& line);
+void log_progress(std::string line);
 
 }  // namespace skerry::migrate

@@ -1,7 +1,5 @@
 #include "ops/migrate/site_copy.h"
 
-#include <atomic>
-
 #include "kube/api/pod.h"
 #include "kube/kubeconfig/client_config.h"
 #include "lib/base/strings.h"
@@ -17,6 +15,8 @@
 
 namespace skerry::migrate {
 namespace {
+
+constexpr seconds kLeastAbsence{60};
 
 bool is_disabled(const Record& record, const char* component) {
   return std::ranges::count(json::strings(json::find(record.settings, "disable")), component) > 0;
@@ -40,8 +40,15 @@ std::vector<SiteNode> site_nodes(const ClusterFacts& cluster) {
     entry.name = object->meta().name;
     entry.is_ready = api::condition_is_true(node, "Ready");
     // A user may set the labels of roles, but only k3s writes the arguments.
-    entry.is_server =
-        json::str(node, {"metadata", "annotations", "k3s.io/node-args"}).find("\"server\"") != std::string::npos;
+    const Json arguments =
+        json::parse_json(json::str(node, {"metadata", "annotations", "k3s.io/node-args"})).value_or(Json());
+    const auto is_command = [](const Json& argument) { return argument == "server" || argument == "agent"; };
+    const auto command = std::find_if(arguments.begin(), arguments.end(), is_command);
+    entry.is_server = command != arguments.end() && *command == "server";
+    const auto changed = parse_rfc3339(json::str(api::find_condition(node, "Ready"), "lastTransitionTime"));
+    entry.is_absent = !entry.is_ready && SystemClock().now() - changed.value_or(WallTime()) > kLeastAbsence;
+    entry.has_migrated = json::find(node, {"metadata", "annotations"}).contains(kMigrationAnnotation);
+    entry.has_joined = !json::str(node, {"status", "nodeInfo", "containerRuntimeVersion"}).empty();
     for (const Json& address : json::list_of(json::find(node, "status"), "addresses"))
       if (json::str(address, "type") == "InternalIP" && entry.address.empty())
         entry.address = json::str(address, "address");
@@ -50,22 +57,19 @@ std::vector<SiteNode> site_nodes(const ClusterFacts& cluster) {
 }
 
 Result<Json> read_host_status(const Record& record, const std::string& node) {
-  const std::atomic<bool> never_interrupted{false};
-  const SystemClock clock;
-  return backup::Cluster(TRY(load_kubeconfig(record.k3s_kubeconfig)), clock, never_interrupted)
-      .ask("GET", "/api/v1/nodes/" + url_encode(node) + "/proxy/logs/" + kStatusFileName);
+  return connect_to(TRY(load_kubeconfig(record.k3s_kubeconfig)))
+      ->ask("GET", "/api/v1/nodes/" + url_encode(node) + "/proxy/logs/" + kStatusFileName);
 }
 
 Result<SitePlan> plan_site(const Record& record) {
-  const ClusterFacts cluster =
-      read_resources(TRY(load_kubeconfig(record.k3s_kubeconfig)), {api::kNodes}, SystemClock());
+  const ClusterFacts cluster = read_resources(TRY(load_kubeconfig(record.k3s_kubeconfig)), {api::kNodes});
   if (!cluster.is_complete(api::kNodes)) return Error(Reason::kServiceUnavailable, "k3s's API does not answer");
   SitePlan plan;
   plan.conversion.manages_local_path = !is_disabled(record, "local-storage");
   for (const SiteNode& node : site_nodes(cluster)) {
     if (node.name == record.node) {
       plan.conversion.nodes[node.name] = record.storage;
-    } else if (!node.is_ready && !node.is_server) {
+    } else if (node.is_absent && !node.is_server) {
       plan.absent_nodes.push_back(node.name);
     } else if (const Json status = read_host_status(record, node.name).value_or(Json());
                json::str(status, "phase") != phase_name(Phase::kWaiting)) {
@@ -81,7 +85,7 @@ Result<SitePlan> plan_site(const Record& record) {
 Status copy_cluster(const Record& record, const SitePlan& plan) {
   const kubeconfig::RestConfig config = TRY(load_kubeconfig(record.k3s_kubeconfig));
   const ClusterFacts cluster =
-      read_cluster(config, SystemClock(), {.at_one_revision = true, .detour = detour_through_fence(config.server)});
+      read_cluster(config, {.at_one_revision = true, .detour = detour_through_fence(config.server)});
   if (const Findings refusals = refusals_among(assess_cluster(cluster), record.is_forced); !refusals.empty())
     return Error(Reason::kInvalid, refusals[0].subject + ": " + refusals[0].message);
   if (keeps_traefik(cluster) && !is_disabled(record, "ingress"))

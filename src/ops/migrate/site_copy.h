@@ -18,6 +18,9 @@ Result<kubeconfig::RestConfig> load_kubeconfig(const std::string& path);
 struct SiteNode {
   std::string name, address;
   bool is_server = false, is_ready = false;
+  bool is_absent = false;  // It has not been Ready for a minute.
+  // Under Skerry: whether the Node was copied from k3s, and whether Skerry's agent has reported.
+  bool has_migrated = false, has_joined = false;
 };
 // Sorted by name. The first server in this order leads the migration.
 std::vector<SiteNode> site_nodes(const ClusterFacts& cluster);

@@ -1,7 +1,5 @@
 #include "ops/migrate/takeover.h"
 
-#include <atomic>
-
 #include "kube/api/pod.h"
 #include "lib/base/duration.h"
 #include "lib/base/strings.h"
@@ -45,9 +43,8 @@ Status wait_until(milliseconds timeout, const std::function<Result<std::string>(
 }
 
 Status annotate_nodes(const Record& record, Phase phase) {
-  const std::atomic<bool> never_interrupted{false};
-  const SystemClock clock;
-  backup::Cluster cluster(TRY(load_kubeconfig(record.kubeconfig())), clock, never_interrupted);
+  const auto connection = connect_to(TRY(load_kubeconfig(record.kubeconfig())));
+  backup::Cluster& cluster = *connection;
   Json patch;
   patch["metadata"]["annotations"][kMigrationAnnotation] = phase_name(phase);
   for (const Json& node : TRY(cluster.list("/api/v1/nodes")))
@@ -59,7 +56,7 @@ Status annotate_nodes(const Record& record, Phase phase) {
 Result<kubeconfig::RestConfig> own_credentials(const Record& record) {
   if (record.role != Role::kAgent) return load_kubeconfig(record.kubeconfig());
   return kubeconfig::RestConfig{
-      .server = record.server_urls.at(0),
+      .server = json::str(record.settings, "server"),
       .tls = app::client_tls(TRY(app::kept_identity(record.layout().agent_dir() + "/identity.json")))};
 }
 
@@ -72,6 +69,10 @@ class Takeover {
     if (record_.phase <= Phase::kMigrated) {
       const Status outcome = leads() ? lead() : follow();
       if (outcome) return remove_worker();
+      if (const Status installed = check_k3s_is_installed(record_); !installed && record_.phase >= Phase::kVerifying) {
+        log_progress("Warning: " + outcome.error().message + ", but " + installed.error().message);
+        return record_.phase == Phase::kMigrated ? remove_worker() : outcome;
+      }
       record_.message = outcome.error().message;
       // With a full disk the phase stays as it is. Each of those phases leads here again.
       (void)enter(Phase::kRollingBack);
@@ -90,9 +91,9 @@ class Takeover {
     return phase == Phase::kWaiting || phase == Phase::kFreezing ? publish_status(record_) : withdraw_status();
   }
 
-  Status prepare() {
+  Status prepare(bool k3s_has_server) {
     if (record_.phase > Phase::kWaiting) return {};
-    if (record_.phase == Phase::kPreparing && !record_.node.empty()) TRY(copy_images(record_));
+    if (record_.phase == Phase::kPreparing && !record_.node.empty()) TRY(copy_images(record_, k3s_has_server));
     return enter(Phase::kWaiting);
   }
 
@@ -105,7 +106,7 @@ class Takeover {
     if (record_.phase == Phase::kFreezing || record_.phase == Phase::kSwitching)
       return internal_error("the migration was interrupted");
     TRY(check_not_undone());
-    TRY(prepare());
+    TRY(prepare(true));
     if (record_.phase == Phase::kWaiting) {
       TRY(freeze(TRY(await_other_hosts())));
       TRY(switch_site());
@@ -185,12 +186,14 @@ class Takeover {
     int64_t restarts = 0;
     TRY(wait_until(timeout_ + kHealthyFor, [&]() -> std::string {
       const auto config = load_kubeconfig(record_.kubeconfig());
-      const HealthVerdict verdict = judge_health(
-          expected, config ? read_resources(*config, health_resources(), clock_) : ClusterFacts{.error = "none"});
+      const HealthVerdict verdict =
+          judge_health(expected, config ? read_resources(*config, health_resources()) : ClusterFacts{.error = "none"});
       if (!verdict.fault.empty() || std::exchange(restarts, verdict.restarts) != verdict.restarts)
         healthy_since.reset();
       if (!verdict.fault.empty()) return verdict.fault;
       if (!healthy_since) healthy_since = clock_.mono();
+      if (const auto ready = connect_to(*config)->ask_text("/readyz"); !ready)
+        return "Skerry's API is not ready: " + ready.error().message;
       if (clock_.mono() - *healthy_since < kHealthyFor)
         return "the workloads are ready, but have not stayed so for " + format_duration(kHealthyFor);
       const Status annotated = annotate_nodes(record_, Phase::kMigrated);
@@ -201,8 +204,14 @@ class Takeover {
 
   Status follow() {
     TRY(check_not_undone());
-    ServerPoller server = TRY(ServerPoller::open(record_));
-    TRY(prepare());
+    Result<ServerPoller> opened = ServerPoller::open(record_);
+    // Only the first server's decision may end a completed migration.
+    while (!opened && record_.phase == Phase::kMigrated && check_k3s_is_installed(record_)) {
+      sleep_for(seconds(10));
+      opened = ServerPoller::open(record_);
+    }
+    ServerPoller server = TRY(std::move(opened));
+    TRY(prepare(record_.phase != Phase::kPreparing || server.poll() != Answer::kSkerry));
     if (record_.phase < Phase::kSwitching) TRY(await_first_server(server));
     if (record_.phase == Phase::kSwitching) TRY(switch_host(server));
     return watch_first_server(server);
@@ -275,23 +284,22 @@ class Takeover {
       Status confirmed = give_notice(Answer::kRollbackNotice);
       if (confirmed) confirmed = await_confirmations(patience);
       if (!confirmed) log_progress("Warning: " + confirmed.error().message + ". A host rolls back when it reaches k3s");
+      if (give_notice(Answer::kK3s) && notice_) sleep_for(seconds(3));
       notice_.reset();
     }
-    if (!leads()) confirm_rollback();
+    if (!leads()) confirm_rollback(has_switched);
     TRY(resume_k3s(record_));
-    if (record_.role != Role::kAgent) TRY(await_k3s());
+    TRY(await_k3s());
     return enter(Phase::kRolledBack);
   }
 
   // k3s must not start pods while other hosts still run them under Skerry.
-  void confirm_rollback() {
+  void confirm_rollback(bool has_switched) {
     Result<ServerPoller> server = ServerPoller::open(record_);
     if (!server) return;
-    Answer answer = Answer::kNone;
     (void)wait_until(2 * timeout_, [&]() -> std::string {
-      // Nothing answers for a moment between the two notices.
-      const Answer now = server->poll();
-      if (now != Answer::kNone || answer != Answer::kSwitchNotice) answer = now;
+      const Answer answer = server->poll();
+      if (answer == Answer::kNone) return has_switched ? "the first server does not answer" : "";
       if (answer != Answer::kSwitchNotice && answer != Answer::kRollbackNotice) return "";
       (void)server->report(answer == Answer::kSwitchNotice ? record_.message : "");
       return "the other hosts are rolling back";
@@ -299,14 +307,24 @@ class Takeover {
   }
 
   Status await_k3s() {
-    Status answers = wait_until(std::max<milliseconds>(timeout_, seconds(120)), [&]() -> std::string {
-      const auto config = load_kubeconfig(record_.k3s_kubeconfig);
-      return config && read_resources(*config, {api::kNodes}, clock_).is_complete(api::kNodes)
-                 ? ""
-                 : "k3s's API does not answer";
+    Status runs = wait_until(std::max<milliseconds>(timeout_, seconds(120)), [&]() -> std::string {
+      if (record_.role != Role::kAgent) {
+        const auto config = load_kubeconfig(record_.k3s_kubeconfig);
+        if (!config || !read_resources(*config, {api::kNodes}).is_complete(api::kNodes))
+          return "k3s's API does not answer";
+      }
+      // An agent starts nothing without a server of k3s.
+      const bool expects_node =
+          !record_.node.empty() && (record_.role != Role::kAgent || server_answer() == Answer::kK3s);
+      return !expects_node || is_containerd_running() ? "" : "k3s has not started its containerd";
     });
-    if (!answers) answers.error().message += ". See `journalctl -u " + record_.k3s_service + "`";
-    return answers;
+    if (!runs) runs.error().message += ". See `journalctl -u " + record_.k3s_service + "`";
+    return runs;
+  }
+
+  Answer server_answer() const {
+    Result<ServerPoller> server = ServerPoller::open(record_);
+    return server ? server->poll() : Answer::kNone;
   }
 
   Status finish() {
@@ -335,10 +353,7 @@ Status continue_migration(Record record, const std::function<Status()>& stop_ske
 std::string site_phase(const Record& record) {
   Json node;
   if (const auto config = own_credentials(record)) {
-    const std::atomic<bool> never_interrupted{false};
-    const SystemClock clock;
-    node =
-        backup::Cluster(*config, clock, never_interrupted).ask("GET", "/api/v1/nodes/" + record.node).value_or(Json());
+    node = connect_to(*config)->ask("GET", "/api/v1/nodes/" + record.node).value_or(Json());
   }
   const bool has_joined = !json::str(node, {"status", "nodeInfo", "containerRuntimeVersion"}).empty();
   if (!has_joined || !api::condition_is_true(node, "Ready")) return "";

@@ -16,6 +16,7 @@ namespace skerry::migrate {
 namespace {
 
 constexpr std::string_view kMigrationMark = "Written by `skerry migrate from-k3s`";
+constexpr char kBlockingDropIn[] = "skerry-migration.conf";
 
 std::string unit_path(const std::string& name) { return "/etc/systemd/system/" + name; }
 std::string block_marker() { return record_path("k3s-is-blocked"); }
@@ -25,9 +26,9 @@ std::string beside_k3s(const Record& record, const std::string& name) {
 }
 std::string environment_path(const Record& record) { return "/etc/skerry/" + record.service() + ".env"; }
 
-std::string required_mounts(const Record& record) {
+std::string required_mounts(const Record& record, const std::string& also = "") {
   std::string line = "RequiresMountsFor=";
-  for (const std::string& path : {record.layout().data_dir, record.storage.to, record.k3s_dir})
+  for (const std::string& path : {record.layout().data_dir, record.storage.to, also})
     if (!path.empty()) line += in_quotes(path) + " ";
   return line;
 }
@@ -64,7 +65,7 @@ Status install_worker(const Record& record) {
   const std::string unit = "# " + std::string(kMigrationMark) +
                            ".\n[Unit]\nDescription=Migration from k3s to Skerry\nAfter=network.target\n"
                            "StartLimitIntervalSec=0\n" +
-                           required_mounts(record) + "\n\n[Service]\nExecStart=" + record.executable +
+                           required_mounts(record, record.k3s_dir) + "\n\n[Service]\nExecStart=" + record.executable +
                            " migrate resume\nRestart=on-failure\nRestartSec=2s\nOOMScoreAdjust=-999\n\n"
                            "[Install]\nWantedBy=multi-user.target\n";
   TRY(os::write_file_atomic(unit_path(kWorkerService), unit));
@@ -74,8 +75,6 @@ Status install_worker(const Record& record) {
 Status remove_worker() { return remove_unit(kWorkerService); }
 
 bool is_k3s_blocked() { return os::exists(block_marker()); }
-
-std::string k3s_killall_script(const Record& record) { return beside_k3s(record, "k3s-killall.sh"); }
 
 Status block_k3s(const Record& record) {
   TRY(os::make_dirs(drop_in_directory(record)));
@@ -109,14 +108,13 @@ Status unblock_k3s(const Record& record) {
   return systemctl({"daemon-reload"});
 }
 
-Status run_k3s_killall(const Record& record) {
-  // The script withdraws all of Tailscale's routes, by which a remote site may be reached.
-  const std::string stubs = record_path("bin");
-  TRY(os::make_dirs(stubs));
-  TRY(os::write_file_atomic(stubs + "/tailscale", "#!/bin/sh\n", 0755));
-  const std::string path = stubs + ":/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
-  return os::run_tool({"env", "PATH=" + path, "K3S_DATA_DIR=" + record.k3s_dir, "sh", record_path("k3s-killall.sh")},
-                      std::chrono::minutes(10));
+Status check_k3s_is_installed(const Record& record) {
+  const std::string keys =
+      record.k3s_dir + (record.role == Role::kAgent ? "/agent/server-ca.crt" : "/server/tls/server-ca.key");
+  for (const std::string& path : {record.k3s_executable, keys})
+    if (!os::exists(path)) return Error(Reason::kGone, "k3s cannot return, because " + path + " is missing");
+  if (systemctl({"cat", record.k3s_service})) return {};
+  return Error(Reason::kGone, "k3s cannot return, because its service is missing");
 }
 
 Status remove_k3s_programs(const Record& record) {

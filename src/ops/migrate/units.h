@@ -18,10 +18,8 @@ Status remove_worker();
 Status block_k3s(const Record& record);
 Status unblock_k3s(const Record& record);
 bool is_k3s_blocked();
-inline constexpr char kBlockingDropIn[] = "skerry-migration.conf";
-std::string k3s_killall_script(const Record& record);
-// k3s must be blocked and stopped. It removes k3s's shims, mounts, interfaces and iptables rules.
-Status run_k3s_killall(const Record& record);
+// Fails if somebody has removed a part of k3s that a rollback needs.
+Status check_k3s_is_installed(const Record& record);
 // Deletes k3s's unit and executable. The link kubectl then leads to Skerry.
 Status remove_k3s_programs(const Record& record);
 

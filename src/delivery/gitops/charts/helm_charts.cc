@@ -62,6 +62,10 @@ class HelmCharts final : public client::AddOn, client::Reconciler {
     Json chart = stored->json();
     const auto config = client_.get(helm_chart_configs_gvr(), meta.ns, meta.name);  // its cache may be behind
     if (!config && !config.error().is(Reason::kNotFound)) return config.error();
+    if (json::str(chart, {"metadata", "annotations", kInstalledByK3s}) ==
+            chart_digest(chart, config ? (*config)->json() : Json()) &&
+        !client_.get(applications_gvr(), meta.ns, "helm-" + meta.name))
+      return report_installed_by_k3s(meta, std::move(chart));
     auto wanted = translate_chart(chart, config ? (*config)->json() : Json());
     const Result<Json> application = wanted ? install(meta, chart, *wanted) : wanted.error();
     if (!application && application.error().is(Reason::kConflict)) return application.error();
@@ -75,6 +79,16 @@ class HelmCharts final : public client::AddOn, client::Reconciler {
       TRY(client_.update_status(helm_charts_gvr(), meta.ns, std::move(chart)));
     if (!application) return client::Outcome{application.error().is(Reason::kInvalid) ? seconds(0) : kTryChartAgain};
     return client::Outcome{wanted->source.contains("secretRef") ? kLookAtCredentials : seconds(0)};
+  }
+
+  // As in k3s, there is no condition Ready.
+  Result<client::Outcome> report_installed_by_k3s(const api::Meta& meta, Json chart) {
+    const Json failed = json::object_of("type", "Failed", "status", "False", "reason", "InstalledByK3s", "message",
+                                        "the release stays as k3s has installed it until this HelmChart changes");
+    const Json status = json::object_of("observedGeneration", meta.generation, "conditions", Json::array({failed}));
+    if (std::exchange(chart["status"], status) != status)
+      TRY(client_.update_status(helm_charts_gvr(), meta.ns, std::move(chart)));
+    return client::Outcome{};
   }
 
   // Gives the Application.

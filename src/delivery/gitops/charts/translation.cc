@@ -110,6 +110,15 @@ Result<ChartTranslation> translate_chart(const Json& chart, const Json& config) 
   return out;
 }
 
+std::string chart_digest(const Json& chart, const Json& config) {
+  Json inputs = Json::array();
+  for (const Json* object : {&chart, &config})
+    for (const char* field : {"chart", "repo", "version", "chartContent", "targetNamespace", "valuesContent", "values",
+                              "valuesSecrets", "set"})
+      inputs.push_back(json::find(*object, {"spec", field}));
+  return tree::digest_of(json::dump(inputs)).substr(0, 16);
+}
+
 Json chart_conditions(const Result<Json>& application) {
   Json ready, failed;
   ready["type"] = "Ready", ready["status"] = application ? "Unknown" : "False";

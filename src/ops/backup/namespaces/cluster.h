@@ -19,6 +19,7 @@ class Cluster {
 
   // Answers other than 2xx are errors. PATCH is a merge patch.
   Result<Json> ask(const std::string& method, const std::string& path, const Json& body = Json());
+  Result<std::string> ask_text(const std::string& path) { return send("GET", path, 1 << 20); }
   Result<std::string> post_bytes(const std::string& path, std::string body);
   // From any thread. The running request fails, and so do all later ones.
   void abort_requests() { client_.stop(); }

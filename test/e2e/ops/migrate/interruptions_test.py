@@ -47,15 +47,15 @@ def interrupt(subcommand, line, how):
 
 for how in ("kill", "power cut"):
     for line in ("Closing k3s's API", "Copied ", "Stopping k3s", "Stopping the pods", "The pods have stopped", "Starting Skerry"):
-        if interrupt("from-k3s", line, how) == "Migrated":  # The step was over before the signal arrived.
+        result = interrupt("from-k3s", line, how)
+        check(result == "RolledBack" or line == "Starting Skerry", "an interrupted switch is rolled back")
+        if result == "Migrated":  # The last step was over before the signal arrived.
             check(migrate(server, "rollback").returncode == 0, "it rolls back")
             shop.check_served_by("k3s", "after the rollback")
             site.wait_until_ready()
     for forward, back in (("Copying image", "Stopping Skerry"), ("Waiting: the workloads are ready", "left behind")):
-        result = interrupt("from-k3s", forward, how)
-        check(result == "Migrated" or (forward, how) == ("Copying image", "power cut"), "the migration continues")
-        if result == "Migrated":
-            check(interrupt("rollback", back, how) == "RolledBack", "the rollback continues")
+        check(interrupt("from-k3s", forward, how) == "Migrated", "the migration continues")
+        check(interrupt("rollback", back, how) == "RolledBack", "the rollback continues")
 check(migrate(server, "from-k3s").returncode == 0, "a migration succeeds after all that")
 check(interrupt("finish", "Removing k3s", "power cut") == "Finished", "the removal of k3s continues")
 done()

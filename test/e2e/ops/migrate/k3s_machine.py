@@ -131,11 +131,12 @@ class Machine:
         """Kills all processes at once. What they have written stays, even if it was not synchronized."""
         if self._holder:
             for hierarchy in _hierarchies():  # Otherwise the other processes would notice that systemd has ended.
-                if (freeze := hierarchy / self._group / "cgroup.freeze").exists():
-                    freeze.write_text("1")
+                if (kill := hierarchy / self._group / "cgroup.kill").exists():
+                    kill.with_name("cgroup.freeze").write_text("1")
+                    kill.write_text("1")
             if self._holder.poll() is None:
-                os.kill(self.pid or self._holder.pid, signal.SIGKILL)
-                self._holder.kill()
+                with suppress(ProcessLookupError):
+                    os.kill(self.pid or self._holder.pid, signal.SIGKILL)
             self._holder.wait()
             sh("ip", "link", "delete", f"port{self.index}", check=False)
         self._holder, self.pid = None, 0

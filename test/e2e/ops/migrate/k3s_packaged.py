@@ -63,7 +63,7 @@ def _service(name: str, selector: dict[str, str], ports: dict[str, int], **spec:
     return _system("v1", "Service", name, {"labels": selector}, spec={"selector": selector, "ports": entries, **spec})
 
 
-def _crd(group: str, version: str, kind: str) -> Object:
+def crd(group: str, version: str, kind: str) -> Object:
     plural, schema = kind.lower() + "s", {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
     return make("apiextensions.k8s.io/v1", "CustomResourceDefinition", f"{plural}.{group}", spec={
         "group": group, "scope": "Namespaced", "names": {"plural": plural, "kind": kind},
@@ -82,11 +82,11 @@ def chart_archive(chart: str) -> bytes:
 _DNS, _METRICS = {"k8s-app": "kube-dns"}, {"k8s-app": "metrics-server"}
 _TRAEFIK = {"app.kubernetes.io/name": "traefik", "app.kubernetes.io/instance": "traefik-kube-system"}
 
-CRDS = [_crd("k3s.cattle.io", "v1", "Addon"), _crd("k3s.cattle.io", "v1", "ETCDSnapshotFile"),
-        _crd("helm.cattle.io", "v1", "HelmChart"), _crd("helm.cattle.io", "v1", "HelmChartConfig")]
+CRDS = [crd("k3s.cattle.io", "v1", "Addon"), crd("k3s.cattle.io", "v1", "ETCDSnapshotFile"),
+        crd("helm.cattle.io", "v1", "HelmChart"), crd("helm.cattle.io", "v1", "HelmChartConfig")]
 
 CHARTS = {
-    "traefik-crd": [_crd("traefik.io", "v1alpha1", "IngressRoute"), _crd("traefik.io", "v1alpha1", "Middleware")],
+    "traefik-crd": [crd("traefik.io", "v1alpha1", "IngressRoute"), crd("traefik.io", "v1alpha1", "Middleware")],
     "traefik": [
         _workload("Deployment", "traefik", _TRAEFIK),
         _service("traefik", _TRAEFIK, {"web": 80, "websecure": 443}, type="LoadBalancer"),

@@ -1,12 +1,14 @@
 #!/usr/bin/env python3
 # Long: it runs three control planes.
 """Three servers with etcd and two agents migrate through install.sh, with an agent that is off and one that loses power."""
+from pathlib import Path
+
 from k3s_site import Site
 from shop import SKERRY, ApiWriter, Shop, migrate, phase, runs
 
 from lib import check, done, poll, require
 
-INSTALL = __file__.rsplit("/test/", 1)[0] + "/install.sh"
+INSTALL = Path(__file__).resolve().parents[4] / "install.sh"
 
 site = Site(servers=3, agents=2, start=False)
 for server in site.servers:
@@ -16,7 +18,7 @@ site.start()
 first, (late, agent) = site.server, site.agents
 shop = Shop(site)
 site.kubectl("create", "secret", "generic", "password", "--from-literal=value=correct-horse")
-site.kubectl("create", "configmap", "big", "--from-file=" + INSTALL)
+site.kubectl("create", "configmap", "plain", "--from-literal=value=plain-value")
 writer = ApiWriter(site)
 late.power_cut()
 site.machines.remove(late)
@@ -24,7 +26,7 @@ require("k3s notices the absent agent", lambda: "NotReady" in site.kubectl("get"
 
 
 def install(machine):
-    machine.write("/root/release/install.sh", open(INSTALL).read())
+    machine.write("/root/release/install.sh", INSTALL.read_text())
     machine.run("sh", "-ec", f"cd /root/release; for a in amd64 arm64; do ln -f {SKERRY} skerry-linux-$a; done; sha256sum skerry-* >SHA256SUMS")
     return machine.spawn("sh", "/root/release/install.sh", "--from-k3s")
 
@@ -49,8 +51,9 @@ writer.stop()
 lost = set(writer.acknowledged) - {item["metadata"]["name"] for item in site.get("configmaps", "-n", "writes")["items"]}
 check(not lost, f"none of the {len(writer.acknowledged)} writes that three servers have acknowledged is lost: {lost}")
 members = first.run("skerry", "member", "list").stdout
-check(members.count("voter") + members.count("leader") >= 3, "the three servers form a Raft cluster: " + members)
-check(first.run("grep", "-rl", "Y29ycmVjdC1ob3JzZQ", "/var/lib/skerry", "/etc/skerry", check=False).stdout == "", "no file has a Secret in plain text")
+check(all(server.name in members for server in site.servers) and "learner" not in members, "the three servers form a Raft cluster: " + members)
+found = [first.run("grep", "-rl", text, "/var/lib/skerry/server", "/etc/skerry", check=False).returncode for text in ("plain-value", "Y29ycmVjdC1ob3JzZQ")]
+check(found == [0, 1], "the datastore has a ConfigMap in plain text, but no Secret")
 check(late.name in migrate(first, "status").stdout, "the absent agent is named")
 
 print("the absent agent returns, and migrates later")

@@ -132,4 +132,4 @@ class Shop:
         check(not problems, f"{when}, it has all {commits} earlier commits: {problems}")
         check(poll(lambda: self._scratch_id() == self._scratch, 120), f"{when}, the emptyDir has its data")
         writers = site.server.run("uniq", self.journal_directory + "/writers").stdout.split()
-        check(len(writers) == len(set(writers)), f"{when}, the volume has never had two writers")
+        check(0 < len(writers) == len(set(writers)), f"{when}, the volume has never had two writers")

@@ -5,6 +5,7 @@ import os
 import signal
 from pathlib import Path
 
+import k3s_packaged
 from k3s_packaged import make
 from k3s_site import Site
 from shop import SKERRY, ApiWriter, Shop, busybox, deployment, migrate, phase, runs
@@ -14,8 +15,12 @@ from lib import check, done, poll, require
 K3S = "/var/lib/rancher/k3s"
 KEPT = "namespaces,nodes,secrets,services,deployments,statefulsets,pods,pvc,pv,tills"
 
-site = Site(servers=1, agents=1)
+site = Site(servers=1, agents=1, start=False)
 server, agent = site.server, site.agents[0]
+agent.path("/mnt").mkdir(exist_ok=True)  # Its data directory is a link, as if it had been moved to another disk.
+agent.path(K3S).rename(agent.path("/mnt/k3s-data"))
+agent.path(K3S).symlink_to("../../../mnt/k3s-data")
+site.start()
 shop = Shop(site)
 
 
@@ -34,7 +39,7 @@ def identities():
 
 
 def k3s_files(machine):
-    return machine.run("sh", "-c", f"cd /etc/systemd/system; sha256sum k3s* /usr/local/bin/k3s* {K3S}/server/db/state.db; ls -d k3s*", check=False).stdout
+    return machine.run("sh", "-c", "cd /etc/systemd/system; sha256sum k3s* /usr/local/bin/k3s*; ls -d k3s*", check=False).stdout
 
 
 def create_user_objects():
@@ -93,6 +98,8 @@ check(runs(server) == {"k3s"}, "k3s runs meanwhile")
 moved = migrate_site()
 check(moved.returncode == 0 and "Skerry has taken over" in moved.stdout, "it succeeds")
 shop.check_served_by("skerry", "after the migration")
+check(site.get("secrets", "-n", "kube-system", "-l", "owner=helm")["items"][-1]["metadata"]["name"] == "sh.helm.release.v1.traefik-crd.v1",
+      "the release of a HelmChart is not upgraded")
 check(site.admin_writes() == writes, "it has sent k3s no write")
 count = len(writer.acknowledged)
 check(poll(lambda: len(writer.acknowledged) > count), "a service account token from k3s works")
@@ -123,6 +130,14 @@ check(runs(server) == {"skerry"}, "k3s does not start")
 for subcommand in ("rollback", "finish"):
     check("first server" in migrate(agent, subcommand).stderr, f"an agent leaves `{subcommand}` to the server")
 
+server.run("mv", "/usr/local/bin/k3s", "/root/")
+check("k3s cannot return" in migrate(server, "rollback", "--force").stderr and runs(server) == {"skerry"}, "there is no rollback without k3s")
+server.run("mv", "/root/k3s", "/usr/local/bin/")
+site.create(k3s_packaged.crd("postgresql.cnpg.io", "v1", "Cluster"))
+require("an operator's object exists", lambda: site.create(make("postgresql.cnpg.io/v1", "Cluster", "db")) is None)
+check("outdated copy" in migrate(server, "rollback").stderr, "nor, unless it is forced, with an operator that tracks copies of data")
+site.kubectl("delete", "crd", "clusters.postgresql.cnpg.io")
+
 print("a rollback")
 site.kubectl("delete", "secret", "password")
 lines = len(shop.journal())
@@ -136,7 +151,7 @@ check({line for line in listed if "writes/w-" not in line} == {
     "created secrets default/sh.helm.release.v1.prices.v2", "changed secrets default/sh.helm.release.v1.prices.v1"}, f"and no others: {listed}")
 shop.check_served_by("k3s", "after the rollback")
 check(shop.journal()[lines:] == ["hook", "stop", "sidecar", "start"], f"the pod has restarted once, gracefully: {shop.journal()[lines:]}")
-check([k3s_files(machine) for machine in site.machines] == files, "k3s's units, scripts and database are as they were")
+check([k3s_files(machine) for machine in site.machines] == files, "k3s's units and scripts are as they were")
 
 print("for good, with Traefik")
 site.create(make("traefik.io/v1alpha1", "IngressRoute", "shop"))
@@ -146,11 +161,17 @@ server.run("cp", "/usr/local/bin/k3s-uninstall.sh", "/root/original-uninstall.sh
 check(migrate_site().returncode == 0, "a second migration succeeds")
 kept = site.get("deployment", "traefik", "-n", "kube-system")
 check((kept["metadata"]["uid"], kept["status"]["readyReplicas"]) == (traefik["uid"], 1) and site.get("ingressroute", "shop"), "Traefik stays")
+site.create(make("helm.cattle.io/v1", "HelmChartConfig", "traefik-crd", {"namespace": "kube-system"}, spec={"valuesContent": "a: b"}))
+check(poll(lambda: site.get("secret", "-n", "kube-system", "sh.helm.release.v1.traefik-crd.v2")), "a change of a HelmChart upgrades its release")
+own_files = [K3S + path for path in ("/data/shop/orders", "/server/tls/root-ca.key")]
+for path in own_files:
+    server.write(path, "mine")
 for machine in site.machines:
     finished = migrate(machine, "finish")
     check(finished.returncode == 0 and phase(machine) == "Finished", f"{machine.name} finishes: {finished.stdout}{finished.stderr}")
-    check(not any(machine.path(path).exists() for path in (K3S + "/agent/containerd", K3S + "/data", "/usr/local/bin/k3s")), "k3s is deleted")
+    check(not any(machine.path(path).exists() for path in (K3S + "/agent/containerd", K3S + "/data/current", "/usr/local/bin/k3s")), "k3s is deleted")
     machine.run(machine.unit + "-uninstall.sh")
+check(all(server.path(path).exists() for path in own_files), "the user's files stay")
 check("server-1" in server.run("kubectl", "get", "nodes").stdout, "kubectl works on the server")
 check("has removed k3s" in migrate(server, "rollback").stderr, "there is no rollback any more")
 shop.check_served_by("skerry", "after k3s is gone")
@@ -165,5 +186,5 @@ for machine in site.machines:
 shop.check_served_by("skerry", "after that script and a power cut")
 site.kubectl("delete", "deployment/journal", "pvc/journal")
 check(poll(lambda: not server.path(shop.journal_directory).exists(), 120), "a volume from k3s is deleted with its claim")
-site.kubectl("delete", "node", agent.name, "--timeout=30s")
+check("deleted" in site.kubectl("delete", "node", agent.name, "--timeout=30s", check=False), "no finalizer of k3s keeps a Node")
 done()
