@@ -144,8 +144,10 @@ class GitopsCommand {
   }
 
   Status adopt() {
-    if (std::ranges::count(options_.list("disable"), "flux") > 0)
-      return Error(Reason::kBadRequest, "the server does not translate Flux's objects. Remove flux from --disable");
+    for (const std::string name : {"flux", "gitops"})
+      if (std::ranges::count(options_.list("disable"), name) > 0)
+        return Error(Reason::kBadRequest,
+                     "the server does not translate Flux's objects. Remove " + name + " from --disable");
     TRY(gitops::flux::hand_over(client_, clock_, end_, [](const std::string& step) {
       say(step);
       std::fflush(stdout);

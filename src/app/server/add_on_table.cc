@@ -16,6 +16,7 @@
 #include "delivery/gitops/argo/argo_cd.h"
 #include "delivery/gitops/charts/helm_charts.h"
 #include "delivery/gitops/flux/flux.h"
+#include "delivery/gitops/flux/handover.h"
 #include "delivery/gitops/notifications/notifier.h"
 #include "delivery/gitops/own/manifests.h"
 #include "delivery/rollouts/delivery.h"
@@ -77,7 +78,10 @@ std::vector<AddOnRow> add_on_table(const Options& options, const Layout& layout,
   };
   add_dialect("argo-cd", gitops::make_argo_cd);
   add_dialect("flux", gitops::make_flux);
-  if (!dialects.back().disabled) guests.emplace_back(gitops::notifications::make_notifier);
+  if (!dialects.back().disabled) {
+    guests.emplace_back(gitops::notifications::make_notifier);
+    gitops_row.wakes_for_crd = gitops::flux::is_own_crd;
+  }
 
   // The fleet.
   add_fleet(options, gitops_row, guests, probe_datastore);

@@ -39,6 +39,8 @@ struct AddOnRow {
   // are any, it is made; when they change, it is made again.
   std::function<std::string(const api::Object& secret)> stored_settings{};
   std::string settings_secret{};
+  // Whether a CRD is a reason to make it, besides the objects of its kinds. It needs no additional watch. Any thread.
+  bool (*wakes_for_crd)(const api::Object& crd) = nullptr;
 };
 
 // Disabled ones too. It only makes rows: the settings are checked with it. The rows outlive both arguments.

@@ -98,7 +98,9 @@ AddOns::AddOns(const AddOnOptions& options, apiserver::Pipeline& pipeline, const
   for (const AddOnRow& row : options.rows) slots_.push_back({.row = &row, .kinds = row.kinds});
   uninstalled_.emplace(client_, prompt, [this] { queue_.enqueue("all"); });
   definitions_.add_handler([this](auto& before, auto& after) {
-    if (find_definition((after ? after : before)->meta().name)) queue_.enqueue("all");
+    const auto wakes = [&](const AddOnRow& row) { return after && row.wakes_for_crd && row.wakes_for_crd(*after); };
+    if (find_definition((after ? after : before)->meta().name) || std::ranges::any_of(options_.rows, wakes))
+      queue_.enqueue("all");
   });
 }
 
@@ -258,6 +260,9 @@ Status AddOns::follow_stored_settings(Slot& slot) {
 
 bool AddOns::is_wanted(Slot& slot) {
   if (slot.row->at_once || !slot.stored_settings.empty()) return true;
+  if (slot.row->wakes_for_crd)
+    for (const api::ObjectPtr& crd : definitions_.all())
+      if (slot.row->wakes_for_crd(*crd)) return true;
   const auto& wakes = slot.row->wakes;
   std::vector<api::Gvr> kinds = slot.kinds;
   if (wakes) kinds.resize(std::min(kinds.size(), slot.row->waking_kinds));

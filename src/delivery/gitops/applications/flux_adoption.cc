@@ -43,17 +43,76 @@ Result<std::vector<Json>> objects_in_helm_record(const Json& helm_record, const 
   return objects;
 }
 
-bool records_same_release(const Json& helm_record, const Release& release, const Json& values) {
-  const auto chart_version = [](const Json& metadata) {  // Flux may append a digest or a commit.
-    const std::string version = json::str(metadata, "version");
-    return json::str(metadata, "name") + " " + version.substr(0, version.find('+'));
-  };
+// Flux may replace the version's build metadata with the first 12 digits of the source's commit or digest.
+bool is_same_chart_version(const std::string& recorded, const std::string& rendered, const std::string& revision) {
+  constexpr size_t kDigits = 12;
+  if (recorded == rendered) return true;
+  const size_t plus = recorded.find('+');
+  if (plus == std::string::npos || recorded.substr(0, plus) != rendered.substr(0, rendered.find('+'))) return false;
+  const std::string digits = recorded.substr(plus + 1, kDigits);
+  return digits.size() == kDigits && revision.find(digits) != std::string::npos;
+}
+
+bool records_same_release(const Json& helm_record, const Release& release, const Json& values,
+                          const std::string& revision) {
   const Json described = json::parse_json(release.helm.description).value_or(Json());
+  const Json &recorded = json::find(helm_record, {"chart", "metadata"}), &rendered = json::find(described, "metadata");
   const std::string status = json::str(helm_record, {"info", "status"});
   return (status == "deployed" || status == "superseded") &&
-         chart_version(json::find(helm_record, {"chart", "metadata"})) ==
-             chart_version(json::find(described, "metadata")) &&
+         json::str(recorded, "name") == json::str(rendered, "name") &&
+         is_same_chart_version(json::str(recorded, "version"), json::str(rendered, "version"), revision) &&
          json::object_or_empty(json::find(helm_record, "config")) == json::object_or_empty(values);
+}
+
+// A Secret as the API server stores it, so that it can be compared with the live one.
+Json with_encoded_string_data(Json object) {
+  if (!ObjectId::of(object).is("", "Secret")) return object;
+  const Json texts = json::object_or_empty(json::find(object, "stringData"));
+  object.erase("stringData");
+  if (!texts.empty() && !json::find(object, "data").is_object()) object["data"] = Json::object();
+  for (const auto& item : texts.items()) object["data"][item.key()] = base64_encode(json::str(texts, item.key()));
+  return object;
+}
+
+// Gives `rendered` each value on which the record and the live object agree.
+void take_confirmed_values(Json& rendered, const Json& recorded, const Json& live) {
+  if (recorded.is_null()) return;
+  if (recorded == live) {
+    rendered = recorded;
+  } else if (rendered.is_object() && recorded.is_object()) {
+    for (const auto& item : recorded.items())
+      if (const Json& actual = json::find(live, item.key());
+          rendered.contains(item.key()) || (!actual.is_null() && item.value() == actual))
+        take_confirmed_values(rendered[item.key()], item.value(), actual);
+  } else if (rendered.is_array() && recorded.is_array() && live.is_array()) {
+    for (size_t i = 0; i < std::min({rendered.size(), recorded.size(), live.size()}); ++i)
+      take_confirmed_values(rendered[i], recorded[i], live[i]);
+  }
+}
+
+// Whether the live object has each value of the record.
+bool is_confirmed(const Json& recorded, const Json& live) {
+  if (recorded.is_object()) {
+    for (const auto& item : recorded.items())
+      if (!is_confirmed(item.value(), json::find(live, item.key()))) return false;
+    return true;
+  }
+  if (!recorded.is_array() || !live.is_array()) return recorded == live;
+  return std::equal(recorded.begin(), recorded.end(), live.begin(), live.end(), is_confirmed);
+}
+
+// What is applied for an object of Helm's record, or null. `rendered` is null if the chart has no such object.
+Result<Json> object_to_continue(const Json& recorded, const Json& rendered, Account& account,
+                                const std::string& storage_namespace) {
+  const ObjectId id = ObjectId::of(recorded);
+  const bool is_beside_record = id.ns == storage_namespace && account.serves(id);
+  if (is_beside_record && !rendered.is_null()) return recorded;
+  const Json live = TRY(account.get(id)), comparable = with_encoded_string_data(recorded);
+  if (rendered.is_null())
+    return account.owns(live) && (is_beside_record || is_confirmed(comparable, live)) ? recorded : Json();
+  Json object = with_encoded_string_data(rendered);
+  take_confirmed_values(object, comparable, live);
+  return object;
 }
 
 }  // namespace
@@ -65,6 +124,7 @@ std::string adoption_mark(const Json& definition) {
 }
 
 bool was_applied_by_flux(const Json& live, const Json& application) {
+  if (annotation_in(application, kAdoptedFromFlux).empty()) return false;
   const Json &own = json::find(application, {"spec", "flux", "labels"}),
              &its = json::find(live, {"metadata", "labels"});
   const auto has_label = [&](const std::string& key) { return own.contains(key) && own[key] == json::find(its, key); };
@@ -75,8 +135,8 @@ bool was_applied_by_flux(const Json& live, const Json& application) {
          annotation_in(live, kApplicationMark).empty();
 }
 
-Status continue_flux_release(Release& release, const Account& account, const Json& definition, const Json& helm_record,
-                             const Json& values) {
+Status continue_flux_release(Release& release, Account& account, const Json& definition, const Json& helm_record,
+                             const Json& values, const std::string& revision) {
   if (release.helm.name.empty()) {
     // Flux knows no hooks in a Kustomization, so it has applied them like other objects.
     std::set<std::string> applied;
@@ -87,14 +147,24 @@ Status continue_flux_release(Release& release, const Account& account, const Jso
     if (applied.empty() || std::ranges::any_of(release.items, is_new_hook)) return {};
   } else {
     if (annotation_in(definition, kAdoptedFromFlux) != adoption_mark(definition) ||
-        !records_same_release(helm_record, release, values))
+        !records_same_release(helm_record, release, values, revision))
       return {};
-    std::map<std::string, Json> by_key;
-    for (const Release::Item& item : release.items)  // The manifest has neither hooks nor the files of crds/.
-      if (!annotation_in(item.object(), "helm.sh/hook").empty() || item.id.kind == "CustomResourceDefinition")
-        by_key[item.id.key()] = item.object();
+    std::map<std::string, Json> rendered, by_key;
+    for (const Release::Item& item : release.items) {
+      const std::string key = account.canonical(item.id).key();
+      const Json& object = rendered[key] = item.object();
+      // The manifest has neither hooks nor the files of crds/.
+      if (!annotation_in(object, "helm.sh/hook").empty() || item.id.kind == "CustomResourceDefinition")
+        by_key[key] = object;
+    }
+    const std::string storage_namespace =
+        json::str(definition, {"spec", "storageNamespace"}, ObjectId::of(definition).ns);
     std::vector<Json> objects = TRY(objects_in_helm_record(helm_record, account));
-    for (const Json& object : objects) by_key[ObjectId::of(object).key()] = object;
+    for (const Json& recorded : objects) {
+      const std::string key = ObjectId::of(recorded).key();
+      Json object = TRY(object_to_continue(recorded, rendered[key], account, storage_namespace));
+      if (!object.is_null()) by_key[key] = std::move(object);
+    }
     objects.clear();
     for (auto& entry : by_key) objects.push_back(std::move(entry.second));
     release.items = TRY(Release::of(std::move(objects))).items;

@@ -73,8 +73,14 @@ Result<Release> ApplicationPass::render_release(const Inputs& inputs, const tree
   if (!record_.healthy.empty() && cluster.release_revision > 1) return render_for(std::move(cluster));
   if (!record_.healthy.empty() || !restored.is_for(self_.uid)) {
     Release first = TRY(render_for(cluster));
-    if (const Json definition = record_.healthy.empty() ? TRY(adopted_definition()) : Json(); !definition.is_null())
-      TRY(continue_flux_release(first, account_, definition, TRY(helm_record_of_flux(first)), inputs.recipe.values));
+    // After the first run, other inputs or a forced upgrade replace Flux's release, even if it has never been healthy.
+    const bool may_continue =
+        record_.healthy.empty() &&
+        (record_.run == 0 || (current_ && continues_flux_release(*current_) && !request_.starts_with(kSyncOperation) &&
+                              json::str(current_->provenance, "inputs") == json::str(first.provenance, "inputs")));
+    if (const Json definition = may_continue ? TRY(adopted_definition()) : Json(); !definition.is_null())
+      TRY(continue_flux_release(first, account_, definition, TRY(helm_record_of_flux(first)), inputs.recipe.values,
+                                memory_.revision));
     if (!needs_comparison_with_upgrade(first)) return first;
     const size_t own_warnings = warnings.size();
     cluster.release_revision = std::max(cluster.release_revision, 2);

@@ -1,5 +1,6 @@
 #include "delivery/gitops/flux/flux.h"
 
+#include "delivery/gitops/applications/flux_adoption.h"
 #include "delivery/gitops/applications/health_expressions.h"
 #include "delivery/gitops/flux/artifacts.h"
 #include "delivery/gitops/flux/bootstrap.h"
@@ -129,8 +130,9 @@ class ObjectTranslator {
     Json made = new_generated("Application", generated_namespace(object_), generated_name(id_), std::move(spec));
     if (is_release)
       made["metadata"]["annotations"]["skerry.io/helm-storage-namespace"] = spec_["storageNamespace"].text(id_.ns);
-    if (const std::string token = annotation_in(object_, kConfirmPrune); !token.empty())
-      made["metadata"]["annotations"][kConfirmPrune] = token;
+    for (const std::string key : {kConfirmPrune, kAdoptedFromFlux})
+      if (const std::string value = annotation_in(object_, key.c_str()); !value.empty())
+        made["metadata"]["annotations"][key] = value;
     return add(std::move(made));
   }
 

@@ -6,8 +6,10 @@
 #include "delivery/gitops/applications/flux_adoption.h"
 #include "delivery/gitops/flux/bootstrap.h"
 #include "delivery/gitops/flux/kinds.h"
+#include "delivery/gitops/flux/specs.h"
 #include "delivery/gitops/translate/foreign_crds.h"
 #include "delivery/gitops/translate/generated.h"
+#include "kube/api/pod.h"
 #include "kube/api/translated_kind.h"
 #include "lib/base/strings.h"
 
@@ -51,21 +53,62 @@ std::string obstacle_in_controller(const Json& deployment) {
       !annotation_in(deployment, kApplicationMark).empty())
     return "a HelmRelease or an Application installs it, and would start it again";
   for (const Json& container : json::list_of(json::find(deployment, {"spec", "template", "spec"}), "containers"))
-    for (const std::string& argument : json::strings(json::find(container, "args")))
+    for (const std::string& argument : json::strings(json::find(container, "args"))) {
+      if (argument == "--watch-all-namespaces=false") return "Skerry would not enforce " + argument;
       for (const char* flag : {"--default-service-account", "--no-cross-namespace-refs", "--watch-label-selector"})
         if (argument.starts_with(flag) && !argument.ends_with("=false"))
           return std::string("Skerry would not enforce ") + flag;
+    }
   return "";
 }
 
-std::string obstacle_in_object(const Json& object) {
+// Fails where the translation would.
+Status check_translation_of_spec(const Json& object) {
   const std::string kind = json::str(object, "kind");
-  if (is_being_deleted(object)) return "Flux has not finished deleting it";
-  if (json::boolean(object, {"spec", "suspend"})) return "";
-  if (kind == "Bucket" || kind == "ImageUpdateAutomation") return "Skerry does not support it; suspend it first";
+  api::IgnoredFields ignored;
+  if (kind == "GitRepository" || kind == "OCIRepository") TRY(repository_spec(object, ignored));
+  if (kind == "Kustomization") TRY(kustomization_spec(object, ignored));
+  if (kind == "HelmRelease") {
+    TRY(helm_release_spec(object, ignored));
+    const api::FieldPlace verify(ignored, json::find(object, {"spec", "chart", "spec", "verify"}), "verify");
+    if (verify) TRY(cosign_verification(verify));
+  }
+  return {};
+}
+
+Result<bool> has_age_key(client::Client& client, const Json& kustomization) {
+  const std::string name = json::str(kustomization, {"spec", "decryption", "secretRef", "name"});
+  if (name.empty()) return false;
+  const auto secret = client.get(api::kSecrets, ObjectId::of(kustomization).ns, name);
+  if (!secret) return secret.error().is(Reason::kNotFound) ? Result<bool>(false) : secret.error();
+  const Json stored = (*secret)->json();
+  for (const auto& item : json::object_or_empty(json::find(stored, "data")).items())
+    if (base64_decode(json::str(stored, {"data", item.key()})).value_or("").find("AGE-SECRET-KEY-") !=
+        std::string::npos)
+      return true;
+  return false;
+}
+
+Result<std::string> obstacle_in_object(client::Client& client, const Json& object) {
+  const std::string kind = json::str(object, "kind");
+  const bool is_source =
+      kind == "GitRepository" || kind == "OCIRepository" || kind == "HelmRepository" || kind == "HelmChart";
+  if (is_being_deleted(object)) return std::string("Flux has not finished deleting it");
+  if (json::boolean(object, {"spec", "suspend"}))
+    return std::string(is_source ? "Skerry cannot fetch a suspended source; resume it, and suspend its Kustomizations "
+                                   "and HelmReleases instead"
+                                 : "");
+  if (kind == "Bucket" || kind == "ImageUpdateAutomation")
+    return std::string("Skerry does not support it; suspend it first");
   if (!json::find(object, {"spec", "kubeConfig"}).is_null())
-    return "Skerry does not support kubeConfig; suspend it first";
-  return "";
+    return std::string("Skerry does not support kubeConfig; suspend it first");
+  if (const Status valid = check_translation_of_spec(object); !valid) return valid.error().message;
+  if (const std::string provider = json::str(object, {"spec", "provider"}, "generic");
+      is_source && provider != "generic")
+    return "Skerry does not support the provider " + provider + "; use the provider generic with a secretRef";
+  if (!json::find(object, {"spec", "decryption"}).is_null() && !TRY(has_age_key(client, object)))
+    return std::string("Skerry decrypts only with age, and spec.decryption names no Secret with an age key");
+  return std::string();
 }
 
 Status check_for_obstacles(client::Client& client) {
@@ -82,7 +125,7 @@ Status check_for_obstacles(client::Client& client) {
     const StoredObjects stored = TRY(stored_objects(client, kind.group, kind.plural));
     has_crds |= stored.has_real_crd;
     if (stored.has_real_crd)
-      for (const Json& object : stored.objects) note(object, obstacle_in_object(object));
+      for (const Json& object : stored.objects) note(object, TRY(obstacle_in_object(client, object)));
   }
   if (!obstacles.empty()) return Error(Reason::kConflict, "cannot take over from Flux. " + join(obstacles, ". "));
   // Controllers with other labels would keep running.
@@ -127,14 +170,45 @@ Status mark_objects(client::Client& client, const ForeignKind& kind) {
       if (!is_flux_object(generator, "ArtifactGenerator")) continue;
       patch["metadata"]["annotations"][kTranslatedFrom] = generator.key();
     } else {
-      patch["metadata"]["annotations"][kAdoptedFromFlux] = adoption_mark(object);
+      patch["metadata"]["annotations"][kAdoptedFromFlux] =
+          has_observed_spec(object) ? adoption_mark(object) : kPendingAdoptionMark;
     }
     TRY(client.patch(stored.gvr, id.ns, id.name, api::PatchType::kMerge, std::move(patch)));
   }
   return {};
 }
 
+// Whether the translator has made its Application, or has the object in hand and reports a failure.
+bool is_translated(client::Client& client, const Json& object) {
+  if (is_being_deleted(object)) return true;
+  if (std::ranges::count(json::strings(json::find(object, {"metadata", "finalizers"})), kTranslatorLabel) == 0)
+    return false;
+  const ObjectId id = ObjectId::of(object);
+  return json::str(api::find_condition(object, "Ready"), "status") == "False" ||
+         client.get(applications_gvr(), generated_namespace(object), generated_name(id)).has_value() ||
+         (id.ns == kHome && client.get(applications_gvr(), kAdministratorsNamespace, kRoot).has_value());
+}
+
+Result<bool> are_all_translated(client::Client& client) {
+  for (const char* name : {"Kustomization", "HelmRelease"}) {
+    const ForeignKind& kind = *find_kind(name);
+    const Result<StoredObjects> stored = stored_objects(client, kind.group, kind.plural);
+    // The version of a replaced CRD may not be served yet.
+    if (!stored) return stored.error().is(Reason::kNotFound) ? Result<bool>(false) : stored.error();
+    for (const Json& object : stored->objects)
+      if (!is_translated(client, object)) return false;
+  }
+  return true;
+}
+
 }  // namespace
+
+bool is_own_crd(const api::Object& crd) {
+  const auto is_defined = [&](const ForeignKind& kind) {
+    return kind.translated && kind.gvr().group_resource() == crd.meta().name;
+  };
+  return api::is_translated_definition(crd.meta()) && std::ranges::any_of(kinds(), is_defined);
+}
 
 Status hand_over(client::Client& client, Clock& clock, MonoTime deadline,
                  const std::function<void(const std::string&)>& progress) {
@@ -151,6 +225,14 @@ Status hand_over(client::Client& client, Clock& clock, MonoTime deadline,
   for (const bool translated : {false, true})
     for (const ForeignKind& kind : kinds())
       if (kind.translated == translated) TRY(replace_real_crd(client, kind));
+  progress("Waiting for Skerry to translate Flux's objects");
+  while (!TRY(are_all_translated(client))) {
+    if (clock.mono() >= deadline)
+      return Error(Reason::kTimeout,
+                   "Flux's controllers are stopped, but the server has not translated all their objects yet. "
+                   "Check its log and its --disable setting, and run the command again");
+    std::this_thread::sleep_for(kControllerPoll);
+  }
   return {};
 }
 

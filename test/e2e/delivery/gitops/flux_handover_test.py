@@ -2,6 +2,8 @@
 """An installed Flux or Argo CD is left alone, and `skerry gitops adopt` takes over from Flux without a deletion or restart.
 
 Flux's controllers do not run. The test writes what they would, from the output of the real `flux` and `helm`."""
+import base64
+import gzip
 import json
 import os
 import pathlib
@@ -39,6 +41,10 @@ spec:
 ---
 {apiVersion: v1, kind: ConfigMap, metadata: {name: '{{ .Release.Name }}-hook', annotations: {helm.sh/hook: 'pre-install,pre-upgrade'}}}
 """.replace("LABELS", LABELS)
+OUTSIDE = """---
+{apiVersion: v1, kind: Secret, metadata: {name: outside, namespace: kube-public, LABELS}, stringData: {password: '{{ randAlphaNum 16 }}', role: guest}}
+""".replace("LABELS", LABELS)
+CHARTS = {"chart": TEMPLATE, "edited": TEMPLATE + OUTSIDE, "revised": TEMPLATE, "sick": TEMPLATE.replace("replicas: 0", "replicas: 1")}
 
 
 def kustomization(name, **spec):
@@ -46,9 +52,13 @@ def kustomization(name, **spec):
                     spec={"interval": "1h", "path": "./" + name, "prune": True, "sourceRef": SOURCE, **spec})
 
 
-def release(name, extra):
+def release(name, extra, chart="chart", **spec):
     return manifest("helm.toolkit.fluxcd.io/v2", "HelmRelease", name, ns="default", spec={
-        "interval": "1h", "chart": {"spec": {"chart": "./chart", "sourceRef": SOURCE}}, "values": {"extra": extra}})
+        "interval": "1h", "chart": {"spec": {"chart": "./" + chart, "sourceRef": SOURCE}}, "values": {"extra": extra}, **spec})
+
+
+def source(kind, **spec):
+    return manifest("source.toolkit.fluxcd.io/v1", kind, "odd", ns="flux-system", spec={"interval": "1h", **spec})
 
 
 def till(*variables):
@@ -76,12 +86,32 @@ def reconcile_as_flux(name):
     s.patch(KUSTOMIZATIONS + name + "/status", {"status": {"inventory": {"entries": entries}}})
 
 
-def install_as_flux(name):
-    sh(TOOLS + "helm", "install", name, git.folder() + "/chart", "--set", "extra=true", "--server-side=false", "--kubeconfig", s.kubeconfig,
+def install_as_flux(name, chart="chart"):
+    sh(TOOLS + "helm", "install", name, f"{git.folder()}/{chart}", "--set", "extra=true", "--server-side=false", "--kubeconfig", s.kubeconfig,
        env={"HOME": str(scratch)})
     owners = [{**one, "manager": "helm-controller"} if one["manager"] == "helm" else one for one in s.get(DEPLOYMENTS + name)["metadata"]["managedFields"]]
     s.patch(DEPLOYMENTS + name, {"metadata": {"managedFields": owners}})
     s.patch(RELEASES + name, {"metadata": {"finalizers": ["finalizers.fluxcd.io"]}})
+    s.patch(RELEASES + name + "/status", {"status": {"observedGeneration": s.get(RELEASES + name)["metadata"]["generation"]}})
+
+
+def edit_helm_record(name, edit):
+    path = f"{CORE}secrets/sh.helm.release.v1.{name}.v1"
+    record = json.loads(gzip.decompress(base64.b64decode(base64.b64decode(s.get(path)["data"]["release"]))))
+    edit(record)
+    s.patch(path, {"data": {"release": base64.b64encode(base64.b64encode(gzip.compress(json.dumps(record).encode()))).decode()}})
+
+
+def record_commit(name, commit):
+    """As Flux does with reconcileStrategy: Revision."""
+    edit_helm_record(name, lambda record: record["chart"]["metadata"].update(version="1.0.0+" + commit[:12]))
+
+
+def restart(*flags):
+    s.stop()
+    s.argv = DEFAULT_ARGV + list(flags)
+    s.start()
+    s.until("the server is back", lambda: s.get(APPS))
 
 
 def snapshot():
@@ -94,8 +124,8 @@ def changed(before, part):
     return [key for key, one in before.items() if key not in after or part(one) != part(after[key])]
 
 
-def adopt():
-    ended = sh(SKERRY, "gitops", "adopt", "--data-dir", s.dir + "/data", "--config", s.dir + "/config.yaml", "--timeout", "2s", check=False)
+def adopt(timeout="2s"):
+    ended = sh(SKERRY, "gitops", "adopt", "--data-dir", s.dir + "/data", "--config", s.dir + "/config.yaml", "--timeout", timeout, check=False)
     return ended.returncode, ended.stdout + ended.stderr
 
 
@@ -112,19 +142,23 @@ DEFINITIONS = {
     "apps": kustomization("apps", targetNamespace="default", postBuild={"substitute": {"site": "oslo"}}, commonMetadata={"labels": {"team": "a"}}),
     "paused": kustomization("paused", targetNamespace="default"),
     "sealed": kustomization("sealed", targetNamespace="default", decryption={"provider": "sops", "secretRef": {"name": "age"}})}
-git.commit({
+OTHER_RELEASES = {"edited": "edited", "post": "chart", "revised": "revised", "sick": "sick", "forced": "sick"}
+first_commit = git.commit({
     "flux-system/gotk-components.yaml": components,
-    "flux-system/gotk-sync.yaml": "".join(DEFINITIONS.values()) + release("same", True) + release("behind", False) + manifest(
+    "flux-system/gotk-sync.yaml": "".join(DEFINITIONS.values()) + release("same", True) + release("behind", False)
+    + "".join(release(name, True, chart) for name, chart in OTHER_RELEASES.items() if name != "post") + manifest(
         "source.toolkit.fluxcd.io/v1", "GitRepository", "flux-system", ns="flux-system",
         spec={"interval": "1h", "url": git.url(), "ref": {"branch": "main"}, "secretRef": {"name": "flux-system"}}),
     "apps/till.yaml": till("A", "B"), "apps/later.yaml": config("later"),
     "apps/dropped.yaml": config("dropped") + manifest("rbac.authorization.k8s.io/v1", "ClusterRole", "shop:dropped"),
     "apps/job.yaml": job("migration", {"helm.sh/hook": "pre-install,pre-upgrade"}, suspend=True), "paused/a.yaml": config("paused"),
     "sealed/secret.yaml": pathlib.Path(HERE, "sealed/secret.yaml").read_text(),
-    "chart/Chart.yaml": "{apiVersion: v2, name: chart, version: 1.0.0}", "chart/templates/all.yaml": TEMPLATE})
+    **{name + "/Chart.yaml": "{apiVersion: v2, name: chart, version: 1.0.0}" for name in CHARTS},
+    **{name + "/templates/all.yaml": text for name, text in CHARTS.items()}})
 git.authorization = "Basic Zmx1eDpzZWNyZXQ="
 
 s = Follower()
+DEFAULT_ARGV = list(s.argv)
 apply(components, "flux")
 apply(manifest("apiextensions.k8s.io/v1", "CustomResourceDefinition", "applications.argoproj.io", spec={
     "group": "argoproj.io", "scope": "Namespaced", "names": {"kind": "Application", "plural": "applications"}, "versions": [{
@@ -139,21 +173,42 @@ for name in ("flux-system", "apps", "paused"):
 apply(sh(TOOLS + "sops", "decrypt", HERE + "/sealed/secret.yaml", env={"SOPS_AGE_KEY_FILE": HERE + "/sealed/test-only.agekey"}).stdout, "kustomize-controller")
 for name in ("same", "behind"):
     install_as_flux(name)
+apply(release("post", True), "admin")
+for name, chart in OTHER_RELEASES.items():
+    install_as_flux(name, chart)
+s.patch(RELEASES + "post", {"spec": {"postRenderers": [{"kustomize": {"images": [{"name": "none", "newName": "patched"}]}}]}})
+edit_helm_record("edited", lambda record: record.update(manifest=record["manifest"].replace("guest", "admin") + config("not-from-git", ns="kube-system") + config("not-from-git")))
 sh(TOOLS + "flux", "suspend", "kustomization", "paused", "--kubeconfig", s.kubeconfig, env={"HOME": str(scratch)})
 s.kubectl("patch", "deployment/same", "-p", '{"spec": {"template": {"spec": {"containers": [{"name": "c", "image": "edited", "args": ["edited"]}]}}}}')
-git.commit({"apps/dropped.yaml": None, "paused/a.yaml": config("resumed")})
+commit = git.commit({"apps/dropped.yaml": None, "paused/a.yaml": config("resumed"), "revised/templates/all.yaml": TEMPLATE.replace("image: none", "image: newer")})
+record_commit("revised", first_commit)
+record_commit("same", commit)
 
 print("with the controllers")
 before = snapshot()
-s.stop()
-s.argv += ["--gitops-kinds", "flux,argo-cd"]
-s.start()
-s.until("the server is back", lambda: s.get(APPS))
+restart("--gitops-kinds", "flux,argo-cd")
 s.must("POST", KUSTOMIZATIONS.replace(KUSTOMIZE, "source.toolkit.fluxcd.io").replace("kustomizations", "buckets"), {
     "apiVersion": "source.toolkit.fluxcd.io/v1", "kind": "Bucket", "metadata": {"name": "b"}, "spec": {"bucketName": "b", "endpoint": "localhost", "interval": "1h"}})
 code, said = adopt()
 check(code != 0 and "Bucket flux-system/b" in said and s.get(CONTROLLER)["spec"]["replicas"] == 1, "an unsupported kind is refused: " + said)
 s.kubectl("delete", "-n", "flux-system", "bucket/b")
+for what, text, reason in (
+        ("a suspended source", source("GitRepository", url=git.url(), suspend=True), "suspended source"),
+        ("keyless verification", source("OCIRepository", url="oci://127.0.0.1:1/x", verify={"provider": "cosign"}), "keyless"),
+        ("a cloud provider", source("HelmRepository", url="oci://127.0.0.1:1/x", type="oci", provider="aws"), "provider aws"),
+        ("decryption without an age key", kustomization("odd", decryption={"provider": "sops", "secretRef": {"name": "flux-system"}}), "age key"),
+        ("decryption without a Secret", kustomization("odd", decryption={"provider": "sops"}), "age key")):
+    apply(text, "admin")
+    code, said = adopt()
+    check(code != 0 and reason in said and s.get(CONTROLLER)["spec"]["replicas"] == 1, f"{what} is refused: {said}")
+    s.kubectl("delete", "-f", str(scratch / "objects.yaml"))
+arguments = s.get(CONTROLLER)["spec"]["template"]["spec"]["containers"][0]["args"]
+for value in (["--watch-all-namespaces=false"], arguments):
+    s.kubectl("patch", "-n", "flux-system", "deployment/kustomize-controller", "--type=json", "-p",
+              json.dumps([{"op": "replace", "path": "/spec/template/spec/containers/0/args", "value": value}]))
+    if value != arguments:
+        code, said = adopt()
+        check(code != 0 and value[0] in said, "a controller for one namespace is refused: " + said)
 s.kubectl("run", "-n", "flux-system", "slow", "--image=none", "--labels=app=kustomize-controller", "--overrides",
           '{"spec": {"containers": [{"name": "c", "image": "none"}]}}')
 code, said = adopt()
@@ -163,20 +218,33 @@ check(not touched and not s.get(APPS)["items"], f"until then, nothing of Flux or
 
 print("the handover")
 s.kubectl("delete", "-n", "flux-system", "pod/slow")
-code, said = adopt()
-check(code == 0, "a second attempt completes it: " + said)
-for name in ("ks.flux-system.flux-system", "ks.flux-system.apps", "ks.flux-system.sealed", "hr.default.behind"):
+restart()
+code, said = adopt("60s")
+check(code == 0 and len(s.get(APPS)["items"]) == 11, "a second attempt completes it on a default server, and waits for the Applications: " + said)
+for name in ("ks.flux-system.flux-system", "ks.flux-system.apps", "ks.flux-system.sealed", "hr.default.behind", "hr.default.edited", "hr.default.post", "hr.default.revised"):
     s.becomes(name + " is synced", "Synced", name=name)
 s.until("the edited release is synced", lambda: s.get(APPS + "hr.default.same").get("status", {}).get("healthyRevision"))
 s.becomes("a suspended Kustomization stays suspended", "Suspended", name="ks.flux-system.paused")
+for name in ("sick", "forced"):
+    s.until(f"the unhealthy release {name} is adopted", lambda: s.get(f"{CORE}secrets/sh.helm.release.v1.{name}.v2"))
+check(not s.value("not-from-git", "kube-system") and not s.value("not-from-git"), "an object that only Helm's record has is not created")
+check(s.get("/api/v1/namespaces/kube-public/secrets/outside")["data"] == before["Secret", "kube-public", "outside"]["data"],
+      "an edited record changes nothing in another namespace, where random values stay too")
+check(container("post")["image"] == "patched", "a pending change of postRenderers is applied")
+check(container("revised")["image"] == "newer", "and so is a pending commit of a chart")
 gone = sorted(key[2] for key in changed(before, lambda one: one["metadata"]["uid"]))
-check(gone == ["behind-extra", "behind-hook", "dropped", "shop:dropped"], f"only what Flux had yet to apply deletes objects or runs hooks: {gone}")
-different = sorted(key[2] for key in changed(before, lambda one: (one.get("spec", {}).get("template"), one.get("data"))) if key[2] not in gone)
-check(different == ["behind", "behind", "sh.helm.release.v1.behind.v1", "sh.helm.release.v1.same.v1"], f"or changes pod templates and data: {different}")
-check(s.get(CONTROLLER)["spec"]["replicas"] == 0 and adopt()[0] == 0, "the controllers stay stopped, and the command can be repeated")
+check(gone == ["behind-extra", "behind-hook", "dropped", "post-hook", "revised-hook", "shop:dropped"], f"only what Flux had yet to apply deletes objects or runs hooks: {gone}")
+different = sorted(key[2] for key in changed(before, lambda one: (one.get("spec", {}).get("template"), one.get("data"))) 
+                   if key[2] not in gone and not key[2].startswith("sh.helm.release."))
+check(different == ["behind", "behind", "post", "post", "revised", "revised"], f"or changes pod templates and data: {different}")
+check(s.get(CONTROLLER)["spec"]["replicas"] == 0 and adopt("60s")[0] == 0, "the controllers stay stopped, and the command can be repeated")
 
 print("later commits")
-commit = s.push({"apps/till.yaml": till("A"), "apps/later.yaml": None, "apps/job.yaml": None})
+s.patch(RELEASES + "forced", {"metadata": {"annotations": {"reconcile.fluxcd.io/requestedAt": "1", "reconcile.fluxcd.io/forceAt": "1"}}})
+s.until("forceAt upgrades an unhealthy release", lambda: s.get(DEPLOYMENTS + "forced")["spec"]["template"] != before["Deployment", "default", "forced"]["spec"]["template"])
+commit = s.push({"apps/till.yaml": till("A"), "apps/later.yaml": None, "apps/job.yaml": None, "sick/templates/all.yaml": TEMPLATE,
+                 "fresh/a.yaml": config("unmarked") + config("marked")})
+s.until("a commit repairs an unhealthy release", lambda: s.get(DEPLOYMENTS + "sick")["spec"]["replicas"] == 0)
 s.until("a removed object is pruned", lambda: not s.value("later"))
 s.until("a removed field is removed", lambda: container("till")["env"] == [{"name": "A", "value": "oslo"}])
 status = s.becomes("an edit of a release is reported", "Drifted", commit, "hr.default.same")
@@ -189,7 +257,26 @@ s.until("an upgrade removes fields and objects", lambda: "workingDir" not in con
 check(s.get(CORE + "configmaps/same-hook")["metadata"]["uid"] != before["ConfigMap", "default", "same-hook"]["metadata"]["uid"], "and runs its hooks")
 s.until("Flux's finalizer blocks no deletion", lambda: not s.get(KUSTOMIZATIONS + "paused") and not s.value("resumed"))
 
+print("a Kustomization that was not adopted")
+apply(kustomization("fresh", targetNamespace="default"), "admin")
+s.becomes("it is synced", "Synced", name="ks.flux-system.fresh")
+s.patch(KUSTOMIZATIONS + "fresh", {"spec": {"suspend": True}})
+s.becomes("it is suspended", "Suspended", name="ks.flux-system.fresh")
+s.kubectl("annotate", "configmap/unmarked", "skerry.io/application-")
+commit = s.push({"fresh/a.yaml": config("successor")})
+s.becomes("it has the commit", "Suspended", commit, "ks.flux-system.fresh")
+s.patch(KUSTOMIZATIONS + "fresh", {"spec": {"suspend": None}})
+s.becomes("it is resumed", "Synced", commit, "ks.flux-system.fresh")
+check(s.value("unmarked") and not s.value("marked"), "Flux's labels alone do not get an object pruned")
+
+print("back to Flux, and a second handover")
 apply(components, "flux")
 s.until("installing Flux again ends the translation", lambda: not s.get(APPS)["items"])
 check(s.get(DEPLOYMENTS + "till") and s.get(DEPLOYMENTS + "same") and s.get(CONTROLLER)["spec"]["replicas"] == 1, "and deletes nothing")
+s.kubectl("delete", "sources.skerry.io", "-A", "--all")
+restart("--disable", "flux")
+code, said = adopt("8s")
+check(code != 0 and "has not translated" in said, "the command fails while nothing translates: " + said)
+restart()
+s.until("the CRDs start the translation after a restart", lambda: s.get(APPS + "ks.flux-system.apps"))
 done()
