@@ -6,6 +6,7 @@ import subprocess
 import threading
 import time
 from contextlib import closing
+from functools import partial
 from types import SimpleNamespace
 from typing import Any, cast
 
@@ -124,7 +125,7 @@ class Shop:
         settled = poll(lambda: all(runs(machine) == {name} for machine in site.machines), 120)
         check(settled, f"{when}, only {name} runs: {[runs(machine) for machine in site.machines]}")
         for machine in site.machines:
-            answers = poll(lambda machine=machine: site.http(site.server, WEB_PORT) and site.http(machine, WEB_PORT), 120)
+            answers = poll(partial(site.http, machine, WEB_PORT), 120)
             check(answers, f"{when}, the node port of {machine.name} answers")
         commits = len(self.ledger.commits)
         check(poll(lambda: len(self.ledger.commits) > commits, 120), f"{when}, PostgreSQL commits")
