@@ -6,8 +6,11 @@
 #include "app/commands/migrate_settings.h"
 #include "kube/api/pod.h"
 #include "kube/auth/tokens.h"
+#include "lib/base/ip_address.h"
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
+#include "lib/os/links.h"
+#include "lib/os/mounts.h"
 #include "lib/os/process.h"
 #include "ops/migrate/assess_cluster.h"
 #include "ops/migrate/assess_host.h"
@@ -133,6 +136,10 @@ std::vector<std::string> find_sidecars(const Record& record) {
 
 Status plan_node(Record& record) {
   if (!os::exists("/etc/rancher/node/password")) return migration_refusal("/etc/rancher/node/password is missing");
+  for (const std::string& path : {record.kubelet_dir() + "/pods", record.kubelet_dir() + "/plugins"})
+    if (os::is_mount_point(os::real_path(path)) ||
+        os::real_path(path) != os::real_path(record.kubelet_dir()) + path.substr(path.rfind('/')))
+      return migration_refusal(path + " is a mount point or a link, so the layout of k3s is unknown");
   const bool is_late = record.role == Role::kAgent && !migrate::is_containerd_running() &&
                        TRY(migrate::ServerPoller::open(record)).poll() == migrate::Answer::kSkerry;
   const auto containerd = is_late ? migrate::usual_containerd(record.k3s_dir) : migrate::describe_containerd();

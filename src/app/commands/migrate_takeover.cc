@@ -100,7 +100,8 @@ Status install_own_executable(const std::string& path) {
 }
 
 Status begin_migration(const Options& options) {
-  const os::Fd lock = TRY(lock_migration());
+  const Result<os::Fd> lock = lock_migration();
+  if (!lock) return lock.error();
   if (const Result<Record> earlier = migrate::read_record(); earlier && earlier->phase != Phase::kRolledBack) {
     if (earlier->phase == Phase::kFinished) return Error(Reason::kConflict, describe_phase(*earlier));
     return ensure_worker_runs(*earlier);
@@ -180,7 +181,8 @@ Status check_may_finish(const Record& record) {
 }
 
 Status request_phase(Phase phase, const Options& options) {
-  const os::Fd lock = TRY(lock_migration());
+  const Result<os::Fd> lock = lock_migration();
+  if (!lock) return lock.error();
   const auto is_under_way = [&](const Record& record) {
     return record.phase == phase ||
            record.phase == (phase == Phase::kFinishing ? Phase::kFinished : Phase::kRolledBack);

@@ -10,6 +10,7 @@
 #include "kube/api/local_path.h"
 #include "kube/api/pod.h"
 #include "kube/api/storage.h"
+#include "lib/base/strings.h"
 #include "ops/migrate/packaged.h"
 
 namespace skerry::migrate {
@@ -117,12 +118,15 @@ void adopt_local_volume(const ClusterFacts& cluster, const Conversion& conversio
 
 void mark_installed_chart(const ClusterFacts& cluster, const api::Object& object, Json& chart) {
   const std::string ns = json::str(chart, {"spec", "targetNamespace"}, object.meta().ns);
-  const auto is_release = [&](const api::ObjectPtr& secret) {
-    const std::string* status = api::find_label(secret->meta().labels, "status");
-    return secret->key().starts_with(ns + "/sh.helm.release.v1." + object.meta().name + ".v") && status != nullptr &&
-           *status == "deployed";
-  };
-  if (std::ranges::any_of(cluster.objects(api::kSecrets), is_release))
+  const std::string prefix = ns + "/sh.helm.release.v1." + object.meta().name + ".v";
+  std::pair<int64_t, bool> newest;  // the revision, and whether it is deployed
+  for (const api::ObjectPtr& secret : cluster.objects(api::kSecrets)) {
+    const std::string key = secret->key(), *status = api::find_label(secret->meta().labels, "status");
+    if (key.starts_with(prefix))
+      newest = std::max(newest,
+                        {parse_int(key.substr(prefix.size())).value_or(0), status != nullptr && *status == "deployed"});
+  }
+  if (newest.second)
     chart["metadata"]["annotations"][gitops::kInstalledByK3s] =
         gitops::chart_digest(chart, cluster.find({"helm.cattle.io", "v1", "helmchartconfigs"}, object.key()));
 }

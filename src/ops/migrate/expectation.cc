@@ -34,9 +34,9 @@ Json workload_object(const ClusterFacts& cluster, const std::string& workload) {
 
 int64_t wanted_replicas(const Json& expected, const ClusterFacts& cluster, const std::string& workload) {
   const int64_t before = json::integer(expected, {"readyPods", workload});
-  if (!json::boolean(expected, {"hadObject", workload})) return before;
   const Json object = workload_object(cluster, workload);
-  if (object.is_null() || json::find(object, "metadata").contains("deletionTimestamp")) return 0;
+  if (object.is_null() || json::find(object, "metadata").contains("deletionTimestamp"))
+    return json::boolean(expected, {"mayBeDeleted", workload}) ? 0 : before;
   return std::min(before, json::integer(object, {"spec", "replicas"}, before));
 }
 
@@ -67,7 +67,11 @@ Json expect_health(const ClusterFacts& cluster, const Conversion& conversion, co
       continue;
     const std::string workload = workload_name(*pod);
     expected["readyPods"][workload] = json::integer(expected, {"readyPods", workload}) + 1;
-    expected["hadObject"][workload] = !workload_object(cluster, workload).is_null();
+    // Skerry itself might delete one that has an owner or comes from a manifest, and that must not pass.
+    const Json object = workload_object(cluster, workload);
+    expected["mayBeDeleted"][workload] =
+        object.is_object() && !json::find(object, "metadata").contains("ownerReferences") &&
+        !json::find(object, {"metadata", "labels"}).contains("objectset.rio.cattle.io/hash");
   }
   return expected;
 }

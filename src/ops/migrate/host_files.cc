@@ -1,7 +1,6 @@
 #include "ops/migrate/host_files.h"
 
 #include <fcntl.h>
-#include <fnmatch.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -31,12 +30,15 @@ constexpr auto kPackagedManifests =
 // By directory. The keys of a root CA, snapshots and users' directories may be beside them.
 constexpr std::pair<const char*, const char*> kGeneratedFiles[] = {
     {"/data", "current previous cni .lock"},
-    {"/agent", "containerd client-*.key serving-kubelet.key"},
+    {"/agent", "containerd client-kubelet.key client-kube-proxy.key client-k3s-controller.key serving-kubelet.key"},
     {"/server", "token node-token agent-token"},
-    {"/server/db", "state.db state.db-* etcd"},
-    {"/server/cred", "passwd ipsec.psk *.kubeconfig"},
+    {"/server/db", "state.db state.db-wal state.db-shm etcd"},
+    {"/server/cred", "passwd ipsec.psk"},
     {"/server/tls",
-     "client-* server-ca.* serving-* request-header-ca.* service.* dynamic-cert.json etcd kube-* temporary-certs"}};
+     "client-ca.key server-ca.key request-header-ca.key service.key service.current.key client-admin.key "
+     "client-supervisor.key client-auth-proxy.key client-controller.key client-scheduler.key client-kube-apiserver.key "
+     "client-kubelet.key client-kube-proxy.key client-k3s-controller.key client-k3s-cloud-controller.key "
+     "serving-kube-apiserver.key serving-kubelet.key dynamic-cert.json etcd"}};
 constexpr size_t kDigestLength = 64;
 constexpr char kEmptyDirPlugin[] = "/volumes/kubernetes.io~empty-dir";
 
@@ -191,19 +193,19 @@ Status set_aside_skerry_state(const Record& record) {
 
 Status remove_k3s_data(const Record& record) {
   const std::string settings = json::dump(record.settings) + os::read_file(kConfigFile).value_or("");
-  for (const auto& [directory, patterns] : kGeneratedFiles)
+  for (const auto& [directory, names] : kGeneratedFiles) {
+    // The links there lead to CNI plugins.
+    if (directory == std::string_view("/data") && settings.find(record.k3s_dir + "/data") != std::string::npos)
+      continue;
     for (const std::string& name : TRY(names_in(record.k3s_dir + directory))) {
       const std::string path = record.k3s_dir + directory + "/" + name;
-      const auto matches = [&](std::string_view pattern) {
-        return ::fnmatch(std::string(pattern).c_str(), name.c_str(), 0) == 0;
-      };
       const bool is_release =
           directory == std::string_view("/data") && name.size() == kDigestLength && os::exists(path + "/bin");
-      if ((!is_release && std::ranges::none_of(split(patterns, ' '), matches)) ||
-          settings.find(path) != std::string::npos)
+      if ((!is_release && std::ranges::count(split(names, ' '), name) == 0) || settings.find(path) != std::string::npos)
         continue;
       if (const Status removed = os::remove_tree(path); !removed) log_progress("Warning: " + removed.error().message);
     }
+  }
   TRY(os::remove_tree(kept_kubelet_pods(record)));
   TRY(os::remove_file(record.kubelet_dir() + "/cpu_manager_state"));
   if (record.role == Role::kAgent || record.k3s_kubeconfig == record.kubeconfig()) return {};

@@ -60,13 +60,13 @@ TEST_CASE_FIXTURE(TestHostFiles, "migrate: a storage directory that is a link st
 }
 
 TEST_CASE_FIXTURE(TestHostFiles, "migrate: finishing keeps volumes, the user's files and what the settings name") {
-  for (const char* path : {"k3s/server/db/state.db", "k3s/server/cred/hook.kubeconfig", "k3s/server/audit.yaml",
+  for (const char* path : {"k3s/server/db/state.db", "k3s/server/tls/service.key", "k3s/server/audit.yaml",
                            "k3s/server/tls/root-ca.key", "k3s/data/shop/orders", "k3s/server/db/snapshots/1"})
     write(path);
-  record.settings["encryption-provider-config"] = root + "k3s/server/cred/hook.kubeconfig";
+  record.settings["encryption-provider-config"] = root + "k3s/server/tls/service.key";
   REQUIRE(remove_k3s_data(record));
   CHECK(!has("k3s/server/db/state.db"));
-  for (const char* path : {"k3s/storage/pvc-1/data", "k3s/server/cred/hook.kubeconfig", "k3s/server/audit.yaml",
+  for (const char* path : {"k3s/storage/pvc-1/data", "k3s/server/tls/service.key", "k3s/server/audit.yaml",
                            "k3s/server/tls/root-ca.key", "k3s/data/shop/orders", "k3s/server/db/snapshots/1"})
     CHECK(has(path));
 }

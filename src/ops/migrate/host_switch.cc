@@ -60,7 +60,8 @@ Status undo_switch(const Record& record, const std::function<Status()>& stop_ske
     TRY(systemctl({"stop", record.k3s_service}));
     TRY(move_volumes_to_k3s(record));
   }
-  return set_aside_skerry_state(record);
+  if (const Status kept = set_aside_skerry_state(record); !kept) log_progress("Warning: " + kept.error().message);
+  return {};
 }
 
 Status resume_k3s(const Record& record) {

@@ -142,8 +142,9 @@ Status stop_all_pods(const Record& record) {
   std::map<std::string, std::vector<Json>> pods;
   for (const Json& container : TRY(running_containers()))
     pods[json::str(container, {"labels", "io.kubernetes.pod.uid"})].push_back(container);
-  const MonoTime latest = SystemClock().mono() + seconds(record.timeout_s);
+  const MonoTime start = SystemClock().mono();
   for (const bool with_remote_volumes : {true, false}) {
+    const MonoTime latest = start + seconds(record.timeout_s / (with_remote_volumes ? 2 : 1));
     std::vector<Thread> threads;
     for (const auto& pod : pods) {
       const std::string volumes =

@@ -75,7 +75,10 @@ Status write_record(const Record& record) {
 }
 
 Status sync_file_systems(const Record& record) {
-  for (const std::string& path : {std::string("/etc"), record.k3s_dir, record.layout().data_dir, record.kubelet_dir()})
+  // A failing disk that only Skerry uses must not keep k3s from returning.
+  const bool returns = record.phase == Phase::kRollingBack || record.phase == Phase::kRolledBack;
+  for (const std::string& path :
+       {std::string("/etc"), record.k3s_dir, returns ? "" : record.layout().data_dir, record.kubelet_dir()})
     if (const os::Fd directory(::open(path.c_str(), O_RDONLY | O_CLOEXEC)); directory && ::syncfs(directory.get()) != 0)
       return errno_error("writing the file system of " + path, errno);
   return {};

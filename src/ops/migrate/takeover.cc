@@ -71,6 +71,7 @@ class Takeover {
       if (outcome) return remove_worker();
       if (const Status installed = check_k3s_is_installed(record_); !installed && record_.phase >= Phase::kVerifying) {
         log_progress("Warning: " + outcome.error().message + ", but " + installed.error().message);
+        if (!leads() && outcome.error().is(Reason::kConflict)) TRY(leave_site());
         return record_.phase == Phase::kMigrated ? remove_worker() : outcome;
       }
       record_.message = outcome.error().message;
@@ -260,7 +261,7 @@ class Takeover {
       const Answer answer = server.poll();
       answers_of_k3s = answer == Answer::kK3s ? answers_of_k3s + 1 : 0;
       if (answer == Answer::kRollbackNotice || answers_of_k3s == 2)
-        return internal_error("the first server has rolled back");
+        return Error(Reason::kConflict, "the first server has rolled back");
       const std::string phase = answer == Answer::kSkerry ? site_phase(record_) : "";
       const bool is_finished = phase == phase_name(Phase::kFinished);
       if (record_.phase == Phase::kVerifying && (is_finished || phase == phase_name(Phase::kMigrated)))
@@ -271,6 +272,15 @@ class Takeover {
                    record_.service() + "`");
       due.reset();
     }
+  }
+
+  // k3s is about to start this node's pods elsewhere.
+  Status leave_site() {
+    TRY(systemctl({"disable", record_.service()}));
+    TRY(stop_skerry_());
+    log_progress("Skerry and its pods are stopped, and this host has no k3s. The volumes are kept");
+    confirm_rollback(true);
+    return {};
   }
 
   Status roll_back() {
@@ -352,9 +362,8 @@ Status continue_migration(Record record, const std::function<Status()>& stop_ske
 
 std::string site_phase(const Record& record) {
   Json node;
-  if (const auto config = own_credentials(record)) {
+  if (const auto config = own_credentials(record))
     node = connect_to(*config)->ask("GET", "/api/v1/nodes/" + record.node).value_or(Json());
-  }
   const bool has_joined = !json::str(node, {"status", "nodeInfo", "containerRuntimeVersion"}).empty();
   if (!has_joined || !api::condition_is_true(node, "Ready")) return "";
   return json::str(node, {"metadata", "annotations", kMigrationAnnotation});

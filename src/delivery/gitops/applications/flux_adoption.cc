@@ -178,7 +178,9 @@ Status add_flux_leftovers(Record& record, Account& account, const Release& relea
                           const Json& helm_record) {
   std::vector<ObjectId> ids = ids_in_inventory(definition);
   const std::vector<Json> recorded = TRY(objects_in_helm_record(helm_record, account));
-  for (const Json& object : recorded) ids.push_back(ObjectId::of(object));
+  // Flux prunes nothing from a release that stays as it is.
+  if (!continues_flux_release(release))
+    for (const Json& object : recorded) ids.push_back(ObjectId::of(object));
   const std::set<std::string> wanted = object_keys(release);
   for (const ObjectId& id : ids) {
     if (wanted.contains(id.key()) || record.find(id) != nullptr) continue;

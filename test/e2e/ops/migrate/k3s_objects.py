@@ -35,6 +35,7 @@ def ingress(name: str, annotations: dict[str, str]) -> Entry:
 
 HEALTHY: list[Entry] = [
     crd("k3s.cattle.io", "v1", "Addon"),
+    crd("helm.cattle.io", "v1", "HelmChart"),
     crd("traefik.io", "v1alpha1", "IngressRoute"),
     custom("k3s.cattle.io/v1", "Addon", "coredns"),
     *(workload("deployments", "kube-system", name) for name in ("coredns", "local-path-provisioner", "metrics-server", "traefik")),
