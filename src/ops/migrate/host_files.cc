@@ -77,7 +77,8 @@ Status copy_entries(const std::string& from, const std::string& to, std::span<co
 }
 
 Result<std::string> token_secret_in(const std::string& path) {
-  return TRY(auth::JoinToken::parse(TRY(os::read_file(path)))).secret;
+  const std::string text = TRY(os::read_file(path));
+  return TRY(auth::JoinToken::parse(text)).secret;
 }
 
 Status copy_cluster_keys(const Record& record) {

@@ -23,7 +23,7 @@ namespace skerry::migrate {
 namespace {
 
 namespace rpc = cri::rpc;
-using grpc::field, grpc::kInt32, grpc::kInt64, grpc::kListOf, grpc::kMapOf, grpc::kMessage, grpc::kString;
+using grpc::field, grpc::kInt64, grpc::kListOf, grpc::kMapOf, grpc::kMessage, grpc::kString;
 
 constexpr seconds kCriTimeout{30};
 
@@ -69,8 +69,9 @@ Status copy_image(const Record& record, runtime::ImageStore& store, const Json& 
     (void)os::remove_file(archive);
     TRY(copied);
   }
+  const std::string config = TRY(runtime::config_text(store, id));
   TRY(store.add(
-      {.config = TRY(runtime::config_text(store, id)),
+      {.config = config,
        .open_layer = [](size_t) -> Result<runtime::ByteSource> { return internal_error("a layer is missing"); },
        .tags = tags,
        .digests = digests}));

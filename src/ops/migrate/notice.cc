@@ -37,8 +37,10 @@ Answer answer_in(const Result<http::ClientResponse>& response) {
 
 Result<std::unique_ptr<NoticeServer>> NoticeServer::start(const Record& record, Answer notice, const Clock& clock) {
   const std::string tls = record.k3s_dir + "/server/tls/";
-  const auto ca = TRY(auth::Authority::from_pem(
-      {TRY(os::read_file(tls + "server-ca.crt")), TRY(os::read_file(tls + "server-ca.key"))}));
+  auth::KeyPair pair;
+  pair.cert_pem = TRY(os::read_file(tls + "server-ca.crt"));
+  pair.key_pem = TRY(os::read_file(tls + "server-ca.key"));
+  const auto ca = TRY(auth::Authority::from_pem(pair));
   auth::CertificateSpec spec;
   spec.common_name = "skerry-migration";
   spec.dns_names = {kApiServerName};

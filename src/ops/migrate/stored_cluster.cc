@@ -106,7 +106,8 @@ Status import_objects(const Record& record, const StoredObjects& objects, int64_
 }
 
 Result<std::vector<std::string>> changes_since_import(const Record& record) {
-  const Json file = TRY(json::parse_json(TRY(os::read_file(record_path("imported.json")))));
+  const std::string text = TRY(os::read_file(record_path("imported.json")));
+  const Json file = TRY(json::parse_json(text));
   const std::string since = json::str(file, "time");
   Json imported = json::object_or_empty(json::find(file, "digests"));
   const auto scratch = TRY(ScratchStore::open(record, app::state_file(record.layout())));

@@ -109,7 +109,8 @@ class Takeover {
     TRY(check_not_undone());
     TRY(prepare(true));
     if (record_.phase == Phase::kWaiting) {
-      TRY(freeze(TRY(await_other_hosts())));
+      const SitePlan plan = TRY(await_other_hosts());
+      TRY(freeze(plan));
       TRY(switch_site());
     }
     return record_.phase == Phase::kVerifying ? verify() : Status();
@@ -182,7 +183,8 @@ class Takeover {
     if (++record_.verifications > kMostVerifications)
       return internal_error("the host or the migration has restarted repeatedly before the workloads were healthy");
     TRY(write_record(record_));
-    const Json expected = TRY(json::parse_json(TRY(os::read_file(record_path(kExpectedHealthFile)))));
+    const std::string text = TRY(os::read_file(record_path(kExpectedHealthFile)));
+    const Json expected = TRY(json::parse_json(text));
     std::optional<MonoTime> healthy_since;
     int64_t restarts = 0;
     TRY(wait_until(timeout_ + kHealthyFor, [&]() -> std::string {

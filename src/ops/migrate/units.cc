@@ -100,7 +100,8 @@ Status unblock_k3s(const Record& record) {
   TRY(os::sync_directory(kRecordDirectory));
   for (const std::string& name : k3s_script_names(record))
     if (os::exists(record_path(name))) {
-      TRY(os::write_file_atomic(beside_k3s(record, name), TRY(os::read_file(record_path(name))), 0755));
+      const std::string script = TRY(os::read_file(record_path(name)));
+      TRY(os::write_file_atomic(beside_k3s(record, name), script, 0755));
       TRY(os::remove_file(record_path(name)));
     }
   TRY(os::remove_file(drop_in_directory(record) + "/" + kBlockingDropIn));
