@@ -80,7 +80,7 @@ std::vector<AddOnRow> add_on_table(const Options& options, const Layout& layout,
   add_dialect("flux", gitops::make_flux);
   if (!dialects.back().disabled) {
     guests.emplace_back(gitops::notifications::make_notifier);
-    gitops_row.wakes_for_crd = gitops::flux::is_own_crd;
+    gitops_row.wakes_for_crd = gitops::flux::is_adopted_crd;
   }
 
   // The fleet.

@@ -77,6 +77,7 @@ Result<Json> read_flux_kustomization(Reading& reading, const std::string& file, 
 }
 
 // Flux applies this prefix, but released versions of Skerry do not. Adding it would replace the deployed objects.
+// So would dropping it after a handover from Flux, which sets keepsNamePrefix.
 bool drop_prefix_without_resources(Json& kustomization) {
   if (!json::list_of(kustomization, "resources").empty() || kustomization.contains("namespace")) return false;
   const bool had_prefix = !json::str(kustomization, "namePrefix").empty();
@@ -86,9 +87,9 @@ bool drop_prefix_without_resources(Json& kustomization) {
 
 // Returns the warnings. What is left out of the file is added to `ignored`.
 Result<std::vector<std::string>> prepare_for_kustomize(Json& kustomization, const std::string& file,
-                                                       std::vector<std::string>& ignored) {
+                                                       const Json& options, std::vector<std::string>& ignored) {
   std::vector<std::string> warnings;
-  if (drop_prefix_without_resources(kustomization))
+  if (!json::boolean(options, "keepsNamePrefix") && drop_prefix_without_resources(kustomization))
     warnings.push_back(file + ": unlike in Flux, namePrefix is ignored without resources or a namespace");
   for (const Json& image : json::list_of(kustomization, "images"))
     if (const Json& tag = json::find(image, "newTag"); tag.is_number_float())
@@ -236,7 +237,7 @@ Result<Rendered> build_for_flux(Reading& reading, const std::string& path, const
   }
   const bool names_resources = kustomization.contains("resources");
   add_to_kustomization(kustomization, additions);
-  const auto warnings = TRY(prepare_for_kustomize(kustomization, file, ignored));
+  const auto warnings = TRY(prepare_for_kustomize(kustomization, file, options, ignored));
 
   const tree::Tree changed = tree::mount(files, "", tree::Tree::of({{file, json::dump_yaml(kustomization)}}));
   Reading inner(changed, cluster);

@@ -2,7 +2,7 @@
 //
 //   both          sources, copy (flux_artifact.h); labels, annotations: for every object
 //   Kustomization kustomize: what is added to the kustomization; ignoreMissingComponents; substitute: {name: text};
-//                 cluster: it is the root Application (flux_root.h)
+//                 keepsNamePrefix; cluster: it is the root Application (flux_root.h)
 //   HelmRelease   postRenderers: [{patches, images}]; valuesFiles, ignoreMissingValuesFiles; skipCRDs; skipHooks
 #pragma once
 

@@ -4,7 +4,10 @@
 
 #include "delivery/gitops/applications/account.h"
 #include "delivery/gitops/applications/record.h"
+#include "delivery/gitops/applications/takeover.h"
 #include "delivery/gitops/flux/bootstrap.h"
+#include "delivery/render/render.h"
+#include "lib/base/semver.h"
 #include "lib/base/strings.h"
 #include "lib/json/yaml.h"
 #include "lib/tree/tree.h"
@@ -43,25 +46,33 @@ Result<std::vector<Json>> objects_in_helm_record(const Json& helm_record, const 
   return objects;
 }
 
-// Flux may replace the version's build metadata with the first 12 digits of the source's commit or digest.
-bool is_same_chart_version(const std::string& recorded, const std::string& rendered, const std::string& revision) {
+// Flux may normalize the version and replace its build metadata with the first 12 digits of the source's commit or
+// digest. With valuesFiles, the metadata ends with the generation of the HelmChart.
+bool is_same_chart_version(const std::string& recorded, const std::string& rendered, const std::string& revision,
+                           bool has_values_files) {
   constexpr size_t kDigits = 12;
-  if (recorded == rendered) return true;
-  const size_t plus = recorded.find('+');
-  if (plus == std::string::npos || recorded.substr(0, plus) != rendered.substr(0, rendered.find('+'))) return false;
-  const std::string digits = recorded.substr(plus + 1, kDigits);
-  return digits.size() == kDigits && revision.find(digits) != std::string::npos;
+  if (recorded == rendered) return !has_values_files;
+  const auto of_flux = SemanticVersion::parse(recorded), own = SemanticVersion::parse(rendered);
+  if (!of_flux || !own || of_flux->compare(*own) != 0) return false;
+  std::vector<std::string_view> parts = split(of_flux->metadata, '.');
+  if (has_values_files) {
+    if (parts.empty() || !parse_int(parts.back())) return false;
+    parts.pop_back();
+    if (parts.empty()) return true;
+  }
+  return parts.size() == 1 && parts[0].size() == kDigits && revision.find(parts[0]) != std::string::npos;
 }
 
-bool records_same_release(const Json& helm_record, const Release& release, const Json& values,
+bool records_same_release(const Json& helm_record, const Release& release, const render::Recipe& recipe,
                           const std::string& revision) {
   const Json described = json::parse_json(release.helm.description).value_or(Json());
   const Json &recorded = json::find(helm_record, {"chart", "metadata"}), &rendered = json::find(described, "metadata");
   const std::string status = json::str(helm_record, {"info", "status"});
   return (status == "deployed" || status == "superseded") &&
          json::str(recorded, "name") == json::str(rendered, "name") &&
-         is_same_chart_version(json::str(recorded, "version"), json::str(rendered, "version"), revision) &&
-         json::object_or_empty(json::find(helm_record, "config")) == json::object_or_empty(values);
+         is_same_chart_version(json::str(recorded, "version"), json::str(rendered, "version"), revision,
+                               recipe.flux.contains("valuesFiles")) &&
+         json::object_or_empty(json::find(helm_record, "config")) == json::object_or_empty(recipe.values);
 }
 
 // A Secret as the API server stores it, so that it can be compared with the live one.
@@ -74,44 +85,45 @@ Json with_encoded_string_data(Json object) {
   return object;
 }
 
-// Gives `rendered` each value on which the record and the live object agree.
-void take_confirmed_values(Json& rendered, const Json& recorded, const Json& live) {
-  if (recorded.is_null()) return;
-  if (recorded == live) {
-    rendered = recorded;
-  } else if (rendered.is_object() && recorded.is_object()) {
-    for (const auto& item : recorded.items())
-      if (const Json& actual = json::find(live, item.key());
-          rendered.contains(item.key()) || (!actual.is_null() && item.value() == actual))
-        take_confirmed_values(rendered[item.key()], item.value(), actual);
-  } else if (rendered.is_array() && recorded.is_array() && live.is_array()) {
-    for (size_t i = 0; i < std::min({rendered.size(), recorded.size(), live.size()}); ++i)
-      take_confirmed_values(rendered[i], recorded[i], live[i]);
+// The chart's value where the record has it too, and otherwise the live one. Null if the field is left out.
+// The result is written to Helm's next record, so with `is_confidential` it has no live value that this one lacks.
+Json value_to_continue(const Json& recorded, const Json& rendered, const Json& live, bool is_confidential) {
+  if (recorded == rendered) return rendered;
+  if (live.is_object() && (recorded.is_object() || rendered.is_object())) {
+    Json out = Json::object();
+    for (const Json* side : {&recorded, &rendered})
+      for (const auto& item : json::object_or_empty(*side).items()) {
+        const std::string& key = item.key();
+        if (side == &rendered && recorded.contains(key)) continue;
+        Json value = value_to_continue(json::find(recorded, key), json::find(rendered, key), json::find(live, key),
+                                       is_confidential);
+        if (!value.is_null()) out[key] = std::move(value);
+      }
+    return out;
   }
-}
-
-// Whether the live object has each value of the record.
-bool is_confirmed(const Json& recorded, const Json& live) {
-  if (recorded.is_object()) {
-    for (const auto& item : recorded.items())
-      if (!is_confirmed(item.value(), json::find(live, item.key()))) return false;
-    return true;
-  }
-  if (!recorded.is_array() || !live.is_array()) return recorded == live;
-  return std::equal(recorded.begin(), recorded.end(), live.begin(), live.end(), is_confirmed);
+  if (is_confidential) return recorded == live ? live : rendered;
+  Json out = live;
+  const auto is_like_live = [&](const Json& list) { return list.is_array() && list.size() == live.size(); };
+  if (!live.is_array() || !is_like_live(recorded) || !is_like_live(rendered)) return out;
+  for (size_t i = 0; i < live.size(); ++i)
+    if (const Json& name = json::find(live[i], "name"); name.is_string() && name == json::find(rendered[i], "name"))
+      out[i] = value_to_continue(recorded[i], rendered[i], live[i], is_confidential);
+  return out;
 }
 
 // What is applied for an object of Helm's record, or null. `rendered` is null if the chart has no such object.
 Result<Json> object_to_continue(const Json& recorded, const Json& rendered, Account& account,
                                 const std::string& storage_namespace) {
-  const ObjectId id = ObjectId::of(recorded);
-  const bool is_beside_record = id.ns == storage_namespace && account.serves(id);
-  if (is_beside_record && !rendered.is_null()) return recorded;
-  const Json live = TRY(account.get(id)), comparable = with_encoded_string_data(recorded);
-  if (rendered.is_null())
-    return account.owns(live) && (is_beside_record || is_confirmed(comparable, live)) ? recorded : Json();
-  Json object = with_encoded_string_data(rendered);
-  take_confirmed_values(object, comparable, live);
+  const ObjectId id = ObjectId::of(rendered.is_null() ? recorded : rendered);
+  const Result<api::ObjectPtr> stored = account.read(id);
+  const Json live = TRY(value_if_there(stored)), comparable = with_encoded_string_data(recorded);
+  if (rendered.is_null() && !account.owns(live)) return Json();
+  if (rendered.is_null() && !id.holds_only_values())
+    return manifest_of_replaced_managers(live, api::read_managed((*stored)->managed_fields()));
+  Json object = live.is_null() ? rendered : value_to_continue(comparable, rendered, live, id.holds_only_values());
+  if (const Json& data = json::find(comparable, "data");
+      id.is("", "Secret") && id.ns == storage_namespace && data.is_object())
+    object["data"] = data;
   return object;
 }
 
@@ -119,8 +131,10 @@ Result<Json> object_to_continue(const Json& recorded, const Json& rendered, Acco
 
 std::string adoption_mark(const Json& definition) {
   const Json& spec = json::find(definition, "spec");
-  return tree::digest_of(json::dump(json::find(spec, "postRenderers")) + json::dump(json::find(spec, "commonMetadata")))
-      .substr(0, 16);
+  std::string text = json::dump(json::find(spec, "postRenderers")) + json::dump(json::find(spec, "commonMetadata"));
+  for (const char* field : {"valuesFile", "valuesFiles"})
+    if (const Json& files = json::find(spec, {"chart", "spec", field}); !files.empty()) text += json::dump(files);
+  return tree::digest_of(text).substr(0, 16);
 }
 
 bool was_applied_by_flux(const Json& live, const Json& application) {
@@ -136,7 +150,7 @@ bool was_applied_by_flux(const Json& live, const Json& application) {
 }
 
 Status continue_flux_release(Release& release, Account& account, const Json& definition, const Json& helm_record,
-                             const Json& values, const std::string& revision) {
+                             const render::Recipe& recipe, const std::string& revision) {
   if (release.helm.name.empty()) {
     // Flux knows no hooks in a Kustomization, so it has applied them like other objects.
     std::set<std::string> applied;
@@ -147,7 +161,7 @@ Status continue_flux_release(Release& release, Account& account, const Json& def
     if (applied.empty() || std::ranges::any_of(release.items, is_new_hook)) return {};
   } else {
     if (annotation_in(definition, kAdoptedFromFlux) != adoption_mark(definition) ||
-        !records_same_release(helm_record, release, values, revision))
+        !records_same_release(helm_record, release, recipe, revision))
       return {};
     std::map<std::string, Json> rendered, by_key;
     for (const Release::Item& item : release.items) {
@@ -176,11 +190,11 @@ Status continue_flux_release(Release& release, Account& account, const Json& def
 
 Status add_flux_leftovers(Record& record, Account& account, const Release& release, const Json& definition,
                           const Json& helm_record) {
+  // Flux prunes nothing from a Helm release that stays as it is.
+  if (!release.helm.name.empty() && continues_flux_release(release)) return {};
   std::vector<ObjectId> ids = ids_in_inventory(definition);
   const std::vector<Json> recorded = TRY(objects_in_helm_record(helm_record, account));
-  // Flux prunes nothing from a release that stays as it is.
-  if (!continues_flux_release(release))
-    for (const Json& object : recorded) ids.push_back(ObjectId::of(object));
+  for (const Json& object : recorded) ids.push_back(ObjectId::of(object));
   const std::set<std::string> wanted = object_keys(release);
   for (const ObjectId& id : ids) {
     if (wanted.contains(id.key()) || record.find(id) != nullptr) continue;

@@ -5,6 +5,10 @@
 
 #include "delivery/gitops/applications/release.h"
 
+namespace skerry::render {
+struct Recipe;
+}
+
 namespace skerry::gitops {
 
 class Account;
@@ -25,10 +29,10 @@ bool was_applied_by_flux(const Json& live, const Json& application);
 
 // If Flux has applied this release already, makes it one that runs no hooks. A chart's objects become those of
 // `helm_record`, because a new rendering would have other random values, times and revision numbers.
-// Whoever can edit Secrets in the storage namespace can edit that record, so it changes nothing outside that namespace.
-// `revision` is that of the Source.
+// Whoever can edit Secrets in the storage namespace can edit that record. So except for the data of those Secrets, it
+// only chooses between the values of the chart and those of the live object. `revision` is that of the Source.
 Status continue_flux_release(Release& release, Account& account, const Json& definition, const Json& helm_record,
-                             const Json& values, const std::string& revision);
+                             const render::Recipe& recipe, const std::string& revision);
 inline bool continues_flux_release(const Release& release) { return release.provenance.contains("adopted"); }
 
 // Enters the objects that Flux would prune because `release` lacks them.

@@ -78,9 +78,10 @@ Result<Release> ApplicationPass::render_release(const Inputs& inputs, const tree
         record_.healthy.empty() &&
         (record_.run == 0 || (current_ && continues_flux_release(*current_) && !request_.starts_with(kSyncOperation) &&
                               json::str(current_->provenance, "inputs") == json::str(first.provenance, "inputs")));
-    if (const Json definition = may_continue ? TRY(adopted_definition()) : Json(); !definition.is_null())
-      TRY(continue_flux_release(first, account_, definition, TRY(helm_record_of_flux(first)), inputs.recipe.values,
-                                memory_.revision));
+    if (const Json definition = may_continue ? TRY(adopted_definition()) : Json(); !definition.is_null()) {
+      const Json helm_record = TRY(helm_record_of_flux(first));
+      TRY(continue_flux_release(first, account_, definition, helm_record, inputs.recipe, memory_.revision));
+    }
     if (!needs_comparison_with_upgrade(first)) return first;
     const size_t own_warnings = warnings.size();
     cluster.release_revision = std::max(cluster.release_revision, 2);

@@ -127,6 +127,15 @@ void erase_owned_fields(Json& map, const api::FieldSet& owned) {
   }
 }
 
+Json only_owned_fields(const Json& live, const api::FieldSet& owned) {
+  if (!live.is_object() || owned.below.empty()) return live;
+  Json out = Json::object();
+  for (const auto& [step, below] : owned.below)
+    if (const auto member = live.find(step.substr(2)); member != live.end())
+      out[member.key()] = only_owned_fields(*member, below);
+  return out;
+}
+
 // Takes the fields of all versions to have the same names, which is enough for a preview.
 class OneVersion final : public api::Versions {
  public:
@@ -237,6 +246,19 @@ Json without_applied_fields(Json live, const api::ManagedEntries& entries) {
   if (own == entries.end()) return nullptr;
   erase_owned_fields(live, fields_of_entry(*own));
   return live;
+}
+
+Json manifest_of_replaced_managers(const Json& live, const api::ManagedEntries& entries) {
+  api::FieldSet owned;
+  for (const api::ManagedEntry& entry : entries)
+    if (is_gitops_entry(entry) || (is_replaced_manager(entry) && !entry.manager.name.starts_with("kubectl")))
+      owned.unite(fields_of_entry(entry));
+  if (owned.below.empty()) return nullptr;
+  Json manifest = only_owned_fields(live, owned);
+  for (const char* key : {"apiVersion", "kind"}) manifest[key] = json::find(live, key);
+  for (const char* key : {"name", "namespace"})
+    if (const Json& value = json::find(live, {"metadata", key}); !value.is_null()) manifest["metadata"][key] = value;
+  return manifest;
 }
 
 Result<Json> preview_apply(const api::Resource& row, api::ManagedEntries entries, const Json& live,

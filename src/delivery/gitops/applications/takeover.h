@@ -60,6 +60,10 @@ std::optional<Attribution> attribute_unknown_values(api::ManagedEntries entries,
 // The fields of `live` that no Application has applied, with each list as one field. Null if none has applied it.
 Json without_applied_fields(Json live, const api::ManagedEntries& entries);
 
+// The fields of `live` that Helm or a GitOps controller has written, with each list as one field. Null if there
+// are none.
+Json manifest_of_replaced_managers(const Json& live, const api::ManagedEntries& entries);
+
 // What a server-side apply of `wanted` would make of `live` if it had these entries, before defaults and admission.
 Result<Json> preview_apply(const api::Resource& row, api::ManagedEntries entries, const Json& live, const Json& wanted);
 

@@ -127,6 +127,7 @@ class ObjectTranslator {
     TRY(artifacts_.attach(files, spec, out_.objects));
     TRY(add_dependencies(spec));
     TRY(choose_keys(spec));
+    if (!is_release && !annotation_in(object_, kAdoptedFromFlux).empty()) spec["flux"]["keepsNamePrefix"] = true;
     Json made = new_generated("Application", generated_namespace(object_), generated_name(id_), std::move(spec));
     if (is_release)
       made["metadata"]["annotations"]["skerry.io/helm-storage-namespace"] = spec_["storageNamespace"].text(id_.ns);

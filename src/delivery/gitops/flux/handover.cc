@@ -4,6 +4,8 @@
 #include <thread>
 
 #include "delivery/gitops/applications/flux_adoption.h"
+#include "delivery/gitops/applications/inputs.h"
+#include "delivery/gitops/charts/helm_history.h"
 #include "delivery/gitops/flux/bootstrap.h"
 #include "delivery/gitops/flux/kinds.h"
 #include "delivery/gitops/flux/specs.h"
@@ -63,9 +65,8 @@ std::string obstacle_in_controller(const Json& deployment) {
 }
 
 // Fails where the translation would.
-Status check_translation_of_spec(const Json& object) {
+Status check_translation_of_spec(const Json& object, api::IgnoredFields& ignored) {
   const std::string kind = json::str(object, "kind");
-  api::IgnoredFields ignored;
   if (kind == "GitRepository" || kind == "OCIRepository") TRY(repository_spec(object, ignored));
   if (kind == "Kustomization") TRY(kustomization_spec(object, ignored));
   if (kind == "HelmRelease") {
@@ -89,6 +90,55 @@ Result<bool> has_age_key(client::Client& client, const Json& kustomization) {
   return false;
 }
 
+struct ExpectedUpgrade {
+  std::string cause{};  // Empty if none is expected.
+  bool is_due_in_flux = false;
+};
+
+// It does not fetch the chart, so it does not see a new version that Flux has yet to notice.
+Result<ExpectedUpgrade> expected_upgrade(client::Client& client, const Json& release) {
+  const ObjectId id = ObjectId::of(release);
+  if (!has_observed_spec(release)) return ExpectedUpgrade{"Flux has not reconciled its newest spec", true};
+  api::IgnoredFields ignored;
+  const Result<Json> spec = helm_release_spec(release, ignored);
+  if (!spec) return ExpectedUpgrade();  // The translation fails, so nothing is applied.
+  const auto read = [&](const ObjectId& holder) {
+    return value_if_there(
+        client.get(holder.kind == "Secret" ? api::kSecrets : api::kConfigMaps, holder.ns, holder.name));
+  };
+  const Result<Inputs> inputs = Inputs::gather(read, new_generated("Application", id.ns, id.name, *spec));
+  if (!inputs) return ExpectedUpgrade{"its values cannot be read (" + inputs.error().message + ")", true};
+  const auto history = HelmHistory::read(client, json::str(release, {"spec", "storageNamespace"}, id.ns),
+                                         inputs->recipe.release_name, json::str(release, {"metadata", "uid"}));
+  if (!history && !history.error().is(Reason::kInvalid)) return history.error();
+  const Json record = history ? history->last_record_of_helm().value_or(Json()) : Json();
+  const std::string version = json::str(record, {"chart", "metadata", "version"});
+  if (json::str(record, {"info", "status"}) != "deployed" ||
+      json::str(release, {"status", "lastAttemptedRevision"}, version) != version)
+    return ExpectedUpgrade{"Helm has no record of a successful release of its chart", true};
+  const bool is_due_in_flux = !api::condition_is_true(release, "Ready");
+  if (json::object_or_empty(json::find(record, "config")) != json::object_or_empty(inputs->recipe.values))
+    return ExpectedUpgrade{"its values differ from those of Helm's last revision", is_due_in_flux};
+  if (json::str(release, {"spec", "chartRef", "kind"}) == "ExternalArtifact" && version.find('+') != std::string::npos)
+    return ExpectedUpgrade{"Skerry cannot compute the digest of its ExternalArtifact", is_due_in_flux};
+  return ExpectedUpgrade();
+}
+
+// What may change the objects of a Kustomization or HelmRelease at the handover.
+Result<std::vector<std::string>> warnings_about_object(client::Client& client, const Json& object) {
+  api::IgnoredFields ignored;
+  std::vector<std::string> warnings;
+  if (check_translation_of_spec(object, ignored)) warnings = ignored.list();
+  for (const Json& image : json::list_of(json::find(object, "spec"), "images"))
+    if (!image.contains("newName") || (!image.contains("newTag") && !image.contains("digest")))
+      warnings.push_back("spec.images replaces any entry for " + json::str(image, "name") +
+                         " in kustomization.yaml, while versions of Flux after 2.8 merge the two");
+  if (json::str(object, "kind") != "HelmRelease") return warnings;
+  const ExpectedUpgrade upgrade = TRY(expected_upgrade(client, object));
+  if (!upgrade.cause.empty()) warnings.push_back("Skerry may upgrade it, because " + upgrade.cause);
+  return warnings;
+}
+
 Result<std::string> obstacle_in_object(client::Client& client, const Json& object) {
   const std::string kind = json::str(object, "kind");
   const bool is_source =
@@ -102,13 +152,17 @@ Result<std::string> obstacle_in_object(client::Client& client, const Json& objec
     return std::string("Skerry does not support it; suspend it first");
   if (!json::find(object, {"spec", "kubeConfig"}).is_null())
     return std::string("Skerry does not support kubeConfig; suspend it first");
-  if (const Status valid = check_translation_of_spec(object); !valid) return valid.error().message;
+  api::IgnoredFields ignored;
+  if (const Status valid = check_translation_of_spec(object, ignored); !valid) return valid.error().message;
   if (const std::string provider = json::str(object, {"spec", "provider"}, "generic");
       is_source && provider != "generic")
     return "Skerry does not support the provider " + provider + "; use the provider generic with a secretRef";
   if (!json::find(object, {"spec", "decryption"}).is_null() && !TRY(has_age_key(client, object)))
     return std::string("Skerry decrypts only with age, and spec.decryption names no Secret with an age key");
-  return std::string();
+  if (kind != "HelmRelease") return std::string();
+  const ExpectedUpgrade upgrade = TRY(expected_upgrade(client, object));
+  if (upgrade.cause.empty() || upgrade.is_due_in_flux) return std::string();
+  return "Skerry may upgrade it, because " + upgrade.cause + "; suspend it, and resume it when its pods can restart";
 }
 
 Status check_for_obstacles(client::Client& client) {
@@ -132,6 +186,18 @@ Status check_for_obstacles(client::Client& client) {
   if (has_crds && controllers.empty())
     return Error(Reason::kNotFound, "Flux's CRDs exist, but no Deployment has the labels that `flux install` sets");
   return controllers.empty() ? Error(Reason::kNotFound, "Flux is not installed") : Status();
+}
+
+Status report_warnings(client::Client& client, const std::function<void(const std::string&)>& report) {
+  for (const char* name : {"Kustomization", "HelmRelease"}) {
+    const StoredObjects stored = TRY(stored_objects(client, find_kind(name)->group, find_kind(name)->plural));
+    if (!stored.has_real_crd) continue;
+    for (const Json& object : stored.objects) {
+      const std::vector<std::string> warnings = TRY(warnings_about_object(client, object));
+      for (const std::string& warning : warnings) report("Warning: " + ObjectId::of(object).text() + ": " + warning);
+    }
+  }
+  return {};
 }
 
 // Whether all have stopped. Until it exits, kustomize-controller may scale them up again.
@@ -203,16 +269,17 @@ Result<bool> are_all_translated(client::Client& client) {
 
 }  // namespace
 
-bool is_own_crd(const api::Object& crd) {
+bool is_adopted_crd(const api::Object& crd) {
   const auto is_defined = [&](const ForeignKind& kind) {
     return kind.translated && kind.gvr().group_resource() == crd.meta().name;
   };
-  return api::is_translated_definition(crd.meta()) && std::ranges::any_of(kinds(), is_defined);
+  return std::ranges::any_of(kinds(), is_defined) && has_replaced_real_crd(crd);
 }
 
 Status hand_over(client::Client& client, Clock& clock, MonoTime deadline,
                  const std::function<void(const std::string&)>& progress) {
   TRY(check_for_obstacles(client));
+  TRY(report_warnings(client, progress));
   progress("Stopping Flux's controllers");
   while (!TRY(scale_controllers_down(client))) {
     if (clock.mono() >= deadline)

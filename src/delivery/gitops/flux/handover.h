@@ -13,11 +13,12 @@ namespace skerry::gitops::flux {
 // Scales the controllers to zero, waits for their pods to exit, and replaces their CRDs with Skerry's. The translator
 // starts with the last CRD, so the two never run together. Returns once it has translated the Kustomizations and
 // HelmReleases. After an interruption, call it again. It changes nothing if the cluster needs a feature that Skerry
-// lacks.
+// lacks. Before its first change, it reports what may restart pods through `progress`.
 Status hand_over(client::Client& client, Clock& clock, MonoTime deadline,
                  const std::function<void(const std::string&)>& progress);
 
-// Whether it is Skerry's CRD for one of Flux's kinds. The translator has to run while one exists.
-bool is_own_crd(const api::Object& crd);
+// Whether hand_over() has made it Skerry's CRD. The translator has to run while one exists. Other CRDs of Skerry's
+// start nothing, because they may be left from a setting that has been removed.
+bool is_adopted_crd(const api::Object& crd);
 
 }  // namespace skerry::gitops::flux

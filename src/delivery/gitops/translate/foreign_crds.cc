@@ -10,6 +10,8 @@
 namespace skerry::gitops {
 namespace {
 
+constexpr char kReplacedDefinition[] = "skerry.io/adopted";
+
 Json foreign_crd_spec(const ForeignKind& kind) {
   Json version = *json::parse_json(R"({
     "served": true, "subresources": {"status": {}},
@@ -54,6 +56,7 @@ Status install_foreign_crd(client::Client& client, const ForeignKind& kind, bool
     return made || made.error().is(Reason::kAlreadyExists) ? Status() : made.error();
   }
   if (!is_real && json::str(crd, {"metadata", "labels", api::kTranslatedKindLabel}).starts_with(digest)) return {};
+  if (is_real) crd["metadata"]["annotations"][kReplacedDefinition] = "true";
   api::Request trial;  // only the server can tell whether the generation changes
   trial.verb = api::Verb::kUpdate;
   trial.gvr = api::kCustomResourceDefinitions;
@@ -88,6 +91,11 @@ Status install_foreign_crds(client::Client& client, const Dialect& dialect, bool
 
 Status replace_real_crd(client::Client& client, const ForeignKind& kind) {
   return install_foreign_crd(client, kind, /*create=*/false, /*replace=*/true);
+}
+
+bool has_replaced_real_crd(const api::Object& crd) {
+  return api::is_translated_definition(crd.meta()) &&
+         !json::str(crd.json(), {"metadata", "annotations", kReplacedDefinition}).empty();
 }
 
 }  // namespace skerry::gitops

@@ -14,5 +14,7 @@ bool has_real_controllers(const api::Catalog& catalog, const Dialect& dialect);
 Status install_foreign_crds(client::Client& client, const Dialect& dialect, bool create);
 // Turns the tool's own CRD, if it exists, into Skerry's. The objects stay.
 Status replace_real_crd(client::Client& client, const ForeignKind& kind);
+// Whether replace_real_crd() has written it, and it is still Skerry's.
+bool has_replaced_real_crd(const api::Object& crd);
 
 }  // namespace skerry::gitops

@@ -10,7 +10,7 @@ import pathlib
 
 import yaml
 from follower import APPS, CORE, DEPLOYMENTS, HERE, SKERRY, Follower, config, git, job, manifest
-from lib import check, done, sh, skip, temp_dir
+from lib import check, done, poll, sh, skip, temp_dir
 
 TOOLS = os.path.abspath(os.environ.get("TEST_TOOLS", "build/test-tools")) + "/bin/"
 KUSTOMIZE = "kustomize.toolkit.fluxcd.io"
@@ -18,7 +18,7 @@ KUSTOMIZATIONS = f"/apis/{KUSTOMIZE}/v1/namespaces/flux-system/kustomizations/"
 RELEASES = "/apis/helm.toolkit.fluxcd.io/v2/namespaces/default/helmreleases/"
 CONTROLLER = "/apis/apps/v1/namespaces/flux-system/deployments/kustomize-controller"
 SOURCE = {"kind": "GitRepository", "name": "flux-system", "namespace": "flux-system"}
-KINDS = "deployments,services,configmaps,secrets,jobs,crds,clusterroles,kustomizations,gitrepositories,helmreleases,applications.argoproj.io"
+KINDS = "deployments,services,configmaps,secrets,jobs,crds,roles,clusterroles,kustomizations,gitrepositories,helmreleases,applications.argoproj.io"
 LABELS = "labels: {helm.toolkit.fluxcd.io/name: '{{ .Release.Name }}', helm.toolkit.fluxcd.io/namespace: default}"
 TEMPLATE = """apiVersion: v1
 kind: Secret
@@ -39,12 +39,19 @@ spec:
 {apiVersion: v1, kind: ConfigMap, metadata: {name: '{{ .Release.Name }}-extra', LABELS}, data: {value: a}}
 {{ end }}
 ---
-{apiVersion: v1, kind: ConfigMap, metadata: {name: '{{ .Release.Name }}-hook', annotations: {helm.sh/hook: 'pre-install,pre-upgrade'}}}
+{apiVersion: v1, kind: ConfigMap, metadata: {name: '{{ .Release.Name }}-hook', annotations: {helm.sh/hook: 'pre-install,pre-upgrade'}}, data: {value: '{{ randAlphaNum 8 }}'}}
 """.replace("LABELS", LABELS)
 OUTSIDE = """---
 {apiVersion: v1, kind: Secret, metadata: {name: outside, namespace: kube-public, LABELS}, stringData: {password: '{{ randAlphaNum 16 }}', role: guest}}
+{{ if .Release.IsInstall }}
+---
+{apiVersion: rbac.authorization.k8s.io/v1, kind: Role, metadata: {name: reader, LABELS}, rules: [{resourceNames: [one], apiGroups: [''], resources: [pods], verbs: [get]}]}
+---
+{apiVersion: v1, kind: ConfigMap, metadata: {name: once, LABELS}, data: {value: a}}
+{{ end }}
 """.replace("LABELS", LABELS)
-CHARTS = {"chart": TEMPLATE, "edited": TEMPLATE + OUTSIDE, "revised": TEMPLATE, "sick": TEMPLATE.replace("replicas: 0", "replicas: 1")}
+CHARTS = {"chart": TEMPLATE, "edited": TEMPLATE + OUTSIDE, "revised": TEMPLATE, "valued": TEMPLATE,
+          "sick": TEMPLATE.replace("replicas: 0", "replicas: 1")}
 
 
 def kustomization(name, **spec):
@@ -53,8 +60,9 @@ def kustomization(name, **spec):
 
 
 def release(name, extra, chart="chart", **spec):
+    files = {"valuesFiles": ["valued/site.yaml"]} if chart == "valued" else {}
     return manifest("helm.toolkit.fluxcd.io/v2", "HelmRelease", name, ns="default", spec={
-        "interval": "1h", "chart": {"spec": {"chart": "./" + chart, "sourceRef": SOURCE}}, "values": {"extra": extra}, **spec})
+        "interval": "1h", "chart": {"spec": {"chart": "./" + chart, "sourceRef": SOURCE, **files}}, "values": {"extra": extra}, **spec})
 
 
 def source(kind, **spec):
@@ -102,9 +110,16 @@ def edit_helm_record(name, edit):
     s.patch(path, {"data": {"release": base64.b64encode(base64.b64encode(gzip.compress(json.dumps(record).encode()))).decode()}})
 
 
-def record_commit(name, commit):
-    """As Flux does with reconcileStrategy: Revision."""
-    edit_helm_record(name, lambda record: record["chart"]["metadata"].update(version="1.0.0+" + commit[:12]))
+def record_suffix(name, suffix):
+    """As Flux does with the commit for reconcileStrategy: Revision, and with the HelmChart's generation for valuesFiles."""
+    edit_helm_record(name, lambda record: record["chart"]["metadata"].update(version="1.0.0+" + suffix))
+
+
+def tamper(record):
+    for old, new in (("guest", "admin"), ("image: none", "image: other, securityContext: {privileged: true}"), ("resourceNames: [one], ", ""), ("name: once", "name: twice")):
+        check(old in record["manifest"], "Helm's record has " + old)
+        record["manifest"] = record["manifest"].replace(old, new)
+    record["manifest"] += config("not-from-git", ns="kube-system") + config("not-from-git")
 
 
 def restart(*flags):
@@ -141,8 +156,9 @@ DEFINITIONS = {
     "flux-system": kustomization("flux-system"),
     "apps": kustomization("apps", targetNamespace="default", postBuild={"substitute": {"site": "oslo"}}, commonMetadata={"labels": {"team": "a"}}),
     "paused": kustomization("paused", targetNamespace="default"),
+    "prefixed": kustomization("prefixed", namePrefix="a-"),
     "sealed": kustomization("sealed", targetNamespace="default", decryption={"provider": "sops", "secretRef": {"name": "age"}})}
-OTHER_RELEASES = {"edited": "edited", "post": "chart", "revised": "revised", "sick": "sick", "forced": "sick"}
+OTHER_RELEASES = {"edited": "edited", "post": "chart", "revised": "revised", "valued": "valued", "sick": "sick", "forced": "sick"}
 first_commit = git.commit({
     "flux-system/gotk-components.yaml": components,
     "flux-system/gotk-sync.yaml": "".join(DEFINITIONS.values()) + release("same", True) + release("behind", False)
@@ -152,13 +168,23 @@ first_commit = git.commit({
     "apps/till.yaml": till("A", "B"), "apps/later.yaml": config("later"),
     "apps/dropped.yaml": config("dropped") + manifest("rbac.authorization.k8s.io/v1", "ClusterRole", "shop:dropped"),
     "apps/job.yaml": job("migration", {"helm.sh/hook": "pre-install,pre-upgrade"}, suspend=True), "paused/a.yaml": config("paused"),
+    "prefixed/kustomization.yaml": "bases: [base]", "prefixed/base/kustomization.yaml": "resources: [a.yaml]", "prefixed/base/a.yaml": config("prefixed", ns="default"),
+    "valued/site.yaml": "site: oslo",
     "sealed/secret.yaml": pathlib.Path(HERE, "sealed/secret.yaml").read_text(),
-    **{name + "/Chart.yaml": "{apiVersion: v2, name: chart, version: 1.0.0}" for name in CHARTS},
+    **{name + "/Chart.yaml": "{apiVersion: v2, name: chart, version: v1.0.0}" for name in CHARTS},
     **{name + "/templates/all.yaml": text for name, text in CHARTS.items()}})
 git.authorization = "Basic Zmx1eDpzZWNyZXQ="
 
-s = Follower()
-DEFAULT_ARGV = list(s.argv)
+print("CRDs that are left from a removed setting")
+s = Follower("--gitops-kinds", "flux")
+DEFAULT_ARGV = [word for word in s.argv if word not in ("--gitops-kinds", "flux")]
+s.until("the setting installs them", lambda: s.get("/apis/image.toolkit.fluxcd.io/v1/imageupdateautomations"))
+restart()
+s.namespace("flux-system")
+apply(source("GitRepository", url=git.url()), "admin")
+check(not poll(lambda: s.get("/apis/skerry.io/v1/sources")["items"], 2), "they do not start the translation")
+s.kubectl("delete", "crds", "-l", "skerry.io/translated")
+
 apply(components, "flux")
 apply(manifest("apiextensions.k8s.io/v1", "CustomResourceDefinition", "applications.argoproj.io", spec={
     "group": "argoproj.io", "scope": "Namespaced", "names": {"kind": "Application", "plural": "applications"}, "versions": [{
@@ -168,7 +194,7 @@ apply(manifest("argoproj.io/v1alpha1", "Application", "shop", ns="default", spec
     "source": {"repoURL": git.url(), "path": "apps"}, "destination": {"name": "in-cluster"}, "syncPolicy": {"automated": {}}})
     + manifest("v1", "Secret", "flux-system", ns="flux-system", stringData={"username": "flux", "password": "secret"})
     + manifest("v1", "Secret", "age", ns="flux-system", stringData={"age.agekey": pathlib.Path(HERE, "sealed/test-only.agekey").read_text()}), "admin")
-for name in ("flux-system", "apps", "paused"):
+for name in ("flux-system", "apps", "paused", "prefixed"):
     reconcile_as_flux(name)
 apply(sh(TOOLS + "sops", "decrypt", HERE + "/sealed/secret.yaml", env={"SOPS_AGE_KEY_FILE": HERE + "/sealed/test-only.agekey"}).stdout, "kustomize-controller")
 for name in ("same", "behind"):
@@ -177,12 +203,14 @@ apply(release("post", True), "admin")
 for name, chart in OTHER_RELEASES.items():
     install_as_flux(name, chart)
 s.patch(RELEASES + "post", {"spec": {"postRenderers": [{"kustomize": {"images": [{"name": "none", "newName": "patched"}]}}]}})
-edit_helm_record("edited", lambda record: record.update(manifest=record["manifest"].replace("guest", "admin") + config("not-from-git", ns="kube-system") + config("not-from-git")))
+edit_helm_record("edited", tamper)
+s.patch(RELEASES + "edited/status", {"status": {"inventory": {"entries": [{"id": "default_once__ConfigMap", "v": "v1"}]}}})
 sh(TOOLS + "flux", "suspend", "kustomization", "paused", "--kubeconfig", s.kubeconfig, env={"HOME": str(scratch)})
 s.kubectl("patch", "deployment/same", "-p", '{"spec": {"template": {"spec": {"containers": [{"name": "c", "image": "edited", "args": ["edited"]}]}}}}')
 commit = git.commit({"apps/dropped.yaml": None, "paused/a.yaml": config("resumed"), "revised/templates/all.yaml": TEMPLATE.replace("image: none", "image: newer")})
-record_commit("revised", first_commit)
-record_commit("same", commit)
+record_suffix("revised", first_commit[:12])
+record_suffix("same", commit[:12])
+record_suffix("valued", "3")
 
 print("with the controllers")
 before = snapshot()
@@ -202,6 +230,14 @@ for what, text, reason in (
     code, said = adopt()
     check(code != 0 and reason in said and s.get(CONTROLLER)["spec"]["replicas"] == 1, f"{what} is refused: {said}")
     s.kubectl("delete", "-f", str(scratch / "objects.yaml"))
+for spec, reason in (({"chartRef": {"kind": "ExternalArtifact", "name": "a"}, "values": {"extra": True}}, "digest of its ExternalArtifact"),
+                     ({"chartRef": {"kind": "HelmChart", "name": "a"}, "upgrade": {"preserveValues": True}}, "values differ")):
+    apply(manifest("helm.toolkit.fluxcd.io/v2", "HelmRelease", "odd", ns="default", spec={"interval": "1h", "releaseName": "same", **spec}), "admin")
+    s.patch(RELEASES + "odd/status", {"status": {"observedGeneration": 1, "conditions": [
+        {"type": "Ready", "status": "True", "reason": "InstallSucceeded", "message": "", "lastTransitionTime": "2026-01-01T00:00:00Z"}]}})
+    code, said = adopt()
+    check(code != 0 and reason in said and s.get(CONTROLLER)["spec"]["replicas"] == 1, "an upgrade that Flux would not make is refused: " + said)
+    s.kubectl("delete", "-f", str(scratch / "objects.yaml"))
 arguments = s.get(CONTROLLER)["spec"]["template"]["spec"]["containers"][0]["args"]
 for value in (["--watch-all-namespaces=false"], arguments):
     s.kubectl("patch", "-n", "flux-system", "deployment/kustomize-controller", "--type=json", "-p",
@@ -213,6 +249,8 @@ s.kubectl("run", "-n", "flux-system", "slow", "--image=none", "--labels=app=kust
           '{"spec": {"containers": [{"name": "c", "image": "none"}]}}')
 code, said = adopt()
 check(code != 0 and "have not exited" in said, "the handover waits for the controllers' pods: " + said)
+warned = sorted(line.split(": ")[1] for line in said.partition("Stopping")[0].splitlines() if line.startswith("Warning: "))
+check(warned == ["HelmRelease default/behind", "HelmRelease default/post"], f"it first names the releases that are behind their spec: {warned}")
 touched = changed({key: one for key, one in before.items() if key[0] != "Deployment"}, lambda one: one["metadata"]["resourceVersion"])
 check(not touched and not s.get(APPS)["items"], f"until then, nothing of Flux or Argo CD is written or translated: {touched}")
 
@@ -220,8 +258,9 @@ print("the handover")
 s.kubectl("delete", "-n", "flux-system", "pod/slow")
 restart()
 code, said = adopt("60s")
-check(code == 0 and len(s.get(APPS)["items"]) == 11, "a second attempt completes it on a default server, and waits for the Applications: " + said)
-for name in ("ks.flux-system.flux-system", "ks.flux-system.apps", "ks.flux-system.sealed", "hr.default.behind", "hr.default.edited", "hr.default.post", "hr.default.revised"):
+check(code == 0 and len(s.get(APPS)["items"]) == 13, "a second attempt completes it on a default server, and waits for the Applications: " + said)
+for name in ("ks.flux-system.flux-system", "ks.flux-system.apps", "ks.flux-system.sealed", "ks.flux-system.prefixed", "hr.default.behind", "hr.default.edited",
+             "hr.default.post", "hr.default.revised", "hr.default.valued"):
     s.becomes(name + " is synced", "Synced", name=name)
 s.until("the edited release is synced", lambda: s.get(APPS + "hr.default.same").get("status", {}).get("healthyRevision"))
 s.becomes("a suspended Kustomization stays suspended", "Suspended", name="ks.flux-system.paused")
@@ -230,6 +269,11 @@ for name in ("sick", "forced"):
 check(not s.value("not-from-git", "kube-system") and not s.value("not-from-git"), "an object that only Helm's record has is not created")
 check(s.get("/api/v1/namespaces/kube-public/secrets/outside")["data"] == before["Secret", "kube-public", "outside"]["data"],
       "an edited record changes nothing in another namespace, where random values stay too")
+check(container("edited")["image"] == "none" and "securityContext" not in container("edited"), "nor a workload in its own namespace")
+check(s.get("/apis/rbac.authorization.k8s.io/v1/namespaces/default/roles/reader")["rules"] == before["Role", "default", "reader"]["rules"],
+      "and it cannot widen a Role by leaving a field out")
+check(s.value("once"), "a release that stays as it is loses nothing of Flux's inventory")
+check(s.value("a-prefixed") and not s.value("prefixed"), "objects keep a namePrefix that Flux has applied")
 check(container("post")["image"] == "patched", "a pending change of postRenderers is applied")
 check(container("revised")["image"] == "newer", "and so is a pending commit of a chart")
 gone = sorted(key[2] for key in changed(before, lambda one: one["metadata"]["uid"]))
