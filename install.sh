@@ -733,6 +733,7 @@ install_executable() {
     as_root chown 0:0 "$incoming"
     as_root chmod 755 "$incoming"
     "$incoming" version >/dev/null 2>&1 || die "the executable for $arch does not run on this machine; nothing was changed. If $bin_dir is mounted noexec, choose another directory with INSTALL_SKERRY_BIN_DIR; else see docs/install/requirements.md"
+    [ "$from_k3s" != true ] || return 0 # The command installs itself, unless it refuses.
     # On the disk before it has its name: a power cut must not leave half of it there.
     sync "$incoming" 2>/dev/null || sync
     as_root mv -f "$incoming" "$executable"
@@ -740,7 +741,7 @@ install_executable() {
     say "installed $executable"
     changed=true
   fi
-  install_images
+  [ "$from_k3s" = true ] || install_images
 }
 
 # An air-gap archive has images beside the executable.
@@ -1247,7 +1248,8 @@ read_kept() {
 # `skerry migrate from-k3s` takes the settings from k3s, and writes the service itself.
 take_over_k3s() {
   [ -z "$(setting_names)${INSTALL_SKERRY_EXEC:-}" ] || warn "--from-k3s takes all settings from k3s, and ignores those in variables"
-  as_root "$executable" migrate from-k3s "$@" || exit
+  as_root "${incoming:-$executable}" migrate from-k3s "$@" || exit
+  [ "$skip_download" = true ] || install_images
   if is_ours "$(service_file skerry-agent)"; then name=skerry-agent; else name=skerry; fi
   write_scripts
   note_releases

@@ -382,7 +382,8 @@ std::vector<Command> host_commands() {
                   {"status", "[FLAGS]", "Show the progress of this host's migration"},
                   {"rollback", "[FLAGS]", "Return to k3s with the volumes' current data"},
                   {"finish", "", "Remove k3s from this host, which ends the possibility of a rollback"},
-                  {"resume", "", "Continue the migration; only the service skerry-migrate runs this"}},
+                  {"resume", "", "Continue the migration; only the service skerry-migrate runs this"},
+                  {"await-start", "", "Wait until Skerry may start pods; only Skerry's service runs this"}},
         .notes =
             "This command is experimental and has not been tested with a real k3s.\n"
             "`check` reads the cluster through its kubeconfig, and k3s's files if they are on this host. It changes "

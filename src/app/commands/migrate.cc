@@ -30,7 +30,7 @@ migrate::ClusterFacts read_cluster_to_migrate(const Options& options) {
 Result<int> check_migration(const Options& options) {
   const migrate::ClusterFacts cluster = read_cluster_to_migrate(options);
   const migrate::HostFacts host =
-      migrate::read_host(read_k3s_host_settings(options.text("k3s-data-dir"), options.text("data-dir")));
+      migrate::read_host(read_k3s_setup(options.text("k3s-data-dir"), options.text("data-dir")).settings);
   migrate::Findings findings = migrate::assess_cluster(cluster);
   for (migrate::Finding& finding : migrate::assess_host(host, cluster)) findings.push_back(std::move(finding));
 
@@ -72,7 +72,7 @@ std::vector<Option> migrate_options() {
           {"timeout", 0, kString, "5m", kGroup, "Time for pods to stop, and then for the workloads to be healthy again",
            "DURATION"},
           {"force", 0, kBool, "false", kGroup,
-           "Migrate despite blockers in single objects, or roll back without all hosts"},
+           "Migrate despite blockers in single objects, or roll back despite the listed risks"},
           {"k3s-data-dir", 0, kString, "", kGroup, "Data directory of k3s (default: the one in its settings)", "DIR"},
           {"data-dir", 'd', kString, "/var/lib/skerry", kGroup, "Data directory of Skerry", "DIR", "SKERRY_DATA_DIR"}};
 }

@@ -2,12 +2,13 @@
 
 #include <iostream>
 
-#include "app/commands/migrate_service.h"
 #include "app/commands/migrate_settings.h"
 #include "kube/api/pod.h"
+#include "kube/auth/limited_token.h"
 #include "kube/auth/tokens.h"
 #include "lib/base/ip_address.h"
 #include "lib/base/strings.h"
+#include "lib/base/terminal_text.h"
 #include "lib/os/files.h"
 #include "lib/os/links.h"
 #include "lib/os/mounts.h"
@@ -28,16 +29,14 @@ namespace {
 
 using migrate::ClusterFacts, migrate::Record, migrate::Role;
 
-constexpr size_t kBootstrapTokenLength = 23;
-
 Error migration_refusal(const std::string& cause) { return Error(Reason::kInvalid, cause + ". Nothing was changed"); }
 
 Status check_no_skerry_installed(const Layout& layout) {
   if (const std::vector<Service> services = find_services(); !services.empty())
     return migration_refusal("this host has the service " + services[0].name + " already");
-  for (const std::string& path :
-       {layout.server_dir(), layout.agent_dir() + "/identity.json", layout.agent_dir() + "/mirror.db",
-        std::string(migrate::kConfigFile), std::string(migrate::kConfigFile) + ".d"})
+  for (const std::string& path : {layout.server_dir(), layout.agent_dir() + "/identity.json",
+                                  layout.agent_dir() + "/mirror.db", std::string(migrate::kConfigFile),
+                                  std::string(migrate::kConfigFile) + ".d", std::string(migrate::kRegistriesFile)})
     if (os::exists(path))
       return migration_refusal(path + " exists. Move it away, because Skerry takes its state and settings from k3s");
   return {};
@@ -45,11 +44,6 @@ Status check_no_skerry_installed(const Layout& layout) {
 
 void add_setting_value(Json& settings, const char* name, const std::string& value) {
   if (std::ranges::count(json::strings(json::find(settings, name)), value) == 0) settings[name].push_back(value);
-}
-
-std::string https_url(const std::string& address, uint16_t port) {
-  return "https://" + (address.find(':') == std::string::npos ? address : "[" + address + "]") + ":" +
-         std::to_string(port);
 }
 
 // What k3s does without a setting, and what it has learned while it ran.
@@ -89,7 +83,7 @@ Status plan_server(const ClusterFacts& cluster, bool has_etcd, Record& record) {
   }
   record.role = Role::kServer;
   record.first_server = servers[0].name;
-  record.server_urls = {https_url(servers[0].address, record.api_port())};
+  record.server_urls = {record.api_url(servers[0].address)};
   record.settings["server"] = record.server_urls[0];
   record.settings.erase("token-file");
   record.settings["token"] = trim(TRY(os::read_file(record.k3s_dir + "/server/token")));
@@ -109,9 +103,6 @@ Status plan_agent(Record& record) {
     if ("https://" + address != url) record.server_urls.push_back("https://" + address);
   if (json::str(record.settings, "token").empty() && json::str(record.settings, "token-file").empty())
     return migration_refusal("k3s's settings have no token, which the node needs to join Skerry");
-  const auto token = auth::JoinToken::parse(json::str(record.settings, "token"));
-  if (token && token->secret.size() == kBootstrapTokenLength && token->secret[6] == '.' && !record.is_forced)
-    return migration_refusal("k3s's token is a bootstrap token, which may have expired. If it has not, add --force");
   // k3s keeps working after the server in its settings is gone.
   for (const std::string& candidate : record.server_urls) {
     Record probe = record;
@@ -166,6 +157,13 @@ std::string other_variables(const Service& service) {
   return text;
 }
 
+void add_token_finding(const Json& settings, migrate::Findings& findings) {
+  if (const auto token = auth::JoinToken::parse(json::str(settings, "token"));
+      token && auth::LimitedTokenText::parse(token->secret))
+    findings.push_back({migrate::Verdict::kNotChecked, "Token", "token",
+                        "It is a bootstrap token, which may have expired. The node needs it to join Skerry."});
+}
+
 Status report_findings(const migrate::Findings& findings, bool is_forced) {
   if (const migrate::Findings refusals = migrate::refusals_among(findings, is_forced); !refusals.empty()) {
     std::cout << migrate::to_text(refusals);
@@ -173,6 +171,8 @@ Status report_findings(const migrate::Findings& findings, bool is_forced) {
     return migration_refusal(std::string("the findings above prevent the migration") +
                              (can_force ? ", unless you accept them with --force" : ""));
   }
+  for (const migrate::Finding& accepted : migrate::refusals_among(findings, false))
+    std::cout << escape_for_terminal("Accepted with --force: " + accepted.subject + ": " + accepted.message) << "\n";
   if (const size_t differences = migrate::count(findings, migrate::Verdict::kDiffers); differences > 0)
     std::cout << "`skerry migrate check` lists " << differences
               << " differences between k3s and Skerry on this cluster.\n";
@@ -183,10 +183,9 @@ Status report_findings(const migrate::Findings& findings, bool is_forced) {
 
 Result<Record> plan_migration(const Options& options) {
   if (!os::is_directory("/run/systemd/system")) return migration_refusal("the migration needs systemd");
-  const migrate::HostFacts host = migrate::read_host(
-      read_k3s_host_settings(options.text("k3s-data-dir"), absolute_folder(options.text("data-dir"))));
-  migrate::HostSettings unused;
-  const Service service = read_k3s_service(unused);
+  const auto [service, settings] =
+      read_k3s_setup(options.text("k3s-data-dir"), absolute_folder(options.text("data-dir")));
+  const migrate::HostFacts host = migrate::read_host(settings);
   if (service.command.empty()) return migration_refusal("no systemd unit of k3s was recognized");
 
   Record record{.node = host.settings.node_name,
@@ -214,6 +213,7 @@ Result<Record> plan_migration(const Options& options) {
     findings = migrate::assess_cluster(cluster);
   }
   for (migrate::Finding& finding : migrate::assess_host(host, cluster)) findings.push_back(std::move(finding));
+  if (!host.settings.is_server) add_token_finding(record.settings, findings);
   TRY(report_findings(findings, record.is_forced));
   if (host.settings.has_node && record.node.empty()) return migration_refusal("the name of this node is unknown");
 

@@ -7,8 +7,7 @@
 
 namespace skerry::app {
 
-// `options` are those of `skerry migrate`. It prints what will work differently, and fails with what prevents the
-// migration.
+// `options` are those of `skerry migrate`. It prints the findings that prevent the migration, or that --force accepts.
 Result<migrate::Record> plan_migration(const Options& options);
 
 }  // namespace skerry::app

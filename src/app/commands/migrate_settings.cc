@@ -90,10 +90,11 @@ void hide_k3s_secrets(const Options& options, const Service& service, migrate::H
 
 }  // namespace
 
-migrate::HostSettings read_k3s_host_settings(const std::string& k3s_dir, const std::string& skerry_dir) {
+K3sSetup read_k3s_setup(const std::string& k3s_dir, const std::string& skerry_dir) {
   constexpr const char* kNoOwnConfig = "/dev/null";
   migrate::HostSettings settings{.skerry_dir = skerry_dir};
-  Service service = read_k3s_service(settings);
+  const Service unit = read_k3s_service(settings);
+  Service service = unit;
   const K3sLocations locations = find_k3s_locations(service);
   settings.k3s_dir = k3s_dir.empty() ? locations.data_dir : k3s_dir;
   settings.is_server = service.command.empty() ? os::exists(settings.k3s_dir + "/server") : service.command == "server";
@@ -115,7 +116,7 @@ migrate::HostSettings read_k3s_host_settings(const std::string& k3s_dir, const s
   for (const std::string& file : options.files())
     if (file != kNoOwnConfig) settings.sources.push_back(file);
   hide_k3s_secrets(options, service, settings);
-  return settings;
+  return {unit, settings};
 }
 
 }  // namespace skerry::app

@@ -14,10 +14,15 @@
 #include "lib/os/files.h"
 #include "lib/os/process.h"
 #include "lib/os/signals.h"
+#include "ops/migrate/follower.h"
+#include "ops/migrate/notice.h"
+#include "ops/migrate/progress.h"
 #include "ops/migrate/read_cluster.h"
+#include "ops/migrate/rollback_risks.h"
 #include "ops/migrate/site_copy.h"
 #include "ops/migrate/takeover.h"
 #include "ops/migrate/units.h"
+#include "ops/upgrade/release.h"
 
 namespace skerry::app {
 namespace {
@@ -61,6 +66,7 @@ Status start_worker(const Record& record) {
   TRY(os::make_dirs("/etc/skerry"));
   TRY(os::make_dirs(migrate::kRecordDirectory, 0700));
   TRY(os::remove_file(migrate::record_path("log")));
+  migrate::clear_failure();
   TRY(migrate::install_worker(record));
   TRY(migrate::write_record(record));
   return migrate::systemctl({"start", migrate::kWorkerService});
@@ -72,15 +78,11 @@ Status follow_migration(Phase wanted) {
     const Record record = TRY(migrate::read_record());
     const std::string log = os::read_file(migrate::record_path("log")).value_or("");
     const size_t end = log.rfind('\n') + 1;
-    const std::string lines = shown < end ? log.substr(shown, end - shown) : "";
-    std::cout << lines << std::flush;
+    if (shown < end) std::cout << log.substr(shown, end - shown) << std::flush;
     shown = end;
-    const size_t last_line = lines.rfind('\n', lines.size() - 2) + 1;
-    if (!is_at_rest(record.phase) && !lines.empty() &&
-        std::string_view(lines).substr(last_line).starts_with(migrate::kRetryPrefix))
+    if (const std::string failure = migrate::current_failure(); !failure.empty() && !is_at_rest(record.phase))
       return internal_error(
-          "the step above has failed. The service skerry-migrate keeps trying, and `skerry migrate status` shows its "
-          "progress");
+          failure + ".\nThe service skerry-migrate keeps trying, and `skerry migrate status` shows its progress");
     if (!is_at_rest(record.phase)) continue;
     if (record.phase != wanted) return internal_error(describe_phase(record));
     std::cout << describe_phase(record) << std::endl;
@@ -96,7 +98,7 @@ Status ensure_worker_runs(const Record& record) {
 Status install_own_executable(const std::string& path) {
   if (os::own_executable() == path) return {};
   TRY(os::make_dirs(path.substr(0, path.rfind('/'))));
-  return os::write_file_atomic(path, TRY(os::read_file("/proc/self/exe", 1 << 30)), 0755);
+  return upgrade::copy_executable("/proc/self/exe", path);
 }
 
 Status begin_migration(const Options& options) {
@@ -117,51 +119,28 @@ Status begin_migration(const Options& options) {
   return {};
 }
 
-// These operators record in their objects which copy of the data is current. k3s would give them the former record.
-Status check_no_replicated_state(const kubeconfig::RestConfig& config) {
-  const std::vector<api::Gvr> resources = {{"longhorn.io", "v1beta2", "replicas"},
-                                           {"postgresql.cnpg.io", "v1", "clusters"},
-                                           {"acid.zalan.do", "v1", "postgresqls"},
-                                           {"piraeus.io", "v1", "linstorclusters"}};
-  const migrate::ClusterFacts cluster = migrate::read_resources(config, resources);
-  for (const api::Gvr& gvr : resources)
-    if (!cluster.objects(gvr).empty())
-      return Error(Reason::kConflict, "k3s has the " + gvr.group_resource() +
-                                          " from before the migration, so their operator could choose an outdated copy "
-                                          "of the data. If no copy has failed or taken over since, add --force");
-  return {};
-}
-
-// Returns the other nodes whose pods must stop first. One that cannot be told keeps its pods running, while k3s may
-// start them elsewhere.
-Result<std::vector<std::string>> check_may_roll_back(const Record& record, bool is_forced) {
+// Returns what the user has accepted.
+Result<migrate::RollbackSurvey> check_may_roll_back(const Record& record, bool is_forced) {
   if (record.phase >= Phase::kFinishing) return Error(Reason::kGone, "`skerry migrate finish` has removed k3s");
-  if (record.phase <= Phase::kWaiting) return record.other_nodes;
+  const migrate::RollbackSurvey unchanged{.other_nodes = record.other_nodes};
+  if (record.phase <= Phase::kWaiting || record.phase == Phase::kRollingBack) return unchanged;
   if (record.phase >= Phase::kVerifying) TRY(migrate::check_k3s_is_installed(record));
-  if (record.role != Role::kFirstServer && !is_forced)
-    return Error(Reason::kConflict,
-                 "run this on the first server, and all hosts follow. To roll back only this host, add --force");
-  if (record.role != Role::kFirstServer || record.phase < Phase::kVerifying) return record.other_nodes;
-  const auto refusal = [](const std::string& cause) {
-    return Error(Reason::kConflict,
-                 cause + ", so pods may keep running under Skerry. If the nodes share no volume, add --force");
-  };
-  const auto config = migrate::load_kubeconfig(record.kubeconfig());
-  const auto cluster =
-      config ? migrate::read_resources(*config, {api::kNodes}) : migrate::ClusterFacts{.error = "none"};
-  if (!cluster.is_complete(api::kNodes) && !record.other_nodes.empty() && !is_forced)
-    return refusal("Skerry's API does not answer");
-  if (!cluster.is_complete(api::kNodes)) return record.other_nodes;
-  if (!is_forced) TRY(check_no_replicated_state(*config));
-  std::vector<std::string> others;
-  for (const migrate::SiteNode& node : migrate::site_nodes(cluster)) {
-    const bool took_part = std::ranges::count(record.other_nodes, node.name) > 0;
-    if (node.name == record.node || (!node.has_joined && !took_part)) continue;
-    if (!node.has_migrated && !is_forced) return refusal("node " + node.name + " has never run k3s");
-    if (node.has_joined && !node.is_ready && !is_forced) return refusal("node " + node.name + " is not Ready");
-    if (node.has_migrated) others.push_back(node.name);
+  if (record.role != Role::kFirstServer) {
+    const std::string advice = "run this on the first server, and all hosts follow";
+    // With an external datastore, its k3s would run all pods a second time.
+    if (record.role == Role::kServer && migrate::ask_servers(record) == migrate::Answer::kSkerry)
+      return Error(Reason::kConflict, advice);
+    if (!is_forced) return Error(Reason::kConflict, advice + ". To roll back only this host, add --force");
   }
-  return others;
+  if (record.role != Role::kFirstServer || record.phase < Phase::kVerifying) return unchanged;
+  migrate::RollbackSurvey survey = migrate::survey_rollback(record);
+  std::vector<std::string> risks = survey.risks;
+  risks.insert(risks.end(), survey.outages.begin(), survey.outages.end());
+  if (!is_forced && !risks.empty())
+    return Error(Reason::kConflict,
+                 "nothing was changed. To accept all of these risks, add --force:\n  " + join(risks, "\n  "));
+  for (const std::string& risk : risks) std::cout << "Accepted with --force: " << risk << std::endl;
+  return survey;
 }
 
 Status check_may_finish(const Record& record) {
@@ -188,20 +167,26 @@ Status request_phase(Phase phase, const Options& options) {
            record.phase == (phase == Phase::kFinishing ? Phase::kFinished : Phase::kRolledBack);
   };
   const Record seen = TRY(read_begun_migration());
-  if (is_under_way(seen)) return ensure_worker_runs(seen);
-  std::vector<std::string> others;
+  // --force ends the wait for a host.
+  if (is_under_way(seen) && (seen.phase != Phase::kRollingBack || !options.flag("force")))
+    return ensure_worker_runs(seen);
+  migrate::RollbackSurvey accepted;
   if (phase == Phase::kFinishing) TRY(check_may_finish(seen));
-  else others = TRY(check_may_roll_back(seen, options.flag("force")));
+  else accepted = TRY(check_may_roll_back(seen, options.flag("force")));
   // A lost connection must not leave the service stopped.
   const sigset_t signals = os::stop_signals();
   sigset_t before;
   ::sigprocmask(SIG_BLOCK, &signals, &before);
   (void)migrate::systemctl({"stop", migrate::kWorkerService});
   Record record = TRY(migrate::read_record());
-  if (phase == Phase::kRollingBack && seen.phase >= Phase::kVerifying) record.other_nodes = others;
-  if (record.phase == seen.phase || (phase == Phase::kRollingBack && !is_under_way(record))) {
+  if (phase == Phase::kRollingBack && record.phase != Phase::kRolledBack) {
+    if (seen.phase >= Phase::kVerifying) record.other_nodes = accepted.other_nodes;
+    if (record.phase != phase) record.message = "a user has asked for it";
     record.phase = phase;
-    record.message = phase == Phase::kRollingBack ? "a user has asked for it" : "";
+    record.is_rollback_requested = true;
+    record.may_skip_hosts = seen.phase == phase || !accepted.outages.empty();
+  } else if (record.phase == seen.phase) {
+    record.phase = phase;
   }
   if (options.given("timeout")) record.timeout_s = std::chrono::ceil<seconds>(options.duration("timeout")).count();
   Status started = start_worker(record);
@@ -223,14 +208,37 @@ Status resume_migration() {
   constexpr seconds kRetryDelay{10};
   if (std::getenv("INVOCATION_ID") == nullptr)
     return Error(Reason::kForbidden, "only the service skerry-migrate may run this");
+  migrate::clear_failure();
+  (void)os::remove_file(kStopPodsMarker);
   const Result<Record> record = migrate::read_record();
   if (!record && record.error().is(Reason::kNotFound)) return migrate::remove_worker();
   Status done =
       record ? migrate::continue_migration(*record, [&] { return stop_skerry_and_pods(*record); }) : record.error();
   if (done) return done;
-  migrate::log_progress(migrate::kRetryPrefix + done.error().message);
+  migrate::report_failure(done.error().message);
   sleep_for(kRetryDelay);
   return done;
+}
+
+// Without a readable record, k3s stays blocked, so that only Skerry can serve.
+void await_start() {
+  for (std::string shown;; sleep_for(milliseconds(200))) {
+    const Result<Record> record = migrate::read_record();
+    const std::string reason = record ? migrate::reason_to_hold_skerry(*record) : "";
+    if (reason.empty()) return;
+    if (std::exchange(shown, reason) != reason) std::cout << "Waiting: " << reason << std::endl;
+  }
+}
+
+void print_migration_status(const Record& record, bool as_json) {
+  const std::string failure = is_at_rest(record.phase) ? "" : migrate::current_failure();
+  if (as_json)
+    std::cout << json::dump(
+        json::object_of("phase", migrate::phase_name(record.phase), "message", record.message, "error", failure));
+  else
+    std::cout << os::read_file(migrate::record_path("log")).value_or("")
+              << (failure.empty() ? "" : "Error: " + failure + "\n") << describe_phase(record);
+  std::cout << "\n";
 }
 
 }  // namespace
@@ -238,12 +246,12 @@ Status resume_migration() {
 Status run_takeover_command(const std::string& subcommand, const Options& options) {
   if (::geteuid() != 0) return Error(Reason::kForbidden, "this needs root. Run it with sudo");
   if (subcommand == "resume") return resume_migration();
+  if (subcommand == "await-start") {
+    await_start();
+    return {};
+  }
   if (subcommand == "status") {
-    const Record record = TRY(read_begun_migration());
-    if (options.text("output") == "json")
-      std::cout << json::dump(json::object_of("phase", migrate::phase_name(record.phase), "message", record.message))
-                << "\n";
-    else std::cout << os::read_file(migrate::record_path("log")).value_or("") << describe_phase(record) << "\n";
+    print_migration_status(TRY(read_begun_migration()), options.text("output") == "json");
     return {};
   }
   if (subcommand == "from-k3s") {

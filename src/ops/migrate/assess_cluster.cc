@@ -8,6 +8,7 @@
 #include "ops/migrate/assess_ingresses.h"
 #include "ops/migrate/assess_object.h"
 #include "ops/migrate/packaged.h"
+#include "ops/migrate/replicated_data.h"
 
 namespace skerry::migrate {
 namespace {
@@ -82,6 +83,10 @@ Findings assess_cluster(const ClusterFacts& cluster) {
       assess_collection(cluster, collection, *row, reported, findings);
     else if (!collection.objects.empty()) findings.push_back(unknown_resource(cluster, collection.gvr));
   }
+  if (const std::string subject = find_replicated_data(cluster); !subject.empty())
+    findings.push_back({Verdict::kDiffers, "ManualRollback", subject,
+                        "Its operator may record which copy of the data is current. Once Skerry has run, k3s returns "
+                        "only through `skerry migrate rollback --force`."});
   return findings;
 }
 

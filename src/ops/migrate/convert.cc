@@ -3,6 +3,7 @@
 #include <set>
 
 #include "control/controllers/storage/local_path_plan.h"
+#include "delivery/gitops/charts/helm_charts.h"
 #include "delivery/gitops/charts/translation.h"
 #include "kube/api/catalog.h"
 #include "kube/api/decode.h"
@@ -128,7 +129,7 @@ void mark_installed_chart(const ClusterFacts& cluster, const api::Object& object
   }
   if (newest.second)
     chart["metadata"]["annotations"][gitops::kInstalledByK3s] =
-        gitops::chart_digest(chart, cluster.find({"helm.cattle.io", "v1", "helmchartconfigs"}, object.key()));
+        gitops::chart_digest(chart, cluster.find(gitops::helm_chart_configs_gvr(), object.key()));
 }
 
 Status convert_built_in(const ClusterFacts& cluster, const Conversion& conversion, const api::Resource& row,
@@ -144,6 +145,10 @@ Status convert_built_in(const ClusterFacts& cluster, const Conversion& conversio
 }
 
 }  // namespace
+
+bool has_joined(const Json& node) {
+  return !json::str(node, {"status", "nodeInfo", "containerRuntimeVersion"}).empty();
+}
 
 Result<StoredObjects> convert_objects(const ClusterFacts& cluster, const Conversion& conversion) {
   const std::set<std::string> retired = find_retired(cluster);

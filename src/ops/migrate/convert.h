@@ -13,6 +13,9 @@ namespace skerry::migrate {
 // An annotation of each Node, with the phase of the site's migration: Verifying, Migrated or Finished.
 inline constexpr char kMigrationAnnotation[] = "skerry.io/migration";
 
+// Whether Skerry's agent has reported on this Node. The conversion removes what the kubelet has reported.
+bool has_joined(const Json& node);
+
 struct Conversion {
   std::map<std::string, StorageMove> nodes{};  // those whose pods are stopped before Skerry starts, by name
   bool manages_local_path = true;

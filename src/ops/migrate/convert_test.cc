@@ -5,6 +5,7 @@
 #include "kube/api/local_path.h"
 #include "lib/json/yaml.h"
 #include "ops/migrate/expectation.h"
+#include "ops/migrate/replicated_data.h"
 
 namespace skerry::migrate {
 namespace {
@@ -112,6 +113,25 @@ TEST_CASE_FIXTURE(TestCluster, "migrate: a workload needs as many ready pods as 
   CHECK(judge_health(expected, facts).fault.empty());
   facts.collections["pods"].error = "timeout";
   CHECK(!judge_health(expected, facts).fault.empty());
+}
+
+TEST_CASE_FIXTURE(TestCluster, "migrate: a custom resource with several pods that have claims may replicate data") {
+  const auto add_member = [&](const std::string& name, const std::string& owner, const std::string& policy) {
+    add(api::kPods, "{metadata: {name: " + name + ", namespace: shop, ownerReferences: [" + owner +
+                        "]}, spec: {restartPolicy: " + policy + ", volumes: [{persistentVolumeClaim: {}}]}}");
+  };
+  const std::string set = "{apiVersion: apps/v1, kind: StatefulSet, name: db}";
+  add(api::kStatefulSets, "{metadata: {name: db, namespace: shop}}");
+  for (const std::string number : {"0", "1"}) {
+    add_member("db-" + number, set, "Always");
+    add_member("step-" + number, "{apiVersion: example.test/v1, kind: Workflow, name: nightly}", "Never");
+  }
+  add_member("single", "{apiVersion: example.test/v1, kind: Prometheus, name: main}", "Always");
+  CHECK(find_replicated_data(facts).empty());
+  add(api::kStatefulSets,
+      "{metadata: {name: db, namespace: shop, ownerReferences: [{apiVersion: example.test/v1, kind: MariaDB, name: "
+      "orders}]}}");
+  CHECK(find_replicated_data(facts) == "MariaDB shop/orders");
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 
 #include "kube/api/pod.h"
 #include "kube/health/cluster.h"
+#include "ops/migrate/packaged.h"
 
 namespace skerry::migrate {
 namespace {
@@ -41,8 +42,7 @@ int64_t wanted_replicas(const Json& expected, const ClusterFacts& cluster, const
 }
 
 std::string node_fault(const std::string& name, const Json& node) {
-  if (json::str(node, {"status", "nodeInfo", "containerRuntimeVersion"}).empty())
-    return "node " + name + " has not joined";
+  if (!has_joined(node)) return "node " + name + " has not joined";
   if (!api::condition_is_true(node, "Ready")) return "node " + name + " is not Ready";
   const std::string network = health::pod_network_fault(node);
   return network.empty() ? "" : "node " + name + " has a fault in its " + network;
@@ -69,9 +69,9 @@ Json expect_health(const ClusterFacts& cluster, const Conversion& conversion, co
     expected["readyPods"][workload] = json::integer(expected, {"readyPods", workload}) + 1;
     // Skerry itself might delete one that has an owner or comes from a manifest, and that must not pass.
     const Json object = workload_object(cluster, workload);
-    expected["mayBeDeleted"][workload] =
-        object.is_object() && !json::find(object, "metadata").contains("ownerReferences") &&
-        !json::find(object, {"metadata", "labels"}).contains("objectset.rio.cattle.io/hash");
+    expected["mayBeDeleted"][workload] = object.is_object() &&
+                                         !json::find(object, "metadata").contains("ownerReferences") &&
+                                         !json::find(object, {"metadata", "labels"}).contains(kAddonLabel);
   }
   return expected;
 }

@@ -18,6 +18,7 @@
 #include "lib/os/mounts.h"
 #include "lib/os/set_aside.h"
 #include "lib/os/tools.h"
+#include "ops/migrate/progress.h"
 
 namespace skerry::migrate {
 namespace {
@@ -29,7 +30,7 @@ constexpr auto kPackagedManifests =
                                      "rolebindings.yaml", "runtimes.yaml", "traefik.yaml"});
 // By directory. The keys of a root CA, snapshots and users' directories may be beside them.
 constexpr std::pair<const char*, const char*> kGeneratedFiles[] = {
-    {"/data", "current previous cni .lock"},
+    {"/data", "current previous .lock"},
     {"/agent", "containerd client-kubelet.key client-kube-proxy.key client-k3s-controller.key serving-kubelet.key"},
     {"/server", "token node-token agent-token"},
     {"/server/db", "state.db state.db-wal state.db-shm etcd"},
@@ -144,9 +145,8 @@ Status copy_k3s_files(const Record& record) {
     TRY(copy_entries(record.k3s_dir + "/server/manifests", layout.server_dir() + "/manifests", kPackagedManifests));
     TRY(copy_entries(record.k3s_dir + "/server/static", layout.server_dir() + "/static"));
   }
-  if (const std::string registries = "/etc/rancher/k3s/registries.yaml";
-      os::exists(registries) && !os::exists("/etc/skerry/registries.yaml"))
-    TRY(copy_private_file(registries, "/etc/skerry/registries.yaml"));
+  if (const std::string registries = "/etc/rancher/k3s/registries.yaml"; os::exists(registries))
+    TRY(copy_private_file(registries, kRegistriesFile));
   if (record.node.empty()) return {};
   TRY(copy_entries(record.k3s_dir + "/agent/pod-manifests", layout.agent_dir() + "/pod-manifests"));
   return copy_private_file("/etc/rancher/node/password", layout.node_password_file());
@@ -189,6 +189,7 @@ Status move_volumes_to_k3s(const Record& record) {
 
 Status set_aside_skerry_state(const Record& record) {
   TRY(os::set_aside(record.layout().server_dir()));
+  TRY(os::set_aside(kRegistriesFile));
   return os::set_aside(record.layout().agent_dir());
 }
 

@@ -46,6 +46,22 @@ TEST_CASE_FIXTURE(TestHostFiles, "migrate: volumes move to Skerry and back with 
   }
 }
 
+TEST_CASE_FIXTURE(TestHostFiles, "migrate: an emptyDir moves between file systems, also after an interrupted copy") {
+  const std::string other = "/dev/shm/" + std::filesystem::path(dir.path()).filename().string();
+  const std::string volumes = other + "/agent/pods/uid/volumes/";
+  record.settings["data-dir"] = other;
+  REQUIRE(os::make_dirs(volumes + "scratch..partial/incomplete"));
+  CHECK(move_volumes_to_skerry(record));
+  CHECK(os::list_directory(volumes).value_or(std::vector<std::string>()) == std::vector<std::string>{"scratch"});
+  CHECK(os::list_directory(volumes + "scratch").value_or(std::vector<std::string>()) ==
+        std::vector<std::string>{"data"});
+  CHECK(os::write_file_atomic(volumes + "scratch/new", "x"));
+  CHECK(move_volumes_to_k3s(record));
+  CHECK(os::remove_tree(other));
+  for (const std::string name : {"data", "new"})
+    CHECK(has("kubelet/pods/uid/volumes/kubernetes.io~empty-dir/scratch/" + name));
+}
+
 TEST_CASE_FIXTURE(TestHostFiles, "migrate: a storage directory that is a link stays, and no directory is overwritten") {
   write("skerry/storage/earlier");
   CHECK(plan_storage_move(record.k3s_dir, root + "skerry").to == root + "skerry-storage");
@@ -60,14 +76,16 @@ TEST_CASE_FIXTURE(TestHostFiles, "migrate: a storage directory that is a link st
 }
 
 TEST_CASE_FIXTURE(TestHostFiles, "migrate: finishing keeps volumes, the user's files and what the settings name") {
-  for (const char* path : {"k3s/server/db/state.db", "k3s/server/tls/service.key", "k3s/server/audit.yaml",
-                           "k3s/server/tls/root-ca.key", "k3s/data/shop/orders", "k3s/server/db/snapshots/1"})
+  for (const char* path :
+       {"k3s/server/db/state.db", "k3s/server/tls/service.key", "k3s/server/audit.yaml", "k3s/server/tls/root-ca.key",
+        "k3s/data/shop/orders", "k3s/data/cni/multus", "k3s/server/db/snapshots/1"})
     write(path);
   record.settings["encryption-provider-config"] = root + "k3s/server/tls/service.key";
   REQUIRE(remove_k3s_data(record));
   CHECK(!has("k3s/server/db/state.db"));
-  for (const char* path : {"k3s/storage/pvc-1/data", "k3s/server/tls/service.key", "k3s/server/audit.yaml",
-                           "k3s/server/tls/root-ca.key", "k3s/data/shop/orders", "k3s/server/db/snapshots/1"})
+  for (const char* path :
+       {"k3s/storage/pvc-1/data", "k3s/server/tls/service.key", "k3s/server/audit.yaml", "k3s/server/tls/root-ca.key",
+        "k3s/data/shop/orders", "k3s/data/cni/multus", "k3s/server/db/snapshots/1"})
     CHECK(has(path));
 }
 

@@ -6,6 +6,7 @@
 #include "ops/migrate/host_files.h"
 #include "ops/migrate/k3s_cleanup.h"
 #include "ops/migrate/k3s_runtime.h"
+#include "ops/migrate/progress.h"
 #include "ops/migrate/stored_cluster.h"
 #include "ops/migrate/units.h"
 
@@ -30,6 +31,12 @@ void log_changes(const Record& record) {
 
 }  // namespace
 
+Status prepare_host(Record& record, bool k3s_has_server) {
+  if (record.phase > Phase::kWaiting) return {};
+  if (record.phase == Phase::kPreparing && !record.node.empty()) TRY(copy_images(record, k3s_has_server));
+  return enter_phase(record, Phase::kWaiting);
+}
+
 Status stop_k3s(const Record& record) {
   log_progress("Stopping k3s");
   TRY(block_k3s(record));
@@ -46,7 +53,7 @@ Status stop_k3s_pods(const Record& record) {
   return {};
 }
 
-Status undo_switch(const Record& record, const std::function<Status()>& stop_skerry) {
+Status undo_switch(const Record& record, const StopSkerry& stop_skerry) {
   if (has_skerry_unit(record)) {
     log_progress("Stopping Skerry and its pods");
     if (const Status stopped = stop_skerry(); !stopped) {
@@ -80,6 +87,12 @@ Status publish_status(const Record& record) {
   return os::write_file_atomic(status_path(), json::dump(status), 0600);
 }
 
-Status withdraw_status() { return os::remove_file(status_path()); }
+Status enter_phase(Record& record, Phase phase) {
+  record.phase = phase;
+  clear_failure();
+  TRY(write_record(record));
+  return phase == Phase::kWaiting || phase == Phase::kFreezing ? publish_status(record)
+                                                               : os::remove_file(status_path());
+}
 
 }  // namespace skerry::migrate

@@ -11,7 +11,9 @@
 #include "lib/os/mounts.h"
 #include "lib/os/tools.h"
 #include "net/podnet/links.h"
+#include "node/runtime/local_runtime.h"
 #include "ops/migrate/k3s_runtime.h"
+#include "ops/migrate/progress.h"
 
 namespace skerry::migrate {
 namespace {
@@ -74,8 +76,9 @@ std::vector<std::string> k3s_network_namespaces() {
 bool has_k3s_pod_processes() { return !k3s_pod_processes().empty(); }
 
 bool has_skerry_pod_processes() {
-  return !find_processes([](const std::string&, const std::string& cgroups) {
-            return cgroups.find("/skerry-default/kubepods") != std::string::npos;
+  const std::string pods = "/" + runtime::root_cgroup(app::Layout().runtime_instance()) + "/kubepods";
+  return !find_processes([&](const std::string&, const std::string& cgroups) {
+            return cgroups.find(pods) != std::string::npos;
           }).empty();
 }
 

@@ -8,6 +8,7 @@
 
 #include "lib/base/strings.h"
 #include "lib/base/thread.h"
+#include "lib/base/url.h"
 #include "lib/http/client.h"
 #include "lib/os/files.h"
 #include "lib/os/links.h"
@@ -18,6 +19,8 @@
 #include "node/plugins/grpc/client.h"
 #include "node/runtime/archive.h"
 #include "node/runtime/origins.h"
+#include "ops/migrate/k3s_cleanup.h"
+#include "ops/migrate/progress.h"
 
 namespace skerry::migrate {
 namespace {
@@ -27,12 +30,9 @@ using grpc::field, grpc::kInt64, grpc::kListOf, grpc::kMapOf, grpc::kMessage, gr
 
 constexpr seconds kCriTimeout{30};
 
-constexpr api::Field kRunningContainer[] = {field(1, "id", kString),
-                                            field(2, "sandbox", kString),
-                                            field(5, "imageRef", kString),
-                                            field(8, "labels", kMapOf<kString>),
-                                            field(9, "annotations", kMapOf<kString>),
-                                            field(10, "imageId", kString)};
+constexpr api::Field kRunningContainer[] = {field(1, "id", kString), field(2, "sandbox", kString),
+                                            field(5, "imageRef", kString), field(8, "labels", kMapOf<kString>),
+                                            field(9, "annotations", kMapOf<kString>)};
 constexpr api::Field kRunningContainers[] = {field(1, "items", kListOf<kMessage<kRunningContainer>>)};
 constexpr grpc::Method kListWithAnnotations{rpc::kListContainers.path, kMessage<rpc::kContainerQuery>,
                                             kMessage<kRunningContainers>};
@@ -89,8 +89,7 @@ std::string hook_url(const Json& container, const Json& action) {
     if (!json::str(action, "port").empty() && json::str(named, "name") == json::str(action, "port"))
       port = std::to_string(json::integer(named, "containerPort"));
   const std::string path = json::str(action, "path");
-  return to_lower(json::str(action, "scheme", "HTTP")) + "://" +
-         (host.find(':') == std::string::npos ? host : "[" + host + "]") + ":" + port +
+  return to_lower(json::str(action, "scheme", "HTTP")) + "://" + url_host(host) + ":" + port +
          (path.starts_with('/') ? "" : "/") + path;
 }
 
@@ -139,26 +138,29 @@ void stop_pod(const Record& record, const std::string& uid, const std::vector<Js
   }
 }
 
-Status stop_all_pods(const Record& record) {
+std::vector<std::string> network_volume_directories(const Record& record, const std::string& uid) {
+  std::vector<std::string> directories;
+  for (const char* plugin : {"csi", "nfs"})
+    if (std::string path = os::real_path(record.kubelet_dir()) + "/pods/" + uid + "/volumes/kubernetes.io~" + plugin;
+        os::exists(path))
+      directories.push_back(std::move(path));
+  return directories;
+}
+
+Status stop_pods(const Record& record, bool only_with_network_volumes) {
   std::map<std::string, std::vector<Json>> pods;
   for (const Json& container : TRY(running_containers()))
     pods[json::str(container, {"labels", "io.kubernetes.pod.uid"})].push_back(container);
-  const MonoTime start = SystemClock().mono();
-  for (const bool with_remote_volumes : {true, false}) {
-    const MonoTime latest = start + seconds(record.timeout_s / (with_remote_volumes ? 2 : 1));
-    std::vector<Thread> threads;
-    for (const auto& pod : pods) {
-      const std::string volumes =
-          os::real_path(record.kubelet_dir()) + "/pods/" + pod.first + "/volumes/kubernetes.io~";
-      if (with_remote_volumes == (os::exists(volumes + "csi") || os::exists(volumes + "nfs")))
-        threads.emplace_back("stop-pod", [&record, &pod, volumes, latest] {
-          stop_pod(record, pod.first, pod.second, latest);
-          for (const char* plugin : {"csi", "nfs"}) (void)os::unmount_below(volumes + plugin);
-        });
-    }
-    threads.clear();
-    if (with_remote_volumes) (void)os::unmount_below(os::real_path(record.kubelet_dir()) + "/plugins");
-  }
+  const MonoTime latest = SystemClock().mono() + seconds(record.timeout_s);
+  std::vector<Thread> threads;
+  for (const auto& pod : pods)
+    if (!only_with_network_volumes || !network_volume_directories(record, pod.first).empty())
+      threads.emplace_back("stop-pod", [&record, &pod, latest] { stop_pod(record, pod.first, pod.second, latest); });
+  return {};
+}
+
+Status stop_all_pods(const Record& record) {
+  TRY(stop_pods(record, false));
   const Json left = TRY(running_containers());
   if (left.empty()) return {};
   return internal_error("a container of pod " + json::str(left[0], {"labels", "io.kubernetes.pod.name"}) +
@@ -201,6 +203,12 @@ Status with_containerd(const Record& record, Status (*work)(const Record&)) {
   os::end_process(containerd, seconds(10));
   (void)os::wait_for(containerd);
   return done;
+}
+
+// containerd exits with k3s, and may take a moment for that. A new one finds the containers again.
+Status with_own_containerd(const Record& record, Status (*work)(const Record&)) {
+  for (int i = 0; i < 50 && is_containerd_running(); ++i) sleep_for(milliseconds(100));
+  return with_containerd(record, work);
 }
 
 }  // namespace
@@ -248,10 +256,19 @@ Status copy_images(const Record& record, bool k3s_has_server) {
   return k3s_has_server ? copy_all_images(record) : with_containerd(record, copy_all_images);
 }
 
-Status stop_k3s_containers(const Record& record) {
-  // containerd exits with k3s, and may take a moment for that. A new one finds the containers again.
-  for (int i = 0; i < 50 && is_containerd_running(); ++i) sleep_for(milliseconds(100));
-  return with_containerd(record, stop_all_pods);
+Status release_network_volumes(const Record& record) {
+  const std::string kubelet = os::real_path(record.kubelet_dir());
+  std::vector<std::string> directories;
+  for (const std::string& uid : os::list_directory(kubelet + "/pods").value_or(std::vector<std::string>()))
+    for (std::string& path : network_volume_directories(record, uid)) directories.push_back(std::move(path));
+  if (directories.empty() || !has_k3s_pod_processes()) return {};
+  log_progress("Stopping the pods that have network volumes");
+  TRY(with_own_containerd(record, [](const Record& own) { return stop_pods(own, true); }));
+  directories.push_back(kubelet + "/plugins");
+  for (const std::string& directory : directories) (void)os::unmount_below(directory);
+  return {};
 }
+
+Status stop_k3s_containers(const Record& record) { return with_own_containerd(record, stop_all_pods); }
 
 }  // namespace skerry::migrate

@@ -21,8 +21,9 @@ Result<std::vector<std::string>> usual_containerd(const std::string& k3s_dir);
 // `k3s_has_server` is false if k3s cannot start containerd any more.
 Status copy_images(const Record& record, bool k3s_has_server);
 
-// k3s must have stopped. It runs the preStop hooks, and gives each pod its grace period. Pods with CSI or NFS volumes
-// stop first, because other pods may serve those volumes.
+// For the next two, k3s must have stopped. They run the preStop hooks, and give each pod its grace period.
+// The first stops only the pods with CSI or NFS volumes, and unmounts those.
+Status release_network_volumes(const Record& record);
 Status stop_k3s_containers(const Record& record);
 
 }  // namespace skerry::migrate

@@ -13,6 +13,15 @@ constexpr char kNoticePath[] = "/v1-skerry/challenge";
 // The serving certificates of both have this name.
 constexpr char kApiServerName[] = "kubernetes";
 
+const char* notice_name(Answer notice) {
+  return notice == Answer::kUnmountNotice
+             ? "Unmounting"
+             : phase_name(notice == Answer::kSwitchNotice ? Phase::kSwitching : Phase::kRollingBack);
+}
+
+// A report starts with the notice that it answers, because the next notice may have begun.
+std::string report_prefix(Answer notice) { return std::string(notice_name(notice)) + ":"; }
+
 Result<http::ClientResponse> ask_server(const char* method, const std::string& url, const http::ClientTls& tls,
                                         Bytes body = nullptr) {
   return http::Client({.tls = tls})
@@ -29,8 +38,9 @@ Answer answer_in(const Result<http::ClientResponse>& response) {
   if (response->status == 401 || response->status == 403 || response->status == 404) return Answer::kK3s;
   const Json body = response->status == 200 ? json::parse_json(response->body).value_or(Json()) : Json();
   if (body.contains("challenge")) return Answer::kSkerry;
-  if (json::str(body, "migration") == phase_name(Phase::kSwitching)) return Answer::kSwitchNotice;
-  return json::str(body, "migration") == phase_name(Phase::kRollingBack) ? Answer::kRollbackNotice : Answer::kBusy;
+  for (const Answer notice : {Answer::kUnmountNotice, Answer::kSwitchNotice, Answer::kRollbackNotice})
+    if (json::str(body, "migration") == notice_name(notice)) return notice;
+  return Answer::kBusy;
 }
 
 }  // namespace
@@ -54,14 +64,15 @@ Result<std::unique_ptr<NoticeServer>> NoticeServer::start(const Record& record, 
   http::disregard_dates_under(options.tls->client_ca_pem);
 
   auto result = std::make_unique<NoticeServer>();
-  const std::string body = json::dump(json::object_of(
-      "migration", phase_name(notice == Answer::kSwitchNotice ? Phase::kSwitching : Phase::kRollingBack)));
+  const std::string body = json::dump(json::object_of("migration", notice_name(notice)));
   result->server_ = std::make_unique<http::Server>(
       options, [&reports = result->reports_, body, notice](const http::Request& request, http::ResponseWriter& writer) {
         if (request.path != kNoticePath)
           return writer.send(503, "text/plain", std::string("the cluster is migrating\n"));
-        if (request.method == "POST" && request.peer && request.peer->verified)
-          (*reports.lock())[std::string(api::node_of_user(request.peer->common_name))] = request.body.substr(0, 1000);
+        if (const std::string prefix = report_prefix(notice);
+            request.method == "POST" && request.peer && request.peer->verified && request.body.starts_with(prefix))
+          (*reports.lock())[std::string(api::node_of_user(request.peer->common_name))] =
+              request.body.substr(prefix.size(), 1000);
         writer.send(notice == Answer::kK3s ? 404 : 200, "application/json", body);
       });
   TRY(result->server_->start());
@@ -90,7 +101,8 @@ Answer ServerPoller::poll() {
   Answer strongest = Answer::kNone;
   for (const std::string& url : urls_) {
     const Answer answer = answer_in(ask_server("GET", url, {.ca_pem = tls_.ca_pem, .server_name = kApiServerName}));
-    if (answer >= Answer::kSwitchNotice) {
+    if (answer >= Answer::kUnmountNotice) {
+      notice_ = answer;
       notice_url_ = url;
       return answer;
     }
@@ -100,8 +112,13 @@ Answer ServerPoller::poll() {
 }
 
 Status ServerPoller::report(const std::string& error) {
-  TRY(ask_server("POST", notice_url_, tls_, make_bytes(error)));
+  TRY(ask_server("POST", notice_url_, tls_, make_bytes(report_prefix(notice_) + error)));
   return {};
+}
+
+Answer ask_servers(const Record& record) {
+  Result<ServerPoller> server = ServerPoller::open(record);
+  return server ? server->poll() : Answer::kNone;
 }
 
 }  // namespace skerry::migrate

@@ -1,7 +1,8 @@
 // How the first server leads the other hosts while neither k3s nor Skerry runs on it.
 //
 // It then answers on the API port itself, which is the one port that all hosts can reach. The others poll it, stop
-// their pods, and confirm that with their kubelet's certificate.
+// their pods, and confirm that with their kubelet's certificate. Pods with network volumes stop first on all nodes, as
+// other nodes' pods may serve those volumes.
 #pragma once
 
 #include <map>
@@ -16,12 +17,20 @@
 
 namespace skerry::migrate {
 
+inline constexpr std::chrono::hours kTimeForOtherHosts{2};
+// Until the migration is verified, a host stops its pods if no server has answered as Skerry for this long.
+inline constexpr seconds kLease{30};
+// A poll and the stop of Skerry with its pods end within this time.
+inline constexpr seconds kTimeToStop{90};
+// The lease of an agent may begin to run out only when that of another server has.
+inline constexpr seconds kTimeToSelfFence = 2 * (kLease + kTimeToStop);
+
 // What answers at the servers' addresses. Of several answers, the later one in this list counts.
-enum class Answer { kNone, kBusy, kK3s, kSkerry, kSwitchNotice, kRollbackNotice };
+enum class Answer { kNone, kBusy, kK3s, kSkerry, kUnmountNotice, kSwitchNotice, kRollbackNotice };
 
 class NoticeServer {
  public:
-  // `notice` is one of the two notices, or kK3s, which ends a rollback: k3s itself may need the other servers first.
+  // `notice` is one of the notices, or kK3s, which ends a rollback: k3s itself may need the other servers first.
   static Result<std::unique_ptr<NoticeServer>> start(const Record& record, Answer notice, const Clock& clock);
   // Those of `nodes` that have not confirmed. It fails if one has reported an error.
   Result<std::vector<std::string>> missing(std::vector<std::string> nodes);
@@ -35,7 +44,7 @@ class ServerPoller {
  public:
   static Result<ServerPoller> open(const Record& record);
   Answer poll();
-  // Reports to the source of the last notice that this host's pods have stopped, or else the error.
+  // Reports to the source of the last notice that this host has done what it asks, or else the error.
   Status report(const std::string& error);
 
  private:
@@ -44,6 +53,10 @@ class ServerPoller {
   std::vector<std::string> urls_;
   http::ClientTls tls_;
   std::string notice_url_;
+  Answer notice_ = Answer::kNone;
 };
+
+// One poll. kNone if the credentials cannot be read.
+Answer ask_servers(const Record& record);
 
 }  // namespace skerry::migrate

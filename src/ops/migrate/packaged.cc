@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "delivery/gitops/charts/helm_charts.h"
 #include "kube/api/catalog.h"
 #include "net/ingress/registrar.h"
 
@@ -37,18 +38,15 @@ constexpr auto kPackagedObjects = std::to_array<PackagedObject>({
 
 bool is_traefik_group(std::string_view group) { return group == "traefik.io" || group == "traefik.containo.us"; }
 
-// k3s puts it on what it applies from its manifests.
-constexpr char kAddonLabel[] = "objectset.rio.cattle.io/hash";
-
 bool has_packaged_traefik(const ClusterFacts& cluster) {
-  const Json chart = cluster.find({"helm.cattle.io", "v1", "helmcharts"}, "kube-system/traefik");
+  const Json chart = cluster.find(gitops::helm_charts_gvr(), "kube-system/traefik");
   return json::str(chart, {"spec", "chart"}).find("/static/charts/") != std::string::npos &&
          json::find(chart, {"metadata", "labels"}).contains(kAddonLabel);
 }
 
 // The built-in ingress has neither Traefik's values, nor its Service with an address from another load balancer.
 bool is_traefik_customized(const ClusterFacts& cluster) {
-  if (!cluster.find({"helm.cattle.io", "v1", "helmchartconfigs"}, "kube-system/traefik").is_null()) return true;
+  if (!cluster.find(gitops::helm_chart_configs_gvr(), "kube-system/traefik").is_null()) return true;
   const auto is_service_lb = [](const api::ObjectPtr& set) {
     return set->key().starts_with("kube-system/svclb-traefik");
   };

@@ -7,6 +7,9 @@
 
 namespace skerry::migrate {
 
+// k3s puts it on what it applies from its manifests.
+inline constexpr char kAddonLabel[] = "objectset.rio.cattle.io/hash";
+
 // Whether this is one of Traefik's resources that the built-in ingress does not read.
 bool needs_traefik(const api::Gvr& gvr);
 // Whether k3s's Traefik is installed, is known to have no objects of such resources, and is not customized.

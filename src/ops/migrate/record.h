@@ -16,6 +16,7 @@ namespace skerry::migrate {
 
 inline constexpr char kRecordDirectory[] = "/etc/skerry/migration";
 inline constexpr char kConfigFile[] = "/etc/skerry/config.yaml";
+inline constexpr char kRegistriesFile[] = "/etc/skerry/registries.yaml";
 
 enum class Phase {
   kPreparing,    // Images are copied. k3s runs.
@@ -45,12 +46,17 @@ struct Record {
   std::string message{};  // the reason for a rollback
   Role role = Role::kFirstServer;
   std::string node{};                      // empty for a server without a node
+  std::string address{};                   // of the first server under k3s, on that one
   std::string first_server{};              // its node name, on another server
-  std::vector<std::string> server_urls{};  // where the first server may answer
+  std::vector<std::string> server_urls{};  // where the first server may answer; on that one, the other servers
   std::vector<std::string> other_nodes{};  // that the first server switches with itself
   int64_t timeout_s = 0;
-  bool is_forced = false;     // The user accepts the blockers that can be accepted.
-  int64_t verifications = 0;  // how often one has started
+  bool is_forced = false;              // The user accepts the blockers that can be accepted.
+  bool is_rollback_requested = false;  // A user has asked for it.
+  bool may_skip_hosts = false;         // That user accepts that some hosts do not confirm it.
+  int64_t verifications = 0;           // how often one has started
+  bool has_served = false;             // Skerry's API has answered.
+  std::string replicated_data{};       // the result of find_replicated_data() for k3s's objects
 
   std::string k3s_dir{}, k3s_service{}, k3s_executable{}, k3s_kubeconfig{};
   std::string executable{};
@@ -61,6 +67,7 @@ struct Record {
   std::vector<std::string> sidecars{};    // "POD_UID/CONTAINER"
 
   app::Layout layout() const;
+  std::string api_url(const std::string& host) const;
   std::string service() const { return role == Role::kAgent ? "skerry-agent" : "skerry"; }
   std::string kubelet_dir() const { return json::str(settings, "kubelet-dir", "/var/lib/kubelet"); }
   std::string kubeconfig() const { return json::str(settings, "write-kubeconfig", "/etc/skerry/skerry.yaml"); }
@@ -73,8 +80,5 @@ Result<Record> read_record();
 // Everything that was written to the file systems of k3s and Skerry before is durable first.
 Status write_record(const Record& record);
 Status sync_file_systems(const Record& record);
-
-// Appends a line to the log that the commands show.
-void log_progress(std::string line);
 
 }  // namespace skerry::migrate

@@ -10,7 +10,9 @@
 #include "ops/migrate/fence.h"
 #include "ops/migrate/host_switch.h"
 #include "ops/migrate/packaged.h"
+#include "ops/migrate/progress.h"
 #include "ops/migrate/read_cluster.h"
+#include "ops/migrate/replicated_data.h"
 #include "ops/migrate/stored_cluster.h"
 
 namespace skerry::migrate {
@@ -48,7 +50,7 @@ std::vector<SiteNode> site_nodes(const ClusterFacts& cluster) {
     const auto changed = parse_rfc3339(json::str(api::find_condition(node, "Ready"), "lastTransitionTime"));
     entry.is_absent = !entry.is_ready && SystemClock().now() - changed.value_or(WallTime()) > kLeastAbsence;
     entry.has_migrated = json::find(node, {"metadata", "annotations"}).contains(kMigrationAnnotation);
-    entry.has_joined = !json::str(node, {"status", "nodeInfo", "containerRuntimeVersion"}).empty();
+    entry.has_joined = has_joined(node);
     for (const Json& address : json::list_of(json::find(node, "status"), "addresses"))
       if (json::str(address, "type") == "InternalIP" && entry.address.empty())
         entry.address = json::str(address, "address");
@@ -69,6 +71,7 @@ Result<SitePlan> plan_site(const Record& record) {
   for (const SiteNode& node : site_nodes(cluster)) {
     if (node.name == record.node) {
       plan.conversion.nodes[node.name] = record.storage;
+      plan.own_address = node.address;
     } else if (node.is_absent && !node.is_server) {
       plan.absent_nodes.push_back(node.name);
     } else if (const Json status = read_host_status(record, node.name).value_or(Json());
@@ -82,7 +85,7 @@ Result<SitePlan> plan_site(const Record& record) {
   return plan;
 }
 
-Status copy_cluster(const Record& record, const SitePlan& plan) {
+Status copy_cluster(Record& record, const SitePlan& plan) {
   const kubeconfig::RestConfig config = TRY(load_kubeconfig(record.k3s_kubeconfig));
   const ClusterFacts cluster =
       read_cluster(config, {.at_one_revision = true, .detour = detour_through_fence(config.server)});
@@ -92,6 +95,7 @@ Status copy_cluster(const Record& record, const SitePlan& plan) {
     return Error(Reason::kConflict, "the cluster has begun to need Traefik since the command started");
   const StoredObjects objects = TRY(convert_objects(cluster, plan.conversion));
   TRY(import_objects(record, objects, cluster.revision));
+  record.replicated_data = find_replicated_data(cluster);
   log_progress("Copied " + std::to_string(objects.size()) + " objects");
   return os::write_file_atomic(record_path(kExpectedHealthFile),
                                json::dump(expect_health(cluster, plan.conversion, objects)), 0600);

@@ -30,6 +30,7 @@ Result<Json> read_host_status(const Record& record, const std::string& node);
 
 struct SitePlan {
   Conversion conversion{};
+  std::string own_address{};
   std::vector<std::string> other_servers{};  // their addresses
   std::vector<std::string> absent_nodes{};   // agents that are not Ready
   std::vector<std::string> unprepared{};     // nodes that must take part, but do not wait for the first server yet
@@ -37,8 +38,8 @@ struct SitePlan {
 Result<SitePlan> plan_site(const Record& record);
 
 // The API ports of all servers must be closed. It copies all objects at one revision into Skerry's datastore, and
-// stores the result of expect_health() in the record's directory.
+// stores the result of expect_health() in the record's directory. It sets `record.replicated_data`.
 inline constexpr char kExpectedHealthFile[] = "expected.json";
-Status copy_cluster(const Record& record, const SitePlan& plan);
+Status copy_cluster(Record& record, const SitePlan& plan);
 
 }  // namespace skerry::migrate

@@ -16,11 +16,11 @@ namespace skerry::migrate {
 namespace {
 
 constexpr std::string_view kMigrationMark = "Written by `skerry migrate from-k3s`";
-constexpr char kBlockingDropIn[] = "skerry-migration.conf";
+constexpr char kMigrationDropIn[] = "skerry-migration.conf";
 
 std::string unit_path(const std::string& name) { return "/etc/systemd/system/" + name; }
 std::string block_marker() { return record_path("k3s-is-blocked"); }
-std::string drop_in_directory(const Record& record) { return unit_path(record.k3s_service + ".service.d"); }
+std::string drop_in_directory(const std::string& service) { return unit_path(service + ".service.d"); }
 std::string beside_k3s(const Record& record, const std::string& name) {
   return std::filesystem::path(record.k3s_executable).parent_path() / name;
 }
@@ -48,6 +48,19 @@ std::vector<std::string> k3s_script_names(const Record& record) {
   return {"k3s-killall.sh", record.k3s_service + "-uninstall.sh"};
 }
 
+Status write_drop_in(const std::string& service, const std::string& text) {
+  TRY(os::make_dirs(drop_in_directory(service)));
+  TRY(os::write_file_atomic(drop_in_directory(service) + "/" + kMigrationDropIn,
+                            "# " + std::string(kMigrationMark) + "." + text + "\n"));
+  return os::sync_directory(unit_path(""));
+}
+
+Status remove_drop_in(const std::string& service) {
+  TRY(os::remove_file(drop_in_directory(service) + "/" + kMigrationDropIn));
+  (void)::rmdir(drop_in_directory(service).c_str());
+  return {};
+}
+
 Status remove_unit(const std::string& name) {
   TRY(os::remove_file(unit_path("multi-user.target.wants/" + name)));
   TRY(os::remove_file(unit_path(name)));
@@ -69,19 +82,20 @@ Status install_worker(const Record& record) {
                            " migrate resume\nRestart=on-failure\nRestartSec=2s\nOOMScoreAdjust=-999\n\n"
                            "[Install]\nWantedBy=multi-user.target\n";
   TRY(os::write_file_atomic(unit_path(kWorkerService), unit));
+  TRY(write_drop_in(record.service(), "\n[Service]\nExecStartPre=" + record.executable + " migrate await-start"));
   return systemctl({"enable", kWorkerService});
 }
 
-Status remove_worker() { return remove_unit(kWorkerService); }
+Status remove_worker() {
+  for (const char* service : {"skerry", "skerry-agent"}) TRY(remove_drop_in(service));
+  return remove_unit(kWorkerService);
+}
 
 bool is_k3s_blocked() { return os::exists(block_marker()); }
 
 Status block_k3s(const Record& record) {
-  TRY(os::make_dirs(drop_in_directory(record)));
-  TRY(os::write_file_atomic(drop_in_directory(record) + "/" + kBlockingDropIn,
-                            "# " + std::string(kMigrationMark) + ". `skerry migrate rollback` removes it.\n[Unit]\n" +
-                                "ConditionPathExists=!" + block_marker() + "\n"));
-  TRY(os::sync_directory(unit_path("")));
+  TRY(write_drop_in(record.k3s_service,
+                    " `skerry migrate rollback` removes it.\n[Unit]\nConditionPathExists=!" + block_marker()));
   TRY(systemctl({"daemon-reload"}));
   TRY(os::write_file_atomic(block_marker(), ""));
   for (const std::string& name : k3s_script_names(record)) {
@@ -104,8 +118,7 @@ Status unblock_k3s(const Record& record) {
       TRY(os::write_file_atomic(beside_k3s(record, name), script, 0755));
       TRY(os::remove_file(record_path(name)));
     }
-  TRY(os::remove_file(drop_in_directory(record) + "/" + kBlockingDropIn));
-  (void)::rmdir(drop_in_directory(record).c_str());
+  TRY(remove_drop_in(record.k3s_service));
   return systemctl({"daemon-reload"});
 }
 

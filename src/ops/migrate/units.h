@@ -8,7 +8,8 @@
 
 namespace skerry::migrate {
 
-// The service that runs `skerry migrate resume`. It starts again after a crash or a reboot.
+// The service that runs `skerry migrate resume`. It starts again after a crash or a reboot. While it is installed,
+// Skerry's service runs `skerry migrate await-start` first.
 inline constexpr char kWorkerService[] = "skerry-migrate.service";
 Status install_worker(const Record& record);
 Status remove_worker();

@@ -45,6 +45,10 @@ def cut_agent():
     agent.boot()
 
 
+first.write("/etc/skerry/config.yaml", "")
+output = install(first).communicate(timeout=120)[0]
+check("Nothing was changed" in output and not list(first.path("/usr/local/bin").glob("*skerry*")), "after a refusal, nothing is installed: " + output)
+first.path("/etc/skerry/config.yaml").unlink()
 migrate_site(cut_agent)
 shop.check_served_by("skerry", "after the migration")
 writer.stop()
@@ -62,6 +66,8 @@ site.machines.append(late)
 print(install(late).communicate(timeout=300)[0])
 check(phase(late) == "Migrated", "it has migrated")
 shop.check_served_by("skerry", "with the late agent")
+
+check("first server" in migrate(site.servers[1], "rollback", "--force").stderr, "no other server starts k3s beside Skerry")
 
 print("a rollback without an agent")
 agent.power_cut()

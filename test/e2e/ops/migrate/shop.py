@@ -35,6 +35,13 @@ def deployment(name: str, pod: Object, replicas: int = 1) -> Object:
         "replicas": replicas, "selector": {"matchLabels": {"app": name}}, "template": {"metadata": {"labels": {"app": name}}, "spec": pod}})
 
 
+def picky_workload() -> Object:
+    """It is ready only under k3s, and the check finds a blocker in it."""
+    probe = {"exec": {"command": ["test", "-e", "/sys/class/net/cni0"]}, "periodSeconds": 1}
+    return deployment("a-picky", {"hostNetwork": True, "volumes": [{"name": "cri", "hostPath": {"path": "/run/k3s/containerd"}}],
+                                  "containers": [busybox("main", "trap exit TERM; sleep 100000 & wait", readinessProbe=probe)]})
+
+
 def migrate(machine: Machine, *arguments: str) -> subprocess.CompletedProcess[str]:
     return machine.run(SKERRY, "migrate", *arguments, check=False, timeout=600)
 
@@ -49,6 +56,10 @@ def runs(machine: Machine) -> set[str]:
     units = {"k3s": machine.unit, "skerry": "skerry" if machine.is_server else "skerry-agent"}
     return {name for name, unit in units.items()
             if machine.run("systemctl", "is-active", unit, check=False).stdout.strip() in ("active", "activating")}
+
+
+def has_process(machine: Machine, text: str) -> bool:
+    return text in machine.run("sh", "-c", "cat /proc/[0-9]*/cmdline", check=False, errors="replace").stdout
 
 
 class ApiWriter:

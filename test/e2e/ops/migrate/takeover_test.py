@@ -5,14 +5,14 @@ import os
 import signal
 from pathlib import Path
 
-import k3s_packaged
 from k3s_packaged import make
 from k3s_site import Site
-from shop import SKERRY, ApiWriter, Shop, busybox, deployment, migrate, phase, runs
+from shop import SKERRY, ApiWriter, Shop, busybox, migrate, phase, picky_workload, runs
 
 from lib import check, done, poll, require
 
 K3S = "/var/lib/rancher/k3s"
+IPTABLES = K3S + "/data/current/bin/aux/iptables"
 KEPT = "namespaces,nodes,secrets,services,deployments,statefulsets,pods,pvc,pv,tills"
 
 site = Site(servers=1, agents=1, start=False)
@@ -65,11 +65,12 @@ def create_user_objects():
 
 
 chart, busy = create_user_objects()
+server.write("/etc/rancher/k3s/registries.yaml", "mirrors: {}\n")
+server.run(IPTABLES, "-A", "INPUT", "-p", "tcp", "--dport", "2323", "-j", "DROP")
 files = [k3s_files(machine) for machine in site.machines]
 
 print("what would fail is refused, and with --force k3s returns by itself")
-site.create(deployment("a-picky", {"hostNetwork": True, "volumes": [{"name": "cri", "hostPath": {"path": "/run/k3s/containerd"}}], "containers": [
-    busybox("main", "trap exit TERM; sleep 100000 & wait", readinessProbe={"exec": {"command": ["test", "-e", "/sys/class/net/cni0"]}, "periodSeconds": 1})]}))
+site.create(picky_workload())
 site.wait_until_ready()
 refused = migrate(server, "from-k3s")
 check(refused.returncode == 1 and "a-picky" in refused.stdout and "--force" in refused.stderr, "a blocker is refused: " + refused.stderr)
@@ -80,6 +81,8 @@ agent.run("mv", "/root/server-ca.crt", K3S + "/agent/")
 check(not any(machine.path(path).exists() for machine in site.machines for path in ("/etc/skerry", "/var/lib/skerry")), "nothing has changed")
 failed = migrate_site("--force", "--timeout", "20s")
 check(failed.returncode == 1 and "Deployment default/a-picky has 0 of 1 ready pods" in failed.stderr, "the rollback names the workload")
+check(not server.path("/etc/skerry/registries.yaml").exists(), "it leaves no copy of registries.yaml that could become outdated")
+check("Accepted with --force" in failed.stdout and "a-picky" in failed.stdout.split("Copying")[0], "--force has named what it accepts")
 check("No API change is left behind" in failed.stdout, "and finds no change by a user")
 shop.check_served_by("k3s", "after the automatic rollback")
 site.kubectl("delete", "deployment", "a-picky", "--cascade=foreground")
@@ -100,6 +103,8 @@ check(moved.returncode == 0 and "Skerry has taken over" in moved.stdout, "it suc
 shop.check_served_by("skerry", "after the migration")
 check(site.get("secrets", "-n", "kube-system", "-l", "owner=helm")["items"][-1]["metadata"]["name"] == "sh.helm.release.v1.traefik-crd.v1",
       "the release of a HelmChart is not upgraded")
+rules = server.run(IPTABLES, "-S").stdout
+check("--dport 2323" in rules and "KUBE-" not in rules, "the user's firewall rules stay, and those of k3s are gone: " + rules)
 check(site.admin_writes() == writes, "it has sent k3s no write")
 count = len(writer.acknowledged)
 check(poll(lambda: len(writer.acknowledged) > count), "a service account token from k3s works")
@@ -133,10 +138,6 @@ for subcommand in ("rollback", "finish"):
 server.run("mv", "/usr/local/bin/k3s", "/root/")
 check("k3s cannot return" in migrate(server, "rollback", "--force").stderr and runs(server) == {"skerry"}, "there is no rollback without k3s")
 server.run("mv", "/root/k3s", "/usr/local/bin/")
-site.create(k3s_packaged.crd("postgresql.cnpg.io", "v1", "Cluster"))
-require("an operator's object exists", lambda: site.create(make("postgresql.cnpg.io/v1", "Cluster", "db")) is None)
-check("outdated copy" in migrate(server, "rollback").stderr, "nor, unless it is forced, with an operator that tracks copies of data")
-site.kubectl("delete", "crd", "clusters.postgresql.cnpg.io")
 
 print("a rollback")
 site.kubectl("delete", "secret", "password")

@@ -1,0 +1,164 @@
+#include "ops/migrate/follower.h"
+
+#include "kube/api/pod.h"
+#include "lib/base/thread.h"
+#include "node/join/join.h"
+#include "ops/migrate/fence.h"
+#include "ops/migrate/host_files.h"
+#include "ops/migrate/k3s_cleanup.h"
+#include "ops/migrate/k3s_runtime.h"
+#include "ops/migrate/notice.h"
+#include "ops/migrate/progress.h"
+#include "ops/migrate/read_cluster.h"
+#include "ops/migrate/site_copy.h"
+#include "ops/migrate/units.h"
+
+namespace skerry::migrate {
+namespace {
+
+constexpr char kSiteHasRolledBack[] = "the first server has rolled back";
+constexpr char kWithoutFirstServer[] =
+    "If the first server is off and cannot be started, run `skerry migrate rollback --force` on all other hosts";
+
+bool means_rollback(Answer answer) { return answer == Answer::kK3s || answer == Answer::kRollbackNotice; }
+
+Result<kubeconfig::RestConfig> own_credentials(const Record& record) {
+  if (record.role != Role::kAgent) return load_kubeconfig(record.kubeconfig());
+  return kubeconfig::RestConfig{
+      .server = json::str(record.settings, "server"),
+      .tls = app::client_tls(TRY(app::kept_identity(record.layout().agent_dir() + "/identity.json")))};
+}
+
+Status await_switch(Record& record, ServerPoller& server) {
+  if (record.phase == Phase::kFreezing) TRY(close_api_port(record.api_port()));
+  TRY(wait_until(kTimeForOtherHosts, [&]() -> Result<std::string> {
+    const Answer answer = server.poll();
+    if (answer == Answer::kRollbackNotice || (answer == Answer::kK3s && record.phase == Phase::kFreezing))
+      return internal_error(kSiteHasRolledBack);
+    if (answer >= Answer::kSkerry) return "";
+    if (record.role == Role::kServer && record.phase == Phase::kWaiting &&
+        json::str(read_host_status(record, record.first_server).value_or(Json()), "phase") ==
+            phase_name(Phase::kFreezing)) {
+      TRY(enter_phase(record, Phase::kFreezing));
+      TRY(close_api_port(record.api_port()));
+    }
+    return "the first server has not begun the switch. It needs `skerry migrate from-k3s` on all hosts";
+  }));
+  return enter_phase(record, Phase::kSwitching);
+}
+
+// Confirms the notice `done` until the first server has gone further. Only that one knows whether k3s may return.
+Status confirm_step(const Record& record, ServerPoller& server, Answer done) {
+  return wait_for_host(seconds(3 * record.timeout_s), kWithoutFirstServer, [&]() -> Result<std::string> {
+    const Answer answer = server.poll();
+    if (means_rollback(answer)) return internal_error(kSiteHasRolledBack);
+    if (answer == Answer::kSkerry || answer > done) return "";
+    if (answer == done) (void)server.report("");
+    return "the first server does not run Skerry";
+  });
+}
+
+Status switch_host(Record& record, ServerPoller& server) {
+  if (!has_skerry_unit(record)) {
+    TRY(stop_k3s(record));
+    TRY(copy_k3s_files(record));
+    TRY(release_network_volumes(record));
+    TRY(confirm_step(record, server, Answer::kUnmountNotice));
+    TRY(stop_k3s_pods(record));
+    TRY(confirm_step(record, server, Answer::kSwitchNotice));
+  }
+  log_progress("Starting Skerry");
+  TRY(start_skerry(record));
+  return enter_phase(record, Phase::kVerifying);
+}
+
+bool fence_own_pods(const StopSkerry& stop_skerry) {
+  log_progress("No server answers. The pods stop until one does, because k3s may start them elsewhere");
+  if (const Status stopped = stop_skerry(); !stopped) log_progress("Warning: " + stopped.error().message);
+  return !has_skerry_pod_processes();
+}
+
+Status watch_site(Record& record, ServerPoller& server, const StopSkerry& stop_skerry) {
+  const SystemClock clock;
+  std::optional<MonoTime> due = clock.mono() + seconds(2 * record.timeout_s + 60);
+  MonoTime lease_end = clock.mono();  // A restart of this service must not extend it.
+  bool is_fenced = false, may_be_stopped = record.phase == Phase::kVerifying;
+  for (int answers_of_k3s = 0;; sleep_for(seconds(record.phase == Phase::kVerifying ? 1 : 3))) {
+    const Answer answer = server.poll();
+    answers_of_k3s = answer == Answer::kK3s ? answers_of_k3s + 1 : 0;
+    if (answer == Answer::kRollbackNotice || answers_of_k3s == 2) return Error(Reason::kConflict, kSiteHasRolledBack);
+    if (answer == Answer::kSkerry) {
+      lease_end = clock.mono() + kLease;
+      is_fenced = false;
+      may_be_stopped = may_be_stopped && !systemctl({"start", "--no-block", record.service()});
+    }
+    const std::string phase = answer == Answer::kSkerry ? site_phase(record) : "";
+    const bool is_finished = phase == phase_name(Phase::kFinished);
+    if (record.phase == Phase::kVerifying && (is_finished || phase == phase_name(Phase::kMigrated)))
+      (void)enter_phase(record, Phase::kMigrated);
+    if (is_finished) return {};
+    if (record.phase == Phase::kMigrated) continue;
+    if (answer != Answer::kSkerry && !is_fenced && clock.mono() >= lease_end) {
+      may_be_stopped = true;
+      is_fenced = fence_own_pods(stop_skerry);
+    }
+    if (!due || clock.mono() < *due) continue;
+    report_failure(answer != Answer::kSkerry ? std::string("no server answers. ") + kWithoutFirstServer
+                                             : "the migration is not verified yet. See `skerry migrate status` on the "
+                                               "first server, and `journalctl -u " +
+                                                   record.service() + "` here");
+    due.reset();
+  }
+}
+
+}  // namespace
+
+Status follow_first_server(Record& record, const StopSkerry& stop_skerry) {
+  Result<ServerPoller> opened = ServerPoller::open(record);
+  // Only the first server's decision may end a completed migration.
+  while (!opened && record.phase == Phase::kMigrated && check_k3s_is_installed(record)) {
+    sleep_for(seconds(10));
+    opened = ServerPoller::open(record);
+  }
+  ServerPoller server = TRY(std::move(opened));
+  TRY(prepare_host(record, record.phase != Phase::kPreparing || server.poll() != Answer::kSkerry));
+  if (record.phase < Phase::kSwitching) TRY(await_switch(record, server));
+  if (record.phase == Phase::kSwitching) TRY(switch_host(record, server));
+  return watch_site(record, server, stop_skerry);
+}
+
+void follow_rollback(const Record& record) {
+  Result<ServerPoller> server = ServerPoller::open(record);
+  if (!server) return;
+  // Servers that start k3s could form a quorum without the first one, which may still wait for a node.
+  const bool awaits_first_server = is_k3s_blocked() && !record.is_rollback_requested;
+  (void)wait_for_host(seconds(record.timeout_s) + kTimeToSelfFence, kWithoutFirstServer, [&]() -> std::string {
+    const Answer answer = server->poll();
+    if (answer == Answer::kNone) return awaits_first_server ? "the first server does not answer" : "";
+    if (answer == Answer::kSkerry && record.role == Role::kServer && is_k3s_blocked())
+      return "the first server runs Skerry";
+    if (answer < Answer::kUnmountNotice) return "";
+    (void)server->report(answer == Answer::kRollbackNotice ? "" : record.message);
+    return "the other hosts are rolling back";
+  });
+}
+
+std::string reason_to_hold_skerry(const Record& record) {
+  if (record.phase > Phase::kRolledBack) return "";
+  if (record.phase != Phase::kVerifying && record.phase != Phase::kMigrated)
+    return std::string("the migration is in the phase ") + phase_name(record.phase);
+  const Answer answer = ask_servers(record);
+  if (means_rollback(answer)) return "a server has rolled back";
+  const bool needs_lease = record.phase == Phase::kVerifying && record.role != Role::kFirstServer;
+  return needs_lease && answer != Answer::kSkerry ? "no server answers as Skerry" : "";
+}
+
+std::string site_phase(const Record& record) {
+  Json node;
+  if (const auto config = own_credentials(record))
+    node = connect_to(*config)->ask("GET", "/api/v1/nodes/" + record.node).value_or(Json());
+  if (!has_joined(node) || !api::condition_is_true(node, "Ready")) return "";
+  return json::str(node, {"metadata", "annotations", kMigrationAnnotation});
+}
+
+}  // namespace skerry::migrate
