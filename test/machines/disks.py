@@ -163,6 +163,28 @@ def disk_of(system: System, cache: Path) -> Disk:
     return Disk(cache / "disks" / system.name)
 
 
+def install(system: System, cache: Path, third_party: Path, root: Path, disk: Disk) -> None:
+    """Copies `system` over whatever `root` holds, and writes the kernel and the initramfs of `disk`."""
+    userland = cache / "userlands" / "-".join([system.suite, system.arch, *system.extra_packages])
+    kernel_tree = cache / "kernels" / system.name
+    unpack(third_party, system.suite, system.arch, ["packages", *PACKAGES, *system.extra_packages], userland)
+    unpack(third_party, system.kernel_suite, system.arch, ["kernel", "linux-image-" + system.kernel_pattern], kernel_tree)
+    subprocess.run(["cp", "-a", "--remove-destination", f"{userland}/.", root], check=True)
+    subprocess.run(["cp", "-a", kernel_tree / "usr/lib/modules", root / "usr/lib"], check=True)
+    configure(root)
+    modules = modules_of(kernel_tree)
+    shutil.copy([*modules.glob("vmlinuz"), *kernel_tree.glob("boot/vmlinuz-*")][0], disk.kernel)
+    shutil.copy(root / "usr/bin/busybox", disk.busybox)
+    write_initramfs(kernel_tree, disk)
+
+
+def write_image(root: Path, disk: Disk) -> None:
+    disk.image.touch()
+    os.truncate(disk.image, DISK_BYTES)
+    subprocess.run(["mke2fs", "-q", "-t", "ext4", "-O", "^orphan_file", "-N", "100000", "-E", "assume_storage_prezeroed=1",
+                    "-d", root, disk.image], check=True)
+
+
 def build(system: System, cache: Path, third_party: Path) -> None:
     """Builds the disk of `system` below `cache`. Returns at once if it is up to date."""
     disk = disk_of(system, cache)
@@ -172,24 +194,10 @@ def build(system: System, cache: Path, third_party: Path) -> None:
     if stamp.exists() and stamp.read_text() == recipe:
         return
     print(f"  DISK  {system.name}", flush=True)
-    userland = cache / "userlands" / "-".join([system.suite, system.arch, *system.extra_packages])
-    kernel_tree = cache / "kernels" / system.name
-    unpack(third_party, system.suite, system.arch, ["packages", *PACKAGES, *system.extra_packages], userland)
-    unpack(third_party, system.kernel_suite, system.arch, ["kernel", "linux-image-" + system.kernel_pattern], kernel_tree)
-
     shutil.rmtree(disk.directory, ignore_errors=True)
-    disk.directory.mkdir(parents=True)
     root = disk.directory / "root"
-    subprocess.run(["cp", "-a", userland, root], check=True)
-    subprocess.run(["cp", "-al", kernel_tree / "usr/lib/modules", root / "usr/lib"], check=True)
-    configure(root)
-    modules = modules_of(kernel_tree)
-    shutil.copy([*modules.glob("vmlinuz"), *kernel_tree.glob("boot/vmlinuz-*")][0], disk.kernel)
-    shutil.copy(root / "usr/bin/busybox", disk.busybox)
-    write_initramfs(kernel_tree, disk)
-    disk.image.touch()
-    os.truncate(disk.image, DISK_BYTES)
-    subprocess.run(["mke2fs", "-q", "-t", "ext4", "-O", "^orphan_file", "-N", "100000", "-E", "assume_storage_prezeroed=1",
-                    "-d", root, disk.image], check=True)
+    root.mkdir(parents=True)
+    install(system, cache, third_party, root, disk)
+    write_image(root, disk)
     shutil.rmtree(root)
     stamp.write_text(recipe)

@@ -11,7 +11,6 @@ from disks import Disk
 from platforms import Host
 from waiting import PATIENCE_SECONDS, Failure
 
-MEMORY_MB = 512
 # For each architecture: the emulator, its board, the serial console, and the suffix of virtio devices on that board.
 BOARDS = {
     "amd64": ("qemu-system-x86_64", "pc", "ttyS0", "pci"),
@@ -44,7 +43,7 @@ class Machine:
             arguments.append("cgroup_disable=memory")
         if self.host.forward_drop:
             arguments.append("test.forward_drop")
-        return " ".join(arguments)
+        return " ".join([*arguments, *self.host.kernel_arguments])
 
     def power_on(self) -> None:
         emulator, board, console, bus = BOARDS[self.host.system.arch]
@@ -52,8 +51,8 @@ class Machine:
         self.control.settimeout(PATIENCE_SECONDS)
         with theirs:
             self.qemu = subprocess.Popen([
-                emulator, "-accel", "tcg", "-machine", board, "-cpu", self.host.system.cpu, "-m", str(MEMORY_MB),
-                "-nodefaults", "-display", "none", "-no-reboot",
+                emulator, "-accel", "tcg", "-machine", board, "-cpu", self.host.system.cpu, "-m", str(self.host.memory_mb),
+                "-nodefaults", "-display", "none", "-no-reboot", *self.host.qemu_arguments,
                 "-kernel", self.disk.kernel, "-initrd", self.disk.initramfs, "-append", self.kernel_arguments(console),
                 "-drive", f"id=disk,if=none,file={self.overlay}", "-device", f"virtio-blk-{bus},drive=disk",
                 "-netdev", f"tap,id=lan,ifname={lan.tap(self.number)},script=no,downscript=no",
@@ -107,12 +106,16 @@ class Machine:
             answer += data
         return int(end[1]), answer[:end.start()].decode(errors="replace").strip()
 
-    def shell(self, script: str) -> str:
-        """Runs `script` as root and returns its output. Raises Failure unless it exits with 0."""
+    def run(self, script: str) -> tuple[int, str]:
+        """Runs `script` as root and returns its exit status and its output."""
         if not self.control:
             raise Failure(f"{self.name} is off")
         self.control.sendall(base64.b64encode(script.encode()) + b"\n")
-        status, output = self.read_answer(f"running `{script}`")
+        return self.read_answer(f"running `{script}`")
+
+    def shell(self, script: str) -> str:
+        """Runs `script` as root and returns its output. Raises Failure unless it exits with 0."""
+        status, output = self.run(script)
         if status != 0:
             raise Failure(f"on {self.name}, `{script}` exited with {status}:\n{output}")
         return output

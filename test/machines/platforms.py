@@ -23,6 +23,9 @@ class Host:
     memory_controller: bool = True
     forward_drop: bool = False  # `iptables -P FORWARD DROP` at every boot, as Docker leaves it
     usb: bool = False
+    memory_mb: int = 512
+    qemu_arguments: tuple[str, ...] = ()
+    kernel_arguments: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)

@@ -18,7 +18,7 @@ _CGROUPS = Path("/sys/fs/cgroup")
 _UNIFIED = (_CGROUPS / "cgroup.controllers").exists()
 _GROUP_PREFIX = "skerry-k3s-"
 _CLONE_NEWNET = 0x40000000
-_MOUNTS = {SCRIPTS: "/opt/stand-in/scripts", TOOLS / "kubernetes": "/opt/stand-in/kubernetes", TOOLS / "bin": "/opt/stand-in/tools"}
+MOUNTS = {SCRIPTS: "/opt/stand-in/scripts", TOOLS / "kubernetes": "/opt/stand-in/kubernetes", TOOLS / "bin": "/opt/stand-in/tools"}
 _MASKED_SERVICES = ("console-getty", "getty@", "getty-static", "serial-getty@", "systemd-logind", "systemd-update-utmp",
                     "systemd-update-utmp-runlevel", "systemd-sysctl", "systemd-binfmt", "systemd-modules-load", "systemd-pstore")
 # Moves the shell into the control groups in $0, and then runs the arguments.
@@ -69,7 +69,7 @@ class Machine:
 
     def _install_system(self) -> None:
         sh("cp", "-a", "--reflink=auto", str(TOOLS / "clean-root/root"), str(self.disk))
-        for target in _MOUNTS.values():
+        for target in MOUNTS.values():
             self.path(target).mkdir(parents=True)
         self.path("/opt/skerry").mkdir()
         shutil.copy(SKERRY, self.path("/opt/skerry/skerry"))
@@ -101,7 +101,7 @@ class Machine:
             for setting in ("cpuset.cpus", "cpuset.mems"):
                 if not _UNIFIED and (group / setting).exists():
                     (group / setting).write_text((group.parent / setting).read_text())
-        mounts = [str(path) for pair in _MOUNTS.items() for path in pair]
+        mounts = [str(path) for pair in MOUNTS.items() for path in pair]
         with self._console.open("w") as console:
             self._holder = holder = subprocess.Popen(
                 ["setpriv", "--pdeathsig", "KILL", "sh", "-c", _IN_GROUPS, " ".join(map(str, groups)),

@@ -142,9 +142,12 @@ class Site:
     def wait_for_k3s(self, machine: Machine) -> None:
         self._wait(f"k3s runs on {machine.name}", lambda: machine.run("systemctl", "is-active", machine.unit, check=False).returncode == 0)
 
+    def is_ready(self) -> bool:
+        """Whether the API reports all Nodes and workloads as ready. Just after a restart, that report can be out of date."""
+        return all(map(_is_ready, self.get("nodes,deploy,ds,sts,jobs", "-A")["items"]))
+
     def wait_until_ready(self) -> None:
-        """Waits until the API reports all Nodes and workloads as ready. Just after a restart, that report can be out of date."""
-        self._wait("all Nodes and workloads are ready", lambda: all(map(_is_ready, self.get("nodes,deploy,ds,sts,jobs", "-A")["items"])))
+        self._wait("all Nodes and workloads are ready", self.is_ready)
 
     def _create_packaged_objects(self) -> None:
         self.create(*k3s_packaged.CRDS)

@@ -1,7 +1,7 @@
 # shellcheck shell=sh
 # The main process of k3s.service and k3s-agent.service. It runs as children what k3s has built in, and ends when one of them ends.
 
-# The settings are NAME, ADDRESS, POD_NETWORK, MAC, PEERS, ETCD_MEMBERS and LEADER_ELECT; see k3s_files.py.
+# The settings are NAME, ADDRESS, POD_NETWORK, MAC, PEERS, ETCD_MEMBERS and LEADER_ELECT; see k3s_files.py. k3s_vm.py adds APISERVER_FLAGS.
 # shellcheck source=/dev/null
 . /opt/stand-in/settings
 data=/var/lib/rancher/k3s
@@ -62,7 +62,8 @@ start_control_plane() {
   wait_for accepts "${datastore#*//}"
   set --
   [ -z "$ETCD_MEMBERS" ] || set -- --etcd-cafile $tls/etcd/server-ca.crt --etcd-certfile $tls/etcd/client.crt --etcd-keyfile $tls/etcd/client.key
-  start /opt/stand-in/kubernetes/kube-apiserver $version "$@" --etcd-servers $datastore --secure-port 6443 --advertise-address "$ADDRESS" \
+  # shellcheck disable=SC2086
+  start /opt/stand-in/kubernetes/kube-apiserver $version ${APISERVER_FLAGS:-} "$@" --etcd-servers $datastore --secure-port 6443 --advertise-address "$ADDRESS" \
     --tls-cert-file $tls/serving-kube-apiserver.crt --tls-private-key-file $tls/serving-kube-apiserver.key \
     --client-ca-file $tls/client-ca.crt --anonymous-auth=false --authorization-mode Node,RBAC --enable-bootstrap-token-auth \
     --enable-admission-plugins NodeRestriction --allow-privileged --profiling=false --service-cluster-ip-range 10.43.0.0/16 \
