@@ -134,5 +134,20 @@ TEST_CASE_FIXTURE(TestCluster, "migrate: a custom resource with several pods tha
   CHECK(find_replicated_data(facts) == "MariaDB shop/orders");
 }
 
+TEST_CASE_FIXTURE(TestCluster, "migrate: after a restart, a status counts only when each node has sent a heartbeat") {
+  const Json expected = json::object_of("nodes", Json::array({"a", "b"}));
+  const auto renew = [&](const std::string& node, const std::string& time) {
+    add(api::kLeases, "{metadata: {name: " + node + ", namespace: kube-node-lease}, spec: {renewTime: " + time + "}}");
+  };
+  HeartbeatCheck heartbeats;
+  CHECK(!heartbeats.judge(expected, {.error = "down"}).empty());
+  for (const char* node : {"a", "b"}) renew(node, "before");
+  CHECK(!heartbeats.judge(expected, facts).empty());
+  renew("b", "after");
+  CHECK(heartbeats.judge(expected, facts) == "node a has sent no heartbeat yet");
+  renew("a", "after");
+  CHECK(heartbeats.judge(expected, facts).empty());
+}
+
 }  // namespace
 }  // namespace skerry::migrate

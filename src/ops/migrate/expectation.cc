@@ -77,7 +77,7 @@ Json expect_health(const ClusterFacts& cluster, const Conversion& conversion, co
 }
 
 std::vector<api::Gvr> health_resources() {
-  return {api::kNodes, api::kPods, api::kDeployments, api::kStatefulSets, api::kDaemonSets};
+  return {api::kNodes, api::kPods, api::kDeployments, api::kStatefulSets, api::kDaemonSets, api::kLeases};
 }
 
 HealthVerdict judge_health(const Json& expected, const ClusterFacts& cluster) {
@@ -110,6 +110,17 @@ HealthVerdict judge_health(const Json& expected, const ClusterFacts& cluster) {
     break;
   }
   return verdict;
+}
+
+std::string HeartbeatCheck::judge(const Json& expected, const ClusterFacts& cluster) {
+  if (!cluster.is_complete(api::kLeases)) return "Skerry's API does not answer";
+  std::string fault;
+  for (const std::string& node : json::strings(json::find(expected, "nodes"))) {
+    const std::string renewed = json::str(cluster.find(api::kLeases, "kube-node-lease/" + node), {"spec", "renewTime"});
+    if (first_seen_.emplace(node, renewed).first->second == renewed)
+      fault = "node " + node + " has sent no heartbeat yet";
+  }
+  return fault;
 }
 
 }  // namespace skerry::migrate

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -24,5 +25,15 @@ struct HealthVerdict {
 };
 // A workload that a user or an autoscaler has scaled down or deleted needs only its current number of replicas.
 HealthVerdict judge_health(const Json& expected, const ClusterFacts& cluster);
+
+// After a restart, the stored status is the one from before. It counts when each node has sent a heartbeat since.
+class HeartbeatCheck {
+ public:
+  // Returns a fault, or "". `cluster` needs the Leases.
+  std::string judge(const Json& expected, const ClusterFacts& cluster);
+
+ private:
+  std::map<std::string, std::string> first_seen_;  // the renewal times by node
+};
 
 }  // namespace skerry::migrate

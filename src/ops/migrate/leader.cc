@@ -19,7 +19,7 @@
 namespace skerry::migrate {
 namespace {
 
-constexpr seconds kHealthyFor{15};
+constexpr seconds kHealthyFor{15}, kTimeForHeartbeat{60};
 // A version that takes the host down with it is never seen to fail.
 constexpr int64_t kMostVerifications = 3;
 
@@ -113,22 +113,41 @@ Status verify_site(Record& record) {
   const SystemClock clock;
   std::optional<MonoTime> healthy_since;
   int64_t restarts = 0;
-  TRY(wait_until(seconds(record.timeout_s) + kHealthyFor, [&]() -> Result<std::string> {
-    if (!healthy_since && ask_servers(record) == Answer::kK3s)
-      return Error(Reason::kConflict, "another server has returned to k3s");
-    const auto config = load_kubeconfig(record.kubeconfig());
-    const ClusterFacts cluster = config ? read_resources(*config, health_resources()) : ClusterFacts{.error = "none"};
-    note_what_runs(record, cluster);
-    const HealthVerdict verdict = judge_health(expected, cluster);
-    if (!verdict.fault.empty() || std::exchange(restarts, verdict.restarts) != verdict.restarts) healthy_since.reset();
-    if (!verdict.fault.empty()) return verdict.fault;
-    if (!healthy_since) healthy_since = clock.mono();
-    if (const auto ready = connect_to(*config)->ask_text("/readyz"); !ready)
-      return "Skerry's API is not ready: " + ready.error().message;
-    if (clock.mono() - *healthy_since >= kHealthyFor) return "";
-    return "the workloads are ready, but have not stayed so for " + format_duration(kHealthyFor);
-  }));
+  HeartbeatCheck heartbeats;
+  const bool is_resumed = record.verifications > 1;
+  TRY(wait_until(seconds(record.timeout_s) + kHealthyFor + (is_resumed ? kTimeForHeartbeat : seconds(0)),
+                 [&]() -> Result<std::string> {
+                   if (!healthy_since && ask_servers(record) == Answer::kK3s)
+                     return Error(Reason::kConflict, "another server has returned to k3s");
+                   const auto config = load_kubeconfig(record.kubeconfig());
+                   const ClusterFacts cluster =
+                       config ? read_resources(*config, health_resources()) : ClusterFacts{.error = "none"};
+                   note_what_runs(record, cluster);
+                   HealthVerdict verdict = judge_health(expected, cluster);
+                   if (const std::string silence = is_resumed ? heartbeats.judge(expected, cluster) : "";
+                       verdict.fault.empty())
+                     verdict.fault = silence;
+                   if (!verdict.fault.empty() || std::exchange(restarts, verdict.restarts) != verdict.restarts)
+                     healthy_since.reset();
+                   if (!verdict.fault.empty()) return verdict.fault;
+                   if (!healthy_since) healthy_since = clock.mono();
+                   if (const auto ready = connect_to(*config)->ask_text("/readyz"); !ready)
+                     return "Skerry's API is not ready: " + ready.error().message;
+                   if (clock.mono() - *healthy_since >= kHealthyFor) return "";
+                   return "the workloads are ready, but have not stayed so for " + format_duration(kHealthyFor);
+                 }));
   return enter_phase(record, Phase::kMigrated);
+}
+
+Status patch_nodes(const Record& record, Phase phase) {
+  const auto connection = connect_to(TRY(load_kubeconfig(record.kubeconfig())));
+  backup::Cluster& cluster = *connection;
+  Json patch;
+  patch["metadata"]["annotations"][kMigrationAnnotation] = phase_name(phase);
+  for (const Json& node : TRY(cluster.list("/api/v1/nodes")))
+    if (json::find(node, {"metadata", "annotations"}).contains(kMigrationAnnotation))
+      TRY(cluster.ask("PATCH", "/api/v1/nodes/" + json::str(node, {"metadata", "name"}), patch));
+  return {};
 }
 
 // How long to wait for a node that does not confirm.
@@ -151,10 +170,7 @@ Status lead_migration(Record& record) {
   }
   if (record.phase != Phase::kMigrated) TRY(verify_site(record));
   // The annotation ends the other hosts' leases, so it follows the decision that no rollback starts by itself.
-  return wait_until(kForever, [&]() -> std::string {
-    const Status annotated = annotate_nodes(record, Phase::kMigrated);
-    return annotated ? "" : "the Nodes cannot be annotated: " + annotated.error().message;
-  });
+  return annotate_nodes(record, Phase::kMigrated, kForever);
 }
 
 Status lead_rollback(const Record& record) {
@@ -180,15 +196,11 @@ void announce_k3s(const Record& record, seconds duration) {
   if (const auto notice = give_notice(record, Answer::kK3s); notice && *notice) sleep_for(duration);
 }
 
-Status annotate_nodes(const Record& record, Phase phase) {
-  const auto connection = connect_to(TRY(load_kubeconfig(record.kubeconfig())));
-  backup::Cluster& cluster = *connection;
-  Json patch;
-  patch["metadata"]["annotations"][kMigrationAnnotation] = phase_name(phase);
-  for (const Json& node : TRY(cluster.list("/api/v1/nodes")))
-    if (json::find(node, {"metadata", "annotations"}).contains(kMigrationAnnotation))
-      TRY(cluster.ask("PATCH", "/api/v1/nodes/" + json::str(node, {"metadata", "name"}), patch));
-  return {};
+Status annotate_nodes(const Record& record, Phase phase, milliseconds timeout) {
+  return wait_until(timeout, [&]() -> std::string {
+    const Status annotated = patch_nodes(record, phase);
+    return annotated ? "" : "the Nodes cannot be annotated: " + annotated.error().message;
+  });
 }
 
 }  // namespace skerry::migrate

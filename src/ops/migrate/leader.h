@@ -18,6 +18,6 @@ Status lead_rollback(const Record& record);
 void announce_k3s(const Record& record, seconds duration);
 
 // Tells the other hosts the phase through their Nodes.
-Status annotate_nodes(const Record& record, Phase phase);
+Status annotate_nodes(const Record& record, Phase phase, milliseconds timeout);
 
 }  // namespace skerry::migrate

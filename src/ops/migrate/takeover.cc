@@ -89,7 +89,7 @@ Status roll_back(Record& record, const StopSkerry& stop_skerry) {
 }
 
 Status finish_migration(Record& record) {
-  if (leads(record)) TRY(annotate_nodes(record, Phase::kFinished));
+  if (leads(record)) TRY(annotate_nodes(record, Phase::kFinished, seconds(record.timeout_s)));
   log_progress("Removing k3s");
   TRY(remove_k3s_programs(record));
   TRY(remove_k3s_data(record));
