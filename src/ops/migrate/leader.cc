@@ -20,6 +20,7 @@ namespace skerry::migrate {
 namespace {
 
 constexpr seconds kHealthyFor{15}, kTimeForHeartbeat{60};
+constexpr char kOthersHaveLeft[] = "another server has returned to k3s";
 // A version that takes the host down with it is never seen to fail.
 constexpr int64_t kMostVerifications = 3;
 
@@ -118,7 +119,7 @@ Status verify_site(Record& record) {
   TRY(wait_until(seconds(record.timeout_s) + kHealthyFor + (is_resumed ? kTimeForHeartbeat : seconds(0)),
                  [&]() -> Result<std::string> {
                    if (!healthy_since && ask_servers(record) == Answer::kK3s)
-                     return Error(Reason::kConflict, "another server has returned to k3s");
+                     return Error(Reason::kConflict, kOthersHaveLeft);
                    const auto config = load_kubeconfig(record.kubeconfig());
                    const ClusterFacts cluster =
                        config ? read_resources(*config, health_resources()) : ClusterFacts{.error = "none"};
@@ -150,6 +151,16 @@ Status patch_nodes(const Record& record, Phase phase) {
   return {};
 }
 
+// A user can roll the other servers back while this one is off.
+Status watch_other_servers(const Record& record) {
+  for (bool is_annotated = false;; sleep_for(seconds(is_annotated ? 10 : 1))) {
+    if (ask_servers(record) == Answer::kK3s) return Error(Reason::kConflict, kOthersHaveLeft);
+    // The annotation ends the other hosts' leases, so it follows the decision that no rollback starts by itself.
+    is_annotated = is_annotated || patch_nodes(record, Phase::kMigrated);
+    if (is_annotated && record.server_urls.empty()) return {};
+  }
+}
+
 // How long to wait for a node that does not confirm.
 milliseconds rollback_patience(const Record& record) {
   if (record.verifications == 0) return seconds(5);  // Skerry has never started.
@@ -169,8 +180,7 @@ Status lead_migration(Record& record) {
     TRY(switch_site(record));
   }
   if (record.phase != Phase::kMigrated) TRY(verify_site(record));
-  // The annotation ends the other hosts' leases, so it follows the decision that no rollback starts by itself.
-  return annotate_nodes(record, Phase::kMigrated, kForever);
+  return watch_other_servers(record);
 }
 
 Status lead_rollback(const Record& record) {

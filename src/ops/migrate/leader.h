@@ -7,7 +7,8 @@
 
 namespace skerry::migrate {
 
-// Takes the record to kMigrated. It fails if it was interrupted between closing k3s's API port and starting Skerry.
+// Takes the record to kMigrated, and then watches the other servers if there are any.
+// It fails if it was interrupted between closing k3s's API port and starting Skerry.
 // From kVerifying on, Conflict means that the other servers have left Skerry.
 Status lead_migration(Record& record);
 

@@ -120,10 +120,18 @@ Result<Json> object_to_continue(const Json& recorded, const Json& rendered, Acco
   if (rendered.is_null() && !account.owns(live)) return Json();
   if (rendered.is_null() && !id.holds_only_values())
     return manifest_of_replaced_managers(live, api::read_managed((*stored)->managed_fields()));
-  Json object = live.is_null() ? rendered : value_to_continue(comparable, rendered, live, id.holds_only_values());
-  if (const Json& data = json::find(comparable, "data");
-      id.is("", "Secret") && id.ns == storage_namespace && data.is_object())
-    object["data"] = data;
+  Json object = with_encoded_string_data(rendered);
+  if (!live.is_null()) object = value_to_continue(comparable, object, live, id.holds_only_values());
+  const Json& data = json::object_or_empty(json::find(comparable, "data"));
+  if (id.is("", "Secret") && id.ns == storage_namespace && !data.empty()) object["data"] = data;
+  // The chart generates such a value, and a new one could lock an application out of its data.
+  for (const auto& item : data.items())
+    if (const Json& chosen = json::find(object, {"data", item.key()}),
+        &current = json::find(live, {"data", item.key()});
+        id.holds_only_values() && !chosen.is_null() && !current.is_null() && chosen != current &&
+        chosen != item.value() && current != item.value())
+      return Error(Reason::kConflict, "the key " + item.key() + " of " + id.text() +
+                                          " differs between the chart, Helm's record and the cluster");
   return object;
 }
 

@@ -51,7 +51,8 @@ OUTSIDE = """---
 {{ end }}
 """.replace("LABELS", LABELS)
 CHARTS = {"chart": TEMPLATE, "edited": TEMPLATE + OUTSIDE, "revised": TEMPLATE, "valued": TEMPLATE,
-          "sick": TEMPLATE.replace("replicas: 0", "replicas: 1")}
+          "sick": TEMPLATE.replace("replicas: 0", "replicas: 1"),
+          "rotated": "{apiVersion: v1, kind: ConfigMap, metadata: {name: rotated}, data: {value: '{{ randAlphaNum 8 }}'}}\n---\n" + TEMPLATE}
 
 
 def kustomization(name, **spec):
@@ -158,7 +159,7 @@ DEFINITIONS = {
     "paused": kustomization("paused", targetNamespace="default"),
     "prefixed": kustomization("prefixed", namePrefix="a-"),
     "sealed": kustomization("sealed", targetNamespace="default", decryption={"provider": "sops", "secretRef": {"name": "age"}})}
-OTHER_RELEASES = {"edited": "edited", "post": "chart", "revised": "revised", "valued": "valued", "sick": "sick", "forced": "sick"}
+OTHER_RELEASES = {"edited": "edited", "post": "chart", "revised": "revised", "valued": "valued", "sick": "sick", "forced": "sick", "rotated": "rotated"}
 first_commit = git.commit({
     "flux-system/gotk-components.yaml": components,
     "flux-system/gotk-sync.yaml": "".join(DEFINITIONS.values()) + release("same", True) + release("behind", False)
@@ -211,6 +212,8 @@ commit = git.commit({"apps/dropped.yaml": None, "paused/a.yaml": config("resumed
 record_suffix("revised", first_commit[:12])
 record_suffix("same", commit[:12])
 record_suffix("valued", "3")
+deleted = s.get(CORE + "secrets/valued")["data"]
+s.kubectl("delete", "secret/valued")
 
 print("with the controllers")
 before = snapshot()
@@ -255,12 +258,16 @@ touched = changed({key: one for key, one in before.items() if key[0] != "Deploym
 check(not touched and not s.get(APPS)["items"], f"until then, nothing of Flux or Argo CD is written or translated: {touched}")
 
 print("the handover")
+s.patch(CORE + "configmaps/rotated", {"data": {"value": "by-hand"}})
 s.kubectl("delete", "-n", "flux-system", "pod/slow")
 restart()
 code, said = adopt("60s")
-check(code == 0 and len(s.get(APPS)["items"]) == 13, "a second attempt completes it on a default server, and waits for the Applications: " + said)
-for name in ("ks.flux-system.flux-system", "ks.flux-system.apps", "ks.flux-system.sealed", "ks.flux-system.prefixed", "hr.default.behind", "hr.default.edited",
-             "hr.default.post", "hr.default.revised", "hr.default.valued"):
+check(code == 0 and len(s.get(APPS)["items"]) == 14, "a second attempt completes it on a default server, and waits for the Applications: " + said)
+s.until("a generated value that was edited is reported", lambda: "differs between the chart" in json.dumps(s.get(APPS + "hr.default.rotated")))
+check(s.value("rotated") == "by-hand", "and is not generated again")
+s.patch(CORE + "configmaps/rotated", {"data": before["ConfigMap", "default", "rotated"]["data"]})
+for name in ("hr.default.rotated", "ks.flux-system.flux-system", "ks.flux-system.apps", "ks.flux-system.sealed", "ks.flux-system.prefixed",
+             "hr.default.behind", "hr.default.edited", "hr.default.post", "hr.default.revised", "hr.default.valued"):
     s.becomes(name + " is synced", "Synced", name=name)
 s.until("the edited release is synced", lambda: s.get(APPS + "hr.default.same").get("status", {}).get("healthyRevision"))
 s.becomes("a suspended Kustomization stays suspended", "Suspended", name="ks.flux-system.paused")
@@ -273,6 +280,7 @@ check(container("edited")["image"] == "none" and "securityContext" not in contai
 check(s.get("/apis/rbac.authorization.k8s.io/v1/namespaces/default/roles/reader")["rules"] == before["Role", "default", "reader"]["rules"],
       "and it cannot widen a Role by leaving a field out")
 check(s.value("once"), "a release that stays as it is loses nothing of Flux's inventory")
+check(s.get(CORE + "secrets/valued")["data"] == deleted, "a deleted Secret returns with its recorded value")
 check(s.value("a-prefixed") and not s.value("prefixed"), "objects keep a namePrefix that Flux has applied")
 check(container("post")["image"] == "patched", "a pending change of postRenderers is applied")
 check(container("revised")["image"] == "newer", "and so is a pending commit of a chart")

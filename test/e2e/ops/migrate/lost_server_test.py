@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # Long: it runs three control planes.
-"""The first of three servers fails before the migration is verified. The others return to k3s, and it follows them later."""
+"""Three servers lose power during the verification. Later the first one fails, the others return to k3s, and it follows them."""
 from k3s_site import Site
 from shop import SKERRY, Shop, migrate, phase, picky_workload, runs
 
@@ -16,8 +16,16 @@ for machine in site.machines:
     machine.spawn(SKERRY, "migrate", "from-k3s", "--force")
 require("all servers run Skerry", lambda: all(phase(machine) == "Verifying" for machine in site.machines), 300)
 shop.check_served_by("skerry", "during the verification")
+require("all are voters", lambda: "learner" not in first.run("skerry", "member", "list").stdout)
+for machine in site.machines:
+    machine.power_cut()
+for machine in reversed(site.machines):
+    machine.boot()
+shop.check_served_by("skerry", "after a power cut of all")
+site.kubectl("delete", "deployment", "a-picky")
+require("the migration completes", lambda: all(phase(machine) == "Migrated" for machine in site.machines), 180)
+
 first.power_cut()
-require("the others stop their pods", lambda: all(runs(machine) == set() for machine in others), 180)
 commands = [machine.spawn(SKERRY, "migrate", "rollback", "--force") for machine in others]
 check([command.wait(timeout=400) for command in commands] == [0, 0], "they return to k3s without it")
 
