@@ -132,7 +132,7 @@ Status plan_node(Record& record) {
         os::real_path(path) != os::real_path(record.kubelet_dir()) + path.substr(path.rfind('/')))
       return migration_refusal(path + " is a mount point or a link, so the layout of k3s is unknown");
   const bool is_late = record.role == Role::kAgent && !migrate::is_containerd_running() &&
-                       TRY(migrate::ServerPoller::open(record)).poll() == migrate::Answer::kSkerry;
+                       migrate::is_skerry(TRY(migrate::ServerPoller::open(record)).poll());
   const auto containerd = is_late ? migrate::usual_containerd(record.k3s_dir) : migrate::describe_containerd();
   if (!containerd) return migration_refusal(containerd.error().message);
   record.containerd = *containerd;

@@ -128,7 +128,7 @@ Result<migrate::RollbackSurvey> check_may_roll_back(const Record& record, bool i
   if (record.role != Role::kFirstServer) {
     const std::string advice = "run this on the first server, and all hosts follow";
     // With an external datastore, its k3s would run all pods a second time.
-    if (record.role == Role::kServer && migrate::ask_servers(record) == migrate::Answer::kSkerry)
+    if (record.role == Role::kServer && migrate::is_skerry(migrate::ask_servers(record)))
       return Error(Reason::kConflict, advice);
     if (!is_forced) return Error(Reason::kConflict, advice + ". To roll back only this host, add --force");
   }

@@ -52,7 +52,7 @@ Status confirm_step(const Record& record, ServerPoller& server, Answer done) {
   return wait_for_host(seconds(3 * record.timeout_s), kWithoutFirstServer, [&]() -> Result<std::string> {
     const Answer answer = server.poll();
     if (means_rollback(answer)) return internal_error(kSiteHasRolledBack);
-    if (answer == Answer::kSkerry || answer > done) return "";
+    if (is_skerry(answer) || answer > done) return "";
     if (answer == done) (void)server.report("");
     return "the first server does not run Skerry";
   });
@@ -87,7 +87,7 @@ Status watch_site(Record& record, ServerPoller& server, const StopSkerry& stop_s
     const Answer answer = server.poll();
     answers_of_k3s = answer == Answer::kK3s ? answers_of_k3s + 1 : 0;
     if (answer == Answer::kRollbackNotice || answers_of_k3s == 2) return Error(Reason::kConflict, kSiteHasRolledBack);
-    if (answer == Answer::kSkerry) {
+    if (is_skerry(answer)) {
       lease_end = clock.mono() + kLease;
       is_fenced = false;
       may_be_stopped = may_be_stopped && !systemctl({"start", "--no-block", record.service()});
@@ -98,15 +98,15 @@ Status watch_site(Record& record, ServerPoller& server, const StopSkerry& stop_s
       (void)enter_phase(record, Phase::kMigrated);
     if (is_finished) return {};
     if (record.phase == Phase::kMigrated) continue;
-    if (answer != Answer::kSkerry && !is_fenced && clock.mono() >= lease_end) {
+    if (!is_skerry(answer) && !is_fenced && clock.mono() >= lease_end) {
       may_be_stopped = true;
       is_fenced = fence_own_pods(stop_skerry);
     }
     if (!due || clock.mono() < *due) continue;
-    report_failure(answer != Answer::kSkerry ? std::string("no server answers. ") + kWithoutFirstServer
-                                             : "the migration is not verified yet. See `skerry migrate status` on the "
-                                               "first server, and `journalctl -u " +
-                                                   record.service() + "` here");
+    report_failure(!is_skerry(answer) ? std::string("no server answers. ") + kWithoutFirstServer
+                                      : "the migration is not verified yet. See `skerry migrate status` on the "
+                                        "first server, and `journalctl -u " +
+                                            record.service() + "` here");
     due.reset();
   }
 }
@@ -121,7 +121,7 @@ Status follow_first_server(Record& record, const StopSkerry& stop_skerry) {
     opened = ServerPoller::open(record);
   }
   ServerPoller server = TRY(std::move(opened));
-  TRY(prepare_host(record, record.phase != Phase::kPreparing || server.poll() != Answer::kSkerry));
+  TRY(prepare_host(record, record.phase != Phase::kPreparing || !is_skerry(server.poll())));
   if (record.phase < Phase::kSwitching) TRY(await_switch(record, server));
   if (record.phase == Phase::kSwitching) TRY(switch_host(record, server));
   return watch_site(record, server, stop_skerry);
@@ -135,8 +135,9 @@ void follow_rollback(const Record& record) {
   (void)wait_for_host(seconds(record.timeout_s) + kTimeToSelfFence, kWithoutFirstServer, [&]() -> std::string {
     const Answer answer = server->poll();
     if (answer == Answer::kNone) return awaits_first_server ? "the first server does not answer" : "";
-    if (answer == Answer::kSkerry && record.role == Role::kServer && is_k3s_blocked())
-      return "the first server runs Skerry";
+    // A first server that returns during a forced rollback has no majority, and rolls back when it sees k3s.
+    const bool holds_site = answer == Answer::kSkerry || (answer == Answer::kCutOff && !record.is_rollback_requested);
+    if (holds_site && record.role == Role::kServer && is_k3s_blocked()) return "the first server runs Skerry";
     if (answer < Answer::kUnmountNotice) return "";
     (void)server->report(answer == Answer::kRollbackNotice ? "" : record.message);
     return "the other hosts are rolling back";
@@ -150,7 +151,7 @@ std::string reason_to_hold_skerry(const Record& record) {
   const Answer answer = ask_servers(record);
   if (means_rollback(answer)) return "a server has rolled back";
   const bool needs_lease = record.phase == Phase::kVerifying && record.role != Role::kFirstServer;
-  return needs_lease && answer != Answer::kSkerry ? "no server answers as Skerry" : "";
+  return needs_lease && !is_skerry(answer) ? "no server answers as Skerry" : "";
 }
 
 std::string site_phase(const Record& record) {

@@ -153,8 +153,10 @@ Status patch_nodes(const Record& record, Phase phase) {
 
 // A user can roll the other servers back while this one is off.
 Status watch_other_servers(const Record& record) {
+  int answers_of_k3s = 0;
   for (bool is_annotated = false;; sleep_for(seconds(is_annotated ? 10 : 1))) {
-    if (ask_servers(record) == Answer::kK3s) return Error(Reason::kConflict, kOthersHaveLeft);
+    answers_of_k3s = ask_servers(record) == Answer::kK3s ? answers_of_k3s + 1 : 0;
+    if (answers_of_k3s == 2) return Error(Reason::kConflict, kOthersHaveLeft);
     // The annotation ends the other hosts' leases, so it follows the decision that no rollback starts by itself.
     is_annotated = is_annotated || patch_nodes(record, Phase::kMigrated);
     if (is_annotated && record.server_urls.empty()) return {};

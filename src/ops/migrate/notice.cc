@@ -36,8 +36,7 @@ Result<http::ClientResponse> ask_server(const char* method, const std::string& u
 
 Answer answer_in(const Result<http::ClientResponse>& response) {
   if (!response) return Answer::kNone;
-  // After a restart, a server regains its majority only if the others start.
-  if (response->headers.has(api::kCutOffHeader)) return Answer::kSkerry;
+  if (response->headers.has(api::kCutOffHeader)) return Answer::kCutOff;
   if (response->status == 401 || response->status == 403 || response->status == 404) return Answer::kK3s;
   const Json body = response->status == 200 ? json::parse_json(response->body).value_or(Json()) : Json();
   if (body.contains("challenge")) return Answer::kSkerry;

@@ -26,7 +26,11 @@ inline constexpr seconds kTimeToStop{90};
 inline constexpr seconds kTimeToSelfFence = 2 * (kLease + kTimeToStop);
 
 // What answers at the servers' addresses. Of several answers, the later one in this list counts.
-enum class Answer { kNone, kBusy, kK3s, kSkerry, kUnmountNotice, kSwitchNotice, kRollbackNotice };
+// kCutOff is Skerry without a majority. It counts less than k3s, which may be running the site's pods.
+enum class Answer { kNone, kBusy, kCutOff, kK3s, kSkerry, kUnmountNotice, kSwitchNotice, kRollbackNotice };
+
+// After a restart, a server regains its majority only if the others start.
+inline bool is_skerry(Answer answer) { return answer == Answer::kSkerry || answer == Answer::kCutOff; }
 
 class NoticeServer {
  public:
