@@ -128,8 +128,8 @@ Result<Json> object_to_continue(const Json& recorded, const Json& rendered, Acco
   for (const auto& item : data.items())
     if (const Json& chosen = json::find(object, {"data", item.key()}),
         &current = json::find(live, {"data", item.key()});
-        id.holds_only_values() && !chosen.is_null() && !current.is_null() && chosen != current &&
-        chosen != item.value() && current != item.value())
+        id.holds_only_values() && !chosen.is_null() && (!current.is_null() || id.is("", "Secret")) &&
+        chosen != current && chosen != item.value() && current != item.value())
       return Error(Reason::kConflict, "the key " + item.key() + " of " + id.text() +
                                           " differs between the chart, Helm's record and the cluster");
   return object;
