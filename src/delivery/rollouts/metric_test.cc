@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "delivery/rollouts/providers.h"
+#include "kube/client/prometheus.h"
 #include "lib/json/yaml.h"
 
 namespace skerry::rollouts {
@@ -42,15 +43,15 @@ TEST_CASE("analysis: conditions mean what they do in Argo's examples") {
 }
 
 TEST_CASE("analysis: what Prometheus answers") {
-  const Json odd = *prometheus_result(
+  const Json odd = *client::prometheus_result(
       R"({"status":"success","data":{"resultType":"vector","result":[{"value":[1,"NaN"]},{"value":[1,"+Inf"]}]}})");
   CHECK(judge({}, odd).value == "[NaN,+Inf]");
   CHECK(judged("result[0] >= 0.95", "", odd) == "Failed");
   CHECK(judged("result[0] >= 0.95", "result[0] < 0.95", odd) == "Inconclusive");
   CHECK(judged("isNaN(result[0]) && isInf(result[1]) && !isNaN(result[1]) && !isInf(1)", "", odd) == "Successful");
-  CHECK(*prometheus_result(R"({"status":"success","data":{"resultType":"scalar","result":[1,"2.5"]}})") == 2.5);
-  CHECK(prometheus_result(R"({"status":"error","error":"parse error"})").error().message == "parse error");
-  CHECK(!prometheus_result(R"({"status":"success","data":{"resultType":"vector","result":[{}]}})"));
+  CHECK(*client::prometheus_result(R"({"status":"success","data":{"resultType":"scalar","result":[1,"2.5"]}})") == 2.5);
+  CHECK(client::prometheus_result(R"({"status":"error","error":"parse error"})").error().message == "parse error");
+  CHECK(!client::prometheus_result(R"({"status":"success","data":{"resultType":"vector","result":[{}]}})"));
 }
 
 TEST_CASE("analysis: measurements come to a verdict with the last of these, not before") {
@@ -140,7 +141,8 @@ TEST_CASE("analysis: no request can hide another") {
 
 TEST_CASE("analysis: a partial result of Prometheus is an error") {
   const auto with = [](const std::string& more) {
-    return prometheus_result(R"({"status":"success","data":{"resultType":"scalar","result":[1,"1"]},)" + more + "}");
+    return client::prometheus_result(R"({"status":"success","data":{"resultType":"scalar","result":[1,"1"]},)" + more +
+                                     "}");
   };
   CHECK(!with(R"("warnings":["store down"])"));
   CHECK(!with(R"("isPartial":true)"));

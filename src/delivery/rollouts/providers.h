@@ -13,8 +13,6 @@ namespace skerry::rollouts {
 
 inline constexpr int64_t kLongestCallSeconds = 60;
 
-// Pure. The numbers of a vector, or the one of a scalar.
-Result<Json> prometheus_result(std::string_view answer);
 // Pure. What a metric of the providers prometheus and web asks.
 Result<http::ClientRequest> request_of(const Metric& metric);
 
@@ -34,7 +32,6 @@ class Providers {
   Result<Measurement> run_job(const api::Meta& run, const Metric& metric, const std::string& id);
   Result<Json> count_requests(const std::string& ns, const Metric& metric);
   Result<Json> ask(const std::string& ns, const Metric& metric, bool by_tenant);
-  Result<http::ClientResponse> send(const std::string& ns, http::ClientRequest request, bool insecure, bool by_tenant);
 
   client::AddOnContext& context_;
   std::atomic<bool> stopped_{false};
