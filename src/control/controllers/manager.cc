@@ -27,6 +27,7 @@
 #include "control/controllers/pod_gc.h"
 #include "control/controllers/policy_types.h"
 #include "control/controllers/quota_controller.h"
+#include "control/controllers/reload/controller.h"
 #include "control/controllers/replica_controller.h"
 #include "control/controllers/service_range.h"
 #include "control/controllers/signing_controller.h"
@@ -109,9 +110,10 @@ Result<std::unique_ptr<Manager>> Manager::create(ManagerOptions options, client:
   add("disruption", std::make_unique<DisruptionController>(c));
   if (options.metrics.ask_nodes) {
     add("horizontal-pod-autoscaler",
-        std::make_unique<HorizontalAutoscaler>(c, options.metrics, options.autoscaler_period));
+        std::make_unique<HorizontalAutoscaler>(c, options.metrics, options.trigger_metrics, options.autoscaler_period));
     add("vertical-autoscaler", std::make_unique<VerticalAutoscaler>(c, 4 * options.autoscaler_period));
   }
+  add("reloader", std::make_unique<ReloadController>(c, options.reloads));
   add("dns-charter", std::make_unique<DnsCharter>(c));
   if (!options.dns_addresses.empty()) add("dns-service", std::make_unique<DnsService>(c, options.dns_addresses[0]));
   add("endpointslice", std::make_unique<EndpointSliceController>(c));

@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "control/controllers/autoscaling/trigger_metrics.h"
 #include "control/controllers/node_monitor.h"
 #include "kube/api/api_service.h"
 #include "kube/api/catalog.h"
@@ -43,8 +44,10 @@ struct ManagerOptions {
   std::string version;  // of this Skerry; empty: those of nodes are not looked at
   // Asked when a namespace goes; null: no other server keeps anything.
   std::function<api::RemoteKinds()> remote_kinds;
-  api::MetricSources metrics;  // empty: there are no autoscalers
+  api::MetricSources metrics;      // empty: there are no autoscalers
+  TriggerMetrics trigger_metrics;  // may be empty
   milliseconds autoscaler_period{15'000};
+  bool reloads = true;  // Reloader's annotations are followed.
   // Signs the tokens of Secrets of type kubernetes.io/service-account-token; null: they stay empty.
   const auth::TokenSigner* signer = nullptr;
   // Signs certificates that are asked for; null: nobody does.

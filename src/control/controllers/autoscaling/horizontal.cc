@@ -53,10 +53,11 @@ struct HorizontalAutoscaler::Round {
   std::string decisive{};  // the metric that asks for the most
 };
 
-HorizontalAutoscaler::HorizontalAutoscaler(Context& context, api::MetricSources sources, milliseconds period)
+HorizontalAutoscaler::HorizontalAutoscaler(Context& context, api::MetricSources sources, TriggerMetrics triggers,
+                                           milliseconds period)
     : Part(context, "horizontal-pod-autoscaler", kAutoscalersAtOnce),
       period_(period),
-      reader_(context, std::move(sources)),
+      reader_(context, std::move(sources), std::move(triggers)),
       autoscalers_(cache(autoscalers_gvr())),
       events_(context.client, context.executor, "horizontal-pod-autoscaler"),
       rounds_(kAutoscalersAtOnce) {
@@ -117,7 +118,7 @@ Status HorizontalAutoscaler::scale(Round& round) {
   request.name = json::str(target, "name");
   request.subresource = "scale";
   auto scale = [&]() -> Result<Json> {
-    request.gvr = TRY(reader_.row_of(target))->gvr();
+    request.gvr = TRY(row_of_reference(context_.catalog, target))->gvr();
     return TRY(client().send(request)).object->json();
   }();
   if (!scale) {

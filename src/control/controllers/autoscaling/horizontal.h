@@ -14,7 +14,7 @@ namespace skerry::controllers {
 
 class HorizontalAutoscaler final : public Part {
  public:
-  HorizontalAutoscaler(Context& context, api::MetricSources sources, milliseconds period);
+  HorizontalAutoscaler(Context& context, api::MetricSources sources, TriggerMetrics triggers, milliseconds period);
   void stop() override;
   Result<Outcome> reconcile(const Key& key) override;
 

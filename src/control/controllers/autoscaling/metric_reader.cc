@@ -35,12 +35,12 @@ std::vector<api::ObjectPtr> MetricReader::pods(const std::string& ns, const api:
   return all;
 }
 
-Result<api::ResourcePtr> MetricReader::row_of(const Json& reference) const {
+Result<api::ResourcePtr> row_of_reference(const api::Catalog& catalog, const Json& reference) {
   const std::string api_version = json::str(reference, "apiVersion"), kind = json::str(reference, "kind");
   const std::string_view group = api::split_api_version(api_version).first;
-  if (auto row = context_.catalog.find_kind(api_version, kind)) return row;
-  for (const auto& version : context_.catalog.versions(group))
-    if (auto row = context_.catalog.find_kind(group, version, kind)) return row;
+  if (auto row = catalog.find_kind(api_version, kind)) return row;
+  for (const auto& version : catalog.versions(group))
+    if (auto row = catalog.find_kind(group, version, kind)) return row;
   return no_metric("no matches for kind " + in_quotes(kind) + " in group " + in_quotes(group));
 }
 
@@ -98,7 +98,7 @@ Result<PodSamples> MetricReader::custom(const ScalingMetric& metric, const std::
 
 Result<PodSamples> MetricReader::of_object(const ScalingMetric& metric, const std::string& ns) const {
   const Json& described = json::find(metric.source, "describedObject");
-  const api::ResourcePtr row = TRY(row_of(described));
+  const api::ResourcePtr row = TRY(row_of_reference(context_.catalog, described));
   const std::string name = json::str(described, "name");
   // Of namespaces only its own, whatever the name.
   const std::string place = row->is("", "Namespace") ? "metrics" : row->group_resource() + "/" + url_encode(name);
@@ -118,6 +118,12 @@ Result<PodSamples> MetricReader::of_object(const ScalingMetric& metric, const st
 }
 
 Result<PodSamples> MetricReader::external(const ScalingMetric& metric, const std::string& ns) const {
+  const std::string owner = json::str(metric.source, {"metric", "selector", "matchLabels", kScaledObjectLabel});
+  if (triggers_ && !owner.empty()) {
+    const Result<double> value = triggers_(ns, owner, metric.name);
+    if (value) return PodSamples{{owner, {.amount = std::clamp(*value, 0.0, 1e15) * 1000}}};
+    if (!value.error().is(Reason::kNotFound)) return value.error();
+  }
   auto answer = from_adapter("external", ns, url_encode(metric.name) + "?labelSelector=" + url_encode(metric.selector));
   if (adapter_knows(answer)) return answer;
   return TRY(published(metric, pods_.in_namespace(ns))).samples;

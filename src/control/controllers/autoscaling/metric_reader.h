@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "control/controllers/autoscaling/proposal.h"
+#include "control/controllers/autoscaling/trigger_metrics.h"
 #include "control/controllers/part.h"
 #include "kube/api/metrics.h"
 #include "kube/api/selector.h"
@@ -18,9 +19,10 @@ inline api::Gvr autoscalers_gvr() { return {"autoscaling", "v2", "horizontalpoda
 
 class MetricReader {
  public:
-  MetricReader(Context& context, api::MetricSources sources)
+  MetricReader(Context& context, api::MetricSources sources, TriggerMetrics triggers)
       : context_(context),
         sources_(std::move(sources)),
+        triggers_(std::move(triggers)),
         pods_(context.caches.of(api::kPods)),
         nodes_(context.caches.of(api::kNodes)) {}
 
@@ -31,8 +33,6 @@ class MetricReader {
   Result<double> connections(const Key& service, milliseconds within) const;
 
   std::vector<api::ObjectPtr> pods(const std::string& ns, const api::LabelSelector& selector) const;
-  // The row of a CrossVersionObjectReference, in any version.
-  Result<api::ResourcePtr> row_of(const Json& reference) const;
 
  private:
   struct Published {
@@ -50,8 +50,12 @@ class MetricReader {
 
   Context& context_;
   const api::MetricSources sources_;
+  const TriggerMetrics triggers_;
   const client::Cache &pods_, &nodes_;
 };
+
+// The row of a CrossVersionObjectReference, in any version.
+Result<api::ResourcePtr> row_of_reference(const api::Catalog& catalog, const Json& reference);
 
 // The PodMetrics of these pods.
 Result<api::List> list_pod_metrics(client::Client& client, const std::string& ns, const api::LabelSelector& pods);

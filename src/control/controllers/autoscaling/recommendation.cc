@@ -11,12 +11,6 @@ namespace {
 constexpr double kUsageStep = 1.05, kUsageMargin = 1.15, kLeastMillicores = 10, kLeastMebibytes = 16;
 constexpr int64_t kPeakDays = 8, kRoundsToRecommend = 5;
 
-bool restarts_for_resize(const Json& container, const std::string& resource) {
-  return std::ranges::any_of(json::list_of(container, "resizePolicy"), [&](const Json& policy) {
-    return json::str(policy, "resourceName") == resource && json::str(policy, "restartPolicy") == "RestartContainer";
-  });
-}
-
 Json requests_to_change(const Json& container, const Json& recommended, const std::set<std::string>& leave) {
   Json requests;
   for (const std::string resource : {"cpu", "memory"}) {
@@ -35,6 +29,12 @@ Json requests_to_change(const Json& container, const Json& recommended, const st
 }
 
 }  // namespace
+
+bool restarts_for_resize(const Json& container, const std::string& resource) {
+  return std::ranges::any_of(json::list_of(container, "resizePolicy"), [&](const Json& policy) {
+    return json::str(policy, "resourceName") == resource && json::str(policy, "restartPolicy") == "RestartContainer";
+  });
+}
 
 void UsageHistory::add(double millicores, double bytes, MonoTime now) {
   if (now > last_) {

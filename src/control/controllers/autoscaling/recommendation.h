@@ -10,6 +10,9 @@
 
 namespace skerry::controllers {
 
+// The annotation with which a workload asks for recommendations: "recommend" or "resize".
+inline constexpr char kRequestsMode[] = "skerry.io/requests";
+
 // Of the containers of one name in all pods of a workload.
 class UsageHistory {
  public:
@@ -28,6 +31,9 @@ class UsageHistory {
   std::map<int, double> processor_;  // weights, by step of 5 %
   std::map<int64_t, double> peaks_;  // of memory, by day
 };
+
+// Whether the container's resizePolicy restarts it when that resource changes.
+bool restarts_for_resize(const Json& container, const std::string& resource);
 
 // The strategic patch for pods/resize that gives a pod the `recommended` requests (by container); null if there is
 // nothing to do. Only requests that exist and stay below their limit change, so its class of service stays; none that

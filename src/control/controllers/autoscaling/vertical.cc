@@ -8,7 +8,7 @@
 namespace skerry::controllers {
 namespace {
 
-constexpr char kRequestsMode[] = "skerry.io/requests", kRecommendedRequests[] = "skerry.io/recommended-requests";
+constexpr char kRecommendedRequests[] = "skerry.io/recommended-requests";
 
 }  // namespace
 

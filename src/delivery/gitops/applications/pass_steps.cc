@@ -4,6 +4,7 @@
 #include "delivery/gitops/applications/blockers.h"
 #include "delivery/gitops/applications/health_expressions.h"
 #include "delivery/gitops/applications/pass.h"
+#include "delivery/gitops/applications/pending_restart.h"
 #include "delivery/gitops/applications/rehearsal.h"
 #include "delivery/gitops/restore/earlier_releases.h"
 #include "delivery/gitops/restore/saved_release.h"
@@ -321,6 +322,7 @@ Health ApplicationPass::health_of_live(const Json& live) {
   if (const std::optional<Health> custom = health_by_expressions(spec_, live)) return *custom;
   Health found = with_pod_faults(live, result_of_job(live).value_or(health_of(live)));
   if (found.state != Health::kHealthy || health::is_ignored(live)) return found;
+  if (const std::optional<Health> restart = pending_restart(live, account_)) return *restart;
   // Only Argo CD waits for these. With the other tools, a later step may install the operator or the StorageClass.
   Health doubt = health_by_operator(live);
   const ObjectId id = ObjectId::of(live);

@@ -1,0 +1,50 @@
+// ReloadController: restarts Deployments, StatefulSets and DaemonSets whose ConfigMaps or Secrets have changed
+// (docs/workloads/config-reload.md; `rules.h` decides).
+//
+// One patch changes the pod template and records the new digests, so a crash neither loses nor repeats a restart.
+// It uses the caches of the other controllers, and has no timer while nothing changes.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+
+#include "control/controllers/part.h"
+#include "control/controllers/reload/rules.h"
+#include "lib/base/guarded.h"
+
+namespace skerry::controllers {
+
+class ReloadController final : public Part {
+ public:
+  // One that is not enabled only removes its annotation, which would otherwise go stale.
+  ReloadController(Context& context, bool enabled);
+  Result<Outcome> reconcile(const Key& key) override;  // "namespace/name:deployments"
+
+ private:
+  // A restart that waits for the end of its pause.
+  struct Pending {
+    MonoTime due{};
+    Json state{}, pod_template{};  // as they were when the last change was seen
+  };
+
+  void on_workload(const api::Gvr& gvr, const api::ObjectPtr& before, const api::ObjectPtr& after);
+  void note_reloader(const Key& deployment, bool runs);
+  void on_config(ConfigKind kind, const api::Meta& config);
+  Result<Outcome> carry_out(const Key& key, const api::Gvr& gvr, const api::Object& object, const Json& workload,
+                            const ReloadPlan& plan, milliseconds pause);
+  // Whether Reloader itself is installed with the right to restart this workload.
+  Result<bool> is_left_to_reloader(const api::Gvr& gvr, const std::string& ns);
+
+  const bool enabled_;
+  client::EventRecorder events_;
+  Guarded<std::set<Key>> reloaders_;  // the Deployments that run Reloader
+  Guarded<std::map<Key, std::shared_ptr<const ReloadRules>>> rules_;
+  // One key is reconciled at a time, so these need no lock.
+  std::map<Key, Pending> pending_;
+  // The states as they were last written. `kubectl replace` and `rollout undo` remove or revert the annotation.
+  std::map<Key, Json> states_;
+};
+
+}  // namespace skerry::controllers

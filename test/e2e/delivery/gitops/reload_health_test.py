@@ -1,0 +1,33 @@
+#!/usr/bin/env python3
+"""A commit that changes only a ConfigMap is healthy when its workload has restarted with it, and not before."""
+from applying import config_map, documents, resource
+from follower import DEPLOYMENTS, Follower, git, shell
+
+from lib import check, done
+from lib.workloads import events
+
+PAUSE = "deployment.reloader.stakater.com/pause-period"
+
+
+def files(value):
+    pod = {"terminationGracePeriodSeconds": 0, "containers": [shell("exec sleep 999", envFrom=[{"configMapRef": {"name": "prices"}}])]}
+    workload = resource("apps/v1", "Deployment", "till", {"reloader.stakater.com/auto": "true"}, spec={
+        "selector": {"matchLabels": {"app": "till"}}, "template": {"metadata": {"labels": {"app": "till"}}, "spec": pod}})
+    objects = [config_map("prices", value), workload]
+    for one in objects:
+        one["metadata"]["namespace"] = "default"
+    return {"root/a.yaml": documents(*objects)}
+
+
+commit = git.commit(files("1"))
+s = Follower("--gitops", git.url(), "--gitops-path", "root", node=True)
+s.becomes("the workload runs", "Synced", commit)
+s.kubectl("annotate", "deployment", "till", PAUSE + "=1h")
+commit = s.push(files("2"))
+s.becomes("the commit waits for the restart", "Progressing", commit, says="configmap/prices has changed")
+s.kubectl("annotate", "deployment", "till", PAUSE + "-")
+s.becomes("and is healthy after it", "Synced", commit)
+s.gitops("sync")
+check(s.get(DEPLOYMENTS + "till")["metadata"]["annotations"]["deployment.kubernetes.io/revision"] == "2", "the restart is not reverted as drift")
+s.until("there was one restart", lambda: len(events(s, "Reloaded")) == 1)
+done()
