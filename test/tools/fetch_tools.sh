@@ -124,6 +124,7 @@ fetch_tree redis redis-tools libjemalloc2 liblzf1 || failed=1
 fetch_tree postgresql postgresql-15 postgresql-client-15 libpq5 libicu72 libldap-2.5-0 || failed=1
 fetch_tree sqlite sqlite3 libsqlite3-0 libreadline8 || failed=1
 fetch_tree alertmanager prometheus-alertmanager || failed=1
+fetch_tree prometheus prometheus || failed=1
 fetch_tree sshd openssh-server libwrap0 libnsl2 libssl3 || failed=1
 SUITE=trixie fetch_tree sysupdate systemd-container libsystemd-shared libc6 libacl1 libaudit1 libblkid1 libcap2 libcap-ng0 libcrypt1 \
   libfdisk1 libmount1 libpam0g libpcre2-8-0 libseccomp2 libselinux1 libssl3t64 libuuid1 libzstd1 zlib1g liblzma5 libbz2-1.0 || failed=1

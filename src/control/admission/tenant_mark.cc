@@ -9,6 +9,7 @@ bool names_urls(const api::Gvr& gvr) {
   if (gvr.group == "argoproj.io")
     return gvr.resource == "rollouts" || gvr.resource == "analysisruns" || gvr.resource.ends_with("analysistemplates");
   return (gvr.group == "skerry.io" && gvr.resource == "sources") ||
+         (gvr.group == "keda.sh" && gvr.resource == "scaledobjects") ||
          (gvr.group == "helm.cattle.io" && gvr.resource == "helmcharts");
 }
 

@@ -4,7 +4,8 @@
 // not known before. So for Helm, a CRD that nobody has changed does not exist, and creating it replaces it. Its custom
 // resources stay. CRDs of Skerry's own and of Kubernetes' groups are left out: charts look those up to detect features.
 //
-// The same holds for the built-in RuntimeClasses, which any client may create again.
+// The same holds for the built-in RuntimeClasses and the CRDs of api::yields_to_any_installer(), which any client may
+// create again.
 #pragma once
 
 #include "kube/api/request.h"

@@ -189,6 +189,7 @@ struct ControlPlane::State {
     admission.add(admission::make_rollout_rights(authorizer));
     admission.add(admission::make_mutating_policies(policies));
     admission.add(admission::make_mutating_webhooks(reader, parts));
+    if (options.pod_sizing) admission.add(options.pod_sizing(reader));
     admission.add(admission::make_tenant_mark(authorizer));
     admission.add(admission::make_translated_rights(authorizer));
     const auto responds = [this](const std::string& node) { return node_probes.responds(node); };

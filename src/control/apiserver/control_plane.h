@@ -10,6 +10,7 @@
 #include <memory>
 #include <string>
 
+#include "control/admission/plugin.h"
 #include "control/admission/pod_security_policy.h"
 #include "control/admission/toleration_seconds.h"
 #include "control/apiserver/bearer_tokens.h"
@@ -36,6 +37,8 @@ struct ControlPlaneOptions {
   std::vector<std::string> cluster_ranges;  // of pods and Services: no address from outside is in them
   const audit::Auditor* auditor = nullptr;  // outlives the control plane; null: there is no audit log
   std::function<Json()> members{};          // Returns the list of `skerry member list`. Empty without Raft.
+  // Makes a plugin that runs after the mutating webhooks, so that it sees the containers that they add. May be empty.
+  std::function<std::unique_ptr<admission::Plugin>(const admission::Reader&)> pod_sizing{};
 };
 
 class ControlPlane {

@@ -1,0 +1,119 @@
+#include "control/vpa/updater.h"
+
+#include <algorithm>
+
+#include "kube/api/autonomy.h"
+#include "kube/api/pod.h"
+
+namespace skerry::vpa {
+namespace {
+
+constexpr std::chrono::minutes kLongestDeferral{5};
+
+std::string uid_of(const Json& pod) { return json::str(pod, {"metadata", "uid"}); }
+std::string name_of(const Json& pod) { return json::str(pod, {"metadata", "name"}); }
+
+bool was_oom_killed(const Json& pod) {
+  return std::ranges::any_of(json::list_of(json::find(pod, "status"), "containerStatuses"), [](const Json& status) {
+    return !json::boolean(status, "ready") && json::str(status, {"lastState", "terminated", "reason"}) == "OOMKilled";
+  });
+}
+
+// A replacement that admission or a quota has refused is not among the pods, so they are compared with their owner.
+bool lacks_no_pod(const Updater::Round& round, const Json& pod) {
+  const api::Meta meta = api::parse_meta(pod);
+  const api::OwnerReference* owner = meta.controller();
+  const api::Gvr* gvr = owner != nullptr ? workload_gvr(*owner) : nullptr;
+  const api::ObjectPtr object =
+      gvr != nullptr ? round.client.get(*gvr, meta.ns, owner->name).value_or(nullptr) : nullptr;
+  if (!object) return false;
+  const Json workload = object->json();
+  const int64_t wanted =
+      json::integer(workload, {"spec", "replicas"}, json::integer(workload, {"status", "desiredNumberScheduled"}));
+  return wanted <= std::ranges::count_if(round.pods, [&](const auto& entry) {
+           return api::parse_meta(entry.second).owners == meta.owners;
+         });
+}
+
+}  // namespace
+
+bool may_be_evicted(const Json& pod, const Pods& pods, int64_t min_replicas) {
+  // A Job's pod would lose its work, and a disconnected one would keep running.
+  if (json::str(pod, {"spec", "restartPolicy"}) != "Always" || api::is_marked_disconnected(pod)) return false;
+  if (std::ranges::any_of(pods, [](const auto& entry) { return api::is_pod_deleting(entry.second); })) return false;
+  if (!api::is_pod_ready(pod)) return was_oom_killed(pod);
+  return std::ssize(pods) >= min_replicas &&
+         std::ranges::all_of(pods, [](const auto& entry) { return api::is_pod_ready(entry.second); });
+}
+
+Status Updater::update(const Round& round) {
+  const Mode mode = round.spec.mode;
+  const Json& autoscaler = round.autoscaler;
+  if (Json basis = Json::array({json::find(autoscaler, "spec"), json::find(autoscaler, {"status", "recommendation"}),
+                                json::find(api::find_condition(autoscaler, kLowConfidence), "status")});
+      basis != basis_) {
+    basis_ = std::move(basis);
+    outdated_.clear();
+    for (const auto& entry : round.pods) outdated_.insert(uid_of(entry.second));
+  }
+  if (mode == Mode::kOff || mode == Mode::kInitial) return {};
+
+  const api::List limit_ranges = TRY(round.client.list(api::kLimitRanges, round.about.ns));
+  std::map<std::string, MonoTime> deferred;
+  bool has_evicted = false;
+  for (const auto& [name, pod] : round.pods) {
+    if (api::is_pod_deleting(pod) || json::str(pod, {"status", "phase"}) != "Running") continue;
+    const auto changes = changes_for(pod, round.spec, autoscaler, limit_ranges.items, Occasion::kUpdate);
+    bool needs_replacement = false;
+    if (changes.empty()) needs_replacement = mode != Mode::kRecreate && is_resize_stuck(pod, round.now, deferred);
+    else if (meets_eviction_requirements(changes, round.spec))
+      needs_replacement = mode == Mode::kRecreate || resize(round, pod, changes);
+    if (needs_replacement && mode != Mode::kInPlace && !has_evicted && outdated_.contains(uid_of(pod)) &&
+        may_be_evicted(pod, round.pods, round.spec.min_replicas) && lacks_no_pod(round, pod))
+      has_evicted = evict(round, pod);
+  }
+  deferred_ = std::move(deferred);
+  return {};
+}
+
+bool Updater::resize(const Round& round, const Json& pod, const std::vector<Change>& changes) {
+  Result<api::ObjectPtr> resized = Error(Reason::kInvalid, "its resizePolicy would restart a container");
+  if (std::ranges::none_of(changes, &Change::restarts)) {
+    Json next = pod;
+    apply_changes(changes, next);
+    resized = round.client.update(api::kPods, round.about.ns, std::move(next), "resize");
+  }
+  if (resized) {
+    round.events.record(round.about, "Normal", "InPlaceResizedByVPA", "Resized the pod " + name_of(pod));
+    return false;
+  }
+  const Error& error = resized.error();
+  if (!error.is(Reason::kNotFound) && !error.is(Reason::kConflict))
+    round.events.record(round.about, "Warning", "FailedResize",
+                        "Cannot resize the pod " + name_of(pod) + ": " + error.message);
+  // What a quota or a node's size forbids would keep a replacement from running too.
+  return error.is(Reason::kInvalid);
+}
+
+bool Updater::is_resize_stuck(const Json& pod, MonoTime now, std::map<std::string, MonoTime>& deferred) const {
+  const std::string reason = json::str(api::find_condition(pod, "PodResizePending"), "reason"), uid = uid_of(pod);
+  if (reason != "Deferred") return reason == "Infeasible";
+  const auto known = deferred_.find(uid);
+  const MonoTime since = deferred[uid] = known != deferred_.end() ? known->second : now;
+  return now - since >= kLongestDeferral;
+}
+
+bool Updater::evict(const Round& round, const Json& pod) {
+  Json eviction = json::object_of("apiVersion", "policy/v1", "kind", "Eviction");
+  eviction["metadata"] = json::object_of("name", name_of(pod), "namespace", round.about.ns);
+  eviction["deleteOptions"]["preconditions"]["uid"] = uid_of(pod);
+  const auto evicted =
+      round.client.create_sub(api::kPods, round.about.ns, name_of(pod), "eviction", std::move(eviction));
+  if (evicted) round.events.record(round.about, "Normal", "EvictedByVPA", "Evicted the pod " + name_of(pod));
+  else if (!evicted.error().is(Reason::kNotFound))
+    round.events.record(round.about, "Warning", "FailedEviction",
+                        "Cannot evict the pod " + name_of(pod) + ": " + evicted.error().message);
+  return evicted.has_value();
+}
+
+}  // namespace skerry::vpa

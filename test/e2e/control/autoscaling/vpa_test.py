@@ -1,0 +1,95 @@
+#!/usr/bin/env python3
+"""VerticalPodAutoscalers recommend, size new pods, resize running ones, and evict only where that is needed and allowed."""
+import json
+
+from lib import Server, check, done
+from lib.workloads import APPS, CORE, conditions, events, ready_pods, workload
+
+OBJECTS = "/apis/autoscaling.k8s.io/v1/namespaces/default/verticalpodautoscalers/"
+BUDGETS = "/apis/policy/v1/namespaces/default/poddisruptionbudgets/"
+# An idle shell uses less than the least recommendation, which is 16Mi.
+SMALL = {"requests": {"memory": "8Mi"}, "limits": {"memory": "32Mi"}}
+s = Server("--horizontal-pod-autoscaler-sync-period=250ms", node=True)
+s.explain = lambda: json.dumps([one.get("status") for one in s.must("GET", OBJECTS)["items"]]) + s.kubectl("get", "events,pods") + s.tail()
+
+
+def autoscale(name, mode, target=None, **spec):
+    s.must("POST", OBJECTS, {"apiVersion": "autoscaling.k8s.io/v1", "kind": "VerticalPodAutoscaler", "metadata": {"name": name}, "spec": {
+        "targetRef": {"apiVersion": "apps/v1", "kind": "Deployment", "name": target or name}, "updatePolicy": {"updateMode": mode},
+        "resourcePolicy": {"containerPolicies": [{"containerName": "*", "controlledResources": ["memory"]}]}, **spec}})
+
+
+def memory(name):
+    """The request and the limit that each ready pod runs with."""
+    resources = [pod["status"]["containerStatuses"][0].get("resources", {}) for pod in ready_pods(s, name)]
+    return [tuple(one.get(which, {}).get("memory") for which in ("requests", "limits")) for one in resources]
+
+
+def names(name):
+    return {pod["metadata"]["name"] for pod in ready_pods(s, name)}
+
+
+def says(name, condition, words=""):
+    found = conditions(s.must("GET", OBJECTS + name)).get(condition, {})
+    return found.get("status") == "True" and words in found.get("message", "")
+
+
+WORKLOADS = {"off": ("Off", 1, SMALL), "initial": ("Initial", 1, SMALL), "in-place": ("InPlaceOrRecreate", 1, SMALL),
+             "best-effort": ("InPlaceOrRecreate", 2, {}), "single": ("Recreate", 1, SMALL), "guarded": ("Auto", 2, SMALL),
+             "large": ("InPlace", 1, {"requests": {"memory": "200Mi"}})}
+for name, (_, replicas, resources) in WORKLOADS.items():
+    s.must("POST", APPS + "deployments", workload(name, replicas=replicas, resources=resources))
+s.must("POST", BUDGETS, {"metadata": {"name": "guarded"}, "spec": {"minAvailable": 2, "selector": {"matchLabels": {"app": "guarded"}}}})
+s.until("all pods run", lambda: all(len(names(name)) == entry[1] for name, entry in WORKLOADS.items()))
+first = {name: names(name) for name in WORKLOADS}
+for name, (mode, _, _) in WORKLOADS.items():
+    autoscale(name, mode)
+
+s.until("each has a recommendation", lambda: all(says(name, "RecommendationProvided") for name in WORKLOADS))
+check("16Mi" in s.kubectl("get", "vpa", "off"), "kubectl shows it")
+s.until("a pod is resized in place, with its limit", lambda: memory("in-place") == [("16Mi", "64Mi")])
+s.until("pods whose QoS class would change are replaced", lambda: memory("best-effort") == [("16Mi", None)] * 2)
+s.until("a budget refuses an eviction", lambda: any(event.startswith("guarded") for event in events(s, "FailedEviction")))
+check(all(names(name) == first[name] for name in WORKLOADS if name != "best-effort"), "no other pod is replaced")
+check([memory(name) for name in ("off", "initial", "single")] == [[("8Mi", "32Mi")]] * 3, "Off, Initial and a single replica keep their size")
+check(memory("large") == [("200Mi", None)] and says("large", "LowConfidence"), "nothing is lowered on the first day")
+
+s.must("DELETE", BUDGETS + "guarded")
+s.until("without the budget both pods are replaced", lambda: memory("guarded") == [("16Mi", "64Mi")] * 2)
+for name in ("off", "initial"):
+    s.must("DELETE", CORE + "pods/" + first[name].pop())
+s.until("Initial sizes a new pod, and Off does not", lambda: (memory("initial"), memory("off")) == ([("16Mi", "64Mi")], [("8Mi", "32Mi")]))
+
+s.must("POST", APPS + "deployments", workload("refused", replicas=4, resources=SMALL))
+s.until("four pods run", lambda: len(names("refused")) == 4)
+s.must("POST", CORE + "limitranges", {"metadata": {"name": "small"}, "spec": {"limits": [{"type": "Pod", "max": {"memory": "32Mi"}}]}})
+autoscale("refused", "Recreate")
+s.until("a replacement is refused", lambda: any(event.startswith("refused") for event in events(s, "FailedCreate")))
+autoscale("later", "Off", "refused")
+s.until("five rounds pass", lambda: says("later", "RecommendationProvided"))
+check(len(names("refused")) == 3, "so no further pod is evicted")
+s.must("DELETE", APPS + "deployments/refused")
+s.must("DELETE", CORE + "limitranges/small")
+
+large = s.must("GET", OBJECTS + "large")
+conditions(large)["LowConfidence"]["lastTransitionTime"] = "2020-01-01T00:00:00Z"
+s.must("PUT", OBJECTS + "large/status", large)
+s.kill()
+s.start()
+s.until("a recommendation that is a day old lowers a request, after a restart too", lambda: memory("large") == [("16Mi", None)])
+check(names("large") == first["large"], "in place")
+
+autoscale("second", "Recreate", "in-place")
+autoscale("custom", "Off", "off", recommenders=[{"name": "other"}])
+autoscale("lost", "Off")
+s.until("a second autoscaler is refused", lambda: says("second", "ConfigUnsupported", "in-place already changes its pods"))
+s.until("and an unknown recommender", lambda: says("custom", "ConfigUnsupported", "spec.recommenders"))
+s.until("a missing target is reported", lambda: says("lost", "NoPodsMatched"))
+check(len(events(s, "EvictedByVPA")) <= 5, "no pod was evicted twice")
+
+s.patch("/apis/apiextensions.k8s.io/v1/customresourcedefinitions/verticalpodautoscalers.autoscaling.k8s.io",
+        {"spec": {"names": {"categories": ["all"]}}})
+s.until("the controller stops when the CRD is replaced", lambda: "another installation has defined verticalpod" in s.tail(100000))
+s.must("DELETE", CORE + "pods/" + names("initial").pop())
+s.until("and new pods are not sized", lambda: memory("initial") == [("8Mi", "32Mi")])
+done()
