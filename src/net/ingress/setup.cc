@@ -5,8 +5,32 @@
 
 #include "kube/api/gateway.h"
 #include "lib/base/strings.h"
+#include "net/proxy/frontend.h"
 
 namespace skerry::ingress {
+namespace {
+
+bool may_be_reached_through_service(const Json& slice) {
+  if (json::find(slice, {"metadata", "labels"}).contains(api::kGatewayPart)) return false;
+  for (const Json& endpoint : json::list_of(slice, "endpoints"))
+    for (const std::string& text : json::strings(json::find(endpoint, "addresses")))
+      if (const auto address = IpAddress::parse(text); !address || !may_be_dialled(*address)) return false;
+  return true;
+}
+
+// The node counts and holds only connections to the Service's own address. All of them come from the node, so affinity
+// would send them to one pod.
+std::optional<IpAddress> holding_address(const Json& service, const std::vector<Json>& slices, bool udp) {
+  const Json& spec = json::find(service, "spec");
+  if (udp || !proxy::connection_hold(service) || json::str(spec, "sessionAffinity") == "ClientIP" ||
+      json::str(spec, "internalTrafficPolicy") == "Local" ||
+      !std::ranges::all_of(slices, may_be_reached_through_service))
+    return std::nullopt;
+  const auto address = IpAddress::parse(json::str(service, {"spec", "clusterIP"}));
+  return address ? std::optional(*address) : std::nullopt;
+}
+
+}  // namespace
 
 bool may_be_dialled(const IpAddress& address) {
   static const std::vector<IpRange> kNever = [] {
@@ -32,6 +56,8 @@ Result<std::vector<Endpoint>> endpoints_of(const Json& service, const std::vecto
   if (meant == ports.end())
     return Error(Reason::kNotFound, service.is_null() ? "does not exist" : "has no " + protocol + " port " + port);
   const bool h2c = json::str(*meant, "appProtocol") == "kubernetes.io/h2c";
+  if (const auto address = holding_address(service, slices, udp))
+    return std::vector<Endpoint>{{*address, static_cast<uint16_t>(json::integer(*meant, "port")), h2c}};
   const auto families = json::strings(json::find(service, {"spec", "ipFamilies"}));
   const bool v4_first = families.empty() || families[0] == "IPv4";
   std::set<Endpoint> ranks[4];  // ready of the first family, of the other; then those that end
