@@ -245,7 +245,8 @@
 #disable-controller-manager: false
 
 # Built-in component to turn off: local-storage (the StorageClass local-path), gitops, helm-controller, ingress,
-# gateway, issuer, network-policy, local-changes (alias on-site), rollouts, runtime-classes, servicelb, flux or argo-cd.
+# gateway, issuer, network-policy, local-changes (alias on-site), rollouts, runtime-classes, servicelb, flux, argo-cd,
+# keda, vpa or reloader.
 #disable: []
 
 # Do not enforce network policies on any node.
@@ -256,6 +257,16 @@
 
 # KubeSchedulerConfiguration file with scheduler profiles.
 #scheduler-config: ""
+
+# Pods to evict so that they spread out again when a node returns: those of replicated workloads, or all. Format:
+# off|replicated|all
+#rebalance: off
+
+# Time that a node must have been ready before pods are moved to it.
+#rebalance-delay: 5m
+
+# Maintenance window for rebalancing, in cron syntax, such as `TZ=Europe/Berlin * 1-5 * * *`.
+#rebalance-hours: ""
 
 # ---- Authentication ----
 # For servers. See docs/operate/users.md.

@@ -9,7 +9,7 @@ SIM_WRAPPED := $(addprefix pthread_,mutex_lock mutex_trylock mutex_unlock rwlock
   socket socketpair bind listen accept4 connect shutdown close read send sendmsg recv poll getsockopt setsockopt getsockname getpeername \
   fcntl fcntl64 eventfd epoll_create1 epoll_ctl epoll_wait timerfd_create timerfd_settime
 SIM_MODULES := $(sort $(call closure,agent) $(call closure,apiserver) $(call closure,controllers) $(call closure,scheduler) \
-  $(call closure,gitops) $(call closure,join))
+  $(call closure,gitops) $(call closure,join) $(call closure,rebalancer))
 SIM_OBJECTS := $(call objects,$(filter-out %_test.cc test/sim/members/% test/sim/volumes/% test/sim/history.cc $(if $(UNIT),$(SIM_STORY)),$(filter test/sim/%.cc,$(FILES))) $(TEST_UNITS_story) \
   src/app/server/cluster_work.cc src/app/server/definitions.cc)
 # As for the executable: the libraries' copies of templates are the optimised ones.

@@ -109,10 +109,13 @@ void World::start_server() {
   server_wire_.on = true;
   set_clock(*server_process_, server_clock_error_);
   start(*server_process_, [this, folder] {
-    auto server = Server::start(folder, [this](registry::Registry& registry) {
-      witness_.follow(registry);
-      autonomy_witness_.follow(registry);
-    });
+    auto server = Server::start(
+        folder,
+        [this](registry::Registry& registry) {
+          witness_.follow(registry);
+          autonomy_witness_.follow(registry);
+        },
+        add_ons_);
     if (!server) fail("the server does not start: " + server.error().message);
     server_ = server->release();
     join_token_ = server_->join_token();

@@ -28,6 +28,8 @@ class World {
   void live_in_a_crowd(size_t nodes);
   // Another one (idle.cc): nothing happens for more than a day. Fails where that costs more than is promised.
   void idle();
+  // Another one (rebalancing.cc): machines fail and return, and pods spread out again.
+  void live_with_rebalancing();
 
  private:
   struct NodeComponents;
@@ -91,6 +93,7 @@ class World {
   const std::string folder_;
   Process* server_process_ = nullptr;
   Server* server_ = nullptr;  // while it serves
+  Server::MakeAddOns add_ons_;
   Wire server_wire_{kServerAddress};
   std::string join_token_;
   Time server_clock_error_ = 0;

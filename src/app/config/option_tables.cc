@@ -275,13 +275,20 @@ const std::vector<Option> kServer = {
      "Run only the controllers that the API itself needs, for example to test operators"},
     {"disable", 0, kList, "", "Control plane",
      "Built-in component to turn off: local-storage (the StorageClass local-path), gitops, helm-controller, ingress, "
-     "gateway, issuer, network-policy, local-changes (alias on-site), rollouts, runtime-classes, servicelb, flux or "
-     "argo-cd",
+     "gateway, issuer, network-policy, local-changes (alias on-site), rollouts, runtime-classes, servicelb, flux, "
+     "argo-cd, keda, vpa or reloader",
      "PART"},
     {"disable-network-policy", 0, kBool, "false", "Control plane", "Do not enforce network policies on any node"},
     {"disable-scheduler", 0, kBool, "false", "Control plane", "Do not run the built-in scheduler"},
     {"scheduler-config", 0, kString, "", "Control plane", "KubeSchedulerConfiguration file with scheduler profiles",
      "FILE"},
+    {"rebalance", 0, kString, "off", "Control plane",
+     "Pods to evict so that they spread out again when a node returns: those of replicated workloads, or all",
+     "off|replicated|all"},
+    {"rebalance-delay", 0, kString, "5m", "Control plane",
+     "Time that a node must have been ready before pods are moved to it", "DURATION"},
+    {"rebalance-hours", 0, kString, "", "Control plane",
+     "Maintenance window for rebalancing, in cron syntax, such as `TZ=Europe/Berlin * 1-5 * * *`", "CRON"},
     {"acme-email", 0, kString, "", "Certificates",
      "Contact address that enables Let's Encrypt as the issuer `acme`; setting it accepts their terms of service",
      "ADDRESS"},

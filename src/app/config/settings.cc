@@ -14,6 +14,7 @@
 #include "app/config/ingress_settings.h"
 #include "app/config/issuer_settings.h"
 #include "app/config/layout_settings.h"
+#include "app/config/rebalance_settings.h"
 #include "app/config/resource_settings.h"
 #include "app/config/runtime_settings.h"
 #include "app/config/scheduler_settings.h"
@@ -171,6 +172,7 @@ Status check_server(const Options& options) {
   TRY(check_audit_log(options));
   (void)TRY(ingress_settings(options));
   (void)TRY(scheduler_profiles(options));
+  (void)TRY(rebalance_settings(options));
   (void)TRY(unknown_disabled(options));
   (void)TRY(issuer_settings(options));
   if (options.number("store-limit") > kMaxStoreLimit)

@@ -8,10 +8,15 @@
 #include "app/config/image_settings.h"
 #include "app/config/ingress_settings.h"
 #include "app/config/issuer_settings.h"
+#include "app/config/rebalance_settings.h"
 #include "app/server/backup_wiring.h"
 #include "control/controllers/runtime_classes.h"
 #include "control/controllers/signature_policies.h"
 #include "control/controllers/storage/snapshots/add_on.h"
+#include "control/keda/controller.h"
+#include "control/keda/spec.h"
+#include "control/vpa/controller.h"
+#include "control/vpa/spec.h"
 #include "delivery/gitops/applications/names.h"
 #include "delivery/gitops/argo/argo_cd.h"
 #include "delivery/gitops/charts/helm_charts.h"
@@ -40,6 +45,28 @@ gitops::Guest use_registries_file(const Options& options) {
     sources.use_registries([file] { return file->current(); });
     return std::unique_ptr<client::AddOn>();
   };
+}
+
+void add_workload_rows(const Options& options, std::vector<AddOnRow>& rows) {
+  keda::Parts keda = keda::make_parts();
+  rows.push_back({.name = "keda",
+                  .kinds = {keda::scaled_objects_gvr()},
+                  .make = std::move(keda.make),
+                  .trigger_metrics = std::move(keda.metrics)});
+
+  constexpr char kPeriod[] = "horizontal-pod-autoscaler-sync-period";
+  const milliseconds period = 4 * (options.has(kPeriod) ? options.duration(kPeriod) : milliseconds(15'000));
+  rows.push_back({.name = "vpa", .kinds = {vpa::autoscalers_gvr()}, .make = [period](auto& context) {
+                    return vpa::make_controller(context, period);
+                  }});
+
+  rows.push_back({.name = "reloader"});  // only so that --disable knows the name
+
+  // check_settings has reported what is wrong.
+  if (const auto settings = rebalance_settings(options).value_or(std::nullopt))
+    rows.push_back({.name = "rebalancer", .at_once = true, .make = [settings](auto& context) {
+                      return rebalancer::make_controller(context, *settings);
+                    }});
 }
 
 }  // namespace
@@ -148,6 +175,9 @@ std::vector<AddOnRow> add_on_table(const Options& options, const Layout& layout,
 
   // Progressive delivery.
   rows.push_back({.name = "rollouts", .kinds = rollouts::delivery_kinds(), .make = rollouts::make_delivery});
+
+  // Autoscaling, restarts after a change of configuration, and rebalancing.
+  add_workload_rows(options, rows);
 
   // Upgrades of the whole cluster.
   rows.push_back({.name = "upgrades", .kinds = {upgrade::plans_gvr()}, .make = [probes](auto& context) {

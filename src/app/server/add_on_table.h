@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "app/config/options.h"
+#include "control/controllers/autoscaling/trigger_metrics.h"
 #include "kube/api/gvr.h"
 #include "kube/client/add_on.h"
 #include "kube/client/api_route.h"
@@ -41,6 +42,8 @@ struct AddOnRow {
   std::string settings_secret{};
   // Whether a CRD is a reason to make it, besides the objects of its kinds. It needs no additional watch. Any thread.
   bool (*wakes_for_crd)(const api::Object& crd) = nullptr;
+  // What HPAs ask, whether it is running or not. At most one row has it.
+  controllers::TriggerMetrics trigger_metrics{};
 };
 
 // Disabled ones too. It only makes rows: the settings are checked with it. The rows outlive both arguments.

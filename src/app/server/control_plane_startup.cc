@@ -32,6 +32,7 @@
 #include "control/cluster/rollback_detector.h"
 #include "control/cluster/server_tokens.h"
 #include "control/cluster/versions.h"
+#include "control/vpa/admission.h"
 #include "embedded/version.h"
 #include "kube/health/cluster.h"
 #include "lib/base/ip_families.h"
@@ -292,6 +293,7 @@ struct ControlPlaneProcess::Startup {
                            options.number("default-unreachable-toleration-seconds")};
     control.cluster_ranges = texts_of(p->cluster_.cluster_cidrs);
     for (const IpRange& range : p->cluster_.service_cidrs) control.cluster_ranges.push_back(range.str());
+    if (std::ranges::count(options.list("disable"), "vpa") == 0) control.pod_sizing = vpa::make_admission;
     p->auditor_ = TRY(open_audit_log(options, clock));
     control.auditor = p->auditor_.get();
     if (Membership* membership = p->membership_.get())
@@ -406,6 +408,9 @@ struct ControlPlaneProcess::Startup {
     if (!options.flag("disable-agent")) manager.nodes.own_node = node_name(options);
     manager.metrics = apiserver::metric_sources(p->control_plane_->pipeline());
     manager.autoscaler_period = options.duration("horizontal-pod-autoscaler-sync-period");
+    for (const AddOnRow& row : add_ons->rows)
+      if (row.trigger_metrics) manager.trigger_metrics = row.trigger_metrics;
+    manager.reloads = std::ranges::count(options.list("disable"), "reloader") == 0;
     manager.most_terminated_pods =
         static_cast<size_t>(std::min<int64_t>(options.number("terminated-pod-gc-threshold"), INT32_MAX));
     manager.version = own_version();

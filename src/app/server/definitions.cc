@@ -5,6 +5,7 @@
 #include "control/cluster/versions.h"
 #include "embedded/definitions.h"
 #include "kube/api/apply/stand_in.h"
+#include "kube/api/built_in_crd.h"
 #include "lib/base/strings.h"
 #include "lib/base/version_skew.h"
 #include "lib/json/yaml.h"
@@ -12,7 +13,7 @@
 namespace skerry::app {
 namespace {
 
-constexpr const char* kBuiltInLabel = "skerry.io/built-in";
+using api::kBuiltInLabel;
 constexpr const char* kWriterLabel = "skerry.io/version";
 constexpr const char* kAccessLabel = "skerry.io/access";
 // Of the kinds of Kubernetes' own project, whose original definitions users apply as a matter of course.
@@ -75,7 +76,7 @@ Installed how_installed(const Definition& definition, const api::Object* there) 
   const int64_t generation = meta.generation;
   if (mark && meta.deleting && *mark == built_in_mark(definition, generation - 1)) return Installed::kCurrent;
   if (mark && *mark == built_in_mark(definition, generation)) return Installed::kCurrent;
-  const bool untouched = mark && mark->ends_with("." + std::to_string(generation));
+  const bool untouched = api::is_unchanged_built_in(meta);
   const bool ends = mark && meta.deleting && mark->ends_with("." + std::to_string(generation - 1));
   if ((untouched || ends) && is_by_later_version(*there)) return Installed::kCurrent;
   return untouched || definition.name.ends_with(".skerry.io") ? Installed::kOutdated : Installed::kByAnother;
@@ -88,7 +89,8 @@ Result<api::ObjectPtr> install_definition(client::Client& client, const Definiti
   wanted["metadata"]["labels"][kWriterLabel] = own_version();
   api::Request update;
   update.gvr = api::kCustomResourceDefinitions;
-  if (json::find(wanted, {"metadata", "annotations"}).contains(kStandardAnnotation))
+  if (json::find(wanted, {"metadata", "annotations"}).contains(kStandardAnnotation) ||
+      api::yields_to_any_installer(definition.name))
     update.options.field_manager = api::kStandInManager;
   if (there == nullptr) {
     update.verb = api::Verb::kCreate;

@@ -11,10 +11,11 @@ UninstalledCharts::UninstalledCharts(client::Client& client, Executor& executor,
 Result<UninstalledCharts::LeftOver> UninstalledCharts::is_left_over(const api::Object& crd) {
   constexpr seconds kGracePeriod{3};
   // Only where it is safe to take over: a built-in GitOps controller would start to apply and prune.
-  const std::string label = "app.kubernetes.io/part-of", product = "argo-rollouts";
+  const std::string label = "app.kubernetes.io/part-of";
   const api::Meta& meta = crd.meta();
   const std::string* part_of = api::find_label(meta.labels, label);
-  if (part_of == nullptr || *part_of != product || meta.deleting) return LeftOver::kNo;
+  const std::string product = part_of != nullptr ? *part_of : "";
+  if ((product != "argo-rollouts" && product != "keda-operator") || meta.deleting) return LeftOver::kNo;
 
   const Json object = crd.json();
   const std::string application = gitops::annotation_in(object, gitops::kApplicationMark),

@@ -146,6 +146,8 @@ class RunningSite final : public client::AddOn, client::Reconciler {
   std::atomic<int64_t> asked_attempt_{-1};  // of the newest order; -1: there has been none
   std::atomic<bool> link_was_down_{true};   // since the reconciler last looked
   LiveStatus live_status_;
+  // For kWindowsKey: those of the newest order that is no rollback, which has none. Nothing until they are known.
+  Guarded<std::optional<std::string>> windows_;
 
   // The reconciler's.
   Installer installer_;
@@ -170,6 +172,10 @@ class RunningSite final : public client::AddOn, client::Reconciler {
 Status RunningSite::note_order(const Order& order, const tree::Tree* whole) {
   const std::lock_guard lock(roots_);
   if (!order.tree.empty()) asked_attempt_ = order.attempt;
+  if (!order.tree.empty() && !order.returns)
+    *windows_.lock() = order.windows.empty()
+                           ? ""
+                           : json::dump(Order{.time_zone = order.time_zone, .windows = order.windows}.to_json());
   controller_.enqueue(kInstallKey);
   if (whole == nullptr)
     return order_in(store_.root(kNextTree)).tree == order.tree ? Status() : store_.remove_root(kNextTree);
@@ -400,6 +406,13 @@ void RunningSite::show_status(const Json& report) {
     live.update(describe_link());  // under the lock, or it could undo note_trouble()
     *status = std::move(live);
   }
+  std::optional<std::string> windows = *windows_.lock();
+  if (!windows) {  // A site that starts offline keeps those that it has published.
+    const auto stored = client_.get(api::kConfigMaps, gitops::kAdministratorsNamespace, kStatusMap);
+    if (!stored && !stored.error().is(Reason::kNotFound)) return;
+    windows = stored ? json::str((*stored)->json(), {"data", kWindowsKey}) : "";
+  }
+  if (!windows->empty()) data[kWindowsKey] = *windows;
   if (map != shown_ && gitops::apply_own(client_, api::kConfigMaps, "ConfigMap", kStatusMap, map))
     shown_ = std::move(map);
 }

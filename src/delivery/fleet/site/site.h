@@ -33,6 +33,9 @@ struct SiteOptions {
 // ConfigMaps in kube-system. While the first is there and has a `reason`, the site takes nothing new, at most `until`.
 // In the second it tells its own people how it stands with its hub.
 inline constexpr char kHoldMap[] = "site-hold", kStatusMap[] = "site-status";
+// A key of the second: an Order in JSON with only the site's maintenance windows and time zone. It is absent without
+// windows.
+inline constexpr char kWindowsKey[] = "maintenanceWindows";
 
 std::unique_ptr<client::AddOn> make_site(client::AddOnContext& context, gitops::Sources& sources, SiteOptions options);
 

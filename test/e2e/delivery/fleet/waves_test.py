@@ -63,6 +63,8 @@ tokyo = time.gmtime().tm_hour + 9
 hub.push(commit("five", windows=[{"sites": "!ring", "from": "%d:00" % ((tokyo - 1) % 24), "to": "%d:00" % ((tokyo + 2) % 24)}]))
 run("five", "five", "four")
 check(is_spared("late"), "a window is open in Tokyo, and not in Greenwich")
+hub.until("a site publishes its windows for the rebalancer, also before it takes the commit",
+          lambda: "windows" in late.must("GET", "/api/v1/namespaces/kube-system/configmaps/site-status")["data"].get("maintenanceWindows", ""))
 hub.patch(SITES + "late", {"metadata": {"labels": {"ring": "free"}}})
 hub.reaches("Complete")
 
