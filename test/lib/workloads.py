@@ -11,7 +11,7 @@ Object = dict[str, Any]
 def workload(name: str, script: str = "exec sleep 9999", replicas: int | None = 1, annotations: Object | None = None,
              pod: Object | None = None, **container: object) -> Object:
     """The body of a Deployment or StatefulSet, or without `replicas` of a DaemonSet. `pod` is added to the pod's spec."""
-    shell = {"name": "c", "image": "skerry.local/busybox:1", "command": ["sh", "-c", script], **container}
+    shell: Object = {"name": "c", "image": "skerry.local/busybox:1", "command": ["sh", "-c", script], **container}
     return {"metadata": {"name": name, "annotations": annotations}, "spec": {
         **({} if replicas is None else {"replicas": replicas}), "selector": {"matchLabels": {"app": name}},
         "template": {"metadata": {"labels": {"app": name}},
