@@ -150,6 +150,7 @@ struct Epoll final : Thing {
       const auto thing = weak.lock();  // null: closed, or of no interest any more
       const uint32_t is = thing ? thing->ready() & (wanted.events | EPOLLERR | EPOLLHUP) : 0;
       if (is != 0) out[n++] = {is, wanted.data};
+      if (is != 0 && (wanted.events & EPOLLONESHOT) != 0) interests[*fd].thing.reset();  // until it is modified
       fd = is != 0 ? std::next(fd) : stirred.erase(fd);
     }
     return n;

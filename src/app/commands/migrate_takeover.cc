@@ -231,7 +231,9 @@ void await_start() {
 }
 
 void print_migration_status(const Record& record, bool as_json) {
-  const std::string failure = is_at_rest(record.phase) ? "" : migrate::current_failure();
+  const bool is_watched =
+      !is_at_rest(record.phase) || (record.phase == Phase::kMigrated && record.role == Role::kFirstServer);
+  const std::string failure = is_watched ? migrate::current_failure() : "";
   if (as_json)
     std::cout << json::dump(
         json::object_of("phase", migrate::phase_name(record.phase), "message", record.message, "error", failure));

@@ -140,7 +140,8 @@ class Controller final : public client::AddOn, client::Reconciler {
     return cluster;
   }
 
-  // A policy or a webhook may refuse what it once admitted. The quota is freed by the eviction itself.
+  // A policy or a webhook may refuse what it once admitted. So may a quota, which also needs room for the replacement
+  // of a pod that is still terminating.
   Status try_replacement(const api::Object& owner) {
     api::Request request;
     request.verb = api::Verb::kCreate;
@@ -150,7 +151,7 @@ class Controller final : public client::AddOn, client::Reconciler {
     request.body = json::find(owner.json(), {"spec", "template"});
     request.body["metadata"]["generateName"] = owner.meta().name + "-";
     const auto tried = context_.client.send(std::move(request));
-    if (tried || tried.error().message.find("exceeded quota") != std::string::npos) return {};
+    if (tried) return {};
     return Error(Reason::kForbidden, "A replacement would be refused: " + tried.error().message);
   }
 

@@ -89,6 +89,7 @@ TEST_CASE("rebalancer: a pod stays if it has local data or if the scheduler woul
   CHECK(!is_movable(yaml(consent + "[{persistentVolumeClaim: {}}]}}")));
   CHECK(!is_movable(yaml("{metadata: {annotations: {cluster-autoscaler.kubernetes.io/safe-to-evict: 'false'}}}")));
   CHECK(!is_movable(yaml("{metadata: {annotations: {descheduler.alpha.kubernetes.io/evict: 'false'}}}")));
+  CHECK(!is_movable(yaml("{metadata: {annotations: {descheduler.alpha.kubernetes.io/evict: never}}}")));
   CHECK(!is_movable(yaml("{spec: {containers: [{resources: {limits: {example.com/serial: 1}}}]}}")));
 }
 

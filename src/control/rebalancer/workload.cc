@@ -70,7 +70,9 @@ bool is_movable(const Json& pod) {
   const Json &spec = json::find(pod, "spec"), &annotations = json::find(pod, {"metadata", "annotations"});
   const std::string safe_to_evict = json::str(annotations, "cluster-autoscaler.kubernetes.io/safe-to-evict");
   constexpr char kEvict[] = "descheduler.alpha.kubernetes.io/evict";
-  if (safe_to_evict == "false" || !parse_bool(json::str(annotations, kEvict)).value_or(true) ||
+  // The descheduler takes any value for consent. Here an unknown one keeps the pod, as it may well mean "no".
+  const std::string evict = json::str(annotations, kEvict);
+  if (safe_to_evict == "false" || (!evict.empty() && !parse_bool(evict).value_or(false)) ||
       annotations.contains("descheduler.alpha.kubernetes.io/prefer-no-eviction"))
     return false;
   // Virtual machines, host programs and devices have state that no volume shows.

@@ -27,6 +27,12 @@ bool lacks_no_pod(const Updater::Round& round, const Json& pod) {
   const api::ObjectPtr object =
       gvr != nullptr ? round.client.get(*gvr, meta.ns, owner->name).value_or(nullptr) : nullptr;
   if (!object) return false;
+  // In a rollout, the missing pods belong to another ReplicaSet.
+  if (const api::OwnerReference* parent = object->meta().controller();
+      parent != nullptr && parent->kind == "Deployment") {
+    const api::ObjectPtr deployment = round.client.get(api::kDeployments, meta.ns, parent->name).value_or(nullptr);
+    if (!deployment || json::integer(deployment->json(), {"spec", "replicas"}) > std::ssize(round.pods)) return false;
+  }
   const Json workload = object->json();
   const int64_t wanted =
       json::integer(workload, {"spec", "replicas"}, json::integer(workload, {"status", "desiredNumberScheduled"}));

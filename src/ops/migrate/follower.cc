@@ -22,6 +22,13 @@ constexpr char kWithoutFirstServer[] =
 
 bool means_rollback(Answer answer) { return answer == Answer::kK3s || answer == Answer::kRollbackNotice; }
 
+// Without the first server, a user may have forced another one back to k3s, which then runs all pods. Before the
+// migration is verified, the lease covers that.
+Answer heed_peers(const Record& record, Answer of_first_server) {
+  const bool asks = record.phase == Phase::kMigrated && of_first_server < Answer::kK3s;
+  return asks && !find_k3s(record, record.peer_urls).empty() ? Answer::kK3s : of_first_server;
+}
+
 Result<kubeconfig::RestConfig> own_credentials(const Record& record) {
   if (record.role != Role::kAgent) return load_kubeconfig(record.kubeconfig());
   return kubeconfig::RestConfig{
@@ -84,7 +91,7 @@ Status watch_site(Record& record, ServerPoller& server, const StopSkerry& stop_s
   MonoTime lease_end = clock.mono();  // A restart of this service must not extend it.
   bool is_fenced = false, may_be_stopped = record.phase == Phase::kVerifying;
   for (int answers_of_k3s = 0;; sleep_for(seconds(record.phase == Phase::kVerifying ? 1 : 3))) {
-    const Answer answer = server.poll();
+    const Answer answer = heed_peers(record, server.poll());
     answers_of_k3s = answer == Answer::kK3s ? answers_of_k3s + 1 : 0;
     if (answer == Answer::kRollbackNotice || answers_of_k3s == 2) return Error(Reason::kConflict, kSiteHasRolledBack);
     if (is_skerry(answer)) {
@@ -148,7 +155,7 @@ std::string reason_to_hold_skerry(const Record& record) {
   if (record.phase > Phase::kRolledBack) return "";
   if (record.phase != Phase::kVerifying && record.phase != Phase::kMigrated)
     return std::string("the migration is in the phase ") + phase_name(record.phase);
-  const Answer answer = ask_servers(record);
+  const Answer answer = heed_peers(record, ask_servers(record));
   if (means_rollback(answer)) return "a server has rolled back";
   const bool needs_lease = record.phase == Phase::kVerifying && record.role != Role::kFirstServer;
   return needs_lease && !is_skerry(answer) ? "no server answers as Skerry" : "";

@@ -123,4 +123,12 @@ Answer ask_servers(const Record& record) {
   return server ? server->poll() : Answer::kNone;
 }
 
+std::string find_k3s(Record record, const std::vector<std::string>& urls) {
+  for (const std::string& url : urls) {
+    record.server_urls = {url};
+    if (ask_servers(record) == Answer::kK3s) return url;
+  }
+  return "";
+}
+
 }  // namespace skerry::migrate

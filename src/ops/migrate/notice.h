@@ -62,5 +62,7 @@ class ServerPoller {
 
 // One poll. kNone if the credentials cannot be read.
 Answer ask_servers(const Record& record);
+// The first of `urls` at which k3s answers, whatever the others do. Empty if there is none.
+std::string find_k3s(Record record, const std::vector<std::string>& urls);
 
 }  // namespace skerry::migrate

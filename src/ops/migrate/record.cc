@@ -34,6 +34,7 @@ constexpr std::pair<const char*, bool Record::*> kBoolFields[] = {{"forced", &Re
                                                                   {"served", &Record::has_served}};
 constexpr std::pair<const char*, std::vector<std::string> Record::*> kListFields[] = {
     {"serverURLs", &Record::server_urls},
+    {"peerURLs", &Record::peer_urls},
     {"otherNodes", &Record::other_nodes},
     {"containerd", &Record::containerd},
     {"sidecars", &Record::sidecars}};

@@ -111,6 +111,7 @@ Result<Outcome> ReloadController::carry_out(const Key& key, const api::Gvr& gvr,
                                             const Json& workload, const ReloadPlan& plan, milliseconds pause) {
   const api::Meta& meta = object.meta();
   bool restarts = false;
+  milliseconds wait{0};
   if (!plan.changed.empty()) {
     if (json::str(states_[key], "uid") != meta.uid) states_[key] = api::reload::state_of(workload);
     const MonoTime now = clock().mono();
@@ -120,9 +121,12 @@ Result<Outcome> ReloadController::carry_out(const Key& key, const api::Gvr& gvr,
     pending.due = std::min<MonoTime>(pending.due, now + pause);
     // A template that was changed after the data, as by a Helm upgrade, replaces the pods by itself.
     restarts = pending.pod_template == pod_template;
-    if (restarts && now < pending.due) return Outcome{std::chrono::ceil<milliseconds>(pending.due - now)};
+    if (restarts && now < pending.due) wait = std::chrono::ceil<milliseconds>(pending.due - now);
   }
-  const std::string state = plan.state.is_null() ? "" : json::dump(plan.state);
+  // During the pause the annotation must show the old digests, also if it was removed.
+  const Json recorded = wait.count() > 0 ? states_[key] : plan.state;
+  restarts &= wait.count() == 0;
+  const std::string state = recorded.is_null() ? "" : json::dump(recorded);
   if (restarts || state != annotation(workload, api::reload::kState)) {
     Json patch;
     patch["metadata"]["resourceVersion"] = std::to_string(meta.revision);
@@ -138,9 +142,9 @@ Result<Outcome> ReloadController::carry_out(const Key& key, const api::Gvr& gvr,
       events_.record(about, "Normal", "Reloaded",
                      "Updated the pod template after a change of " + join(plan.changed, ", "));
   }
-  pending_.erase(key);
-  states_[key] = plan.state;
-  return Outcome{};
+  if (wait.count() == 0) pending_.erase(key);
+  states_[key] = recorded;
+  return Outcome{wait};
 }
 
 // The check of its rights also keeps a tenant's image of that name from turning restarts off for others.

@@ -31,6 +31,11 @@ Order order_in(const Result<tree::Store::Root>& root) {
   return note ? Order::from_json(*note) : Order();
 }
 
+std::string windows_of(const Order& order) {
+  return order.windows.empty() ? ""
+                               : json::dump(Order{.time_zone = order.time_zone, .windows = order.windows}.to_json());
+}
+
 Json note_in(const Result<tree::Store::Root>& root) {
   return json::parse_json(root ? root->note : "").value_or(Json());
 }
@@ -172,10 +177,7 @@ class RunningSite final : public client::AddOn, client::Reconciler {
 Status RunningSite::note_order(const Order& order, const tree::Tree* whole) {
   const std::lock_guard lock(roots_);
   if (!order.tree.empty()) asked_attempt_ = order.attempt;
-  if (!order.tree.empty() && !order.returns)
-    *windows_.lock() = order.windows.empty()
-                           ? ""
-                           : json::dump(Order{.time_zone = order.time_zone, .windows = order.windows}.to_json());
+  if (!order.tree.empty() && !order.returns) *windows_.lock() = windows_of(order);
   controller_.enqueue(kInstallKey);
   if (whole == nullptr)
     return order_in(store_.root(kNextTree)).tree == order.tree ? Status() : store_.remove_root(kNextTree);
@@ -411,6 +413,9 @@ void RunningSite::show_status(const Json& report) {
     const auto stored = client_.get(api::kConfigMaps, gitops::kAdministratorsNamespace, kStatusMap);
     if (!stored && !stored.error().is(Reason::kNotFound)) return;
     windows = stored ? json::str((*stored)->json(), {"data", kWindowsKey}) : "";
+    // An earlier release published none.
+    const Order taken = order_in(store_.root(kTakenTree));
+    if (windows->empty()) windows = windows_of(taken.returns ? order_in(store_.root(kSettledTree)) : taken);
   }
   if (!windows->empty()) data[kWindowsKey] = *windows;
   if (map != shown_ && gitops::apply_own(client_, api::kConfigMaps, "ConfigMap", kStatusMap, map))

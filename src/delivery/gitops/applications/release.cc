@@ -5,6 +5,7 @@
 #include <tuple>
 
 #include "kube/api/catalog.h"
+#include "kube/api/reload_state.h"
 #include "lib/base/strings.h"
 
 namespace skerry::gitops {
@@ -76,6 +77,9 @@ Status tidy_manifest(Json& object) {
     metadata.erase(key);
   if (const Json& notes = json::find(metadata, "annotations"); !notes.is_null() && !notes.is_object())
     return Error(Reason::kInvalid, ObjectId::of(object).text() + ": metadata.annotations is not a map");
+  // An exported workload has it, and its controller would undo each repair.
+  if (json::find(metadata, "annotations").contains(api::reload::kState))
+    metadata["annotations"].erase(api::reload::kState);
   if (!ObjectId::of(object).is("", "Secret") || !json::find(object, "stringData").is_object()) return {};
   // Keys that came as stringData would be nobody's in data, and so never go.
   Json data = json::object_or_empty(json::find(object, "data"));

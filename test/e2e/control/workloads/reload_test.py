@@ -52,6 +52,9 @@ check("last-reloaded-from" not in str(s.must("GET", APPS + "deployments/patient"
 
 s.patch(APPS + "deployments/web", {"metadata": {"annotations": {"deployment.reloader.stakater.com/pause-period": "1h"}}})
 set_price("3")
+before = state("web")
+s.kubectl("annotate", "deployment", "web", STATE + "-")
+s.until("a state that is removed during a pause returns", lambda: state("web") == before)
 s.kill()
 s.start()
 s.kubectl("annotate", "deployment", "web", "deployment.reloader.stakater.com/pause-period-")

@@ -11,7 +11,7 @@ PAUSE = "deployment.reloader.stakater.com/pause-period"
 
 def files(value):
     pod = {"terminationGracePeriodSeconds": 0, "containers": [shell("exec sleep 999", envFrom=[{"configMapRef": {"name": "prices"}}])]}
-    workload = resource("apps/v1", "Deployment", "till", {"reloader.stakater.com/auto": "true"}, spec={
+    workload = resource("apps/v1", "Deployment", "till", {"reloader.stakater.com/auto": "true", "skerry.io/reload-state": "{}"}, spec={
         "selector": {"matchLabels": {"app": "till"}}, "template": {"metadata": {"labels": {"app": "till"}}, "spec": pod}})
     objects = [config_map("prices", value), workload]
     for one in objects:
