@@ -15,7 +15,8 @@ Result<UninstalledCharts::LeftOver> UninstalledCharts::is_left_over(const api::O
   const api::Meta& meta = crd.meta();
   const std::string* part_of = api::find_label(meta.labels, label);
   const std::string product = part_of != nullptr ? *part_of : "";
-  if ((product != "argo-rollouts" && product != "keda-operator") || meta.deleting) return LeftOver::kNo;
+  // The deletion of KEDA's CRD waits for finalizers that only a controller removes.
+  if (product != "keda-operator" && (product != "argo-rollouts" || meta.deleting)) return LeftOver::kNo;
 
   const Json object = crd.json();
   const std::string application = gitops::annotation_in(object, gitops::kApplicationMark),

@@ -70,7 +70,7 @@ class Controller final : public client::AddOn, client::Reconciler {
 
     const Result<Spec> spec = check(stored, ns);
     if (!spec) {
-      set_condition(status, kUnsupported, true, "", spec.error().message);
+      set_condition(status, kUnsupported, true, "InvalidSpec", spec.error().message);
       set_condition(status, kProvided, false, kUnsupported, spec.error().message);
       TRY(controllers::write_status(context_.client, autoscalers_gvr(), stored, status, {}));
       return client::Outcome{period_};

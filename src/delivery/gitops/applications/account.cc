@@ -298,15 +298,18 @@ Json Account::ignore_rules_for(const Release::Item& item) const {
 
 bool Account::is_autoscaled(const ObjectId& id) {
   if (autoscaled_.contains(id.text())) return true;
-  const api::Gvr autoscalers{"autoscaling", "v2", "horizontalpodautoscalers"};
-  const api::List all = context_.client.list(autoscalers, id.ns).value_or(api::List());
-  for (const api::ObjectPtr& autoscaler : all.items) {
-    const ObjectId target = ObjectId::from_entry(json::find(autoscaler->json(), {"spec", "scaleTargetRef"}));
-    if (target.kind != id.kind || target.name != id.name) continue;
-    const Json live = autoscaler->json();
-    if (owns(live) && !is_kept(live) && json::boolean(application_, {"spec", "prune"})) continue;  // It is pruned.
-    interests_.note(key_, autoscalers, autoscaler->key());
-    return true;
+  // A paused ScaledObject has no HPA.
+  for (const api::Gvr& autoscalers :
+       {api::Gvr{"autoscaling", "v2", "horizontalpodautoscalers"}, api::Gvr{"keda.sh", "v1alpha1", "scaledobjects"}}) {
+    const api::List all = context_.client.list(autoscalers, id.ns).value_or(api::List());
+    for (const api::ObjectPtr& autoscaler : all.items) {
+      const Json live = autoscaler->json();
+      const Json& target = json::find(live, {"spec", "scaleTargetRef"});
+      if (json::str(target, "kind", "Deployment") != id.kind || json::str(target, "name") != id.name) continue;
+      if (owns(live) && !is_kept(live) && json::boolean(application_, {"spec", "prune"})) continue;  // It is pruned.
+      interests_.note(key_, autoscalers, autoscaler->key());
+      return true;
+    }
   }
   return false;
 }

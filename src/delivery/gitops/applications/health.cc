@@ -232,6 +232,10 @@ Health health_by_operator(const Json& object) {
       {"postgresql.cnpg.io", "Cluster", "Ready"},
   };
   const ObjectId id = ObjectId::of(object);
+  // Only the built-in controller gives that reason.
+  if (id.is("autoscaling.k8s.io", "VerticalPodAutoscaler") &&
+      json::str(api::find_condition(object, "ConfigUnsupported"), "reason") == "InvalidSpec")
+    return {Health::kDegraded, condition_says(object, "ConfigUnsupported")};
   for (const auto& rule : kRequired) {
     if (!id.is(rule.group, rule.kind) || condition_is(object, rule.condition, "True")) continue;
     if (!condition_is(object, rule.condition, "False")) return not_seen_yet();

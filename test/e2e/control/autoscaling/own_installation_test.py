@@ -16,7 +16,8 @@ if not os.path.exists(TOOLS + "helm"):
 def crd(group, version, kind):
     plural = kind.lower() + "s"
     return {"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
-            "metadata": {"name": f"{plural}.{group}", "annotations": {"api-approved.kubernetes.io": "unapproved, by-this-test"}},
+            "metadata": {"name": f"{plural}.{group}", "labels": {"app.kubernetes.io/part-of": "keda-operator"} if group == "keda.sh" else {},
+                         "annotations": {"api-approved.kubernetes.io": "unapproved, by-this-test"}},
             "spec": {"group": group, "scope": "Namespaced", "names": {"kind": kind, "plural": plural}, "versions": [{
                 "name": version, "served": True, "storage": True, "subresources": {"status": {}},
                 "schema": {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}}]}}
@@ -63,4 +64,11 @@ for command in (["helm", "install", "a", templates], ["helm", "install", "b", ch
     check("web" in s.kubectl("get", "scaledobjects.keda.sh"), "the object is still there")
     s.kubectl("delete", "crd", "--wait=false", *(crd(*kind)["metadata"]["name"] for kind in KINDS))
     s.until("the built-in CRDs return after a deletion", lambda: "by-this-test" not in s.kubectl("get", "crd", "-o", "json"))
+
+s.until("the built-in CRDs are served", lambda: are_built_in() and create_scaled_object())
+helm = (TOOLS + "helm", "--kubeconfig", s.kubeconfig)
+sh(*helm, "install", "keda", templates, env={"HOME": temp_dir()})
+s.kubectl("patch", "scaledobjects.keda.sh/web", "--type=merge", "-p", '{"metadata": {"finalizers": ["finalizer.keda.sh"]}}')
+sh(*helm, "uninstall", "keda", env={"HOME": temp_dir()})
+s.until("KEDA's finalizers do not block the return after an uninstall", lambda: are_built_in() and create_scaled_object())
 done()
