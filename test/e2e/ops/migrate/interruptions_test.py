@@ -48,8 +48,9 @@ def interrupt(subcommand, line, how):
 for how in ("kill", "power cut"):
     for line in ("Closing k3s's API", "Copied ", "Stopping k3s", "Stopping the pods", "The pods have stopped", "Starting Skerry"):
         result = interrupt("from-k3s", line, how)
-        check(result == "RolledBack" or line == "Starting Skerry", "an interrupted switch is rolled back")
-        if result == "Migrated":  # The last step was over before the signal arrived.
+        # The first step is announced before it is recorded, and the last one may be over when the signal arrives.
+        check(result == "RolledBack" or line in ("Closing k3s's API", "Starting Skerry"), "an interrupted switch is rolled back")
+        if result == "Migrated":
             check(migrate(server, "rollback").returncode == 0, "it rolls back")
             shop.check_served_by("k3s", "after the rollback")
             site.wait_until_ready()
