@@ -47,6 +47,11 @@ UNKNOWN_TO_LAST_RELEASE = {
     "skerry.io/v1/fleets/": ["status.notes", "status.undelivered"],
     "skerry.io/v1/sites/": ["status.causes.application", "status.causes.since", "status.claimsListed", "status.heldUntil"],
     "skerry.io/v1/sources/": ["status.fetchedBy"],
+    # It derives these roles from its own built-in CRDs.
+    **{"rbac.authorization.k8s.io/v1/clusterroles//" + role: [
+        f"rules.{verb} {kind} *" for kind in ("keda.sh scaledobjects", "autoscaling.k8s.io verticalpodautoscalers")
+        for verb in ("get", "list", "watch", "create", "delete", "deletecollection", "patch", "update")]
+       for role in ("admin", "edit", "view", "skerry:aggregate-to-")},
 }
 
 
