@@ -110,6 +110,10 @@ IN_NAMESPACE = {
         sources                         R   RW  RW""",
     "snapshot.storage.k8s.io": """
         volumesnapshots                 R   RW  RW""",
+    "autoscaling.k8s.io": """
+        verticalpodautoscalers          R   RW  RW""",
+    "keda.sh": """
+        scaledobjects                   R   R   R""",
 }
 # Everybody who says who he is may ask what he may do.
 SELF = {("authorization.k8s.io", "selfsubjectaccessreviews"), ("authorization.k8s.io", "selfsubjectrulesreviews"), ("authentication.k8s.io", "selfsubjectreviews")}
