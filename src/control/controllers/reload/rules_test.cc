@@ -68,7 +68,7 @@ TEST_CASE("reload: only changed data is a change, also across a deletion") {
     return plan.changed.size();
   };
   CHECK(changes_with({config_object("env")}) == 0);
-  CHECK(changes_with({config_object("env", "1", "labels: {a: b}"), config_object("files")}) == 0);
+  CHECK(changes_with({config_object("env", "1", "uid: u, labels: {a: b}"), config_object("files")}) == 0);
   CHECK(changes_with({config_object("env", "2"), config_object("files", "2")}) == 2);
   CHECK(changes_with({}) == 0);
   CHECK(changes_with({config_object("env", "2"), config_object("files", "3")}) == 1);
