@@ -84,8 +84,6 @@ Status plan_server(const ClusterFacts& cluster, bool has_etcd, Record& record) {
   record.role = Role::kServer;
   record.first_server = servers[0].name;
   record.server_urls = {record.api_url(servers[0].address)};
-  for (size_t i = 1; i < servers.size(); ++i)
-    if (servers[i].name != record.node) record.peer_urls.push_back(record.api_url(servers[i].address));
   record.settings["server"] = record.server_urls[0];
   record.settings.erase("token-file");
   record.settings["token"] = trim(TRY(os::read_file(record.k3s_dir + "/server/token")));

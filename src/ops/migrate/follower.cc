@@ -22,11 +22,27 @@ constexpr char kWithoutFirstServer[] =
 
 bool means_rollback(Answer answer) { return answer == Answer::kK3s || answer == Answer::kRollbackNotice; }
 
+// False while one of them runs Skerry with a majority.
+bool have_peers_left(Record record) {
+  record.server_urls = record.peer_urls;
+  return ask_servers(record) == Answer::kK3s;
+}
+
 // Without the first server, a user may have forced another one back to k3s, which then runs all pods. Before the
 // migration is verified, the lease covers that.
 Answer heed_peers(const Record& record, Answer of_first_server) {
-  const bool asks = record.phase == Phase::kMigrated && of_first_server < Answer::kK3s;
-  return asks && !find_k3s(record, record.peer_urls).empty() ? Answer::kK3s : of_first_server;
+  if (record.phase != Phase::kMigrated || of_first_server >= Answer::kK3s) return of_first_server;
+  return have_peers_left(record) ? Answer::kK3s : of_first_server;
+}
+
+// Only servers that have migrated count, because one that was left out may boot its old k3s at any time.
+void note_peers(Record& record) {
+  const auto config = load_kubeconfig(record.kubeconfig());
+  if (record.role != Role::kServer || !config) return;
+  record.peer_urls.clear();
+  for (const SiteNode& node : site_nodes(read_resources(*config, {api::kNodes})))
+    if (node.is_server && node.has_migrated && node.name != record.node && node.name != record.first_server)
+      record.peer_urls.push_back(record.api_url(node.address));
 }
 
 Result<kubeconfig::RestConfig> own_credentials(const Record& record) {
@@ -101,8 +117,10 @@ Status watch_site(Record& record, ServerPoller& server, const StopSkerry& stop_s
     }
     const std::string phase = answer == Answer::kSkerry ? site_phase(record) : "";
     const bool is_finished = phase == phase_name(Phase::kFinished);
-    if (record.phase == Phase::kVerifying && (is_finished || phase == phase_name(Phase::kMigrated)))
+    if (record.phase == Phase::kVerifying && (is_finished || phase == phase_name(Phase::kMigrated))) {
+      note_peers(record);
       (void)enter_phase(record, Phase::kMigrated);
+    }
     if (is_finished) return {};
     if (record.phase == Phase::kMigrated) continue;
     if (!is_skerry(answer) && !is_fenced && clock.mono() >= lease_end) {
@@ -141,7 +159,8 @@ void follow_rollback(const Record& record) {
   const bool awaits_first_server = is_k3s_blocked() && !record.is_rollback_requested;
   (void)wait_for_host(seconds(record.timeout_s) + kTimeToSelfFence, kWithoutFirstServer, [&]() -> std::string {
     const Answer answer = server->poll();
-    if (answer == Answer::kNone) return awaits_first_server ? "the first server does not answer" : "";
+    if (answer == Answer::kNone)
+      return awaits_first_server && !have_peers_left(record) ? "the first server does not answer" : "";
     // A first server that returns during a forced rollback has no majority, and rolls back when it sees k3s.
     const bool holds_site = answer == Answer::kSkerry || (answer == Answer::kCutOff && !record.is_rollback_requested);
     if (holds_site && record.role == Role::kServer && is_k3s_blocked()) return "the first server runs Skerry";
