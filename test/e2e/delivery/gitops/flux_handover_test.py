@@ -52,6 +52,7 @@ OUTSIDE = """---
 """.replace("LABELS", LABELS)
 CHARTS = {"chart": TEMPLATE, "edited": TEMPLATE + OUTSIDE, "revised": TEMPLATE, "valued": TEMPLATE,
           "sick": TEMPLATE.replace("replicas: 0", "replicas: 1"),
+          "away": TEMPLATE + "---\n{apiVersion: v1, kind: Secret, metadata: {name: away, namespace: kube-public}, stringData: {password: '{{ randAlphaNum 16 }}'}}",
           "rotated": "{apiVersion: v1, kind: ConfigMap, metadata: {name: rotated}, data: {value: '{{ randAlphaNum 8 }}'}}\n---\n" + TEMPLATE}
 
 
@@ -159,7 +160,8 @@ DEFINITIONS = {
     "paused": kustomization("paused", targetNamespace="default"),
     "prefixed": kustomization("prefixed", namePrefix="a-"),
     "sealed": kustomization("sealed", targetNamespace="default", decryption={"provider": "sops", "secretRef": {"name": "age"}})}
-OTHER_RELEASES = {"edited": "edited", "post": "chart", "revised": "revised", "valued": "valued", "sick": "sick", "forced": "sick", "rotated": "rotated"}
+OTHER_RELEASES = {"edited": "edited", "post": "chart", "revised": "revised", "valued": "valued", "sick": "sick", "forced": "sick", "rotated": "rotated",
+                  "away": "away"}
 first_commit = git.commit({
     "flux-system/gotk-components.yaml": components,
     "flux-system/gotk-sync.yaml": "".join(DEFINITIONS.values()) + release("same", True) + release("behind", False)
@@ -214,6 +216,9 @@ record_suffix("same", commit[:12])
 record_suffix("valued", "3")
 deleted = s.get(CORE + "secrets/valued")["data"]
 s.kubectl("delete", "secret/valued")
+AWAY = "/api/v1/namespaces/kube-public/secrets/away"
+away = s.get(AWAY)["data"]
+s.must("DELETE", AWAY)
 
 print("with the controllers")
 before = snapshot()
@@ -262,11 +267,14 @@ s.patch(CORE + "configmaps/rotated", {"data": {"value": "by-hand"}})
 s.kubectl("delete", "-n", "flux-system", "pod/slow")
 restart()
 code, said = adopt("60s")
-check(code == 0 and len(s.get(APPS)["items"]) == 14, "a second attempt completes it on a default server, and waits for the Applications: " + said)
+check(code == 0 and len(s.get(APPS)["items"]) == 15, "a second attempt completes it on a default server, and waits for the Applications: " + said)
 s.until("a generated value that was edited is reported", lambda: "differs between the chart" in json.dumps(s.get(APPS + "hr.default.rotated")))
 check(s.value("rotated") == "by-hand", "and is not generated again")
 s.patch(CORE + "configmaps/rotated", {"data": before["ConfigMap", "default", "rotated"]["data"]})
-for name in ("hr.default.rotated", "ks.flux-system.flux-system", "ks.flux-system.apps", "ks.flux-system.sealed", "ks.flux-system.prefixed",
+s.until("so is a deleted Secret of another namespace", lambda: "differs between the chart" in json.dumps(s.get(APPS + "hr.default.away")))
+check(not s.get(AWAY), "which gets neither a new password nor the record's")
+s.must("POST", AWAY.removesuffix("/away"), {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "away"}, "data": away})
+for name in ("hr.default.away", "hr.default.rotated", "ks.flux-system.flux-system", "ks.flux-system.apps", "ks.flux-system.sealed", "ks.flux-system.prefixed",
              "hr.default.behind", "hr.default.edited", "hr.default.post", "hr.default.revised", "hr.default.valued"):
     s.becomes(name + " is synced", "Synced", name=name)
 s.until("the edited release is synced", lambda: s.get(APPS + "hr.default.same").get("status", {}).get("healthyRevision"))
@@ -312,14 +320,12 @@ s.until("Flux's finalizer blocks no deletion", lambda: not s.get(KUSTOMIZATIONS 
 print("a Kustomization that was not adopted")
 apply(kustomization("fresh", targetNamespace="default"), "admin")
 s.becomes("it is synced", "Synced", name="ks.flux-system.fresh")
-s.patch(KUSTOMIZATIONS + "fresh", {"spec": {"suspend": True}})
-s.becomes("it is suspended", "Suspended", name="ks.flux-system.fresh")
-s.kubectl("annotate", "configmap/unmarked", "skerry.io/application-")
+# Drift repair cannot mark it again, because its data is immutable.
+s.patch(CORE + "configmaps/unmarked", {"metadata": {"annotations": {"skerry.io/application": None}}, "data": {"value": "own"}, "immutable": True})
+s.becomes("the repair fails", "Unhealthy", name="ks.flux-system.fresh", says="immutable")
 commit = s.push({"fresh/a.yaml": config("successor")})
-s.becomes("it has the commit", "Suspended", commit, "ks.flux-system.fresh")
-s.patch(KUSTOMIZATIONS + "fresh", {"spec": {"suspend": None}})
-s.becomes("it is resumed", "Synced", commit, "ks.flux-system.fresh")
-check(s.value("unmarked") and not s.value("marked"), "Flux's labels alone do not get an object pruned")
+s.becomes("it has the commit", "Synced", commit, "ks.flux-system.fresh")
+check(s.value("unmarked") == "own" and not s.value("marked"), "Flux's labels alone do not get an object pruned")
 
 print("back to Flux, and a second handover")
 apply(components, "flux")
