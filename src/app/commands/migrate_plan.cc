@@ -99,15 +99,15 @@ Status plan_agent(Record& record) {
   const Json balancer =
       json::parse_json(os::read_file(record.k3s_dir + "/agent/etc/k3s-agent-load-balancer.json").value_or(""))
           .value_or(Json());
-  for (const std::string& address : json::strings(json::find(balancer, "ServerAddresses")))
+  const std::vector<std::string> addresses = json::strings(json::find(balancer, "ServerAddresses"));
+  for (const std::string& address : addresses)
     if ("https://" + address != url) record.server_urls.push_back("https://" + address);
+  if (record.server_urls.size() > addresses.size()) record.balancer_url = url;
   if (json::str(record.settings, "token").empty() && json::str(record.settings, "token-file").empty())
     return migration_refusal("k3s's settings have no token, which the node needs to join Skerry");
   // k3s keeps working after the server in its settings is gone.
   for (const std::string& candidate : record.server_urls) {
-    Record probe = record;
-    probe.server_urls = {candidate};
-    if (TRY(migrate::ServerPoller::open(probe)).poll() == migrate::Answer::kNone) continue;
+    if (TRY(migrate::ServerPoller::open(record, {candidate})).poll() == migrate::Answer::kNone) continue;
     record.settings["server"] = candidate;
     return {};
   }
@@ -132,7 +132,7 @@ Status plan_node(Record& record) {
         os::real_path(path) != os::real_path(record.kubelet_dir()) + path.substr(path.rfind('/')))
       return migration_refusal(path + " is a mount point or a link, so the layout of k3s is unknown");
   const bool is_late = record.role == Role::kAgent && !migrate::is_containerd_running() &&
-                       migrate::is_skerry(TRY(migrate::ServerPoller::open(record)).poll());
+                       migrate::is_skerry(TRY(migrate::ServerPoller::open(record, record.server_urls)).poll());
   const auto containerd = is_late ? migrate::usual_containerd(record.k3s_dir) : migrate::describe_containerd();
   if (!containerd) return migration_refusal(containerd.error().message);
   record.containerd = *containerd;

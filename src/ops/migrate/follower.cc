@@ -23,14 +23,23 @@ constexpr char kWithoutFirstServer[] =
 bool means_rollback(Answer answer) { return answer == Answer::kK3s || answer == Answer::kRollbackNotice; }
 
 // False while one of them runs Skerry with a majority.
-bool have_peers_left(Record record) {
-  record.server_urls = record.peer_urls;
-  return ask_servers(record) == Answer::kK3s;
+bool have_peers_left(const Record& record) { return ask_servers(record, record.peer_urls) == Answer::kK3s; }
+
+// k3s's list can have a server that was left out of the migration, and that may boot its old k3s at any time. A load
+// balancer may then lead to it.
+Answer discount_unmigrated_servers(const Record& record) {
+  std::vector<std::string> others = record.server_urls, migrated = record.peer_urls;
+  std::erase_if(others, [&](const std::string& url) { return std::ranges::count(migrated, url) > 0; });
+  if (migrated.empty()) return Answer::kK3s;
+  if (!find_k3s(record, others).empty()) std::erase(migrated, record.balancer_url);
+  return ask_servers(record, migrated);
 }
 
 // Without the first server, a user may have forced another one back to k3s, which then runs all pods. Before the
 // migration is verified, the lease covers that.
 Answer heed_peers(const Record& record, Answer of_first_server) {
+  if (record.role == Role::kAgent)
+    return of_first_server == Answer::kK3s ? discount_unmigrated_servers(record) : of_first_server;
   if (record.phase != Phase::kMigrated || of_first_server >= Answer::kK3s) return of_first_server;
   return have_peers_left(record) ? Answer::kK3s : of_first_server;
 }
@@ -43,6 +52,15 @@ void note_peers(Record& record) {
   for (const SiteNode& node : site_nodes(read_resources(*config, {api::kNodes})))
     if (node.is_server && node.has_migrated && node.name != record.node && node.name != record.first_server)
       record.peer_urls.push_back(record.api_url(node.address));
+}
+
+// An agent may not list the Nodes.
+void note_answering_servers(Record& record, const ServerPoller& server) {
+  if (record.role != Role::kAgent) return;
+  const size_t known = record.peer_urls.size();
+  for (const std::string& url : server.migrated_urls())
+    if (std::ranges::count(record.peer_urls, url) == 0) record.peer_urls.push_back(url);
+  if (record.peer_urls.size() > known) (void)write_record(record);
 }
 
 Result<kubeconfig::RestConfig> own_credentials(const Record& record) {
@@ -90,6 +108,7 @@ Status switch_host(Record& record, ServerPoller& server) {
     TRY(stop_k3s_pods(record));
     TRY(confirm_step(record, server, Answer::kSwitchNotice));
   }
+  note_answering_servers(record, server);
   log_progress("Starting Skerry");
   TRY(start_skerry(record));
   return enter_phase(record, Phase::kVerifying);
@@ -107,7 +126,9 @@ Status watch_site(Record& record, ServerPoller& server, const StopSkerry& stop_s
   MonoTime lease_end = clock.mono();  // A restart of this service must not extend it.
   bool is_fenced = false, may_be_stopped = record.phase == Phase::kVerifying;
   for (int answers_of_k3s = 0;; sleep_for(seconds(record.phase == Phase::kVerifying ? 1 : 3))) {
-    const Answer answer = heed_peers(record, server.poll());
+    const Answer polled = server.poll();
+    note_answering_servers(record, server);
+    const Answer answer = heed_peers(record, polled);
     answers_of_k3s = answer == Answer::kK3s ? answers_of_k3s + 1 : 0;
     if (answer == Answer::kRollbackNotice || answers_of_k3s == 2) return Error(Reason::kConflict, kSiteHasRolledBack);
     if (is_skerry(answer)) {
@@ -139,11 +160,11 @@ Status watch_site(Record& record, ServerPoller& server, const StopSkerry& stop_s
 }  // namespace
 
 Status follow_first_server(Record& record, const StopSkerry& stop_skerry) {
-  Result<ServerPoller> opened = ServerPoller::open(record);
+  Result<ServerPoller> opened = ServerPoller::open(record, record.server_urls);
   // Only the first server's decision may end a completed migration.
   while (!opened && record.phase == Phase::kMigrated && check_k3s_is_installed(record)) {
     sleep_for(seconds(10));
-    opened = ServerPoller::open(record);
+    opened = ServerPoller::open(record, record.server_urls);
   }
   ServerPoller server = TRY(std::move(opened));
   TRY(prepare_host(record, record.phase != Phase::kPreparing || !is_skerry(server.poll())));
@@ -153,7 +174,7 @@ Status follow_first_server(Record& record, const StopSkerry& stop_skerry) {
 }
 
 void follow_rollback(const Record& record) {
-  Result<ServerPoller> server = ServerPoller::open(record);
+  Result<ServerPoller> server = ServerPoller::open(record, record.server_urls);
   if (!server) return;
   // Servers that start k3s could form a quorum without the first one, which may still wait for a node.
   const bool awaits_first_server = is_k3s_blocked() && !record.is_rollback_requested;

@@ -89,20 +89,21 @@ Result<std::vector<std::string>> NoticeServer::missing(std::vector<std::string> 
   return nodes;
 }
 
-Result<ServerPoller> ServerPoller::open(const Record& record) {
+Result<ServerPoller> ServerPoller::open(const Record& record, std::vector<std::string> urls) {
   const std::string agent = record.k3s_dir + "/agent/";
   http::ClientTls tls{.ca_pem = TRY(os::read_file(agent + "server-ca.crt")),
                       .cert_pem = TRY(os::read_file(agent + "client-kubelet.crt")),
                       .key_pem = TRY(os::read_file(agent + "client-kubelet.key")),
                       .server_name = kApiServerName};
   http::disregard_dates_under(tls.ca_pem);
-  return ServerPoller(record.server_urls, std::move(tls));
+  return ServerPoller(std::move(urls), std::move(tls));
 }
 
 Answer ServerPoller::poll() {
   Answer strongest = Answer::kNone;
   for (const std::string& url : urls_) {
     const Answer answer = answer_in(ask_server("GET", url, {.ca_pem = tls_.ca_pem, .server_name = kApiServerName}));
+    if (is_skerry(answer) || answer >= Answer::kUnmountNotice) migrated_urls_.insert(url);
     if (answer >= Answer::kUnmountNotice) {
       notice_ = answer;
       notice_url_ = url;
@@ -118,16 +119,14 @@ Status ServerPoller::report(const std::string& error) {
   return {};
 }
 
-Answer ask_servers(const Record& record) {
-  Result<ServerPoller> server = ServerPoller::open(record);
+Answer ask_servers(const Record& record, const std::vector<std::string>& urls) {
+  Result<ServerPoller> server = ServerPoller::open(record, urls);
   return server ? server->poll() : Answer::kNone;
 }
 
-std::string find_k3s(Record record, const std::vector<std::string>& urls) {
-  for (const std::string& url : urls) {
-    record.server_urls = {url};
-    if (ask_servers(record) == Answer::kK3s) return url;
-  }
+std::string find_k3s(const Record& record, const std::vector<std::string>& urls) {
+  for (const std::string& url : urls)
+    if (ask_servers(record, {url}) == Answer::kK3s) return url;
   return "";
 }
 

@@ -7,6 +7,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -46,8 +47,10 @@ class NoticeServer {
 
 class ServerPoller {
  public:
-  static Result<ServerPoller> open(const Record& record);
+  static Result<ServerPoller> open(const Record& record, std::vector<std::string> urls);
   Answer poll();
+  // The URLs at which Skerry or a notice has answered so far.
+  const std::set<std::string>& migrated_urls() const { return migrated_urls_; }
   // Reports to the source of the last notice that this host has done what it asks, or else the error.
   Status report(const std::string& error);
 
@@ -56,13 +59,15 @@ class ServerPoller {
 
   std::vector<std::string> urls_;
   http::ClientTls tls_;
+  std::set<std::string> migrated_urls_;
   std::string notice_url_;
   Answer notice_ = Answer::kNone;
 };
 
 // One poll. kNone if the credentials cannot be read.
-Answer ask_servers(const Record& record);
+Answer ask_servers(const Record& record, const std::vector<std::string>& urls);
+inline Answer ask_servers(const Record& record) { return ask_servers(record, record.server_urls); }
 // The first of `urls` at which k3s answers, whatever the others do. Empty if there is none.
-std::string find_k3s(Record record, const std::vector<std::string>& urls);
+std::string find_k3s(const Record& record, const std::vector<std::string>& urls);
 
 }  // namespace skerry::migrate

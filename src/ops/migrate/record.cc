@@ -26,6 +26,7 @@ constexpr std::pair<const char*, std::string Record::*> kTextFields[] = {{"messa
                                                                          {"k3sExecutable", &Record::k3s_executable},
                                                                          {"k3sKubeconfig", &Record::k3s_kubeconfig},
                                                                          {"executable", &Record::executable},
+                                                                         {"balancerURL", &Record::balancer_url},
                                                                          {"environment", &Record::environment},
                                                                          {"replicatedData", &Record::replicated_data}};
 constexpr std::pair<const char*, bool Record::*> kBoolFields[] = {{"forced", &Record::is_forced},

@@ -49,7 +49,8 @@ struct Record {
   std::string address{};                   // of the first server under k3s, on that one
   std::string first_server{};              // its node name, on another server
   std::vector<std::string> server_urls{};  // where the first server may answer; on that one, the other servers
-  std::vector<std::string> peer_urls{};    // on another server: the remaining servers that have migrated
+  std::vector<std::string> peer_urls{};    // the servers that have migrated; on a server, without the first one
+  std::string balancer_url{};              // the entry of server_urls that is not a server's own address, if any
   std::vector<std::string> other_nodes{};  // that the first server switches with itself
   int64_t timeout_s = 0;
   bool is_forced = false;              // The user accepts the blockers that can be accepted.

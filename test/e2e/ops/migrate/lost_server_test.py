@@ -1,20 +1,30 @@
 #!/usr/bin/env python3
 # Long: it runs three control planes.
-"""Three servers lose power during the verification. Later the first one fails, the others return to k3s, and it follows them."""
+"""Three servers lose power during the verification, and a server that was left out boots its k3s.
+
+Later the first server fails, another one is forced back to k3s, and all hosts follow it."""
+import json
+
 from k3s_site import Site
 from shop import SKERRY, Shop, migrate, phase, picky_workload, runs
+from stray_k3s import Refusal, stray_k3s
 
 from lib import check, done, poll, require
 
-site = Site(servers=3, agents=0)
-first, others = site.server, site.servers[1:]
+LEFT_OUT = "10.99.0.50"
+
+site = Site(servers=3, agents=1)
+(first, second, third), (agent,) = site.servers, site.agents
+balancer = agent.path("/var/lib/rancher/k3s/agent/etc/k3s-agent-load-balancer.json")
+known = json.loads(balancer.read_text())
+balancer.write_text(json.dumps({**known, "ServerAddresses": [*known["ServerAddresses"], LEFT_OUT + ":6443"]}))
 shop = Shop(site)
 site.create(picky_workload())
 site.wait_until_ready()
 
 for machine in site.machines:
     machine.spawn(SKERRY, "migrate", "from-k3s", "--force")
-require("all servers run Skerry", lambda: all(phase(machine) == "Verifying" for machine in site.machines), 300)
+require("all hosts run Skerry", lambda: all(phase(machine) == "Verifying" for machine in site.machines), 300)
 shop.check_served_by("skerry", "during the verification")
 require("all are voters", lambda: "learner" not in first.run("skerry", "member", "list").stdout)
 for machine in site.machines:
@@ -25,9 +35,26 @@ shop.check_served_by("skerry", "after a power cut of all")
 site.kubectl("delete", "deployment", "a-picky")
 require("the migration completes", lambda: all(phase(machine) == "Migrated" for machine in site.machines), 180)
 
-first.power_cut()
-commands = [machine.spawn(SKERRY, "migrate", "rollback", "--force") for machine in others]
-check([command.wait(timeout=400) for command in commands] == [0, 0], "they return to k3s without it")
+third.power_cut()
+with stray_k3s(site, third.address):
+    require("k3s beside a majority is reported", lambda: "Stop k3s there" in migrate(first, "status").stdout, 60)
+    check([phase(machine) for machine in (first, second, agent)] == ["Migrated"] * 3, "and no host follows it")
+require("the report ends with it", lambda: "Stop k3s there" not in migrate(first, "status").stdout, 60)
+
+with stray_k3s(site, LEFT_OUT):
+    for machine in (first, second, agent):
+        machine.power_cut()
+    Refusal.count = 0
+    agent.boot()
+    require("the agent hears only a server that was left out", lambda: Refusal.count >= 8 or phase(agent) != "Migrated", 240)
+    check(phase(agent) == "Migrated" and runs(agent) == {"skerry"}, "it keeps running Skerry")
+
+for machine in (second, third):
+    machine.boot()
+require("two servers have a majority", lambda: site.kubectl("get", "--raw", "/readyz", via=second), 120)
+command = second.spawn(SKERRY, "migrate", "rollback", "--force")
+require("the other hosts follow a forced rollback", lambda: all(phase(machine) == "RolledBack" for machine in (second, third, agent)), 500)
+check(command.wait(timeout=60) == 0, "and the command succeeds")
 
 first.boot()
 require("the first server notices that", lambda: "another server has returned to k3s" in migrate(first, "status").stdout, 120)
