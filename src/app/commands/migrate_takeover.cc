@@ -231,8 +231,7 @@ void await_start() {
 }
 
 void print_migration_status(const Record& record, bool as_json) {
-  const bool is_watched =
-      !is_at_rest(record.phase) || (record.phase == Phase::kMigrated && record.role == Role::kFirstServer);
+  const bool is_watched = !is_at_rest(record.phase) || record.phase == Phase::kMigrated;
   const std::string failure = is_watched ? migrate::current_failure() : "";
   if (as_json)
     std::cout << json::dump(

@@ -27,31 +27,42 @@ bool have_peers_left(const Record& record) { return ask_servers(record, record.p
 
 // k3s's list can have a server that was left out of the migration, and that may boot its old k3s at any time. A load
 // balancer may then lead to it.
-Answer discount_unmigrated_servers(const Record& record) {
-  std::vector<std::string> others = record.server_urls, migrated = record.peer_urls;
-  std::erase_if(others, [&](const std::string& url) { return std::ranges::count(migrated, url) > 0; });
-  if (migrated.empty()) return Answer::kK3s;
-  if (!find_k3s(record, others).empty()) std::erase(migrated, record.balancer_url);
-  return ask_servers(record, migrated);
+std::vector<std::string> urls_that_agent_trusts(const Record& record) {
+  std::vector<std::string> urls = record.peer_urls.empty() ? record.server_urls : record.peer_urls;
+  if (urls.size() > 1) std::erase(urls, record.balancer_url);
+  return urls;
+}
+
+// Where a k3s that this host does not follow would otherwise go unreported.
+std::vector<std::string> urls_to_search(const Record& record, Answer answer) {
+  if (answer != Answer::kSkerry) return record.role == Role::kAgent ? record.server_urls : record.peer_urls;
+  // The first server watches those that have migrated.
+  std::vector<std::string> urls = record.role == Role::kAgent ? record.server_urls : std::vector<std::string>();
+  std::erase_if(urls, [&](const std::string& url) { return std::ranges::count(record.peer_urls, url) > 0; });
+  return urls;
 }
 
 // Without the first server, a user may have forced another one back to k3s, which then runs all pods. Before the
 // migration is verified, the lease covers that.
 Answer heed_peers(const Record& record, Answer of_first_server) {
   if (record.role == Role::kAgent)
-    return of_first_server == Answer::kK3s ? discount_unmigrated_servers(record) : of_first_server;
+    return of_first_server == Answer::kK3s ? ask_servers(record, urls_that_agent_trusts(record)) : of_first_server;
   if (record.phase != Phase::kMigrated || of_first_server >= Answer::kK3s) return of_first_server;
   return have_peers_left(record) ? Answer::kK3s : of_first_server;
 }
 
 // Only servers that have migrated count, because one that was left out may boot its old k3s at any time.
-void note_peers(Record& record) {
+// False if the Nodes cannot be read.
+bool note_peers(Record& record) {
+  if (record.role != Role::kServer) return true;
   const auto config = load_kubeconfig(record.kubeconfig());
-  if (record.role != Role::kServer || !config) return;
+  if (!config) return false;
+  const ClusterFacts cluster = read_resources(*config, {api::kNodes});
   record.peer_urls.clear();
-  for (const SiteNode& node : site_nodes(read_resources(*config, {api::kNodes})))
+  for (const SiteNode& node : site_nodes(cluster))
     if (node.is_server && node.has_migrated && node.name != record.node && node.name != record.first_server)
       record.peer_urls.push_back(record.api_url(node.address));
+  return cluster.is_complete(api::kNodes);
 }
 
 // An agent may not list the Nodes.
@@ -61,6 +72,12 @@ void note_answering_servers(Record& record, const ServerPoller& server) {
   for (const std::string& url : server.migrated_urls())
     if (std::ranges::count(record.peer_urls, url) == 0) record.peer_urls.push_back(url);
   if (record.peer_urls.size() > known) (void)write_record(record);
+}
+
+Answer poll_site(Record& record, ServerPoller& server) {
+  const Answer answer = server.poll();
+  note_answering_servers(record, server);
+  return heed_peers(record, answer);
 }
 
 Result<kubeconfig::RestConfig> own_credentials(const Record& record) {
@@ -89,9 +106,9 @@ Status await_switch(Record& record, ServerPoller& server) {
 }
 
 // Confirms the notice `done` until the first server has gone further. Only that one knows whether k3s may return.
-Status confirm_step(const Record& record, ServerPoller& server, Answer done) {
+Status confirm_step(Record& record, ServerPoller& server, Answer done) {
   return wait_for_host(seconds(3 * record.timeout_s), kWithoutFirstServer, [&]() -> Result<std::string> {
-    const Answer answer = server.poll();
+    const Answer answer = poll_site(record, server);
     if (means_rollback(answer)) return internal_error(kSiteHasRolledBack);
     if (is_skerry(answer) || answer > done) return "";
     if (answer == done) (void)server.report("");
@@ -108,7 +125,6 @@ Status switch_host(Record& record, ServerPoller& server) {
     TRY(stop_k3s_pods(record));
     TRY(confirm_step(record, server, Answer::kSwitchNotice));
   }
-  note_answering_servers(record, server);
   log_progress("Starting Skerry");
   TRY(start_skerry(record));
   return enter_phase(record, Phase::kVerifying);
@@ -125,10 +141,9 @@ Status watch_site(Record& record, ServerPoller& server, const StopSkerry& stop_s
   std::optional<MonoTime> due = clock.mono() + seconds(2 * record.timeout_s + 60);
   MonoTime lease_end = clock.mono();  // A restart of this service must not extend it.
   bool is_fenced = false, may_be_stopped = record.phase == Phase::kVerifying;
+  StrayK3s stray;
   for (int answers_of_k3s = 0;; sleep_for(seconds(record.phase == Phase::kVerifying ? 1 : 3))) {
-    const Answer polled = server.poll();
-    note_answering_servers(record, server);
-    const Answer answer = heed_peers(record, polled);
+    const Answer answer = poll_site(record, server);
     answers_of_k3s = answer == Answer::kK3s ? answers_of_k3s + 1 : 0;
     if (answer == Answer::kRollbackNotice || answers_of_k3s == 2) return Error(Reason::kConflict, kSiteHasRolledBack);
     if (is_skerry(answer)) {
@@ -139,11 +154,14 @@ Status watch_site(Record& record, ServerPoller& server, const StopSkerry& stop_s
     const std::string phase = answer == Answer::kSkerry ? site_phase(record) : "";
     const bool is_finished = phase == phase_name(Phase::kFinished);
     if (record.phase == Phase::kVerifying && (is_finished || phase == phase_name(Phase::kMigrated))) {
-      note_peers(record);
+      if (!note_peers(record)) continue;
       (void)enter_phase(record, Phase::kMigrated);
     }
     if (is_finished) return {};
-    if (record.phase == Phase::kMigrated) continue;
+    if (record.phase == Phase::kMigrated) {
+      if (answers_of_k3s == 0) stray.report(find_k3s(record, urls_to_search(record, answer)));
+      continue;
+    }
     if (!is_skerry(answer) && !is_fenced && clock.mono() >= lease_end) {
       may_be_stopped = true;
       is_fenced = fence_own_pods(stop_skerry);

@@ -154,20 +154,12 @@ Status patch_nodes(const Record& record, Phase phase) {
 // A user can roll the other servers back while this one is off.
 Status watch_other_servers(const Record& record) {
   int answers_of_k3s = 0;
-  std::string stray;
-  clear_failure();
+  StrayK3s stray;
   for (bool is_annotated = false;; sleep_for(seconds(is_annotated ? 10 : 1))) {
     const std::string k3s = find_k3s(record, record.server_urls);
     const bool has_left = !k3s.empty() && ask_servers(record) == Answer::kK3s;
     answers_of_k3s = has_left ? answers_of_k3s + 1 : 0;
-    // The remaining servers have a majority, so only a user can tell which cluster is to stay.
-    if (!has_left && std::exchange(stray, k3s) != k3s) {
-      if (k3s.empty()) clear_failure();
-      else
-        report_failure(
-            "k3s answers at " + k3s +
-            " while Skerry runs, so pods may run twice. Stop k3s there, or run `skerry migrate rollback --force`");
-    }
+    if (!has_left) stray.report(k3s);
     if (answers_of_k3s == 2) return Error(Reason::kConflict, kOthersHaveLeft);
     // The annotation ends the other hosts' leases, so it follows the decision that no rollback starts by itself.
     is_annotated = is_annotated || patch_nodes(record, Phase::kMigrated);

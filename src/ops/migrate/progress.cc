@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <iostream>
+#include <utility>
 
 #include "lib/base/duration.h"
 #include "lib/base/thread.h"
@@ -32,6 +33,13 @@ void report_failure(const std::string& message) {
 void clear_failure() { (void)os::remove_file(kFailureFile); }
 
 std::string current_failure() { return os::read_file(kFailureFile).value_or(""); }
+
+void StrayK3s::report(const std::string& url) {
+  if (std::exchange(reported_, url) == url) return;
+  if (url.empty()) return clear_failure();
+  report_failure("k3s answers at " + url +
+                 " while Skerry runs, so pods may run twice. Stop k3s there, or run `skerry migrate rollback --force`");
+}
 
 Status wait_until(milliseconds timeout, const WaitCheck& check) {
   constexpr seconds kLogInterval{3};

@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <functional>
+#include <optional>
 #include <string>
 
 #include "lib/base/clock.h"
@@ -17,6 +18,16 @@ void log_progress(std::string line);
 void report_failure(const std::string& message);
 void clear_failure();
 std::string current_failure();  // empty if there is none
+
+// The report of a k3s that this host does not follow. Only a user can tell which cluster is to stay.
+class StrayK3s {
+ public:
+  // `url` is empty if there is none.
+  void report(const std::string& url);
+
+ private:
+  std::optional<std::string> reported_;
+};
 
 using WaitCheck = std::function<Result<std::string>()>;
 inline constexpr std::chrono::years kForever{100};

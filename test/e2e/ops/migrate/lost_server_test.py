@@ -48,13 +48,15 @@ with stray_k3s(site, LEFT_OUT):
     agent.boot()
     require("the agent hears only a server that was left out", lambda: Refusal.count >= 8 or phase(agent) != "Migrated", 240)
     check(phase(agent) == "Migrated" and runs(agent) == {"skerry"}, "it keeps running Skerry")
+    check(poll(lambda: f"k3s answers at https://{LEFT_OUT}" in migrate(agent, "status").stdout, 60), "and reports that server")
 
-for machine in (second, third):
-    machine.boot()
-require("two servers have a majority", lambda: site.kubectl("get", "--raw", "/readyz", via=second), 120)
-command = second.spawn(SKERRY, "migrate", "rollback", "--force")
-require("the other hosts follow a forced rollback", lambda: all(phase(machine) == "RolledBack" for machine in (second, third, agent)), 500)
-check(command.wait(timeout=60) == 0, "and the command succeeds")
+# Without a quorum of etcd the stand-in's port stays closed, so the mock answers for the server that has returned.
+third.boot()
+with stray_k3s(site, second.address):
+    require("the other hosts follow a server that has migrated", lambda: all(runs(machine) == {"k3s"} for machine in (third, agent)), 240)
+second.boot()
+check(migrate(second, "rollback", "--force").returncode == 0, "that server rolls back without the first one")
+require("and the others complete their rollback", lambda: all(phase(machine) == "RolledBack" for machine in (third, agent)), 300)
 
 first.boot()
 require("the first server notices that", lambda: "another server has returned to k3s" in migrate(first, "status").stdout, 120)
