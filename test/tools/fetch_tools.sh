@@ -1,7 +1,7 @@
 #!/bin/bash
 # Programs that only the tests need, unpacked from Debian packages into DIR/bin without being installed (a kubectl
 # may be there already): kubectl-1.20 (SPDY), kubectl-1.32 and kubectl-1.36 (WebSocket), docker-registry, etcd, pebble; DIR/alertmanager, DIR/cni, DIR/redis, DIR/postgresql, DIR/sqlite, DIR/sshd and DIR/sysupdate.
-# Debian 12 has no cosign, flux, helm, minio or sops. They come from conda-forge if micromamba is installed.
+# Debian 12 has no cosign, flux, helm, minio, otel-tui or sops. They come from conda-forge if micromamba is installed.
 #   fetch_tools.sh DIR [THIRD_PARTY_DIR]
 # DIR/k3s-host and DIR/kubernetes hold the parts of the stand-in for k3s (test/e2e/ops/migrate).
 # With a third word, `qemu`: the user-mode emulators of the other architectures instead; `kubectl`: only DIR/bin/kubectl;
@@ -115,6 +115,7 @@ fetch_from_conda_forge cosign=3.0 cosign-3 cosign || failed=1
 fetch_from_conda_forge flux=2.8 flux || failed=1
 fetch_from_conda_forge kubernetes-helm=4.2 helm || failed=1
 fetch_from_conda_forge minio-server=2025.01 minio || failed=1
+fetch_from_conda_forge otel-tui=0.7 otel-tui || failed=1
 fetch_from_conda_forge go-sops=3.13 sops || failed=1
 fetch_tree cni containernetworking-plugins || failed=1
 fetch_kubernetes || failed=1

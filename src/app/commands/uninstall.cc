@@ -53,6 +53,7 @@ constexpr const char* kDataEntries[] = {"server",
                                         "bin/skerry-shim.sum",
                                         "bin/skerry-shim.version",
                                         "image-differences",
+                                        "telemetry",
                                         "upgrade",
                                         "machine",
                                         "lock"};

@@ -24,6 +24,8 @@
 #include "ops/hub_images/site_end.h"
 #include "ops/node_settings/coordinator.h"
 #include "ops/status/log_filter.h"
+#include "ops/telemetry/relay.h"
+#include "ops/telemetry/relay_site.h"
 #include "ops/upgrade/turn.h"
 
 namespace skerry::app {
@@ -101,6 +103,7 @@ struct SiteSlots {
   std::function<Json()> probe_datastore;
   std::shared_ptr<fleet::LiveStatusSlot> live = std::make_shared<fleet::LiveStatusSlot>("the site");
   std::shared_ptr<hub_images::SiteEndSlot> images = std::make_shared<hub_images::SiteEndSlot>("the site");
+  telemetry::SiteRelay telemetry = telemetry::make_site_relay();
 };
 
 // Flags of a later version are left out.
@@ -117,6 +120,7 @@ Result<std::unique_ptr<client::AddOn>> start_site(client::AddOnContext& context,
   site.live_status = slots.live;
   site.probe_datastore = slots.probe_datastore;
   site.features[hub_images::kFeatureName] = hub_images::site_feature(slots.images);
+  site.features[telemetry::kRelayFeature] = slots.telemetry.feature;
   return fleet::make_site(context, sources, std::move(site));
 }
 
@@ -187,6 +191,7 @@ void add_fleet(const Options& options, AddOnRow& gitops_row, std::vector<gitops:
   using Made = Result<std::unique_ptr<client::AddOn>>;
   const SiteSlots slots{probe_datastore};
   gitops_row.routes.push_back(fleet::live_status_route(slots.live));
+  gitops_row.routes.push_back(slots.telemetry.route);
   gitops_row.routes.push_back(hub_images::site_route(slots.images, options.has("hub") && !options.text("hub").empty()));
   if (options.has("hub") && !options.text("hub").empty()) {
     gitops_row.at_once = true;

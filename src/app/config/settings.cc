@@ -19,6 +19,7 @@
 #include "app/config/runtime_settings.h"
 #include "app/config/scheduler_settings.h"
 #include "app/config/snapshot_settings.h"
+#include "app/config/telemetry_settings.h"
 #include "app/config/uplink_settings.h"
 #include "app/node/lifecycle.h"
 #include "app/server/add_on_table.h"
@@ -271,6 +272,7 @@ Status check_settings(const Options& options) {
     (void)TRY(open_bucket(options, SystemClock()));
   }
   if (options.has("pull-bandwidth")) (void)TRY(pull_bandwidth(options));
+  (void)TRY(telemetry_settings(options));
   TRY(check_gitops_settings(options));
   TRY(check_fleet_settings(options));
   if (!options.flag("disable-agent")) TRY(check_node(options));

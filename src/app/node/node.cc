@@ -18,6 +18,7 @@
 #include "app/config/settings.h"
 #include "app/config/uplink_settings.h"
 #include "app/node/lifecycle.h"
+#include "app/node/node_telemetry.h"
 #include "app/node/settings_trial.h"
 #include "app/node/swapping.h"
 #include "app/node/test_pod.h"
@@ -26,6 +27,7 @@
 #include "kube/api/servers.h"
 #include "kube/auth/certificates.h"
 #include "kube/client/metrics.h"
+#include "lib/base/exposition.h"
 #include "lib/base/log.h"
 #include "lib/os/files.h"
 #include "lib/os/sysinfo.h"
@@ -125,6 +127,7 @@ Status NodeProcess::create_components() {
   create_image_folder();
   create_node_backup();
   create_local_changes();
+  telemetry_ = TRY(make_node_telemetry(options_, config_, *core_, *agent_));
   create_kubelet_api();
   local_api_ = std::make_unique<LocalApi>(layout_.api_socket(), config_.name, *agent_, *kubelet_, local_changes_.get(),
                                           clock_, config_.uplink_state);
@@ -163,6 +166,7 @@ Status NodeProcess::start_components() {
   list.add_stop("service proxy", [this] { network_->services().stop_proxy(); });
   list.add("ingress", network_->ingress_proxy());
   list.add("node backup", *node_backup_);
+  if (telemetry_) list.add("telemetry", *telemetry_);
 
   // Requests end before the components that serve them. This also thaws the pods that a volume copy has frozen.
   list.add_stop("kubelet API requests", [this] { kubelet_->stop(); });
@@ -276,6 +280,10 @@ void NodeProcess::create_kubelet_api() {
   network_->add_routes(routes);
   neighbours::add_routes(routes, *peers_);
   estate::add_routes(routes, *node_backup_);
+  if (telemetry_)
+    routes.add({telemetry::kOwnMetricsPath, [this](const http::Request&, http::ResponseWriter& writer) {
+                  return writer.send(200, kExpositionType, telemetry_->metrics()), Status();
+                }});
   if (const std::string root = options_.text("backup-dir"); !root.empty())
     routes.add({backup::kPeerDirectoryPath, backup::peer_directory_handler(root)});
   agent::KubeletServerOptions settings{.address = any_address(config_.identity.cluster),

@@ -37,6 +37,7 @@
 #include "ops/local_api/site.h"
 #include "ops/node_settings/follower.h"
 #include "ops/replace/steward.h"
+#include "ops/telemetry/node_sources.h"
 #include "ops/upgrade/follower.h"
 #include "ops/upgrade/os_follower.h"
 
@@ -110,7 +111,8 @@ class NodeProcess {
   std::unique_ptr<agent::Agent> agent_;
   std::unique_ptr<agent::ImageFolder> image_folder_;
   std::unique_ptr<estate::Steward> node_backup_;
-  std::unique_ptr<onsite::Site> local_changes_;  // Null on a server, unless its node uses local changes.
+  std::unique_ptr<onsite::Site> local_changes_;        // Null on a server, unless its node uses local changes.
+  std::unique_ptr<telemetry::NodeSources> telemetry_;  // Null without a backend.
   std::unique_ptr<cri::Service> cri_;
   std::unique_ptr<agent::KubeletServer> kubelet_;
   std::unique_ptr<agent::PodResources> pod_resources_;

@@ -10,6 +10,7 @@
 #include "app/config/issuer_settings.h"
 #include "app/config/rebalance_settings.h"
 #include "app/server/backup_wiring.h"
+#include "app/server/telemetry_wiring.h"
 #include "control/controllers/runtime_classes.h"
 #include "control/controllers/signature_policies.h"
 #include "control/controllers/storage/snapshots/add_on.h"
@@ -183,6 +184,9 @@ std::vector<AddOnRow> add_on_table(const Options& options, const Layout& layout,
   rows.push_back({.name = "upgrades", .kinds = {upgrade::plans_gvr()}, .make = [probes](auto& context) {
                     return upgrade::make_planner(context, probes);
                   }});
+
+  // Events and scraped metrics for the telemetry queue.
+  add_telemetry_rows(options, rows);
 
   // Scheduled backups.
   rows.push_back(backup_schedules_row(options, layout));

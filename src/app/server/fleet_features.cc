@@ -3,6 +3,7 @@
 #include "app/config/fleet_settings.h"
 #include "app/server/alerts_wiring.h"
 #include "app/server/inventory_wiring.h"
+#include "app/server/telemetry_wiring.h"
 #include "app/server/webhook_wiring.h"
 #include "delivery/fleet/hub/command_routes.h"
 #include "delivery/fleet/site/link_events.h"
@@ -48,6 +49,7 @@ void add_hub_features(const Options& options, fleet::HubOptions& hub, AddOnRow& 
                       const std::function<Json()>& probe_datastore) {
   add_hub_alerts(hub, row, probe_datastore);
   add_inventory_to_hub(hub, row);
+  add_telemetry_to_hub(options, hub);
   hub.features.push_back(fleet::add_command_routes(row.routes));
   hub.features.emplace_back(make_hub_webhooks);
   hub.features.emplace_back(site_secrets::make_hub_end);

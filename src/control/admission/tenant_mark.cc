@@ -10,6 +10,8 @@ bool names_urls(const api::Gvr& gvr) {
     return gvr.resource == "rollouts" || gvr.resource == "analysisruns" || gvr.resource.ends_with("analysistemplates");
   return (gvr.group == "skerry.io" && gvr.resource == "sources") ||
          (gvr.group == "keda.sh" && gvr.resource == "scaledobjects") ||
+         (gvr.group == "monitoring.coreos.com" &&
+          (gvr.resource == "servicemonitors" || gvr.resource == "podmonitors")) ||
          (gvr.group == "helm.cattle.io" && gvr.resource == "helmcharts");
 }
 

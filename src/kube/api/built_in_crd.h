@@ -19,7 +19,8 @@ inline bool is_unchanged_built_in(const Meta& crd) {
 // Release 7a9bd3d9 lacked these CRDs, so whatever installed them there must still succeed: any client may create or
 // apply one in the place of the built-in one.
 inline bool yields_to_any_installer(std::string_view crd) {
-  return crd == "scaledobjects.keda.sh" || crd == "verticalpodautoscalers.autoscaling.k8s.io";
+  return crd == "scaledobjects.keda.sh" || crd == "verticalpodautoscalers.autoscaling.k8s.io" ||
+         crd == "servicemonitors.monitoring.coreos.com" || crd == "podmonitors.monitoring.coreos.com";
 }
 
 }  // namespace skerry::api

@@ -107,7 +107,7 @@ Causes node_causes(const Json& node) {
   }
   for (const std::string type : {"DiskPressure", "MemoryPressure", "PIDPressure", "NetworkUnavailable"})
     if (api::condition_is_true(node, type)) add(Severity::kWarning, reason::kNodePressure, "reports " + type, type);
-  for (const std::string type : {"ServerEstranged", "UplinkBudgetUsedUp"})
+  for (const std::string type : {"ServerEstranged", "UplinkBudgetUsedUp", "TelemetryImpaired"})
     if (api::condition_is_true(node, type)) add(Severity::kWarning, type, "reports " + type, type);
   if (const char* type = api::node_faults::kDiskCondition; api::condition_is_true(node, type))
     add(Severity::kCritical, type, "has a failing or read-only disk", type);

@@ -185,6 +185,10 @@ Json node_status(const AgentOptions& options, const NodeFacts& facts, const Node
     add("UplinkBudgetUsedUp", used_up, used_up ? "UsedUp" : "WithinBudget",
         health.uplink ? health.uplink->message : "no uplink-budget is set");
   }
+  if (const bool impaired = !health.telemetry_fault.empty();
+      impaired || !condition(before, "TelemetryImpaired").empty())
+    add("TelemetryImpaired", impaired, impaired ? "NotDelivered" : "NoFault",
+        impaired ? health.telemetry_fault : "no fault of telemetry is known");
   for (auto& c : json::array_or_empty(json::find(before, "conditions")))
     if (std::none_of(conditions.begin(), conditions.end(),
                      [&](auto& mine) { return mine["type"] == json::str(c, "type"); }))
@@ -255,6 +259,7 @@ struct Node::State : std::enable_shared_from_this<Node::State> {
   std::optional<std::vector<std::string>> host_lacks;
   std::string network_trouble;
   std::optional<std::string> disk_fault;
+  std::string telemetry_fault;
   std::optional<std::string> data_path_fault = std::string();
   bool forgotten = false, doubted = false;   // by the server: the Node object is gone; it took the node for silent
   std::optional<Estrangement> estrangement;  // none: not known yet
@@ -394,6 +399,7 @@ Status Node::State::send_status() {
     if (std::exchange(resources_changed, false)) sent.clear();
     health.pressure = pressure;
     health.disk_fault = disk_fault;
+    health.telemetry_fault = telemetry_fault;
     health.shutting_down = shutting_down;
     lacks = host_lacks;
     health.network_trouble = network_trouble;
@@ -556,6 +562,15 @@ void Node::set_pressure(const NodePressure& pressure) {
   {
     std::lock_guard l(state_->mutex);
     state_->pressure = pressure;
+  }
+  state_->look_now();
+}
+
+void Node::set_telemetry_fault(std::string fault) {
+  {
+    const std::lock_guard lock(state_->mutex);
+    if (state_->telemetry_fault == fault) return;
+    state_->telemetry_fault = std::move(fault);
   }
   state_->look_now();
 }

@@ -47,6 +47,7 @@ struct NodeHealth {
   Estrangement estrangement;                           // the server is not the one whose pods run here
   std::optional<UplinkAccount::Standing> uplink{};     // unset: it is not metered
   std::optional<std::string> disk_fault{};             // It is unset until the first probe.
+  std::string telemetry_fault{};
   bool operator==(const NodeHealth&) const = default;
 };
 
@@ -90,6 +91,8 @@ class Node {
   void set_pressure(const NodePressure& pressure);
   void set_shutting_down();
   void set_disk_fault(std::string fault);
+  // Becomes the condition TelemetryImpaired.
+  void set_telemetry_fault(std::string fault);
   // Another machine has overwritten the status.
   void send_status_again() { server_has("Unknown"); }
   // What this machine lacks of what Skerry relies on, a line for each; becomes the condition HostDegraded.

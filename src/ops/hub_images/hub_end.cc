@@ -2,16 +2,15 @@
 
 #include <unistd.h>
 
-#include "delivery/fleet/hub/door.h"
+#include "delivery/fleet/hub/request_tokens.h"
 #include "kube/api/signature_policies.h"
-#include "kube/auth/tokens.h"
 #include "lib/base/strings.h"
 #include "ops/hub_images/protocol.h"
 
 namespace skerry::hub_images {
 namespace {
 
-constexpr size_t kBlobChunkBytes = 64 << 10, kReaderThreads = 2, kTokenBytes = 16;
+constexpr size_t kBlobChunkBytes = 64 << 10, kReaderThreads = 2;
 // The chunks of all downloads together stay below what the sites' port may hold in memory.
 constexpr long kMostDownloads = 512, kMostDownloadsOfSite = 32;
 
@@ -47,7 +46,7 @@ int64_t start_of_range(std::string_view range) {
 class HubEnd final : public fleet::HubFeature {
  public:
   HubEnd(client::AddOnContext& context, MirrorSettings settings)
-      : random_(context.random),
+      : tokens_(kFeatureName, kTokenHeader, context.random),
         mirror_(context, std::move(settings)),
         readers_(kReaderThreads, context.clock, "hub-images"),
         signature_fetcher_(1, context.clock, "hub-signatures") {}
@@ -60,14 +59,7 @@ class HubEnd final : public fleet::HubFeature {
   }
   fleet::ImageMirror* image_mirror() override { return &mirror_; }
 
-  void connected(const fleet::VisitPtr& visit, Json& welcome) override {
-    if (!visit->features.contains(kFeatureName)) return;
-    auto sites = sites_.lock();
-    Site& site = (*sites)[visit->occasion.site];
-    site.visit = visit;
-    site.token = hex_encode(random_.bytes(kTokenBytes));
-    welcome[kFeatureName] = site.token;
-  }
+  void connected(const fleet::VisitPtr& visit, Json& welcome) override { tokens_.issue(visit, welcome); }
 
   std::optional<Status> serve(const http::Request& request, http::ResponseWriter& writer) override {
     if (!request.path.starts_with(kBlobsPath)) return std::nullopt;
@@ -75,21 +67,12 @@ class HubEnd final : public fleet::HubFeature {
   }
 
  private:
-  struct Site {
-    std::weak_ptr<fleet::Visit> visit{};
-    std::string token{};
-    DownloadCount downloads = std::make_shared<const int>(0);
-  };
-
-  Result<std::vector<DownloadCount>> admit(const std::string& name, const std::string& token) {
-    auto sites = sites_.lock();
-    const auto site = sites->find(name);
-    const fleet::VisitPtr visit = site == sites->end() ? nullptr : site->second.visit.lock();
-    if (!visit || visit->stream->closed() || !auth::equal_secrets(site->second.token, token))
-      return Error(Reason::kForbidden, "the hub serves images only to connected sites");
-    if (downloads_.use_count() > kMostDownloads || site->second.downloads.use_count() > kMostDownloadsOfSite)
+  Result<std::vector<DownloadCount>> admit(const std::string& site) {
+    auto by_site = downloads_by_site_.lock();
+    const DownloadCount& own = by_site->try_emplace(site, std::make_shared<const int>(0)).first->second;
+    if (downloads_.use_count() > kMostDownloads || own.use_count() > kMostDownloadsOfSite)
       return Error(Reason::kServiceUnavailable, "the hub is serving too many downloads");
-    return std::vector{downloads_, site->second.downloads};
+    return std::vector{downloads_, own};
   }
 
   void send_signatures(const std::string& digest, http::ResponseStream& stream) {
@@ -101,8 +84,8 @@ class HubEnd final : public fleet::HubFeature {
   }
 
   Status send_blob(const http::Request& request, http::ResponseWriter& writer) {
-    const std::string site(request.headers.get(kSiteHeader));
-    auto counted = TRY(admit(site, std::string(request.headers.get(kTokenHeader))));
+    const std::string site = TRY(tokens_.site_of(request));
+    auto counted = TRY(admit(site));
     std::string digest = request.path.substr(kBlobsPath.size());
     const bool wants_signatures = digest.ends_with(api::signature_policies::kHubSuffix);
     if (wants_signatures) digest.resize(digest.rfind('.'));
@@ -130,9 +113,9 @@ class HubEnd final : public fleet::HubFeature {
     return {};
   }
 
-  Random& random_;
+  fleet::RequestTokens tokens_;
   Mirror mirror_;
-  Guarded<std::map<std::string, Site>> sites_;
+  Guarded<std::map<std::string, DownloadCount>> downloads_by_site_;
   const DownloadCount downloads_ = std::make_shared<const int>(0);
   Executor readers_;
   Executor signature_fetcher_;

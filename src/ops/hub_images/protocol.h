@@ -8,6 +8,6 @@ namespace skerry::hub_images {
 // The feature's name, and the field of the hub's welcome with a token that is valid as long as that connection.
 inline constexpr char kFeatureName[] = "images";
 inline constexpr std::string_view kBlobsPath = "/images/";
-inline constexpr char kSiteHeader[] = "Site-Name", kTokenHeader[] = "Site-Images-Token";
+inline constexpr char kTokenHeader[] = "Site-Images-Token";
 
 }  // namespace skerry::hub_images

@@ -1,26 +1,16 @@
 #include "ops/hub_images/site_end.h"
 
-#include <sys/eventfd.h>
-#include <sys/socket.h>
-
 #include <algorithm>
-#include <cerrno>
 
-#include "delivery/fleet/site/site.h"
+#include "delivery/fleet/site/hub_proxy.h"
 #include "kube/api/image_pins.h"
 #include "kube/api/signature_policies.h"
-#include "lib/base/guarded.h"
 #include "lib/http/parser.h"
-#include "lib/http/socket_stream.h"
 #include "lib/oci/repository.h"
-#include "lib/os/fd.h"
 #include "ops/hub_images/protocol.h"
 
 namespace skerry::hub_images {
 namespace {
-
-constexpr size_t kDialThreads = 4, kMostWaitingDials = 64, kRelayBufferBytes = 8 << 20;
-constexpr seconds kRelaySetupTimeout{10};
 
 Error hub_unreachable(const std::string& why) {
   Error error(Reason::kServiceUnavailable, why);
@@ -39,72 +29,35 @@ Status check_hub_response(http::ResponseHead& head) {
 class SiteEnd final : public fleet::SiteFeature {
  public:
   SiteEnd(client::AddOnContext& context, fleet::HubLink& link, std::shared_ptr<SiteEndSlot> slot)
-      : client_(context.client),
-        link_(link),
-        slot_(std::move(slot)),
-        dials_(kDialThreads, context.clock, "hub-images") {}
+      : client_(context.client), slot_(std::move(slot)), hub_(link, kTokenHeader, context.clock) {}
 
   void start() override { slot_->set(*this); }
   void stop() override {
     slot_->clear();
-    eventfd_write(stop_.get(), 1);
-    dials_.stop();
+    hub_.stop();
   }
-  void connected(const Json& welcome) override { *token_.lock() = json::str(welcome, kFeatureName); }
-  void disconnected() override { token_.lock()->clear(); }
+  void connected(const Json& welcome) override { hub_.set_token(json::str(welcome, kFeatureName)); }
+  void disconnected() override { hub_.set_token(""); }
 
   Status pass_on(const client::RouteCall& call, const std::string& digest) {
-    const std::string token = *token_.lock();
-    if (token.empty()) {
+    if (!hub_.has_token()) {
       TRY(client_.get(api::kConfigMaps, "kube-system", api::kSiteImagesMap));
       return hub_unreachable("this site is not connected to a hub that serves images");
     }
-    if (waiting_ >= kMostWaitingDials) return hub_unreachable("too many requests are waiting for the hub");
-    os::Fd socket = TRY(connect(call.writer.loop()));
     http::ProxyOptions options = TRY(call.proxy_options());
     options.target = std::string(kBlobsPath) + digest;
-    options.upgrades = options.redirects = false;
     options.map_error = [](const Error& error) { return hub_unreachable(error.message); };
     options.filter_head = check_hub_response;
-    // A new request, so that the hub gets none of the node's other headers.
     http::Request request;
     request.method = call.request.method == "HEAD" ? "HEAD" : "GET";
-    request.headers.set(kSiteHeader, link_.options().name);
-    request.headers.set(kTokenHeader, token);
     if (call.request.headers.has("Range")) request.headers.set("Range", std::string(call.request.headers.get("Range")));
-    const auto detour = [&](milliseconds) { return http::Detour{.fd = socket.release()}; };
-    http::proxy(request, call.writer, {.unix_path = "hub", .detour = detour}, std::move(options));
-    return {};
+    return hub_.pass_on(std::move(request), call.writer, std::move(options));
   }
 
  private:
-  // Returns at once, with a socket that leads to the hub as soon as that is reached, and is closed otherwise.
-  Result<os::Fd> connect(const std::shared_ptr<http::EventLoop>& loop) {
-    int ends[2];
-    if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends) != 0)
-      return errno_error("socketpair", errno);
-    ++waiting_;
-    dials_.post([this, loop, near = std::make_shared<os::Fd>(ends[1])] {
-      Result<http::Transport> dialed = link_.dial(stop_.get());
-      --waiting_;
-      if (!dialed) return;
-      loop->post([loop, near, transport = std::make_shared<http::Transport>(std::move(*dialed))] {
-        const auto hub = std::make_shared<http::SocketStream>(loop, kRelayBufferBytes);
-        hub->attach(std::move(*transport), "", nullptr);
-        http::splice(
-            http::SocketStream::over(loop, near->release(), nullptr, "", kRelaySetupTimeout, kRelayBufferBytes), hub);
-      });
-    });
-    return os::Fd(ends[0]);
-  }
-
   client::Client& client_;
-  fleet::HubLink& link_;
   const std::shared_ptr<SiteEndSlot> slot_;
-  const os::Fd stop_{eventfd(0, EFD_CLOEXEC)};
-  Guarded<std::string> token_;
-  std::atomic<size_t> waiting_{0};
-  Executor dials_;
+  fleet::HubProxy hub_;
 };
 
 fleet::MakeSiteFeature site_feature(std::shared_ptr<SiteEndSlot> slot) {

@@ -1,5 +1,6 @@
 #include "delivery/fleet/hub/door.h"
 
+#include "delivery/fleet/protocol/site_requests.h"
 #include "delivery/gitops/webhooks/endpoint.h"
 #include "lib/base/strings.h"
 #include "lib/base/time_zone.h"
@@ -18,7 +19,8 @@ http::ServerOptions door_options(const HubOptions& hub) {
   gitops::accept_webhook_bodies(options);
   options.gate = [for_webhooks = options.gate](http::Request& request, http::ResponseWriter& writer) {
     const auto size = parse_int(request.headers.get("Content-Length"));
-    return (request.path == kEnrollPath && size && *size <= kMaxEnrollBytes) || for_webhooks(request, writer);
+    return (request.path == kEnrollPath && size && *size <= kMaxEnrollBytes) ||
+           request.path.starts_with(kTelemetryPath) || for_webhooks(request, writer);
   };
   options.max_waiting_bytes = 64 << 20;
   options.handshake_timeout = seconds(60);  // for links of some kilobits, and for all coming back at once

@@ -11,7 +11,18 @@ namespace {
 
 constexpr size_t kLongestSeriesLine = 16 << 10;
 
-// Takes `{a="b",c="d"}` from the front of `rest`. Values keep their escapes: no selector can name such a one.
+std::string unescape_label_value(std::string_view text) {
+  std::string value;
+  for (size_t i = 0; i < text.size(); ++i) {
+    const char next = text[i] == '\\' && i + 1 < text.size() ? text[i + 1] : '\0';
+    const bool is_escape = next == 'n' || next == '"' || next == '\\';
+    i += is_escape ? 1 : 0;
+    value += next == 'n' ? '\n' : text[i];
+  }
+  return value;
+}
+
+// Takes `{a="b",c="d"}` from the front of `rest`.
 std::optional<api::Labels> take_series_labels(std::string_view& rest) {
   api::Labels labels;
   if (!rest.starts_with('{')) return labels;
@@ -21,7 +32,7 @@ std::optional<api::Labels> take_series_labels(std::string_view& rest) {
     size_t close = open + 1;
     while (close < rest.size() && rest[close] != '"') close += rest[close] == '\\' ? 2 : 1;
     if (close >= rest.size()) return std::nullopt;
-    labels.emplace_back(trim(rest.substr(0, equals)), rest.substr(open + 1, close - open - 1));
+    labels.emplace_back(trim(rest.substr(0, equals)), unescape_label_value(rest.substr(open + 1, close - open - 1)));
     rest = trim(rest.substr(close + 1));
     if (rest.starts_with(',')) rest = trim(rest.substr(1));
   }
@@ -31,18 +42,25 @@ std::optional<api::Labels> take_series_labels(std::string_view& rest) {
 }
 
 std::optional<double> series_value(std::string_view line, std::string_view name, const api::LabelSelector& selector) {
-  if (line.size() > kLongestSeriesLine || line.substr(0, line.find_first_of("{ \t")) != name) return std::nullopt;
-  std::string_view rest = trim(line.substr(name.size()));
-  const auto labels = take_series_labels(rest);
-  if (!labels || !selector.matches(*labels)) return std::nullopt;
-  const std::string number(rest.substr(0, rest.find_first_of(" \t")));
-  char* end = nullptr;
-  const double value = std::strtod(number.c_str(), &end);
-  if (number.empty() || *end != 0 || !std::isfinite(value)) return std::nullopt;
-  return value;
+  const std::optional<SeriesSample> sample = line.starts_with(name) ? parse_sample(line) : std::nullopt;
+  if (!sample || sample->name != name || !selector.matches(sample->labels) || !std::isfinite(sample->value))
+    return std::nullopt;
+  return sample->value;
 }
 
 }  // namespace
+
+std::optional<SeriesSample> parse_sample(std::string_view line) {
+  if (line.size() > kLongestSeriesLine) return std::nullopt;
+  const std::string_view name = line.substr(0, line.find_first_of("{ \t"));
+  std::string_view rest = trim(line.substr(name.size()));
+  std::optional<api::Labels> labels = take_series_labels(rest);
+  const std::string number(rest.substr(0, rest.find_first_of(" \t")));
+  char* end = nullptr;
+  const double value = std::strtod(number.c_str(), &end);
+  if (!labels || number.empty() || *end != 0) return std::nullopt;
+  return SeriesSample{name, std::move(*labels), value, parse_int(trim(rest.substr(number.size())))};
+}
 
 std::optional<SeriesSum> sum_series(std::string_view text, std::string_view name, const api::LabelSelector& selector) {
   const std::string declaration = "# TYPE " + std::string(name) + " ";

@@ -9,6 +9,15 @@
 
 namespace skerry::agent {
 
+struct SeriesSample {
+  std::string_view name;  // It points into the line.
+  api::Labels labels;
+  double value = 0;
+  std::optional<int64_t> time_ms;
+};
+// Nothing if the line is malformed, or longer than 16 KiB. It must be trimmed.
+std::optional<SeriesSample> parse_sample(std::string_view line);
+
 struct SeriesSum {
   double value = 0;
   bool counter = false;

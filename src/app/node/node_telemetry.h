@@ -1,0 +1,16 @@
+// Connects telemetry to a node's components.
+#pragma once
+
+#include <memory>
+
+#include "app/node/node_config.h"
+#include "node/agent/node_core.h"
+#include "ops/telemetry/node_sources.h"
+
+namespace skerry::app {
+
+// Null if no backend is set. The references outlive the result.
+Result<std::unique_ptr<telemetry::NodeSources>> make_node_telemetry(const Options& options, const NodeConfig& config,
+                                                                    agent::NodeCore& core, agent::KubeletApi& kubelet);
+
+}  // namespace skerry::app

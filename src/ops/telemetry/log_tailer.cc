@@ -1,0 +1,165 @@
+#include "ops/telemetry/log_tailer.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+
+#include "lib/base/checksum.h"
+#include "lib/base/strings.h"
+#include "lib/os/files.h"
+#include "ops/telemetry/log_lines.h"
+#include "ops/telemetry/otlp.h"
+#include "ops/telemetry/segment.h"
+
+namespace skerry::telemetry {
+namespace {
+
+constexpr char kLogsMark[] = "logs";
+constexpr size_t kIdentifyingBytes = 30;  // the time of the first line
+constexpr milliseconds kListInterval{500};
+// A removed file still takes its space while it is open.
+constexpr seconds kTimeToReadRemovedFile{30};
+
+std::vector<std::string> names_in(const std::string& directory) {
+  return os::list_directory(directory).value_or(std::vector<std::string>());
+}
+
+struct stat status_of(const os::Fd& file) {
+  struct stat status {};
+  (void)::fstat(file.get(), &status);
+  return status;
+}
+
+uint64_t count_lines(const os::Fd& file, uint64_t offset) {
+  uint64_t lines = 0;
+  for (std::string chunk; !(chunk = read_at(file.get(), offset, kLogChunkBytes)).empty(); offset += chunk.size())
+    lines += static_cast<uint64_t>(std::ranges::count(chunk, '\n'));
+  return lines;
+}
+
+}  // namespace
+
+Labels pod_attributes(const std::string& ns, const std::string& name, const std::string& uid, const std::string& node) {
+  return {{"k8s.namespace.name", ns}, {"k8s.pod.name", name}, {"k8s.pod.uid", uid}, {"k8s.node.name", node}};
+}
+
+LogTailer::LogTailer(Pipeline& pipeline, std::string directory, std::string node, FindPod find_pod, const Clock& clock)
+    : pipeline_(pipeline),
+      directory_(std::move(directory)),
+      node_(std::move(node)),
+      find_pod_(std::move(find_pod)),
+      clock_(clock),
+      stored_offsets_(pipeline.queue().mark(kLogsMark)) {}
+
+bool LogTailer::poll() {
+  if (!listed_at_ || clock_.mono() - *listed_at_ >= kListInterval) find_files();
+  bool has_more = false, is_stored = true;
+  for (auto& [inode, file] : files_) {
+    if (!identify(inode, file) || !is_stored) continue;
+    has_more = read_chunk(inode, file) || has_more;
+    if (request_.bytes.size() >= kLogChunkBytes) is_stored = flush();
+  }
+  is_stored = flush() && is_stored;
+  close_removed_files();
+  Json offsets = Json::object();
+  for (const auto& [inode, file] : files_)
+    if (!file.id.empty()) offsets[file.id] = file.offset;
+  pipeline_.queue().set_mark(kLogsMark, std::move(offsets));
+  return has_more && is_stored;
+}
+
+void LogTailer::find_files() {
+  listed_at_ = clock_.mono();
+  for (const std::string& pod : names_in(directory_))
+    for (const std::string& container : names_in(directory_ + "/" + pod))
+      for (const std::string& name : names_in(join({directory_, pod, container}, "/"))) open_file(pod, container, name);
+}
+
+void LogTailer::open_file(const std::string& pod, const std::string& container, const std::string& name) {
+  const std::string path = join({directory_, pod, container, name}, "/");
+  struct stat status {};
+  if (name.find(".log") == std::string::npos || name.ends_with(".gz") || split(pod, '_').size() != 3 ||
+      ::lstat(path.c_str(), &status) != 0 || !S_ISREG(status.st_mode) || files_.contains(status.st_ino))
+    return;
+  os::Fd fd(::open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+  if (!fd) return;
+  const ino_t inode = status_of(fd).st_ino;
+  files_.try_emplace(inode, File{.fd = std::move(fd), .resource = resource_of(pod, container, name)});
+}
+
+std::string LogTailer::resource_of(const std::string& pod, const std::string& container,
+                                   const std::string& name) const {
+  const std::vector<std::string_view> parts = split(pod, '_');
+  const std::string ns(parts[0]), pod_name(parts[1]);
+  const Json metadata = json::find(find_pod_(ns, pod_name), "metadata");
+  const Json &annotations = json::find(metadata, "annotations"), &labels = json::find(metadata, "labels");
+  const std::string excluded =
+      json::str(annotations, "fluentbit.io/exclude-" + container, json::str(annotations, "fluentbit.io/exclude"));
+  if (parse_bool(excluded).value_or(false)) return "";
+  Labels attributes = pod_attributes(ns, pod_name, std::string(parts[2]), node_);
+  attributes["k8s.container.name"] = container;
+  attributes["k8s.container.restart_count"] = name.substr(0, name.find('.'));
+  attributes["service.name"] = json::str(labels, "app.kubernetes.io/name", json::str(labels, "app", container));
+  attributes.insert(pipeline_.settings().labels.begin(), pipeline_.settings().labels.end());
+  return encode_resource(attributes);
+}
+
+bool LogTailer::identify(ino_t inode, File& file) const {
+  if (!file.id.empty()) return true;
+  const std::string head = read_at(file.fd.get(), 0, kIdentifyingBytes);
+  if (head.size() < kIdentifyingBytes) return false;
+  file.id = std::to_string(inode) + "-" + std::to_string(crc_of(head));
+  file.offset = static_cast<uint64_t>(json::integer(stored_offsets_, file.id));
+  return true;
+}
+
+bool LogTailer::read_chunk(ino_t inode, File& file) {
+  const auto size = static_cast<uint64_t>(status_of(file.fd).st_size);
+  const bool is_quiet = std::exchange(file.last_size, size) == size;
+  if (size < file.offset) {
+    // A power cut has taken its end, or a user has emptied it. Then it has other first bytes.
+    const std::string id = std::exchange(file.id, "");
+    file.offset = identify(inode, file) && file.id == id ? size : 0;
+  }
+  if (file.resource.empty()) file.offset = size;
+  if (file.offset == size) return false;
+  const std::string chunk = read_at(file.fd.get(), file.offset, std::min<uint64_t>(kLogChunkBytes, size - file.offset));
+  const bool is_full = chunk.size() == kLogChunkBytes;
+  LogLines lines = encode_log_lines(chunk, is_quiet && !is_full);
+  if (lines.consumed == 0 && is_full) lines = encode_log_lines(chunk, true);
+  put_resource_logs(request_, file.resource, lines.records);
+  advances_.push_back({&file, lines.consumed, lines.unreadable});
+  return is_full;
+}
+
+// If the queue takes nothing, the lines stay in their files.
+bool LogTailer::flush() {
+  const Status pushed = pipeline_.push(Signal::kLogs, std::exchange(request_, {}));
+  for (const Advance& advance : std::exchange(advances_, {})) {
+    if (!pushed) break;
+    advance.file->offset += advance.bytes;
+    pipeline_.queue().count_dropped(Signal::kLogs, advance.unreadable, "a log file is damaged");
+  }
+  return pushed.has_value();
+}
+
+void LogTailer::close_removed_files() {
+  for (auto entry = files_.begin(); entry != files_.end();) {
+    File& file = entry->second;
+    const struct stat status = status_of(file.fd);
+    if (status.st_nlink == 0 && !file.removed_at) file.removed_at = clock_.mono();
+    if (!file.removed_at || (file.offset < static_cast<uint64_t>(status.st_size) &&
+                             clock_.mono() - *file.removed_at < kTimeToReadRemovedFile)) {
+      ++entry;
+      continue;
+    }
+    if (!file.resource.empty())
+      pipeline_.queue().count_dropped(Signal::kLogs, count_lines(file.fd, file.offset),
+                                      "their file was removed before they were read");
+    entry = files_.erase(entry);
+  }
+}
+
+}  // namespace skerry::telemetry

@@ -1,0 +1,75 @@
+#include "ops/telemetry/log_tailer.h"
+
+#include <doctest/doctest.h>
+
+#include <filesystem>
+#include <fstream>
+
+#include "lib/base/testing/temp_dir.h"
+#include "lib/os/files.h"
+#include "ops/telemetry/log_lines.h"
+
+namespace skerry::telemetry {
+namespace {
+
+std::string entry(const std::string& rest, int second = 0) {
+  return "2027-01-01T00:00:0" + std::to_string(second) + ".000000000Z " + rest + "\n";
+}
+
+class SteppedClock final : public Clock {
+ public:
+  WallTime now() const override { return {}; }
+  MonoTime mono() const override { return MonoTime() + seconds(seconds_); }
+  void step() { ++seconds_; }
+
+ private:
+  std::atomic<int> seconds_{0};
+};
+
+TEST_CASE("telemetry logs: the parts of a line wait for its end") {
+  const std::string whole = entry("stdout F one"), begun = entry("stdout P tw");
+  CHECK(encode_log_lines(whole + begun, false).consumed == whole.size());
+  CHECK(encode_log_lines(whole + begun + "2027", true).consumed == whole.size() + begun.size());
+  const LogLines joined = encode_log_lines(begun + entry("stdout F o"), false);
+  CHECK(joined.records.items == 1);
+  CHECK(joined.records.bytes.find("two") != std::string::npos);
+  const LogLines damaged = encode_log_lines("garbage\n" + std::string(9, '\0') + whole, false);
+  CHECK(damaged.unreadable == 1);
+  CHECK(damaged.records.items == 1);
+}
+
+TEST_CASE("telemetry logs: each line is queued once across rotation, truncation, deletion and restarts") {
+  const test_support::TempDir temporary;
+  const std::string root = temporary.path(), pods = root + "/pods", log = pods + "/shop_till_uid/c/0.log";
+  REQUIRE(os::make_dirs(pods + "/shop_till_uid/c"));
+  SteppedClock clock;
+  Pipeline pipeline({.directory = root + "/queue", .queue_bytes = 4 << 20}, {}, clock);
+  std::optional<LogTailer> tailer;
+  const auto restart = [&] {
+    tailer.emplace(
+        pipeline, pods, "node", [](auto&, auto&) { return Json(); }, clock);
+  };
+  const auto queued = [&] {
+    clock.step();
+    while (tailer->poll()) clock.step();
+    return pipeline.queue().counts(Signal::kLogs).queued;
+  };
+  restart();
+  std::ofstream(log) << entry("stdout F 1") << "2027-01-01T00:";
+  CHECK(queued() == 1);
+  std::ofstream(log, std::ios::app) << "00:00.000000000Z stdout F 2\n";
+  std::filesystem::rename(log, log + ".20270101-000000");
+  std::ofstream(log) << entry("stdout F 3", 1) << entry("stdout F 4", 1);
+  restart();
+  CHECK(queued() == 4);
+  std::ofstream(log) << entry("stdout F 5", 2);
+  CHECK(queued() == 5);
+  for (int i = 0; i < 20'000; ++i) std::ofstream(log, std::ios::app) << entry("stdout F more");
+  std::filesystem::remove_all(pods);
+  CHECK(queued() == 20'005);
+  CHECK(pipeline.queue().counts(Signal::kLogs).dropped == 0);
+  CHECK(pipeline.queue().mark("logs").empty());
+}
+
+}  // namespace
+}  // namespace skerry::telemetry

@@ -1,0 +1,53 @@
+// NodeSources: what a node puts into its queue, which is container logs, its own metrics and its pods' OTLP data.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "kube/client/object_source.h"
+#include "lib/http/server.h"
+#include "node/kubelet/kubelet_api.h"
+#include "ops/telemetry/log_tailer.h"
+#include "ops/telemetry/scrape.h"
+
+namespace skerry::telemetry {
+
+// The path on the kubelet API of Pipeline::metrics().
+inline constexpr char kOwnMetricsPath[] = "/metrics/telemetry";
+
+class NodeSources {
+ public:
+  // The references outlive it.
+  struct Parts {
+    std::shared_ptr<Pipeline> pipeline;
+    std::string node, log_dir, listen_address;
+    client::ObjectSource& pods;
+    runtime::Runtime& runtime;
+    agent::KubeletApi& kubelet;
+    const Clock& clock;
+    // Gets what is wrong, or "", every second.
+    std::function<void(std::string)> report_fault;
+  };
+  explicit NodeSources(Parts parts);
+
+  void start();
+  void stop();
+  std::string metrics() const { return parts_.pipeline->metrics(); }
+
+ private:
+  bool collects(const std::string& source) const { return parts_.pipeline->settings().sources.contains(source); }
+  void tail_logs();
+  void scrape_node();
+  void check();
+  std::optional<Labels> find_sender(const IpAddress& address) const;
+
+  const Parts parts_;
+  LogTailer logs_;
+  std::map<std::string, SeriesTracker> series_;  // by path
+  std::unique_ptr<http::Server> receiver_;       // Null until it listens.
+  Executor work_;                                // Each of the three tasks posts itself again.
+};
+
+}  // namespace skerry::telemetry

@@ -1,0 +1,76 @@
+#include "ops/telemetry/scraper.h"
+
+#include <algorithm>
+
+#include "ops/telemetry/scrape_request.h"
+
+namespace skerry::telemetry {
+namespace {
+
+constexpr size_t kScrapesAtOnce = 16;
+constexpr milliseconds kAskForTurnAgain{200};
+// A pod that is starting fails once or twice.
+constexpr int kFailedScrapesToReport = 3;
+
+}  // namespace
+
+Scraper::Scraper(client::AddOnContext& context, Pipeline& pipeline, client::EventRecorder& events)
+    : context_(context),
+      pipeline_(pipeline),
+      events_(events),
+      turns_(kScrapesAtOnce),
+      queue_("scraper", *this, context.executor, kScrapesAtOnce) {}
+
+void Scraper::stop() {
+  stopped_ = true;
+  queue_.stop();
+}
+
+void Scraper::set_targets(Targets targets) {
+  const Targets before = std::exchange(*targets_.lock(), targets);
+  for (const auto& [key, target] : before)
+    if (!targets.contains(key)) queue_.enqueue(key);
+  for (const auto& [key, target] : targets)
+    if (const auto old = before.find(key);
+        old == before.end() || old->second->target.endpoint->interval != target->target.endpoint->interval)
+      queue_.enqueue(key);
+}
+
+Result<client::Outcome> Scraper::reconcile(const client::Key& key) {
+  std::shared_ptr<const MonitoredTarget> monitored;
+  if (auto all = targets_.lock(); all->contains(key)) monitored = all->at(key);
+  const auto turn = monitored ? turns_.take(monitored->monitor.ns, 1) : std::nullopt;
+  if (monitored && !turn) return client::Outcome{kAskForTurnAgain};
+  const MonoTime began = context_.clock.mono();
+  Memory& memory = (*memories_.lock())[key];
+  const Scraped scraped = monitored ? scrape(*monitored, memory) : memory.series.end(context_.clock.now());
+  if (stopped_) return client::Outcome{};
+  for (const Message& request : scraped.requests) pipeline_.push_or_drop(Signal::kSamples, request);
+  if (!monitored) {
+    memories_.lock()->erase(key);
+    queue_.cancel_timer(key);
+    return client::Outcome{};
+  }
+  memory.failures = scraped.error.empty() ? 0 : memory.failures + 1;
+  if (memory.failures == kFailedScrapesToReport) {
+    const std::string& url = monitored->target.url;
+    events_.record(monitored->monitor, "Warning", "ScrapeFailed", url.substr(0, url.find('?')) + ": " + scraped.error);
+  }
+  const auto spent = std::chrono::floor<milliseconds>(context_.clock.mono() - began);
+  return client::Outcome{std::max(monitored->target.endpoint->interval - spent, kAskForTurnAgain)};
+}
+
+Scraped Scraper::scrape(const MonitoredTarget& monitored, Memory& memory) {
+  const Clock& clock = context_.clock;
+  const Target& target = monitored.target;
+  const MonoTime began = clock.mono();
+  const Result<std::string> body = fetch_target(context_.client, monitored.monitor.ns, target, stopped_);
+  const MonoTime fetched = clock.mono();
+  ScrapeRules rules = target.endpoint->rules;
+  rules.target = target.labels;
+  rules.external = pipeline_.settings().labels;
+  return memory.series.add_scrape(rules, body, clock.now(), fetched - began,
+                                  [&] { return stopped_ || clock.mono() - fetched > target.endpoint->timeout; });
+}
+
+}  // namespace skerry::telemetry
