@@ -91,6 +91,7 @@ Status await_switch(Record& record, ServerPoller& server) {
   if (record.phase == Phase::kFreezing) TRY(close_api_port(record.api_port()));
   TRY(wait_until(kTimeForOtherHosts, [&]() -> Result<std::string> {
     const Answer answer = server.poll();
+    note_answering_servers(record, server);
     if (answer == Answer::kRollbackNotice || (answer == Answer::kK3s && record.phase == Phase::kFreezing))
       return internal_error(kSiteHasRolledBack);
     if (answer >= Answer::kSkerry) return "";
@@ -157,7 +158,7 @@ Status watch_site(Record& record, ServerPoller& server, const StopSkerry& stop_s
       if (!note_peers(record)) continue;
       (void)enter_phase(record, Phase::kMigrated);
     }
-    if (is_finished) return {};
+    if (is_finished) return clear_failure(), Status();
     if (record.phase == Phase::kMigrated) {
       if (answers_of_k3s == 0) stray.report(find_k3s(record, urls_to_search(record, answer)));
       continue;

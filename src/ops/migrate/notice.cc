@@ -96,7 +96,7 @@ Result<ServerPoller> ServerPoller::open(const Record& record, std::vector<std::s
                       .key_pem = TRY(os::read_file(agent + "client-kubelet.key")),
                       .server_name = kApiServerName};
   http::disregard_dates_under(tls.ca_pem);
-  return ServerPoller(std::move(urls), std::move(tls));
+  return ServerPoller(std::move(urls), record.balancer_url, std::move(tls));
 }
 
 Answer ServerPoller::poll() {
@@ -104,12 +104,13 @@ Answer ServerPoller::poll() {
   for (const std::string& url : urls_) {
     const Answer answer = answer_in(ask_server("GET", url, {.ca_pem = tls_.ca_pem, .server_name = kApiServerName}));
     if (is_skerry(answer) || answer >= Answer::kUnmountNotice) migrated_urls_.insert(url);
-    if (answer >= Answer::kUnmountNotice) {
+    if (answer >= Answer::kUnmountNotice && answer > strongest) {
       notice_ = answer;
       notice_url_ = url;
-      return answer;
     }
     strongest = std::max(strongest, answer);
+    // Each silent address delays the switch, so a notice ends the poll, unless it has come through a load balancer.
+    if (answer >= Answer::kUnmountNotice && url != balancer_url_) break;
   }
   return strongest;
 }

@@ -55,9 +55,11 @@ class ServerPoller {
   Status report(const std::string& error);
 
  private:
-  ServerPoller(std::vector<std::string> urls, http::ClientTls tls) : urls_(std::move(urls)), tls_(std::move(tls)) {}
+  ServerPoller(std::vector<std::string> urls, std::string balancer_url, http::ClientTls tls)
+      : urls_(std::move(urls)), balancer_url_(std::move(balancer_url)), tls_(std::move(tls)) {}
 
   std::vector<std::string> urls_;
+  std::string balancer_url_;
   http::ClientTls tls_;
   std::set<std::string> migrated_urls_;
   std::string notice_url_;

@@ -38,7 +38,8 @@ void StrayK3s::report(const std::string& url) {
   if (std::exchange(reported_, url) == url) return;
   if (url.empty()) return clear_failure();
   report_failure("k3s answers at " + url +
-                 " while Skerry runs, so pods may run twice. Stop k3s there, or run `skerry migrate rollback --force`");
+                 " while Skerry runs, so pods may run twice. Stop k3s there, or run `skerry migrate rollback --force` "
+                 "on the first server, or on all servers if that is off");
 }
 
 Status wait_until(milliseconds timeout, const WaitCheck& check) {

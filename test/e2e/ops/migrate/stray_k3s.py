@@ -39,7 +39,6 @@ def stray_k3s(site: Site, address: str) -> Iterator[None]:
     _announce(site)
     with http.server.ThreadingHTTPServer((address, 6443), Refusal) as server:
         server.socket = context.wrap_socket(server.socket, server_side=True, do_handshake_on_connect=False)
-        server.handle_error = lambda *_: None  # type: ignore[method-assign]
         threading.Thread(target=server.serve_forever, daemon=True).start()
         yield
         server.shutdown()
