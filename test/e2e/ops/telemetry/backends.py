@@ -150,7 +150,12 @@ class Prometheus:
         self._process = subprocess.Popen([TOOLS / "prometheus/usr/bin/prometheus", "--config.file=config.yml", "--storage.tsdb.path=data",
                                           "--web.enable-remote-write-receiver"], cwd=self._directory, stderr=subprocess.DEVNULL)
         atexit.register(self._process.kill)
-        require("Prometheus answers", lambda: self.query("vector(1)"))
+        require("Prometheus answers", self._is_ready)
+
+    def _is_ready(self) -> bool:
+        with suppress(OSError):
+            return bool(self.query("vector(1)"))
+        return False
 
     def stop(self) -> None:
         self._process.terminate()

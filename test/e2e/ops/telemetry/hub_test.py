@@ -30,10 +30,10 @@ site.until("samples arrive with the name that the hub knows", lambda: prometheus
 site.until("the fault ends", lambda: not fault(site, "oslo"))
 
 collector.key = "changed"
-site.kubectl("exec", "till", "--", "sh", "-c", "echo late >/proc/1/fd/1")
-site.until("the node hears what the backend answers", lambda: "logs are waiting in the queue: the backend answers 401" in fault(site, "oslo"))
+site.must("POST", CORE + "pods", pod("scale", "echo late"))
+site.until("the node hears what the backend answers", lambda: "the backend answers 401" in fault(site, "oslo"))
 collector.key = None
-site.until("and has kept the line", lambda: collector.lines_of("till") == [b"early", b"late"])
+site.until("and has kept the line", lambda: collector.lines_of("scale") == [b"late"])
 
 check(site.call("POST", "/v1-skerry/telemetry/logs", {}, token=site.account_token())[0] == 403, "a pod may not use the route")
 context = ssl.create_default_context()

@@ -33,7 +33,7 @@ s.until("an alert does not wait for the off-peak window", lambda: collector.havi
 check(logs("sent_total") == 0 and not collector.having("k8s.event.reason", "Scheduled"), "all else does")
 
 s.stop()
-s.argv[-2:] = ["--uplink-budget", "2MB/month"]
+s.argv[-2:] = ["--uplink-budget", "2MB/week"]
 s.start()
 s.until("logs use most of a budget", lambda: "skerry_uplink_used_bytes" in (text := s.kubectl("get", "--raw", f"/api/v1/nodes/{s.name}/proxy/metrics"))
         and float(text.split("\nskerry_uplink_used_bytes ")[1].split()[0]) >= 1.6e6)
