@@ -28,6 +28,8 @@ void RequestCounts::add(int status, std::chrono::nanoseconds took) {
 void RequestCounts::add(const RequestCounts& more) {
   for (size_t i = 0; i < by_class.size(); i++) by_class[i] += more.by_class[i];
   for (size_t i = 0; i < by_time.size(); i++) by_time[i] += more.by_time[i];
+  open += more.open;
+  was_used |= more.was_used;
 }
 
 int64_t RequestCounts::total() const { return std::accumulate(by_class.begin(), by_class.end(), int64_t{0}); }
@@ -51,6 +53,8 @@ Json RequestCounts::json() const {
   Json counts;
   for (int64_t n : by_class) counts["byClass"].push_back(n);
   for (int64_t n : by_time) counts["byTime"].push_back(n);
+  if (open > 0) counts["open"] = open;
+  if (was_used) counts["wasUsed"] = true;
   return counts;
 }
 
@@ -58,6 +62,8 @@ RequestCounts RequestCounts::from_json(const Json& counts) {
   RequestCounts read;
   read_request_counts(json::find(counts, "byClass"), read.by_class);
   read_request_counts(json::find(counts, "byTime"), read.by_time);
+  read.open = std::clamp<int64_t>(json::integer(counts, "open"), 0, 100'000);
+  read.was_used = json::boolean(counts, "wasUsed");
   return read;
 }
 

@@ -21,6 +21,9 @@ struct RequestCounts {
 
   std::array<int64_t, 5> by_class{};                // 1xx to 5xx; where no pod answered, 5xx
   std::array<int64_t, kWithinMs.size()> by_time{};  // until the answer began; the last has all that took longer, too
+  // Of requests and relayed connections: how many are open now, and whether any has begun in the window.
+  int64_t open = 0;
+  bool was_used = false;
 
   void add(int status, std::chrono::nanoseconds took);
   void add(const RequestCounts& more);

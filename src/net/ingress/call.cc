@@ -36,11 +36,13 @@ Call::Call(Switchboard& board, BackendPtr backend, Question question, Patience p
       receiver_(receiver),
       is_copy_(!receiver),
       begun_(wires_.loop.now()) {
+  backend_->tally->begin(begun_);
   if (is_copy_) backend_->copies_under_way++;
 }
 
 Call::~Call() {
   clear_alarm();
+  backend_->tally->end();
   if (is_copy_) backend_->copies_under_way--;
 }
 

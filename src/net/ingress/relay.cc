@@ -70,11 +70,13 @@ class ClientPipe final : public Pipe {
  public:
   ClientPipe(Switchboard& board, BackendPtr backend, std::string header, const Visitor& visitor)
       : Pipe(board.wires, {}, visitor.name), backend_(std::move(backend)), header_(std::move(header)) {
+    backend_->tally->begin(now());
     if (!board.setup.log) return;
     line_ = std::make_unique<AccessLine>(board.setup.log, visitor, "TCP");
     line_->add("host", visitor.server_name);
     line_->add("service", backend_->target.service);
   }
+  ~ClientPipe() override { backend_->tally->end(); }
 
   void on_unreached(const PodPtr& pod) {
     pod->note_unreached(now());

@@ -18,12 +18,10 @@ bool may_be_reached_through_service(const Json& slice) {
   return true;
 }
 
-// The node counts and holds only connections to the Service's own address. All of them come from the node, so affinity
-// would send them to one pod.
+// The node holds only connections to the Service's own address. With a local traffic policy, it would go on holding
+// them when a pod starts on another node.
 std::optional<IpAddress> holding_address(const Json& service, const std::vector<Json>& slices, bool udp) {
-  const Json& spec = json::find(service, "spec");
-  if (udp || !proxy::connection_hold(service) || json::str(spec, "sessionAffinity") == "ClientIP" ||
-      json::str(spec, "internalTrafficPolicy") == "Local" ||
+  if (udp || !proxy::connection_hold(service) || json::str(service, {"spec", "internalTrafficPolicy"}) == "Local" ||
       !std::ranges::all_of(slices, may_be_reached_through_service))
     return std::nullopt;
   const auto address = IpAddress::parse(json::str(service, {"spec", "clusterIP"}));
@@ -56,8 +54,6 @@ Result<std::vector<Endpoint>> endpoints_of(const Json& service, const std::vecto
   if (meant == ports.end())
     return Error(Reason::kNotFound, service.is_null() ? "does not exist" : "has no " + protocol + " port " + port);
   const bool h2c = json::str(*meant, "appProtocol") == "kubernetes.io/h2c";
-  if (const auto address = holding_address(service, slices, udp))
-    return std::vector<Endpoint>{{*address, static_cast<uint16_t>(json::integer(*meant, "port")), h2c}};
   const auto families = json::strings(json::find(service, {"spec", "ipFamilies"}));
   const bool v4_first = families.empty() || families[0] == "IPv4";
   std::set<Endpoint> ranks[4];  // ready of the first family, of the other; then those that end
@@ -77,6 +73,9 @@ Result<std::vector<Endpoint>> endpoints_of(const Json& service, const std::vecto
         ranks[(ready ? 0 : 2) + (address->is_v4() != v4_first)].insert({*address, number, h2c});
     }
   }
+  if (ranks[0].empty() && ranks[1].empty())
+    if (const auto address = holding_address(service, slices, udp))
+      return std::vector<Endpoint>{{*address, static_cast<uint16_t>(json::integer(*meant, "port")), h2c}};
   for (const auto& rank : ranks)
     if (!rank.empty()) return std::vector<Endpoint>(rank.begin(), rank.end());
   return std::vector<Endpoint>();

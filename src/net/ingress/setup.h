@@ -23,8 +23,8 @@ using EndpointChanges = std::map<TargetId, std::vector<Endpoint>>;
 bool may_be_dialled(const IpAddress& address);
 
 // Those that are ready; if there is none, those that still serve while they end. All are of one family, so that
-// no pod counts twice: the Service's first, if it has any. A Service that holds its connections has its cluster IP as
-// its only endpoint. Pure.
+// no pod counts twice: the Service's first, if it has any. While a Service that holds its connections has no ready
+// pod, its cluster IP is its only endpoint. Pure.
 Result<std::vector<Endpoint>> endpoints_of(const Json& service, const std::vector<Json>& slices,
                                            const std::string& port, bool udp = false);
 

@@ -113,14 +113,9 @@ Result<Outcome> HorizontalAutoscaler::reconcile(const Key& key) {
 // An Error only where somebody was faster; all else stands in the conditions, and is tried again in the next round.
 Status HorizontalAutoscaler::scale(Round& round) {
   const Json& target = json::find(round.spec, "scaleTargetRef");
-  api::Request request;
-  request.ns = round.about.ns;
-  request.name = json::str(target, "name");
-  request.subresource = "scale";
-  auto scale = [&]() -> Result<Json> {
-    request.gvr = TRY(row_of_reference(context_.catalog, target))->gvr();
-    return TRY(client().send(request)).object->json();
-  }();
+  const auto row = row_of_reference(context_.catalog, target);
+  Result<Json> scale =
+      row ? read_scale(client(), (*row)->gvr(), round.about.ns, json::str(target, "name")) : row.error();
   if (!scale) {
     selectors_.lock()->erase(api::make_key(round.about.ns, round.about.name));
     round.warn("FailedGetScale", scale.error().message);
@@ -133,7 +128,7 @@ Status HorizontalAutoscaler::scale(Round& round) {
   round.say("AbleToScale", true, "SucceededGetScale", "the HPA controller was able to get the target's current scale");
   const auto decision = decide(round, *scale);
   if (!decision) return {};
-  if (decision->replicas != current) return rescale(round, request.gvr, std::move(*scale), *decision);
+  if (decision->replicas != current) return rescale(round, (*row)->gvr(), std::move(*scale), *decision);
   round.status["desiredReplicas"] = current;
   return {};
 }

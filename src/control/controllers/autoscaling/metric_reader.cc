@@ -4,6 +4,7 @@
 
 #include "control/controllers/object_util.h"
 #include "kube/api/pod.h"
+#include "kube/api/traffic.h"
 #include "kube/api/view.h"
 #include "lib/base/duration.h"
 #include "lib/base/strings.h"
@@ -42,6 +43,15 @@ Result<api::ResourcePtr> row_of_reference(const api::Catalog& catalog, const Jso
   for (const auto& version : catalog.versions(group))
     if (auto row = catalog.find_kind(group, version, kind)) return row;
   return no_metric("no matches for kind " + in_quotes(kind) + " in group " + in_quotes(group));
+}
+
+Result<Json> read_scale(client::Client& client, const api::Gvr& gvr, const std::string& ns, const std::string& name) {
+  api::Request request;
+  request.gvr = gvr;
+  request.ns = ns;
+  request.name = name;
+  request.subresource = "scale";
+  return TRY(client.send(std::move(request))).object->json();
 }
 
 Result<PodSamples> MetricReader::of_each_pod(const ScalingMetric& metric, const std::string& ns,
@@ -167,7 +177,9 @@ Result<MetricReader::Published> MetricReader::published(const ScalingMetric& met
 
 Result<double> MetricReader::connections(const Key& service, milliseconds within) const {
   std::vector<api::NodeQuestion> questions;
-  for (const auto& node : nodes_.all()) questions.push_back({node->meta().name, "/stats/connections"});
+  std::vector<std::string> nodes;
+  for (const auto& node : nodes_.all())
+    questions.push_back({nodes.emplace_back(node->meta().name), "/stats/connections"});
   int64_t open = 0;
   bool known = false, used = false;
   for (const auto& answer : sources_.ask_nodes(questions)) {
@@ -180,7 +192,12 @@ Result<double> MetricReader::connections(const Key& service, milliseconds within
     return no_metric("no node counts the connections of Service " + service +
                      ": it needs a cluster address, a TCP port, and the annotation " + api::kHoldConnections +
                      " with a duration such as 60s");
-  return 1000.0 * static_cast<double>(std::max<int64_t>(open, used));
+  // The ingress reaches ready pods directly, so it counts its own.
+  const auto [ns, name] = api::split_key(service);
+  const api::RequestCounts requests =
+      api::gather_requests(sources_, nodes, ns, name, std::chrono::ceil<seconds>(within))
+          .value_or(api::RequestCounts());
+  return 1000.0 * static_cast<double>(std::max<int64_t>(open + requests.open, used || requests.was_used));
 }
 
 }  // namespace skerry::controllers

@@ -57,6 +57,9 @@ class MetricReader {
 // The row of a CrossVersionObjectReference, in any version.
 Result<api::ResourcePtr> row_of_reference(const api::Catalog& catalog, const Json& reference);
 
+// The `scale` subresource of an object.
+Result<Json> read_scale(client::Client& client, const api::Gvr& gvr, const std::string& ns, const std::string& name);
+
 // The PodMetrics of these pods.
 Result<api::List> list_pod_metrics(client::Client& client, const std::string& ns, const api::LabelSelector& pods);
 
