@@ -175,7 +175,10 @@ std::vector<AddOnRow> add_on_table(const Options& options, const Layout& layout,
   if (std::ranges::count(options.list("disable"), "servicelb") > 0) rows.push_back(balancer_row(options, false));
 
   // Progressive delivery.
-  rows.push_back({.name = "rollouts", .kinds = rollouts::delivery_kinds(), .make = rollouts::make_delivery});
+  const bool reloads = std::ranges::count(options.list("disable"), "reloader") == 0;
+  rows.push_back({.name = "rollouts", .kinds = rollouts::delivery_kinds(), .make = [reloads](auto& context) {
+                    return rollouts::make_delivery(context, reloads);
+                  }});
 
   // Autoscaling, restarts after a change of configuration, and rebalancing.
   add_workload_rows(options, rows);

@@ -1,5 +1,6 @@
 #include "delivery/rollouts/delivery.h"
 
+#include "control/controllers/reload/controller.h"
 #include "delivery/rollouts/analysis_controller.h"
 #include "delivery/rollouts/rollout_controller.h"
 
@@ -8,16 +9,21 @@ namespace {
 
 class Delivery final : public client::AddOn {
  public:
-  explicit Delivery(client::AddOnContext& context)
+  Delivery(client::AddOnContext& context, bool reloads)
       : events_(context.client, context.executor, "rollouts-controller"),
         rollouts_(context, events_),
-        analysis_(context, events_) {}
+        analysis_(context, events_),
+        reload_context_{context.client, context.caches, context.executor,
+                        context.prompt, context.clock,  context.catalog},
+        reload_(reload_context_, reloads, {kRollouts}) {}
 
   void start() override {
     rollouts_.start();
     analysis_.start();
+    reload_.start();
   }
   void stop() override {
+    reload_.stop();
     analysis_.stop();
     rollouts_.stop();
     events_.stop();
@@ -27,6 +33,8 @@ class Delivery final : public client::AddOn {
   client::EventRecorder events_;
   RolloutController rollouts_;
   AnalysisController analysis_;
+  controllers::Context reload_context_;
+  controllers::ReloadController reload_;
 };
 
 }  // namespace
@@ -35,8 +43,8 @@ std::vector<api::Gvr> delivery_kinds() {
   return {kRollouts, kAnalysisRuns, kAnalysisTemplates, kClusterAnalysisTemplates};
 }
 
-std::unique_ptr<client::AddOn> make_delivery(client::AddOnContext& context) {
-  return std::make_unique<Delivery>(context);
+std::unique_ptr<client::AddOn> make_delivery(client::AddOnContext& context, bool reloads) {
+  return std::make_unique<Delivery>(context, reloads);
 }
 
 }  // namespace skerry::rollouts

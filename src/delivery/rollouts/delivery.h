@@ -6,6 +6,7 @@
 namespace skerry::rollouts {
 
 std::vector<api::Gvr> delivery_kinds();
-std::unique_ptr<client::AddOn> make_delivery(client::AddOnContext& context);
+// `reloads`: Reloader's annotations on Rollouts are followed.
+std::unique_ptr<client::AddOn> make_delivery(client::AddOnContext& context, bool reloads);
 
 }  // namespace skerry::rollouts

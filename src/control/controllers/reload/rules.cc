@@ -12,7 +12,7 @@ namespace skerry::controllers {
 namespace {
 
 constexpr char kReloaderDomain[] = "reloader.stakater.com/";
-constexpr size_t kMostReloadSources = 256, kMostReloadPatternSteps = 10'000;
+constexpr size_t kMostReloadSources = 256, kMostReloadPatternSteps = 10'000, kMostReplacedTemplates = 4;
 
 std::string reloader_key(const std::string& prefix, const char* name) { return prefix + kReloaderDomain + name; }
 
@@ -34,6 +34,10 @@ ReloadRules::ReloadRules(const Json& workload) {
   read_annotations(workload, "configmap", selections_[0]);
   read_annotations(workload, "secret", selections_[1]);
   read_references(json::find(workload, {"spec", "template", "spec"}));
+  if (json::find(workload, "spec").contains("workloadRef")) {
+    selections_ = {};
+    problems_.emplace_back("with spec.workloadRef, Reloader's annotations must be on that Deployment");
+  }
   const std::string key = api::reload::kPausePeriod, period = annotation(workload, key);
   if (period.empty()) return;
   if (const auto parsed = parse_duration(period))
@@ -141,6 +145,30 @@ Result<ReloadPlan> plan_reload(const ReloadRules& rules, const std::string& uid,
                                        std::to_string(kMostReloadSources) + ", so none restarts this workload");
   if (!plan.state.is_null()) plan.state["uid"] = uid;
   return plan;
+}
+
+std::vector<std::string> changed_since_template(const ReloadPlan& plan, const Json& before, const Json& workload) {
+  const Json started_with = api::reload::returned_to(before, workload);
+  std::vector<std::string> changed;
+  for (const auto& entry : started_with.items())
+    if (plan.state.contains(entry.key()) && json::find(plan.state, entry.key()) != entry.value())
+      changed.push_back(entry.key());
+  return changed;
+}
+
+Json state_to_record(const ReloadPlan& plan, const Json& before, const Json& workload, const std::string& replaced) {
+  if (plan.state.is_null()) return plan.state;
+  const Json returned = api::reload::returned_to(before, workload);
+  Json entries = Json::array(), added = json::object_of("template", replaced);
+  for (const std::string& key : plan.changed) added[key] = json::find(before, key);
+  for (const Json& entry : json::list_of(before, api::reload::kReplaced))
+    if (!replaced.empty() && json::str(entry, "template") == replaced) added.update(entry);
+    else if (entry != returned) entries.push_back(entry);
+  if (!replaced.empty()) entries.push_back(std::move(added));
+  if (entries.size() > kMostReplacedTemplates) entries.erase(entries.begin());
+  Json state = plan.state;
+  if (!entries.empty()) state[api::reload::kReplaced] = std::move(entries);
+  return state;
 }
 
 }  // namespace skerry::controllers

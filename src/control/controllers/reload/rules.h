@@ -56,4 +56,11 @@ Result<ReloadPlan> plan_reload(const ReloadRules& rules, const std::string& uid,
                                const std::vector<api::ObjectPtr>& config_maps,
                                const std::vector<api::ObjectPtr>& secrets);
 
+// The selected objects that have changed since the pods of an earlier template were started, if the workload has
+// returned to that template.
+std::vector<std::string> changed_since_template(const ReloadPlan& plan, const Json& before, const Json& workload);
+// The planned state with api::reload::kReplaced. `replaced` is the digest of a template whose rollout has just made a
+// restart unnecessary, or empty.
+Json state_to_record(const ReloadPlan& plan, const Json& before, const Json& workload, const std::string& replaced);
+
 }  // namespace skerry::controllers

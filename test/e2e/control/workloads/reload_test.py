@@ -6,7 +6,8 @@ from lib.workloads import APPS, CORE, events, ready_pods, workload
 AUTO, STATE = {"reloader.stakater.com/auto": "true"}, "skerry.io/reload-state"
 ENV = [{"configMapRef": {"name": "prices"}}, {"secretRef": {"name": "keys"}}]
 SCRIPT = "echo $price $key; exec sleep 9999"
-PATHS = {"web": APPS + "deployments/", "db": APPS + "statefulsets/", "agent": APPS + "daemonsets/"}
+PATHS = {"web": APPS + "deployments/", "db": APPS + "statefulsets/", "agent": APPS + "daemonsets/",
+         "canary": "/apis/argoproj.io/v1alpha1/namespaces/default/rollouts/"}
 s = Server(node=True)
 
 
@@ -20,7 +21,7 @@ def set_price(price):
 
 
 def state(name):
-    return s.must("GET", APPS + "deployments/" + name)["metadata"].get("annotations", {}).get(STATE)
+    return s.must("GET", PATHS.get(name, APPS + "deployments/") + name)["metadata"].get("annotations", {}).get(STATE)
 
 
 def versions(name):
@@ -30,18 +31,23 @@ def versions(name):
 s.must("POST", CORE + "configmaps", {"metadata": {"name": "prices"}, "data": {"price": "1"}})
 s.must("POST", CORE + "secrets", {"metadata": {"name": "keys"}, "stringData": {"key": "a"}})
 for name, path in PATHS.items():
-    s.must("POST", path, workload(name, SCRIPT, None if name == "agent" else 1, AUTO, envFrom=ENV))
+    body = workload(name, SCRIPT, None if name == "agent" else 1, AUTO, envFrom=ENV)
+    if name == "canary":
+        body = {**body, "apiVersion": "argoproj.io/v1alpha1", "kind": "Rollout", "spec": {**body["spec"], "strategy": {"canary": {}}}}
+    s.must("POST", path, body)
+s.must("POST", APPS + "deployments", workload("undone", SCRIPT, 1, {**AUTO, "deployment.reloader.stakater.com/pause-period": "1h"}, envFrom=ENV))
 s.must("POST", APPS + "deployments", workload("plain", SCRIPT, envFrom=ENV))
 s.must("POST", APPS + "deployments", workload("patient", SCRIPT, 0, {**AUTO, "deployment.reloader.stakater.com/pause-period": "1h"}, envFrom=ENV))
 s.must("POST", APPS + "deployments", workload("typo", SCRIPT, 0, {"reloader.stakater.com/auto": "yes"}))
-s.until("all run", lambda: [output(name) for name in (*PATHS, "plain")] == ["1 a"] * 4 and state("patient"))
+s.until("all run", lambda: [output(name) for name in (*PATHS, "plain", "undone")] == ["1 a"] * 6
+        and all(state(name) for name in (*PATHS, "patient", "undone")))
 check(versions("web") == 1 and not state("plain"), "the annotation alone restarts nothing, and other workloads are not written")
 s.until("a bad value is named", lambda: any("typo: reloader.stakater.com/auto" in event for event in events(s, "InvalidAnnotation")))
 
 set_price("2")
-s.until("a changed ConfigMap restarts all three kinds", lambda: [output(name) for name in PATHS] == ["2 a"] * 3)
+s.until("a changed ConfigMap restarts all four kinds", lambda: [output(name) for name in PATHS] == ["2 a"] * 4)
 s.patch(CORE + "secrets/keys", {"stringData": {"key": "b"}})
-s.until("and so does a Secret", lambda: [output(name) for name in PATHS] == ["2 b"] * 3)
+s.until("and so does a Secret", lambda: [output(name) for name in PATHS] == ["2 b"] * 4)
 check((versions("web"), output("plain"), versions("patient")) == (3, "1 a", 1), "once each, and neither the plain nor the paused workload")
 check(any("secret/keys" in event for event in events(s, "Reloaded")), "an event names the cause")
 
@@ -49,6 +55,13 @@ waiting = state("patient")
 s.kubectl("set", "env", "deployment/patient", "version=2")
 s.until("a rollout after the change makes the restart unnecessary", lambda: state("patient") != waiting and versions("patient") == 2)
 check("last-reloaded-from" not in str(s.must("GET", APPS + "deployments/patient")["spec"]), "so its template is left alone")
+
+waiting = state("undone")
+s.patch(APPS + "deployments/undone", {"spec": {"template": {"spec": {"nodeSelector": {"nowhere": "true"}}}}})
+s.until("so does a rollout that gets stuck", lambda: state("undone") != waiting and versions("undone") == 2)
+s.kubectl("rollout", "undo", "deployment/undone")
+s.kubectl("annotate", "deployment", "undone", "deployment.reloader.stakater.com/pause-period-")
+s.until("when it is undone, the old pod is restarted after all", lambda: output("undone") == "2 b")
 
 s.patch(APPS + "deployments/web", {"metadata": {"annotations": {"deployment.reloader.stakater.com/pause-period": "1h"}}})
 set_price("3")
@@ -58,7 +71,7 @@ s.until("a state that is removed during a pause returns", lambda: state("web") =
 s.kill()
 s.start()
 s.kubectl("annotate", "deployment", "web", "deployment.reloader.stakater.com/pause-period-")
-s.until("a restart that was due is made after a crash", lambda: [output(name) for name in PATHS] == ["3 b"] * 3)
+s.until("a restart that was due is made after a crash", lambda: [output(name) for name in PATHS] == ["3 b"] * 4)
 check(versions("web") == 4, "with one restart")
 
 s.namespace("tools")
@@ -82,5 +95,5 @@ check(versions("web") == 6, "so no further rollout follows it")
 s.stop()
 s.argv += ["--disable", "reloader"]
 s.start()
-s.until("when it is disabled, its annotation is removed", lambda: not state("web"))
+s.until("when it is disabled, its annotation is removed", lambda: not state("web") and not state("canary"))
 done()
