@@ -2,15 +2,20 @@
 
 #include <algorithm>
 
+#include "control/controllers/autoscaling/rank.h"
 #include "control/controllers/object_util.h"
+#include "control/controllers/original_controller.h"
 #include "control/keda/hpa_keeper.h"
 #include "control/keda/plan.h"
 #include "control/keda/readings.h"
 #include "control/keda/status.h"
+#include "kube/api/finalizers.h"
+#include "kube/api/scaled_object.h"
 #include "kube/client/add_on_slot.h"
 #include "kube/client/controller.h"
 #include "kube/client/events.h"
 #include "lib/base/fair_shares.h"
+#include "lib/base/strings.h"
 
 namespace skerry::keda {
 namespace {
@@ -22,6 +27,14 @@ constexpr char kFinalizer[] = "finalizer.keda.sh";
 bool restores_replicas(const Json& scaled_object) {
   return json::boolean(scaled_object, {"spec", "advanced", "restoreToOriginalReplicaCount"});
 }
+
+// After a restore, the target has the replicas that it was last scaled to.
+int64_t original_replicas(const Json& scaled_object, int64_t current) {
+  const auto count = parse_int(controllers::annotation(scaled_object, api::scaled_object::kOriginalReplicas));
+  return count && *count >= 0 && *count <= INT32_MAX ? *count : current;
+}
+
+milliseconds polling_of(const Json& scaled_object) { return parse_pause(scaled_object).value_or(Spec()).polling; }
 
 // All that a ScaledObject's Spec and Readings are made from.
 Json settings_of(const Json& scaled_object) {
@@ -36,6 +49,7 @@ class Controller final : public client::AddOn, client::Reconciler {
       : context_(context),
         slot_(std::move(slot)),
         objects_(context.caches.of(scaled_objects_gvr())),
+        operator_(context.client, context.caches.of(api::kDeployments), "keda", [this] { enqueue_all(); }),
         hpas_(context),
         events_(context.client, context.executor, "keda-operator"),
         turns_(kPolledAtOnce),
@@ -61,8 +75,10 @@ class Controller final : public client::AddOn, client::Reconciler {
   Result<double> metric(const client::Key& key, const std::string& name) {
     std::shared_ptr<Readings> readings;
     if (auto all = readings_.lock(); all->contains(key)) readings = all->at(key);
-    if (!readings) return Error(Reason::kServiceUnavailable, "the ScaledObject " + key + " is not ready");
-    return readings->metric(name);
+    if (readings) return readings->metric(name);
+    if (TRY(operator_.is_in_charge(scaled_objects_gvr(), api::split_key(key).first)))
+      return Error(Reason::kNotFound, "the ScaledObject " + key + " is left to KEDA's operator");
+    return Error(Reason::kServiceUnavailable, "the ScaledObject " + key + " is not ready");
   }
 
  private:
@@ -83,11 +99,21 @@ class Controller final : public client::AddOn, client::Reconciler {
     const client::ObjectReference about;
   };
 
+  void enqueue_all() {
+    for (const api::ObjectPtr& object : objects_.all()) queue_.enqueue(object->key());
+  }
+
   Result<client::Outcome> reconcile(const client::Key& key) override {
     api::ObjectPtr object = objects_.get(key);
-    if (!object || object->meta().deleting) {
+    const bool is_left = object && TRY(operator_.is_in_charge(scaled_objects_gvr(), object->meta().ns));
+    if (!object || object->meta().deleting || is_left) {
       readings_.lock()->erase(key);
-      memories_.lock()->erase(key);
+      const bool was_polled = memories_.lock()->erase(key) > 0;
+      if (is_left && was_polled)
+        events_.record(client::reference_to(scaled_objects_gvr(), "ScaledObject", *object), "Normal", "LeftToKEDA",
+                       "KEDA's operator is installed, so the built-in controller no longer scales the target");
+      // No watch reports a change of the operator's rights.
+      if (is_left) return client::Outcome{polling_of(object->json())};
       if (object) TRY(finalize(*object));
       return client::Outcome{};
     }
@@ -104,9 +130,9 @@ class Controller final : public client::AddOn, client::Reconciler {
     if (stopped_) return client::Outcome{};
     if (!done && done.error().is(Reason::kConflict)) return done.error();
     if (!done && poll.status.set_refused(done.error().message))
-      events_.record(poll.about, "Warning", "ScaledObjectCheckFailed", done.error().message);
+      events_.record(poll.about, "Warning", api::scaled_object::kCheckFailed, done.error().message);
     TRY(write_status(poll));
-    return client::Outcome{parse_pause(value).value_or(Spec()).polling};
+    return client::Outcome{polling_of(value)};
   }
 
   Memory& memory_of(const api::Object& object, const Json& value) {
@@ -124,7 +150,8 @@ class Controller final : public client::AddOn, client::Reconciler {
     if (!target || !poll.memory.readings) readings_.lock()->erase(poll.object.key());
     if (!target) return target.error();
     // The count to restore must be stored before anything is scaled.
-    if (poll.status.set_target(target_of(poll.value), target->gvr, target->replicas())) TRY(write_status(poll));
+    if (poll.status.set_target(target_of(poll.value), target->gvr, original_replicas(poll.value, target->replicas())))
+      TRY(write_status(poll));
     if (!poll.memory.readings) return pause(poll, *target);
 
     Readings& readings = *poll.memory.readings;
@@ -151,12 +178,10 @@ class Controller final : public client::AddOn, client::Reconciler {
       memory.settings = settings;
     }
     const Json target = target_of(poll.value);
-    const auto age = [](const Json& object) {
-      return std::pair(json::str(object, {"metadata", "creationTimestamp"}), json::str(object, {"metadata", "name"}));
-    };
     for (const api::ObjectPtr& other : objects_.in_namespace(poll.object.meta().ns))
-      if (const Json value = other->json();
-          !other->meta().deleting && age(value) < age(poll.value) && is_same_target(target_of(value), target)) {
+      if (const Json value = other->json(); !other->meta().deleting &&
+                                            controllers::rank_of(value) < controllers::rank_of(poll.value) &&
+                                            is_same_target(target_of(value), target)) {
         TRY(hpas_.remove_all(poll.object.meta()));
         return Error(Reason::kInvalid,
                      "spec.scaleTargetRef: the ScaledObject " + other->meta().name + " already scales it");
@@ -209,14 +234,11 @@ class Controller final : public client::AddOn, client::Reconciler {
 
   // Only an object that restores its target has the finalizer, so that others can be deleted without this controller.
   Status set_finalizer(const api::Object& object, const Json& value, bool wanted) {
-    if (controllers::has_finalizer(value, kFinalizer) == wanted) return {};
-    std::vector<std::string> finalizers = json::strings(json::find(value, {"metadata", "finalizers"}));
-    if (wanted) finalizers.emplace_back(kFinalizer);
-    else std::erase(finalizers, kFinalizer);
+    const auto finalizers = api::changed_finalizers(value, kFinalizer, wanted);
+    if (!finalizers) return {};
     const api::Meta& meta = object.meta();
-    Json patch;
-    patch["metadata"] = json::object_of("resourceVersion", std::to_string(meta.revision), "finalizers", finalizers);
-    TRY(context_.client.patch(scaled_objects_gvr(), meta.ns, meta.name, api::PatchType::kMerge, std::move(patch)));
+    TRY(context_.client.patch(scaled_objects_gvr(), meta.ns, meta.name, api::PatchType::kMerge,
+                              api::finalizers_patch(*finalizers, std::to_string(meta.revision))));
     return {};
   }
 
@@ -237,6 +259,7 @@ class Controller final : public client::AddOn, client::Reconciler {
   client::AddOnContext& context_;
   const std::shared_ptr<Slot> slot_;
   client::Cache& objects_;
+  controllers::OriginalController operator_;
   HpaKeeper hpas_;
   client::EventRecorder events_;
   FairShares turns_;  // by namespace

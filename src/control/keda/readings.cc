@@ -62,14 +62,9 @@ Result<TargetScale> TargetScale::read(const client::AddOnContext& context, const
   const auto row = controllers::row_of_reference(context.catalog, target);
   if (!row) return bad_target(Error(Reason::kNotFound, row.error().message));
   if (!(*row)->namespaced) return bad_target(Error(Reason::kNotFound, "its kind must be namespaced"));
-  api::Request request;
-  request.gvr = (*row)->gvr();
-  request.ns = ns;
-  request.name = json::str(target, "name");
-  request.subresource = "scale";
-  const auto answer = context.client.send(request);
-  if (!answer) return bad_target(answer.error());
-  return TargetScale{request.gvr, answer->object->json()};
+  auto scale = controllers::read_scale(context.client, (*row)->gvr(), ns, json::str(target, "name"));
+  if (!scale) return bad_target(scale.error());
+  return TargetScale{(*row)->gvr(), std::move(*scale)};
 }
 
 Status TargetScale::set_replicas(client::Client& client, int64_t count) const {

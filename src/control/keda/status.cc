@@ -4,6 +4,7 @@
 
 #include "control/controllers/object_util.h"
 #include "kube/api/pod.h"
+#include "kube/api/scaled_object.h"
 #include "lib/base/strings.h"
 
 namespace skerry::keda {
@@ -45,7 +46,7 @@ bool StatusBuilder::set_refused(const std::string& why) {
   set("Active", "Unknown", "UnknownState", "The ScaledObject cannot be carried out");
   controllers::remove_condition(status_["conditions"], "HPAActive");
   controllers::remove_condition(status_["conditions"], "Fallback");
-  return set("Ready", "False", "ScaledObjectCheckFailed", why);
+  return set("Ready", "False", api::scaled_object::kCheckFailed, why);
 }
 
 void StatusBuilder::set_paused(std::optional<int64_t> replicas) {

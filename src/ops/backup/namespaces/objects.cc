@@ -6,6 +6,7 @@
 #include "kube/api/local_path.h"
 #include "kube/api/pod.h"
 #include "kube/api/replication.h"
+#include "kube/api/scaled_object.h"
 #include "kube/api/storage.h"
 #include "kube/api/volume_copy.h"
 #include "kube/api/volume_data.h"
@@ -175,6 +176,11 @@ Json restored(Json object, const std::string& from, const std::string& to) {
   for (const char* key : {"name", "labels", "annotations"})
     if (const Json& value = json::find(object, {"metadata", key}); !value.is_null()) metadata[key] = value;
   metadata[kind == "Namespace" ? "name" : "namespace"] = to;
+  if (const Json& count = json::find(object, {"status", "originalReplicaCount"});
+      kind == "ScaledObject.keda.sh" && count.is_number_integer()) {
+    metadata["annotations"] = json::object_or_empty(json::find(metadata, "annotations"));
+    metadata["annotations"][api::scaled_object::kOriginalReplicas] = json::dump(count);
+  }
   object.erase("status");
   erase_keys(metadata, "annotations", kRestorePending);
   if (kind == "Namespace") {

@@ -29,6 +29,8 @@ TEST_CASE("namespaces: an object is restored without what its cluster had given 
   const std::pair<const char*, const char*> cases[] = {
       {R"({"kind":"Service","spec":{"clusterIP":"10.43.0.9","clusterIPs":["10.43.0.9"],"type":"ClusterIP"},"status":{}})",
        R"({"kind":"Service","spec":{"type":"ClusterIP"}})"},
+      {R"({"apiVersion":"keda.sh/v1alpha1","kind":"ScaledObject","status":{"originalReplicaCount":3}})",
+       R"({"apiVersion":"keda.sh/v1alpha1","kind":"ScaledObject","metadata":{"annotations":{"skerry.io/original-replica-count":"3"}}})"},
       {R"({"kind":"Service","spec":{"clusterIP":"None"}})", R"({"kind":"Service","spec":{"clusterIP":"None"}})"},
       {R"({"kind":"Pod","metadata":{"uid":"1","finalizers":["f"]},"spec":{"nodeName":"n"}})",
        R"({"kind":"Pod","spec":{}})"},

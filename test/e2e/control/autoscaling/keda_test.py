@@ -8,7 +8,7 @@ import time
 from pathlib import Path
 
 from lib import Server, check, done, temp_dir
-from lib.workloads import APPS, conditions, replicas_of, workload
+from lib.workloads import APPS, conditions, events, replicas_of, workload
 
 OBJECTS = "/apis/keda.sh/v1alpha1/namespaces/default/scaledobjects/"
 HPAS = "/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers/"
@@ -99,6 +99,12 @@ s.until("a schedule scales one up and one to zero", lambda: (replicas_of(s, "ope
 s.kubectl("delete", "so", "closed")
 check(replicas_of(s, "closed") == 2, "its deletion restores the original replicas")
 
+restored = scaled_object("closed", query(), advanced={"restoreToOriginalReplicaCount": True})
+restored["metadata"]["annotations"] = {"skerry.io/original-replica-count": "7"}
+s.must("POST", OBJECTS, restored)
+s.until("one from a backup is carried out", lambda: says("closed", "Paused", "False"))
+check(s.must("GET", OBJECTS + "closed")["status"]["originalReplicaCount"] == 7, "with the original replicas of the backup")
+
 scale("busy", {"type": "cpu", "metricType": "Utilization", "metadata": {"value": "60"}}, 0, minReplicaCount=2)
 s.until("a CPU trigger is left to the HPA, which gets its minimum", lambda: replicas_of(s, "busy") == 2 and "cpu: <unknown>/60%" in s.kubectl("get", "hpa"))
 scale("broken", query("sum("))
@@ -115,4 +121,18 @@ code, created = s.call("POST", OBJECTS, scaled_object("tenant", query()), token=
 check(code == 201 and "skerry.io/written-by-tenant" in created["metadata"]["annotations"], "a tenant's ScaledObject is marked as such")
 s.must("DELETE", OBJECTS + "open")
 s.until("the HPA goes with its ScaledObject", lambda: s.admin("GET", HPAS + "keda-hpa-open")[0] == 404)
+
+s.namespace("keda")
+s.must("POST", "/apis/apps/v1/namespaces/keda/deployments", workload("keda-operator", replicas=0, image="registry.example/kedacore/keda:2.17.0"))
+annotate("worker", {"autoscaling.keda.sh/paused-replicas": "3"})
+s.until("an image of KEDA's name without its rights turns nothing off", lambda: replicas_of(s, "worker") == 3)
+s.kubectl("create", "clusterrole", "keda", "--verb=*", "--resource=scaledobjects.keda.sh")
+s.kubectl("create", "rolebinding", "keda", "--clusterrole=keda", "--serviceaccount=keda:default")
+s.until("with its rights, the objects are left to KEDA", lambda: any(event.startswith("worker:") for event in events(s, "LeftToKEDA")))
+annotate("worker", {"autoscaling.keda.sh/paused-replicas": "4"})
+s.must("POST", OBJECTS.replace("default", "keda"), scaled_object("elsewhere", query()))
+s.until("but not those of other namespaces", lambda: "status" in s.must("GET", OBJECTS.replace("default", "keda") + "elsewhere"))
+check(replicas_of(s, "worker") == 3, "the built-in controller does not scale beside it")
+s.must("DELETE", "/apis/apps/v1/namespaces/keda/deployments/keda-operator")
+s.until("and resumes after its removal", lambda: replicas_of(s, "worker") == 4)
 done()
