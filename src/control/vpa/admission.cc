@@ -2,9 +2,11 @@
 
 #include <algorithm>
 
+#include "control/controllers/autoscaling/rank.h"
 #include "control/vpa/sizing.h"
 #include "kube/api/built_in_crd.h"
 #include "kube/api/pod.h"
+#include "kube/api/view.h"
 
 namespace skerry::vpa {
 namespace {
@@ -22,16 +24,19 @@ class Admission final : public admission::Plugin {
     const api::ObjectPtr definition = reader_.find(api::kCustomResourceDefinitions, "", gvr_.group_resource());
     if (!definition || !api::is_unchanged_built_in(definition->meta())) return {};
 
-    std::vector<Json> autoscalers;
-    autoscalers.reserve(objects.size());
-    for (const api::ObjectPtr& object : objects) autoscalers.push_back(object->json());
-    std::ranges::sort(autoscalers, {}, rank_of);
-    const api::Meta meta = api::parse_meta(pod);
     const auto find = [&](const api::Gvr& gvr, const std::string& owner) { return reader_.find(gvr, ns, owner); };
+    const std::vector<api::OwnerReference> owners = controllers_of(api::parse_meta(pod), find);
+    std::vector<Json> autoscalers;
+    for (const api::ObjectPtr& object : objects) {
+      const json::View target = api::untyped_view(*object).member("spec").member("targetRef");
+      if (std::ranges::count(owners, target.member("name").as<std::string>(), &api::OwnerReference::name) > 0)
+        autoscalers.push_back(object->json());
+    }
+    std::ranges::sort(autoscalers, {}, controllers::rank_of);
     for (const Json& autoscaler : autoscalers) {
       const Result<Spec> spec = Spec::parse(autoscaler);
       if (!spec || spec->mode == Mode::kOff || api::condition_is_true(autoscaler, kUnsupported) ||
-          !spec->controls(meta, find))
+          !spec->controls(owners))
         continue;
       const auto changes =
           changes_for(pod, *spec, autoscaler, reader_.list(api::kLimitRanges, ns), Occasion::kCreation);

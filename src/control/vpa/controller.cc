@@ -3,17 +3,19 @@
 #include <algorithm>
 
 #include "control/controllers/autoscaling/metric_reader.h"
+#include "control/controllers/autoscaling/rank.h"
 #include "control/controllers/object_util.h"
 #include "control/vpa/updater.h"
 #include "kube/api/pod.h"
 #include "kube/api/view.h"
 #include "kube/client/controller.h"
+#include "lib/base/strings.h"
 
 namespace skerry::vpa {
 namespace {
 
 constexpr std::chrono::hours kTimeToConfidence{24};
-constexpr char kProvided[] = "RecommendationProvided", kNoPods[] = "NoPodsMatched";
+constexpr char kProvided[] = "RecommendationProvided", kNoPods[] = "NoPodsMatched", kHpaConflict[] = "ConflictsWithHPA";
 
 // Selects at least these pods, so that only their nodes are asked.
 api::LabelSelector common_labels(const Pods& pods) {
@@ -23,6 +25,20 @@ api::LabelSelector common_labels(const Pods& pods) {
       label = json::find(pod, {"metadata", "labels", label.key()}) == label.value() ? std::next(label)
                                                                                     : common.erase(label);
   return common.empty() ? api::LabelSelector() : api::LabelSelector::from_map(common);
+}
+
+bool names_same_workload(const Json& a, const Json& b) {
+  return json::str(a, "kind") == json::str(b, "kind") && json::str(a, "name") == json::str(b, "name");
+}
+
+// An HPA measures utilization against the request, so a request that follows the usage hides the load from it.
+bool changes_basis_of(const controllers::ScalingMetric& metric, const Spec& spec, const Json& pod) {
+  return metric.is_utilization() &&
+         std::ranges::any_of(json::list_of(json::find(pod, "spec"), "containers"), [&](const Json& container) {
+           const std::string name = json::str(container, "name");
+           return (metric.container.empty() || metric.container == name) &&
+                  spec.policy_of(name).resources.contains(metric.name);
+         });
 }
 
 class Controller final : public client::AddOn, client::Reconciler {
@@ -72,6 +88,7 @@ class Controller final : public client::AddOn, client::Reconciler {
     if (!spec) {
       set_condition(status, kUnsupported, true, "InvalidSpec", spec.error().message);
       set_condition(status, kProvided, false, kUnsupported, spec.error().message);
+      controllers::remove_condition(status["conditions"], kHpaConflict);
       TRY(controllers::write_status(context_.client, autoscalers_gvr(), stored, status, {}));
       return client::Outcome{period_};
     }
@@ -80,6 +97,7 @@ class Controller final : public client::AddOn, client::Reconciler {
     const Pods pods = TRY(pods_of(*spec, ns));
     sample(memory, pods, ns);
     recommend(memory, *spec, pods, next);
+    TRY(report_hpa_conflict(*spec, pods, ns, status));
     // Replacements are sized by the stored status, so it is written first.
     TRY(controllers::write_status(context_.client, autoscalers_gvr(), stored, status, {}));
     const auto about = client::reference_to(autoscalers_gvr(), "VerticalPodAutoscaler", *object);
@@ -104,21 +122,38 @@ class Controller final : public client::AddOn, client::Reconciler {
     if (target && api::annotations_in(*target)[controllers::kRequestsMode] == "resize")
       return bad_target("its annotation " + std::string(controllers::kRequestsMode) + " already resizes its pods");
     // Two autoscalers must not change the same pods, which they would if one's target controlled the other's.
-    const Spec::FindOwner find = owner_finder(ns);
+    const auto owners = target ? controllers_of(target->meta(), owner_finder(ns)) : std::vector<api::OwnerReference>();
     for (const api::ObjectPtr& object : autoscalers_.in_namespace(ns)) {
       const Json value = object->json();
       const Result<Spec> other = Spec::parse(value);
       if (!other || other->mode == Mode::kOff || object->meta().name == json::str(autoscaler, {"metadata", "name"}))
         continue;
-      const bool is_same = json::str(other->target, "kind") == json::str(spec.target, "kind") &&
-                           json::str(other->target, "name") == json::str(spec.target, "name");
-      if (is_same ? rank_of(value) < rank_of(autoscaler) : target && other->controls(target->meta(), find))
+      const bool is_same = names_same_workload(other->target, spec.target);
+      if (is_same ? controllers::rank_of(value) < controllers::rank_of(autoscaler) : other->controls(owners))
         return bad_target("the VerticalPodAutoscaler " + object->meta().name + " already changes its pods");
     }
     return spec;
   }
 
-  Spec::FindOwner owner_finder(const std::string& ns) const {
+  Status report_hpa_conflict(const Spec& spec, const Pods& pods, const std::string& ns, Json& status) const {
+    std::vector<std::string> conflicts;
+    const api::List hpas = TRY(context_.client.list(controllers::autoscalers_gvr(), ns));
+    for (const api::ObjectPtr& hpa : hpas.items) {
+      const Json given = api::untyped_view(*hpa).member("spec").to_json();
+      const Json& target = json::find(given, "scaleTargetRef");
+      if (spec.mode == Mode::kOff || pods.empty() || !names_same_workload(target, spec.target)) continue;
+      for (const Json& entry : json::list_of(given, "metrics"))
+        if (const controllers::ScalingMetric metric(entry); changes_basis_of(metric, spec, pods.begin()->second))
+          conflicts.push_back("the HPA " + hpa->meta().name + " scales by the utilization of " + metric.name);
+    }
+    if (conflicts.empty()) controllers::remove_condition(status["conditions"], kHpaConflict);
+    else
+      set_condition(status, kHpaConflict, true, "SameResource",
+                    "Remove the resource from controlledResources, because " + join(conflicts, ", and "));
+    return {};
+  }
+
+  FindOwner owner_finder(const std::string& ns) const {
     return [&client = context_.client, ns](const api::Gvr& gvr, const std::string& name) {
       return client.get(gvr, ns, name).value_or(nullptr);
     };
@@ -134,13 +169,13 @@ class Controller final : public client::AddOn, client::Reconciler {
 
   Result<Pods> pods_of(const Spec& spec, const std::string& ns) const {
     const api::List all = TRY(context_.client.list(api::kPods, ns));
-    const Spec::FindOwner find = owner_finder(ns);
+    const FindOwner find = owner_finder(ns);
     std::map<std::string, bool> by_owner;
     Pods pods;
     for (const api::ObjectPtr& pod : all.items) {
       const api::OwnerReference* owner = pod->meta().controller();
       if (owner == nullptr) continue;
-      if (!by_owner.contains(owner->uid)) by_owner[owner->uid] = spec.controls(pod->meta(), find);
+      if (!by_owner.contains(owner->uid)) by_owner[owner->uid] = spec.controls(controllers_of(pod->meta(), find));
       if (!by_owner[owner->uid]) continue;
       if (Json value = pod->json(); !api::is_pod_terminal(value)) pods[pod->meta().name] = std::move(value);
     }

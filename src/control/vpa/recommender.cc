@@ -15,13 +15,6 @@ using api::Quantity;
 constexpr double kBoundFactor = 1.15;
 constexpr double kOomFactor = 1.2, kOomLeastBytes = 100 << 20;
 
-const Json& entry_named(const Json& entries, const char* field, const std::string& name) {
-  static const Json kNone;
-  for (const Json& entry : json::array_or_empty(entries))
-    if (json::str(entry, field) == name) return entry;
-  return kNone;
-}
-
 std::string allowed_amount(const Quantity& amount, double factor, const ContainerPolicy& policy,
                            const std::string& resource) {
   const double value = std::min(amount.as_double() * factor, 1e15);

@@ -53,14 +53,6 @@ Sized size_for(const Sized& now, Quantity target, const ContainerPolicy& policy,
   return {target, range.most.is_zero() ? limit : std::min(limit, range.most)};
 }
 
-const Json& recommendation_for(const Json& autoscaler, const std::string& container) {
-  static const Json kNone;
-  for (const Json& entry :
-       json::list_of(json::find(autoscaler, {"status", "recommendation"}), "containerRecommendations"))
-    if (json::str(entry, "containerName") == container) return entry;
-  return kNone;
-}
-
 }  // namespace
 
 std::vector<Change> changes_for(const Json& pod, const Spec& spec, const Json& autoscaler,
@@ -68,13 +60,14 @@ std::vector<Change> changes_for(const Json& pod, const Spec& spec, const Json& a
   // Resources for the whole pod bound those of its containers.
   if (!json::find(pod, {"spec", "resources"}).empty()) return {};
   const bool may_lower = json::str(api::find_condition(autoscaler, kLowConfidence), "status") == "False";
+  const Json& recommendations = json::find(autoscaler, {"status", "recommendation", "containerRecommendations"});
   std::vector<Change> changes;
   bool is_due = occasion == Occasion::kCreation;
   for (const std::string list : {"containers", "initContainers"})
     for (const Json& container : json::list_of(json::find(pod, "spec"), list)) {
       if (list == "initContainers" && !api::is_sidecar(container)) continue;
       const std::string name = json::str(container, "name");
-      const Json& recommended = recommendation_for(autoscaler, name);
+      const Json& recommended = entry_named(recommendations, "containerName", name);
       const ContainerPolicy& policy = spec.policy_of(name);
       for (const std::string& resource : policy.resources) {
         const auto amount = [&](const Json& in, const char* of) {

@@ -1,5 +1,7 @@
 #include "control/vpa/spec.h"
 
+#include <algorithm>
+
 #include "kube/api/catalog.h"
 #include "kube/api/quantity.h"
 #include "lib/base/strings.h"
@@ -7,7 +9,7 @@
 namespace skerry::vpa {
 namespace {
 
-constexpr int kMostOwners = 4;
+constexpr size_t kMostOwners = 4;
 
 Error bad_spec(const std::string& field, const std::string& why) { return {Reason::kInvalid, field + ": " + why}; }
 
@@ -90,25 +92,31 @@ const ContainerPolicy& Spec::policy_of(const std::string& container) const {
   return own != policies.end() ? own->second : policies.at("*");
 }
 
-bool Spec::controls(const api::Meta& pod, const FindOwner& find) const {
+bool Spec::controls(const std::vector<api::OwnerReference>& owners) const {
   const std::string api_version = json::str(target, "apiVersion");
-  api::ObjectPtr object;  // keeps `owner` alive
-  const api::OwnerReference* owner = pod.controller();
-  for (int depth = 0; owner != nullptr && depth < kMostOwners; ++depth) {
-    if (owner->kind == json::str(target, "kind") && owner->name == json::str(target, "name") &&
-        api::split_api_version(owner->api_version).first == api::split_api_version(api_version).first)
-      return true;
-    const api::Gvr* gvr = workload_gvr(*owner);
-    api::ObjectPtr next = gvr != nullptr ? find(*gvr, owner->name) : nullptr;
-    if (!next || next->meta().uid != owner->uid) return false;
-    object = std::move(next);
-    owner = object->meta().controller();
-  }
-  return false;
+  return std::ranges::any_of(owners, [&](const api::OwnerReference& owner) {
+    return owner.kind == json::str(target, "kind") && owner.name == json::str(target, "name") &&
+           api::split_api_version(owner.api_version).first == api::split_api_version(api_version).first;
+  });
 }
 
-std::pair<std::string, std::string> rank_of(const Json& autoscaler) {
-  return {json::str(autoscaler, {"metadata", "creationTimestamp"}), json::str(autoscaler, {"metadata", "name"})};
+std::vector<api::OwnerReference> controllers_of(const api::Meta& pod, const FindOwner& find) {
+  std::vector<api::OwnerReference> owners;
+  api::ObjectPtr object;  // keeps `next` alive
+  for (const api::OwnerReference* next = pod.controller(); next != nullptr && owners.size() < kMostOwners;) {
+    const api::OwnerReference& owner = owners.emplace_back(*next);
+    const api::Gvr* gvr = workload_gvr(owner);
+    object = gvr != nullptr ? find(*gvr, owner.name) : nullptr;
+    next = object && object->meta().uid == owner.uid ? object->meta().controller() : nullptr;
+  }
+  return owners;
+}
+
+const Json& entry_named(const Json& entries, const char* field, const std::string& name) {
+  static const Json kNone;
+  for (const Json& entry : json::array_or_empty(entries))
+    if (json::str(entry, field) == name) return entry;
+  return kNone;
 }
 
 }  // namespace skerry::vpa

@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "kube/api/gvr.h"
 #include "kube/api/object.h"
@@ -29,10 +30,8 @@ struct Spec {
   // A container's own policy replaces that of "*".
   const ContainerPolicy& policy_of(const std::string& container) const;
 
-  // Returns an object of the pod's namespace, or null.
-  using FindOwner = std::function<api::ObjectPtr(const api::Gvr& gvr, const std::string& name)>;
-  // Whether the target is the pod's controller, directly or through built-in workloads.
-  bool controls(const api::Meta& pod, const FindOwner& find) const;
+  // Whether the target is among a pod's controllers_of.
+  bool controls(const std::vector<api::OwnerReference>& owners) const;
 
   Json target{};
   Mode mode = Mode::kRecreate;
@@ -44,7 +43,12 @@ struct Spec {
 // Null unless the owner is a built-in workload.
 const api::Gvr* workload_gvr(const api::OwnerReference& owner);
 
-// Of several autoscalers that change the same pods, the one with the lowest rank does.
-std::pair<std::string, std::string> rank_of(const Json& autoscaler);
+// Returns an object of the pod's namespace, or null.
+using FindOwner = std::function<api::ObjectPtr(const api::Gvr& gvr, const std::string& name)>;
+// A pod's controller, and as long as that is a built-in workload, its controller in turn.
+std::vector<api::OwnerReference> controllers_of(const api::Meta& pod, const FindOwner& find);
+
+// The entry of a list whose `field` is `name`, or null.
+const Json& entry_named(const Json& entries, const char* field, const std::string& name);
 
 }  // namespace skerry::vpa

@@ -4,6 +4,8 @@
 
 #include "kube/api/autonomy.h"
 #include "kube/api/pod.h"
+#include "kube/api/selector.h"
+#include "kube/api/toleration.h"
 
 namespace skerry::vpa {
 namespace {
@@ -16,6 +18,29 @@ std::string name_of(const Json& pod) { return json::str(pod, {"metadata", "name"
 bool was_oom_killed(const Json& pod) {
   return std::ranges::any_of(json::list_of(json::find(pod, "status"), "containerStatuses"), [](const Json& status) {
     return !json::boolean(status, "ready") && json::str(status, {"lastState", "terminated", "reason"}) == "OOMKilled";
+  });
+}
+
+bool exceeds_node(const Error& error) {
+  return error.details && std::ranges::count(error.details->causes, "NodeCapacity", &ErrorCause::reason) > 0;
+}
+
+// Without such a node, an eviction would turn a running pod into one that stays pending. A DaemonSet's pod cannot move.
+bool has_larger_node(client::Client& client, const Json& resized) {
+  const api::Meta meta = api::parse_meta(resized);
+  if (meta.controller() == nullptr || meta.controller()->kind == "DaemonSet") return false;
+  const api::ResourceAmounts requests = api::pod_requests(resized);
+  const Json& selector = json::object_or_empty(json::find(resized, {"spec", "nodeSelector"}));
+  const api::List nodes = client.list(api::kNodes, "").value_or(api::List());
+  return std::ranges::any_of(nodes.items, [&](const api::ObjectPtr& object) {
+    const Json node = object->json();
+    api::ResourceAmounts allocatable = api::amounts_from_json(json::find(node, {"status", "allocatable"}));
+    return api::condition_is_true(node, "Ready") && !json::boolean(node, {"spec", "unschedulable"}) &&
+           api::untolerated_taint(json::find(node, {"spec", "taints"}), json::find(resized, {"spec", "tolerations"}),
+                                  {"NoSchedule", "NoExecute"}) == nullptr &&
+           (selector.empty() ||
+            api::LabelSelector::from_map(selector).matches_json(json::find(node, {"metadata", "labels"}))) &&
+           std::ranges::all_of(requests, [&](const auto& entry) { return entry.second <= allocatable[entry.first]; });
   });
 }
 
@@ -84,11 +109,10 @@ Status Updater::update(const Round& round) {
 
 bool Updater::resize(const Round& round, const Json& pod, const std::vector<Change>& changes) {
   Result<api::ObjectPtr> resized = Error(Reason::kInvalid, "its resizePolicy would restart a container");
-  if (std::ranges::none_of(changes, &Change::restarts)) {
-    Json next = pod;
-    apply_changes(changes, next);
-    resized = round.client.update(api::kPods, round.about.ns, std::move(next), "resize");
-  }
+  Json next = pod;
+  apply_changes(changes, next);
+  if (std::ranges::none_of(changes, &Change::restarts))
+    resized = round.client.update(api::kPods, round.about.ns, next, "resize");
   if (resized) {
     round.events.record(round.about, "Normal", "InPlaceResizedByVPA", "Resized the pod " + name_of(pod));
     return false;
@@ -97,8 +121,8 @@ bool Updater::resize(const Round& round, const Json& pod, const std::vector<Chan
   if (!error.is(Reason::kNotFound) && !error.is(Reason::kConflict))
     round.events.record(round.about, "Warning", "FailedResize",
                         "Cannot resize the pod " + name_of(pod) + ": " + error.message);
-  // What a quota or a node's size forbids would keep a replacement from running too.
-  return error.is(Reason::kInvalid);
+  // What a quota forbids would keep a replacement from running too.
+  return exceeds_node(error) ? has_larger_node(round.client, next) : error.is(Reason::kInvalid);
 }
 
 bool Updater::is_resize_stuck(const Json& pod, MonoTime now, std::map<std::string, MonoTime>& deferred) const {

@@ -7,6 +7,7 @@ from lib.workloads import APPS, CORE, conditions, events, ready_pods, workload
 
 OBJECTS = "/apis/autoscaling.k8s.io/v1/namespaces/default/verticalpodautoscalers/"
 BUDGETS = "/apis/policy/v1/namespaces/default/poddisruptionbudgets/"
+HPAS = "/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers/"
 # An idle shell uses less than the least recommendation, which is 16Mi.
 SMALL = {"requests": {"memory": "8Mi"}, "limits": {"memory": "32Mi"}}
 s = Server("--horizontal-pod-autoscaler-sync-period=250ms", node=True)
@@ -86,6 +87,27 @@ s.until("a second autoscaler is refused", lambda: says("second", "ConfigUnsuppor
 s.until("and an unknown recommender", lambda: says("custom", "ConfigUnsupported", "spec.recommenders"))
 s.until("a missing target is reported", lambda: says("lost", "NoPodsMatched"))
 check(len(events(s, "EvictedByVPA")) <= 5, "no pod was evicted twice")
+
+s.kubectl("autoscale", "deployment", "single", "--max=1", "--cpu-percent=50")
+s.must("POST", HPAS, {"metadata": {"name": "by-memory"}, "spec": {
+    "scaleTargetRef": {"apiVersion": "apps/v1", "kind": "Deployment", "name": "single"}, "maxReplicas": 1,
+    "metrics": [{"type": "Resource", "resource": {"name": "memory", "target": {"type": "Utilization", "averageUtilization": 50}}}]}})
+s.until("an HPA on the same resource is reported", lambda: says("single", "ConflictsWithHPA", "by-memory scales by the utilization of memory"))
+check(not says("single", "ConflictsWithHPA", "cpu"), "and one on another resource is not")
+s.must("DELETE", HPAS + "by-memory")
+s.until("the report ends with it", lambda: not says("single", "ConflictsWithHPA"))
+
+s.must("POST", APPS + "deployments", workload("outgrown", replicas=2, resources={"requests": {"memory": "8Mi"}}))
+s.until("two pods run", lambda: len(names("outgrown")) == 2)
+small_pods = names("outgrown")
+autoscale("outgrown", "InPlaceOrRecreate", resourcePolicy={"containerPolicies": [
+    {"containerName": "*", "controlledResources": ["memory"], "minAllowed": {"memory": "64Ti"}}]})
+s.until("a resize exceeds the node", lambda: sum(event.startswith("outgrown") for event in events(s, "FailedResize")) >= 2)
+check(names("outgrown") == small_pods, "no pod is evicted while no node is large enough")
+s.must("POST", "/api/v1/nodes", {"metadata": {"name": "large"}})
+s.patch("/api/v1/nodes/large/status", {"status": {"allocatable": {"memory": "128Ti", "cpu": "1"}, "conditions": [{"type": "Ready", "status": "True"}]}})
+s.until("one is evicted when there is such a node", lambda: len(names("outgrown")) == 1)
+s.must("DELETE", "/api/v1/nodes/large")
 
 s.patch("/apis/apiextensions.k8s.io/v1/customresourcedefinitions/verticalpodautoscalers.autoscaling.k8s.io",
         {"spec": {"names": {"categories": ["all"]}}})
