@@ -12,6 +12,8 @@
 #include "delivery/render/flux_options.h"
 #include "delivery/render/objects.h"
 #include "kube/api/application.h"
+#include "kube/api/pod.h"
+#include "kube/api/scaled_object.h"
 #include "kube/api/selector.h"
 #include "lib/base/strings.h"
 #include "lib/tree/tree.h"
@@ -107,6 +109,22 @@ std::string service_account_of(const Json& workload) {
 bool is_scaled_by_other(const api::ManagedEntries& owners) {
   return std::ranges::any_of(owners,
                              [](const api::ManagedEntry& entry) { return entry.manager.subresource == "scale"; });
+}
+
+// The first is KEDA itself, and the second the built-in controller.
+bool is_scaled_by_keda(const api::ManagedEntries& owners) {
+  return std::ranges::any_of(owners, [](const api::ManagedEntry& entry) {
+    return entry.manager.subresource == "scale" &&
+           (entry.manager.name == "keda" || entry.manager.name == "skerry-keda");
+  });
+}
+
+// A ScaledObject that is refused scales nothing. Its HPA may remain, but does not start from zero.
+bool is_inactive_autoscaler(const Json& live) {
+  if (json::str(api::find_condition(live, "Ready"), "reason") == api::scaled_object::kCheckFailed) return true;
+  const api::Meta meta = api::parse_meta(live);
+  return meta.controller() != nullptr && meta.controller()->kind == "ScaledObject" &&
+         json::str(api::find_condition(live, "ScalingActive"), "reason") == "ScalingDisabled";
 }
 
 bool has_entry_for(const Json& application, const ObjectId& id) {
@@ -296,8 +314,10 @@ Json Account::ignore_rules_for(const Release::Item& item) const {
   return rules;
 }
 
-bool Account::is_autoscaled(const ObjectId& id) {
-  if (autoscaled_.contains(id.text())) return true;
+bool Account::is_autoscaled(const ObjectId& id, bool must_be_active) {
+  const bool is_in_release = autoscaled_.contains(id.text());
+  if (is_in_release && !must_be_active) return true;
+  bool has_inactive = false;
   // A paused ScaledObject has no HPA.
   for (const api::Gvr& autoscalers :
        {api::Gvr{"autoscaling", "v2", "horizontalpodautoscalers"}, api::Gvr{"keda.sh", "v1alpha1", "scaledobjects"}}) {
@@ -306,12 +326,14 @@ bool Account::is_autoscaled(const ObjectId& id) {
       const Json live = autoscaler->json();
       const Json& target = json::find(live, {"spec", "scaleTargetRef"});
       if (json::str(target, "kind", "Deployment") != id.kind || json::str(target, "name") != id.name) continue;
-      if (owns(live) && !is_kept(live) && json::boolean(application_, {"spec", "prune"})) continue;  // It is pruned.
+      if (!is_in_release && owns(live) && !is_kept(live) && json::boolean(application_, {"spec", "prune"}))
+        continue;  // It is pruned.
       interests_.note(key_, autoscalers, autoscaler->key());
-      return true;
+      if (!must_be_active || !is_inactive_autoscaler(live)) return true;
+      has_inactive = true;
     }
   }
-  return false;
+  return is_in_release && !has_inactive;
 }
 
 // Only within a namespace does the owner ask who else wants an object before pruning it.
@@ -381,10 +403,16 @@ Result<Comparison> Account::compare_once(const Release::Item& item, bool secreti
   if (has_extended_ttl(out.live)) wanted = with_extended_ttl(std::move(wanted));
   const Json &said = json::find(wanted, {"spec", "replicas"}), &running = json::find(out.live, {"spec", "replicas"});
   // A manifest that drops its replicas would reset them to one. An autoscaler does not start from zero.
-  const bool may_be_scaled =
-      running.is_number() && said != running && (running != 0 || (said.is_number() && is_scaled_by_other(owners)));
-  const bool autoscaled = may_be_scaled && json::find(wanted, "spec").is_object() && is_autoscaled(item.id);
+  const bool is_stopped_by_keda = running == 0 && said.is_null() && is_scaled_by_keda(owners);
+  const bool may_be_scaled = running.is_number() && said != running &&
+                             (running != 0 || is_stopped_by_keda || (said.is_number() && is_scaled_by_other(owners)));
+  // Without replicas in the manifest, a mistake in a ScaledObject must not shrink a running workload.
+  const bool must_be_active = said.is_number() || running == 0;
+  const bool autoscaled =
+      may_be_scaled && json::find(wanted, "spec").is_object() && is_autoscaled(item.id, must_be_active);
   if (autoscaled) wanted["spec"]["replicas"] = running;
+  // KEDA leaves its target at zero when the ScaledObject goes. The manifest asks for the default.
+  else if (is_stopped_by_keda) wanted["spec"]["replicas"] = 1;
   wanted["metadata"]["resourceVersion"] = version;  // what was copied and compared is of this one
   // Without the uid, an apply would create the object again if it has just been deleted.
   if (!creates) wanted["metadata"]["uid"] = json::find(out.live, {"metadata", "uid"});

@@ -96,7 +96,8 @@ class Account {
   Result<Comparison> compare_once(const Release::Item& item, bool secretive, bool mend, bool creates);
   std::optional<Comparison> compare_shared(const Release::Item& item, const Json& live);
   Json ignore_rules_for(const Release::Item& item) const;
-  bool is_autoscaled(const ObjectId& id);
+  // `must_be_active`: a ScaledObject that is refused does not count.
+  bool is_autoscaled(const ObjectId& id, bool must_be_active = false);
 
   client::AddOnContext& context_;
   Interests& interests_;
