@@ -123,7 +123,7 @@ spec:
                 type: array
                 items:
                   type: object
-                  properties: {name: {type: string}, ready: {type: boolean}, version: {type: string}, sealed: {type: boolean}}
+                  properties: {name: {type: string}, ready: {type: boolean}, version: {type: string}, sealed: {type: boolean}, asleep: {type: boolean}}
               pods:
                 type: object
                 properties: {total: {type: integer}, ready: {type: integer}}

@@ -108,8 +108,11 @@ std::string format_site_details(const Json& site, WallTime now) {
   const Json& status = json::find(site, "status");
   SiteRows nodes{{"NODE", "READY", "VERSION"}}, backups{{"BACKUP", "LAST SUCCESS", "MESSAGE"}},
       certificates{{"CERTIFICATE", "EXPIRES"}};
-  for (const Json& node : json::list_of(status, "nodes"))
-    nodes.push_back({json::str(node, "name"), json::boolean(node, "ready") ? "yes" : "no", json::str(node, "version")});
+  for (const Json& node : json::list_of(status, "nodes")) {
+    const char* ready = json::boolean(node, "ready") ? "yes" : "no";
+    nodes.push_back(
+        {json::str(node, "name"), json::boolean(node, "asleep") ? "asleep" : ready, json::str(node, "version")});
+  }
   for (const Json& backup : json::list_of(status, "backups"))
     backups.push_back({json::str(backup, "namespace") + "/" + json::str(backup, "name"), backup_age(backup, now),
                        json::str(backup, "message")});

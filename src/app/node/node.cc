@@ -177,6 +177,7 @@ Status NodeProcess::start_components() {
   list.add("settings", std::bind_front(&NodeProcess::start_settings, this), [this] { settings_->stop(); });
   if (!options_.text("os-update-command").empty())
     list.add("OS updates", std::bind_front(&NodeProcess::start_os_updates, this), [this] { os_updates_->stop(); });
+  list.add("spares", std::bind_front(&NodeProcess::start_spares, this), [this] { spares_->stop(); });
 
   // These cancel the transfers for which the image directory, the kubelet API and the pods would wait.
   list.add_stop("peer transfers", [this] { peers_->stop(); });
@@ -331,6 +332,11 @@ void NodeProcess::start_os_updates() {
   host.run_test_pod = [this, logs = host.directory() + "/test-pod"] { return run_test_pod(*runtime_, logs); };
   os_updates_ = std::make_unique<upgrade::OsFollower>(host, config_.name, core_->mirror().source(api::kNodes), uplink_,
                                                       clock_, core_->options().uplink_allowance);
+}
+
+void NodeProcess::start_spares() {
+  spares_ = std::make_unique<wake::Follower>(wake::Host{config_.name, os::boot_id(), options_.has("https-listen-port")},
+                                             core_->mirror().source(api::kNodes), uplink_, clock_);
 }
 
 void NodeProcess::set_ip(const std::string& ip) {

@@ -40,6 +40,7 @@
 #include "ops/telemetry/node_sources.h"
 #include "ops/upgrade/follower.h"
 #include "ops/upgrade/os_follower.h"
+#include "ops/wake/follower.h"
 
 namespace skerry::app {
 
@@ -87,6 +88,7 @@ class NodeProcess {
   void start_upgrades();
   void start_settings();
   void start_os_updates();
+  void start_spares();
   void record_certificates(const NodeIdentity& identity);
   lan::Offer lan_offer(const NodeIdentity& identity) const;
 
@@ -125,6 +127,7 @@ class NodeProcess {
   std::unique_ptr<upgrade::Follower> upgrades_;
   std::unique_ptr<node_settings::Follower> settings_;
   std::unique_ptr<upgrade::OsFollower> os_updates_;
+  std::unique_ptr<wake::Follower> spares_;
 
   agent::ComponentList components_;  // It must be last, so that everything stops before anything is destroyed.
 };

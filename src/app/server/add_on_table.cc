@@ -9,6 +9,7 @@
 #include "app/config/ingress_settings.h"
 #include "app/config/issuer_settings.h"
 #include "app/config/rebalance_settings.h"
+#include "app/config/scheduler_settings.h"
 #include "app/server/backup_wiring.h"
 #include "app/server/telemetry_wiring.h"
 #include "control/controllers/runtime_classes.h"
@@ -16,6 +17,8 @@
 #include "control/controllers/storage/snapshots/add_on.h"
 #include "control/keda/controller.h"
 #include "control/keda/spec.h"
+#include "control/spares/controller.h"
+#include "control/spares/plan.h"
 #include "control/vpa/controller.h"
 #include "control/vpa/spec.h"
 #include "delivery/gitops/applications/names.h"
@@ -182,6 +185,17 @@ std::vector<AddOnRow> add_on_table(const Options& options, const Layout& layout,
 
   // Autoscaling, restarts after a change of configuration, and rebalancing.
   add_workload_rows(options, rows);
+
+  // Spare nodes that sleep. With another scheduler, the default profile predicts where pods fit.
+  std::vector<scheduler::Profile> profiles;
+  if (options.has("disable-scheduler")) profiles = scheduler_profiles(options).value_or(profiles);
+  if (profiles.empty()) profiles.emplace_back();
+  rows.push_back(
+      {.name = "spares",
+       .kinds = {api::kNodes},
+       .make = [profiles, probes](auto& context) { return spares::make_controller(context, profiles, probes); },
+       .wakes = spares::is_managed,
+       .waking_kinds = 1});
 
   // Upgrades of the whole cluster.
   rows.push_back({.name = "upgrades", .kinds = {upgrade::plans_gvr()}, .make = [probes](auto& context) {

@@ -11,6 +11,7 @@
 #include "kube/api/node_network.h"
 #include "kube/api/on_site.h"
 #include "kube/api/pod.h"
+#include "kube/api/spare.h"
 #include "kube/auth/node_authorizer.h"
 #include "kube/auth/pod_references.h"
 #include "kube/auth/signing_request.h"
@@ -179,6 +180,9 @@ class NodeRestriction final : public Plugin {
         return refuse(a, "node \"" + node + "\" is not allowed to modify " + key);
     if (const std::string why = copy_annotation_refusal(a.existing ? *a.existing : none, *a.object); !why.empty())
       return refuse(a, why);
+    if (json::find(*a.object, {"metadata", "annotations", api::spare::kState}) !=
+        json::find(a.existing ? *a.existing : none, {"metadata", "annotations", api::spare::kState}))
+      return refuse(a, "node \"" + node + "\" is not allowed to modify " + api::spare::kState);
     return check_addresses(a, node);
   }
 

@@ -10,6 +10,7 @@
 #include "kube/api/pod.h"
 #include "kube/api/pod_view.h"
 #include "kube/api/quantity.h"
+#include "kube/api/spare.h"
 #include "kube/api/toleration.h"
 
 namespace skerry::controllers {
@@ -172,7 +173,8 @@ std::vector<DaemonNode> daemon_nodes(const Json& daemon_set, const std::vector<N
   for (auto& summary : nodes) {
     const std::string name = json::str(*summary, {"metadata", "name"});
     DaemonNode node{.name = name, .exists = true};
-    if ((only.empty() || only == name) && api::pod_matches_node(pod, *summary)) {
+    if ((only.empty() || only == name) && api::pod_matches_node(pod, *summary) &&
+        !api::spare::excludes_daemons(*summary)) {
       const Json& taints = json::find(*summary, {"spec", "taints"});
       node.wants = api::untolerated_taint(taints, tolerations, {"NoSchedule", "NoExecute"}) == nullptr;
       node.keeps = api::untolerated_taint(taints, tolerations, {"NoExecute"}) == nullptr;

@@ -5,6 +5,7 @@
 #include "control/rebalancer/planner.h"
 #include "control/rebalancer/returns.h"
 #include "kube/api/corev1.h"
+#include "kube/api/eviction.h"
 #include "kube/api/on_site.h"
 #include "kube/api/pod.h"
 #include "kube/client/controller.h"
@@ -158,10 +159,7 @@ class Controller final : public client::AddOn, client::Reconciler {
   Status evict(const Move& move, const Workload& workload) {
     TRY(try_replacement(*move.owner));
     const api::Meta& pod = move.pod->meta();
-    Json eviction = json::object_of("apiVersion", "policy/v1", "kind", "Eviction");
-    eviction["metadata"] = json::object_of("name", pod.name, "namespace", pod.ns);
-    eviction["deleteOptions"]["preconditions"]["uid"] = pod.uid;
-    TRY(context_.client.create_sub(api::kPods, pod.ns, pod.name, "eviction", std::move(eviction)));
+    TRY(context_.client.create_sub(api::kPods, pod.ns, pod.name, "eviction", api::eviction_of(pod)));
     events_.record(
         reference_to_owner(*move.owner), "Normal", "Rebalanced",
         "Evicted the pod " + pod.name + " from node " + api::node_of_pod(*move.pod) + " to use node " + move.to);

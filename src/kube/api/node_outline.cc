@@ -3,6 +3,7 @@
 #include <charconv>
 
 #include "kube/api/node_network.h"
+#include "kube/api/spare.h"
 #include "kube/api/volume_generation.h"
 #include "lib/crypto/sha256.h"
 
@@ -22,7 +23,7 @@ Json node_outline(Json node) {
   node["status"] = std::move(status);
   // The others are between a node and the server: upgrades, estates, volumes to delete, and what operators note.
   Json annotations;
-  for (const char* key : {kNetworkBackend, kWireGuardKey})
+  for (const char* key : {kNetworkBackend, kWireGuardKey, spare::kState})
     if (const Json& value = json::find(node, {"metadata", "annotations", key}); !value.is_null())
       annotations[key] = value;
   for (const auto& [key, value] : json::object_or_empty(json::find(node, {"metadata", "annotations"})).items())

@@ -5,6 +5,7 @@
 #include "kube/api/autonomy.h"
 #include "kube/api/kinds.h"
 #include "kube/api/pod.h"
+#include "kube/api/spare.h"
 #include "kube/api/table.h"
 #include "kube/api/table_rows.h"
 #include "lib/base/strings.h"
@@ -202,6 +203,8 @@ std::string node_status(const Json& node) {
   if (json::str(find_condition(node, "Ready"), "status") == "Unknown")
     if (const auto autonomy = parse_autonomy(autonomy_text(node)); autonomy && autonomy->time != seconds(0))
       status += ",Autonomous";
+  if (const std::string phase = spare::State::of(node).phase; !phase.empty() && phase != spare::kChecking)
+    status += "," + phase;
   if (json::boolean(node, {"spec", "unschedulable"})) status += ",SchedulingDisabled";
   return status;
 }

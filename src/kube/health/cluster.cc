@@ -12,6 +12,7 @@
 #include "kube/api/pod.h"
 #include "kube/api/sealing.h"
 #include "kube/api/servers.h"
+#include "kube/api/spare.h"
 #include "kube/health/older_nodes.h"
 
 namespace skerry::health {
@@ -93,6 +94,9 @@ Causes node_causes(const Json& node) {
                        const std::string& type) -> Cause& {
     return causes.emplace_back(cause_from_condition(node, "Node", severity, name, predicate, type));
   };
+  if (api::spare::is_asleep(node)) return causes;
+  if (api::spare::State::of(node).phase == api::spare::kWakeFailed)
+    return {cause_about(node, "Node", Severity::kCritical, "NodeWakeFailed", "is a spare that did not wake")};
   if (is_unreachable(node)) {
     add(Severity::kCritical, reason::kNodeNotReady, "is unreachable", "Ready").detail.clear();
     return causes;

@@ -87,7 +87,7 @@ bool is_in_cluster(const Json& machine, const Json& site) {
 bool may_be_running(const Json& site, const Json& holder, const std::string& node) {
   if (!may_be_connected(site)) return false;
   if (const Json& entry = reported_node(site, node); !entry.is_null())
-    return json::boolean(entry, "ready") || reported_nodes(site).size() == 1;
+    return json::boolean(entry, "ready") || json::boolean(entry, "asleep") || reported_nodes(site).size() == 1;
   return is_in_cluster(holder, site) && (reported_nodes(site).empty() || !lists_all_nodes(site));
 }
 
@@ -110,6 +110,7 @@ std::string state_of_machine(const Json& machine, const Json& site) {
   if (state == "Offline" || state == "Unknown") return state;
   const bool has_no_nodes = reported_nodes(site).empty() && (state == "Healthy" || state == "Degraded");
   if (entry.is_null()) return lists_all_nodes(site) && !has_no_nodes ? "Joining" : "Enrolled";
+  if (json::boolean(entry, "asleep")) return "Asleep";
   return json::boolean(entry, "ready") ? "Ready" : "NotReady";
 }
 

@@ -43,7 +43,7 @@ bool is_in_cluster(const Json& machine, const Json& site);
 bool may_be_running(const Json& site, const Json& holder, const std::string& node);
 // Whether the site's cluster has no other node or server. `machines` are those of the site.
 bool is_only_machine(const Json& site, const std::vector<Json>& machines, const std::string& node);
-// Ready, NotReady, Joining, Approved, Removed, Enrolled, Unmanaged, or the state of a site that is not connected.
+// Ready, NotReady, Asleep, Joining, Approved, Removed, Enrolled, Unmanaged, or the state of a disconnected site.
 std::string state_of_machine(const Json& machine, const Json& site);
 // Names the declared machines that are not part of the site's cluster, or is empty. `machines` are those of the site.
 std::string describe_missing(const fleet::DeclaredSite& declared, const Json& site, const std::vector<Json>& machines);

@@ -14,6 +14,11 @@ TEST_CASE("places: the nodes of a report decide which machines a site has") {
   CHECK(state_of_machine(spare, site) == "Unmanaged");
   CHECK(describe_missing(declared, site, {spare, second}).ends_with(": b, c"));
 
+  SUBCASE("a node that sleeps keeps its place") {
+    site["status"]["nodes"].push_back(json::object_of("name", "b", "ready", false, "asleep", true));
+    CHECK(state_of_machine(second, site) == "Asleep");
+    CHECK(may_be_running(site, second, "b"));
+  }
   SUBCASE("a report that omits nodes") {
     site["status"]["versions"]["0.1.0"] = 2;
     CHECK(describe_missing(declared, site, {second}).ends_with(": c"));

@@ -9,6 +9,7 @@
 #include "delivery/gitops/applications/names.h"
 #include "delivery/site_secrets/site_secrets.h"
 #include "kube/api/pod.h"
+#include "kube/api/spare.h"
 #include "kube/client/controller.h"
 #include "ops/node_settings/plan.h"
 #include "ops/node_settings/store.h"
@@ -117,7 +118,8 @@ class Coordinator final : public fleet::SiteFeature, client::Reconciler {
 
   PlannedNode planned_node(const api::Object& object) const {
     const Json node = object.json(), ready = api::find_condition(node, "Ready");
-    const bool is_reachable = json::str(ready, "status", "Unknown") != "Unknown";
+    // An order wakes a spare that sleeps.
+    const bool is_reachable = json::str(ready, "status", "Unknown") != "Unknown" || api::spare::is_asleep(node);
     return {.name = object.meta().name,
             .is_server = api::find_label(object.meta().labels, "node-role.kubernetes.io/control-plane") != nullptr,
             .is_reachable = is_reachable,

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "kube/api/pod.h"
+#include "kube/api/spare.h"
 #include "kube/departure/check.h"
 #include "lib/crypto/sha256.h"
 
@@ -22,6 +23,11 @@ std::string confirmation_of(const departure::Verdict& verdict, const Json& node)
 }  // namespace
 
 Status check_replaceable(client::Client& client, const api::Object& node, std::vector<departure::Voter> voters) {
+  if (api::spare::is_asleep(node.json()))
+    return Error(Reason::kConflict, node.meta().name +
+                                        " is a spare that sleeps. It can be replaced if it fails to wake after "
+                                        "`kubectl annotate --overwrite node " +
+                                        node.meta().name + " " + api::spare::kScaleDownDisabled + "=true`");
   const api::List nodes = TRY(client.list(api::kNodes));
   const api::List volumes = TRY(client.list(api::kPersistentVolumes));
   const departure::Cluster cluster{departure::nodes_in(nodes.items), std::move(voters),

@@ -4,6 +4,7 @@
 #include "kube/api/pod.h"
 #include "kube/api/replication_status.h"
 #include "kube/api/servers.h"
+#include "kube/api/spare.h"
 #include "kube/health/cluster.h"
 #include "kube/health/jobs.h"
 #include "kube/health/storage.h"
@@ -80,15 +81,18 @@ std::set<std::string> check_nodes(const Facts& facts, Section& section) {
   std::set<std::string> down;
   if (!was_read(facts, facts.nodes, "nodes", section)) return down;
   bool is_registered = false;
+  size_t asleep = 0;
   for (const Json& node : *facts.nodes) {
-    if (!api::condition_is_true(node, "Ready")) down.insert(object_name(node));
+    asleep += api::spare::is_asleep(node);
+    if (api::spare::is_asleep(node) || !api::condition_is_true(node, "Ready")) down.insert(object_name(node));
     if (facts.has_node && object_name(node) == facts.name) is_registered = true;
     else check_node_conditions(facts, node, section);
   }
   if (facts.has_node && !is_registered)
     section.add(see_log(facts, "NodeNotRegistered", "The cluster has no Node " + facts.name));
-  if (!down.empty()) section.state = State::kProblem;
-  section.summarize(ratio(facts.nodes->size() - down.size(), facts.nodes->size(), "nodes ready"));
+  if (down.size() > asleep) section.state = State::kProblem;
+  section.summarize(ratio(facts.nodes->size() - down.size(), facts.nodes->size() - asleep, "nodes ready"));
+  if (asleep > 0) section.summarize(std::to_string(asleep) + " asleep");
   return down;
 }
 
@@ -153,7 +157,7 @@ void check_node_conditions(const Facts& facts, const Json& node, Section& sectio
   for (const health::Cause& cause : health::node_causes(node)) {
     Finding finding = finding_for(cause, advice, describe);
     const std::string duration = for_how_long(cause, facts.now);
-    if (health::is_unreachable(node) && cause.name != facts.name)
+    if (cause.reason == health::reason::kNodeNotReady && health::is_unreachable(node) && cause.name != facts.name)
       finding = {cause.reason, subject + " has been marked unreachable" + duration, "",
                  "Check its power and network, and run there", "skerry status"};
     else if (cause.reason == health::reason::kNodeNotReady) finding.cause = subject + " has not been ready" + duration;

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "kube/api/eviction.h"
 #include "kube/api/node_affinity.h"
 #include "kube/api/pod.h"
 #include "kube/api/selector.h"
@@ -110,11 +111,7 @@ Result<std::string> evict_pods(client::Client& client, const std::string& node, 
     if (stays) staying.push_back(body);
     else terminating = subject + " is terminating";
     if (meta.deleting) continue;
-    Json eviction;
-    eviction["apiVersion"] = "policy/v1";
-    eviction["kind"] = "Eviction";
-    eviction["metadata"]["name"] = meta.name;
-    eviction["deleteOptions"]["preconditions"]["uid"] = meta.uid;
+    Json eviction = api::eviction_of(meta);
     if (stays) eviction["deleteOptions"]["dryRun"].push_back("All");
     const auto evicted = client.create_sub(api::kPods, meta.ns, meta.name, "eviction", std::move(eviction));
     if (!evicted && !evicted.error().is(Reason::kNotFound))

@@ -98,6 +98,7 @@ class OsDecision {
     if (has_failed_drain(node)) return node.name + " was not drained in time: " + node.drain_failure.message;
     if (!node.configured)
       return node.name + " does not take OS updates. Set os-update-command on it, or exclude it with spec.nodeSelector";
+    if (node.asleep) return node.name + " is asleep";
     if (state_of(node).empty() && !is_in_os_turn(node))
       return node.name + (node.ready ? " has not answered yet" : " is not Ready");
     return node.name + (node.ready ? ": " : " is not Ready: ") + report.state +
@@ -157,7 +158,7 @@ class OsDecision {
   const OsNode* order_fetches() {
     std::vector<const OsNode*> fetching;
     for (const OsNode* node : left_)
-      if (node->ready && node->configured && !has_fetched(*node) && fetching.size() < kFetchAtOnce)
+      if ((node->ready || node->asleep) && node->configured && !has_fetched(*node) && fetching.size() < kFetchAtOnce)
         fetching.push_back(node);
     for (const OsNode* node : fetching) steps_.orders[node->name] = {goal_.version, goal_.id};
     return fetching.empty() ? nullptr : fetching.front();
@@ -224,7 +225,8 @@ OsNode os_node(const Json& node) {
       .drain_failure = report_in(node, kOsDrainFailureAnnotation),
       .workloads = json::parse_json(json::str(node, {"metadata", "annotations", api::os_update::kWorkloadsAnnotation}))
                        .value_or(Json()),
-      .network_fault = health::pod_network_fault(node)};
+      .network_fault = health::pod_network_fault(node),
+      .asleep = planned.asleep};
 }
 
 OsSteps plan_os_steps(const Goal& goal, const DrainPolicy& drain, std::vector<OsNode> nodes,

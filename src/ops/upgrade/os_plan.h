@@ -25,6 +25,7 @@ struct OsNode {
   Report drain_failure{};
   Json workloads{};  // From record_workloads(), or null.
   std::string network_fault{};
+  bool asleep = false;  // An order wakes it (control/spares).
 
   // OsPlanner::observe() sets these.
   std::string worse_workload{};

@@ -46,6 +46,15 @@ OsNode excluded(OsNode node) {
   return node;
 }
 
+TEST_CASE("os plan: a node that sleeps gets the order that wakes it, and does not count as updated") {
+  OsNode spare = not_ready(host_in("spare"));
+  spare.asleep = true;
+  const OsSteps steps = plan_os_steps({"2", "id"}, {}, {spare}, [](const std::string&) { return std::string(); });
+  CHECK(steps.orders == std::map<std::string, Order>{{"spare", kOsFetch}});
+  CHECK(steps.upgraded == 0);
+  CHECK(steps.message == "spare is asleep");
+}
+
 TEST_CASE("os plan: the next step") {
   const OsNode a = host_in("a", "Fetched", kOsFetch), server = host_in("server", "Fetched", kOsFetch);
   const OsNode installed = host_in("x", "Installed", kOsGo), rebooting = host_in("x", "Rebooting", kOsReboot);

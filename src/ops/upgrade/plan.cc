@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "kube/api/spare.h"
 #include "kube/departure/check.h"
 #include "lib/base/version_skew.h"
 #include "ops/upgrade/record.h"
@@ -16,6 +17,7 @@ bool says(const PlannedNode& node, std::string_view state) {
 }
 
 std::string how_it_is(const PlannedNode& node) {
+  if (node.asleep) return node.name + " is asleep";
   if (!node.ready) return node.name + " is not Ready";
   if (node.report.id != node.order.id || node.order.id.empty()) return node.name + " has not answered yet";
   return node.name + ": " + node.report.state + (node.report.message.empty() ? "" : ": " + node.report.message);
@@ -37,7 +39,8 @@ PlannedNode planned_node(const Json& node) {
       .ready = false,
       .version = bare_version(runtime.substr(runtime.rfind('/') + 1, 64)),
       .order = order_in(node),
-      .report = report_in(node)};
+      .report = report_in(node),
+      .asleep = api::spare::is_asleep(node)};
   for (const Json& condition : json::list_of(json::find(node, "status"), "conditions"))
     if (json::str(condition, "type") == "Ready") planned.ready = json::str(condition, "status") == "True";
   return planned;
@@ -78,7 +81,8 @@ Steps plan_steps(const Goal& goal, std::vector<PlannedNode> nodes, std::vector<d
   const auto fetched = [&](const PlannedNode* node) { return node->order.id == goal.id && says(*node, kFetched); };
   size_t fetching = 0;
   for (const PlannedNode* node : left)
-    if (node->ready && !fetched(node) && fetching++ < kFetchAtOnce) give(*node, {goal.version, goal.id, false});
+    if ((node->ready || node->asleep) && !fetched(node) && fetching++ < kFetchAtOnce)
+      give(*node, {goal.version, goal.id, false});
 
   if (changing != nullptr) return end("Progressing", how_it_is(*changing));
   if (left.empty()) return end("Complete", "");

@@ -21,6 +21,7 @@ struct PlannedNode {
   std::string version{};  // bare
   Order order{};
   Report report{};
+  bool asleep = false;  // An order wakes it (control/spares).
 };
 PlannedNode planned_node(const Json& node);
 // It has its turn.

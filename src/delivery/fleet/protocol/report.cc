@@ -47,6 +47,7 @@ void copy_reported_node(const Json& from, Json& to) {
   copy_report_texts(from, to, {"name", "version"}, kReportedName);
   to["ready"] = json::boolean(from, "ready");
   if (json::boolean(from, "sealed")) to["sealed"] = true;
+  if (json::boolean(from, "asleep")) to["asleep"] = true;
 }
 
 void copy_reported_trouble(const Json& from, Json& to) {

@@ -13,6 +13,7 @@
 #include "kube/api/pod.h"
 #include "kube/api/sealing.h"
 #include "kube/api/site_backups.h"
+#include "kube/api/spare.h"
 #include "kube/auth/certificates.h"
 #include "kube/auth/rotation.h"
 #include "kube/health/delivery.h"
@@ -179,6 +180,7 @@ std::set<std::string> HealthMonitor::assess_nodes(Assessment& out) {
     Json& entry = out.fields["nodes"].emplace_back();
     entry["name"] = json::str(node, {"metadata", "name"});
     entry["ready"] = api::condition_is_true(node, "Ready");
+    if (api::spare::is_asleep(node)) entry["asleep"] = true;
     entry["version"] = version;
     entry["sealed"] = json::str(node, {"metadata", "annotations", api::kSealed}) == "true";
     if (!version.empty()) {
