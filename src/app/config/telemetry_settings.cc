@@ -52,7 +52,8 @@ Status read_sources(const Options& options, telemetry::Settings& settings) {
   return {};
 }
 
-// Pulls, upgrades and remote access wait when the budget is used up, so telemetry leaves them a fifth of it.
+// Pulls, upgrades and remote access wait when the budget is used up, so telemetry stops at four fifths of it. Alerts may
+// take another tenth.
 Result<telemetry::UplinkLimits> telemetry_limits(const Options& options, const Clock& clock) {
   agent::UplinkTerms terms = TRY(uplink_terms(options));
   if (!terms.budget && !terms.hours) return telemetry::UplinkLimits();
@@ -61,7 +62,16 @@ Result<telemetry::UplinkLimits> telemetry_limits(const Options& options, const C
     const std::optional<agent::ByteBudget>& budget = account->terms().budget;
     return !account->wait() && (!budget || account->used() < budget->bytes / 5 * 4);
   };
-  return telemetry::UplinkLimits{may_send, [account](uint64_t bytes) { account->count(bytes); }};
+  const auto count = [account](uint64_t bytes) {
+    account->count(bytes);
+    account->keep();
+  };
+  telemetry::UplinkLimits limits{may_send, count};
+  if (const std::optional<agent::ByteBudget>& budget = account->terms().budget) {
+    const std::chrono::sys_days begin = budget->begin(clock.now());
+    limits.alert_bytes_per_day = budget->bytes / 10 / static_cast<uint64_t>((budget->end(begin) - begin).count());
+  }
+  return limits;
 }
 
 telemetry::FindServer telemetry_server(const Options& options, std::function<std::string()> server_in_use) {

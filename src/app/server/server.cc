@@ -10,6 +10,7 @@
 #include "app/config/layout_settings.h"
 #include "app/config/module_settings.h"
 #include "app/config/settings.h"
+#include "app/config/telemetry_settings.h"
 #include "app/node/data_check.h"
 #include "app/node/duplicate.h"
 #include "app/node/enrolling.h"
@@ -144,6 +145,7 @@ class ServerProcess {
   std::string ip_;                                     // what all below have been told
   ServerBeside uplink_{clock_};                        // is told of the majority until the control plane has ended
   ApiAddress api_address_{options_, layout_, clock_};  // likewise
+  std::shared_ptr<telemetry::Pipeline> telemetry_;  // It drains also while this server does not lead.
   std::unique_ptr<ControlPlaneProcess> control_plane_;
   std::atomic<ControlPlaneProcess*> serving_{nullptr};  // the same, for other threads
   NodeIdentity identity_;
@@ -167,6 +169,7 @@ Status ServerProcess::start() {
   *address_.lock() = ip;
   for (const std::string& stale : stale_address_settings(options_, layout_))
     LOG_WARN("server", stale << ". Change or remove the setting, and restart Skerry");
+  if (TRY(telemetry_settings(options_))) telemetry_ = TRY(open_telemetry(options_, clock_));
   if (Status begun = begin_to_serve(); !begun) {
     // Where no node has been there are no pods that could run.
     if (!with_node_ || !os::exists(layout_.agent_dir() + "/mirror.db")) return begun;

@@ -116,7 +116,12 @@ Verdict HttpBackend::send_for_site(const std::string& site, Signal signal, const
   if (!body) return {.outcome = Verdict::kRefused, .message = body.error().message};
   const Result<http::ClientRequest> request = request_for(signal, std::move(*body));
   const Result<http::ClientResponse> response = request ? client_.send(*request) : request.error();
-  if (!response) return {.message = printable_excerpt(response.error().message)};
+  if (!response) {
+    // The error may quote the URL, whose query may hold a token.
+    std::string message = response.error().message;
+    if (const size_t query = message.find('?'); query != std::string::npos) message.erase(query, message.find(' ', query) - query);
+    return {.message = printable_excerpt(message)};
+  }
   Verdict verdict = judge_response(signal, *response);
   verdict.sent_bytes = request->body->size();
   return verdict;

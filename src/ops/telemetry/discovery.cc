@@ -13,7 +13,7 @@ constexpr char kAllMonitors[] = "all";
 constexpr milliseconds kSettleTime{1000};
 // No watch reports a Prometheus, as its CRD may not exist.
 constexpr seconds kRecheckInterval{30};
-constexpr size_t kMostTargetsOfMonitor = 1000;
+constexpr size_t kMostPortsOfNamespace = 2000;
 
 struct Acceptance {
   bool is_accepted = false;
@@ -44,6 +44,7 @@ class Discovery final : public client::AddOn, client::Reconciler {
     queue_.start();
   }
   void stop() override {
+    is_stopping_ = true;
     queue_.stop();
     scraper_.stop();
     events_.stop();
@@ -54,6 +55,7 @@ class Discovery final : public client::AddOn, client::Reconciler {
     is_due_ = false;
     const bool steps_aside = has_own_prometheus();
     Targets targets;
+    std::map<std::string, size_t> ports;  // by namespace
     std::map<std::string, Json> reported;
     for (const api::Gvr& gvr : context_.kinds)
       for (const api::ObjectPtr& object : context_.caches.of(gvr).all()) {
@@ -61,7 +63,8 @@ class Discovery final : public client::AddOn, client::Reconciler {
         const auto about = client::reference_to(gvr, json::str(value, "kind"), *object);
         const Acceptance acceptance = steps_aside
                                           ? Acceptance{false, "LeftToPrometheus", "the cluster has a Prometheus object"}
-                                          : add_targets(value, about, targets);
+                                          : add_targets(value, about, ports[about.ns], targets);
+        if (is_stopping_) return client::Outcome{};
         // That Prometheus' operator owns the status, so only Skerry's own condition is corrected.
         if (!steps_aside || !api::find_condition(value, "Accepted").is_null())
           reported[about.uid] = report(gvr, value, about, acceptance);
@@ -78,26 +81,28 @@ class Discovery final : public client::AddOn, client::Reconciler {
         [&](const api::Gvr& gvr) { return !context_.client.list(gvr).value_or(api::List()).items.empty(); });
   }
 
-  Acceptance add_targets(const Json& object, const client::ObjectReference& about, Targets& targets) const {
+  Acceptance add_targets(const Json& object, const client::ObjectReference& about, size_t& ports, Targets& targets) const {
     const Result<Monitor> monitor = Monitor::parse(object, pipeline_->settings().scrape_interval);
-    Result<std::vector<Target>> found = monitor ? find_targets(*monitor) : monitor.error();
+    const auto admit = [&]() -> Status {
+      if (++ports <= kMostPortsOfNamespace && !is_stopping_) return {};
+      return Error(Reason::kInvalid, "spec.selector: the monitors of this namespace select more than 2,000 ports");
+    };
+    Result<std::vector<Target>> found = monitor ? find_targets(*monitor, admit) : monitor.error();
     if (!found) return {false, "InvalidConfiguration", found.error().message};
     for (Target& target : *found) {
       // Two monitors that agree on a target would send each series twice.
-      const std::string key = target.url + encode_series(target.labels);
+      const std::string key = target.url + encode_series(target.labels) + json::dump(target.endpoint->spec);
       targets.emplace(key, std::make_shared<const MonitoredTarget>(MonitoredTarget{about, std::move(target)}));
     }
     if (found->empty()) return {true, "NoTargets", "no running pod has a port that it selects"};
     return {true, "Scraping", "targets: " + std::to_string(found->size())};
   }
 
-  Result<std::vector<Target>> find_targets(const Monitor& monitor) const {
+  Result<std::vector<Target>> find_targets(const Monitor& monitor, const std::function<Status()>& admit) const {
     std::vector<Target> targets;
     const auto add = [&](const api::Object& pod, const Json& service) -> Status {
-      for (Target& target : TRY(monitor.targets_of(pod.json(), service))) targets.push_back(std::move(target));
-      return targets.size() > kMostTargetsOfMonitor
-                 ? Error(Reason::kInvalid, "spec.selector: it selects more than 1,000 targets")
-                 : Status();
+      for (Target& target : TRY(monitor.targets_of(pod.json(), service, admit))) targets.push_back(std::move(target));
+      return {};
     };
     for (const api::ObjectPtr& object : (monitor.is_for_services() ? services_ : pods_).all()) {
       if (!monitor.selects(object->meta())) continue;
@@ -138,7 +143,7 @@ class Discovery final : public client::AddOn, client::Reconciler {
   client::Cache &pods_, &services_;
   client::EventRecorder events_;
   Scraper scraper_;
-  std::atomic<bool> is_due_{false};
+  std::atomic<bool> is_due_{false}, is_stopping_{false};
   std::map<std::string, Json> reported_;  // by UID; only the reconcile uses it
   client::Controller queue_;
 };

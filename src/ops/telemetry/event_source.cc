@@ -10,7 +10,7 @@ namespace {
 
 constexpr char kEventsMark[] = "events";
 constexpr milliseconds kGatherTime{200};
-constexpr size_t kEventRequestBytes = 256 << 10;
+constexpr size_t kEventRequestBytes = 256 << 10, kLongestEventMessage = 4 << 10;
 constexpr int kInfoSeverity = 9, kWarnSeverity = 13;
 
 WallTime time_of(const Json& event, WallTime fallback) {
@@ -26,7 +26,7 @@ void put_event(Message& request, const Json& event, Labels resource, WallTime no
   resource["k8s.namespace.name"] = json::str(event, {"metadata", "namespace"});
   for (const std::string field : {"kind", "name", "uid"}) resource["k8s.object." + field] = json::str(object, field);
   const int64_t count = json::integer(event, {"series", "count"}, json::integer(event, "count", 1));
-  const std::string message = json::str(event, "message").substr(0, kEventRequestBytes),
+  const std::string message = json::str(event, "message").substr(0, kLongestEventMessage),
                     attributes = encode_log_attributes({{"k8s.event.reason", json::str(event, "reason")},
                                                         {"k8s.event.uid", json::str(event, {"metadata", "uid"})},
                                                         {"k8s.event.count", std::to_string(count)}});

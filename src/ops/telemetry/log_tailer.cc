@@ -16,7 +16,7 @@
 namespace skerry::telemetry {
 namespace {
 
-constexpr char kLogsMark[] = "logs";
+constexpr char kLogsMark[] = "logs", kFileWasRemoved[] = "their file was removed before they were read";
 constexpr size_t kIdentifyingBytes = 30;  // the time of the first line
 constexpr milliseconds kListInterval{500};
 // A removed file still takes its space while it is open.
@@ -39,6 +39,20 @@ uint64_t count_lines(const os::Fd& file, uint64_t offset) {
   return lines;
 }
 
+// Empty if the file is too short to be identified.
+std::string id_of(ino_t inode, const os::Fd& file) {
+  const std::string head = read_at(file.get(), 0, kIdentifyingBytes);
+  return head.size() < kIdentifyingBytes ? "" : std::to_string(inode) + "-" + std::to_string(crc_of(head));
+}
+
+// As in Fluent Bit, the most specific annotation counts.
+bool is_excluded(const Json& annotations, const std::string& stream, const std::string& container) {
+  const std::string of_stream = "_" + stream, of_container = "-" + container;
+  for (const std::string& suffix : {of_stream + of_container, of_container, of_stream, std::string()})
+    if (const auto value = parse_bool(json::str(annotations, "fluentbit.io/exclude" + suffix))) return *value;
+  return false;
+}
+
 }  // namespace
 
 Labels pod_attributes(const std::string& ns, const std::string& name, const std::string& uid, const std::string& node) {
@@ -50,14 +64,30 @@ LogTailer::LogTailer(Pipeline& pipeline, std::string directory, std::string node
       directory_(std::move(directory)),
       node_(std::move(node)),
       find_pod_(std::move(find_pod)),
-      clock_(clock),
-      stored_offsets_(pipeline.queue().mark(kLogsMark)) {}
+      clock_(clock) {
+  find_files();
+  restore_positions(pipeline.queue().mark(kLogsMark));
+}
+
+void LogTailer::restore_positions(const Json& mark) {
+  Json missing = json::object_or_empty(mark);
+  for (auto& [inode, file] : files_) {
+    file.id = id_of(inode, file.fd);
+    const Json& stored = json::find(mark, file.id);
+    file.offset = static_cast<uint64_t>(json::integer(stored, "offset"));
+    file.excluded = static_cast<unsigned>(json::integer(stored, "excluded"));
+    missing.erase(file.id);
+  }
+  for (const Json& stored : missing)
+    if (json::boolean(stored, "behind")) pipeline_.queue().count_dropped(Signal::kLogs, 1, kFileWasRemoved);
+}
 
 bool LogTailer::poll() {
-  if (!listed_at_ || clock_.mono() - *listed_at_ >= kListInterval) find_files();
+  if (clock_.mono() - listed_at_ >= kListInterval) find_files();
   bool has_more = false, is_stored = true;
   for (auto& [inode, file] : files_) {
-    if (!identify(inode, file) || !is_stored) continue;
+    read_pod(file);
+    if (!is_stored) break;
     has_more = read_chunk(inode, file) || has_more;
     if (request_.bytes.size() >= kLogChunkBytes) is_stored = flush();
   }
@@ -65,7 +95,7 @@ bool LogTailer::poll() {
   close_removed_files();
   Json offsets = Json::object();
   for (const auto& [inode, file] : files_)
-    if (!file.id.empty()) offsets[file.id] = file.offset;
+    if (!file.id.empty()) offsets[file.id] = json::object_of("offset", file.offset, "excluded", file.excluded, "behind", file.offset < file.last_size);
   pipeline_.queue().set_mark(kLogsMark, std::move(offsets));
   return has_more && is_stored;
 }
@@ -79,56 +109,50 @@ void LogTailer::find_files() {
 
 void LogTailer::open_file(const std::string& pod, const std::string& container, const std::string& name) {
   const std::string path = join({directory_, pod, container, name}, "/");
+  const std::vector<std::string_view> parts = split(pod, '_');
   struct stat status {};
-  if (name.find(".log") == std::string::npos || name.ends_with(".gz") || split(pod, '_').size() != 3 ||
+  if (name.find(".log") == std::string::npos || name.ends_with(".gz") || parts.size() != 3 ||
       ::lstat(path.c_str(), &status) != 0 || !S_ISREG(status.st_mode) || files_.contains(status.st_ino))
     return;
   os::Fd fd(::open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
   if (!fd) return;
   const ino_t inode = status_of(fd).st_ino;
-  files_.try_emplace(inode, File{.fd = std::move(fd), .resource = resource_of(pod, container, name)});
-}
-
-std::string LogTailer::resource_of(const std::string& pod, const std::string& container,
-                                   const std::string& name) const {
-  const std::vector<std::string_view> parts = split(pod, '_');
   const std::string ns(parts[0]), pod_name(parts[1]);
-  const Json metadata = json::find(find_pod_(ns, pod_name), "metadata");
-  const Json &annotations = json::find(metadata, "annotations"), &labels = json::find(metadata, "labels");
-  const std::string excluded =
-      json::str(annotations, "fluentbit.io/exclude-" + container, json::str(annotations, "fluentbit.io/exclude"));
-  if (parse_bool(excluded).value_or(false)) return "";
   Labels attributes = pod_attributes(ns, pod_name, std::string(parts[2]), node_);
   attributes["k8s.container.name"] = container;
   attributes["k8s.container.restart_count"] = name.substr(0, name.find('.'));
-  attributes["service.name"] = json::str(labels, "app.kubernetes.io/name", json::str(labels, "app", container));
-  attributes.insert(pipeline_.settings().labels.begin(), pipeline_.settings().labels.end());
-  return encode_resource(attributes);
+  files_.try_emplace(inode, File{std::move(fd), api::make_key(ns, pod_name), std::move(attributes)});
 }
 
-bool LogTailer::identify(ino_t inode, File& file) const {
-  if (!file.id.empty()) return true;
-  const std::string head = read_at(file.fd.get(), 0, kIdentifyingBytes);
-  if (head.size() < kIdentifyingBytes) return false;
-  file.id = std::to_string(inode) + "-" + std::to_string(crc_of(head));
-  file.offset = static_cast<uint64_t>(json::integer(stored_offsets_, file.id));
-  return true;
+// What was last known of a pod that is gone stays.
+void LogTailer::read_pod(File& file) const {
+  const api::ObjectPtr pod = find_pod_(file.pod_key);
+  if (pod ? pod->meta().revision == file.pod_revision : !file.resource.empty()) return;
+  const Json metadata = pod ? json::find(pod->json(), "metadata") : Json();
+  const Json &annotations = json::find(metadata, "annotations"), &labels = json::find(metadata, "labels");
+  Labels attributes = file.attributes;
+  const std::string container = attributes["k8s.container.name"];
+  attributes["service.name"] = json::str(labels, "app.kubernetes.io/name", json::str(labels, "app", container));
+  attributes.insert(pipeline_.settings().labels.begin(), pipeline_.settings().labels.end());
+  file.resource = encode_resource(attributes);
+  if (!pod) return;
+  file.pod_revision = pod->meta().revision;
+  file.excluded = (is_excluded(annotations, "stdout", container) ? kStdout : 0) | (is_excluded(annotations, "stderr", container) ? kStderr : 0);
 }
 
 bool LogTailer::read_chunk(ino_t inode, File& file) {
   const auto size = static_cast<uint64_t>(status_of(file.fd).st_size);
   const bool is_quiet = std::exchange(file.last_size, size) == size;
-  if (size < file.offset) {
-    // A power cut has taken its end, or a user has emptied it. Then it has other first bytes.
-    const std::string id = std::exchange(file.id, "");
-    file.offset = identify(inode, file) && file.id == id ? size : 0;
-  }
-  if (file.resource.empty()) file.offset = size;
-  if (file.offset == size) return false;
+  if (size == file.offset) return false;
+  // A user may have emptied it, and a power cut may have taken its end.
+  const std::string id = id_of(inode, file.fd);
+  file.offset = std::exchange(file.id, id) == id ? std::min(file.offset, size) : 0;
+  if (file.excluded == (kStdout | kStderr)) file.offset = size;
+  if (id.empty() || file.offset == size) return false;
   const std::string chunk = read_at(file.fd.get(), file.offset, std::min<uint64_t>(kLogChunkBytes, size - file.offset));
   const bool is_full = chunk.size() == kLogChunkBytes;
-  LogLines lines = encode_log_lines(chunk, is_quiet && !is_full);
-  if (lines.consumed == 0 && is_full) lines = encode_log_lines(chunk, true);
+  LogLines lines = encode_log_lines(chunk, is_quiet && !is_full, file.excluded);
+  if (lines.consumed == 0 && is_full) lines = encode_log_lines(chunk, true, file.excluded);
   put_resource_logs(request_, file.resource, lines.records);
   advances_.push_back({&file, lines.consumed, lines.unreadable});
   return is_full;
@@ -155,9 +179,7 @@ void LogTailer::close_removed_files() {
       ++entry;
       continue;
     }
-    if (!file.resource.empty())
-      pipeline_.queue().count_dropped(Signal::kLogs, count_lines(file.fd, file.offset),
-                                      "their file was removed before they were read");
+    pipeline_.queue().count_dropped(Signal::kLogs, count_lines(file.fd, file.offset), kFileWasRemoved);
     entry = files_.erase(entry);
   }
 }

@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "kube/api/object.h"
 #include "lib/os/fd.h"
 #include "ops/telemetry/pipeline.h"
 
@@ -23,8 +24,9 @@ Labels pod_attributes(const std::string& ns, const std::string& name, const std:
 class LogTailer {
  public:
   // Null if the pod is unknown.
-  using FindPod = std::function<Json(const std::string& ns, const std::string& name)>;
-  // `directory` has one named NAMESPACE_NAME_UID for each pod. The references outlive the tailer.
+  using FindPod = std::function<api::ObjectPtr(const std::string& key)>;
+  // `directory` has one named NAMESPACE_NAME_UID for each pod. The references outlive the tailer. It opens the files at
+  // once, before the node removes those of pods that were deleted while it was down.
   LogTailer(Pipeline& pipeline, std::string directory, std::string node, FindPod find_pod, const Clock& clock);
 
   // Reads at most one chunk of each file. True if more is waiting.
@@ -33,8 +35,12 @@ class LogTailer {
  private:
   struct File {
     os::Fd fd{};
-    std::string resource{};  // empty if the pod is excluded
-    std::string id{};        // empty until it has a line
+    std::string pod_key{};
+    Labels attributes{};       // those that the path gives
+    int64_t pod_revision = -1;  // at which `resource` and `excluded` were read
+    std::string resource{};
+    unsigned excluded = 0;  // streams
+    std::string id{};       // empty until it has a line
     uint64_t offset = 0, last_size = 0;
     std::optional<MonoTime> removed_at{};
   };
@@ -46,9 +52,8 @@ class LogTailer {
 
   void find_files();
   void open_file(const std::string& pod, const std::string& container, const std::string& name);
-  std::string resource_of(const std::string& pod, const std::string& container, const std::string& name) const;
-  // False if it is too short to be identified.
-  bool identify(ino_t inode, File& file) const;
+  void read_pod(File& file) const;
+  void restore_positions(const Json& mark);
   bool read_chunk(ino_t inode, File& file);
   bool flush();
   void close_removed_files();
@@ -57,9 +62,8 @@ class LogTailer {
   const std::string directory_, node_;
   const FindPod find_pod_;
   const Clock& clock_;
-  const Json stored_offsets_;  // of the previous run, by id
   std::map<ino_t, File> files_;
-  std::optional<MonoTime> listed_at_;
+  MonoTime listed_at_;
   Message request_;
   std::vector<Advance> advances_;  // once the request is in the queue
 };

@@ -6,6 +6,7 @@
 #include <fstream>
 
 #include "lib/base/testing/temp_dir.h"
+#include "lib/json/yaml.h"
 #include "lib/os/files.h"
 #include "ops/telemetry/log_lines.h"
 
@@ -30,8 +31,9 @@ TEST_CASE("telemetry logs: the parts of a line wait for its end") {
   const std::string whole = entry("stdout F one"), begun = entry("stdout P tw");
   CHECK(encode_log_lines(whole + begun, false).consumed == whole.size());
   CHECK(encode_log_lines(whole + begun + "2027", true).consumed == whole.size() + begun.size());
-  const LogLines joined = encode_log_lines(begun + entry("stdout F o"), false);
-  CHECK(joined.records.items == 1);
+  const LogLines joined = encode_log_lines(begun + entry("stderr F between") + entry("stdout F o"), false);
+  CHECK(joined.records.items == 2);
+  CHECK(encode_log_lines(begun + entry("stderr F between"), false).records.bytes.empty());
   CHECK(joined.records.bytes.find("two") != std::string::npos);
   const LogLines damaged = encode_log_lines("garbage\n" + std::string(9, '\0') + whole, false);
   CHECK(damaged.unreadable == 1);
@@ -45,10 +47,8 @@ TEST_CASE("telemetry logs: each line is queued once across rotation, truncation,
   SteppedClock clock;
   Pipeline pipeline({.directory = root + "/queue", .queue_bytes = 4 << 20}, {}, clock);
   std::optional<LogTailer> tailer;
-  const auto restart = [&] {
-    tailer.emplace(
-        pipeline, pods, "node", [](auto&, auto&) { return Json(); }, clock);
-  };
+  api::ObjectPtr pod;
+  const auto restart = [&] { tailer.emplace(pipeline, pods, "node", [&](const std::string&) { return pod; }, clock); };
   const auto queued = [&] {
     clock.step();
     while (tailer->poll()) clock.step();
@@ -64,9 +64,18 @@ TEST_CASE("telemetry logs: each line is queued once across rotation, truncation,
   CHECK(queued() == 4);
   std::ofstream(log) << entry("stdout F 5", 2);
   CHECK(queued() == 5);
+  std::ofstream(log) << entry("stdout F 6", 3) << entry("stdout F 7", 3);
+  CHECK(queued() == 7);
+
+  pod = api::Object::from_json(*json::parse_yaml("metadata: {name: till, annotations: {fluentbit.io/exclude_stderr: 'true'}}"));
+  std::ofstream(log, std::ios::app) << entry("stderr F secret") << entry("stdout F 8");
+  CHECK(queued() == 8);
+  pod = nullptr;
+  restart();
+  std::ofstream(log, std::ios::app) << entry("stderr F secret");
   for (int i = 0; i < 20'000; ++i) std::ofstream(log, std::ios::app) << entry("stdout F more");
   std::filesystem::remove_all(pods);
-  CHECK(queued() == 20'005);
+  CHECK(queued() == 20'008);
   CHECK(pipeline.queue().counts(Signal::kLogs).dropped == 0);
   CHECK(pipeline.queue().mark("logs").empty());
 }

@@ -5,6 +5,7 @@
 #include "kube/api/pod.h"
 #include "kube/client/tenant_calls.h"
 #include "lib/base/duration.h"
+#include "lib/base/machine_address.h"
 #include "lib/base/strings.h"
 #include "lib/base/url.h"
 
@@ -12,6 +13,8 @@ namespace skerry::telemetry {
 namespace {
 
 constexpr char kMeta[] = "__meta_kubernetes_", kParameter[] = "__param_";
+constexpr char kOwnTokenFile[] = "/var/run/secrets/kubernetes.io/serviceaccount/token";
+constexpr size_t kMostEndpoints = 100;
 
 Error invalid_field(const std::string& path, const std::string& why) { return {Reason::kInvalid, path + ": " + why}; }
 
@@ -26,7 +29,10 @@ Result<milliseconds> duration_in(const Json& spec, const std::string& path, cons
 }
 
 Result<MonitorEndpoint> parse_endpoint(const Json& spec, const std::string& path, milliseconds default_interval) {
-  for (const char* field : {"bearerTokenFile", "oauth2", "proxyUrl"})
+  // Charts name Prometheus' own token also for targets that do not need it. One that does then reports 401.
+  if (const std::string file = json::str(spec, "bearerTokenFile"); !file.empty() && file != kOwnTokenFile)
+    return invalid_field(path + ".bearerTokenFile", "files are not supported; refer to a Secret instead");
+  for (const char* field : {"oauth2", "proxyUrl"})
     if (const Json& value = json::find(spec, field); !value.empty() && value != "")
       return invalid_field(path + "." + field, "it is not supported");
   for (const char* field : {"caFile", "certFile", "keyFile"})
@@ -113,7 +119,7 @@ Labels labels_of_port(Labels labels, const Port& port, const Json& endpoint, con
   labels[meta + "pod_container_port_name"] = port.name;
   labels[meta + "pod_container_port_number"] = std::to_string(port.number);
   labels[meta + "endpoint_port_name"] = port.service_port;
-  labels["__address__"] = url_host(ip) + ":" + std::to_string(port.number);
+  labels["__address__"] = url_host(ip) + (port.number == 0 ? "" : ":" + std::to_string(port.number));
   labels["__scheme__"] = json::str(endpoint, "scheme").empty() ? "http" : to_lower(json::str(endpoint, "scheme"));
   labels["__metrics_path__"] = json::str(endpoint, "path").empty() ? "/metrics" : json::str(endpoint, "path");
   for (const auto& parameter : json::object_or_empty(json::find(endpoint, "params")).items())
@@ -137,7 +143,9 @@ std::string query_of(const Labels& labels, const Json& endpoint) {
 
 // A server can reach what a pod cannot, so rules may change the port but not the host.
 Result<Target> make_target(Labels labels, const std::string& ip, std::shared_ptr<const MonitorEndpoint> endpoint) {
-  const std::string address = labels["__address__"], host = url_host(ip) + ":", scheme = labels["__scheme__"];
+  const std::string host = url_host(ip) + ":", scheme = labels["__scheme__"];
+  std::string address = labels["__address__"];
+  if (address == url_host(ip)) address += scheme == "https" ? ":443" : ":80";
   if (!address.starts_with(host) || !parse_int(address.substr(host.size())))
     return invalid_field("relabelings", "__address__ must stay the pod's address");
   if (scheme != "http" && scheme != "https") return invalid_field("scheme", "it must be http or https");
@@ -169,14 +177,17 @@ Result<Monitor> Monitor::parse(const Json& object, milliseconds default_interval
     monitor.namespaces_ = json::strings(json::find(spec, {"namespaceSelector", "matchNames"}));
     if (monitor.namespaces_.empty()) monitor.namespaces_ = {ns};
   }
-  if (client::is_written_by_tenant(object) && monitor.namespaces_ != std::vector{ns})
+  monitor.is_by_tenant_ = client::is_written_by_tenant(object);
+  if (monitor.is_by_tenant_ && monitor.namespaces_ != std::vector{ns})
     return invalid_field("spec.namespaceSelector",
                          "only a user who may create services/proxy everywhere may select other namespaces");
   const std::string field = monitor.is_for_services_ ? "endpoints" : "podMetricsEndpoints";
+  if (json::list_of(spec, field).size() > kMostEndpoints) return invalid_field("spec." + field, "it has more than 100 entries");
   for (const Json& entry : json::list_of(spec, field)) {
     const std::string path = "spec." + field + "[" + std::to_string(monitor.endpoints_.size()) + "]";
     MonitorEndpoint endpoint = TRY(parse_endpoint(entry, path, default_interval));
     endpoint.rules.sample_limit = static_cast<uint64_t>(std::max<int64_t>(json::integer(spec, "sampleLimit"), 0));
+    if (monitor.is_by_tenant_) endpoint.rules.forced["namespace"] = ns;
     monitor.endpoints_.push_back(std::make_shared<const MonitorEndpoint>(std::move(endpoint)));
   }
   return monitor;
@@ -217,17 +228,21 @@ Labels Monitor::discovered_labels(const Json& pod, const Json& service) const {
   return labels;
 }
 
-Result<std::vector<Target>> Monitor::targets_of(const Json& pod, const Json& service) const {
+Result<std::vector<Target>> Monitor::targets_of(const Json& pod, const Json& service, const std::function<Status()>& admit) const {
   std::vector<Target> targets;
   const std::string ip = json::str(pod, {"status", "podIP"}), phase = json::str(pod, {"status", "phase"});
-  if (ip.empty() || phase == "Succeeded" || phase == "Failed") return targets;
+  if (!may_be_a_machine(ip) || phase == "Succeeded" || phase == "Failed") return targets;
+  if (is_by_tenant_ && json::boolean(pod, {"spec", "hostNetwork"}))
+    return invalid_field("spec.selector", "a tenant's monitor may not select a pod in the host's network");
   const Labels discovered = discovered_labels(pod, service);
-  const std::vector<Port> ports = ports_behind(service, pod);
+  std::vector<Port> ports = ports_behind(service, pod);
+  if (ports.empty()) ports.emplace_back();  // Relabeling may give it a number.
   for (const auto& endpoint : endpoints_) {
     const Json& wanted = wanted_port(endpoint->spec);
     const bool names_service_port = is_for_services_ && !json::str(endpoint->spec, "port").empty();
     for (const Port& port : ports) {
       if (!wanted.is_null() && !(names_service_port ? wanted == port.service_port : port.is(wanted))) continue;
+      TRY(admit());
       Labels labels = labels_of_port(discovered, port, endpoint->spec, ip);
       if (endpoint->target_rules.apply(labels)) targets.push_back(TRY(make_target(std::move(labels), ip, endpoint)));
     }

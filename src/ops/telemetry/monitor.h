@@ -1,6 +1,7 @@
 // A ServiceMonitor or PodMonitor, and the targets that it selects. Pure.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -18,7 +19,7 @@ struct MonitorEndpoint {
   Json spec{};
   milliseconds interval{0}, timeout{0};
   Relabeler target_rules{};
-  ScrapeRules rules{};  // without the labels
+  ScrapeRules rules{};  // without those of a target and the machine
 };
 
 struct Target {
@@ -34,15 +35,15 @@ class Monitor {
 
   bool is_for_services() const { return is_for_services_; }
   bool selects(const api::Meta& pod_or_service) const;
-  // `service` is null for a PodMonitor, and otherwise selects the pod.
-  Result<std::vector<Target>> targets_of(const Json& pod, const Json& service) const;
+  // `service` is null for a PodMonitor, and otherwise selects the pod. `admit` is asked before each port is relabeled.
+  Result<std::vector<Target>> targets_of(const Json& pod, const Json& service, const std::function<Status()>& admit) const;
 
  private:
   Labels discovered_labels(const Json& pod, const Json& service) const;
 
   Json spec_;
   std::string key_;
-  bool is_for_services_ = false;
+  bool is_for_services_ = false, is_by_tenant_ = false;
   api::LabelSelector selector_;
   std::vector<std::string> namespaces_;  // empty: all
   std::vector<std::shared_ptr<const MonitorEndpoint>> endpoints_;

@@ -13,20 +13,15 @@ constexpr std::pair<const char*, const char*> kNodeMetrics[] = {{"resource", "/m
 
 }  // namespace
 
-NodeSources::NodeSources(Parts parts)
-    : parts_(std::move(parts)),
-      logs_(
-          *parts_.pipeline, parts_.log_dir + "/pods", parts_.node,
-          [&pods = parts_.pods](const std::string& ns, const std::string& name) {
-            const api::ObjectPtr pod = pods.get(api::make_key(ns, name));
-            return pod ? pod->json() : Json();
-          },
-          parts_.clock),
-      work_(2, parts_.clock, "telemetry-node") {}
+NodeSources::NodeSources(Parts parts) : parts_(std::move(parts)), work_(2, parts_.clock, "telemetry-node") {
+  if (!collects("logs")) return;
+  logs_ = std::make_unique<LogTailer>(*parts_.pipeline, parts_.log_dir + "/pods", parts_.node,
+                                      [&pods = parts_.pods](const std::string& key) { return pods.get(key); }, parts_.clock);
+}
 
 void NodeSources::start() {
   work_.post([this] { check(); });
-  if (collects("logs")) work_.post([this] { tail_logs(); });
+  if (logs_) work_.post([this] { tail_logs(); });
   if (!parts_.pipeline->settings().remote_write.url.empty()) work_.post([this] { scrape_node(); });
 }
 
@@ -36,7 +31,7 @@ void NodeSources::stop() {
 }
 
 void NodeSources::tail_logs() {
-  work_.post_after(logs_.poll() ? milliseconds(0) : kPollInterval, [this] { tail_logs(); });
+  work_.post_after(logs_->poll() ? milliseconds(0) : kPollInterval, [this] { tail_logs(); });
 }
 
 void NodeSources::scrape_node() {

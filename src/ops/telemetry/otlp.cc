@@ -1,5 +1,7 @@
 #include "ops/telemetry/otlp.h"
 
+#include <algorithm>
+#include <cctype>
 #include <set>
 
 #include "kube/api/wire.h"
@@ -71,9 +73,7 @@ class Rewriter {
 
  private:
   Status put_resource_items(std::string_view items) {
-    // Each resource grows, so a request of many empty ones could take far more memory than it has bytes.
-    constexpr size_t kMaxBytes = 8 << 20;
-    if (out_.bytes.size() > kMaxBytes)
+    if (out_.bytes.size() > kMaxLabeledBytes)
       return Error(Reason::kRequestEntityTooLarge, "the request has too many resources");
     std::string resource, rest;
     TRY(visit_fields(items, kScopeItems, [&](const wire::Reader& field, bool is_scope) {
@@ -93,12 +93,18 @@ class Rewriter {
     TRY(visit_fields(resource, kResourceAttribute, [&](const wire::Reader& field, bool is_attribute) {
       const std::string_view key = is_attribute ? bytes_field(field.bytes, 1) : "";
       present.insert(key);
-      if (!forced_.contains(std::string(key))) copy_field(out, field);
+      if (!is_forced(key)) copy_field(out, field);
       return Status();
     }));
     for (const auto& [key, value] : defaults_)
-      if (!present.contains(key) && !forced_.contains(key)) put_attribute(out, kResourceAttribute, key, value);
+      if (!present.contains(key) && !is_forced(key)) put_attribute(out, kResourceAttribute, key, value);
     return out;
+  }
+
+  // Backends turn attributes into labels by replacing their dots.
+  bool is_forced(std::string_view key) const {
+    const auto plain = [](unsigned char c) { return std::isalnum(c) != 0 ? c : '_'; };
+    return std::ranges::any_of(forced_, [&](const auto& attribute) { return std::ranges::equal(attribute.first, key, {}, plain, plain); });
   }
 
   Status count(std::string_view scope) {

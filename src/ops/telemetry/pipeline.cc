@@ -42,16 +42,20 @@ void Pipeline::maintain() {
   const Status stored = queue_.checkpoint();
   auto faults = faults_.lock();
   // The error names a temporary file, which differs each time.
-  if (stored || faults->disk.empty())
-    faults->disk = stored ? "" : "the queue cannot be written: " + stored.error().message;
+  if (stored || faults->checkpoint.empty())
+    faults->checkpoint = stored ? "" : "the queue cannot be written: " + stored.error().message;
   note_loss(*faults);
   timer_.post_after(kCheckpointInterval, [this] { maintain(); });
 }
 
 Status Pipeline::push(Signal signal, const Message& message) {
-  TRY(queue_.push(signal, message));
+  if (message.items == 0) return {};
+  Status pushed = queue_.push(signal, message);
+  if (pushed || !pushed.error().is(Reason::kRequestEntityTooLarge))
+    faults_.lock()->push = pushed ? "" : "the queue cannot be written: " + pushed.error().message;
+  TRY(std::move(pushed));
   Sender* sender = signal == Signal::kSamples ? remote_write_.get() : otlp_.get();
-  if (sender != nullptr && message.items > 0 &&
+  if (sender != nullptr && 
       (signal == Signal::kAlerts || queue_.waiting_bytes(signal) > kBytesToSendEarly))
     sender->wake();
   return {};
@@ -78,7 +82,7 @@ void Pipeline::note_loss(Faults& faults) {
 std::string Pipeline::fault() {
   auto faults = faults_.lock();
   note_loss(*faults);
-  std::vector<std::string> all{faults->loss, faults->disk};
+  std::vector<std::string> all{faults->loss, faults->push.empty() ? faults->checkpoint : faults->push};
   for (Sender* sender : {otlp_.get(), remote_write_.get()})
     if (sender != nullptr) all.push_back(sender->failure());
   std::erase(all, "");

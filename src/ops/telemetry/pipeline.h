@@ -47,7 +47,7 @@ class Pipeline {
 
  private:
   struct Faults {
-    std::string disk{}, loss{};
+    std::string checkpoint{}, push{}, loss{};
     MonoTime lost_at{};
   };
 

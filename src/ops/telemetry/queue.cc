@@ -180,8 +180,8 @@ Batch Queue::peek(Signal signal, size_t plain_bytes) {
 void Queue::pop(const Batch& batch, uint64_t refused) {
   const MutexLock lock(mutex_);
   Lane& lane = lanes_[batch.signal];
-  if (lane.segments.contains(batch.segment)) lane.offset = batch.end;
-  else lane.counts.dropped -= std::min(batch.items, lane.counts.dropped);  // Its file was dropped meanwhile.
+  if (!lane.segments.contains(batch.segment)) return;  // It was counted as dropped meanwhile.
+  lane.offset = batch.end;
   lane.counts.refused += std::min(refused, batch.items);
   lane.counts.sent += batch.items - std::min(refused, batch.items);
   has_changed_ = true;

@@ -75,7 +75,6 @@ TEST_CASE("telemetry queue: a flood displaces only its own signal, also while a 
   CHECK(drain(queue, Signal::kLogs).ends_with(incompressible(100'000, 99)));
   const Counts counts = queue.counts(Signal::kLogs);
   CHECK(counts.dropped >= 500);
-  CHECK(counts.refused == 1);
   CHECK(counts.sent + counts.refused + counts.dropped == 1003);
   CHECK(drain(queue, Signal::kAlerts) == "alert");
   CHECK(drain(queue, Signal::kSamples) == "sample");

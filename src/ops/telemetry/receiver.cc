@@ -36,11 +36,13 @@ Status accept(Pipeline& pipeline, const http::Request& request, const Labels& se
   const Message message = TRY(with_attributes(signal, body, sender, pipeline.settings().labels));
   Status stored = pipeline.push(signal, message);
   if (stored) stored = pipeline.queue().sync();
-  if (stored) return {};
-  if (!stored.error().is(Reason::kRequestEntityTooLarge))
-    return Error(Reason::kServiceUnavailable, "the node cannot write its queue");
-  pipeline.queue().count_dropped(signal, message.items, "an application has sent too large a request");
-  return stored;
+  if (stored || stored.error().is(Reason::kRequestEntityTooLarge)) return stored;
+  return Error(Reason::kServiceUnavailable, "the node cannot write its queue");
+}
+
+// Clients do not repeat such a request.
+void count_too_large(Pipeline& pipeline, const http::Request& request) {
+  if (const Result<Signal> signal = signal_of(request)) pipeline.queue().count_dropped(*signal, 1, "an application has sent too large a request");
 }
 
 }  // namespace
@@ -61,6 +63,9 @@ std::unique_ptr<http::Server> make_receiver(Pipeline& pipeline, std::string addr
   options.max_connections = 1000;
   options.max_body_bytes = kMaxOtlpBytes;
   options.max_waiting_bytes = 8 * kMaxOtlpBytes;
+  options.refused = [&pipeline, sender_of](const http::Request& request, int status) {
+    if (status == 413 && sender_of(request)) count_too_large(pipeline, request);
+  };
   options.gate = [sender_of, answer](http::Request& request, http::ResponseWriter& writer) {
     if (const Result<Labels> sender = sender_of(request); !sender) answer(writer, sender.error());
     return !writer.answered();
@@ -68,7 +73,9 @@ std::unique_ptr<http::Server> make_receiver(Pipeline& pipeline, std::string addr
   return std::make_unique<http::Server>(
       options, [&pipeline, sender_of, answer](const http::Request& request, http::ResponseWriter& writer) {
         const Result<Labels> sender = sender_of(request);
-        answer(writer, sender ? accept(pipeline, request, *sender) : sender.error());
+        const Status accepted = sender ? accept(pipeline, request, *sender) : sender.error();
+    if (!accepted && accepted.error().is(Reason::kRequestEntityTooLarge)) count_too_large(pipeline, request);
+    answer(writer, accepted);
       });
 }
 

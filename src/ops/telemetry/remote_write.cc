@@ -65,7 +65,7 @@ Result<std::string> with_labels(std::string_view request, const Labels& forced) 
       for (wire::Reader part(field.bytes); part.next();) (part.number == 1 ? name : value) = part.bytes;
       labels.emplace(name, value);
     }
-    if (samples.empty()) return malformed;
+    if (samples.empty() || out.size() > kMaxLabeledBytes) return malformed;
     wire::put_bytes(out, kTimeSeries, encode_series(labels) + samples);
   }
   if (!series.ok()) return malformed;

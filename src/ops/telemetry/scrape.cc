@@ -13,7 +13,8 @@
 namespace skerry::telemetry {
 namespace {
 
-constexpr size_t kRequestBytes = 256 << 10, kMostSeriesBytes = 32 << 20;
+constexpr size_t kRequestBytes = 256 << 10, kMostSeriesBytes = 16 << 20;
+constexpr int64_t kLatestTimestampMs = 600'000;  // after the scrape
 constexpr char kName[] = "__name__";
 
 int64_t unix_ms(WallTime time) { return std::chrono::floor<milliseconds>(time.time_since_epoch()).count(); }
@@ -47,11 +48,16 @@ struct Samples {
   }
 };
 
+std::string encode_final_series(Labels labels, const ScrapeRules& rules) {
+  labels.insert(rules.external.begin(), rules.external.end());
+  for (const auto& [name, value] : rules.forced) labels[name] = value;
+  return encode_series(labels);
+}
+
 std::string report_series(const ScrapeRules& rules, const char* name) {
   Labels labels = rules.target;
   labels[kName] = name;
-  labels.insert(rules.external.begin(), rules.external.end());
-  return encode_series(labels);
+  return encode_final_series(std::move(labels), rules);
 }
 
 std::optional<Labels> labels_of(const agent::SeriesSample& sample, const ScrapeRules& rules) {
@@ -88,9 +94,10 @@ Result<uint64_t> add_body(std::string_view body, const ScrapeRules& rules, int64
     if (!rules.metric_rules.apply(*labels) || !labels->contains(kName)) continue;
     if (++kept > rules.sample_limit && rules.sample_limit > 0)
       return Error(Reason::kInvalid, "it has more samples than sampleLimit");
-    if (samples.bytes > kMostSeriesBytes) return Error(Reason::kInvalid, "its samples take more than 32 MiB");
-    labels->insert(rules.external.begin(), rules.external.end());
-    const std::string series = encode_series(*labels);
+    if (samples.bytes > kMostSeriesBytes) return Error(Reason::kInvalid, "its samples take more than 16 MiB");
+    // Prometheus would then refuse all other samples as too old.
+    if (rules.honors_timestamps && sample->time_ms > time_ms + kLatestTimestampMs) return error_at_line(number, "its timestamp is in the future");
+    const std::string series = encode_final_series(std::move(*labels), rules);
     if (!samples.is_new(series)) continue;
     if (rules.honors_timestamps && sample->time_ms)
       put_sample(with_room(samples.dated), series, sample->value, *sample->time_ms);

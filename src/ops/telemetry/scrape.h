@@ -13,6 +13,7 @@ namespace skerry::telemetry {
 struct ScrapeRules {
   Labels target{};    // job, instance and others
   Labels external{};  // for series that lack them
+  Labels forced{};    // whatever the page and the rules say
   bool honors_labels = false, honors_timestamps = false;
   Relabeler metric_rules{};
   uint64_t sample_limit = 0;  // 0: none

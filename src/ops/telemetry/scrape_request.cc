@@ -4,11 +4,12 @@
 #include "lib/base/absence.h"
 #include "lib/base/strings.h"
 #include "lib/http/guarded_client.h"
+#include "lib/http/redirects.h"
 
 namespace skerry::telemetry {
 namespace {
 
-constexpr size_t kMaxScrapeBytes = 16 << 20;
+constexpr size_t kMaxScrapeBytes = 8 << 20;
 
 // Empty if the selector names nothing.
 Result<std::string> read_key(client::Client& client, const api::Gvr& gvr, const std::string& ns, const Json& selector) {
@@ -57,6 +58,12 @@ Result<std::string> fetch_target(client::Client& client, const std::string& ns, 
       [&] { return stopped ? Error(Reason::kServiceUnavailable, "the server is stopping") : Status(); }};
   const Absence away;
   http::ClientResponse response = TRY(http::GuardedClient().send(options, request, guard, nullptr, nullptr));
+  for (int hops = 0; hops < http::kMaxRedirects && http::is_redirect(response) && json::boolean(spec, "followRedirects", true); ++hops) {
+    http::follow_redirect(request, response);
+    // The path begins after the scheme and the address, which must stay.
+    if (!request.url.starts_with(target.url.substr(0, target.url.find('/', sizeof "https://") + 1))) break;
+    response = TRY(http::GuardedClient().send(options, request, guard, nullptr, nullptr));
+  }
   if (response.status != 200)
     return Error(Reason::kServiceUnavailable, "it answers " + std::to_string(response.status));
   return std::move(response.body);

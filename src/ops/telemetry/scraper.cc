@@ -11,6 +11,8 @@ constexpr size_t kScrapesAtOnce = 16;
 constexpr milliseconds kAskForTurnAgain{200};
 // A pod that is starting fails once or twice.
 constexpr int kFailedScrapesToReport = 3;
+constexpr std::chrono::minutes kReportAgain{30};  // An Event expires after an hour.
+constexpr seconds kLongestConversion{10};
 
 }  // namespace
 
@@ -43,34 +45,47 @@ Result<client::Outcome> Scraper::reconcile(const client::Key& key) {
   if (monitored && !turn) return client::Outcome{kAskForTurnAgain};
   const MonoTime began = context_.clock.mono();
   Memory& memory = (*memories_.lock())[key];
-  const Scraped scraped = monitored ? scrape(*monitored, memory) : memory.series.end(context_.clock.now());
-  if (stopped_) return client::Outcome{};
-  for (const Message& request : scraped.requests) pipeline_.push_or_drop(Signal::kSamples, request);
   if (!monitored) {
+    queue_samples([&](WallTime now) { return memory.series.end(now); });
     memories_.lock()->erase(key);
     queue_.cancel_timer(key);
     return client::Outcome{};
   }
-  memory.failures = scraped.error.empty() ? 0 : memory.failures + 1;
-  if (memory.failures == kFailedScrapesToReport) {
+  const std::string error = scrape(*monitored, memory.series);
+  memory.failures = error.empty() ? 0 : memory.failures + 1;
+  if (memory.failures >= kFailedScrapesToReport && began >= memory.report_due) {
+    memory.report_due = began + kReportAgain;
     const std::string& url = monitored->target.url;
-    events_.record(monitored->monitor, "Warning", "ScrapeFailed", url.substr(0, url.find('?')) + ": " + scraped.error);
+    events_.record(monitored->monitor, "Warning", "ScrapeFailed", url.substr(0, url.find('?')) + ": " + error);
   }
   const auto spent = std::chrono::floor<milliseconds>(context_.clock.mono() - began);
   return client::Outcome{std::max(monitored->target.endpoint->interval - spent, kAskForTurnAgain)};
 }
 
-Scraped Scraper::scrape(const MonitoredTarget& monitored, Memory& memory) {
+std::string Scraper::scrape(const MonitoredTarget& monitored, SeriesTracker& series) {
   const Clock& clock = context_.clock;
   const Target& target = monitored.target;
   const MonoTime began = clock.mono();
   const Result<std::string> body = fetch_target(context_.client, monitored.monitor.ns, target, stopped_);
-  const MonoTime fetched = clock.mono();
+  const std::chrono::nanoseconds duration = clock.mono() - began;
   ScrapeRules rules = target.endpoint->rules;
   rules.target = target.labels;
   rules.external = pipeline_.settings().labels;
-  return memory.series.add_scrape(rules, body, clock.now(), fetched - began,
-                                  [&] { return stopped_ || clock.mono() - fetched > target.endpoint->timeout; });
+  return queue_samples([&](WallTime now) {
+    const MonoTime end = clock.mono() + kLongestConversion;
+    return series.add_scrape(rules, body, now, duration, [&] { return stopped_ || clock.mono() > end; });
+  });
+}
+
+// One page at a time bounds the memory. Rising times keep a series in order even if two targets share it.
+std::string Scraper::queue_samples(const std::function<Scraped(WallTime)>& convert) {
+  auto last = last_stamp_.lock();
+  const WallTime now = context_.clock.now();
+  *last = now < *last - seconds(1) ? now : std::max(now, *last + milliseconds(1));
+  const Scraped scraped = convert(*last);
+  if (stopped_) return "";
+  for (const Message& request : scraped.requests) pipeline_.push_or_drop(Signal::kSamples, request);
+  return scraped.error;
 }
 
 }  // namespace skerry::telemetry

@@ -36,16 +36,20 @@ class Scraper final : client::Reconciler {
   struct Memory {
     SeriesTracker series{};
     int failures = 0;  // in a row
+    MonoTime report_due{};
   };
 
   Result<client::Outcome> reconcile(const client::Key& key) override;
-  Scraped scrape(const MonitoredTarget& monitored, Memory& memory);
+  // Returns the error, or "".
+  std::string scrape(const MonitoredTarget& monitored, SeriesTracker& series);
+  std::string queue_samples(const std::function<Scraped(WallTime)>& convert);
 
   client::AddOnContext& context_;
   Pipeline& pipeline_;
   client::EventRecorder& events_;
   FairShares turns_;  // by namespace
   std::atomic<bool> stopped_{false};
+  Guarded<WallTime> last_stamp_;  // Its lock is held while a page is converted.
   Guarded<Targets> targets_;
   Guarded<std::map<client::Key, Memory>> memories_;
   client::Controller queue_;

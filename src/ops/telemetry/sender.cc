@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "lib/base/log.h"
+
 namespace skerry::telemetry {
 namespace {
 
 constexpr size_t kBatchBytes = 512 << 10;
-constexpr int kFailuresToReport = 3;
+constexpr int kFailuresToReport = 3, kAlertRequestsInTurn = 16;
 constexpr uint64_t kRequestOverheadBytes = 1000, kHandshakeBytes = 7000;
 constexpr seconds kConnectionLifetime{60};
 
@@ -48,8 +50,8 @@ void Sender::run() {
   while (!is_stopping()) {
     bool has_sent = false;
     for (const Signal signal : signals_) {
-      while (has_alerts && send(Signal::kAlerts)) has_sent = true;
-      if (signal != Signal::kAlerts && limits_.may_send() && send(signal)) has_sent = true;
+      for (int i = 0; has_alerts && i < kAlertRequestsInTurn && send(Signal::kAlerts); ++i) has_sent = true;
+      if (signal != Signal::kAlerts && send(signal)) has_sent = true;
     }
     if (has_sent) continue;
     MutexLock lock(mutex_);
@@ -57,16 +59,32 @@ void Sender::run() {
   }
 }
 
+bool Sender::may_send(Signal signal) {
+  if (clock_.mono() - day_began_ > std::chrono::days(1)) {
+    day_began_ = clock_.mono();
+    alert_bytes_ = 0;
+  }
+  return limits_.may_send() || (signal == Signal::kAlerts && alert_bytes_ < limits_.alert_bytes_per_day);
+}
+
+void Sender::count(Signal signal, const Verdict& verdict) {
+  const bool has_connected = verdict.status != 0 && clock_.mono() - last_response_ > kConnectionLifetime;
+  const uint64_t bytes = verdict.sent_bytes + kRequestOverheadBytes + (has_connected ? kHandshakeBytes : 0);
+  if (verdict.status != 0) last_response_ = clock_.mono();
+  if (signal == Signal::kAlerts && verdict.status != 0 && !limits_.may_send()) alert_bytes_ += bytes;
+  limits_.count(bytes);
+}
+
 bool Sender::send(Signal signal) {
   Attempts& attempts = attempts_[signal];
-  if (is_stopping() || clock_.mono() < attempts.due) return false;
-  const Batch batch = queue_.peek(signal, attempts.is_cautious ? 0 : kBatchBytes);
+  if (is_stopping() || clock_.mono() < attempts.due || !may_send(signal)) return false;
+  const Batch batch = queue_.peek(signal, attempts.single_records > 0 ? 0 : kBatchBytes);
   if (batch.records == 0) return false;
-  const bool reconnects = clock_.mono() - last_response_ > kConnectionLifetime;
   const Verdict verdict = backend_->send(signal, batch.frames);
-  if (verdict.status != 0) last_response_ = clock_.mono();
-  limits_.count(verdict.sent_bytes + kRequestOverheadBytes + (reconnects && verdict.status != 0 ? kHandshakeBytes : 0));
-  attempts.is_cautious = verdict.outcome != Verdict::kAccepted;
+  count(signal, verdict);
+  if (attempts.single_records > 0) --attempts.single_records;
+  if (verdict.outcome != Verdict::kAccepted)
+    attempts.single_records = std::max(attempts.single_records, verdict.outcome == Verdict::kRefused ? batch.records : 1);
   if (verdict.outcome == Verdict::kRetry) return note_failure(signal, verdict), false;
   attempts.backoff.reset();
   if (verdict.outcome == Verdict::kRefused && batch.records > 1) return true;
@@ -84,8 +102,9 @@ void Sender::note_failure(Signal signal, const Verdict& verdict) {
   if (attempts.backoff.failures() < kFailuresToReport) return;
   const MutexLock lock(mutex_);
   // Messages differ in details, and each change of the report is a write to the Node.
-  if (std::exchange(attempts.status, verdict.status) != verdict.status || failures_[signal].empty())
-    failures_[signal] = name_of(signal) + " are waiting in the queue: " + verdict.message;
+  if (std::exchange(attempts.status, verdict.status) == verdict.status && !failures_[signal].empty()) return;
+  failures_[signal] = name_of(signal) + " are waiting in the queue: " + verdict.message;
+  LOG_WARN("telemetry", failures_[signal]);
 }
 
 std::string Sender::failure() {

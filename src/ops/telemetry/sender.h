@@ -1,6 +1,6 @@
 // Sender: drains some signals of the queue to one backend, oldest first, on a thread of its own.
 //
-// Alerts go first and ignore the uplink's limits. The other signals take turns, and each backs off by itself.
+// Alerts go first, and have an allowance beyond the uplink's limits. The other signals take turns, and each backs off by itself.
 #pragma once
 
 #include <functional>
@@ -19,6 +19,7 @@ namespace skerry::telemetry {
 struct UplinkLimits {
   std::function<bool()> may_send = [] { return true; };
   std::function<void(uint64_t bytes)> count = [](uint64_t) {};
+  uint64_t alert_bytes_per_day = UINT64_MAX;  // while may_send() is false
 };
 
 class Sender {
@@ -41,7 +42,8 @@ class Sender {
   struct Attempts {
     Backoff backoff{seconds(1), seconds(300)};
     MonoTime due{};
-    bool is_cautious = false;  // One record goes at a time, so that a refusal costs no others, and a failure few bytes.
+    // So many records go one at a time, so that a refusal costs no others, and a failure few bytes.
+    uint64_t single_records = 0;
     int status = 0;
   };
 
@@ -49,6 +51,8 @@ class Sender {
   bool is_stopping();
   // False if it had nothing to send, or must not.
   bool send(Signal signal);
+  bool may_send(Signal signal);
+  void count(Signal signal, const Verdict& verdict);
   void note_failure(Signal signal, const Verdict& verdict);
 
   Queue& queue_;
@@ -60,7 +64,8 @@ class Sender {
 
   // Only the thread uses these.
   PerSignal<Attempts> attempts_;
-  MonoTime last_response_{};
+  MonoTime last_response_{}, day_began_{};
+  uint64_t alert_bytes_ = 0;  // since day_began_
 
   Mutex mutex_;  // guards all below
   ConditionVariable changed_;

@@ -12,9 +12,10 @@ namespace {
 // It refuses a whole request for one bad item, as Prometheus does.
 class StrictBackend final : public Backend {
  public:
-  explicit StrictBackend(Guarded<std::string>& accepted) : accepted_(accepted) {}
+  StrictBackend(Guarded<std::string>& accepted, std::atomic<size_t>& sent) : accepted_(accepted), sent_(sent) {}
   Verdict send(Signal /*signal*/, const std::string& frames) override {
     const std::string items = *zstd_decompress(frames);
+    sent_ += items.size();
     if (items.find('!') != std::string::npos)
       return {.outcome = Verdict::kRefused, .status = 400, .message = "too old"};
     *accepted_.lock() += items;
@@ -24,6 +25,7 @@ class StrictBackend final : public Backend {
 
  private:
   Guarded<std::string>& accepted_;
+  std::atomic<size_t>& sent_;
 };
 
 TEST_CASE("telemetry sender: a refusal costs only its own record, and alerts go first") {
@@ -33,13 +35,27 @@ TEST_CASE("telemetry sender: a refusal costs only its own record, and alerts go 
   for (const char* item : {"!", "a", "b", "!", "!", "c"}) REQUIRE(queue.push(Signal::kLogs, {item, 1}));
   REQUIRE(queue.push(Signal::kAlerts, {"A", 1}));
   Guarded<std::string> accepted;
-  Sender sender(queue, {Signal::kLogs, Signal::kAlerts}, std::make_unique<StrictBackend>(accepted), seconds(1), {},
+  std::atomic<size_t> sent{0};
+  const Sender sender(queue, {Signal::kLogs, Signal::kAlerts}, std::make_unique<StrictBackend>(accepted, sent), seconds(1), {},
                 clock);
   for (const MonoTime end = clock.mono() + seconds(60); queue.waiting_bytes(Signal::kLogs) > 0 && clock.mono() < end;)
     sleep_for(milliseconds(5));
   CHECK(*accepted.lock() == "Aabc");
+  CHECK(sent == 1 + 2 * 6);
   CHECK(queue.counts(Signal::kLogs).refused == 3);
-  CHECK(sender.take_refusal() == "logs were refused: too old");
+}
+
+TEST_CASE("telemetry sender: alerts pass a closed uplink only within their allowance") {
+  const test_support::TempDir directory;
+  const SystemClock clock;
+  Queue queue(directory.path(), 4 << 20);
+  for (int i = 0; i < 3; ++i) REQUIRE(queue.push(Signal::kAlerts, {std::string(400'000, 'A'), 1}));
+  Guarded<std::string> accepted;
+  std::atomic<size_t> sent{0}, asked{0};
+  const UplinkLimits limits{.may_send = [&] { return ++asked == 0; }, .alert_bytes_per_day = 1};
+  const Sender sender(queue, {Signal::kAlerts}, std::make_unique<StrictBackend>(accepted, sent), milliseconds(1), limits, clock);
+  for (const MonoTime end = clock.mono() + seconds(60); asked < 20 && clock.mono() < end;) sleep_for(milliseconds(5));
+  CHECK(queue.counts(Signal::kAlerts).sent == 1);
 }
 
 TEST_CASE("telemetry sender: only a judgment of the data removes it") {

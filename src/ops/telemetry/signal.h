@@ -34,6 +34,9 @@ struct PerSignal {
 
 using Labels = std::map<std::string, std::string>;
 
+// Labels make a request grow, so one of many tiny items could otherwise take far more memory than it has bytes.
+inline constexpr size_t kMaxLabeledBytes = 8 << 20;
+
 // A protobuf request of OTLP or remote write. Two of one signal, one after the other, are a valid request too.
 struct Message {
   std::string bytes{};

@@ -2,9 +2,8 @@
 """A full queue drops the oldest logs and counts them, and only alerts pass the limits of the uplink."""
 from pathlib import Path
 
-from backends import FAST, OTLP_URL, Collector, count, event, fault, pod
-
 from lib import SKERRY, Server, check, done, sh
+from lib.telemetry import FAST, OTLP_URL, Collector, count, event, fault, pod
 from lib.workloads import CORE
 
 LINES, NEVER = 1200, "* * 29 2 *"

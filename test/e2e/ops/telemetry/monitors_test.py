@@ -3,9 +3,8 @@
 import base64
 import time
 
-from backends import FAST, REMOTE_WRITE_URL, Prometheus, count, fault, pod
-
 from lib import Server, check, done
+from lib.telemetry import FAST, REMOTE_WRITE_URL, Prometheus, count, fault, pod
 from lib.workloads import CORE, conditions, events, ready_pods
 
 GROUP = "monitoring.coreos.com"
@@ -37,7 +36,8 @@ def refused():
 
 s.until("the CRDs are served", lambda: s.must("GET", API + "servicemonitors") and s.must("GET", API + "podmonitors"))
 s.until("a pod is created", lambda: s.must("POST", CORE + "pods", pod(
-    "shop", "mkdir -p /tmp/www; echo /:scraper:secret >/tmp/conf; httpd -p 8080 -h /tmp/www -c /tmp/conf", ports=[{"name": "web", "containerPort": 8080}])))
+    "shop", "mkdir -p /tmp/www/moved; echo redirected 1 >/tmp/www/moved/index.html\n"
+    "echo /:scraper:secret >/tmp/conf; httpd -p 8080 -h /tmp/www -c /tmp/conf", ports=[{"name": "web", "containerPort": 8080}])))
 s.until("it runs", lambda: ready_pods(s, "shop"))
 s.until("it has a page", lambda: publish(PAGE) is None)
 s.must("POST", CORE + "services", {"metadata": {"name": "front", "labels": {"app": "shop", "team.io/name": "red"}}, "spec": {
@@ -73,7 +73,15 @@ s.kubectl("create", "role", "monitors", "--verb=create", "--resource=podmonitors
 s.kubectl("create", "rolebinding", "monitors", "--role=monitors", "--user=tenant")
 s.until("a tenant writes a monitor for all namespaces", lambda: s.must(
     "POST", API + "podmonitors", monitor("PodMonitor", "all", {"port": "none"}, namespaceSelector={"any": True}), headers={"Impersonate-User": "tenant"}))
-s.until("it is refused", lambda: says("podmonitors/all", "InvalidConfiguration", "spec.namespaceSelector"))
+s.must("POST", API + "podmonitors", monitor("PodMonitor", "liar", {"port": "web", "path": "/moved", **login, "metricRelabelings": [
+    {"targetLabel": "namespace", "replacement": "kube-system"}]}), headers={"Impersonate-User": "tenant"})
+s.until("a tenant's series keep its namespace, and a redirect is followed", lambda: prometheus.value('redirected{namespace="default"}') == 1)
+s.until("the monitor for all namespaces is refused", lambda: says("podmonitors/all", "InvalidConfiguration", "spec.namespaceSelector"))
+
+for name in ("noise", "absent"):
+    s.must("POST", API + "podmonitors", monitor("PodMonitor", name, {"port": "web", **login, "metricRelabelings": [
+        {"action": "keep", "sourceLabels": ["__name__"], "regex": name}]}, jobLabel="app"))
+s.until("two monitors share a target", lambda: prometheus.value('noise{job="shop"}') == 1 and says("podmonitors/absent", "Scraping"))
 
 print("old samples")
 check(refused() == 0, "nothing was refused so far")

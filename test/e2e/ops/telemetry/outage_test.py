@@ -5,9 +5,8 @@ import http.client
 import time
 from pathlib import Path
 
-from backends import FAST, OTLP_URL, REMOTE_WRITE_URL, Collector, Prometheus, count, event, fault, field, pod
-
 from lib import Lan, check, done, power, temp_dir
+from lib.telemetry import FAST, OTLP_URL, REMOTE_WRITE_URL, Collector, Prometheus, count, event, fault, field, pod
 from lib.workloads import CORE, ready_pods
 
 SPAN = field(1, field(1, field(1, field(1, b"k8s.pod.name") + field(2, field(1, b"forged")))) + field(2, field(2, (
@@ -62,6 +61,9 @@ check(not fault(machine, machine.name), "the node reports no fault")
 
 check("OTEL_EXPORTER_OTLP_PROTOCOL" in post_from_pod(b"{}", "application/json"), "JSON is refused with the remedy")
 check(" 400 " in post_from_pod(b"\x0a\x7f"), "a malformed request is refused")
+inside("till", f"nc {machine.host} 4318 -e sh -c 'printf \"$0\"; cat >/dev/null' "
+       "'POST /v1/metrics HTTP/1.1\\r\\nHost: node\\r\\nContent-Type: application/x-protobuf\\r\\nContent-Length: 9000000\\r\\n\\r\\n'")
+lan.until("one that is too large is counted", lambda: count(machine, machine.name, "dropped_total", "metrics") == 1)
 stranger = http.client.HTTPConnection(machine.host, 4318, timeout=60)
 stranger.request("POST", "/v1/traces", SPAN, {"Content-Type": "application/x-protobuf"})
 check(stranger.getresponse().status == 403, "and so is another host")

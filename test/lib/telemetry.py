@@ -16,8 +16,9 @@ from contextlib import closing, suppress
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from lib import Server, require, skip, temp_dir
-from lib.server import IP  # type: ignore[attr-defined]
+from .scratch import temp_dir
+from .server import IP, Server, require
+from .skips import skip
 
 TOOLS = Path(os.environ.get("TEST_TOOLS", "build/test-tools")).resolve()
 OTLP_URL, REMOTE_WRITE_URL = f"http://{IP}:14318", f"http://{IP}:9090/api/v1/write"

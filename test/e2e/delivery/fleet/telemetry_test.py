@@ -2,15 +2,11 @@
 """A site's telemetry reaches the hub's backends under the site's name, and waits in the site while the hub is away."""
 import http.client
 import ssl
-import sys
-from pathlib import Path
 
-sys.path.insert(1, str(Path(__file__).resolve().parents[2] / "delivery/fleet"))
-
-from backends import FAST, OTLP_URL, REMOTE_WRITE_URL, Collector, Prometheus, fault, pod
 from fleet import Hub, Site, config_map
 
 from lib import check, done
+from lib.telemetry import FAST, OTLP_URL, REMOTE_WRITE_URL, Collector, Prometheus, fault, pod
 from lib.workloads import CORE
 
 hub = Hub({"fleet.yaml": "applications: [{name: shop, path: shop}]", "shop/a.yaml": config_map("a", "1")})
