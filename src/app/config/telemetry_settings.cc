@@ -52,8 +52,8 @@ Status read_sources(const Options& options, telemetry::Settings& settings) {
   return {};
 }
 
-// Pulls, upgrades and remote access wait when the budget is used up, so telemetry stops at four fifths of it. Alerts may
-// take another tenth.
+// Pulls, upgrades and remote access wait when the budget is used up, so telemetry stops at four fifths of it. Alerts
+// may take another tenth.
 Result<telemetry::UplinkLimits> telemetry_limits(const Options& options, const Clock& clock) {
   agent::UplinkTerms terms = TRY(uplink_terms(options));
   if (!terms.budget && !terms.hours) return telemetry::UplinkLimits();

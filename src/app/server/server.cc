@@ -145,7 +145,7 @@ class ServerProcess {
   std::string ip_;                                     // what all below have been told
   ServerBeside uplink_{clock_};                        // is told of the majority until the control plane has ended
   ApiAddress api_address_{options_, layout_, clock_};  // likewise
-  std::shared_ptr<telemetry::Pipeline> telemetry_;  // It drains also while this server does not lead.
+  std::shared_ptr<telemetry::Pipeline> telemetry_;     // It drains also while this server does not lead.
   std::unique_ptr<ControlPlaneProcess> control_plane_;
   std::atomic<ControlPlaneProcess*> serving_{nullptr};  // the same, for other threads
   NodeIdentity identity_;

@@ -1,6 +1,8 @@
 #include "control/controllers/original_controller.h"
 
 #include <algorithm>
+#include <set>
+#include <utility>
 
 #include "kube/client/add_on.h"
 
@@ -23,8 +25,8 @@ bool OriginalController::note_deployment(const api::ObjectPtr& before, const api
   const Json pod_spec = names_image ? json::find(after->json(), {"spec", "template", "spec"}) : Json();
   auto accounts = accounts_.lock();
   if (!runs_image(pod_spec)) return accounts->erase((after ? after : before)->key()) > 0;
-  (*accounts)[after->key()] = {after->meta().ns, json::str(pod_spec, "serviceAccountName", "default")};
-  return true;
+  const Account account{after->meta().ns, json::str(pod_spec, "serviceAccountName", "default")};
+  return std::exchange((*accounts)[after->key()], account) != account;
 }
 
 bool OriginalController::runs_image(const Json& pod_spec) const {
@@ -37,8 +39,11 @@ bool OriginalController::runs_image(const Json& pod_spec) const {
 }
 
 Result<bool> OriginalController::is_in_charge(const api::Gvr& gvr, const std::string& ns) const {
-  const std::map<std::string, Account> accounts = *accounts_.lock();
-  for (const auto& [deployment, account] : accounts) {
+  std::set<Account> accounts;
+  accounts_.with([&](const auto& all) {
+    for (const auto& entry : all) accounts.insert(entry.second);
+  });
+  for (const Account& account : accounts) {
     const api::UserInfo user = client::service_account_identity(account.first, account.second);
     Json review;
     review["spec"] = json::object_of("user", user.name, "groups", user.groups);

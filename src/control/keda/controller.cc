@@ -108,10 +108,8 @@ class Controller final : public client::AddOn, client::Reconciler {
     const bool is_left = object && TRY(operator_.is_in_charge(scaled_objects_gvr(), object->meta().ns));
     if (!object || object->meta().deleting || is_left) {
       readings_.lock()->erase(key);
-      const bool was_polled = memories_.lock()->erase(key) > 0;
-      if (is_left && was_polled)
-        events_.record(client::reference_to(scaled_objects_gvr(), "ScaledObject", *object), "Normal", "LeftToKEDA",
-                       "KEDA's operator is installed, so the built-in controller no longer scales the target");
+      if (is_left && memories_.lock()->contains(key)) TRY(hand_over(*object));
+      memories_.lock()->erase(key);
       // No watch reports a change of the operator's rights.
       if (is_left) return client::Outcome{polling_of(object->json())};
       if (object) TRY(finalize(*object));
@@ -133,6 +131,18 @@ class Controller final : public client::AddOn, client::Reconciler {
       events_.record(poll.about, "Warning", api::scaled_object::kCheckFailed, done.error().message);
     TRY(write_status(poll));
     return client::Outcome{polling_of(value)};
+  }
+
+  // That operator may never start, and the status must then not stay Ready.
+  Status hand_over(const api::Object& object) {
+    const Json value = TRY(context_.client.get(scaled_objects_gvr(), object.meta().ns, object.meta().name))->json();
+    StatusBuilder status(value);
+    status.set_left_to_keda();
+    TRY(controllers::write_status(context_.client, scaled_objects_gvr(), value, status.value(),
+                                  {"originalReplicaCount", "pausedReplicaCount"}));
+    events_.record(client::reference_to(scaled_objects_gvr(), "ScaledObject", object), "Normal", "LeftToKEDA",
+                   "KEDA's operator is installed, so the built-in controller no longer scales the target");
+    return {};
   }
 
   Memory& memory_of(const api::Object& object, const Json& value) {

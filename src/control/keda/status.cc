@@ -49,6 +49,11 @@ bool StatusBuilder::set_refused(const std::string& why) {
   return set("Ready", "False", api::scaled_object::kCheckFailed, why);
 }
 
+void StatusBuilder::set_left_to_keda() {
+  for (const char* type : {"Ready", "Active"})
+    set(type, "Unknown", "UnknownState", "KEDA's operator has not reported yet");
+}
+
 void StatusBuilder::set_paused(std::optional<int64_t> replicas) {
   set("Ready", "True", "ScaledObjectReady", "The ScaledObject is paused");
   set("Active", "Unknown", "UnknownState", "Triggers are not read during a pause");

@@ -17,6 +17,7 @@ class StatusBuilder {
   bool set_target(const Json& target, const api::Gvr& gvr, int64_t replicas);
   // Returns whether that is new.
   bool set_refused(const std::string& why);
+  void set_left_to_keda();
   void set_paused(std::optional<int64_t> replicas);
   void set_running(const Spec& spec, const Json& hpa);
   // The keys are positions in spec.triggers. Returns a failure that the status did not show before, or "".

@@ -137,11 +137,13 @@ class Controller final : public client::AddOn, client::Reconciler {
 
   Status report_hpa_conflict(const Spec& spec, const Pods& pods, const std::string& ns, Json& status) const {
     std::vector<std::string> conflicts;
-    const api::List hpas = TRY(context_.client.list(controllers::autoscalers_gvr(), ns));
+    const api::List hpas = spec.mode == Mode::kOff || pods.empty()
+                               ? api::List()
+                               : TRY(context_.client.list(controllers::autoscalers_gvr(), ns));
     for (const api::ObjectPtr& hpa : hpas.items) {
       const Json given = api::untyped_view(*hpa).member("spec").to_json();
       const Json& target = json::find(given, "scaleTargetRef");
-      if (spec.mode == Mode::kOff || pods.empty() || !names_same_workload(target, spec.target)) continue;
+      if (!names_same_workload(target, spec.target)) continue;
       for (const Json& entry : json::list_of(given, "metrics"))
         if (const controllers::ScalingMetric metric(entry); changes_basis_of(metric, spec, pods.begin()->second))
           conflicts.push_back("the HPA " + hpa->meta().name + " scales by the utilization of " + metric.name);

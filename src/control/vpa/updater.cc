@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "kube/api/autonomy.h"
+#include "kube/api/eviction.h"
 #include "kube/api/pod.h"
 #include "kube/api/selector.h"
 #include "kube/api/toleration.h"
@@ -25,22 +26,52 @@ bool exceeds_node(const Error& error) {
   return error.details && std::ranges::count(error.details->causes, "NodeCapacity", &ErrorCause::reason) > 0;
 }
 
+// Only the scheduler could tell where such a pod may run.
+bool has_placement_constraints(const Json& spec) {
+  const auto is_claim = [](const Json& volume) {
+    return volume.contains("persistentVolumeClaim") || volume.contains("ephemeral");
+  };
+  return std::ranges::any_of(json::list_of(spec, "volumes"), is_claim) || spec.contains("resourceClaims") ||
+         json::dump(json::find(spec, "affinity")).find("requiredDuringScheduling") != std::string::npos ||
+         json::dump(json::find(spec, "topologySpreadConstraints")).find("DoNotSchedule") != std::string::npos;
+}
+
+api::ResourceAmounts free_resources(const Json& node, const api::List& pods) {
+  api::ResourceAmounts free = api::amounts_from_json(json::find(node, {"status", "allocatable"}));
+  for (const api::ObjectPtr& object : pods.items) {
+    const Json pod = object->json();
+    if (api::is_pod_terminal(pod)) continue;
+    for (const auto& [resource, amount] : api::pod_requests(pod)) free[resource] = free[resource] - amount;
+  }
+  return free;
+}
+
 // Without such a node, an eviction would turn a running pod into one that stays pending. A DaemonSet's pod cannot move.
 bool has_larger_node(client::Client& client, const Json& resized) {
   const api::Meta meta = api::parse_meta(resized);
   if (meta.controller() == nullptr || meta.controller()->kind == "DaemonSet") return false;
+  if (has_placement_constraints(json::find(resized, "spec"))) return false;
   const api::ResourceAmounts requests = api::pod_requests(resized);
   const Json& selector = json::object_or_empty(json::find(resized, {"spec", "nodeSelector"}));
   const api::List nodes = client.list(api::kNodes, "").value_or(api::List());
+  const auto fits = [&](api::ResourceAmounts room) {
+    return std::ranges::all_of(requests, [&](const auto& entry) { return entry.second <= room[entry.first]; });
+  };
+  const auto has_room = [&](const Json& node) {
+    if (!fits(free_resources(node, {}))) return false;
+    api::Options on_node;
+    on_node.field_selector = "spec.nodeName=" + name_of(node);
+    const Result<api::List> pods = client.list(api::kPods, "", on_node);
+    return pods && fits(free_resources(node, *pods));
+  };
   return std::ranges::any_of(nodes.items, [&](const api::ObjectPtr& object) {
     const Json node = object->json();
-    api::ResourceAmounts allocatable = api::amounts_from_json(json::find(node, {"status", "allocatable"}));
     return api::condition_is_true(node, "Ready") && !json::boolean(node, {"spec", "unschedulable"}) &&
            api::untolerated_taint(json::find(node, {"spec", "taints"}), json::find(resized, {"spec", "tolerations"}),
                                   {"NoSchedule", "NoExecute"}) == nullptr &&
            (selector.empty() ||
             api::LabelSelector::from_map(selector).matches_json(json::find(node, {"metadata", "labels"}))) &&
-           std::ranges::all_of(requests, [&](const auto& entry) { return entry.second <= allocatable[entry.first]; });
+           has_room(node);
   });
 }
 
@@ -134,11 +165,8 @@ bool Updater::is_resize_stuck(const Json& pod, MonoTime now, std::map<std::strin
 }
 
 bool Updater::evict(const Round& round, const Json& pod) {
-  Json eviction = json::object_of("apiVersion", "policy/v1", "kind", "Eviction");
-  eviction["metadata"] = json::object_of("name", name_of(pod), "namespace", round.about.ns);
-  eviction["deleteOptions"]["preconditions"]["uid"] = uid_of(pod);
-  const auto evicted =
-      round.client.create_sub(api::kPods, round.about.ns, name_of(pod), "eviction", std::move(eviction));
+  const auto evicted = round.client.create_sub(api::kPods, round.about.ns, name_of(pod), "eviction",
+                                               api::eviction_of(api::parse_meta(pod)));
   if (evicted) round.events.record(round.about, "Normal", "EvictedByVPA", "Evicted the pod " + name_of(pod));
   else if (!evicted.error().is(Reason::kNotFound))
     round.events.record(round.about, "Warning", "FailedEviction",

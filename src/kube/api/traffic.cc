@@ -68,7 +68,8 @@ RequestCounts RequestCounts::from_json(const Json& counts) {
 }
 
 Result<RequestCounts> gather_requests(const MetricSources& sources, const std::vector<std::string>& nodes,
-                                      const std::string& ns, const std::string& service, std::chrono::seconds window) {
+                                      const std::string& ns, const std::string& service, std::chrono::seconds window,
+                                      bool needs_all) {
   const std::string path = std::string(kRequestsPath) + "?service=" + url_encode(ns + "/" + service) +
                            "&seconds=" + std::to_string(window.count());
   std::vector<NodeQuestion> questions;
@@ -77,6 +78,7 @@ Result<RequestCounts> gather_requests(const MetricSources& sources, const std::v
   bool answered = false;
   Error why(Reason::kServiceUnavailable, "there is no node that counts requests");
   for (const NodeAnswer& answer : sources.ask_nodes(questions)) {
+    if (!answer && needs_all) return answer.error();
     if (answer) sum.add(RequestCounts::from_json(*answer));
     else why = answer.error();
     answered = answered || answer;

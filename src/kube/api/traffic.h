@@ -42,6 +42,7 @@ inline constexpr std::chrono::seconds kLongestRequestWindow{600};
 // Those of the last `window`, on all these nodes together. Waits for the network. Nodes that do not answer are left
 // out; it fails if none does.
 Result<RequestCounts> gather_requests(const MetricSources& sources, const std::vector<std::string>& nodes,
-                                      const std::string& ns, const std::string& service, std::chrono::seconds window);
+                                      const std::string& ns, const std::string& service, std::chrono::seconds window,
+                                      bool needs_all = false);
 
 }  // namespace skerry::api

@@ -119,7 +119,8 @@ Verdict HttpBackend::send_for_site(const std::string& site, Signal signal, const
   if (!response) {
     // The error may quote the URL, whose query may hold a token.
     std::string message = response.error().message;
-    if (const size_t query = message.find('?'); query != std::string::npos) message.erase(query, message.find(' ', query) - query);
+    if (const size_t query = message.find('?'); query != std::string::npos)
+      message.erase(query, message.find(' ', query) - query);
     return {.message = printable_excerpt(message)};
   }
   Verdict verdict = judge_response(signal, *response);

@@ -81,7 +81,8 @@ class Discovery final : public client::AddOn, client::Reconciler {
         [&](const api::Gvr& gvr) { return !context_.client.list(gvr).value_or(api::List()).items.empty(); });
   }
 
-  Acceptance add_targets(const Json& object, const client::ObjectReference& about, size_t& ports, Targets& targets) const {
+  Acceptance add_targets(const Json& object, const client::ObjectReference& about, size_t& ports,
+                         Targets& targets) const {
     const Result<Monitor> monitor = Monitor::parse(object, pipeline_->settings().scrape_interval);
     const auto admit = [&]() -> Status {
       if (++ports <= kMostPortsOfNamespace && !is_stopping_) return {};

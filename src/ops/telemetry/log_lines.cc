@@ -11,11 +11,13 @@ namespace {
 // The entries of the other stream may come between the parts of a line.
 class LineJoiner {
  public:
-  LineJoiner(const char* stream, bool is_excluded) : attributes_(encode_log_attributes({{"log.iostream", stream}})), is_excluded_(is_excluded) {}
+  LineJoiner(const char* stream, bool is_excluded)
+      : attributes_(encode_log_attributes({{"log.iostream", stream}})), is_excluded_(is_excluded) {}
 
   void add(const agent::LogLine& entry, Message& records) {
     if (is_excluded_) return;
-    if (!began_ && !entry.partial) return put_log_record(records, {.time = entry.time, .body = entry.content, .attributes = attributes_});
+    if (!began_ && !entry.partial)
+      return put_log_record(records, {.time = entry.time, .body = entry.content, .attributes = attributes_});
     if (!began_) began_ = entry.time;
     parts_ += entry.content;
     if (!entry.partial) finish(records);

@@ -95,7 +95,9 @@ bool LogTailer::poll() {
   close_removed_files();
   Json offsets = Json::object();
   for (const auto& [inode, file] : files_)
-    if (!file.id.empty()) offsets[file.id] = json::object_of("offset", file.offset, "excluded", file.excluded, "behind", file.offset < file.last_size);
+    if (!file.id.empty())
+      offsets[file.id] =
+          json::object_of("offset", file.offset, "excluded", file.excluded, "behind", file.offset < file.last_size);
   pipeline_.queue().set_mark(kLogsMark, std::move(offsets));
   return has_more && is_stored;
 }
@@ -137,7 +139,8 @@ void LogTailer::read_pod(File& file) const {
   file.resource = encode_resource(attributes);
   if (!pod) return;
   file.pod_revision = pod->meta().revision;
-  file.excluded = (is_excluded(annotations, "stdout", container) ? kStdout : 0) | (is_excluded(annotations, "stderr", container) ? kStderr : 0);
+  file.excluded = (is_excluded(annotations, "stdout", container) ? kStdout : 0) |
+                  (is_excluded(annotations, "stderr", container) ? kStderr : 0);
 }
 
 bool LogTailer::read_chunk(ino_t inode, File& file) {

@@ -36,7 +36,7 @@ class LogTailer {
   struct File {
     os::Fd fd{};
     std::string pod_key{};
-    Labels attributes{};       // those that the path gives
+    Labels attributes{};        // those that the path gives
     int64_t pod_revision = -1;  // at which `resource` and `excluded` were read
     std::string resource{};
     unsigned excluded = 0;  // streams

@@ -48,7 +48,10 @@ TEST_CASE("telemetry logs: each line is queued once across rotation, truncation,
   Pipeline pipeline({.directory = root + "/queue", .queue_bytes = 4 << 20}, {}, clock);
   std::optional<LogTailer> tailer;
   api::ObjectPtr pod;
-  const auto restart = [&] { tailer.emplace(pipeline, pods, "node", [&](const std::string&) { return pod; }, clock); };
+  const auto restart = [&] {
+    tailer.emplace(
+        pipeline, pods, "node", [&](const std::string&) { return pod; }, clock);
+  };
   const auto queued = [&] {
     clock.step();
     while (tailer->poll()) clock.step();
@@ -67,7 +70,8 @@ TEST_CASE("telemetry logs: each line is queued once across rotation, truncation,
   std::ofstream(log) << entry("stdout F 6", 3) << entry("stdout F 7", 3);
   CHECK(queued() == 7);
 
-  pod = api::Object::from_json(*json::parse_yaml("metadata: {name: till, annotations: {fluentbit.io/exclude_stderr: 'true'}}"));
+  pod = api::Object::from_json(
+      *json::parse_yaml("metadata: {name: till, annotations: {fluentbit.io/exclude_stderr: 'true'}}"));
   std::ofstream(log, std::ios::app) << entry("stderr F secret") << entry("stdout F 8");
   CHECK(queued() == 8);
   pod = nullptr;

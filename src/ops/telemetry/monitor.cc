@@ -182,7 +182,8 @@ Result<Monitor> Monitor::parse(const Json& object, milliseconds default_interval
     return invalid_field("spec.namespaceSelector",
                          "only a user who may create services/proxy everywhere may select other namespaces");
   const std::string field = monitor.is_for_services_ ? "endpoints" : "podMetricsEndpoints";
-  if (json::list_of(spec, field).size() > kMostEndpoints) return invalid_field("spec." + field, "it has more than 100 entries");
+  if (json::list_of(spec, field).size() > kMostEndpoints)
+    return invalid_field("spec." + field, "it has more than 100 entries");
   for (const Json& entry : json::list_of(spec, field)) {
     const std::string path = "spec." + field + "[" + std::to_string(monitor.endpoints_.size()) + "]";
     MonitorEndpoint endpoint = TRY(parse_endpoint(entry, path, default_interval));
@@ -228,7 +229,8 @@ Labels Monitor::discovered_labels(const Json& pod, const Json& service) const {
   return labels;
 }
 
-Result<std::vector<Target>> Monitor::targets_of(const Json& pod, const Json& service, const std::function<Status()>& admit) const {
+Result<std::vector<Target>> Monitor::targets_of(const Json& pod, const Json& service,
+                                                const std::function<Status()>& admit) const {
   std::vector<Target> targets;
   const std::string ip = json::str(pod, {"status", "podIP"}), phase = json::str(pod, {"status", "phase"});
   if (!may_be_a_machine(ip) || phase == "Succeeded" || phase == "Failed") return targets;

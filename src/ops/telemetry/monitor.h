@@ -36,7 +36,8 @@ class Monitor {
   bool is_for_services() const { return is_for_services_; }
   bool selects(const api::Meta& pod_or_service) const;
   // `service` is null for a PodMonitor, and otherwise selects the pod. `admit` is asked before each port is relabeled.
-  Result<std::vector<Target>> targets_of(const Json& pod, const Json& service, const std::function<Status()>& admit) const;
+  Result<std::vector<Target>> targets_of(const Json& pod, const Json& service,
+                                         const std::function<Status()>& admit) const;
 
  private:
   Labels discovered_labels(const Json& pod, const Json& service) const;

@@ -44,7 +44,7 @@ class NodeSources {
   std::optional<Labels> find_sender(const IpAddress& address) const;
 
   const Parts parts_;
-  std::unique_ptr<LogTailer> logs_;  // Null unless logs are collected.
+  std::unique_ptr<LogTailer> logs_;              // Null unless logs are collected.
   std::map<std::string, SeriesTracker> series_;  // by path
   std::unique_ptr<http::Server> receiver_;       // Null until it listens.
   Executor work_;                                // Each of the three tasks posts itself again.

@@ -104,7 +104,8 @@ class Rewriter {
   // Backends turn attributes into labels by replacing their dots.
   bool is_forced(std::string_view key) const {
     const auto plain = [](unsigned char c) { return std::isalnum(c) != 0 ? c : '_'; };
-    return std::ranges::any_of(forced_, [&](const auto& attribute) { return std::ranges::equal(attribute.first, key, {}, plain, plain); });
+    return std::ranges::any_of(
+        forced_, [&](const auto& attribute) { return std::ranges::equal(attribute.first, key, {}, plain, plain); });
   }
 
   Status count(std::string_view scope) {

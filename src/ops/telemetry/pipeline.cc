@@ -55,8 +55,7 @@ Status Pipeline::push(Signal signal, const Message& message) {
     faults_.lock()->push = pushed ? "" : "the queue cannot be written: " + pushed.error().message;
   TRY(std::move(pushed));
   Sender* sender = signal == Signal::kSamples ? remote_write_.get() : otlp_.get();
-  if (sender != nullptr && 
-      (signal == Signal::kAlerts || queue_.waiting_bytes(signal) > kBytesToSendEarly))
+  if (sender != nullptr && (signal == Signal::kAlerts || queue_.waiting_bytes(signal) > kBytesToSendEarly))
     sender->wake();
   return {};
 }

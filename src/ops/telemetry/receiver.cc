@@ -42,7 +42,8 @@ Status accept(Pipeline& pipeline, const http::Request& request, const Labels& se
 
 // Clients do not repeat such a request.
 void count_too_large(Pipeline& pipeline, const http::Request& request) {
-  if (const Result<Signal> signal = signal_of(request)) pipeline.queue().count_dropped(*signal, 1, "an application has sent too large a request");
+  if (const Result<Signal> signal = signal_of(request))
+    pipeline.queue().count_dropped(*signal, 1, "an application has sent too large a request");
 }
 
 }  // namespace
@@ -74,8 +75,8 @@ std::unique_ptr<http::Server> make_receiver(Pipeline& pipeline, std::string addr
       options, [&pipeline, sender_of, answer](const http::Request& request, http::ResponseWriter& writer) {
         const Result<Labels> sender = sender_of(request);
         const Status accepted = sender ? accept(pipeline, request, *sender) : sender.error();
-    if (!accepted && accepted.error().is(Reason::kRequestEntityTooLarge)) count_too_large(pipeline, request);
-    answer(writer, accepted);
+        if (!accepted && accepted.error().is(Reason::kRequestEntityTooLarge)) count_too_large(pipeline, request);
+        answer(writer, accepted);
       });
 }
 

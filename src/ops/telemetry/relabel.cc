@@ -71,7 +71,8 @@ Result<Relabeler::Rule> Relabeler::parse_rule(const Json& spec, const std::strin
             .sources = json::strings(json::find(spec, "sourceLabels")),
             .modulus = static_cast<uint64_t>(std::max<int64_t>(json::integer(spec, "modulus"), 0))};
   for (const std::string field : {"regex", "replacement", "separator"})
-    if (const Json& value = json::find(spec, field); !value.is_null() && !value.is_string()) return invalid("." + field + ": put the value in quotes");
+    if (const Json& value = json::find(spec, field); !value.is_null() && !value.is_string())
+      return invalid("." + field + ": put the value in quotes");
   if (std::ranges::count(kActions, rule.action) == 0)
     return invalid(".action: " + in_quotes(rule.action) + " is unknown");
   const bool needs_target = rule.action != "keep" && rule.action != "drop" && !rule.action.starts_with("label");

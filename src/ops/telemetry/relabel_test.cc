@@ -41,7 +41,8 @@ TEST_CASE("telemetry relabel: each action does what Prometheus documents") {
 TEST_CASE("telemetry relabel: a bad rule is refused by its field") {
   for (const auto& [rule, field] : Labels{{"{action: explode}", "r[0].action"},
                                           {"{regex: '(', targetLabel: t}", "r[0].regex"},
-                                          {"{action: drop, regex: 5432}", "r[0].regex"}, {"{targetLabel: a.b}", "r[0].targetLabel"},
+                                          {"{action: drop, regex: 5432}", "r[0].regex"},
+                                          {"{targetLabel: a.b}", "r[0].targetLabel"},
                                           {"{action: hashmod, targetLabel: t}", "r[0].modulus"}})
     CHECK(Relabeler::parse(Json::array({*json::parse_yaml(rule)}), "r").error().message.starts_with(field));
 }

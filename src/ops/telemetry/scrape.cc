@@ -96,7 +96,8 @@ Result<uint64_t> add_body(std::string_view body, const ScrapeRules& rules, int64
       return Error(Reason::kInvalid, "it has more samples than sampleLimit");
     if (samples.bytes > kMostSeriesBytes) return Error(Reason::kInvalid, "its samples take more than 16 MiB");
     // Prometheus would then refuse all other samples as too old.
-    if (rules.honors_timestamps && sample->time_ms > time_ms + kLatestTimestampMs) return error_at_line(number, "its timestamp is in the future");
+    if (rules.honors_timestamps && sample->time_ms > time_ms + kLatestTimestampMs)
+      return error_at_line(number, "its timestamp is in the future");
     const std::string series = encode_final_series(std::move(*labels), rules);
     if (!samples.is_new(series)) continue;
     if (rules.honors_timestamps && sample->time_ms)

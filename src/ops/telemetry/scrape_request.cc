@@ -58,7 +58,9 @@ Result<std::string> fetch_target(client::Client& client, const std::string& ns, 
       [&] { return stopped ? Error(Reason::kServiceUnavailable, "the server is stopping") : Status(); }};
   const Absence away;
   http::ClientResponse response = TRY(http::GuardedClient().send(options, request, guard, nullptr, nullptr));
-  for (int hops = 0; hops < http::kMaxRedirects && http::is_redirect(response) && json::boolean(spec, "followRedirects", true); ++hops) {
+  for (int hops = 0;
+       hops < http::kMaxRedirects && http::is_redirect(response) && json::boolean(spec, "followRedirects", true);
+       ++hops) {
     http::follow_redirect(request, response);
     // The path begins after the scheme and the address, which must stay.
     if (!request.url.starts_with(target.url.substr(0, target.url.find('/', sizeof "https://") + 1))) break;

@@ -9,7 +9,8 @@
 
 namespace skerry::telemetry {
 
-// `ns` is the monitor's. It waits for the network, until `stopped` is set at most. Redirects to another origin are not followed.
+// `ns` is the monitor's. It waits for the network, until `stopped` is set at most. Redirects to another origin are not
+// followed.
 Result<std::string> fetch_target(client::Client& client, const std::string& ns, const Target& target,
                                  const std::atomic<bool>& stopped);
 

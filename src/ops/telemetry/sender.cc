@@ -84,7 +84,8 @@ bool Sender::send(Signal signal) {
   count(signal, verdict);
   if (attempts.single_records > 0) --attempts.single_records;
   if (verdict.outcome != Verdict::kAccepted)
-    attempts.single_records = std::max(attempts.single_records, verdict.outcome == Verdict::kRefused ? batch.records : 1);
+    attempts.single_records =
+        std::max(attempts.single_records, verdict.outcome == Verdict::kRefused ? batch.records : 1);
   if (verdict.outcome == Verdict::kRetry) return note_failure(signal, verdict), false;
   attempts.backoff.reset();
   if (verdict.outcome == Verdict::kRefused && batch.records > 1) return true;

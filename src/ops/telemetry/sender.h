@@ -1,6 +1,7 @@
 // Sender: drains some signals of the queue to one backend, oldest first, on a thread of its own.
 //
-// Alerts go first, and have an allowance beyond the uplink's limits. The other signals take turns, and each backs off by itself.
+// Alerts go first, and have an allowance beyond the uplink's limits. The other signals take turns, and each backs off
+// by itself.
 #pragma once
 
 #include <functional>

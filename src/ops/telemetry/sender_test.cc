@@ -36,8 +36,8 @@ TEST_CASE("telemetry sender: a refusal costs only its own record, and alerts go 
   REQUIRE(queue.push(Signal::kAlerts, {"A", 1}));
   Guarded<std::string> accepted;
   std::atomic<size_t> sent{0};
-  const Sender sender(queue, {Signal::kLogs, Signal::kAlerts}, std::make_unique<StrictBackend>(accepted, sent), seconds(1), {},
-                clock);
+  const Sender sender(queue, {Signal::kLogs, Signal::kAlerts}, std::make_unique<StrictBackend>(accepted, sent),
+                      seconds(1), {}, clock);
   for (const MonoTime end = clock.mono() + seconds(60); queue.waiting_bytes(Signal::kLogs) > 0 && clock.mono() < end;)
     sleep_for(milliseconds(5));
   CHECK(*accepted.lock() == "Aabc");
@@ -53,7 +53,8 @@ TEST_CASE("telemetry sender: alerts pass a closed uplink only within their allow
   Guarded<std::string> accepted;
   std::atomic<size_t> sent{0}, asked{0};
   const UplinkLimits limits{.may_send = [&] { return ++asked == 0; }, .alert_bytes_per_day = 1};
-  const Sender sender(queue, {Signal::kAlerts}, std::make_unique<StrictBackend>(accepted, sent), milliseconds(1), limits, clock);
+  const Sender sender(queue, {Signal::kAlerts}, std::make_unique<StrictBackend>(accepted, sent), milliseconds(1),
+                      limits, clock);
   for (const MonoTime end = clock.mono() + seconds(60); asked < 20 && clock.mono() < end;) sleep_for(milliseconds(5));
   CHECK(queue.counts(Signal::kAlerts).sent == 1);
 }

@@ -177,12 +177,14 @@ Result<MetricReader::Published> MetricReader::published(const ScalingMetric& met
 
 Result<double> MetricReader::connections(const Key& service, milliseconds within) const {
   std::vector<api::NodeQuestion> questions;
-  std::vector<std::string> nodes;
-  for (const auto& node : nodes_.all())
-    questions.push_back({nodes.emplace_back(node->meta().name), "/stats/connections"});
+  for (const auto& node : nodes_.all()) questions.push_back({node->meta().name, "/stats/connections"});
+  std::vector<std::string> nodes;  // that have answered
   int64_t open = 0;
   bool known = false, used = false;
+  size_t asked = 0;
   for (const auto& answer : sources_.ask_nodes(questions)) {
+    if (answer) nodes.push_back(questions[asked].node);
+    ++asked;
     if (!answer || !json::find(*answer, service).is_object()) continue;
     known = true;
     open += std::clamp<int64_t>(json::integer(*answer, {service, "open"}), 0, 100'000);
@@ -195,8 +197,7 @@ Result<double> MetricReader::connections(const Key& service, milliseconds within
   // The ingress reaches ready pods directly, so it counts its own.
   const auto [ns, name] = api::split_key(service);
   const api::RequestCounts requests =
-      api::gather_requests(sources_, nodes, ns, name, std::chrono::ceil<seconds>(within))
-          .value_or(api::RequestCounts());
+      TRY(api::gather_requests(sources_, nodes, ns, name, std::chrono::ceil<seconds>(within), /*needs_all=*/true));
   return 1000.0 * static_cast<double>(std::max<int64_t>(open + requests.open, used || requests.was_used));
 }
 

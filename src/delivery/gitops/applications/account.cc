@@ -111,17 +111,19 @@ bool is_scaled_by_other(const api::ManagedEntries& owners) {
                              [](const api::ManagedEntry& entry) { return entry.manager.subresource == "scale"; });
 }
 
-// The first is KEDA itself, and the second the built-in controller.
-bool is_scaled_by_keda(const api::ManagedEntries& owners) {
-  return std::ranges::any_of(owners, [](const api::ManagedEntry& entry) {
-    return entry.manager.subresource == "scale" &&
-           (entry.manager.name == "keda" || entry.manager.name == "skerry-keda");
+// What KEDA's own operator leaves behind is not changed, as in release 7a9bd3d9.
+bool is_written_by_built_in_keda(const api::ManagedEntries& owners, const char* subresource) {
+  return std::ranges::any_of(owners, [&](const api::ManagedEntry& entry) {
+    return entry.manager.subresource == subresource && entry.manager.name == "skerry-keda";
   });
 }
 
 // A ScaledObject that is refused scales nothing. Its HPA may remain, but does not start from zero.
-bool is_inactive_autoscaler(const Json& live) {
-  if (json::str(api::find_condition(live, "Ready"), "reason") == api::scaled_object::kCheckFailed) return true;
+bool is_inactive_autoscaler(const api::Object& autoscaler, const Json& live) {
+  for (const auto& note : json::object_or_empty(json::find(live, {"metadata", "annotations"})).items())
+    if (note.key().starts_with("autoscaling.keda.sh/paused") && note.value() != "false") return false;
+  if (json::str(api::find_condition(live, "Ready"), "reason") == api::scaled_object::kCheckFailed)
+    return is_written_by_built_in_keda(api::read_managed(autoscaler.managed_fields()), "status");
   const api::Meta meta = api::parse_meta(live);
   return meta.controller() != nullptr && meta.controller()->kind == "ScaledObject" &&
          json::str(api::find_condition(live, "ScalingActive"), "reason") == "ScalingDisabled";
@@ -329,7 +331,7 @@ bool Account::is_autoscaled(const ObjectId& id, bool must_be_active) {
       if (!is_in_release && owns(live) && !is_kept(live) && json::boolean(application_, {"spec", "prune"}))
         continue;  // It is pruned.
       interests_.note(key_, autoscalers, autoscaler->key());
-      if (!must_be_active || !is_inactive_autoscaler(live)) return true;
+      if (!must_be_active || !is_inactive_autoscaler(*autoscaler, live)) return true;
       has_inactive = true;
     }
   }
@@ -403,11 +405,11 @@ Result<Comparison> Account::compare_once(const Release::Item& item, bool secreti
   if (has_extended_ttl(out.live)) wanted = with_extended_ttl(std::move(wanted));
   const Json &said = json::find(wanted, {"spec", "replicas"}), &running = json::find(out.live, {"spec", "replicas"});
   // A manifest that drops its replicas would reset them to one. An autoscaler does not start from zero.
-  const bool is_stopped_by_keda = running == 0 && said.is_null() && is_scaled_by_keda(owners);
+  const bool is_stopped_by_keda = running == 0 && said.is_null() && is_written_by_built_in_keda(owners, "scale");
   const bool may_be_scaled = running.is_number() && said != running &&
                              (running != 0 || is_stopped_by_keda || (said.is_number() && is_scaled_by_other(owners)));
-  // Without replicas in the manifest, a mistake in a ScaledObject must not shrink a running workload.
-  const bool must_be_active = said.is_number() || running == 0;
+  // A mistake in a ScaledObject must not shrink a running workload.
+  const bool must_be_active = running == 0 || (said.is_number() && said > running);
   const bool autoscaled =
       may_be_scaled && json::find(wanted, "spec").is_object() && is_autoscaled(item.id, must_be_active);
   if (autoscaled) wanted["spec"]["replicas"] = running;

@@ -129,6 +129,7 @@ s.until("an image of KEDA's name without its rights turns nothing off", lambda: 
 s.kubectl("create", "clusterrole", "keda", "--verb=*", "--resource=scaledobjects.keda.sh")
 s.kubectl("create", "rolebinding", "keda", "--clusterrole=keda", "--serviceaccount=keda:default")
 s.until("with its rights, the objects are left to KEDA", lambda: any(event.startswith("worker:") for event in events(s, "LeftToKEDA")))
+check(says("worker", "Ready", "Unknown"), "and are not Ready until it says so")
 annotate("worker", {"autoscaling.keda.sh/paused-replicas": "4"})
 s.must("POST", OBJECTS.replace("default", "keda"), scaled_object("elsewhere", query()))
 s.until("but not those of other namespaces", lambda: "status" in s.must("GET", OBJECTS.replace("default", "keda") + "elsewhere"))

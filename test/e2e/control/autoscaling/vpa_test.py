@@ -97,16 +97,20 @@ check(not says("single", "ConflictsWithHPA", "cpu"), "and one on another resourc
 s.must("DELETE", HPAS + "by-memory")
 s.until("the report ends with it", lambda: not says("single", "ConflictsWithHPA"))
 
-s.must("POST", APPS + "deployments", workload("outgrown", replicas=2, resources={"requests": {"memory": "8Mi"}}))
-s.until("two pods run", lambda: len(names("outgrown")) == 2)
-small_pods = names("outgrown")
-autoscale("outgrown", "InPlaceOrRecreate", resourcePolicy={"containerPolicies": [
-    {"containerName": "*", "controlledResources": ["memory"], "minAllowed": {"memory": "64Ti"}}]})
+pinned = {"affinity": {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": [
+    {"matchFields": [{"key": "metadata.name", "operator": "In", "values": [s.name]}]}]}}}}
+for name, pod in ("pinned", pinned), ("outgrown", None):
+    s.must("POST", APPS + "deployments", workload(name, replicas=2, pod=pod, resources={"requests": {"memory": "8Mi"}}))
+    s.until("two pods run", lambda name=name: len(names(name)) == 2)
+    autoscale(name, "InPlaceOrRecreate", resourcePolicy={"containerPolicies": [
+        {"containerName": "*", "controlledResources": ["memory"], "minAllowed": {"memory": "64Ti"}}]})
+small_pods, pinned_pods = names("outgrown"), names("pinned")
 s.until("a resize exceeds the node", lambda: sum(event.startswith("outgrown") for event in events(s, "FailedResize")) >= 2)
 check(names("outgrown") == small_pods, "no pod is evicted while no node is large enough")
 s.must("POST", "/api/v1/nodes", {"metadata": {"name": "large"}})
 s.patch("/api/v1/nodes/large/status", {"status": {"allocatable": {"memory": "128Ti", "cpu": "1"}, "conditions": [{"type": "Ready", "status": "True"}]}})
 s.until("one is evicted when there is such a node", lambda: len(names("outgrown")) == 1)
+check(len(pinned_pods) == 2 and names("pinned") == pinned_pods, "but none that could not move there")
 s.must("DELETE", "/api/v1/nodes/large")
 
 s.patch("/apis/apiextensions.k8s.io/v1/customresourcedefinitions/verticalpodautoscalers.autoscaling.k8s.io",

@@ -45,8 +45,11 @@ pause_at(2, unsized)
 s.push(files(unsized, refused))
 s.until("a refusal is reported", lambda: "is not supported" in s.gitops("status")[1])
 check(replicas_of(s, "till") == 2, "and does not shrink a workload whose manifest has no replicas")
-s.push(files(till, refused))
-s.until("but the replicas of a manifest apply", lambda: replicas_of(s, "till") == 1)
+commit = s.push(files(till, refused))
+s.until("a manifest with fewer replicas is applied", lambda: commit in s.get("/apis/skerry.io/v1/namespaces/kube-system/applications/gitops")["status"]["appliedRevision"])
+check(replicas_of(s, "till") == 2, "and does not shrink it either")
+s.push(files({**till, "spec": {**till["spec"], "replicas": 3}}, refused))
+s.until("but it grows to the replicas of a manifest", lambda: replicas_of(s, "till") == 3)
 
 s.push(files(till, resource("autoscaling.k8s.io/v1", "VerticalPodAutoscaler", "till", spec={
     "targetRef": {"kind": "Deployment", "name": "till"}, "recommenders": [{"name": "other"}]})))
