@@ -2,6 +2,7 @@
 # Unpacks Debian packages that only benchmarks use into DIR/PART, without installing them. Delete that directory to get newer ones.
 #   fetch_debian.sh DIR etcd       The newest etcd that runs on this machine.
 #   fetch_debian.sh DIR client-go  The Go toolchain, and the source of client-go and its dependencies.
+#   fetch_debian.sh DIR syslog-ng  syslog-ng with its HTTP destination and its libraries.
 out=$(realpath -m "${1:?}/${2:?}") part=$2
 [ ! -d "$out" ] || exit 0
 set -- "${SKERRY_THIRD_PARTY_DIR:-$(dirname "$0")/../../build/third_party}"
@@ -35,7 +36,10 @@ client-go)
   mapfile -t packages <<<"$names"
   unpack "${packages[@]}"
   ;;
-*) echo "unknown part \"$part\": use etcd or client-go" >&2; exit 1 ;;
+syslog-ng)
+  apt_for bookworm && unpack syslog-ng-core syslog-ng-mod-http libglib2.0-0 libivykis0 libjson-c5 libnet1 libpcre3 libwrap0 libnsl2
+  ;;
+*) echo "unknown part \"$part\": use etcd, client-go or syslog-ng" >&2; exit 1 ;;
 esac
 mv "$work/root" "$out"
 rm -rf "$work"
