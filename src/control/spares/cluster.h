@@ -14,7 +14,7 @@ using Objects = std::vector<api::ObjectPtr>;
 
 struct Cluster {
   Objects nodes{}, pods{}, namespaces{}, volumes{}, claims{}, budgets{}, services{};
-  std::set<std::string> voter_hosts{};      // The IP addresses of servers and witnesses.
+  std::set<std::string> voter_hosts{};      // Those of servers and witnesses, from hosts_of_members().
   std::set<std::string> locally_changed{};  // Nodes whose pods have local changes.
   std::vector<scheduler::Profile> profiles{scheduler::Profile()};
 };

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <atomic>
 
+#include "control/spares/obstacles.h"
 #include "control/spares/plan.h"
 #include "kube/api/eviction.h"
 #include "kube/api/on_site.h"
@@ -18,13 +19,6 @@ constexpr const char* kAllSpares = "all";
 constexpr milliseconds kBatch{500};
 constexpr seconds kRecheck{5}, kRecheckAsleep{60}, kVotersLifetime{60};
 
-// "10.0.0.1:6443" or "[fd00::1]:6443", also in a URL.
-std::string host_in(std::string address) {
-  if (const size_t scheme = address.find("://"); scheme != std::string::npos) address.erase(0, scheme + 3);
-  if (address.starts_with('[')) return address.substr(1, address.find(']') - 1);
-  return std::ranges::count(address, ':') == 1 ? address.substr(0, address.find(':')) : address;
-}
-
 // A merge patch, which is null if nothing changes.
 Json patch_for(const Step& step, const Json& node) {
   const std::string& phase = step.state.phase;
@@ -33,7 +27,7 @@ Json patch_for(const Step& step, const Json& node) {
   const auto annotate = [&](const char* key, const Json& value) {
     if (json::find(node, {"metadata", "annotations", key}) != value) patch["metadata"]["annotations"][key] = value;
   };
-  annotate(api::spare::kState, phase.empty() ? Json() : Json(step.state.text()));
+  annotate(api::spare::kState, step.state == api::spare::State() ? Json() : Json(step.state.text()));
   annotate(kStatus, has_status ? Json(step.status) : Json());
 
   Json taints = Json::array();
@@ -123,9 +117,7 @@ class Controller final : public client::AddOn, client::Reconciler {
   const std::set<std::string>& voter_hosts() {
     if (!probes_.members || context_.clock.mono() < voters_expire_) return voter_hosts_;
     const Json members = probes_.members();
-    if (!json::list_of(members, "members").empty()) voter_hosts_.clear();
-    for (const Json& member : json::list_of(members, "members"))
-      voter_hosts_.insert(host_in(json::str(member, "address")));
+    if (!json::list_of(members, "members").empty()) voter_hosts_ = hosts_of_members(members);
     voters_expire_ = context_.clock.mono() + kVotersLifetime;
     return voter_hosts_;
   }

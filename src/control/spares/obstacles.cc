@@ -4,7 +4,6 @@
 
 #include "kube/api/copied_volumes.h"
 #include "kube/api/estate.h"
-#include "kube/api/node.h"
 #include "kube/api/node_affinity.h"
 #include "kube/api/node_settings.h"
 #include "kube/api/pod.h"
@@ -12,8 +11,11 @@
 #include "kube/api/selector.h"
 #include "kube/api/snapshot_inventory.h"
 #include "kube/api/spare.h"
+#include "kube/api/toleration.h"
 #include "kube/departure/check.h"
+#include "lib/base/ip_address.h"
 #include "lib/base/strings.h"
+#include "lib/base/user_text.h"
 
 namespace skerry::spares {
 namespace {
@@ -23,6 +25,23 @@ constexpr const char* kSafeVolumes = "cluster-autoscaler.kubernetes.io/safe-to-e
 
 std::string key_of(const Json& object) {
   return api::make_key(json::str(object, {"metadata", "namespace"}), json::str(object, {"metadata", "name"}));
+}
+
+// Takes "10.0.0.1:6443", "[fd00::1]:6443" or "till.example:6443", also in a URL.
+std::string host_in(std::string address) {
+  if (const size_t scheme = address.find("://"); scheme != std::string::npos) address.erase(0, scheme + 3);
+  if (address.starts_with('[')) address = address.substr(1, address.find(']') - 1);
+  else if (std::ranges::count(address, ':') == 1) address.erase(address.find(':'));
+  if (const auto ip = IpAddress::parse(address)) return ip->str();
+  return to_lower(address.substr(0, address.find('.')));
+}
+
+bool hosts_voter(const Json& node, const Cluster& cluster) {
+  const auto votes = [&](const Json& entry) {
+    return cluster.voter_hosts.contains(host_in(json::str(entry, "address")));
+  };
+  return cluster.voter_hosts.contains(host_in(json::str(node, {"metadata", "name"}))) ||
+         std::ranges::any_of(json::list_of(json::find(node, "status"), "addresses"), votes);
 }
 
 std::string data_on(const Json& node, const Cluster& cluster) {
@@ -114,6 +133,19 @@ bool is_tied_to_node(const Json& spec) {
 
 }  // namespace
 
+std::string excerpt(std::string text, size_t most_bytes) {
+  text.resize(std::min(text.size(), most_bytes));
+  return text.substr(0, find_invalid_utf8(text));
+}
+
+std::set<std::string> hosts_of_members(const Json& members) {
+  std::set<std::string> hosts;
+  for (const Json& member : json::list_of(members, "members"))
+    if (const std::string address = json::str(member, "address"); !address.empty() && !address.starts_with('/'))
+      hosts.insert(host_in(address));
+  return hosts;
+}
+
 std::string duty_of(const Json& node, const Cluster& cluster) {
   const std::string name = json::str(node, {"metadata", "name"});
   if (!api::spare::is_spare(node)) return "it is not a spare";
@@ -121,8 +153,7 @@ std::string duty_of(const Json& node, const Cluster& cluster) {
     return std::string("it has ") + api::spare::kScaleDownDisabled;
   if (json::find(node, {"metadata", "labels"}).contains("node-role.kubernetes.io/control-plane"))
     return "it is a server";
-  for (const std::string& address : api::machine_addresses(node))
-    if (cluster.voter_hosts.contains(address)) return "its host runs a server or a witness";
+  if (hosts_voter(node, cluster)) return "its host runs a server or a witness";
   if (std::string data = data_on(node, cluster); !data.empty()) return data;
   if (cluster.locally_changed.contains(name)) return "it has local changes";
   if (has_order(node)) return "it has an upgrade or new settings to apply";
@@ -133,9 +164,13 @@ std::string pod_obstacle(const Json& pod, const Cluster& cluster) {
   const std::string subject = "the pod " + key_of(pod);
   const Json& annotations = json::find(pod, {"metadata", "annotations"});
   const std::string safe = json::str(annotations, kSafeToEvict);
+  // Its replacement could be bound to the same node.
+  if (api::any_tolerates(
+          json::find(pod, {"spec", "tolerations"}),
+          json::object_of("key", api::spare::kTaint, "value", api::spare::kDraining, "effect", "NoSchedule")))
+    return subject + " tolerates the taint " + api::spare::kTaint;
   if (safe == "true") return "";
-  if (annotations.contains(kSafeToEvict))
-    return subject + " has " + kSafeToEvict + ": " + in_quotes(safe.substr(0, 20));
+  if (annotations.contains(kSafeToEvict)) return subject + " has " + kSafeToEvict + ": " + in_quotes(excerpt(safe, 20));
   const auto controls = [](const Json& owner) { return json::boolean(owner, "controller"); };
   if (std::ranges::none_of(json::list_of(json::find(pod, "metadata"), "ownerReferences"), controls))
     return subject + " has no controller";
@@ -151,6 +186,12 @@ std::string budget_obstacle(const Json& pod, const Cluster& cluster) {
     if (json::integer(budget, {"status", "disruptionsAllowed"}) < 1)
       return "the disruption budget " + key_of(budget) + " allows no eviction";
   return "";
+}
+
+bool runs_to_completion(const api::Object& pod) {
+  const api::OwnerReference* owner = pod.meta().controller();
+  return owner != nullptr && owner->kind == "Job" &&
+         json::str(pod.json(), {"metadata", "annotations", kSafeToEvict}) != "true";
 }
 
 }  // namespace skerry::spares

@@ -5,6 +5,7 @@
 #include "control/scheduler/algorithm.h"
 #include "kube/api/node_affinity.h"
 #include "kube/api/spare.h"
+#include "kube/api/toleration.h"
 
 namespace skerry::spares {
 namespace {
@@ -76,6 +77,18 @@ std::string Placement::place(const api::Object& pod, const std::vector<std::stri
   }
   if (!chosen.empty()) books_.place(view, chosen);
   return chosen;
+}
+
+bool Placement::may_ever_fit(const api::Object& pod, const Json& node) const {
+  const Json value = pod.json(), awake = as_if_awake(api::Object::from_json(node))->json();
+  const scheduler::PodPtr view = scheduler::parse_pod(pod);
+  const scheduler::Amounts& all = books_.find_node(json::str(node, {"metadata", "name"}))->node->allocatable;
+  const auto selectors = volume_selectors(value);
+  const auto allows = [&](const Json& terms) { return api::matches_node_selector(terms, node); };
+  return view->shape->requests.cpu <= all.cpu && view->shape->requests.memory <= all.memory && selectors &&
+         std::ranges::all_of(*selectors, allows) && api::pod_matches_node(value, node) &&
+         api::untolerated_taint(json::find(awake, {"spec", "taints"}), json::find(value, {"spec", "tolerations"}),
+                                {"NoSchedule", "NoExecute"}) == nullptr;
 }
 
 double Placement::utilization(const Objects& pods, const std::string& node) const {

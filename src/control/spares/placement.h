@@ -14,6 +14,8 @@ class Placement {
 
   // Puts the pod, or its replacement, on the first of the nodes that fits, and returns that node or "".
   std::string place(const api::Object& pod, const std::vector<std::string>& nodes);
+  // Whether the node's labels, taints and size allow the pod, whatever its other pods and its devices are.
+  bool may_ever_fit(const api::Object& pod, const Json& node) const;
   // Undoes place().
   void put_back(const api::Object& pod);
   // The larger of the shares of the node's CPU and memory that the pods request.

@@ -17,8 +17,11 @@ using std::chrono::minutes;
 constexpr minutes kDefaultDuration{10}, kDrainTimeout{10}, kPowerOffTimeout{15};
 // A node then renews its certificates, and shows that it still wakes.
 constexpr std::chrono::days kWakeAtLatest{30};
+constexpr minutes kFirstTrial{2}, kSecondTrial{60};
+// It keeps a doubled delay within the range of the clock.
+constexpr std::chrono::days kLongestDuration{365};
 constexpr int kMostSetbacks = 5;
-constexpr size_t kMacLength = 17;
+constexpr size_t kMacLength = 17, kLongestProblem = 300;
 // These two are the defaults of the cluster autoscaler.
 constexpr double kUtilizationThreshold = 0.5;
 constexpr int64_t kExpendablePriority = -10;
@@ -53,7 +56,8 @@ void read_settings(Spare& spare) {
        {std::pair(kSleepAfter, &spare.delay), std::pair(kWakeTimeout, &spare.wake_timeout)}) {
     if (!annotations.contains(key)) continue;
     const auto parsed = parse_duration(json::str(annotations, key));
-    if (parsed && *parsed >= seconds(1)) *value = std::chrono::ceil<milliseconds>(*parsed);
+    if (parsed && *parsed >= seconds(1))
+      *value = std::min<milliseconds>(std::chrono::ceil<milliseconds>(*parsed), kLongestDuration);
     else spare.bad_value = std::string("the annotation ") + key + " must be a duration of at least 1s, such as 10m";
   }
   for (const auto& [map, key] : {std::pair("labels", kLabel), std::pair("annotations", kScaleDownDisabled)})
@@ -83,10 +87,12 @@ class Planner {
     for (Spare& spare : spares_) spare.need = duty_of(spare.node, cluster_);
     cover_dead_nodes();
     cover_pending_pods();
+    try_for_stuck_pods();
     std::vector<Step> steps;
     for (Spare& spare : spares_) {
       Step& step = steps.emplace_back(next_step(spare));
-      if (step.state.phase != spare.state.phase) spare.memory = {step.state.phase, now_, {}, spare.memory.setbacks};
+      if (step.state.phase != spare.state.phase)
+        spare.memory = {step.state.phase, now_, {}, spare.memory.setbacks, spare.memory.trials};
       step.memory = spare.memory;
     }
     return steps;
@@ -110,7 +116,9 @@ class Planner {
     if (const auto known = memories.find(name); known != memories.end()) {
       if (known->second.phase == state.phase) spare.memory = known->second;
       spare.memory.setbacks = known->second.setbacks;
+      spare.memory.trials = known->second.trials;
     }
+    spare.report.problem = excerpt(spare.report.problem, kLongestProblem);
     read_settings(spare);
     spares_.push_back(std::move(spare));
   }
@@ -141,8 +149,7 @@ class Planner {
         spare.need = "node " + *dead++ + " is unreachable";
   }
 
-  // A pod that seems to fit on a node in service wakes nothing: either the scheduler is about to bind it, or it waits
-  // for something other than capacity.
+  // A pod that seems to fit on a node in service wakes nothing yet, because the scheduler may be about to bind it.
   void cover_pending_pods() {
     std::vector<std::string> nodes = in_service_;
     for (const bool is_needed : {true, false})
@@ -150,8 +157,34 @@ class Planner {
         if (!spare.is_in_service() && spare.can_serve() && spare.need.empty() != is_needed) nodes.push_back(spare.name);
     for (const api::ObjectPtr& pod : pending_) {
       if (!api::node_of_pod(*pod).empty() || !waits_for_capacity(pod->json())) continue;
+      unschedulable_.push_back(pod);
       if (Spare* spare = find_spare(placement().place(*pod, nodes)); spare != nullptr && spare->need.empty())
         spare->need = "the pod " + pod->key() + " is pending";
+    }
+  }
+
+  // The prediction can be wrong: it does not know DRA devices, nor what the pods of DaemonSets will request or offer,
+  // such as the GPUs of a device plugin. So a pod that stays pending tries the spares one by one, ever less often.
+  void try_for_stuck_pods() {
+    bool is_one_coming = std::ranges::any_of(spares_, [](const Spare& spare) {
+      return spare.is_in(kWaking) || (spare.is_in(kAsleep) && !spare.need.empty());
+    });
+    for (Spare& spare : spares_) {
+      const std::map<std::string, Trial> before = std::exchange(spare.memory.trials, {});
+      const bool may_wake = !is_one_coming && spare.is_in(kAsleep) && spare.can_serve();
+      for (const api::ObjectPtr& pod : unschedulable_) {
+        const auto known = before.find(pod->key());
+        Trial& trial = spare.memory.trials[pod->key()] =
+            known != before.end() ? known->second : Trial{now_ + kFirstTrial};
+        const bool is_due = now_ >= trial.due;
+        const bool wakes = may_wake && is_due && placement().may_ever_fit(*pod, spare.node);
+        if (wakes && spare.need.empty()) spare.need = "the pod " + pod->key() + " stays pending";
+        is_one_coming |= wakes;
+        // A spare that is in service has been tried as well.
+        if (wakes || (is_due && spare.is_in_service()))
+          trial = {now_ + kSecondTrial * (1 << trial.count), std::min(trial.count + 1, kMostSetbacks)};
+        if (is_one_coming) trial.due = std::max<MonoTime>(trial.due, now_ + kFirstTrial);
+      }
     }
   }
 
@@ -186,7 +219,7 @@ class Planner {
     if (spare.is_cordoned) return "it is cordoned";
     if (!spare.state.phase.empty() && spare.boot_id() != spare.state.boot_id) return "it has rebooted";
     const bool has_reported = spare.report.boot_id == spare.boot_id();
-    if (has_reported && !spare.report.problem.empty()) return spare.report.problem.substr(0, 300);
+    if (has_reported && !spare.report.problem.empty()) return spare.report.problem;
     if (!has_reported || spare.report.mac.size() != kMacLength) return "it has not reported whether it can be woken";
     if (always_awake_.empty()) return "no node that is not a spare is ready to wake it";
     return capacity_obstacle(spare);
@@ -213,8 +246,29 @@ class Planner {
     return stuck == pods.end() ? "" : "the pod " + (*stuck)->key() + " fits on no other node";
   }
 
+  // A restored datastore may not know of its sleep, and a shutdown may end after it was given up. A machine that is
+  // cordoned or fenced was turned off on purpose.
+  bool may_be_off(const Spare& spare) const {
+    const auto fences = [](const Json& taint) {
+      return json::str(taint, "key") == "node.kubernetes.io/out-of-service";
+    };
+    return std::ranges::count(dead_, spare.name) > 0 && is_spare(spare.node) && spare.report.mac.size() == kMacLength &&
+           std::ranges::none_of(json::list_of(json::find(spare.node, "spec"), "taints"), fences);
+  }
+
+  static std::string job_obstacle(const Spare& spare) {
+    const auto found =
+        std::ranges::find_if(spare.pods, [](const api::ObjectPtr& pod) { return runs_to_completion(*pod); });
+    return found == spare.pods.end() ? "" : "the pod " + (*found)->key() + " of a Job has not finished";
+  }
+
   Step while_in_service(Spare& spare) {
     std::optional<MonoTime>& since = spare.memory.unneeded_since;
+    // It has no phase, so it stays a dead node for health, failover and replacement.
+    if (may_be_off(spare)) {
+      since.reset();
+      return {spare.object, {.mac = spare.report.mac}, "Unreachable: magic packets are sent to " + spare.report.mac};
+    }
     if (const std::string why = obstacle(spare); !why.empty()) {
       since.reset();
       const bool is_bad = !spare.bad_value.empty();
@@ -226,6 +280,8 @@ class Planner {
       return {.node = spare.object,
               .status = "Awake: it sleeps after it has not been needed for " + format_duration(spare.delay),
               .due = *since + spare.delay};
+    // The delay does not start again, or a frequent CronJob would keep it awake.
+    if (const std::string why = job_obstacle(spare); !why.empty()) return {spare.object, {}, "Awake: " + why};
     const State state{kChecking, std::to_string(spare.object->meta().revision), spare.boot_id(), spare.report.mac,
                       format_rfc3339(wall_time_)};
     return {spare.object, state, kAwaitsPacket};
@@ -253,6 +309,7 @@ class Planner {
       return spare.is_in(kChecking) ? Step{spare.object, {}, "Awake: " + why} : give_up(spare, why, false);
     if (spare.is_in(kChecking)) {
       if (!can_be_woken(spare)) return {spare.object, spare.state, kAwaitsPacket};
+      if (const std::string why = job_obstacle(spare); !why.empty()) return enter(spare, kChecking, "Awake: " + why);
       if (std::exchange(is_one_leaving_, true)) return enter(spare, kChecking, "Awake: another spare is being drained");
       std::erase(in_service_, spare.name);
       Step step = enter(spare, kDraining, "Draining: it is not needed", "SpareDraining");
@@ -260,6 +317,10 @@ class Planner {
       return step;
     }
     if (!can_be_woken(spare)) return give_up(spare, "no node that can wake it is ready", false);
+    // A template with spec.nodeName ignores the taint, and its pods would be evicted without end.
+    for (const api::ObjectPtr& pod : spare.pods)
+      if (json::str(pod->json(), {"metadata", "creationTimestamp"}) > spare.state.since)
+        return give_up(spare, "the pod " + pod->key() + " has arrived during the drain", false);
 
     const api::ObjectPtr starting = spare.is_in(kDraining) ? pod_that_has_not_started(spare) : nullptr;
     std::string awaited;
@@ -271,7 +332,7 @@ class Planner {
     if (has_lasted(spare, kDrainTimeout)) return give_up(spare, "the drain has timed out, because " + awaited, true);
     Step step{spare.object, spare.state, spare.state.phase + ": " + awaited};
     for (const api::ObjectPtr& pod : spare.pods)
-      if (!pod->meta().deleting) step.evictions.push_back(pod);
+      if (!pod->meta().deleting && !runs_to_completion(*pod)) step.evictions.push_back(pod);
     return step;
   }
 
@@ -285,7 +346,7 @@ class Planner {
 
   Step while_down(Spare& spare) {
     if (spare.has_answered() && !spare.report.powers_off)
-      return give_up(spare, "it did not power off. " + spare.report.problem.substr(0, 300), true);
+      return give_up(spare, "it did not power off. " + spare.report.problem, true);
     if (spare.is_ready && has_lasted(spare, kPowerOffTimeout)) return give_up(spare, "it did not power off", true);
     if (spare.is_in(kAsleep)) return while_asleep(spare);
     if (spare.is_in(kWaking) && !has_lasted(spare, spare.wake_timeout))
@@ -318,7 +379,7 @@ class Planner {
   std::vector<std::string> in_service_;  // spares last
   std::vector<std::string> dead_;
   std::set<std::string> always_awake_;
-  Objects pending_;
+  Objects pending_, unschedulable_;
   bool is_one_leaving_ = false;
   std::optional<Placement> placement_;  // It parses all pods, so it is made only when needed.
 };

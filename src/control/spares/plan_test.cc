@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include "control/spares/obstacles.h"
 #include "kube/api/replication.h"
 #include "lib/json/yaml.h"
 
@@ -68,7 +69,7 @@ struct Site {
       }
       for (const Step& step : plan(cluster, memories, now, wall_time)) {
         const std::string& name = step.node->meta().name;
-        nodes[name]["metadata"]["annotations"][kState] = step.state.phase.empty() ? "" : step.state.text();
+        nodes[name]["metadata"]["annotations"][kState] = step.state == State() ? "" : step.state.text();
         memories[name] = step.memory;
         statuses[name] = step.status;
         if (evicts)
@@ -112,7 +113,11 @@ TEST_CASE("spares: pods keep a spare awake by the rules of the cluster autoscale
       {prefix + ": 'false'}}", "safe-to-evict"},
       {"metadata: {ownerReferences: []}", "no controller"},
       {"metadata: {namespace: kube-system}", "no disruption budget"},
+      {prefix + ": 'x€€€€€€€€'}}", "x€€€€€€\""},
       {scratch, "local data"},
+      {prefix + ": 'true'}}, spec: {tolerations: [{operator: Exists}]}", "tolerates the taint"},
+      {"spec: {tolerations: [{operator: Exists, effect: NoExecute}]}", "Asleep"},
+      {prefix + ": 'true'}, ownerReferences: [{controller: true, kind: Job}]}", "Asleep"},
       {"spec: {runtimeClassName: vm}", "depends on"},
       {"spec: {nodeSelector: {host: s}}", "fits on no other node"},
       {"spec: {containers: [{name: c, resources: {requests: {cpu: 2}}}]}", "at least half"},
@@ -203,6 +208,10 @@ TEST_CASE("spares: pending pods wake only as many spares as help them") {
   site.add_pod("", 2);
   CHECK(site.phase_after(minutes(1)) == kWaking);
   site.boot("s");
+  site.run(minutes(1));
+  site.cluster.pods.resize(site.cluster.pods.size() - 2);
+  site.add_pod("s", 2);
+  site.add_pod("s", 2);
   CHECK(site.phase_after(minutes(60)) == "");
   CHECK(site.phase("t") == kAsleep);
   site.add_pod("", 1);
@@ -222,6 +231,104 @@ TEST_CASE("spares: a dead node wakes one spare, and the next if that fails") {
   CHECK(site.phase("t") == kWaking);
   site.boot("s");
   CHECK(site.phase_after(minutes(1)) == "");
+}
+
+TEST_CASE("spares: an unreachable spare gets magic packets, unless it is off on purpose") {
+  Site site;
+  site.run(minutes(1));
+  site.set_ready("s", "Unknown");
+  site.run(minutes(30));
+  CHECK(State::of(site.nodes["s"]) == State{.mac = "02:00:00:00:00:01"});
+  CHECK(!is_asleep(site.nodes["s"]));
+  SUBCASE("it returns") { site.boot("s"); }
+  SUBCASE("it is cordoned") { site.nodes["s"]["spec"]["unschedulable"] = true; }
+  SUBCASE("it is fenced") { site.nodes["s"]["spec"]["taints"] = yaml("[{key: node.kubernetes.io/out-of-service}]"); }
+  SUBCASE("it is no spare any more") { site.nodes["s"]["metadata"]["labels"].erase(kLabel); }
+  site.run(minutes(1));
+  CHECK(State::of(site.nodes["s"]) == State());
+}
+
+TEST_CASE("spares: a pod that stays pending tries the spares one by one, and ever less often") {
+  Site site;
+  site.add_node("t", true);
+  site.run(minutes(15));
+  site.add_pod("", 5);
+  site.add_pod("", 1, "{spec: {nodeSelector: {host: other}}}");
+  REQUIRE(site.phase_after(minutes(30)) == kAsleep);
+  SUBCASE("it needs a device plugin") {
+    site.add_pod("", 1, "{spec: {containers: [{name: c, resources: {requests: {example.com/gpu: 1}}}]}}");
+  }
+  SUBCASE("it seems to fit on a node in service") { site.add_pod(""); }
+  CHECK(site.phase_after(minutes(1)) == kAsleep);
+  CHECK(site.phase_after(minutes(5)) == kWaking);
+  site.boot("s");
+  site.run(minutes(1));
+  CHECK(site.phase("t") == kAsleep);
+  site.run(minutes(2));
+  CHECK(site.phase("t") == kWaking);
+  site.boot("t");
+
+  int wakes = 0;
+  for (int minute = 0; minute < 8 * 60; ++minute) {
+    wakes += site.phase_after(minutes(1)) == kWaking;
+    for (const char* name : {"s", "t"})
+      if (site.phase(name) == kWaking) site.boot(name);
+  }
+  CHECK(wakes == 3);  // after 1, 3 and 7 hours
+}
+
+TEST_CASE("spares: a pod that the spare has not helped does not wake it again at once") {
+  Site site;
+  site.add_pod("");
+  CHECK(site.phase_after(minutes(55)) == kAsleep);
+}
+
+TEST_CASE("spares: the pod of a Job is left to finish, and does not restart the delay") {
+  const std::string of_job = "{metadata: {ownerReferences: [{controller: true, kind: Job}]}}";
+  Site site;
+  site.add_pod("s", 1, of_job);
+  CHECK(site.phase_after(minutes(30)) == "");
+  CHECK(site.says("has not finished"));
+  site.cluster.pods.clear();
+  REQUIRE(site.phase_after(seconds(20)) == kDraining);
+  site.add_pod("s", 1, of_job);
+  CHECK(site.phase_after(minutes(5)) == kDraining);
+  CHECK(site.cluster.pods.size() == 1);
+  site.cluster.pods.clear();
+  CHECK(site.phase_after(minutes(1)) == kAsleep);
+}
+
+TEST_CASE("spares: a pod that returns to the spare ends the drain") {
+  Site site;
+  site.add_pod("s");
+  site.evicts = false;
+  REQUIRE(site.phase_after(minutes(12)) == kDraining);
+  site.evicts = true;
+  site.add_pod("s", 0, "{metadata: {creationTimestamp: '1970-01-01T00:12:00Z'}}");
+  CHECK(site.phase_after(seconds(10)) == "");
+  CHECK(site.cluster.pods.size() == 2);
+}
+
+TEST_CASE("spares: the host of a witness is recognized by its address or its name") {
+  const std::pair<const char*, bool> cases[] = {
+      {"10.0.0.2:6444", true},   {"[FD00:0::2]:6444", true}, {"s:6444", true},       {"Till.shop.example:6444", true},
+      {"10.0.0.20:6444", false}, {"t.example:6444", false},  {"/mnt/s.share", false}};
+  for (const auto& one : cases) {
+    Site site;
+    site.nodes["s"]["status"]["addresses"] = yaml(
+        "[{type: InternalIP, address: 10.0.0.2}, {type: InternalIP, address: 'fd00::2'}, {type: Hostname, address: "
+        "till}]");
+    site.cluster.voter_hosts = hosts_of_members(yaml(std::string("{members: [{address: '") + one.first + "'}]}"));
+    site.run(minutes(12));
+    CHECK_MESSAGE(site.says(one.second ? "witness" : "Asleep"), one.first);
+  }
+}
+
+TEST_CASE("spares: a delay of centuries does not overflow") {
+  Site site;
+  site.nodes["s"]["metadata"]["annotations"][kSleepAfter] = "2000000h";
+  site.memories["s"].setbacks = 1;
+  CHECK(site.phase_after(minutes(12)) == "");
 }
 
 TEST_CASE("spares: a spare wakes after 30 days") {

@@ -50,13 +50,14 @@ Result<client::Outcome> Follower::reconcile(const client::Key& name) {
 Result<client::Outcome> Follower::send_packets(const Json& node) const {
   const spare::State state = spare::State::of(node);
   const std::string packet = magic_packet(state.mac, host_.node);
-  const bool has_failed = state.phase == spare::kWakeFailed;
-  if (packet.empty() || (state.phase != spare::kChecking && state.phase != spare::kWaking && !has_failed))
+  // Without a phase, it is an unreachable spare that may be off.
+  const bool is_overdue = state.phase == spare::kWakeFailed || state.phase.empty();
+  if (packet.empty() || (state.phase != spare::kChecking && state.phase != spare::kWaking && !is_overdue))
     return client::Outcome{};
   // A failure must not slow the next packet down. The server notices if none arrives.
   for (const Interface& interface : interfaces_for(api::machine_addresses(node)))
     if (const Status sent = broadcast(interface, packet); !sent) LOG_DEBUG("spares", sent.error().message);
-  return client::Outcome{has_failed ? kSlowPacketInterval : kPacketInterval};
+  return client::Outcome{is_overdue ? kSlowPacketInterval : kPacketInterval};
 }
 
 Result<client::Outcome> Follower::follow(const Json& node) {

@@ -163,4 +163,15 @@ report = server.skerry("status")
 check(report.returncode != 0 and "Node spare is a spare that did not wake" in report.stdout, f"that is a fault: {report.stdout}")
 host.power_on()
 await_status("Awake: node worker is unreachable")
+
+# The server does not know why it is off, as after a restore.
+lan.until("the spare has reported its card", lambda: mac in node()["metadata"]["annotations"]["skerry.io/wake-on-lan"])
+has_packet()
+spare.lose_power()
+await_status("Unreachable: magic packets are sent to " + mac)
+lan.until("a magic packet arrives", has_packet)
+report = server.skerry("status").stdout
+check("Node spare has been marked unreachable" in report, f"it is still a fault: {report}")
+server.kubectl("cordon", "spare")
+lan.until("a cordon ends the packets", lambda: "skerry.io/sleep" not in node()["metadata"]["annotations"])
 done()
