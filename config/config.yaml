@@ -784,6 +784,39 @@
 # Data plane for network policies; auto uses eBPF if the kernel supports it. Format: auto|ebpf|nftables
 #policy-engine: auto
 
+# ---- Telemetry ----
+# For servers and agents.
+
+# Base URL of the OTLP/HTTP backend for logs, events and applications' data, or `hub` for that of the hub.
+#telemetry-otlp-url: ""
+
+# File with a line `Name: value` for each header that the OTLP backend needs.
+#telemetry-otlp-headers-file: ""
+
+# Prometheus remote write URL for scraped metrics, or `hub` for that of the hub.
+#telemetry-remote-write-url: ""
+
+# File with a line `Name: value` for each header that remote write needs.
+#telemetry-remote-write-headers-file: ""
+
+# What to collect: logs, events, otlp, monitors, resource, cadvisor, kubelet or probes (default: the first five).
+#telemetry-collect: []
+
+# Label for all telemetry of this machine, such as cluster=oslo. Format: NAME=VALUE
+#telemetry-label: []
+
+# Disk space for compressed telemetry that has not been sent.
+#telemetry-queue-size: 256Mi
+
+# Time for which telemetry other than alerts is gathered before it is sent.
+#telemetry-send-interval: 10s
+
+# Scrape interval for the node, and for monitors that set none.
+#telemetry-scrape-interval: 1m
+
+# Port on which the node accepts OTLP/HTTP from its pods, if it has an OTLP backend.
+#telemetry-otlp-port: 4318
+
 # ---- Images and registries ----
 # For servers and agents. See docs/workloads/images.md.
 

@@ -14,7 +14,8 @@ import time
 from pathlib import Path
 
 from lib import Server, require, sh, temp_dir
-from lib.telemetry import TOOLS, count
+from lib.telemetry import TOOLS, count, pod
+from lib.workloads import CORE, ready_pods
 
 LINES, PORT = 1_000_000, 14318
 
@@ -66,9 +67,8 @@ def measure_skerry(server: Server, log: Path) -> None:
     without = peak_mb(restart())
     pid = restart(f"--telemetry-otlp-url=http://127.0.0.1:{PORT}")
     before = cpu_seconds(pid)
-    directory = Path(server.dir, "log/pods/shop_web_uid/web")
-    directory.mkdir(parents=True)
-    os.link(log, directory / "0.log")
+    # As a rotated file, it is read like the current one, and stays as it is for the peer.
+    os.link(log, next(Path(server.dir, "log/pods").glob("default_web_*/c")) / "0.log.20270101-000000")
     while count(server, server.name, "sent_total", "logs") < LINES:
         if count(server, server.name, "dropped_total", "logs"):
             raise RuntimeError("lines were dropped")
@@ -99,6 +99,8 @@ def main() -> None:
     server = Server(node=True)
     server.wait_node()
     threading.Thread(target=http.server.ThreadingHTTPServer(("127.0.0.1", PORT), Backend).serve_forever, daemon=True).start()
+    server.until("a pod is created", lambda: server.must("POST", CORE + "pods", pod("web", "")))
+    server.until("it runs", lambda: ready_pods(server, "web"))
     log = Path(server.dir, "access.log")
     write_log(log)
     measure_skerry(server, log)

@@ -17,7 +17,8 @@ namespace skerry::telemetry {
 namespace {
 
 constexpr char kLogsMark[] = "logs", kFileWasRemoved[] = "their file was removed before they were read";
-constexpr size_t kIdentifyingBytes = 30;  // the time of the first line
+constexpr size_t kIdentifyingBytes = 30;       // the time of the first line
+constexpr size_t kUsualChunkBytes = 64 << 10;  // More is read only for a longer line.
 constexpr milliseconds kListInterval{500};
 // A removed file still takes its space while it is open.
 constexpr seconds kTimeToReadRemovedFile{30};
@@ -72,8 +73,10 @@ LogTailer::LogTailer(Pipeline& pipeline, std::string directory, std::string node
 void LogTailer::restore_positions(const Json& mark) {
   Json missing = json::object_or_empty(mark);
   for (auto& [inode, file] : files_) {
-    file.id = id_of(inode, file.fd);
-    const Json& stored = json::find(mark, file.id);
+    const std::string id = id_of(inode, file.fd);
+    const Json& stored = json::find(mark, id);
+    if (stored.is_null()) continue;
+    file.id = id;
     file.offset = static_cast<uint64_t>(json::integer(stored, "offset"));
     file.excluded = static_cast<unsigned>(json::integer(stored, "excluded"));
     missing.erase(file.id);
@@ -86,10 +89,10 @@ bool LogTailer::poll() {
   if (clock_.mono() - listed_at_ >= kListInterval) find_files();
   bool has_more = false, is_stored = true;
   for (auto& [inode, file] : files_) {
-    read_pod(file);
     if (!is_stored) break;
+    if (!read_pod(file)) continue;
     has_more = read_chunk(inode, file) || has_more;
-    if (request_.bytes.size() >= kLogChunkBytes) is_stored = flush();
+    if (request_.bytes.size() >= kUsualChunkBytes) is_stored = flush();
   }
   is_stored = flush() && is_stored;
   close_removed_files();
@@ -126,10 +129,13 @@ void LogTailer::open_file(const std::string& pod, const std::string& container, 
   files_.try_emplace(inode, File{std::move(fd), api::make_key(ns, pod_name), std::move(attributes)});
 }
 
-// What was last known of a pod that is gone stays.
-void LogTailer::read_pod(File& file) const {
-  const api::ObjectPtr pod = find_pod_(file.pod_key);
-  if (pod ? pod->meta().revision == file.pod_revision : !file.resource.empty()) return;
+// What was last known of a pod that is gone stays. A static pod is unknown without a server, and has another UID in it.
+bool LogTailer::read_pod(File& file) const {
+  const bool is_static = file.pod_key.ends_with("-" + node_);
+  api::ObjectPtr pod = find_pod_(file.pod_key);
+  if (pod && !is_static && pod->meta().uid != file.attributes["k8s.pod.uid"]) pod = nullptr;
+  if (pod ? pod->meta().revision == file.pod_revision : !file.resource.empty()) return true;
+  if (!pod && !is_static && file.id.empty()) return false;
   const Json metadata = pod ? json::find(pod->json(), "metadata") : Json();
   const Json &annotations = json::find(metadata, "annotations"), &labels = json::find(metadata, "labels");
   Labels attributes = file.attributes;
@@ -137,10 +143,11 @@ void LogTailer::read_pod(File& file) const {
   attributes["service.name"] = json::str(labels, "app.kubernetes.io/name", json::str(labels, "app", container));
   attributes.insert(pipeline_.settings().labels.begin(), pipeline_.settings().labels.end());
   file.resource = encode_resource(attributes);
-  if (!pod) return;
+  if (!pod) return true;
   file.pod_revision = pod->meta().revision;
   file.excluded = (is_excluded(annotations, "stdout", container) ? kStdout : 0) |
                   (is_excluded(annotations, "stderr", container) ? kStderr : 0);
+  return true;
 }
 
 bool LogTailer::read_chunk(ino_t inode, File& file) {
@@ -152,10 +159,15 @@ bool LogTailer::read_chunk(ino_t inode, File& file) {
   file.offset = std::exchange(file.id, id) == id ? std::min(file.offset, size) : 0;
   if (file.excluded == (kStdout | kStderr)) file.offset = size;
   if (id.empty() || file.offset == size) return false;
-  const std::string chunk = read_at(file.fd.get(), file.offset, std::min<uint64_t>(kLogChunkBytes, size - file.offset));
-  const bool is_full = chunk.size() == kLogChunkBytes;
-  LogLines lines = encode_log_lines(chunk, is_quiet && !is_full, file.excluded);
-  if (lines.consumed == 0 && is_full) lines = encode_log_lines(chunk, true, file.excluded);
+  LogLines lines;
+  bool is_full = false;
+  for (const size_t most : {kUsualChunkBytes, kLogChunkBytes}) {
+    const std::string chunk = read_at(file.fd.get(), file.offset, std::min<uint64_t>(most, size - file.offset));
+    is_full = chunk.size() == most;
+    lines = encode_log_lines(chunk, is_quiet && !is_full, file.excluded);
+    if (lines.consumed > 0 || !is_full) break;
+    if (most == kLogChunkBytes) lines = encode_log_lines(chunk, true, file.excluded);
+  }
   put_resource_logs(request_, file.resource, lines.records);
   advances_.push_back({&file, lines.consumed, lines.unreadable});
   return is_full;

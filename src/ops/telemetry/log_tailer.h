@@ -52,7 +52,8 @@ class LogTailer {
 
   void find_files();
   void open_file(const std::string& pod, const std::string& container, const std::string& name);
-  void read_pod(File& file) const;
+  // False while it is unknown whether the file is excluded.
+  bool read_pod(File& file) const;
   void restore_positions(const Json& mark);
   bool read_chunk(ino_t inode, File& file);
   bool flush();

@@ -59,6 +59,8 @@ TEST_CASE("telemetry logs: each line is queued once across rotation, truncation,
   };
   restart();
   std::ofstream(log) << entry("stdout F 1") << "2027-01-01T00:";
+  CHECK(queued() == 0);
+  pod = api::Object::from_json(*json::parse_yaml("metadata: {name: till, uid: uid, resourceVersion: '1'}"));
   CHECK(queued() == 1);
   std::ofstream(log, std::ios::app) << "00:00.000000000Z stdout F 2\n";
   std::filesystem::rename(log, log + ".20270101-000000");
@@ -71,10 +73,10 @@ TEST_CASE("telemetry logs: each line is queued once across rotation, truncation,
   CHECK(queued() == 7);
 
   pod = api::Object::from_json(
-      *json::parse_yaml("metadata: {name: till, annotations: {fluentbit.io/exclude_stderr: 'true'}}"));
+      *json::parse_yaml("metadata: {name: till, uid: uid, annotations: {fluentbit.io/exclude_stderr: 'true'}}"));
   std::ofstream(log, std::ios::app) << entry("stderr F secret") << entry("stdout F 8");
   CHECK(queued() == 8);
-  pod = nullptr;
+  pod = api::Object::from_json(*json::parse_yaml("metadata: {name: till, uid: successor}"));
   restart();
   std::ofstream(log, std::ios::app) << entry("stderr F secret");
   for (int i = 0; i < 20'000; ++i) std::ofstream(log, std::ios::app) << entry("stdout F more");

@@ -71,6 +71,7 @@ std::string Scraper::scrape(const MonitoredTarget& monitored, SeriesTracker& ser
   ScrapeRules rules = target.endpoint->rules;
   rules.target = target.labels;
   rules.external = pipeline_.settings().labels;
+  const MutexLock lock(by_namespace_.at(std::hash<std::string>()(monitored.monitor.ns) % by_namespace_.size()));
   return queue_samples([&](WallTime now) {
     const MonoTime end = clock.mono() + kLongestConversion;
     return series.add_scrape(rules, body, now, duration, [&] { return stopped_ || clock.mono() > end; });

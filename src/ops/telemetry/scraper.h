@@ -49,7 +49,8 @@ class Scraper final : client::Reconciler {
   client::EventRecorder& events_;
   FairShares turns_;  // by namespace
   std::atomic<bool> stopped_{false};
-  Guarded<WallTime> last_stamp_;  // Its lock is held while a page is converted.
+  std::array<Mutex, 64> by_namespace_;  // Only one page of a namespace waits for last_stamp_.
+  Guarded<WallTime> last_stamp_;        // Its lock is held while a page is converted.
   Guarded<Targets> targets_;
   Guarded<std::map<client::Key, Memory>> memories_;
   client::Controller queue_;

@@ -8,7 +8,7 @@
 namespace skerry::telemetry {
 namespace {
 
-constexpr size_t kBatchBytes = 512 << 10;
+constexpr size_t kBatchBytes = 256 << 10;
 constexpr int kFailuresToReport = 3, kAlertRequestsInTurn = 16;
 constexpr uint64_t kRequestOverheadBytes = 1000, kHandshakeBytes = 7000;
 constexpr seconds kConnectionLifetime{60};
@@ -60,9 +60,9 @@ void Sender::run() {
 }
 
 bool Sender::may_send(Signal signal) {
-  if (clock_.mono() - day_began_ > std::chrono::days(1)) {
-    day_began_ = clock_.mono();
-    alert_bytes_ = 0;
+  if (clock_.mono() - forgiven_at_ > std::chrono::hours(1)) {
+    forgiven_at_ = clock_.mono();
+    alert_bytes_ -= std::min(alert_bytes_, limits_.alert_bytes_per_day / 24);
   }
   return limits_.may_send() || (signal == Signal::kAlerts && alert_bytes_ < limits_.alert_bytes_per_day);
 }

@@ -65,8 +65,8 @@ class Sender {
 
   // Only the thread uses these.
   PerSignal<Attempts> attempts_;
-  MonoTime last_response_{}, day_began_{};
-  uint64_t alert_bytes_ = 0;  // since day_began_
+  MonoTime last_response_{}, forgiven_at_{};
+  uint64_t alert_bytes_ = 0;  // sent beyond the limits; it shrinks by the allowance
 
   Mutex mutex_;  // guards all below
   ConditionVariable changed_;

@@ -120,8 +120,9 @@ bool is_written_by_built_in_keda(const api::ManagedEntries& owners, const char* 
 
 // A ScaledObject that is refused scales nothing. Its HPA may remain, but does not start from zero.
 bool is_inactive_autoscaler(const api::Object& autoscaler, const Json& live) {
-  for (const auto& note : json::object_or_empty(json::find(live, {"metadata", "annotations"})).items())
-    if (note.key().starts_with("autoscaling.keda.sh/paused") && note.value() != "false") return false;
+  if (annotation_in(live, "autoscaling.keda.sh/paused") == "true" ||
+      !annotation_in(live, "autoscaling.keda.sh/paused-replicas").empty())
+    return false;
   if (json::str(api::find_condition(live, "Ready"), "reason") == api::scaled_object::kCheckFailed)
     return is_written_by_built_in_keda(api::read_managed(autoscaler.managed_fields()), "status");
   const api::Meta meta = api::parse_meta(live);

@@ -3,7 +3,7 @@
 import base64
 import time
 
-from lib import Server, check, done
+from lib import Net, Server, check, done
 from lib.telemetry import FAST, REMOTE_WRITE_URL, Prometheus, count, fault, pod
 from lib.workloads import CORE, conditions, events, ready_pods
 
@@ -11,8 +11,9 @@ GROUP = "monitoring.coreos.com"
 API = f"/apis/{GROUP}/v1/namespaces/default/"
 PAGE = 'orders_total{till="a\\"b",job="own"} 7\nnoise 1\nbrief 1\n'
 
-s = Server("--telemetry-remote-write-url", REMOTE_WRITE_URL, *FAST, node=True)
+Net()
 prometheus = Prometheus()
+s = Server("--telemetry-remote-write-url", REMOTE_WRITE_URL, *FAST, node=True, net=False)
 s.wait_node()
 
 
@@ -52,12 +53,12 @@ series = s.until("a ServiceMonitor's samples arrive", lambda: prometheus.query("
 check(series == {"__name__": "orders_total", "till": 'a"b', "job": "front", "exported_job": "own", "namespace": "default", "service": "front", "pod": "shop",
                  "container": "c", "endpoint": "http", "instance": ready_pods(s, "shop")[0]["status"]["podIP"] + ":8080", "node": s.name,
                  "team_io_name": "red"}, f"with the labels that the operator gives: {series}")
-check(prometheus.value("brief") == 1 and not prometheus.query("noise"), "metricRelabelings apply")
+s.until("metricRelabelings apply", lambda: prometheus.value("brief") == 1 and not prometheus.query("noise"))
 s.until("its status counts the target", lambda: says("servicemonitors/front", "Scraping", "1"))
 publish(PAGE.replace("brief 1\n", ""))
 s.until("a series that ends is marked as stale", lambda: not prometheus.query("brief"))
 
-s.must("POST", API + "podmonitors", monitor("PodMonitor", "direct", {"port": "web"}))
+s.must("POST", API + "podmonitors", monitor("PodMonitor", "direct", {"port": "web", "interval": "4s"}))
 s.until("a target that refuses the scrape is down", lambda: prometheus.value('up{job="default/direct"}') == 0)
 s.until("and an event says why", lambda: any("401" in text for text in events(s, "ScrapeFailed")))
 s.patch(API + "podmonitors/direct", {"spec": {"podMetricsEndpoints": [{"port": "web", **login, "honorLabels": True}]}})
