@@ -99,7 +99,7 @@ def main() -> None:
     server = Server(node=True)
     server.wait_node()
     threading.Thread(target=http.server.ThreadingHTTPServer(("127.0.0.1", PORT), Backend).serve_forever, daemon=True).start()
-    server.until("a pod is created", lambda: server.must("POST", CORE + "pods", pod("web", "")))
+    server.until("a pod is created", lambda: bool(server.must("POST", CORE + "pods", pod("web", ""))))
     server.until("it runs", lambda: ready_pods(server, "web"))
     log = Path(server.dir, "access.log")
     write_log(log)

@@ -42,10 +42,10 @@ TEST_CASE("telemetry logs: the parts of a line wait for its end") {
 
 TEST_CASE("telemetry logs: each line is queued once across rotation, truncation, deletion and restarts") {
   const test_support::TempDir temporary;
-  const std::string root = temporary.path(), pods = root + "/pods", log = pods + "/shop_till_uid/c/0.log";
+  const std::string pods = temporary.path() + "/pods", log = pods + "/shop_till_uid/c/0.log";
   REQUIRE(os::make_dirs(pods + "/shop_till_uid/c"));
   SteppedClock clock;
-  Pipeline pipeline({.directory = root + "/queue", .queue_bytes = 4 << 20}, {}, clock);
+  Pipeline pipeline({.directory = temporary.path() + "/queue", .queue_bytes = 4 << 20}, {}, clock);
   std::optional<LogTailer> tailer;
   api::ObjectPtr pod;
   const auto restart = [&] {

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "kube/client/object_source.h"
+#include "lib/base/ip_address.h"
 #include "lib/http/server.h"
 #include "node/kubelet/kubelet_api.h"
 #include "ops/telemetry/log_tailer.h"
