@@ -119,17 +119,19 @@ std::optional<std::string> sender_of(std::string_view packet, std::string_view m
 }
 
 Status broadcast(const Interface& interface, const std::string& packet) {
-  const os::Fd socket = TRY(packet_socket());
+  const Result<os::Fd> socket = packet_socket();
+  if (!socket) return socket.error();
   const sockaddr_ll to = broadcast_address(interface);
-  if (::sendto(socket.get(), packet.data(), packet.size(), 0, reinterpret_cast<const sockaddr*>(&to), sizeof to) < 0)
+  if (::sendto(socket->get(), packet.data(), packet.size(), 0, reinterpret_cast<const sockaddr*>(&to), sizeof to) < 0)
     return errno_error("cannot send a magic packet on " + interface.name, errno);
   return {};
 }
 
 Result<os::Fd> listen_on(const Interface& interface) {
-  os::Fd socket = TRY(packet_socket());
+  Result<os::Fd> socket = packet_socket();
+  if (!socket) return socket;
   const sockaddr_ll address = broadcast_address(interface);
-  if (::bind(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0)
+  if (::bind(socket->get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0)
     return errno_error("cannot listen for magic packets on " + interface.name, errno);
   return socket;
 }
