@@ -25,6 +25,11 @@ spec:
               namespace: {type: string}
               pod: {type: string, description: Without it the labels are the namespace's.}
               node: {type: string}
+              serviceAccount: {type: string}
+              mesh:
+                type: object
+                description: The AuthorizationPolicies of a namespace in the mesh.
+                x-kubernetes-preserve-unknown-fields: true
               labels: {type: object, additionalProperties: {type: string}}
               addresses: {type: array, items: {type: string}}
               ports:

@@ -35,6 +35,8 @@
 #include "kube/api/signature_policies.h"
 #include "net/gateway/warden.h"
 #include "net/ingress/registrar.h"
+#include "net/policy/authorization.h"
+#include "net/policy/mesh_controller.h"
 #include "net/policy/publisher.h"
 #include "ops/local_api/keeper.h"
 #include "ops/upgrade/planner.h"
@@ -71,6 +73,27 @@ void add_workload_rows(const Options& options, std::vector<AddOnRow>& rows) {
     rows.push_back({.name = "rebalancer", .at_once = true, .make = [settings](auto& context) {
                       return rebalancer::make_controller(context, *settings);
                     }});
+}
+
+void add_mesh_rows(const Options& options, bool enforces_policies, std::vector<AddOnRow>& rows) {
+  std::string why_off;
+  if (!enforces_policies) why_off = "the mesh needs Skerry's network policies, which are disabled";
+  if (options.has("flannel-backend") && options.text("flannel-backend") == "none")
+    why_off = "the mesh needs the built-in pod network";
+  if (std::ranges::count(options.list("disable"), "mesh") > 0) why_off = "the mesh is disabled";
+  if (!why_off.empty()) {
+    rows.push_back({.name = "mesh"});  // only so that --disable knows the name
+    rows.push_back({.name = "mesh-off", .prepare = [why_off](auto& client, auto& clock) {
+                      return policy::withdraw_mesh(client, clock, why_off);
+                    }});
+    return;
+  }
+  rows.push_back({.name = "mesh", .prepare = policy::withdraw_unused_mesh});
+  rows.push_back({.name = "mesh",
+                  .kinds = {api::kNamespaces, policy::authorization_policies_gvr()},
+                  .make = policy::make_mesh_controller,
+                  .wakes = policy::needs_mesh_controller,
+                  .waking_kinds = 2});
 }
 
 }  // namespace
@@ -142,7 +165,7 @@ std::vector<AddOnRow> add_on_table(const Options& options, const Layout& layout,
                   .make = [=](auto& context) { return gateway::make_warden(context, settings, has_load_balancer); },
                   .any_definition = true,
                   .wakes = gateway::needs_warden,
-                  .waking_kinds = 2,
+                  .waking_kinds = 4,
                   .prepare = gateway::offer_class});
   if (std::ranges::count(options.list("disable"), "gateway") > 0)
     rows.push_back({.name = "gateway-off", .prepare = [](auto& client, auto&) { return gateway::withdraw(client); }});
@@ -151,8 +174,9 @@ std::vector<AddOnRow> add_on_table(const Options& options, const Layout& layout,
   const auto publisher = [](bool enabled) {
     return [enabled](client::AddOnContext& context) { return policy::make_publisher(context, enabled); };
   };
-  if ((options.has("disable-network-policy") && options.flag("disable-network-policy")) ||
-      std::ranges::count(options.list("disable"), "network-policy") > 0) {
+  const bool disables_policies = (options.has("disable-network-policy") && options.flag("disable-network-policy")) ||
+                                 std::ranges::count(options.list("disable"), "network-policy") > 0;
+  if (disables_policies) {
     rows.push_back({.name = "network-policy"});
     rows.push_back({.name = "network-policy-off", .at_once = true, .make = publisher(false)});
   } else {
@@ -163,6 +187,9 @@ std::vector<AddOnRow> add_on_table(const Options& options, const Layout& layout,
                     .any_definition = true,
                     .prepare = [](auto& client, auto&) { return policy::withdraw_off_charter(client); }});
   }
+
+  // The service mesh.
+  add_mesh_rows(options, !disables_policies, rows);
 
   // Signed images.
   rows.push_back({.name = "image-signatures",

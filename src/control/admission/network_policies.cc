@@ -1,5 +1,6 @@
 #include "control/admission/network_policies.h"
 
+#include "kube/api/mesh.h"
 #include "kube/api/network_policy.h"
 
 namespace skerry::admission {
@@ -28,6 +29,8 @@ class NetworkPolicyStamp final : public Plugin {
     api::PoliciesInView view{reader_.list(api::kNetworkPolicies, ns), reader_.list(api::kAdminNetworkPolicies, "")};
     for (const api::ObjectPtr& baseline : reader_.list(api::kBaselineNetworkPolicies, ""))
       view.cluster.push_back(baseline);
+    if (const api::ObjectPtr mesh = reader_.find(api::kNetworkIdentities, "", api::mesh::identity_name(ns)))
+      view.own.push_back(mesh);
     if (const api::ObjectPtr space = view.cluster.empty() ? nullptr : reader_.find(api::kNamespaces, "", ns))
       view.namespace_labels = space->meta().labels;
     return view.digest();

@@ -7,6 +7,7 @@
 #include "control/admission/plugins.h"
 #include "control/admission/replication_records.h"
 #include "kube/api/autonomy.h"
+#include "kube/api/mesh.h"
 #include "kube/api/node.h"
 #include "kube/api/node_network.h"
 #include "kube/api/on_site.h"
@@ -192,6 +193,9 @@ class NodeRestriction final : public Plugin {
     const Json& before = a.existing ? *a.existing : none;
     if (!node.empty() && api::network_backend_of(*a.object) != api::network_backend_of(before))
       return refuse(a, "node \"" + node + "\" is not allowed to modify " + api::kNetworkBackend);
+    if (const std::string key = api::mesh::key_of(*a.object);
+        !key.empty() && key != api::mesh::key_of(before) && node != a.name())
+      return refuse(a, std::string("only the node itself sets ") + api::mesh::kNodeKey);
     const std::string key = api::wireguard_key_of(*a.object);
     if (key.empty() || key == api::wireguard_key_of(before)) return {};
     if (node != a.name()) return refuse(a, std::string("only the node itself sets ") + api::kWireGuardKey);

@@ -8,7 +8,7 @@ namespace skerry::api {
 namespace {
 
 constexpr char kGatewayPlans[] = "skerry.io/gateway-plans", kGatewaySecrets[] = "skerry.io/gateway-secrets";
-constexpr char kGatewayHosts[] = "skerry.io/gateway-hosts";
+constexpr char kGatewayHosts[] = "skerry.io/gateway-hosts", kMeshServices[] = "skerry.io/mesh-services";
 
 HostOwners owners_in_lines(const std::string& text) {
   HostOwners owners;
@@ -29,7 +29,7 @@ GatewayCharter GatewayCharter::of(const ObjectPtr& service) {
     return all;
   };
   return {lines(kGatewayPlans), lines(kGatewaySecrets),
-          owners_in_lines(json::str(object, {"metadata", "annotations", kGatewayHosts}))};
+          owners_in_lines(json::str(object, {"metadata", "annotations", kGatewayHosts})), lines(kMeshServices)};
 }
 
 Json GatewayCharter::service() const {
@@ -39,6 +39,7 @@ Json GatewayCharter::service() const {
   notes[kGatewayPlans] = join({plans.begin(), plans.end()}, "\n");
   notes[kGatewaySecrets] = join({secrets.begin(), secrets.end()}, "\n");
   notes[kGatewayHosts] = host_lines(owners);
+  notes[kMeshServices] = join({routed.begin(), routed.end()}, "\n");
   return object;
 }
 

@@ -21,6 +21,7 @@ struct GatewayCharter {
   std::set<std::string> plans{}, secrets{};  // "namespace/name"; a plan is a ConfigMap (net/gateway/translate.h)
   // Host -> namespace, of what Gateways serve on 80 and 443 of the nodes: no Ingress of another namespace gets it.
   std::map<std::string, std::string> owners{};
+  std::set<std::string> routed{};  // Services that are the parent of a route in the mesh
 
   static bool stands_in(const Object& service) {
     return service.meta().name == kName && service.meta().ns == kNamespace;

@@ -2,6 +2,7 @@
 
 #include <charconv>
 
+#include "kube/api/mesh.h"
 #include "kube/api/node_network.h"
 #include "kube/api/spare.h"
 #include "kube/api/volume_generation.h"
@@ -23,7 +24,7 @@ Json node_outline(Json node) {
   node["status"] = std::move(status);
   // The others are between a node and the server: upgrades, estates, volumes to delete, and what operators note.
   Json annotations;
-  for (const char* key : {kNetworkBackend, kWireGuardKey, spare::kState})
+  for (const char* key : {kNetworkBackend, kWireGuardKey, mesh::kNodeKey, spare::kState})
     if (const Json& value = json::find(node, {"metadata", "annotations", key}); !value.is_null())
       annotations[key] = value;
   for (const auto& [key, value] : json::object_or_empty(json::find(node, {"metadata", "annotations"})).items())

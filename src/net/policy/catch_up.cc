@@ -1,5 +1,7 @@
 #include "net/policy/catch_up.h"
 
+#include "kube/api/mesh.h"
+
 namespace skerry::policy {
 
 CatchUp::CatchUp(const View& view, client::Client& uplink, Executor& executor)
@@ -34,6 +36,9 @@ Result<std::string> CatchUp::servers_digest(const std::string& ns) {
     if (list) view.cluster.insert(view.cluster.end(), list->items.begin(), list->items.end());
     else if (!list.error().is(Reason::kNotFound)) return list.error();
   }
+  const Result<api::ObjectPtr> mesh = uplink_.get(api::kNetworkIdentities, "", api::mesh::identity_name(ns));
+  if (mesh) view.own.push_back(*mesh);
+  else if (!mesh.error().is(Reason::kNotFound)) return mesh.error();
   if (!view.cluster.empty()) view.namespace_labels = TRY(uplink_.get(api::kNamespaces, "", ns))->meta().labels;
   return view.digest();
 }

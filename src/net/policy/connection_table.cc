@@ -1,5 +1,6 @@
 #include <netinet/in.h>
 
+#include "kube/api/mesh.h"
 #include "net/podnet/between_nodes.h"
 #include "net/podnet/names.h"
 #include "net/policy/tables.h"
@@ -63,6 +64,7 @@ class ConnectionTable {
     add_chain("output", {Line().connection_direction(true).go_to("out")}, network::Hook::kOutput);
     add_refusal();
     for (const Direction direction : {kIn, kOut}) add_side(direction);
+    if (wiring_.mesh != nullptr) add_mesh_rules(table_, bridge, *wiring_.mesh, *wiring_.mesh_services);
     return std::move(table_);
   }
 
@@ -124,6 +126,12 @@ class ConnectionTable {
           line.between(server_field(range.address.is_v4()), at, at);
           lines.push_back(covers(filter.dns, port) ? line.accept() : line.drop());
         }
+    if (direction == kOut && wiring_.mesh != nullptr)
+      for (const IpRange& range : wiring_.ranges) {
+        const Key at = Key().address(bridge_address_in(range)), port = Key().port(api::mesh::kCapturePort);
+        Line line = of_protocol(kTcp).between(Field::kServerPort, port, port);
+        lines.push_back(line.between(server_field(range.address.is_v4()), at, at).accept());
+      }
     std::vector<Onward> onward;
     for (const Ports& ports : filter.open)
       onward.push_back(add_ports(name + "-" + std::to_string(onward.size()), ports));

@@ -4,6 +4,7 @@
 
 #include <set>
 
+#include "kube/api/corev1.h"
 #include "kube/client/controller.h"
 #include "lib/base/log.h"
 #include "net/podnet/names.h"
@@ -37,6 +38,10 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
     parts_.sources.source(api::kPods).add_handler([this](Changed before, Changed after) {
       if (active_ && after && (!before || before->meta().labels != after->meta().labels)) look();
     });
+    parts_.sources.source(api::kServices).add_handler([this](Changed, Changed) {
+      services_changed_ = true;
+      if (view_.has_mesh()) look();
+    });
     for (auto& [key, value] : parts_.load_notes(kStateNote)) state_ = value;
     for (auto& [key, value] : parts_.load_notes(std::string(kPodNote))) {
       const std::string uid = key.substr(kPodNote.size());
@@ -44,6 +49,7 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
         parts_.save_note(key, std::nullopt);
       else add_pod(uid, json::parse_json(value).value_or(Json())).noted = true;
     }
+    for (auto& [uid, pod] : pods_) pod.first_version = 0;
     complete_ = active_ = state_ == kEnforced;
   }
   ~NodeEnforcer() override { stop(); }
@@ -82,7 +88,8 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
     }
     Json identity = identity_of_pod(pod, Json());
     identity["addresses"] = addresses;
-    const uint64_t wanted = add_pod(uid, identity).version;
+    const LocalPod& added = add_pod(uid, identity);
+    const uint64_t wanted = added.version, wanted_in_proxy = added.first_version;
     if (off || (!active_ && !view_.has_policies())) {
       if (!stamp.empty() && state_.empty()) set_state(kLifted);
       waiting_.erase(uid);
@@ -98,6 +105,7 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
                                  : !firewall_.stands() && view_.policies_for(ns).digest().empty();
     lock.lock();
     if (written.value_or(false) || unconcerned) {
+      if (const Status ready = check_proxy(uid, ns, wanted_in_proxy); !ready) return wait(uid, ready.error().message);
       waiting_.erase(uid);
       return true;
     }
@@ -112,6 +120,15 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
     remove_pod(uid);
     if (active_) look();
   }
+
+  Snapshot mesh() const override {
+    Snapshot snapshot = mesh_.lock()->snapshot;
+    snapshot.is_expected = view_.has_mesh() && !view_.has_charter(kCharterOff);
+    return snapshot;
+  }
+  void on_mesh_change(std::function<void()> handler) override { on_mesh_change_ = std::move(handler); }
+  void note_mesh_applied(uint64_t version) override { mesh_.lock()->applied = version; }
+  void set_mesh_fault(std::string fault) override { mesh_.lock()->fault = std::move(fault); }
 
   bool lets_in(const IpAddress& client, const IpAddress& server, uint16_t port) const override {
     auto inward = inward_.lock();
@@ -130,18 +147,27 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
     std::string identity;  // JSON
     Party party;
     uint64_t version = 0;
+    uint64_t first_version = 0;  // with these addresses; 0 if it ran before this process
     bool noted = false;
+  };
+  struct MeshProgress {
+    Snapshot snapshot;
+    uint64_t applied = 0;
+    std::string fault;
   };
 
   // These four with mutex_ held.
   LocalPod& add_pod(const std::string& uid, const Json& identity) {
     Party party = party_of_identity(identity);
+    const auto before = pods_.find(uid);
+    const bool is_known = before != pods_.end() && before->second.party.addresses == party.addresses;
+    const uint64_t first_version = is_known ? before->second.first_version : version_ + 1;
     std::vector<std::string> former{uid};  // and who had its address, and went without a word
     for (const auto& [other, pod] : pods_)
       if (std::ranges::find_first_of(pod.party.addresses, party.addresses) != pod.party.addresses.end())
         former.push_back(other);
     for (const std::string& one : former) remove_pod(one);
-    return pods_[uid] = {json::dump(identity), std::move(party), ++version_};
+    return pods_[uid] = {json::dump(identity), std::move(party), ++version_, first_version};
   }
 
   void remove_pod(const std::string& uid) {
@@ -157,10 +183,30 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
         parts_.save_note(std::string(kPodNote) + uid, needed ? std::optional(pod.identity) : std::nullopt);
   }
 
-  Result<bool> wait(const std::string& uid) {
+  Result<bool> wait(const std::string& uid,
+                    const std::string& why = "this node has not yet received the network policies from the server") {
     const MonoTime now = parts_.clock.mono();
     if (now - waiting_.try_emplace(uid, now).first->second < kSilentWait) return false;
-    return Error(Reason::kServiceUnavailable, "this node has not yet received the network policies from the server");
+    return Error(Reason::kServiceUnavailable, why);
+  }
+
+  // Until the proxy knows a pod, it would apply the filters of the pod that had the address before. With turn_ held.
+  Status check_proxy(const std::string& uid, const std::string& ns, uint64_t version) const {
+    const bool is_member = view_.is_in_mesh(ns);
+    auto mesh = mesh_.lock();
+    if (version == 0 || (!is_member && (mesh->snapshot.state.empty() || !isolated_.contains(uid)))) return {};
+    if (mesh->applied >= version && (!is_member || mesh->fault.empty())) return {};
+    return Error(Reason::kServiceUnavailable,
+                 "the mesh proxy of this node is not ready" + (mesh->fault.empty() ? "" : ": " + mesh->fault));
+  }
+
+  void publish_mesh(std::string state, uint64_t version) {
+    {
+      auto mesh = mesh_.lock();
+      if (mesh->snapshot.state == state && (state.empty() || mesh->snapshot.version == version)) return;
+      mesh->snapshot = {.state = std::move(state), .version = version};
+    }
+    if (on_mesh_change_) on_mesh_change_();
   }
 
   Result<client::Outcome> reconcile(const client::Key& key) override {
@@ -193,6 +239,7 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
       if (!lifted_) TRY(firewall_.lift());
       view_.forget();
       inward_.lock()->reset();
+      publish_mesh("", 0);
       return lifted_ = true;
     }
     if (!any) return false;
@@ -216,7 +263,10 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
     std::map<const Party*, std::string> uids;
     for (auto& [uid, party] : pods) {
       const api::ObjectPtr now = parts_.sources.source(api::kPods).get(api::make_key(party.ns, party.name));
-      if (now && now->meta().uid == uid) party.labels = now->meta().labels;
+      if (now && now->meta().uid == uid) {
+        party.labels = now->meta().labels;
+        party.service_account = api::corev1::Pod(*now).spec().service_account_name();
+      }
       parties.push_back(&party);
       wiring.veths[&party] = network::veth_name(parts_.instance, uid, parts_.has_conventional_veths);
       uids[&party] = uid;
@@ -235,6 +285,15 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
       if (entry.too_much && !told.contains(uid)) tell_too_much(*entry.pod, uid);
     }
     *inward_.lock() = std::move(inward);
+    MeshState mesh = view_.has_mesh() ? view_.mesh_state(plan) : MeshState();
+    if (!mesh.namespaces.empty()) {
+      mesh.service_ranges = parts_.service_ranges;
+      if (services_changed_.exchange(false))
+        mesh_services_ = MeshServices::of(parts_.sources.source(api::kServices).all(), mesh.service_ranges, parts_.dns);
+      wiring.mesh = &mesh;
+      wiring.mesh_services = &mesh_services_;
+    }
+    publish_mesh(mesh.namespaces.empty() ? "" : json::dump(mesh.json()), version);
     TRY(firewall_.write(plan, std::move(wiring)));
     if (firewall_.has_program() && !std::exchange(mending_, true)) controller_.enqueue(kProgramKey);
     written_version_ = version;
@@ -256,6 +315,9 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
   std::atomic<bool> active_{false};  // there are policies to enforce
   std::atomic<int> dns_port_{-1};
   Guarded<std::optional<Inward>> inward_;  // as last written
+  Guarded<MeshProgress> mesh_;
+  std::function<void()> on_mesh_change_;
+  std::atomic<bool> services_changed_{true};
 
   Mutex mutex_;  // guards the next five lines
   bool started_ = false, complete_ = false;
@@ -270,6 +332,7 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
   bool in_force_ = false;  // the kernel has the view's last plan
   uint64_t written_version_ = 0;
   std::set<std::string> isolated_, too_much_;
+  MeshServices mesh_services_;
   std::string trouble_;
 };
 

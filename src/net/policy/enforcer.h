@@ -14,10 +14,11 @@
 #include "kube/client/node_sources.h"
 #include "lib/base/clock.h"
 #include "lib/base/ip_address.h"
+#include "net/policy/mesh_feed.h"
 
 namespace skerry::policy {
 
-class Enforcer {
+class Enforcer : public MeshFeed {
  public:
   // What is referred to outlives it.
   struct Parts {
@@ -34,9 +35,9 @@ class Enforcer {
     std::function<void(const std::string& key, std::optional<std::string> value)> save_note;
     std::string engine;   // "auto", "ebpf" or "nftables"
     std::string pin_dir;  // for eBPF; its own
+    std::vector<IpRange> service_ranges{};
   };
   static std::unique_ptr<Enforcer> make(Parts parts);  // before the mirror starts
-  virtual ~Enforcer() = default;
 
   virtual void start() = 0;                           // the mirror has read its disk
   virtual void network_is_up(uint16_t dns_port) = 0;  // the bridge is there

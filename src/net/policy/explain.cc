@@ -3,9 +3,11 @@
 #include <list>
 #include <set>
 
+#include "kube/api/mesh.h"
 #include "kube/api/network_policy.h"
 #include "kube/api/pod.h"
 #include "lib/base/strings.h"
+#include "net/policy/authorization.h"
 #include "net/policy/charter.h"
 #include "net/policy/policy.h"
 
@@ -65,6 +67,7 @@ class Inquiry {
   // What the user may not read is told, not guessed.
   Status read(const std::set<std::string>& names) {
     std::map<std::string, api::Labels> namespaces;
+    std::set<std::string> mesh;
     TRY(read_policies(api::kAdminNetworkPolicies, Tier::kAdmin, ""));
     TRY(read_policies(api::kBaselineNetworkPolicies, Tier::kBaseline, ""));
     for (const std::string& ns : names) {
@@ -72,12 +75,14 @@ class Inquiry {
       TRY(read_policies(api::kNetworkPolicies, Tier::kNamespace, ns));
       const auto space = client_.get(api::kNamespaces, "", ns);
       namespaces[ns] = space ? (*space)->meta().labels.items() : api::Labels{{"kubernetes.io/metadata.name", ns}};
+      if (space && api::mesh::has_label(**space)) TRY(read_mesh(ns, mesh));
       if (!space) notes_ += "Left out, as you may not read them: the labels of namespace " + ns + "\n";
     }
     if (client_.get(api::kServices, kCharterSpace, kCharterOff))
       notes_ += "Skerry enforces none of this: the server has disable-network-policy\n";
     put_in_order(policies_);
     directory_.emplace(Directory::Parties(), std::move(namespaces), std::vector<IpRange>());
+    directory_->set_mesh(std::move(mesh));
     return {};
   }
 
@@ -100,6 +105,7 @@ class Inquiry {
                 : judge(to, kIn, sending ? ingress_party({}) : from, source, port, policies_, *directory_)};
   }
 
+  bool is_in_mesh(const Party& party) const { return directory_->is_in_mesh(party); }
   const std::string& notes() const { return notes_; }
 
  private:
@@ -118,6 +124,19 @@ class Inquiry {
       notes_ += "Left out, as you may not read them: " + gvr.resource + (ns.empty() ? "" : " in " + ns) + "\n";
     } else if (!list.error().is(Reason::kNotFound)) {
       return list.error();
+    }
+    return {};
+  }
+
+  Status read_mesh(const std::string& ns, std::set<std::string>& mesh) {
+    const auto identity = client_.get(api::kNetworkIdentities, "", api::mesh::identity_name(ns));
+    if (identity) {
+      mesh.insert(ns);
+      for (Policy& policy : read_mesh_policies(**identity)) policies_.push_back(&read_.emplace_back(std::move(policy)));
+    } else if (identity.error().is(Reason::kForbidden)) {
+      notes_ += "Left out, as you may not read networkidentities: the mesh's policies for " + ns + "\n";
+    } else if (!identity.error().is(Reason::kNotFound)) {
+      return identity.error();
     }
     return {};
   }
@@ -153,7 +172,7 @@ Result<Explanation> explain_connection(client::Client& client, const std::string
   std::string text = word(allowed) + ": " + name_of_party(source) + " -> " + name_of_party(target) + " " + port + "\n";
   text += "  out of " + name_of_party(source) + ": " + word(verdicts[0].allowed) + ": " + verdicts[0].why + "\n";
   text += "  into " + name_of_party(target) + ": " + word(verdicts[1].allowed) + ": " + verdicts[1].why + "\n";
-  if (source.kind == Party::Kind::kIngress && !allowed)
+  if (source.kind == Party::Kind::kIngress && !allowed && !inquiry.is_in_mesh(target))
     text += "The ingress of the pod's own node, " + target.node + ", reaches it all the same\n";
   return Explanation{printable(text + inquiry.notes()), allowed};
 }

@@ -59,6 +59,8 @@ Json identity_of_pod(const Json& pod, const Json& node) {
   spec["pod"] = json::str(pod, {"metadata", "name"});
   spec["node"] = json::str(pod, {"spec", "nodeName"});
   spec["labels"] = json::object_or_empty(json::find(pod, {"metadata", "labels"}));
+  if (const std::string account = json::str(pod, {"spec", "serviceAccountName"}); !account.empty())
+    spec["serviceAccount"] = account;
   // The first of a name counts, as for Services. Thousands would use up the share of all who name it in a policy.
   std::set<std::string> names;
   for (const char* list : {"containers", "initContainers"})
@@ -97,6 +99,7 @@ Party party_of_identity(const Json& spec) {
   Party party{Party::Kind::kPod, json::str(spec, "namespace"), json::str(spec, "pod"),
               labels_in(json::find(spec, "labels"))};
   party.node = json::str(spec, "node");
+  party.service_account = json::str(spec, "serviceAccount");
   for (const std::string& text : json::strings(json::find(spec, "addresses")))
     if (const auto address = IpAddress::parse(text)) party.addresses.push_back(*address);
   for (const Json& port : json::list_of(spec, "ports"))

@@ -3,6 +3,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -25,10 +26,14 @@ struct Party {
   std::vector<IpAddress> addresses{};
   std::multimap<std::string, Port> named_ports{};
   std::string node{};  // where it runs
+  std::string service_account{};
   bool operator==(const Party&) const = default;
 };
 
 inline constexpr char kIngressLabel[] = "app.kubernetes.io/name", kIngressName[] = "skerry-ingress";
+
+// "namespace/service account": who a pod is in the mesh.
+inline std::string workload_identity(const Party& pod) { return pod.ns + "/" + pod.service_account; }
 
 // What nodes are told of a pod or of a namespace: the spec of a NetworkIdentity. A pod has only those of its addresses
 // that lie in the ranges of `node`, which may be null: its status is a claim. With hostNetwork, or finished, it has
@@ -50,6 +55,9 @@ class Directory {
   // An address that two pods have is neither's.
   Directory(std::vector<const Party*> parties, std::map<std::string, api::Labels> namespaces,
             const std::vector<IpRange>& pod_ranges);
+
+  void set_mesh(std::set<std::string> namespaces) { mesh_ = std::move(namespaces); }
+  bool is_in_mesh(const Party& party) const { return party.kind == Party::Kind::kPod && mesh_.contains(party.ns); }
 
   void add(const Party& party);
   void remove(const Party& party);
@@ -75,6 +83,7 @@ class Directory {
   std::map<std::string, Parties> by_namespace_, by_label_;  // the second by "key=value"
   std::vector<IpAddress> pod_addresses_;
   Addresses pod_ranges_;
+  std::set<std::string> mesh_;
   mutable std::optional<Addresses> strangers_;  // made when they are needed
 };
 

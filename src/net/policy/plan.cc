@@ -37,7 +37,8 @@ void add_edges(const std::vector<Span<Point>>& spans, size_t number, std::vector
 
 int64_t work_of(const Choice& choice) {
   return kWorkOfMatch * std::ssize(choice.labels.requirements()) +
-         kWorkOfMatch * std::ssize(choice.namespaces.requirements()) + 1;
+         kWorkOfMatch * std::ssize(choice.namespaces.requirements()) +
+         kWorkOfMatch * static_cast<int64_t>(choice.source.size()) + 1;
 }
 
 // Makes the filters of one namespace.
@@ -87,6 +88,7 @@ class FilterMaker {
 
   // The fewest among whom all are that it chooses.
   Candidates candidates(const Choice& choice) const {
+    if (choice.of == Choice::Of::kSource) return {{&directory_.all()}, directory_.all().size()};
     const bool anywhere = choice.ns.empty() && choice.of == Choice::Of::kPods;
     const Directory::Parties* fewest = anywhere ? &directory_.all() : &directory_.in_namespace(choice.ns);
     for (const auto& needed : choice.labels.requirements())
@@ -112,18 +114,31 @@ class FilterMaker {
     if (rule.denies_strangers()) found = directory_.strangers();
     read_.on_strangers |= rule.denies_strangers();
     for (const Choice& choice : rule.peers) {
-      const Addresses& chosen = choice.of == Choice::Of::kAddresses ? choice.addresses : chosen_by(choice);
+      const Addresses matched = choice.of == Choice::Of::kSource ? matched_by(choice) : Addresses();
+      const Addresses& chosen = choice.of == Choice::Of::kAddresses ? choice.addresses
+                                : choice.of == Choice::Of::kSource  ? matched
+                                                                    : chosen_by(choice);
       if (!spend(kWorkOfSpan * (1 + std::ssize(chosen)))) break;
       found.insert(found.end(), chosen.begin(), chosen.end());
     }
     return found = merged(std::move(found));
   }
 
+  // A pod that is not known yet may have an identity that the source excludes.
+  Addresses matched_by(const Choice& choice) {
+    const Addresses& chosen = chosen_by(choice);
+    spend(kWorkOfSpan * (std::ssize(chosen) + std::ssize(choice.addresses)));
+    if (!choice.source.matches_anonymous()) return without(chosen, without(chosen, choice.addresses));
+    read_.on_strangers = true;
+    spend(kWorkOfSpan * std::ssize(directory_.strangers()));
+    return without(without(choice.addresses, chosen), directory_.strangers());
+  }
+
   // Many rules choose the same.
   const Addresses& chosen_by(const Choice& choice) {
-    const auto [entry, is_new] =
-        chosen_.try_emplace((choice.of == Choice::Of::kNodes ? "nodes " : "pods ") + choice.ns + " " +
-                            choice.namespaces.to_string() + "\n" + choice.labels.to_string());
+    const auto [entry, is_new] = chosen_.try_emplace(
+        (choice.of == Choice::Of::kNodes ? "nodes " : "pods ") + choice.ns + " " + choice.namespaces.to_string() +
+        "\n" + choice.labels.to_string() + (choice.of == Choice::Of::kSource ? "\n" + choice.source.to_string() : ""));
     Addresses& found = entry->second;
     if (!is_new) return found;
     read_.choices.push_back(&choice);

@@ -43,6 +43,27 @@ void Planner::set_node(const std::string& key, std::optional<Party> node) {
   else nodes_.erase(key);
 }
 
+void Planner::set_mesh(const std::string& ns, std::optional<std::vector<Policy>> policies) {
+  if (mesh_.contains(ns) != policies.has_value()) directory_.reset();
+  if (const auto local = locals_.find(ns); local != locals_.end()) local->second.invalidate();
+  if (policies) mesh_[ns] = std::move(*policies);
+  else mesh_.erase(ns);
+}
+
+std::set<std::string> Planner::mesh_namespaces() const {
+  std::set<std::string> names;
+  for (const auto& entry : mesh_) names.insert(entry.first);
+  return names;
+}
+
+std::map<IpAddress, std::string> Planner::remote_mesh_pods() const {
+  std::map<IpAddress, std::string> pods;
+  for (const auto& [key, identity] : identities_)
+    if (identity.node != node_ && mesh_.contains(identity.ns))
+      for (const IpAddress& address : identity.addresses) pods[address] = workload_identity(identity);
+  return pods;
+}
+
 // Without the labels of its namespace, a pod could be taken for one that a rule allows.
 bool Planner::is_listed(const Party& identity) const {
   return !is_of_namespace(identity) && identity.node != node_ && namespaces_.contains(identity.ns);
@@ -62,6 +83,7 @@ void Planner::remove_party(const Party& party) {
 
 // While the party is in the directory. A party that no rule chooses still counts towards the limit of work.
 void Planner::invalidate_dependents(const Party& party) {
+  mesh_pods_changed_ |= mesh_.contains(party.ns);
   const bool affects_others = directory_->has_contested_address(party);
   for (auto& [ns, local] : locals_) {
     if (!local.plan) continue;
@@ -90,6 +112,7 @@ void Planner::make_directory() {
     for (const Party& pod : local.pods) parties.push_back(&pod);
   }
   directory_.emplace(std::move(parties), std::move(labels), pod_ranges_);
+  directory_->set_mesh(mesh_namespaces());
 }
 
 void Planner::set_local_pods(Local& local, const std::vector<const Party*>& pods) {
@@ -112,6 +135,8 @@ void Planner::update(const std::string& ns, Local& local) {
     for (const auto& scope : {policies_.find(""), policies_.find(ns)})
       if (scope != policies_.end())
         for (const auto& [key, policy] : scope->second) policies.push_back(&policy);
+    if (const auto mesh = mesh_.find(ns); mesh != mesh_.end())
+      for (const Policy& policy : mesh->second) policies.push_back(&policy);
     put_in_order(policies);
     std::vector<const Party*> pods;
     for (const Party& pod : local.pods) pods.push_back(&pod);
@@ -131,6 +156,7 @@ std::vector<PodPlan> Planner::plan(const std::vector<const Party*>& pods) {
   for (auto& [ns, local] : locals_) set_local_pods(local, members[ns]);
   std::erase_if(locals_, [](const auto& entry) { return entry.second.pods.empty(); });
   if (!directory_) make_directory();
+  mesh_pods_changed_ = false;
   std::vector<PodPlan> plan;
   for (auto& [ns, local] : locals_) {
     update(ns, local);
@@ -140,7 +166,8 @@ std::vector<PodPlan> Planner::plan(const std::vector<const Party*>& pods) {
 }
 
 bool Planner::is_current() const {
-  return directory_ && std::ranges::all_of(locals_, [](const auto& entry) { return entry.second.plan.has_value(); });
+  return directory_ && !mesh_pods_changed_ &&
+         std::ranges::all_of(locals_, [](const auto& entry) { return entry.second.plan.has_value(); });
 }
 
 }  // namespace skerry::policy

@@ -21,11 +21,17 @@ class Planner {
   void set_policy(Tier tier, const std::string& key, std::optional<Policy> policy);
   void set_identity(const std::string& key, std::optional<Party> identity);  // of a pod or a namespace
   void set_node(const std::string& key, std::optional<Party> node);
+  // No value: the namespace is not in the mesh.
+  void set_mesh(const std::string& ns, std::optional<std::vector<Policy>> policies);
 
   // For the pods of this node, which the result refers to. They take the place of this node's identities.
   std::vector<PodPlan> plan(const std::vector<const Party*>& pods);
   // Whether plan() would return the same as last time for the same pods.
   bool is_current() const;
+
+  std::set<std::string> mesh_namespaces() const;
+  // The workload identities of the mesh's pods on other nodes.
+  std::map<IpAddress, std::string> remote_mesh_pods() const;
 
   uint64_t namespaces_planned() const { return namespaces_planned_; }  // so far
 
@@ -53,6 +59,8 @@ class Planner {
   std::map<std::string, PolicyMap> policies_;  // by namespace; "": the administrator's
   std::map<std::string, Party> identities_, nodes_;
   std::map<std::string, Local> locals_;
+  std::map<std::string, std::vector<Policy>> mesh_;  // by namespace
+  bool mesh_pods_changed_ = false;                   // since the last plan
 
   std::optional<Directory> directory_;  // none: it and all plans have to be made again
   std::set<std::string> namespaces_;    // those that have an identity

@@ -16,6 +16,9 @@ bool fits(const Rule& rule, const Party& peer, const IpAddress& address, const P
   if (!covers(rule.ports, port) && !covers(rule.ports_by_name(server), port)) return false;
   if (rule.denies_strangers() && covers(directory.strangers(), address)) return true;
   return std::ranges::any_of(rule.peers, [&](const Choice& choice) {
+    if (choice.of == Choice::Of::kSource)
+      return covers(choice.addresses, address) && choice.source.matches(peer, directory) &&
+             !covers(directory.strangers(), address);
     return covers(choice.addresses, address) || choice.chooses(peer, directory);
   });
 }
@@ -24,6 +27,7 @@ bool fits(const Rule& rule, const Party& peer, const IpAddress& address, const P
 
 bool Choice::chooses(const Party& party, const Directory& directory) const {
   using Kind = Party::Kind;
+  if (of == Of::kSource) return source.matches(party, directory) != source.matches_anonymous();
   if (of == Of::kNodes) return party.kind == Kind::kNode && labels.matches(party.labels);
   if (of != Of::kPods || party.kind == Kind::kNode || party.kind == Kind::kUnknown) return false;
   if (party.kind == Kind::kIngress && !names_the_ingress(labels)) return false;
@@ -40,11 +44,13 @@ Ports Rule::ports_by_name(const Party& server) const {
 }
 
 bool Rule::denies_strangers() const {
-  return action == Action::kDeny &&
-         std::ranges::any_of(peers, [](const Choice& choice) { return choice.of == Choice::Of::kPods; });
+  return action == Action::kDeny && std::ranges::any_of(peers, [](const Choice& choice) {
+           return choice.of == Choice::Of::kPods || choice.of == Choice::Of::kSource;
+         });
 }
 
 const char* Policy::kind() const {
+  if (tier == Tier::kMesh) return "AuthorizationPolicy";
   if (tier == Tier::kNamespace) return "NetworkPolicy";
   return tier == Tier::kAdmin ? "AdminNetworkPolicy" : "BaselineAdminNetworkPolicy";
 }
@@ -53,6 +59,7 @@ std::string Policy::title() const { return kind() + (" " + api::make_key(ns, nam
 
 void put_in_order(Policies& policies) {
   std::ranges::sort(policies, [](const Policy* a, const Policy* b) {
+    if ((a->tier == Tier::kMesh) != (b->tier == Tier::kMesh)) return a->tier == Tier::kMesh;
     return std::tie(a->tier, a->priority, a->ns, a->name) < std::tie(b->tier, b->priority, b->ns, b->name);
   });
 }
@@ -72,7 +79,8 @@ Steps::Steps(const Policies& about, Direction direction) {
     if (isolated && policy->tier == Tier::kBaseline) break;
     isolated |= policy->isolates[direction];
     for (const Rule& rule : policy->rules[direction]) steps.push_back({policy, &rule, rule.action});
-    if (policy->tier == Tier::kAdmin) after_pass = steps.size();
+    if (policy->tier == Tier::kMesh) after_mesh = steps.size();
+    if (policy->tier == Tier::kAdmin) after_admin = steps.size();
   }
   steps.push_back({nullptr, nullptr, isolated ? Action::kDeny : Action::kAllow});
 }

@@ -1,4 +1,4 @@
-// The three kinds of policies in one form, and what they say about one connection. Pure.
+// All kinds of policies in one form, and what they say about one connection. Pure.
 #pragma once
 
 #include <array>
@@ -8,22 +8,26 @@
 
 #include "kube/api/selector.h"
 #include "net/policy/parties.h"
+#include "net/policy/source.h"
 
 namespace skerry::policy {
 
 enum Direction : size_t { kIn, kOut };
 enum class Action { kAllow, kDeny, kPass };
-enum class Tier { kAdmin, kNamespace, kBaseline };  // in the order in which they are asked
+// The mesh's AuthorizationPolicies are asked first, and then the others in this order.
+enum class Tier { kAdmin, kNamespace, kBaseline, kMesh };
 
-// Pods, nodes, or addresses.
+// Pods, nodes, addresses, or the clients within `addresses` that `source` matches.
 struct Choice {
-  enum class Of { kPods, kNodes, kAddresses } of = Of::kAddresses;
+  enum class Of { kPods, kNodes, kAddresses, kSource } of = Of::kAddresses;
   api::LabelSelector labels{};
   std::string ns{};  // of the pods; empty: those that `namespaces` matches
   api::LabelSelector namespaces{};
   Addresses addresses{};
+  Source source{};
 
-  bool chooses(const Party& party, const Directory& directory) const;  // by who it is, not by its address
+  // By who it is, not by its address. For kSource: whether the source treats it differently from an anonymous client.
+  bool chooses(const Party& party, const Directory& directory) const;
 };
 
 struct Rule {
@@ -69,14 +73,16 @@ struct Steps {
     Action action;
   };
   std::vector<Step> steps;
-  size_t after_pass = 0;  // where it goes on behind a step that passes
+  size_t after_mesh = 0, after_admin = 0;  // where it goes on behind a step of that tier that passes
 
   Steps(const Policies& about, Direction direction);
   // `next(i)`: the first step from i on that fits.
   template <class Next>
   const Step& deciding(Next next) const {
-    const Step& first = steps[next(0)];
-    return first.action == Action::kPass ? steps[next(after_pass)] : first;
+    const Step* step = &steps[next(0)];
+    while (step->action == Action::kPass)
+      step = &steps[next(step->policy->tier == Tier::kMesh ? after_mesh : after_admin)];
+    return *step;
   }
 };
 

@@ -2,6 +2,7 @@
 
 #include <atomic>
 
+#include "kube/api/mesh.h"
 #include "kube/api/network_policy.h"
 #include "kube/api/pod.h"
 #include "kube/client/charter.h"
@@ -28,6 +29,7 @@ class Publisher final : public client::AddOn, client::Reconciler {
         controller_("policy", *this, context.executor, 8) {
     caches_.of(api::kServices).add_handler([this](Changed before, Changed after) {
       const api::Meta& meta = (after ? after : before)->meta();
+      if (enabled_ && api::make_key(meta.ns, meta.name) == api::mesh::kMarkerKey) controller_.enqueue(kPoliciesKey);
       if (decided_ && meta.ns == kCharterSpace && meta.name.starts_with(kCharterOn)) controller_.enqueue(kChartersKey);
     });
     controller_.enqueue(kPoliciesKey);
@@ -75,12 +77,13 @@ class Publisher final : public client::AddOn, client::Reconciler {
   Result<client::Outcome> reconcile(const client::Key& key) override {
     if (key == kPoliciesKey) decide();
     else if (key == kChartersKey) TRY(write_charters());
-    else return write_identity(key);
+    else if (api::mesh::namespace_of_identity(key).empty()) return write_identity(key);
     return client::Outcome{};
   }
 
   void decide() {
-    const bool any = std::ranges::any_of(policies_, [](client::Cache* cache) { return !cache->all().empty(); });
+    const bool any = std::ranges::any_of(policies_, [](client::Cache* cache) { return !cache->all().empty(); }) ||
+                     (enabled_ && caches_.of(api::kServices).get(api::mesh::kMarkerKey));
     const bool changed = wanted_.exchange(any) != any;
     if (decided_ && !changed) return;
     for (const auto& [cache, name_of] : named_)

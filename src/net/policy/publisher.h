@@ -1,5 +1,5 @@
-// The server's side: while there is any policy, a NetworkIdentity for each pod with an address and for each namespace,
-// and the charter that makes nodes follow them. Nodes may not read each other's pods.
+// The server's side: while there is any policy or a mesh, a NetworkIdentity for each pod with an address and for each
+// namespace, and the charter that makes nodes follow them. Nodes may not read each other's pods.
 #pragma once
 
 #include <memory>

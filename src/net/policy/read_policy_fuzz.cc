@@ -1,6 +1,7 @@
 // Any JSON as a policy of each kind and as an identity: the plan is made, and says what judge() says.
 #include <cassert>
 
+#include "net/policy/authorization.h"
 #include "net/policy/tables.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
@@ -12,7 +13,15 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const Party pod{Party::Kind::kPod, "a", "web", {{"app", "web"}}, {own}, {{"http", kTcp + 80}}};
   Party peer = party_of_identity(json::find(*object, "peer"));
   peer.addresses = {other};
-  const Directory directory({&pod, &peer}, {}, {IpRange(own, 16)});
+  Directory directory({&pod, &peer}, {}, {IpRange(own, 16)});
+  directory.set_mesh({"a"});
+  const Authorization authorization = read_authorization(*object, "a");
+  Policies mesh;
+  for (const Policy& policy : authorization.policies) mesh.push_back(&policy);
+  if (const PodPlan planned = make_plan({&pod}, mesh, directory, dns_party({}))[0];
+      planned.filters[kIn] && !planned.too_much)
+    assert(planned.filters[kIn]->allows(other, 80) == judge(pod, kIn, peer, other, 80, mesh, directory).allowed);
+  MeshState::from_json(*object).allows({other, own, 80});
   for (const Tier tier : {Tier::kAdmin, Tier::kNamespace, Tier::kBaseline}) {
     const Policy policy = read_policy(tier, *object);
     if (tier == Tier::kNamespace && policy.ns.empty()) continue;

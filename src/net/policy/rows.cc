@@ -3,6 +3,8 @@
 #include <map>
 #include <tuple>
 
+#include "kube/api/mesh.h"
+
 namespace skerry::policy {
 namespace {
 
@@ -48,14 +50,17 @@ Pieces pieces_of(const Ports& ports) {
   return pieces;
 }
 
-// The ports of the bridge's address, where the node's DNS listens.
-Pieces pieces_of_bridge(const Filter& filter, const IpAddress& bridge, uint16_t dns_port) {
+// The ports of the bridge's address, where the node's DNS and the mesh's proxy listen.
+Pieces pieces_of_bridge(const Filter& filter, const IpAddress& bridge, const NodeWiring& wiring) {
+  const uint16_t dns_port = wiring.dns_port;
   Pieces pieces(kShutList);
   for (const Filter::Stretch& stretch : filter.stretches)
     if (stretch.addresses.contains(bridge)) pieces = pieces_of(filter.open[stretch.ports]);
   for (const Port protocol : {kTcp, kUdp})
     pieces.paint(Span<Port>{protocol + dns_port, protocol + dns_port + 1},
                  covers(filter.dns, protocol + 53) ? kOpenList : kShutList);
+  if (constexpr Port kProxy = kTcp + api::mesh::kCapturePort; wiring.mesh != nullptr)
+    pieces.paint(Span<Port>{kProxy, kProxy + 1}, kOpenList);
   return pieces;
 }
 
@@ -66,10 +71,10 @@ plan_list append_filter(const Filter& filter, Direction direction, const NodeWir
     open.push_back(ports.front() == kAllPorts ? kOpenList : pieces_of(ports).append_to(rows));
   Pieces peers(kShutList);
   for (const Filter::Stretch& stretch : filter.stretches) peers.paint(stretch.addresses, open[stretch.ports]);
-  if (direction == kOut && wiring.dns_port != 0)
+  if (direction == kOut && (wiring.dns_port != 0 || wiring.mesh != nullptr))
     for (const IpRange& range : wiring.ranges) {
       const IpAddress bridge = range.first().plus(1);
-      peers.paint(span_of(IpRange(bridge)), pieces_of_bridge(filter, bridge, wiring.dns_port).append_to(rows));
+      peers.paint(span_of(IpRange(bridge)), pieces_of_bridge(filter, bridge, wiring).append_to(rows));
     }
   return peers.append_to(rows);
 }

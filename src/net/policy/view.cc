@@ -1,5 +1,7 @@
 #include "net/policy/view.h"
 
+#include "kube/api/mesh.h"
+#include "net/policy/authorization.h"
 #include "net/policy/charter.h"
 
 namespace skerry::policy {
@@ -28,7 +30,12 @@ View::View(client::NodeSources& sources, std::string node, std::vector<IpRange> 
         .add_handler([this, i, tell = i == kIdentityCollection ? identity_changed : changed](
                          const api::ObjectPtr& before, const api::ObjectPtr& after) {
           if (i < kIdentityCollection) policy_count_ += int{after != nullptr} - int{before != nullptr};
-          const bool is_planning = note_change(i, (after ? after : before)->key());
+          const std::string key = (after ? after : before)->key();
+          if (const std::string ns = api::mesh::namespace_of_identity(key); i == kIdentityCollection && !ns.empty()) {
+            if (after) mesh_.lock()->insert(ns);
+            else mesh_.lock()->erase(ns);
+          }
+          const bool is_planning = note_change(i, key);
           if (is_planning || i != kNodeCollection) tell();
         });
   sources.source(api::kServices).add_handler([changed](const api::ObjectPtr& before, const api::ObjectPtr& after) {
@@ -39,8 +46,17 @@ View::View(client::NodeSources& sources, std::string node, std::vector<IpRange> 
 
 // The mirror has a policy a moment before the handler counts it.
 bool View::has_policies() const {
-  return policy_count_ > 0 ||
+  return policy_count_ > 0 || has_mesh() ||
          std::ranges::any_of(kTiers, [this](Tier tier) { return !sources_.source(gvr_of(tier)).all().empty(); });
+}
+
+bool View::has_mesh() const {
+  const std::set<std::string> namespaces = *mesh_.lock();
+  return std::ranges::any_of(namespaces, [this](const std::string& ns) { return is_in_mesh(ns); });
+}
+
+bool View::is_in_mesh(const std::string& ns) const {
+  return sources_.source(api::kNetworkIdentities).get(api::mesh::identity_name(ns)) != nullptr;
 }
 
 bool View::has_charter(const char* name) const {
@@ -57,6 +73,8 @@ api::PoliciesInView View::policies_for(const std::string& ns) const {
     for (const api::ObjectPtr& policy : sources_.source(gvr_of(tier)).all())
       if (tier != Tier::kNamespace) view.cluster.push_back(policy);
       else if (policy->meta().ns == ns) view.own.push_back(policy);
+  if (const api::ObjectPtr mesh = sources_.source(api::kNetworkIdentities).get(api::mesh::identity_name(ns)))
+    view.own.push_back(mesh);
   if (const api::ObjectPtr space = sources_.source(api::kNetworkIdentities).get(namespace_identity_name(ns)))
     view.namespace_labels = party_of_identity(json::find(space->json(), "spec")).labels;
   return view;
@@ -64,6 +82,10 @@ api::PoliciesInView View::policies_for(const std::string& ns) const {
 
 void View::include_unreported(const std::string& ns) {
   note_change(kIdentityCollection, namespace_identity_name(ns));
+  if (is_in_mesh(ns)) {
+    mesh_.lock()->insert(ns);
+    note_change(kIdentityCollection, api::mesh::identity_name(ns));
+  }
   wants_unreported_ = true;
 }
 
@@ -92,6 +114,8 @@ void View::read_object(size_t collection, const std::string& key, const api::Obj
   }
   if (collection == kNodeCollection)
     return planner_->set_node(key, object ? std::optional(party_of_node(object->json(), pod_ranges_)) : std::nullopt);
+  if (const std::string ns = api::mesh::namespace_of_identity(key); !ns.empty())
+    return planner_->set_mesh(ns, object ? std::optional(read_mesh_policies(*object)) : std::nullopt);
   planner_->set_identity(key,
                          object ? std::optional(party_of_identity(json::find(object->json(), "spec"))) : std::nullopt);
 }
@@ -130,6 +154,21 @@ bool View::is_plan_current() {
   if (!planner_) return false;
   read_changes();
   return planner_->is_current();
+}
+
+MeshState View::mesh_state(const std::vector<PodPlan>& plan) const {
+  MeshState state{.namespaces = planner_->mesh_namespaces(), .own_ranges = own_ranges(), .pod_ranges = pod_ranges_};
+  state.add_local_pods(plan);
+  state.remote_pods = planner_->remote_mesh_pods();
+  std::multimap<std::string, MeshState::Peer> by_age;
+  for (const api::ObjectPtr& object : sources_.source(api::kNodes).all()) {
+    if (object->meta().name == node_) continue;
+    const Json node = object->json();
+    for (const IpRange& range : ranges_of_node(node))
+      by_age.insert({json::str(node, {"metadata", "creationTimestamp"}), {range, api::mesh::key_of(node)}});
+  }
+  for (auto& entry : by_age) state.peers.push_back(std::move(entry.second));
+  return state;
 }
 
 void View::forget() {

@@ -10,6 +10,7 @@
 #include "kube/api/network_policy.h"
 #include "kube/client/node_sources.h"
 #include "lib/base/guarded.h"
+#include "net/policy/mesh_state.h"
 #include "net/policy/planner.h"
 
 namespace skerry::policy {
@@ -23,7 +24,9 @@ class View {
        const std::function<void()>& identity_changed);
 
   // Any thread.
-  bool has_policies() const;
+  bool has_policies() const;  // A mesh counts as one.
+  bool has_mesh() const;
+  bool is_in_mesh(const std::string& ns) const;
   bool has_charter(const char* name) const;
   bool is_fresh() const;  // the server has listed all of its collections
   api::PoliciesInView policies_for(const std::string& ns) const;
@@ -36,6 +39,8 @@ class View {
   // For one thread at a time. The node knows its own `pods` better than the server does.
   std::vector<PodPlan> plan(const std::vector<const Party*>& pods);
   bool is_plan_current();  // nothing that has changed in the mirror since affects the last plan
+  // For the result of the last plan(). It has no Service ranges.
+  MeshState mesh_state(const std::vector<PodPlan>& plan) const;
   void forget();
 
  private:
@@ -53,6 +58,7 @@ class View {
   const Party dns_;
   std::atomic<int64_t> policy_count_{0};     // as the handlers have heard
   Guarded<std::optional<Changes>> changes_;  // only while there is a planner
+  Guarded<std::set<std::string>> mesh_;      // namespaces that may be in it
   std::atomic<bool> wants_unreported_{false};
   std::optional<Planner> planner_;
   std::array<std::map<std::string, int64_t>, 3> revisions_;  // of the planner's policies, by Tier and key

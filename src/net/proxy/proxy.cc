@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "kube/api/endpoint_slice.h"
+#include "kube/api/gateway.h"
 #include "kube/api/ingress.h"
 #include "kube/api/machine.h"
 #include "lib/base/log.h"
@@ -96,6 +97,7 @@ void Proxy::start() {
   else
     LOG_WARN("proxy",
              "cannot watch nftables, so deleted Service rules will not be restored: " << watch.error().message);
+  controller_.enqueue(api::GatewayCharter::kKey);  // before the Services that it names
   if (ebpf_) controller_.enqueue_after(kMendPrograms, kProgramsAgain);
   if (nodes_ != nullptr) {
     controller_.enqueue(kOwnNode);  // before any Service
@@ -187,7 +189,10 @@ void Proxy::on_slice(const api::ObjectPtr& before, const api::ObjectPtr& after) 
 Status Proxy::claim(const std::string& service, const std::string& since, std::vector<Frontend> frontends) {
   Status result;
   for (auto& share : claims_.set(service, since, std::move(frontends))) {
-    Status done = ebpf_ ? ebpf_->set(share.service, share.frontends) : Status();
+    // The mesh's proxy finds a route by the cluster IP, which the shortcut would replace.
+    const std::vector<Frontend> none;
+    Status done =
+        ebpf_ ? ebpf_->set(share.service, routed_.contains(share.service) ? none : share.frontends) : Status();
     if (done) done = nftables_->set(share.service, share.frontends);
     if (done) continue;
     if (share.service != service) controller_.enqueue(share.service);  // `service` itself is tried again by its caller
@@ -225,6 +230,14 @@ void Proxy::look_at_node() {
       controller_.enqueue(service->key());
 }
 
+void Proxy::read_routed_services() {
+  const std::set<std::string> before =
+      std::exchange(routed_, api::GatewayCharter::of(services_.get(api::GatewayCharter::kKey)).routed);
+  std::vector<std::string> changed;
+  std::ranges::set_symmetric_difference(before, routed_, std::back_inserter(changed));
+  for (const std::string& service : changed) controller_.enqueue(service);
+}
+
 Result<client::Outcome> Proxy::reconcile(const client::Key& key) {
   if (key == kCommit) {
     // In this order, so that nftables has an address before eBPF drops an earlier run's entry for it.
@@ -252,6 +265,7 @@ Result<client::Outcome> Proxy::reconcile(const client::Key& key) {
   } else if (key == kOwnNode) {
     look_at_node();
   } else {
+    if (key == api::GatewayCharter::kKey) read_routed_services();
     return reconcile_service(key);
   }
   return client::Outcome{};

@@ -74,6 +74,7 @@ class Proxy final : public client::Reconciler {
   Proxy(ProxyOptions options, client::ObjectSource& services, client::ObjectSource& slices, Executor& executor);
   void on_slice(const api::ObjectPtr& before, const api::ObjectPtr& after);
   void look_at_node();
+  void read_routed_services();
   Result<client::Outcome> reconcile_service(const client::Key& key);
   bool finds_room(const client::Key& key, const std::vector<Frontend>& frontends);
   Status claim(const std::string& service, const std::string& since, std::vector<Frontend> frontends);
@@ -89,6 +90,7 @@ class Proxy final : public client::Reconciler {
   std::unique_ptr<network::KernelWatch> table_watch_, address_watch_;
   std::atomic<bool> leaves_{false};
   bool has_tuned_conntrack_ = false;                        // used by one reconcile at a time
+  std::set<std::string> routed_;                            // Services with mesh routes; as the next
   Viewpoint here_;                                          // used by one reconcile at a time
   Claims claims_;                                           // used by one reconcile at a time
   FairShares room_;                                         // in the data planes, by namespace

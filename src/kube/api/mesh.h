@@ -1,0 +1,38 @@
+// What the server and the nodes agree on about the service mesh (docs/networking/mesh.md).
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "kube/api/object.h"
+
+namespace skerry::api::mesh {
+
+// A namespace with this label is in the mesh.
+inline constexpr char kLabel[] = "istio.io/dataplane-mode", kLabelValue[] = "ambient";
+inline bool has_label(const Object& space) {
+  const std::string* value = find_label(space.meta().labels, kLabel);
+  return value != nullptr && *value == kLabelValue;
+}
+
+// The feature marker. It exists while the mesh has a namespace.
+inline constexpr char kMarkerName[] = "skerry-mesh", kMarkerKey[] = "kube-system/skerry-mesh";
+
+// Each namespace of the mesh has a NetworkIdentity with this prefix, whose spec.mesh.policies lists its
+// AuthorizationPolicies. It has no spec.namespace, so releases without a mesh ignore it.
+inline constexpr std::string_view kIdentityPrefix = "mesh-";
+inline std::string identity_name(const std::string& ns) { return std::string(kIdentityPrefix) + ns; }
+// Empty for the name of any other NetworkIdentity.
+inline std::string namespace_of_identity(const std::string& name) {
+  return name.starts_with(kIdentityPrefix) ? name.substr(kIdentityPrefix.size()) : "";
+}
+
+// An annotation of a Node: the SHA-256 of its proxy's certificate, in hexadecimal. Only the node sets it.
+inline constexpr char kNodeKey[] = "skerry.io/mesh-key";
+inline std::string key_of(const Json& node) { return json::str(node, {"metadata", "annotations", kNodeKey}); }
+
+// The proxy's ports: for the connections of the node's own pods, and for tunnels from other nodes.
+inline constexpr uint16_t kCapturePort = 15001, kTunnelPort = 15008;
+
+}  // namespace skerry::api::mesh
