@@ -2,6 +2,7 @@
 #include <cstdlib>
 
 #include "net/ingress/hello.h"
+#include "net/ingress/mesh_link.h"
 #include "net/ingress/proxy_protocol.h"
 #include "net/ingress/visit.h"
 
@@ -22,6 +23,11 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     abort();
   for (int version : {1, 2})
     if (header.ends && parse_proxy_header(write_proxy_header(version, *header.ends)).ends != header.ends) abort();
+
+  if (const auto flow = parse_tunnel_request(bytes)) {
+    const auto again = parse_tunnel_request(write_tunnel_request(*flow));
+    if (!again || again->to != flow->to || again->port != flow->port || again->identity != flow->identity) abort();
+  }
 
   Visitor visitor{.address = IpAddress::v4(0x0a000001)};
   believe_proxies(visitor, {{"X-Forwarded-For", std::string(bytes)}}, {{visitor.address, 8}});

@@ -59,6 +59,11 @@ bool Backend::has_alternative_to(const Pod& pod, MonoTime now) const {
 
 bool Backend::has(std::string_view token) const { return std::ranges::count(pods, token, &Pod::token) > 0; }
 
+std::string Backend::token_for(std::string_view client) const {
+  const auto rank = [&](const PodPtr& pod) { return std::hash<std::string>()(std::string(client) + pod->token); };
+  return pods.empty() ? "" : (*std::ranges::max_element(pods, {}, rank))->token;
+}
+
 void Switchboard::set(Setup next) {
   std::map<Target, BackendPtr> before;
   for (const BackendPtr& backend : std::exchange(backends, {})) before[backend->target] = backend;

@@ -44,6 +44,8 @@ struct Backend {
   // Whether a call that gives up on this pod would get another one that is not being avoided.
   bool has_alternative_to(const Pod& pod, MonoTime now) const;
   bool has(std::string_view token) const;
+  // The token of the pod that this client gets, for as long as that pod is an endpoint and no new one takes it over.
+  std::string token_for(std::string_view client) const;
 };
 using BackendPtr = std::shared_ptr<Backend>;
 
@@ -52,6 +54,7 @@ struct Switchboard {
   Wires wires;
   Setup setup{};
   std::vector<BackendPtr> backends{};  // by TargetId
+  std::shared_ptr<const Mesh> mesh{};  // null: there is none
   Limiter limiter{};
   // Beyond these, HTTP/2 uploads keep the initial window, and responses are not compressed.
   Budget upload_windows{16 << 20}, compressors{8 << 20};

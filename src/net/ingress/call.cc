@@ -25,10 +25,11 @@ Patience long_enough(Patience patience) {
 }  // namespace
 
 Call::Call(Switchboard& board, BackendPtr backend, Question question, Patience patience, const Retry* retry,
-           std::string client, Receiver* receiver)
+           const Visitor& visitor, Receiver* receiver)
     : question(std::move(question)),
       patience(long_enough(patience)),
-      client(std::move(client)),
+      client(visitor.name),
+      mesh_client(visitor.mesh),
       board_(board),
       wires_(board.wires),
       backend_(std::move(backend)),
@@ -55,14 +56,25 @@ void Call::attempt(std::string_view pod_token, bool may_reuse) {
   MonoTime due = request_due();
   if (patience.attempt.count() > 0) due = std::min(due, wires_.loop.now() + patience.attempt);
   if (due != MonoTime::max() && !set_alarm(due)) return;
-  const bool http2 = backend_->target.http2 || (pod_->endpoint.h2c && !backend_->target.tls);
   // Most servers that speak h2c take an upgrade over HTTP/1.1.
-  if (http2 && !question.upgrade.empty()) wire_ = PodWire::connect(wires_, *backend_, pod_, false);
-  else wire_ = may_reuse && !pod_->idle.empty() ? pod_->idle.back() : PodWire::connect(wires_, *backend_, pod_, http2);
+  const bool http2 = question.upgrade.empty() && (backend_->target.http2 || mesh_client.speaks_http2 ||
+                                                  (pod_->endpoint.h2c && !backend_->target.tls));
+  wire_ = may_reuse ? idle_wire(http2) : nullptr;
+  if (!wire_) {
+    Hop hop = open_hop(board_, backend_->target, pod_->endpoint, mesh_client);
+    if (hop.is_denied) return on_failure(Failure::kDenied, false);
+    wire_ = PodWire::connect(wires_, std::move(hop), *backend_, pod_, http2);
+  }
   if (!wire_) return on_failure(Failure::kUnreached, false);
   wire_->carry(shared_from_this());
   if (!body_.empty()) wire_->send(body_);
   if (finished_) wire_->finish();
+}
+
+PodWire* Call::idle_wire(bool http2) const {
+  const auto fits = [&](const PodWire* wire) { return wire->can_carry(mesh_client, http2); };
+  const auto found = std::find_if(pod_->idle.rbegin(), pod_->idle.rend(), fits);
+  return found == pod_->idle.rend() ? nullptr : *found;
 }
 
 void Call::send(std::string_view data) {
@@ -123,6 +135,7 @@ void Call::on_failure(Failure failure, bool reused) {
   wire_ = nullptr;
   clear_alarm();
   if (answered_) return receiver_ ? receiver_->on_broken() : void();
+  if (failure == Failure::kDenied) return give_up(403);
   if (failure == Failure::kSilent && waits_for_client) return give_up(408);
   if (failure == Failure::kUnreached) pod_->note_unreached(wires_.loop.now());
   if (failure != Failure::kUnheard && failure != Failure::kFinal && may_retry()) return retry();

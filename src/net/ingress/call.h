@@ -10,6 +10,7 @@ enum class Failure {
   kUnheard,    // the pod has closed an old connection, and certainly without having seen the request
   kDropped,    // it may have seen it
   kSilent,
+  kDenied,  // by a policy
   kFinal,
 };
 
@@ -17,7 +18,7 @@ class Call : public std::enable_shared_from_this<Call> {
  public:
   // Without a receiver it is a copy, whose answer is dropped. `retry` may be null, and is there until cancel().
   Call(Switchboard& board, BackendPtr backend, Question question, Patience patience, const Retry* retry,
-       std::string client, Receiver* receiver);
+       const Visitor& visitor, Receiver* receiver);
   ~Call();
 
   // For who asks. Where no pod answers, the receiver gets an answer of the proxy's own, perhaps at once.
@@ -45,9 +46,11 @@ class Call : public std::enable_shared_from_this<Call> {
   const Question question;
   const Patience patience;
   const std::string client;
+  const MeshClient mesh_client;
 
  private:
   void attempt(std::string_view pod_token, bool may_reuse);
+  PodWire* idle_wire(bool http2) const;
   bool may_retry() const;
   bool may_repeat(Failure failure) const;  // without a route's Retry
   void retry();

@@ -7,13 +7,14 @@
 //   hello      descriptor: for the log        identity, draining, ports, ingressPorts
 //   getSocket  port                           descriptor: the socket of that port
 //   addSocket  port; descriptor: its socket   (it is served from the next `set` on)
-//   set        endpoints; optionally rules, secrets, defaultCertificate and ports
+//   set        endpoints; optionally rules, secrets, defaultCertificate, ports, and mesh
+//                                             (null, or certificate, key and state: net/policy/mesh_state.h)
 //   drain
 //   requests   service, seconds               api::RequestCounts
 //
 // After an upgrade or a rollback, a node talks to the proxy of another version. So the framing and these operations
-// must never change incompatibly. The exception is the optional parts of `set`, which a node sends only to a proxy that
-// runs the same executable.
+// must never change incompatibly. The exception is the optional parts of `set` other than mesh, which a node sends only
+// to a proxy that runs the same executable.
 #pragma once
 
 #include <string_view>

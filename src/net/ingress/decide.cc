@@ -138,6 +138,11 @@ std::string forwarded_fields(const http::Request& request, const Visitor& visito
   std::string fields;
   fields.reserve(512);
   const EndToEnd passes(request.headers);
+  if (policy.is_transparent) {
+    for (const auto& [name, value] : request.headers)
+      if (passes(name) && !is_named(name, "Host") && !is_named(name, "Expect")) add_field(fields, name, value);
+    return fields;
+  }
   for (const auto& [name, value] : request.headers)
     if (passes(name) && !is_not_for_clients(name, policy)) add_field(fields, name, value);
   add_field(fields, "X-Real-IP", visitor.name);

@@ -92,6 +92,7 @@ struct Door {
   ByName<Listener> listeners{};
   // Table::hosts are served here too: those with a name before all listeners.
   bool ingresses = false;
+  bool of_mesh = false;  // It has no listeners (mesh_ports.h).
 };
 
 }  // namespace skerry::ingress

@@ -13,6 +13,7 @@
 #include "net/ingress/client_tls.h"
 #include "net/ingress/endpoint_tracker.h"
 #include "net/ingress/external_names.h"
+#include "net/ingress/mesh_translate.h"
 #include "net/ingress/pod_tls.h"
 #include "net/ingress/remarks.h"
 #include "net/ingress/setup_builder.h"
@@ -26,7 +27,7 @@ constexpr seconds kTryPortAgain{2}, kTryProxyAgain{1};
 // date, or for this long if the server cannot be reached.
 constexpr seconds kCatchUpTimeout{10};
 constexpr milliseconds kCatchUpPoll{100};
-constexpr char kEndpointsKey[] = "endpoints";  // only EndpointSlices have changed
+constexpr char kEndpointsKey[] = "endpoints";  // only EndpointSlices or the state of the mesh have changed
 
 bool asks_the_same(const api::Object& a, const api::Object& b) {
   return a.meta().uid == b.meta().uid && a.meta().generation == b.meta().generation &&
@@ -73,6 +74,7 @@ class NodeEntrance final : public Entrance, client::Reconciler {
       for (Object ingress : ingresses_.all()) keep_secrets(ingress->key());
     });
     p_.guest.follow([this] { rules_changed(); });
+    if (p_.mesh != nullptr) p_.mesh->on_mesh_change([this] { controller_.enqueue(kEndpointsKey); });
   }
 
   void start() override {
@@ -80,7 +82,7 @@ class NodeEntrance final : public Entrance, client::Reconciler {
     services_.add_handler([this](Object before, Object after) {
       const api::Object& service = after ? *after : *before;
       const bool in_rules = api::IngressCharter::stands_in(service) || service.key() == issuer::kChallengesKey ||
-                            named_services_.lock()->contains(service.key());
+                            has_mesh_ || named_services_.lock()->contains(service.key());
       if (!in_rules && !endpoints_.is_backend(service.key())) return;
       if (before && after && without_history(before->json()) == without_history(after->json())) return;
       if (in_rules) rules_changed();
@@ -143,9 +145,44 @@ class NodeEntrance final : public Entrance, client::Reconciler {
   }
 
   bool update_endpoints() {
+    const policy::MeshFeed::Snapshot mesh = read_mesh();
+    if (mesh.state.empty() == has_mesh_) return false;
+    const Result<std::string> message = mesh.state == sent_mesh_ ? std::string() : mesh_message(mesh);
+    if (!message) return false;
     const Json changes = endpoints_.take_changes();
-    if (!changes.empty()) proxy_is_current_ = supervisor_.set_endpoints(json::dump(changes)).has_value();
+    if (!changes.empty() || !message->empty())
+      proxy_is_current_ = supervisor_.set_endpoints(json::dump(changes), *message).has_value();
+    if (proxy_is_current_) note_mesh_sent(mesh);
     return proxy_is_current_;
+  }
+
+  policy::MeshFeed::Snapshot read_mesh() const { return p_.mesh ? p_.mesh->mesh() : policy::MeshFeed::Snapshot(); }
+
+  Result<std::string> mesh_message(const policy::MeshFeed::Snapshot& mesh) const {
+    if (mesh.state.empty()) return std::string("null");
+    const http::ServerTls own = TRY(p_.mesh_key.get());
+    return R"({"certificate":)" + json::dump(own.cert_pem) + R"(,"key":)" + json::dump(own.key_pem) + R"(,"state":)" +
+           mesh.state + "}";
+  }
+
+  void note_mesh_sent(const policy::MeshFeed::Snapshot& mesh) {
+    sent_mesh_ = mesh.state;
+    if (!has_mesh_) return;
+    p_.mesh->set_mesh_fault(mesh_port_fault_);
+    p_.mesh->note_mesh_applied(mesh.version);
+    if (mesh_port_fault_.empty()) p_.mesh_key.publish();
+  }
+
+  Result<Supervisor::Refused> serve(const Json& secrets, const std::string& endpoints,
+                                    const policy::MeshFeed::Snapshot& mesh) {
+    const std::string message = TRY(mesh_message(mesh));
+    Supervisor::Refused refused =
+        TRY(supervisor_.serve({rules_, json::dump(secrets), endpoints, table_.doors, message}));
+    mesh_port_fault_.clear();
+    for (const Door& door : table_.doors)
+      if (door.of_mesh && refused.contains(door.port)) mesh_port_fault_ = "cannot open " + refused[door.port];
+    note_mesh_sent(mesh);
+    return refused;
   }
 
   Result<client::Outcome> update_all() {
@@ -153,6 +190,11 @@ class NodeEntrance final : public Entrance, client::Reconciler {
     const bool was_current = is_mirror_current();
     waits_for_lookup_ = false;
     if (catching_up_ && should_wait(was_current)) return client::Outcome{kCatchUpPoll};
+    const policy::MeshFeed::Snapshot mesh = read_mesh();
+    // The running proxy still carries the mesh, whose first plan is on its way.
+    if (catching_up_ && mesh.is_expected && mesh.state.empty() && supervisor_.inherited_ports())
+      return client::Outcome{kCatchUpPoll};
+    if (has_mesh_.exchange(!mesh.state.empty()) == mesh.state.empty()) rules_changed_ = true;
     if (rules_changed_.exchange(false) || catching_up_) read_rules();
     std::set<Remark> remarks;
     const std::string endpoints = json::dump(gather_endpoints(remarks));
@@ -163,17 +205,18 @@ class NodeEntrance final : public Entrance, client::Reconciler {
 
     client::Outcome outcome;
     Supervisor::Refused refused;
-    const bool serves = !served_.empty() || !answers_.empty();
+    const bool serves = !served_.empty() || !answers_.empty() || has_mesh_;
     if (!serves) {
       supervisor_.stop_serving();
     } else if (const MonoTime now = p_.executor.clock().mono(); now < retry_at_) {
       return client::Outcome{std::chrono::ceil<milliseconds>(retry_at_ - now)};
-    } else if (auto served = supervisor_.serve({rules_, json::dump(secrets), endpoints, table_.doors})) {
+    } else if (auto served = serve(secrets, endpoints, mesh)) {
       refused = std::move(*served);
       proxy_is_current_ = true;
     } else {
       LOG_WARN("ingress", "cannot update the proxy: " << served.error().message);
       retry_at_ = now + kTryProxyAgain;
+      if (has_mesh_) p_.mesh->set_mesh_fault(served.error().message);
       p_.report_fitness(balancer::Fitness::kImpaired);  // An earlier proxy may still be serving.
       return client::Outcome{kTryProxyAgain};
     }
@@ -183,6 +226,7 @@ class NodeEntrance final : public Entrance, client::Reconciler {
         if (is_ingress_port(settings_, port) != needs.ingress.empty())
           remarks.insert({needs.ingress, "PortTaken", "node " + p_.node + " cannot open " + why});
     }
+    if (has_mesh_ && !mesh_port_fault_.empty()) remarks.insert({"", "PortTaken", "the mesh " + mesh_port_fault_});
     note_challenges(refused);
     p_.report_fitness(fitness_without(refused));
     if (p_.serves_on) p_.serves_on(serves ? ingress_ports(refused) : std::set<uint16_t>());
@@ -224,7 +268,8 @@ class NodeEntrance final : public Entrance, client::Reconciler {
   // They are answered behind every door of their kind.
   void note_challenges(const Supervisor::Refused& refused) {
     bool open[2] = {};
-    for (const Door& door : table_.doors) open[door.tls] |= !door.port.udp && !refused.contains(door.port);
+    for (const Door& door : table_.doors)
+      open[door.tls] |= !door.port.udp && !door.of_mesh && !refused.contains(door.port);
     *answered_.lock() = answers_.tokens(open[false], open[true]);
   }
 
@@ -264,6 +309,7 @@ class NodeEntrance final : public Entrance, client::Reconciler {
     const api::ObjectPtr gateways = services_.get(api::GatewayCharter::kKey);
     settings_ = rules.settings =
         rules.ingresses.empty() && gateways ? api::ingress_settings_in(gateways->json()) : charter.settings;
+    if (has_mesh_) rules.mesh_services = list_mesh_services(services_.all(), api::GatewayCharter::of(gateways).routed);
     Translation made = translate_with_references(rules);
     rules_ = json::dump(rules.json());
     answers_ = issuer::answers_to(rules.challenges);
@@ -383,7 +429,7 @@ class NodeEntrance final : public Entrance, client::Reconciler {
   Mutex keeping_;           // an Ingress and the charter may change at once; guards the next two
   api::ObjectPtr charter_;  // It lists all hosts, so it is parsed only when it has changed.
   std::set<std::string> served_classes_;
-  std::atomic<bool> rules_changed_{true};
+  std::atomic<bool> rules_changed_{true}, has_mesh_{false};
   Guarded<std::set<std::string>> named_services_;  // those that the translation has read
   Guarded<Json> answered_;                         // the tokens of challenges
 
@@ -395,6 +441,7 @@ class NodeEntrance final : public Entrance, client::Reconciler {
   std::vector<Needs> served_;
   std::map<std::string, Opened> opened_;
   PodTls pod_tls_;
+  std::string sent_mesh_, mesh_port_fault_;
   bool keeps_references_ = false;
   std::optional<ExternalNames> external_names_;
   bool catching_up_ = true;

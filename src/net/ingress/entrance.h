@@ -15,6 +15,7 @@
 #include "net/ingress/proxy_process.h"
 #include "net/ingress/rules.h"
 #include "net/loadbalancer/fitness.h"
+#include "net/policy/mesh_feed.h"
 
 namespace skerry::ingress {
 
@@ -28,6 +29,12 @@ class Entrance {
     std::function<Json(const std::function<api::ObjectPtr(const client::Reference&)>& find)> rules;
     GuestTranslator translate;
   };
+  // The node's certificate in the mesh.
+  struct MeshKey {
+    std::function<Result<http::ServerTls>()> get{};
+    // Called after each update of a proxy that accepts tunnels with it. It must not block.
+    std::function<void()> publish{};
+  };
   struct Parts {
     std::string node;
     client::NodeSources& mirror;                               // not started yet; calls it until it is stopped
@@ -40,6 +47,8 @@ class Entrance {
     std::function<void(const std::set<uint16_t>&)> serves_on = nullptr;
     // Gets whether all, some or none of those ports work, for the election of the floating address.
     std::function<void(balancer::Fitness)> report_fitness = [](balancer::Fitness) {};
+    policy::MeshFeed* mesh = nullptr;  // outlives it
+    MeshKey mesh_key{};
   };
   static std::unique_ptr<Entrance> make(Parts parts);
   virtual ~Entrance() = default;

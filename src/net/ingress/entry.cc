@@ -32,6 +32,12 @@ const Listener* listener_for(const Table& table, const Door& door, std::string_v
 }
 
 Entry entry_for(const Table& table, const Visitor& visitor, std::string_view name) {
+  if (visitor.mesh.address) {
+    const MeshFrontend* frontend = table.mesh_frontend(visitor.local, visitor.port);
+    if (frontend == nullptr) return {.status = 503};
+    const Site* routes = table.mesh_site(*frontend, visitor.mesh.identity);
+    return {routes != nullptr ? routes : &frontend->unrouted};
+  }
   if (visitor.door == 0) return ingress_entry(table, visitor, name);
   const Door* door = table.door({visitor.door}, visitor.local);
   if (!door) return {};

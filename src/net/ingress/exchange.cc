@@ -90,8 +90,8 @@ void Exchange::add_mirror(const Mirror& mirror) {
 
 std::shared_ptr<Call> Exchange::make_call(BackendPtr backend, Question question, Receiver* receiver,
                                           const Retry* retry) {
-  return std::make_shared<Call>(board_, std::move(backend), std::move(question), policy().patience, retry,
-                                visitor_.name, receiver);
+  return std::make_shared<Call>(board_, std::move(backend), std::move(question), policy().patience, retry, visitor_,
+                                receiver);
 }
 
 void Exchange::check_password(const Claim& claim, http::Headers challenge, std::function<void()> if_right) {

@@ -1,8 +1,7 @@
 // HTTP/1.1 and upgrades from a client: one request at a time, and nothing of the next is looked at before.
-#include <sys/socket.h>
-
 #include "net/ingress/client_wire.h"
 #include "net/ingress/http1.h"
+#include "net/ingress/sockets.h"
 #include "net/ingress/tolerance.h"
 
 namespace skerry::ingress {
@@ -42,8 +41,7 @@ class Http1ClientWire final : public Wire, public Receiver {
 
   // To an HTTP/1.0 client, an orderly close would mark the end of a body that was cut short.
   void reset_connection() {
-    const linger at_once{.l_onoff = 1, .l_linger = 0};
-    ::setsockopt(transport_.fd(), SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
+    reset_on_close(transport_.fd());
     close();
   }
 

@@ -264,6 +264,7 @@ class Http2ClientWire final : public Wire, Http2Session::Listener {
 }  // namespace
 
 std::shared_ptr<Wire> make_http2_client_wire(Switchboard& board, Visitor visitor) {
+  visitor.mesh.speaks_http2 = static_cast<bool>(visitor.mesh.address);
   return std::make_shared<Http2ClientWire>(board, std::move(visitor));
 }
 

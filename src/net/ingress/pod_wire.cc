@@ -1,5 +1,7 @@
 #include "net/ingress/pod_wire.h"
 
+#include <algorithm>
+
 #include "lib/base/url.h"
 #include "net/ingress/sockets.h"
 
@@ -22,22 +24,25 @@ std::string own_host_of(const Target& target, const Endpoint& endpoint) {
 
 }  // namespace
 
-PodWire* PodWire::connect(Wires& wires, const Backend& backend, PodPtr pod, bool http2) {
+PodWire* PodWire::connect(Wires& wires, Hop hop, const Backend& backend, PodPtr pod, bool http2) {
   if (backend.target.tls && !backend.tls) return nullptr;
-  http::Transport transport(dial(pod->endpoint, false).release());
+  http::Transport transport = std::move(hop.transport);
   if (transport.fd() < 0) return nullptr;
   if (backend.tls && !transport.use_tls(backend.tls, false, backend.target.trust.name)) return nullptr;
   const auto wire = (http2 ? make_http2_pod_wire : make_http1_pod_wire)(wires, std::move(transport));
   if (backend.target.own_host_header) wire->host_ = own_host_of(backend.target, pod->endpoint);
   wire->pod_ = std::move(pod);
   wire->tls_ = backend.tls;
+  wire->link_ = std::move(hop.link);
+  wire->http2_ = http2;
   wire->open(true);
   return wire.get();
 }
 
 void PodWire::carry(std::shared_ptr<Call> call) {
-  if (reused_) pod_->idle.pop_back();
+  if (reused_) pod_->idle.erase(std::next(std::find(pod_->idle.rbegin(), pod_->idle.rend(), this)).base());
   call_ = std::move(call);
+  mesh_client_ = call_->mesh_client.address;
   wrote_ = checked_ = now();
   ask(call_->question);
   want_turn();
@@ -54,7 +59,7 @@ size_t PodWire::work(std::string_view input) {
   if (abandoned_ && !established_ && now() - heard_ >= kTellingWait) pod_->note_unreached(now());
   if (abandoned_) close();
   else if (const auto call = call_; established_) return listen(input, call.get());
-  else if (broken_) fail(Failure::kUnreached);
+  else if (broken_) fail(link_ && link_->was_denied() ? Failure::kDenied : Failure::kUnreached);
   return 0;
 }
 

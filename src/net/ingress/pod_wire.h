@@ -6,15 +6,20 @@
 #pragma once
 
 #include "net/ingress/call.h"
+#include "net/ingress/hop.h"
 
 namespace skerry::ingress {
 
 class PodWire : public Wire {
  public:
   // Null if it fails at once.
-  static PodWire* connect(Wires& wires, const Backend& backend, PodPtr pod, bool http2);
+  static PodWire* connect(Wires& wires, Hop hop, const Backend& backend, PodPtr pod, bool http2);
   using Wire::Wire;
 
+  // A connection of the mesh was allowed for one client only.
+  bool can_carry(const MeshClient& client, bool http2) const {
+    return http2 == http2_ && client.address == mesh_client_;
+  }
   void carry(std::shared_ptr<Call> call);
   virtual void send(std::string_view data) = 0;
   virtual void finish() = 0;
@@ -47,7 +52,9 @@ class PodWire : public Wire {
   http::SslContext tls_;
   MonoTime checked_{};       // the last check of the pod, or the start of the call
   MonoTime acknowledged_{};  // the last check that found nothing outstanding
-  bool probing_ = false;     // with TCP keepalives
+  IpAddress mesh_client_{};
+  bool http2_ = false;
+  bool probing_ = false;  // with TCP keepalives
   bool reached_ = false, reused_ = false, abandoned_ = false;
 };
 

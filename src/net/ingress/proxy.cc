@@ -53,6 +53,13 @@ void Proxy::set_endpoints(EndpointChanges changes) {
   });
 }
 
+void Proxy::set_mesh(std::shared_ptr<const Mesh> mesh) {
+  loop_.post([this, mesh = std::move(mesh)] {
+    board_.mesh = mesh;
+    board_.wires.apply(mesh.get());
+  });
+}
+
 void Proxy::set_ports(const std::map<Port, os::Fd>& sockets) {
   auto before = std::exchange(ports_, {});
   for (const auto& [port, socket] : sockets) ports_.insert(before.extract(port));

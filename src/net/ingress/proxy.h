@@ -20,6 +20,8 @@ class Proxy {
   void set(Setup setup);
   // The same for some targets of the last setup.
   void set_endpoints(EndpointChanges changes);
+  // Also for the connections that there are. Null: there is no mesh.
+  void set_mesh(std::shared_ptr<const Mesh> mesh);
   // Serves copies of these sockets, and closes all other ports. A port that is open keeps the socket that it has.
   void set_ports(const std::map<Port, os::Fd>& sockets);
 

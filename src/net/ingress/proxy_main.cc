@@ -163,10 +163,25 @@ class ProxyMain {
     } else {
       proxy_->set_endpoints(builder_.update_endpoints(json::find(request, "endpoints")));
     }
+    if (request.contains("mesh")) TRY(set_mesh(json::find(request, "mesh")));
     if (!request.contains("ports")) return {};
     auto offered = std::exchange(sockets_, {});
     for (const Json& port : json::list_of(request, "ports")) sockets_.insert(offered.extract(port_from_json(port)));
     proxy_->set_ports(sockets_);
+    return {};
+  }
+
+  Status set_mesh(const Json& value) {
+    if (value.is_null()) {
+      proxy_->set_mesh(nullptr);
+      return {};
+    }
+    const std::string certificate = json::str(value, "certificate");
+    if (certificate != mesh_certificate_) TRY(set_mesh_certificate(mesh_tls_, {certificate, json::str(value, "key")}));
+    mesh_certificate_ = certificate;
+    const auto mesh = std::make_shared<Mesh>(mesh_tls_);
+    mesh->state = policy::MeshState::from_json(json::find(value, "state"));
+    proxy_->set_mesh(mesh);
     return {};
   }
 
@@ -175,6 +190,8 @@ class ProxyMain {
   const std::function<std::string()> ready_file_version_;
   SystemClock clock_;
   SetupBuilder builder_;
+  Mesh mesh_tls_;  // without a state
+  std::string mesh_certificate_;
   std::map<Port, os::Fd> sockets_;
   std::unique_ptr<Proxy> proxy_;  // from the first setup on
   os::Fd node_;

@@ -4,10 +4,12 @@
 
 #include <algorithm>
 
+#include "kube/api/mesh.h"
 #include "net/ingress/alarms.h"
 #include "net/ingress/client_wire.h"
 #include "net/ingress/entry.h"
 #include "net/ingress/hello.h"
+#include "net/ingress/mesh_ports.h"
 #include "net/ingress/relay.h"
 
 namespace skerry::ingress {
@@ -146,7 +148,9 @@ class Arrival final : public BareWire, public http::HandshakeQueue::Entry {
 
 void Reception::take(http::Transport transport, const Ends& ends) {
   const Door* door = board_.setup.table->door({ends.to.port}, ends.to.address);
-  if (!door) return;
+  if (!door || (door->of_mesh && !board_.mesh)) return;
+  if (door->of_mesh)
+    return (ends.to.port == api::mesh::kCapturePort ? take_captured : take_tunnel)(board_, std::move(transport), ends);
   Visitor visitor{.address = ends.from.address,
                   .name = ends.from.address.str(),
                   .tls = door->tls,

@@ -1,6 +1,7 @@
 #include "net/ingress/relay.h"
 
 #include "net/ingress/access_log.h"
+#include "net/ingress/hop.h"
 #include "net/ingress/sockets.h"
 
 namespace skerry::ingress {
@@ -12,8 +13,10 @@ constexpr int kMostPodsTried = 3;
 // Either side. The end of its input is passed on as the end of the other's output, and the other direction goes on.
 class Pipe : public Wire {
  public:
-  Pipe(Wires& wires, http::Transport transport, std::string client)
-      : Wire(wires, std::move(transport)), client_(std::move(client)) {}
+  Pipe(Wires& wires, http::Transport transport, std::string client, bool of_mesh)
+      : Wire(wires, std::move(transport)), client_(std::move(client)), of_mesh_(of_mesh) {
+    resets_unless_ended_ = of_mesh;
+  }
 
   void pair_with(Pipe& other) { other_ = &other, other.other_ = this; }
 
@@ -31,7 +34,7 @@ class Pipe : public Wire {
   void on_closed() override {
     if (Pipe* other = part()) other->let_go();
   }
-  MonoTime deadline() const override { return std::max(heard_, wrote_) + kRelayIdles; }
+  MonoTime deadline() const override { return of_mesh_ ? MonoTime::max() : std::max(heard_, wrote_) + kRelayIdles; }
 
   Pipe* part() {
     if (other_) other_->other_ = nullptr;
@@ -41,18 +44,21 @@ class Pipe : public Wire {
     const auto alive = shared_from_this();
     if (!established_) return close();
     wrote_ = now();
-    leave();
+    if (of_mesh_ && !was_given_end_) abort();
+    else leave();
     want_turn();
   }
 
   const std::string client_;
+  const bool of_mesh_;
   Pipe* other_ = nullptr;
   uint64_t given_ = 0;  // bytes
 
  private:
   void pass_end() {
     passed_end_ = true;
-    other_->end_output();
+    other_->was_given_end_ = !broken_ || !of_mesh_;
+    if (other_->was_given_end_) other_->end_output();
     if (!broken_ && !other_->passed_end_) return;
     part()->let_go();
     let_go();
@@ -63,13 +69,19 @@ class Pipe : public Wire {
   std::string_view client() const override { return client_; }
   size_t bytes_kept() const override { return 0; }
 
-  bool passed_end_ = false;
+  bool passed_end_ = false, was_given_end_ = false;
 };
 
 class ClientPipe final : public Pipe {
  public:
-  ClientPipe(Switchboard& board, BackendPtr backend, std::string header, const Visitor& visitor)
-      : Pipe(board.wires, {}, visitor.name), backend_(std::move(backend)), header_(std::move(header)) {
+  ClientPipe(Switchboard& board, http::Transport transport, BackendPtr backend, std::string header,
+             const Visitor& visitor, std::string pod_token = "")
+      : Pipe(board.wires, std::move(transport), visitor.name, static_cast<bool>(visitor.mesh.address)),
+        board_(board),
+        backend_(std::move(backend)),
+        header_(std::move(header)),
+        pod_token_(std::move(pod_token)),
+        mesh_client_(visitor.mesh) {
     backend_->tally->begin(now());
     if (!board.setup.log) return;
     line_ = std::make_unique<AccessLine>(board.setup.log, visitor, "TCP");
@@ -85,6 +97,8 @@ class ClientPipe final : public Pipe {
   }
   void on_reached() {
     tried_ = kMostPodsTried;
+    if (of_mesh_) set_slow_keepalive(transport_.fd());
+    if (!mesh_client_.peer_key.empty()) out_ += kTunnelConnected;
     want_turn();
   }
 
@@ -96,8 +110,10 @@ class ClientPipe final : public Pipe {
     Pipe::on_closed();
   }
 
+  Switchboard& board_;
   const BackendPtr backend_;
-  const std::string header_;
+  const std::string header_, pod_token_;
+  const MeshClient mesh_client_;
   std::unique_ptr<AccessLine> line_;
   PodPtr lost_;  // the last that was not reached
   int tried_ = 0;
@@ -105,11 +121,14 @@ class ClientPipe final : public Pipe {
 
 class PodPipe final : public Pipe {
  public:
-  PodPipe(Wires& wires, os::Fd fd, std::string client, PodPtr pod, std::string header, seconds connect_timeout)
-      : Pipe(wires, http::Transport(fd.release()), std::move(client)),
+  PodPipe(Wires& wires, Hop hop, std::string client, bool of_mesh, PodPtr pod, std::string header,
+          seconds connect_timeout)
+      : Pipe(wires, std::move(hop.transport), std::move(client), of_mesh),
         pod_(std::move(pod)),
         connect_timeout_(connect_timeout) {
     out_ = std::move(header);
+    link_ = std::move(hop.link);
+    if (of_mesh) set_slow_keepalive(transport_.fd());
   }
 
  private:
@@ -121,7 +140,8 @@ class PodPipe final : public Pipe {
   }
   MonoTime deadline() const override { return established_ ? Pipe::deadline() : heard_ + connect_timeout_; }
   void on_late() override {
-    if (!established_ && other_) static_cast<ClientPipe*>(part())->on_unreached(pod_);
+    const bool was_denied = link_ && link_->was_denied();
+    if (!established_ && other_ && !was_denied) static_cast<ClientPipe*>(part())->on_unreached(pod_);
     close();
   }
 
@@ -131,11 +151,13 @@ class PodPipe final : public Pipe {
 
 size_t ClientPipe::work(std::string_view input) {
   while (!other_) {
-    const PodPtr pod = broken_ || tried_++ >= kMostPodsTried ? nullptr : backend_->choose("", now(), lost_.get());
-    if (!pod) return close(), 0;
-    if (os::Fd fd = dial(pod->endpoint, false)) {
+    const PodPtr pod =
+        broken_ || tried_++ >= kMostPodsTried ? nullptr : backend_->choose(pod_token_, now(), lost_.get());
+    Hop hop = pod ? open_hop(board_, backend_->target, pod->endpoint, mesh_client_) : Hop();
+    if (!pod || hop.is_denied) return close(), 0;
+    if (hop.transport.fd() >= 0) {
       const bool can_fail_over = tried_ < kMostPodsTried && backend_->has_alternative_to(*pod, now());
-      const auto pipe = std::make_shared<PodPipe>(wires_, std::move(fd), client_, pod, header_,
+      const auto pipe = std::make_shared<PodPipe>(wires_, std::move(hop), client_, of_mesh_, pod, header_,
                                                   can_fail_over ? kFailOverAfter : kRelayConnectsWithin);
       pair_with(*pipe);
       pipe->open(true);
@@ -156,8 +178,15 @@ BackendPtr next_backend(const Switchboard& board, const Stream& stream, const Ip
 std::shared_ptr<Wire> make_relay(Switchboard& board, const Stream& stream, const Visitor& visitor, const Ends& ends) {
   BackendPtr backend = next_backend(board, stream, visitor.address);
   if (!backend) return nullptr;
-  return std::make_shared<ClientPipe>(
-      board, std::move(backend), stream.proxy_protocol ? write_proxy_header(stream.proxy_protocol, ends) : "", visitor);
+  return std::make_shared<ClientPipe>(board, http::Transport(), std::move(backend),
+                                      stream.proxy_protocol ? write_proxy_header(stream.proxy_protocol, ends) : "",
+                                      visitor);
+}
+
+std::shared_ptr<Wire> make_mesh_relay(Switchboard& board, http::Transport transport, BackendPtr backend,
+                                      const Visitor& visitor, std::string pod_token) {
+  return std::make_shared<ClientPipe>(board, std::move(transport), std::move(backend), "", visitor,
+                                      std::move(pod_token));
 }
 
 }  // namespace skerry::ingress

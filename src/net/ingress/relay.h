@@ -13,4 +13,9 @@ BackendPtr next_backend(const Switchboard& board, const Stream& stream, const Ip
 // The client's side, without a transport as yet. Null: the client is refused.
 std::shared_ptr<Wire> make_relay(Switchboard& board, const Stream& stream, const Visitor& visitor, const Ends& ends);
 
+// For a connection of the mesh: it never times out, and a reset on one side is a reset on the other. If the visitor has
+// come through a tunnel, the relay answers its request (mesh_link.h).
+std::shared_ptr<Wire> make_mesh_relay(Switchboard& board, http::Transport transport, BackendPtr backend,
+                                      const Visitor& visitor, std::string pod_token = "");
+
 }  // namespace skerry::ingress

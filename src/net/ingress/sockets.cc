@@ -53,6 +53,27 @@ os::Fd dial(const Endpoint& to, bool udp) {
   return fd;
 }
 
+std::optional<Endpoint> original_destination(int socket, bool v4) {
+  constexpr int kOriginalDestination = 80;  // SO_ORIGINAL_DST and IP6T_SO_ORIGINAL_DST
+  os::SocketAddress address;
+  socklen_t size = address.size();
+  if (::getsockopt(socket, v4 ? SOL_IP : SOL_IPV6, kOriginalDestination, address.get(), &size) != 0)
+    return std::nullopt;
+  return endpoint_at(address);
+}
+
+void reset_on_close(int socket) {
+  const linger at_once{.l_onoff = 1, .l_linger = 0};
+  ::setsockopt(socket, SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
+}
+
+void set_slow_keepalive(int socket) {
+  constexpr int kOn = 1, kIdleSeconds = 180, kIntervalSeconds = 20;
+  ::setsockopt(socket, IPPROTO_TCP, TCP_KEEPIDLE, &kIdleSeconds, sizeof kIdleSeconds);
+  ::setsockopt(socket, IPPROTO_TCP, TCP_KEEPINTVL, &kIntervalSeconds, sizeof kIntervalSeconds);
+  ::setsockopt(socket, SOL_SOCKET, SO_KEEPALIVE, &kOn, sizeof kOn);
+}
+
 PeerState peer_state(int socket) {
   tcp_info info{};
   socklen_t size = sizeof info;

@@ -17,6 +17,13 @@ Result<os::Fd> open_port(Port port);
 // Connecting. None if that fails at once.
 os::Fd dial(const Endpoint& to, bool udp);
 
+// Where a connection was going before the kernel redirected it.
+std::optional<Endpoint> original_destination(int socket, bool v4);
+// Closing it will then send a reset.
+void reset_on_close(int socket);
+// An idle connection is probed after three minutes, and given up after three more without a response.
+void set_slow_keepalive(int socket);
+
 // What the kernel knows about the other end of a TCP connection.
 struct PeerState {
   bool connected = false;   // the TCP handshake is complete

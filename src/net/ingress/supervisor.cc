@@ -19,9 +19,10 @@ void append_member(std::string& object, std::string_view name, std::string_view 
   object.append(",\"").append(name).append("\":").append(value).append("}");
 }
 
-std::string set_request(std::string_view endpoints) {
+std::string set_request(std::string_view endpoints, std::string_view mesh) {
   std::string request = R"({"op":"set"})";
   append_member(request, "endpoints", endpoints);
+  if (!mesh.empty()) append_member(request, "mesh", mesh);
   return request;
 }
 
@@ -66,15 +67,16 @@ Result<Supervisor::Refused> Supervisor::serve(const Update& update) {
     sockets_.clear();  // If no process accepts on a port, clients are refused instead of left waiting.
     return configured.error();
   }
-  drain_others(update.endpoints);
+  drain_others(set_request(update.endpoints, update.mesh));
   return refused;
 }
 
-Status Supervisor::set_endpoints(std::string_view endpoints) {
+Status Supervisor::set_endpoints(std::string_view endpoints, std::string_view mesh) {
   const MutexLock lock(mutex_);
   if (!current_) return Error(Reason::kServiceUnavailable, "no proxy process is serving");
-  TRY(current_->call(set_request(endpoints)));
-  drain_others(endpoints);
+  const std::string request = set_request(endpoints, mesh);
+  TRY(current_->call(request));
+  drain_others(request);
   return {};
 }
 
@@ -99,7 +101,7 @@ Supervisor::Refused Supervisor::open_ports(const std::vector<Door>& doors) {
   Refused refused;
   for (const Door& door : doors) {
     if (sockets_.contains(door.port)) continue;
-    auto socket = sockets_.size() < kMostPorts || door.ingresses
+    auto socket = sockets_.size() < kMostPorts || door.ingresses || door.of_mesh
                       ? inherit_or_open(door.port)
                       : Error(Reason::kBadRequest, "port " + std::to_string(door.port.number) + ": too many are open");
     if (socket) sockets_[door.port] = std::move(*socket);
@@ -124,7 +126,7 @@ Status Supervisor::configure_current(const Update& update) {
     current_ = processes_.emplace_back(std::move(started)).get();
     rules_digest_ = secrets_digest_ = "";
   }
-  std::string request = set_request(update.endpoints);
+  std::string request = set_request(update.endpoints, update.mesh);
   if (rules_digest_.empty()) {
     const http::ServerTls own = TRY(default_certificate_());
     append_member(request, "defaultCertificate", json::dump({{"certificate", own.cert_pem}, {"key", own.key_pem}}));
@@ -151,7 +153,7 @@ Status Supervisor::configure_current(const Update& update) {
 }
 
 // A process that fails to respond calls on_failure_, and is removed by the next update.
-void Supervisor::drain_others(std::string_view endpoints) {
+void Supervisor::drain_others(const std::string& request) {
   size_t others = processes_.size() - 1;
   for (auto it = processes_.begin(); it != processes_.end();) {
     ProxyProcess& process = **it;
@@ -170,7 +172,7 @@ void Supervisor::drain_others(std::string_view endpoints) {
       process.draining = true;
       process.ports.clear();
     }
-    (void)process.call(set_request(endpoints));
+    (void)process.call(request);
   }
 }
 

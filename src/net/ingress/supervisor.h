@@ -20,6 +20,7 @@ class Supervisor {
   struct Update {
     std::string_view rules, secrets, endpoints;  // JSON, as setup_builder.h describes it
     const std::vector<Door>& doors;
+    std::string_view mesh = "null";  // JSON, as control_channel.h describes it
   };
   // The ports that cannot be opened, with the reason.
   using Refused = std::map<Port, std::string>;
@@ -33,8 +34,9 @@ class Supervisor {
   std::optional<std::set<uint16_t>> inherited_ports() EXCLUDES_LOCK(mutex_);
   // Applies to the requests and handshakes that come from now on. Each call tries refused ports again.
   Result<Refused> serve(const Update& update) EXCLUDES_LOCK(mutex_);
-  // After a successful serve(): changes the endpoints of some targets, in all processes. After an error, serve() again.
-  Status set_endpoints(std::string_view endpoints) EXCLUDES_LOCK(mutex_);
+  // After a successful serve(): changes the endpoints of some targets, and the mesh unless that is empty, in all
+  // processes. After an error, serve() again.
+  Status set_endpoints(std::string_view endpoints, std::string_view mesh = "") EXCLUDES_LOCK(mutex_);
   // Ends all processes and closes the ports.
   void stop_serving() EXCLUDES_LOCK(mutex_);
   // Leaves the processes running for the next Skerry.
@@ -48,7 +50,7 @@ class Supervisor {
   Refused open_ports(const std::vector<Door>& doors) REQUIRES_LOCK(mutex_);
   Result<os::Fd> inherit_or_open(Port port) REQUIRES_LOCK(mutex_);
   Status configure_current(const Update& update) REQUIRES_LOCK(mutex_);
-  void drain_others(std::string_view endpoints) REQUIRES_LOCK(mutex_);
+  void drain_others(const std::string& request) REQUIRES_LOCK(mutex_);
 
   const ProxyOptions options_;
   const std::function<Result<http::ServerTls>()> default_certificate_;

@@ -142,6 +142,20 @@ const Door* Table::door(Port port, const IpAddress& local) const {
   return for_the_rest;
 }
 
+const MeshFrontend* Table::mesh_frontend(const IpAddress& address, uint16_t port) const {
+  const auto found = mesh_frontends.find({address, port});
+  return found == mesh_frontends.end() ? nullptr : &found->second;
+}
+
+const Site* Table::mesh_site(const MeshFrontend& frontend, std::string_view identity) const {
+  const Target& target = targets[frontend.target];
+  std::array key{target.service, target.port, std::string(identity.substr(0, identity.find('/')))};
+  auto found = mesh_sites.find(key);
+  key.back().clear();
+  if (found == mesh_sites.end()) found = mesh_sites.find(key);
+  return found == mesh_sites.end() ? nullptr : &sites[found->second];
+}
+
 TargetId Table::id_of(const Target& target) {
   const auto [it, added] = ids_.try_emplace(target, targets.size());
   if (added) targets.push_back(target);

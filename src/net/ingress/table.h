@@ -1,6 +1,7 @@
 // Table: where requests go, and on what terms. It knows no kind of the API: those are translated into it.
 #pragma once
 
+#include <array>
 #include <map>
 #include <memory>
 #include <optional>
@@ -109,6 +110,7 @@ struct Policy {
   // As nginx and Traefik: dot segments in a path are resolved, and a response's chunks override its Content-Length.
   bool tolerant = false;
   std::shared_ptr<const std::vector<Middleware>> middlewares{};  // after all of the above; null: none
+  bool is_transparent = false;  // X-Forwarded-For and the like are neither removed nor added.
 
   bool keeps_sessions() const { return !cookie.empty() || !session_header.empty(); }
 };
@@ -185,12 +187,25 @@ struct Site {
   const Route* wider_route(std::string_view name, std::string_view plain_path, const http::Request& request) const;
 };
 
+// A port of a cluster IP, for the pods of the mesh.
+struct MeshFrontend {
+  TargetId target = 0;
+  bool has_affinity = false;
+  Site unrouted{};  // for connections that have outlived their routes
+};
+
 // Its own hosts are those of Ingresses.
 struct Table : Site {
   std::vector<Site> sites{};  // of listeners
   std::vector<Door> doors{};
   std::vector<Target> targets{};
+  std::map<std::pair<IpAddress, uint16_t>, MeshFrontend> mesh_frontends{};
+  // By Service and port, as in Target, and by the namespace of the clients; "" for all others.
+  std::map<std::array<std::string, 3>, SiteId> mesh_sites{};
 
+  const MeshFrontend* mesh_frontend(const IpAddress& address, uint16_t port) const;
+  // The routes for a client with this workload identity. Null: there are none.
+  const Site* mesh_site(const MeshFrontend& frontend, std::string_view identity) const;
   const Door* door(Port port, const IpAddress& local) const;
   TargetId id_of(const Target& target);  // adds it if it is new
 

@@ -33,7 +33,8 @@ void believe_proxies(Visitor& visitor, const http::Headers& headers, const std::
 }
 
 Visit::Visit(const Setup& setup, const Visitor& peer) : setup_(setup), peer_(peer) {
-  if (is_among(setup.settings.forwarded_from, peer.address)) behind_ = std::make_unique<Visitor>(peer);
+  if (!peer.mesh.address && is_among(setup.settings.forwarded_from, peer.address))
+    behind_ = std::make_unique<Visitor>(peer);
 }
 
 void Visit::begin(const http::Request& request, std::string_view protocol) {

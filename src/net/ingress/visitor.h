@@ -5,6 +5,7 @@
 #include <string>
 
 #include "net/ingress/doors.h"
+#include "net/ingress/mesh_link.h"
 
 namespace skerry::ingress {
 
@@ -28,6 +29,7 @@ struct Visitor {
   bool door_tls = false;      // `tls` may be a trusted proxy's word
   std::string server_name{};  // SNI, as plain_host gives it
   std::shared_ptr<const Credentials> credentials{};
+  MeshClient mesh{};  // If it has an address, `local` and `port` are what the pod has dialled.
 };
 
 }  // namespace skerry::ingress

@@ -1,5 +1,7 @@
 #include "net/ingress/wire.h"
 
+#include "net/ingress/sockets.h"
+
 namespace skerry::ingress {
 namespace {
 
@@ -28,6 +30,17 @@ void Wires::take_turns() {
 void Wires::drain() {
   draining_ = true;
   for (Wire* wire : open_) wire->want_turn();
+  take_turns();
+}
+
+void Wires::apply(const Mesh* mesh) {
+  std::vector<std::shared_ptr<Wire>> denied;
+  for (Wire* wire : open_) {
+    if (!wire->link_ && !wire->in_.empty()) wire->want_turn();
+    if (wire->link_ && (mesh == nullptr || !mesh->state.allows(wire->link_->flow)))
+      denied.push_back(wire->shared_from_this());
+  }
+  for (const auto& wire : denied) wire->close();
   take_turns();
 }
 
@@ -66,6 +79,7 @@ void Wire::withdraw() {
 void Wire::close() {
   if (closed_) return;
   withdraw();
+  if (resets_unless_ended_ && !output_ended_) reset_on_close(transport_.fd());
   transport_.close();
   on_closed();
 }
@@ -106,13 +120,14 @@ void Wire::turn() {
   if (in_.empty()) in_ = input.substr(used);
   else drop_front(in_, used);
   flush();
-  if (leaving_ && (broken_ || (ended_ && out_.empty()))) return close();
+  if (leaving_ && (broken_ || ((ended_ || aborting_) && out_.empty()))) return close();
   wait_for_more();
 }
 
 void Wire::establish() {
   if (!writable_ || broken_) return;
-  const Io io = transport_.handshake();
+  Io io = transport_.handshake();
+  if (io == Io::kDone && link_) io = link_->open(transport_);
   established_ = io == Io::kDone;
   readable_ = established_ && transport_.has_buffered();
   writable_ = io != Io::kWantWrite;

@@ -9,6 +9,7 @@
 #include "lib/http/event_loop.h"
 #include "lib/http/pressure.h"
 #include "lib/http/transport.h"
+#include "net/ingress/mesh_link.h"
 #include "net/ingress/message.h"
 
 namespace skerry::ingress {
@@ -24,6 +25,8 @@ class Wires {
   void take_turns();
   // From now on, clients are asked to send further requests over a new connection.
   void drain();
+  // Closes the mesh's connections that it no longer allows, and gives those that wait for it a turn.
+  void apply(const Mesh* mesh);
   bool draining() const { return draining_; }
   bool empty() const { return open_.empty(); }
 
@@ -63,12 +66,16 @@ class Wire : public http::EventSource, public std::enable_shared_from_this<Wire>
   void end_output() { ending_ = true; }  // once all is written
   // The same, and closes when the other side has: to close before would reset what it has not read.
   void leave() { ending_ = leaving_ = true; }
+  // Resets the connection once all is written.
+  void abort() { leaving_ = aborting_ = true; }
   // To a wire without a transport, which begins with `input`.
   void hand_over(Wire& heir, std::string_view input);
   void wait_for(uint32_t epoll_events);  // ends a turn
 
   Wires& wires_;
   http::Transport transport_;
+  std::unique_ptr<MeshLink> link_;    // With one, it is established only when that is open.
+  bool resets_unless_ended_ = false;  // so that a stream that is cut short does not look complete
   std::string out_;
   bool established_ = false;  // connected, and TLS agreed on
   bool ended_ = false;        // no more input will come
@@ -96,7 +103,7 @@ class Wire : public http::EventSource, public std::enable_shared_from_this<Wire>
   size_t held_ = 0;
   uint32_t interest_ = 0;
   bool closed_ = false, has_turn_ = false, readable_ = false, writable_ = true;
-  bool ending_ = false, output_ended_ = false, leaving_ = false;
+  bool ending_ = false, output_ended_ = false, leaving_ = false, aborting_ = false;
 };
 
 // One that reads and writes by itself, and ends each turn with wait_for(). It is counted and timed as all others.

@@ -38,7 +38,8 @@ std::unique_ptr<policy::Enforcer> create_enforcer(const NetworkSettings& setting
                                  .load_notes = [&state](const std::string& prefix) { return state.list(prefix); },
                                  .save_note = save,
                                  .engine = settings.policy_engine,
-                                 .pin_dir = settings.layout.policy_pin_dir()});
+                                 .pin_dir = settings.layout.policy_pin_dir(),
+                                 .service_ranges = settings.service_cidrs});
 }
 
 // A throwaway CA signs it, so that it reveals nothing about the cluster to unauthenticated clients.
@@ -64,6 +65,7 @@ ingress::ProxyOptions ingress_process_options(const app::Layout& layout, NodeCor
 }
 
 std::unique_ptr<ingress::Entrance> create_ingress(const NetworkSettings& settings, NodeCore& core,
+                                                  policy::MeshFeed& mesh, MeshKey& key,
                                                   std::function<void(const std::set<uint16_t>&)> serves_on) {
   const auto report_fitness = [node = settings.fitness](balancer::Fitness fitness) { node->ingress_proxy = fitness; };
   return ingress::Entrance::make({.node = core.options().node_name,
@@ -74,7 +76,9 @@ std::unique_ptr<ingress::Entrance> create_ingress(const NetworkSettings& setting
                                   .guest = gateway::make_guest(core.mirror()),
                                   .process = ingress_process_options(settings.layout, core),
                                   .serves_on = std::move(serves_on),
-                                  .report_fitness = report_fitness});
+                                  .report_fitness = report_fitness,
+                                  .mesh = &mesh,
+                                  .mesh_key = {[&key] { return key.get(); }, [&key] { key.publish(); }}});
 }
 
 }  // namespace
@@ -84,7 +88,9 @@ NodeNetwork::NodeNetwork(NetworkSettings settings, NodeCore& core, client::Clien
       core_(core),
       policies_(create_enforcer(settings_, core, uplink)),
       services_(settings_, core, uplink, *policies_),
-      ingress_(create_ingress(settings_, core, std::bind_front(&NodeNetwork::set_ingress_ports, this))) {
+      mesh_key_(core, uplink),
+      ingress_(create_ingress(settings_, core, *policies_, mesh_key_,
+                              std::bind_front(&NodeNetwork::set_ingress_ports, this))) {
   core.mirror().on_fresh([this](const api::Gvr&) { policies_->look(); });
 }
 

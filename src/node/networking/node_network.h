@@ -22,6 +22,7 @@
 #include "node/agent/network_provider.h"
 #include "node/agent/node_core.h"
 #include "node/common/kubelet_routes.h"
+#include "node/networking/mesh_key.h"
 #include "node/networking/node_services.h"
 #include "node/networking/settings.h"
 
@@ -64,6 +65,7 @@ class NodeNetwork final : public NetworkProvider {
 
   const std::unique_ptr<policy::Enforcer> policies_;
   NodeServices services_;
+  MeshKey mesh_key_;
   const std::unique_ptr<ingress::Entrance> ingress_;
 };
 

@@ -33,6 +33,9 @@ inline constexpr const char* kIscsiLogins = "iscsi-login/";             // + tar
 // net/policy, which cannot include this file.
 inline constexpr const char* kNetworkPolicy = "policy-";  // + "state", or + "pod/" and a pod UID
 
+// node/networking
+inline constexpr const char* kMeshKey = "mesh-key";  // the node's certificate and key in the mesh
+
 // ops/local_api. The first key space contains the others.
 inline constexpr const char* kLocal = "on-site/";
 inline constexpr const char* kLocalChanges = "on-site/changes";             // changes that are not merged yet
@@ -44,8 +47,8 @@ inline constexpr const char* kLocalHeldPods = "on-site/held/";              // +
 
 // NodeState asserts that each key it writes starts with one of these. None may be a prefix of another.
 inline constexpr std::array kAll{
-    kCluster,      kPodStatuses,       kTokens,       kEvents,        kStaticPods,    kCronRuns,
-    kCronSent,     kDevices,           kDeviceClaims, kDeviceDrivers, kVolumeUses,    kVolumesMade,
-    kVolumesSince, kReplicatedVolumes, kAttachments,  kIscsiLogins,   kNetworkPolicy, kLocal};
+    kCluster,     kPodStatuses,  kTokens,        kEvents,     kStaticPods,  kCronRuns,     kCronSent,
+    kDevices,     kDeviceClaims, kDeviceDrivers, kVolumeUses, kVolumesMade, kVolumesSince, kReplicatedVolumes,
+    kAttachments, kIscsiLogins,  kNetworkPolicy, kLocal,      kMeshKey};
 
 }  // namespace skerry::agent::state_keys
