@@ -3,9 +3,11 @@
 #include <list>
 
 #include "kube/api/ingress.h"
+#include "kube/api/mesh.h"
 #include "net/gateway/classes.h"
 #include "net/gateway/conditions.h"
 #include "net/gateway/post.h"
+#include "net/gateway/service_routes.h"
 
 namespace skerry::gateway {
 namespace {
@@ -17,7 +19,7 @@ std::string what_is_left_out(const Rules& rules) {
 
 class Resolver {
  public:
-  explicit Resolver(const World& world) : world_(world), keys_(world), policies_(world) {}
+  explicit Resolver(const World& world) : world_(world), keys_(world), policies_(world), service_routes_(world) {}
 
   Resolution run(const std::vector<Machine>& machines) {
     for (const Item& item : world_.items)
@@ -34,6 +36,9 @@ class Resolver {
       post.add_statuses(out_.statuses);
     }
     if (!out_.charter.plans.empty()) out_.charter.secrets = keys_.all();
+    out_.mesh_plans = service_routes_.plans();
+    for (const auto& entry : out_.mesh_plans) out_.charter.plans.insert(entry.first);
+    out_.charter.routed = service_routes_.services();
     if (!out_.served.empty()) out_.hosts = settle_hosts();
     return std::move(out_);
   }
@@ -74,17 +79,25 @@ class Resolver {
   void add_route(const Item& route) {
     Relatives parents(route, "parents", "parentRef");
     std::optional<Rules> rules;
+    const auto report = [&](const Json& reference, const Rules& read, const Fault& refused) {
+      Conditions conditions(world_, route, parents.before(reference));
+      conditions.unless("Accepted", refused);
+      conditions.unless("ResolvedRefs", read.unresolved);
+      if (!refused && (read.dropped || !read.ignored.empty()))
+        conditions.set("PartiallyInvalid", true, "UnsupportedValue", what_is_left_out(read));
+      parents.add(reference, conditions);
+    };
     for (const Json& reference : json::array_or_empty(route.spec("parentRefs"))) {
+      // Without Skerry's mesh, such a route is another mesh's.
+      if (refers_to_service(reference) && !world_.find(api::kServices, api::mesh::kMarkerKey).is_null()) {
+        const auto [read, refused] = service_routes_.attach(route, reference, memory_);
+        report(reference, read, refused);
+      }
       const Parent* parent = parent_of(route, reference);
       if (parent == nullptr) continue;
       if (!rules) rules = read_rules(world_, policies_, route);
       const Fault refused = parent->post->attach(route, *rules, *parent->item, reference, memory_);
-      Conditions conditions(world_, route, parents.before(reference));
-      conditions.unless("Accepted", refused);
-      conditions.unless("ResolvedRefs", rules->unresolved);
-      if (!refused && (rules->dropped || !rules->ignored.empty()))
-        conditions.set("PartiallyInvalid", true, "UnsupportedValue", what_is_left_out(*rules));
-      parents.add(reference, conditions);
+      report(reference, *rules, refused);
       for (const std::string& service : rules->services)
         if (!refused) policies_.note_use(service, parent->post->gateway());
     }
@@ -118,6 +131,7 @@ class Resolver {
   const World& world_;
   Keys keys_;
   Policies policies_;
+  ServiceRoutes service_routes_;
   std::map<std::string, Fault> classes_;
   std::list<Post> posts_;
   std::map<std::string, Parent> parents_;  // by "Kind namespace/name"

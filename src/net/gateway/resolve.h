@@ -15,6 +15,7 @@ struct Served {
 struct Resolution {
   std::map<const Item*, Json> statuses{};  // null: it stays as it is
   std::vector<Served> served{};
+  std::map<std::string, Json> mesh_plans{};  // by the keys of their ConfigMaps
   api::GatewayCharter charter{};
   api::HostOwners hosts{};  // for the ledger
 };

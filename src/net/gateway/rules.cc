@@ -13,8 +13,12 @@ constexpr size_t kMostBytesOfFilters = 32 << 10;  // each request under way carr
 
 class RuleReader {
  public:
-  RuleReader(const World& world, const Policies& policies, const Item& route)
-      : world_(world), policies_(policies), route_(route), grpc_(route.kind == "GRPCRoute") {}
+  RuleReader(const World& world, const Policies* policies, const Item& route, bool needs_grants)
+      : world_(world),
+        policies_(policies),
+        route_(route),
+        grpc_(route.kind == "GRPCRoute"),
+        needs_grants_(needs_grants) {}
 
   Rules run() {
     out_.planned["key"] = route_.key();
@@ -92,7 +96,8 @@ class RuleReader {
   // Without "service" if it cannot be used.
   Json backend_of(const Json& reference) {
     constexpr char kNotFound[] = "BackendNotFound";
-    Found found = world_.follow(route_, reference, {"Service", api::kServices, "InvalidKind", kNotFound});
+    Found found =
+        world_.follow(route_, reference, {"Service", api::kServices, "InvalidKind", kNotFound, needs_grants_});
     const std::string protocol = route_.kind == "UDPRoute" ? "UDP" : "TCP", what = "Service " + found.key;
     const int64_t number = json::integer(reference, "port");
     const Json* port = nullptr;
@@ -107,7 +112,7 @@ class RuleReader {
     out_.unresolved.note(found.fault);
     Json backend = Json::object();
     if (found.fault) return backend;
-    const auto* policy = policies_.in_force(found.key, json::str(*port, "name"));
+    const auto* policy = policies_ ? policies_->in_force(found.key, json::str(*port, "name")) : nullptr;
     out_.needs_tls |= policy && route_.kind == "TLSRoute";
     if (policy && !of_requests() && route_.kind != "TLSRoute")
       out_.ignored.add("BackendTLSPolicy " + policy->item->key(), "a " + route_.kind + " passes bytes on as they are");
@@ -127,16 +132,20 @@ class RuleReader {
   }
 
   const World& world_;
-  const Policies& policies_;
+  const Policies* policies_;  // null: none apply
   const Item& route_;
-  const bool grpc_;
+  const bool grpc_, needs_grants_;
   Rules out_;
 };
 
 }  // namespace
 
 Rules read_rules(const World& world, const Policies& policies, const Item& route) {
-  return RuleReader(world, policies, route).run();
+  return RuleReader(world, &policies, route, /*needs_grants=*/true).run();
+}
+
+Rules read_mesh_rules(const World& world, const Item& route, bool is_consumer) {
+  return RuleReader(world, nullptr, route, /*needs_grants=*/!is_consumer).run();
 }
 
 }  // namespace skerry::gateway

@@ -24,5 +24,8 @@ struct Rules {
 };
 
 Rules read_rules(const World& world, const Policies& policies, const Item& route);
+// For a Service as the parent. BackendTLSPolicies do not apply. A consumer's route directs only its own namespace's
+// requests, with that namespace's rights, so it needs no ReferenceGrant.
+Rules read_mesh_rules(const World& world, const Item& route, bool is_consumer);
 
 }  // namespace skerry::gateway

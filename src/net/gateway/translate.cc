@@ -5,6 +5,7 @@
 #include "lib/base/strings.h"
 #include "net/gateway/filters.h"
 #include "net/gateway/matches.h"
+#include "net/ingress/mesh_translate.h"
 
 namespace skerry::gateway {
 namespace {
@@ -26,6 +27,12 @@ class PlanReader {
       out_.table.doors.push_back(door);
       door.port.number = door.public_port;
       if (json::boolean(plan_, "shares")) out_.table.doors.push_back(std::move(door));
+    }
+    for (const Json& frontend : json::object_or_empty(json::find(plan_, "frontends"))) {
+      const std::string port = std::to_string(json::integer(frontend, "port"));
+      out_.table.mesh_sites[{json::str(frontend, "service"), port, json::str(frontend, "clients")}] =
+          out_.table.sites.size();
+      out_.table.sites.push_back(site_of(json::list_of(frontend, "routes")));
     }
   }
 
@@ -104,6 +111,7 @@ class PlanReader {
       api::IgnoredFields reported;  // by the server
       const api::FieldPlace place(reported, rule, "");
       const auto policy = std::make_shared<ingress::Policy>(policy_of(place, key + std::to_string(index++), grpc));
+      if (plan_.contains("frontends")) ingress::adapt_to_mesh(*policy);
       ingress::FiltersPtr filters;
       std::vector<ingress::Branch> branches;
       if (!json::boolean(rule, "closed")) {

@@ -10,6 +10,10 @@
 //   trusts     by their policies' keys: authorities, name, altNames
 //   clientCertificate   a Secret, for pods that are spoken to by TLS
 //   shares     its doors are also those of Ingresses
+//
+// The plan of a namespace's routes on Services has only `routes`, and:
+//
+//   frontends  service, port, clients (a namespace, or empty for all), and routes as of a listener
 #pragma once
 
 #include "net/ingress/translate.h"

@@ -12,6 +12,7 @@
 #include "net/gateway/classes.h"
 #include "net/gateway/features.h"
 #include "net/gateway/resolve.h"
+#include "net/gateway/service_routes.h"
 #include "net/gateway/translate.h"
 #include "net/ingress/client_tls.h"
 
@@ -169,6 +170,7 @@ class Warden final : public client::AddOn, client::Reconciler {
       maps.insert(api::kHostLedgerKey);
       note(put_map(api::kHostLedgerKey, "hosts", api::host_lines(resolution.hosts)));
     }
+    for (const auto& [key, plan] : resolution.mesh_plans) note(put_map(key, kPlanField, json::dump(plan)));
     troubles_.clear();
     for (const Served& served : resolution.served) {
       fronts.insert(front_key(*served.gateway));
@@ -278,7 +280,7 @@ class Warden final : public client::AddOn, client::Reconciler {
 
 std::vector<api::Gvr> kinds() {
   std::vector<api::Gvr> all;
-  for (const char* resource : {"gatewayclasses", "gateways", "listenersets", "httproutes", "grpcroutes", "tlsroutes",
+  for (const char* resource : {"gatewayclasses", "gateways", "httproutes", "grpcroutes", "listenersets", "tlsroutes",
                                "tcproutes", "udproutes", "backendtlspolicies"})
     all.push_back({kGroup, "v1", resource});
   all.push_back({kGroup, "v1beta1", "referencegrants"});
@@ -311,6 +313,9 @@ Status offer_class(client::Client& client, const Clock& clock) {
 
 bool needs_warden(const api::Object& object) {
   const api::Meta& meta = object.meta();
+  const Json value = object.json();
+  if (json::str(value, "kind").ends_with("Route"))
+    return std::ranges::any_of(json::list_of(json::find(value, "spec"), "parentRefs"), refers_to_service);
   return !meta.ns.empty() || meta.name != kOwnClass || meta.generation > 1;
 }
 

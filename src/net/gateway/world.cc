@@ -37,7 +37,7 @@ Found World::follow(const Item& from, const Json& reference, const Referent& ref
   Found found{api::make_key(ns, name).substr(0, kLongerThanAnyKey)};
   const std::string what = referent.kind + (" " + found.key);
   const bool permitted =
-      ns == from.ns || std::ranges::any_of(items, [&](const Item& item) {
+      ns == from.ns || !referent.needs_grant || std::ranges::any_of(items, [&](const Item& item) {
         return item.ns == ns && item.kind == "ReferenceGrant" && grants(item, from, referent.kind, name);
       });
   if (!json::str(reference, "group").empty() || json::str(reference, "kind", referent.kind) != referent.kind)

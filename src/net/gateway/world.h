@@ -41,6 +41,7 @@ struct Referent {
   const char* kind;
   const api::Gvr& gvr;
   const char *wrong_kind, *missing;
+  bool needs_grant = true;  // in another namespace
 };
 
 struct Found {
