@@ -54,11 +54,17 @@ class Pod(Host):
         """Waits for its process, and begins to serve in its namespace."""
         pid = self.server.until(f"{self.name} runs", lambda: sh("pgrep", "-fx", "sleep " + self.seconds, check=False).stdout.strip())
         self.path = f"/proc/{pid}/ns/net"
-        self.addresses = self.addresses or [one["ip"] for one in poll(lambda: self.server.must("GET", self.url)["status"].get("podIPs"))]
+        self.addresses = self.addresses or poll(self.reported_addresses)
         in_background(self.accept, self.listen(ECHO_PORT), self.echo)
-        describer: Any = Describer
-        in_background(self.accept, self.listen(HTTP_PORT), lambda connection: describer(connection, ("", 0), self))
+        in_background(self.accept, self.listen(HTTP_PORT), self.describe)
         return self
+
+    def reported_addresses(self) -> list[str]:
+        return [one["ip"] for one in self.server.must("GET", self.url)["status"].get("podIPs", [])]
+
+    def describe(self, connection: socket.socket) -> None:
+        as_server: Any = self
+        Describer(connection, ("", 0), as_server)
 
     def listen(self, port: int) -> socket.socket:
         with inside(self.path):
@@ -140,7 +146,8 @@ class Mesh:
         """Returns its cluster IP."""
         ns, name = key.split("/")
         ports = [{"name": "http", "port": 80, "targetPort": HTTP_PORT}, {"name": "echo", "port": ECHO_PORT}]
-        made = self.server.must("POST", f"/api/v1/namespaces/{ns}/services", {"metadata": {"name": name}, "spec": {"selector": selector, "ports": ports, **spec}})
+        whole: Object = {"selector": selector, "ports": ports, **spec}
+        made = self.server.must("POST", f"/api/v1/namespaces/{ns}/services", {"metadata": {"name": name}, "spec": whole})
         return str(made["spec"]["clusterIP"])
 
     def authorize(self, key: str, **spec: object) -> None:
