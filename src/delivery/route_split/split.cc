@@ -1,0 +1,160 @@
+#include "delivery/route_split/split.h"
+
+#include <algorithm>
+
+#include "lib/base/strings.h"
+
+namespace skerry::route_split {
+namespace {
+
+constexpr size_t kLongestEntry = 16 << 10;
+constexpr size_t kMostRules = 16;  // The Gateway API allows no more.
+
+using Splits = std::map<std::string, Split>;
+
+std::string namespace_of(const Json& route) { return json::str(route, {"metadata", "namespace"}); }
+
+// One split, applied to the rules of a route in the namespace `route_ns`.
+class Splitter {
+ public:
+  Splitter(std::string route_ns, const std::string& rollout, const Split& split)
+      : route_ns_(std::move(route_ns)),
+        ns_(rollout.substr(0, rollout.find('/'))),
+        rule_prefix_("canary." + ns_ + "." + split.canary + "."),
+        split_(split) {}
+
+  bool names_both(const Json& rule) const {
+    const auto names = [&](const std::string& service) {
+      return std::ranges::any_of(json::list_of(rule, "backendRefs"),
+                                 [&](const Json& backend) { return is_service(backend, service); });
+    };
+    return names(split_.stable) && names(split_.canary);
+  }
+
+  void apply(Json::array_t& rules) const {
+    std::erase_if(rules, [&](const Json& rule) { return json::str(rule, "name").starts_with(rule_prefix_); });
+    for (size_t i = 0, count = rules.size(), added = 0; i < count; ++i) {
+      if (!names_both(rules[i])) continue;
+      for (Json& backend : rules[i]["backendRefs"]) {
+        if (is_service(backend, split_.stable)) backend["weight"] = split_.total - split_.weight;
+        if (is_service(backend, split_.canary)) backend["weight"] = split_.weight;
+      }
+      // One rule too many is enough for the API server to refuse the route.
+      if (split_.headers.empty() || rules.size() > kMostRules) continue;
+      // It goes last, so that the user's rules win when they are equally specific.
+      if (Json rule = header_rule(rules[i], added); !rule["matches"].empty()) {
+        rules.push_back(std::move(rule));
+        ++added;
+      }
+    }
+  }
+
+ private:
+  bool is_service(const Json& backend, const std::string& name) const {
+    return backend.is_object() && json::str(backend, "name") == name && json::str(backend, "group").empty() &&
+           json::str(backend, "kind", "Service") == "Service" && json::str(backend, "namespace", route_ns_) == ns_;
+  }
+
+  // A match can have only one condition for each header.
+  bool tests_our_header(const Json& match) const {
+    for (const Json& header : json::list_of(match, "headers"))
+      for (const Json& ours : split_.headers)
+        if (to_lower(json::str(header, "name")) == to_lower(json::str(ours, "name"))) return true;
+    return false;
+  }
+
+  // The copy keeps the rule's matches, filters and timeouts, so the header opens no other way to the pods.
+  Json header_rule(const Json& rule, size_t number) const {
+    Json copy = rule;
+    copy["name"] = rule_prefix_ + std::to_string(number);
+    auto& backends = copy["backendRefs"].get_ref<Json::array_t&>();
+    std::erase_if(backends, [&](const Json& backend) { return !is_service(backend, split_.canary); });
+    for (Json& backend : backends) backend["weight"] = 1;
+
+    Json matches = json::list_of(rule, "matches");
+    if (matches.empty()) matches.push_back(Json::object());
+    copy["matches"] = Json::array();
+    for (Json& match : matches) {
+      if (!match.is_object() || tests_our_header(match)) continue;
+      Json headers = json::list_of(match, "headers");
+      for (const Json& header : split_.headers) headers.push_back(header);
+      match["headers"] = std::move(headers);
+      copy["matches"].push_back(std::move(match));
+    }
+    return copy;
+  }
+
+  const std::string route_ns_, ns_, rule_prefix_;
+  const Split& split_;
+};
+
+void apply_splits(Json& route, const std::string& route_ns, const Splits& splits) {
+  if (!json::find(route, {"spec", "rules"}).is_array()) return;
+  for (const auto& [rollout, split] : splits)
+    Splitter(route_ns, rollout, split).apply(route["spec"]["rules"].get_ref<Json::array_t&>());
+}
+
+// Removes an empty map, as the API server does, so that an unchanged route compares equal.
+void erase_metadata(Json& route, const char* map, const std::string& key) {
+  Json& metadata = route["metadata"];
+  if (!json::find(metadata, map).contains(key)) return;
+  metadata[map].erase(key);
+  if (metadata[map].empty()) metadata.erase(map);
+}
+
+void record(Json& route, const Splits& splits) {
+  Json entries;
+  for (const auto& [rollout, split] : splits) {
+    Json& entry = entries[rollout] =
+        json::object_of("stable", split.stable, "canary", split.canary, "weight", split.weight, "total", split.total);
+    if (!split.headers.empty()) entry["headers"] = split.headers;
+    if (split.label.empty() || split.weight == 0) continue;
+    entry["label"] = split.label;
+    entry["labelValue"] = route["metadata"]["labels"][split.label] = split.label_value;
+  }
+  if (splits.empty()) erase_metadata(route, "annotations", kAnnotation);
+  else route["metadata"]["annotations"][kAnnotation] = json::dump(entries);
+}
+
+}  // namespace
+
+Splits splits_of(const Json& route) {
+  const Json entries = json::parse_json(json::str(route, {"metadata", "annotations", kAnnotation})).value_or(Json());
+  Splits splits;
+  for (const auto& [rollout, entry] : json::object_or_empty(entries).items()) {
+    Split split{.stable = json::str(entry, "stable"),
+                .canary = json::str(entry, "canary"),
+                .weight = json::integer(entry, "weight"),
+                .total = json::integer(entry, "total"),
+                .headers = json::list_of(entry, "headers"),
+                .label = json::str(entry, "label"),
+                .label_value = json::str(entry, "labelValue")};
+    if (split.weight >= 0 && split.total >= std::max<int64_t>(split.weight, 1) &&
+        json::dump(entry).size() <= kLongestEntry)
+      splits[rollout] = std::move(split);
+  }
+  return splits;
+}
+
+bool can_split(const Json& route, const std::string& rollout, const Split& split) {
+  const Splitter splitter(namespace_of(route), rollout, split);
+  return std::ranges::any_of(json::list_of(json::find(route, "spec"), "rules"),
+                             [&](const Json& rule) { return splitter.names_both(rule); });
+}
+
+void set_split(Json& route, const std::string& rollout, const std::optional<Split>& split) {
+  Splits splits = splits_of(route);
+  // The earlier split is undone first, because it may have named other Services or another label.
+  if (const auto earlier = splits.extract(rollout)) {
+    const Split& was = earlier.mapped();
+    apply_splits(route, namespace_of(route), {{rollout, {was.stable, was.canary, 0, was.total}}});
+    erase_metadata(route, "labels", was.label);
+  }
+  if (split) splits[rollout] = *split;
+  apply_splits(route, namespace_of(route), splits);
+  record(route, splits);
+}
+
+void keep_splits(Json& manifest, const Json& live) { apply_splits(manifest, namespace_of(live), splits_of(live)); }
+
+}  // namespace skerry::route_split
