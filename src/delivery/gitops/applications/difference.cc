@@ -5,6 +5,7 @@
 
 #include "delivery/gitops/applications/names.h"
 #include "delivery/render/flux_options.h"
+#include "delivery/route_split/split.h"
 #include "kube/api/catalog.h"
 #include "lib/base/regex.h"
 #include "lib/base/strings.h"
@@ -135,6 +136,9 @@ void leave_to_others(Json& wanted, const Json& live, const Json& rules) {
   const Json& hash = json::find(live, {"spec", "selector", kHash});
   if (id.is("", "Service") && hash.is_string() && json::find(wanted, {"spec", "selector"}).is_object())
     wanted["spec"]["selector"][kHash] = hash;
+  // So are the rules of a route, in which a Rollout sets weights.
+  if (id.is("gateway.networking.k8s.io", "HTTPRoute") || id.is("gateway.networking.k8s.io", "GRPCRoute"))
+    route_split::keep_splits(wanted, live);
 }
 
 }  // namespace skerry::gitops
