@@ -54,6 +54,25 @@ for kind, spec in (("Rollout", {"strategy": {"blueGreen": {"activeService": "db"
                    ("AnalysisRun", {"metrics": []}), ("AnalysisTemplate", {"args": []})):
     s.until("more than the right to the kind is needed for %s" % spec, lambda: [403, 201] == [
         s.call("POST", ARGO + kind.lower() + "s?dryRun=All", argo(kind, "x", spec), token=who)[0] for who in (narrow, editor)])
+s.must("POST", "/apis/rbac.authorization.k8s.io/v1/clusterroles", {"metadata": {"name": "one-route"}, "rules": [
+    {"apiGroups": ["argoproj.io"], "resources": ["*"], "verbs": ["*"]},
+    {"apiGroups": ["gateway.networking.k8s.io"], "resources": ["httproutes"], "resourceNames": ["own"], "verbs": ["patch"]}]})
+s.must("POST", "/apis/rbac.authorization.k8s.io/v1/namespaces/default/rolebindings", {"metadata": {"name": "router"},
+       "roleRef": {"kind": "ClusterRole", "name": "one-route"}, "subjects": [{"kind": "ServiceAccount", "name": "router", "namespace": "default"}]})
+router = s.account_token(name="router", role="only")
+
+
+def routed(**plugin):
+    return {"strategy": {"canary": {"trafficRouting": {"plugins": {"argoproj-labs/gatewayAPI": plugin}}}}}
+
+
+for code, plugin in ((201, {"httpRoute": "own"}), (403, {"httpRoute": "db"}), (403, {"httpRoutes": [{"name": "own"}, {"name": "db"}]}),
+                     (403, {"grpcRoute": "own"}), (403, {"httpRouteSelector": {}}), (403, {"httpRoute": "own", "namespace": "kube-system"})):
+    s.until("with the right to one route, %s gets %d" % (plugin, code),
+            lambda: s.call("POST", ARGO + "rollouts?dryRun=All", argo("Rollout", "x", routed(**plugin)), token=router)[0] == code)
+s.create("Rollout", "routed", **routed(httpRoute="db"))
+check([s.call("PATCH", ARGO + "rollouts/routed", {"spec": change}, token=router, headers=MERGE)[0]
+       for change in ({"strategy": {"canary": {"steps": [{"setWeight": 1}]}}}, {"replicas": 0})] == [403, 200], "the steps need that right, too")
 s.service("db", "db")
 s.deploy("web", 0, {"blueGreen": {"activeService": "db"}})
 s.becomes("the Service of other pods is not taken", "web", "Degraded", words="does not select")
