@@ -93,7 +93,7 @@ spec:
                       analysis: *analysis
                       trafficRouting:
                         type: object
-                        description: Weights by an Ingress, Skerry's own or nginx. Without it, by the number of pods.
+                        description: Weights by an Ingress or by routes of the Gateway API. Without it, by the number of pods.
                         x-kubernetes-preserve-unknown-fields: true
                         properties:
                           maxTrafficWeight: *positive
@@ -106,6 +106,28 @@ spec:
                               annotationPrefix: *text
                               additionalIngressAnnotations: &texts {type: object, additionalProperties: *text}
                               canaryIngressAnnotations: *texts
+                          plugins:
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                            properties:
+                              argoproj-labs/gatewayAPI:
+                                type: object
+                                description: The HTTPRoutes and GRPCRoutes whose rules name both Services.
+                                x-kubernetes-preserve-unknown-fields: true
+                                properties:
+                                  namespace: *text
+                                  httpRoute: *text
+                                  grpcRoute: *text
+                                  httpRoutes: &routes
+                                    type: array
+                                    maxItems: 100
+                                    items: {type: object, x-kubernetes-preserve-unknown-fields: true, properties: {name: *text, useHeaderRoutes: *flag}}
+                                  grpcRoutes: *routes
+                                  httpRouteSelector: &routeSelector {type: object, properties: {matchLabels: *texts, matchExpressions: *list}}
+                                  grpcRouteSelector: *routeSelector
+                                  disableInProgressLabel: *flag
+                                  inProgressLabelKey: *text
+                                  inProgressLabelValue: *text
                       steps:
                         type: array
                         maxItems: 200
@@ -151,4 +173,4 @@ spec:
               canary:
                 type: object
                 x-kubernetes-preserve-unknown-fields: true
-                properties: {weights: {type: object, properties: {canary: *free, stable: *free}}}
+                properties: {weights: {type: object, properties: {canary: *free, stable: *free, verified: *flag}}}

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "delivery/rollouts/gateway_plugin.h"
 #include "delivery/rollouts/providers.h"
 #include "kube/api/ignored_fields.h"
 #include "lib/base/regex.h"
@@ -26,6 +27,15 @@ void check_ignored_in_step(const FieldPlace& step) {
   if (scale["matchTrafficWeight"].value() == true) scale["replicas"].ignore("matchTrafficWeight overrides it");
   if (scale["matchTrafficWeight"].value() == true || scale["replicas"])
     scale["weight"].ignore("replicas or matchTrafficWeight overrides it");
+}
+
+void check_ignored_in_routing(const FieldPlace& canary) {
+  const FieldPlace routing = canary["trafficRouting"], plugin = routing["plugins"][kGatewayPlugin];
+  plugin["configMap"].ignore("Skerry keeps its state in the routes");
+  if (!plugin || routing["nginx"] ||
+      std::ranges::any_of(route_targets(canary.value(), ""), &RouteTarget::uses_header_routes))
+    return;
+  for (const FieldPlace& step : canary["steps"].items()) step["setHeaderRoute"].ignore("no route has useHeaderRoutes");
 }
 
 void check_ignored_in_provider(const FieldPlace& provider) {
@@ -62,6 +72,7 @@ std::vector<std::string> ignored_in_rollout(const Json& spec) {
   for (const char* field : {"prePromotionAnalysis", "postPromotionAnalysis"})
     check_use_of_analysis(root["strategy"]["blueGreen"][field], false);
   if (canary["trafficRouting"]) {
+    check_ignored_in_routing(canary);
     for (const char* field : {"maxSurge", "maxUnavailable"})
       canary[field].ignore("with trafficRouting the weight decides how many pods there are");
   } else {

@@ -225,7 +225,8 @@ bool Planner::weigh_by_route(const Stage& stage) {
   const bool dynamic = json::boolean(strategy_, "dynamicStableScale");
   const bool reached = selects("canaryService", latest_) && !is("abort");
   const int64_t borne = reached ? std::min(weight, seen_.weight) : 0;  // by the canary, now and from now on
-  const int64_t stable_pods = dynamic ? pods_for(std::max<int64_t>(whole - borne, 1)) : replicas_;
+  int64_t stable_pods = dynamic ? pods_for(std::max<int64_t>(whole - borne, 1)) : replicas_;
+  if (!seen_.unconfirmed.empty()) stable_pods = std::clamp(stable_->replicas, stable_pods, replicas_);
   resize(*stable_, stable_pods);
   select("stableService", *stable_);
   if (dynamic && borne < seen_.weight && !carries(*stable_, stable_pods)) {
@@ -236,7 +237,8 @@ bool Planner::weigh_by_route(const Stage& stage) {
   int64_t pods = json::integer(stage.scale, "replicas", pods_for(json::integer(stage.scale, "weight", weight)));
   if (pods == 0 && (weight > 0 || !stage.route.header.is_null() || !stage.route.mirror.is_null())) pods = pods_for(1);
   if (!is("abort")) resize(latest_, frozen() ? std::min(pods, latest_.replicas) : pods);
-  const bool ready = !is("abort") && carries(latest_, pods);
+  // A full promotion switches the stable Service in the end, so it needs no working route.
+  const bool ready = !is("abort") && carries(latest_, pods) && (seen_.unconfirmed.empty() || is("promoteFull"));
   if (!reached) {
     // What the last canary got is not for this one: the weight goes first.
     select("canaryService", ready && seen_.weight == 0 && (pods > 0 || replicas_ == 0) ? latest_ : *stable_);

@@ -25,7 +25,8 @@ struct Observed {
   Json spec, status;                            // the spec has passed check_spec()
   std::vector<Version> versions;                // by revision: the last is that of the template
   std::map<std::string, std::string> selected;  // by Service, the hash; empty: it does not ask for one
-  int64_t weight = 0;                           // of the canary Ingresses
+  int64_t weight = 0;                           // of the canary Ingresses and the routes
+  std::string unconfirmed;                      // why a route may not have that weight in effect; empty: all have
   std::map<std::string, Json> runs;             // by name, the status of each of its AnalysisRuns
   std::string now;
   Age age;

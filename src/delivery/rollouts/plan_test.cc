@@ -15,6 +15,8 @@ Json spec_with(const std::string& more) {
                            more + "}");
 }
 const std::string kRouted = "stableService: s, canaryService: c, trafficRouting: {nginx: {stableIngress: i}}, ";
+const std::string kByGateway =
+    "stableService: s, canaryService: c, trafficRouting: {plugins: {argoproj-labs/gatewayAPI: {httpRoute: r}}}, ";
 
 // Carries plans out, one pod at a time, and looks after each that every request finds a pod. Every other status is
 // lost.
@@ -22,7 +24,8 @@ struct World {
   Observed seen;
   Plan last;
   int64_t time = 0, least_available = 0, most_pods = 1000, measurements = 1;
-  std::string broken;  // the pods of this version never become available
+  std::string broken;            // the pods of this version never become available
+  bool is_gateway_down = false;  // A new weight stays unconfirmed.
 
   explicit World(const std::string& spec) {
     seen.name = "web";
@@ -53,6 +56,7 @@ struct World {
     last = plan(seen);
     seen.versions = last.versions;
     seen.selected = last.selected;
+    if (is_gateway_down && seen.weight != last.route.weight) seen.unconfirmed = "not accepted";
     seen.weight = last.route.weight;
     for (const WantedRun& run : last.runs)
       seen.runs.try_emplace(run.name,
@@ -246,6 +250,35 @@ TEST_CASE("rollouts: a canary by routes") {
   }
 }
 
+TEST_CASE("rollouts: a weight counts only when the routes have confirmed it") {
+  World w("replicas: 4, strategy: {canary: {" + kByGateway +
+          "dynamicStableScale: true, steps: [{setWeight: 50}, {pause: {}}]}}");
+  const auto reported = [&] {
+    const Json& weights = w.seen.status["canary"]["weights"];
+    return weights["canary"]["weight"].dump() + " " + weights["verified"].dump();
+  };
+  w.is_gateway_down = true;
+  CHECK(w.deploy("b") == "Progressing a=4 b=2 c>b s>a 50%");
+  CHECK(reported() == "0 false");
+  CHECK(w.seen.status["currentStepIndex"] == 0);
+  SUBCASE("they confirm it") {
+    w.seen.unconfirmed.clear();
+    CHECK(w.wait() == "Paused a=2 b=2 c>b s>a 50%");
+    CHECK(reported() == "50 true");
+  }
+  SUBCASE("the deadline names the route") {
+    CHECK(w.wait(601).starts_with("Degraded"));
+    CHECK(json::str(w.seen.status, "message").ends_with("; not accepted"));
+  }
+  SUBCASE("an abort does not wait") { CHECK(w.order(Order::kAbort) == "Degraded a=4 b=2 c>a s>a"); }
+  SUBCASE("the next version gets no requests") { CHECK(w.deploy("x") == "Progressing a=4 b=2 x=2 c>a s>a"); }
+  SUBCASE("a full promotion does not wait, but is not healthy") {
+    CHECK(w.order(Order::kPromoteFully) == "Progressing a=4 b=4 c>b s>b");
+    w.seen.unconfirmed.clear();
+    CHECK(w.wait(30) == "Healthy b=4 c>b s>b");
+  }
+}
+
 TEST_CASE("rollouts: blue-green") {
   World w(
       "replicas: 2, strategy: {blueGreen: {activeService: s, previewService: p, previewReplicaCount: 1, "
@@ -278,6 +311,9 @@ TEST_CASE("rollouts: what cannot be done is refused by name") {
   const std::pair<std::string, const char*> cases[] = {
       {"", "either canary or blueGreen"},
       {"canary: {trafficRouting: {istio: {}}}", "trafficRouting.istio is not supported"},
+      {"canary: {trafficRouting: {gatewayAPI: {}}}", "trafficRouting.gatewayAPI is not supported"},
+      {"canary: {trafficRouting: {plugins: {a/b: {}}}}", "plugins.a/b is not supported"},
+      {"canary: {" + kByGateway + "steps: [{setMirrorRoute: {name: a}}]}", "setMirrorRoute requires"},
       {"canary: {steps: [{experiment: {}}]}", "steps[0].experiment is not supported"},
       {"canary: {steps: [{setWeight: 101}]}", "between 0 and 100"},
       {"canary: {steps: [{setWeight: 1, pause: {}}]}", "exactly one"},

@@ -1,6 +1,7 @@
 #include "delivery/rollouts/rollout_controller.h"
 
 #include "control/controllers/object_util.h"
+#include "delivery/rollouts/gateway_routes.h"
 #include "delivery/rollouts/ignored.h"
 #include "delivery/rollouts/status.h"
 #include "delivery/rollouts/templates.h"
@@ -16,12 +17,15 @@ namespace {
 constexpr int64_t kInvalidAgain = 20;  // seconds: a quota or a webhook may change its mind, and nothing tells of it
 
 // The keys of what a Rollout names, of whatever kind; "invalid" if a template might mend it.
+// A selector of routes has the key of their namespace with an empty name.
 std::vector<std::string> named_by(const api::Object& object) {
   const Json rollout = object.json(), &spec = json::find(rollout, "spec");
   std::vector<std::string> keys = services_of(spec);
   for (std::string& name : stable_ingresses_of(spec)) keys.push_back(std::move(name));
   keys.push_back(json::str(spec, {"workloadRef", "name"}));
   for (std::string& key : keys) key = api::make_key(object.meta().ns, key);
+  for (const RouteTarget& target : route_targets(strategy_of(spec), object.meta().ns))
+    keys.push_back("route " + api::make_key(target.ns, target.name));
   if (api::condition_is_true(rollout, "InvalidSpec")) keys.emplace_back("invalid");
   return keys;
 }
@@ -61,6 +65,26 @@ RolloutController::RolloutController(client::AddOnContext& context, client::Even
     if (!after) return;
     for (const std::string& key : manager_of(*after)) queue_.enqueue(key);
   });
+  for (const RouteKind& kind : kRouteKinds) {
+    client::Cache& routes =
+        route_caches_.try_emplace(kind.gvr.resource, client_, context.prompt, kind.gvr).first->second;
+    routes.add_handler([this, &rollouts](auto& before, auto& after) {
+      const api::Object& route = *(after ? after : before);
+      for (const std::string& key : rollouts_splitting(route)) queue_.enqueue(key);
+      for (const std::string& key : {route.key(), api::make_key(route.meta().ns, "")})
+        for (const auto& rollout : rollouts.by_index("names", "route " + key)) queue_.enqueue(rollout->key());
+    });
+  }
+}
+
+void RolloutController::stop() {
+  queue_.stop();
+  for (auto& entry : route_caches_) entry.second.stop();
+}
+
+void RolloutController::watch_routes(const Json& spec) {
+  for (const RouteTarget& target : route_targets(strategy_of(spec), ""))
+    route_caches_.at(target.kind->gvr.resource).start();
 }
 
 Result<client::Outcome> RolloutController::reconcile(const client::Key& key) {
@@ -68,7 +92,10 @@ Result<client::Outcome> RolloutController::reconcile(const client::Key& key) {
   if (!object) {
     stamps_.forget(key);
     settling_.forget(key);
+    // The routes go first, because after a restart only the Services tell that the Rollout existed.
+    const Status released = GatewayRoutes(client_, key).release();
     TRY(release_services(key, {}));
+    TRY(released);
     return client::Outcome{};
   }
   Json rollout = object->json();
@@ -115,6 +142,9 @@ Result<Plan> RolloutController::advance(const api::Object& object, const Json& r
   TRY(check_spec(seen.spec));
   Traffic traffic(client_, meta);
   TRY(traffic.observe(seen));
+  watch_routes(seen.spec);
+  GatewayRoutes routes(client_, object.key());
+  TRY(routes.observe(seen));
   const std::string hash = hash_of_template(seen.spec["template"]);
   // Only before an update: a template that goes later must not stand in the way of an abort or a return.
   if (hash != json::str(seen.status, "currentPodHash") && hash != json::str(seen.status, "stableRS"))
@@ -129,6 +159,8 @@ Result<Plan> RolloutController::advance(const api::Object& object, const Json& r
   TRY(traffic.steer(seen, next));
   TRY(release_services(object.key(), services_of(seen.spec)));
   tell(object, TRY(write_versions(client_, seen, next)));
+  // After the Services and pods, so that an abort takes effect even if a route cannot be written.
+  TRY(routes.steer(strategy_of(seen.spec), next.route));
   for (const WantedRun& wanted : next.runs) {
     if (seen.runs.contains(wanted.name)) continue;
     // A measurement that reached the old pods would let any version pass.

@@ -14,12 +14,13 @@ class RolloutController final : client::Reconciler {
  public:
   RolloutController(client::AddOnContext& context, client::EventRecorder& events);
   void start() { queue_.start(); }
-  void stop() { queue_.stop(); }
+  void stop();
 
  private:
   Result<client::Outcome> reconcile(const client::Key& key) override;
   // Invalid for what the Rollout's owner has to mend.
   Result<Plan> advance(const api::Object& object, const Json& rollout);
+  void watch_routes(const Json& spec);
   Status release_services(const client::Key& key, const std::vector<std::string>& kept);
   Result<Json> run_for(const Json& rollout, const Json& analysis, bool must_end, const std::string& hash);
   Status check_analyses(const Json& rollout, const std::string& hash);
@@ -33,6 +34,8 @@ class RolloutController final : client::Reconciler {
   Stamps stamps_;
   Settling settling_;
   client::Controller queue_;
+  // By resource. Each is started by the first Rollout that uses its kind.
+  std::map<std::string, client::Cache> route_caches_;
 };
 
 }  // namespace skerry::rollouts

@@ -1,5 +1,6 @@
 #include "delivery/rollouts/spec.h"
 
+#include "delivery/rollouts/gateway_plugin.h"
 #include "kube/api/quantity.h"
 #include "kube/api/selector.h"
 #include "lib/base/regex.h"
@@ -7,6 +8,8 @@
 
 namespace skerry::rollouts {
 namespace {
+
+constexpr size_t kMostHeaders = 8;
 
 // A route with nothing but its name takes the one of that name away.
 void set_route(Json& route, const Json& step) {
@@ -38,13 +41,18 @@ Status check_step(const Json& canary, size_t index) {
 
   const Route before = index == 0 ? Route() : stage_at(canary, index - 1).route, after = stage_at(canary, index).route;
   const Json& matches = json::list_of(step.front(), "match");
+  const bool has_ingress = json::find(canary, {"trafficRouting", "nginx"}).is_object();
   if (kind == "setMirrorRoute") {
+    if (!has_ingress) return invalid(path + ".setMirrorRoute requires trafficRouting.nginx");
     for (const Json& match : matches) TRY(only_fields(match, path + ".setMirrorRoute.match", "method path"));
     return check_route(before.mirror, after.mirror, mirror_pattern(step.front()), path);
   }
-  if (matches.empty()) return {};
-  if (matches.size() > 1) return invalid(path + ": Skerry supports one header in a route");
-  return check_route(before.header, after.header, pattern_of(json::find(matches[0], "headerValue")), path);
+  if (matches.size() > (has_ingress ? 1 : kMostHeaders))
+    return invalid(path + ".setHeaderRoute.match: Skerry supports one header for an Ingress, and " +
+                   std::to_string(kMostHeaders) + " for the Gateway API");
+  for (const Json& match : matches)
+    TRY(check_route(before.header, after.header, pattern_of(json::find(match, "headerValue")), path));
+  return {};
 }
 
 Status check_canary(const Json& spec) {
@@ -54,10 +62,13 @@ Status check_canary(const Json& spec) {
                   "steps analysis canaryService stableService trafficRouting maxSurge maxUnavailable "
                   "dynamicStableScale minPodsPerReplicaSet scaleDownDelaySeconds scaleDownDelayRevisionLimit "
                   "abortScaleDownDelaySeconds"));
-  TRY(only_fields(routing, path + ".trafficRouting", "nginx managedRoutes maxTrafficWeight"));
+  TRY(only_fields(routing, path + ".trafficRouting", "nginx plugins managedRoutes maxTrafficWeight"));
+  TRY(check_gateway_plugin(canary));
   if (whole_weight(canary) < 1) return invalid(path + ".trafficRouting.maxTrafficWeight must be at least 1");
-  if (routing.is_object() && (services_of(spec).size() != 2 || stable_ingresses_of(spec).empty()))
-    return invalid(path + ".trafficRouting requires canaryService, stableService and nginx.stableIngress");
+  const bool has_router = !stable_ingresses_of(spec).empty() || !gateway_plugin(canary).is_null();
+  if (routing.is_object() && (services_of(spec).size() != 2 || !has_router))
+    return invalid(path + ".trafficRouting requires canaryService, stableService, and nginx.stableIngress or plugins." +
+                   kGatewayPlugin);
   for (const char* field : {"dynamicStableScale", "scaleDownDelaySeconds"})
     if (routing.is_null() && canary.contains(field) && canary[field] != false)
       return invalid(path + "." + field + " requires trafficRouting");

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "control/controllers/object_util.h"
+#include "delivery/rollouts/gateway_plugin.h"
 #include "kube/api/selector.h"
 #include "lib/base/strings.h"
 
@@ -24,6 +25,18 @@ void put_condition(Json& status, const char* type, const char* value, const char
   anew |= controllers::set_condition(status["conditions"], type, value, reason, message, now);
   for (Json& condition : status["conditions"])
     if (json::str(condition, "type") == type) condition["lastUpdateTime"] = anew ? now : updated;
+}
+
+bool uses_routes(const Observed& seen) { return !gateway_plugin(strategy_of(seen.spec)).is_null(); }
+
+bool waits_for_routes(const Observed& seen, const Plan& plan) {
+  return uses_routes(seen) && (!seen.unconfirmed.empty() || plan.route.weight != seen.weight);
+}
+
+// For routes, it is the last weight that their parents have accepted.
+int64_t reported_weight(const Observed& seen, const Plan& plan) {
+  if (!uses_routes(seen)) return plan.route.weight;
+  return seen.unconfirmed.empty() ? seen.weight : json::integer(seen.status, {"canary", "weights", "canary", "weight"});
 }
 
 void count_pods(const Observed& seen, Plan& plan) {
@@ -55,13 +68,16 @@ void count_pods(const Observed& seen, Plan& plan) {
     status["blueGreen"]["activeSelector"] = active;
     status["blueGreen"]["previewSelector"] = selected_by("previewService");
   } else if (strategy.contains("trafficRouting")) {
+    const int64_t weight = reported_weight(seen, plan);
     for (const bool canary : {true, false}) {
       const char* service = canary ? "canaryService" : "stableService";
       Json& side = status["canary"]["weights"][canary ? "canary" : "stable"];
-      side["weight"] = canary ? plan.route.weight : whole_weight(strategy) - plan.route.weight;
+      side["weight"] = canary ? weight : whole_weight(strategy) - weight;
       side["serviceName"] = json::str(strategy, service);
       side["podTemplateHash"] = selected_by(service);
     }
+    if (uses_routes(seen)) status["canary"]["weights"]["verified"] = !waits_for_routes(seen, plan);
+    else status["canary"]["weights"].erase("verified");
   }
 }
 
@@ -69,6 +85,7 @@ void count_pods(const Observed& seen, Plan& plan) {
 std::string what_is_missing(const Observed& seen, const Plan& plan) {
   const Version& latest = seen.versions.back();
   const int64_t replicas = json::integer(seen.spec, "replicas", 1);
+  if (waits_for_routes(seen, plan)) return "waiting for the weights to be verified";
   if (latest.actual < replicas) return "more replicas need to be updated";
   if (latest.available < replicas) return "updated replicas are still becoming available";
   if (json::str(seen.status, "stableRS") != latest.hash || plan.selected != seen.selected)
@@ -156,7 +173,7 @@ void summarize(const Observed& observed, Plan& plan) {
   count_pods(observed, plan);
   const auto [phase, message] = phase_of(observed, plan);
   status["phase"] = phase;
-  status["message"] = message;
+  status["message"] = observed.unconfirmed.empty() ? message : message + "; " + observed.unconfirmed;
   status["controllerPause"] = !json::list_of(status, "pauseConditions").empty();
   for (const char* flag : {"abort", "controllerPause", "promoteFull"})
     if (!json::boolean(status, flag)) status.erase(flag);

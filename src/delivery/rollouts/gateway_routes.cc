@@ -1,0 +1,131 @@
+#include "delivery/rollouts/gateway_routes.h"
+
+#include <algorithm>
+#include <set>
+
+#include "lib/base/strings.h"
+
+namespace skerry::rollouts {
+namespace {
+
+bool is_target(const RouteTarget& target, const RouteKind& kind, const api::Meta& route) {
+  return target.kind == &kind && target.ns == route.ns &&
+         (target.name.empty() ? target.selector.matches(route.labels) : target.name == route.name);
+}
+
+std::string lacks_route(const RouteTarget& target, const route_split::Split& split) {
+  return target.path + ": the namespace " + target.ns + " has no " +
+         (target.name.empty() ? std::string("matching ") + target.kind->name
+                              : target.kind->name + (" " + in_quotes(target.name))) +
+         " with a rule whose backendRefs name both " + in_quotes(split.stable) + " and " + in_quotes(split.canary);
+}
+
+}  // namespace
+
+std::vector<std::string> rollouts_splitting(const api::Object& route) {
+  std::vector<std::string> rollouts;
+  // Most routes have no split, and are not parsed.
+  if (route.bytes()->find(route_split::kAnnotation) == std::string::npos) return rollouts;
+  for (const auto& entry : route_split::splits_of(route.json())) rollouts.push_back(entry.first);
+  return rollouts;
+}
+
+std::string GatewayRoutes::Found::title() const {
+  return kind->name + (" " + in_quotes(json::str(value, {"metadata", "name"})));
+}
+
+Result<std::string> GatewayRoutes::load(const Json& canary) {
+  const std::vector<RouteTarget> targets = route_targets(canary, api::split_key(rollout_).first);
+  const route_split::Split split = split_for(canary, {});
+  std::set<const RouteTarget*> met;
+  for (const RouteKind& kind : kRouteKinds) {
+    // In all namespaces, because the Rollout may have named another one before.
+    const Result<api::List> all = client_.list(kind.gvr, "");
+    if (!all && all.error().is(Reason::kNotFound)) continue;
+    if (!all) return all.error();
+    for (const api::ObjectPtr& object : all->items) {
+      Found route{&kind, Json()};
+      for (const RouteTarget& target : targets) {
+        if (!is_target(target, kind, object->meta())) continue;
+        route.value = object->json();
+        if (!route_split::can_split(route.value, rollout_, split)) break;
+        met.insert(&target);
+        route.is_used = true;
+        route.uses_header_routes |= target.uses_header_routes;
+      }
+      if (!route.is_used && std::ranges::count(rollouts_splitting(*object), rollout_) == 0) continue;
+      if (route.value.is_null()) route.value = object->json();
+      routes_.push_back(std::move(route));
+    }
+  }
+  for (const RouteTarget& target : targets)
+    if (!met.contains(&target)) return lacks_route(target, split);
+  return std::string();
+}
+
+Status GatewayRoutes::observe(Observed& observed) {
+  const Json &canary = strategy_of(observed.spec), &reported = json::find(observed.status, {"canary", "weights"});
+  if (gateway_plugin(canary).is_null() && !reported.contains("verified")) return {};
+  observed.unconfirmed = TRY(load(canary));
+
+  std::optional<int64_t> highest;
+  for (const Found& route : routes_)
+    if (const auto splits = route_split::splits_of(route.value); route.is_used && splits.contains(rollout_))
+      highest = std::max(highest.value_or(0), splits.at(rollout_).weight);
+  // A route that was replaced has lost its split, and continues with the weight that it had.
+  const int64_t weight = highest.value_or(json::integer(reported, {"canary", "weight"}));
+  if (std::ranges::any_of(routes_, &Found::is_used))
+    observed.weight = std::clamp(weight, observed.weight, whole_weight(canary));
+
+  for (const Found& route : routes_)
+    if (route.is_used && observed.unconfirmed.empty())
+      observed.unconfirmed = why_unconfirmed(route, canary, observed.weight);
+  return {};
+}
+
+std::string GatewayRoutes::why_unconfirmed(const Found& route, const Json& canary, int64_t weight) const {
+  route_split::Split split = split_for(canary, {.weight = weight});
+  split.headers = route_split::splits_of(route.value)[rollout_].headers;
+  Json expected = route.value;
+  route_split::set_split(expected, rollout_, split);
+  const std::string why = expected["spec"] == json::find(route.value, "spec") ? why_not_accepted(route.value)
+                                                                              : "does not have the weights yet";
+  return why.empty() ? "" : route.title() + " " + why;
+}
+
+Status GatewayRoutes::steer(const Json& canary, const Route& route) {
+  // A route that cannot be written does not hold up the others.
+  Status result;
+  for (const Found& found : routes_) {
+    const Route wanted{.weight = route.weight, .header = found.uses_header_routes ? route.header : Json()};
+    const Status written = write(found, found.is_used ? std::optional(split_for(canary, wanted)) : std::nullopt);
+    if (result) result = written;
+  }
+  return result;
+}
+
+Status GatewayRoutes::release() {
+  TRY(load(Json()));
+  return steer(Json(), {});
+}
+
+Status GatewayRoutes::write(const Found& route, const std::optional<route_split::Split>& split) {
+  Json wanted = route.value;
+  route_split::set_split(wanted, rollout_, split);
+  if (wanted == route.value) return {};
+  api::Request request;
+  request.verb = api::Verb::kUpdate;
+  request.gvr = route.kind->gvr;
+  request.ns = json::str(wanted, {"metadata", "namespace"});
+  request.name = json::str(wanted, {"metadata", "name"});
+  // An older CRD would drop the names of the header rules, and they could never be removed again.
+  request.options.field_validation = "Strict";
+  request.body = std::move(wanted);
+  const auto written = client_.send(std::move(request));
+  if (written) return {};
+  for (const Reason reason : {Reason::kBadRequest, Reason::kForbidden, Reason::kInvalid})
+    if (written.error().is(reason)) return invalid(route.title() + " cannot be changed: " + written.error().message);
+  return written.error();
+}
+
+}  // namespace skerry::rollouts
