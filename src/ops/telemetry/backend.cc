@@ -16,8 +16,6 @@
 namespace skerry::telemetry {
 namespace {
 
-constexpr char kProtobuf[] = "application/x-protobuf";
-
 std::string printable_excerpt(std::string_view text) {
   std::string excerpt(trim(text.substr(0, 200)));
   std::ranges::replace_if(
@@ -60,7 +58,8 @@ Result<http::Headers> read_headers_file(const std::string& path) {
 
 Verdict judge_response(Signal signal, const http::ClientResponse& response) {
   const int status = response.status;
-  const bool is_protobuf = signal != Signal::kSamples && response.headers.get("Content-Type").starts_with(kProtobuf);
+  const bool is_protobuf =
+      signal != Signal::kSamples && response.headers.get("Content-Type").starts_with(kProtobufType);
   if (status / 100 == 2) {
     // A login page or a web application answers every path, and stores nothing.
     if (response.headers.get("Content-Type").starts_with("text/html") && !response.body.empty())
@@ -105,7 +104,7 @@ Result<http::ClientRequest> HttpBackend::request_for(Signal signal, std::string 
       upload_request((url.tls ? "https://" : "http://") + url.host_header() + target, std::move(body));
   request.headers = TRY(read_headers_file(endpoint_.headers_file));
   if (!url.user_info.empty()) request.headers.set("Authorization", "Basic " + base64_encode(url.user_info));
-  request.headers.set("Content-Type", kProtobuf);
+  request.headers.set("Content-Type", kProtobufType);
   request.headers.set("Content-Encoding", signal == Signal::kSamples ? "snappy" : "gzip");
   if (signal == Signal::kSamples) request.headers.set("X-Prometheus-Remote-Write-Version", "0.1.0");
   return request;

@@ -11,6 +11,9 @@
 
 namespace skerry::telemetry {
 
+// The Content-Type of OTLP, and of Prometheus' remote write.
+inline constexpr char kProtobufType[] = "application/x-protobuf";
+
 // The content of a Resource.
 std::string encode_resource(const Labels& attributes);
 

@@ -8,7 +8,6 @@ namespace skerry::telemetry {
 namespace {
 
 constexpr size_t kMaxOtlpBytes = 2 << 20;
-constexpr char kProtobufType[] = "application/x-protobuf";
 
 // A socket for both families has IPv4 addresses in the form ::ffff:a.b.c.d.
 IpAddress address_in(const std::string& host_and_port) {
