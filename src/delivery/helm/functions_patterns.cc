@@ -3,6 +3,7 @@
 
 #include "delivery/helm/rendering.h"
 #include "lib/base/percent_encoding.h"
+#include "lib/base/regex_expand.h"
 #include "lib/base/semver.h"
 #include "lib/base/strings.h"
 #include "lib/json/unquote.h"
@@ -60,30 +61,10 @@ Result<Value> parts_between(const Call& c) {
   return c.number(2) == 0 ? c.heap.list({}, &kNilStringList) : string_list(c.heap, parts);
 }
 
-// $1, ${1}, $name and $$.
-void expand_groups(Heap& heap, std::string& out, const std::string& form, const std::vector<std::string>& names,
-                   const std::vector<std::string_view>& groups) {
-  for (size_t i = 0; i < form.size(); ++i) {
-    const bool braces = form[i + 1] == '{';
-    size_t begin = i + 1 + braces, end = begin;
-    while (form[i] == '$' && (std::isalnum(static_cast<unsigned char>(form[end])) || form[end] == '_')) ++end;
-    if (end == begin || (braces && form[end] != '}')) {
-      out += form[i];
-      i += form[i] == '$' && form[i + 1] == '$';
-      continue;
-    }
-    const std::string name = form.substr(begin, end - begin);
-    const int64_t number = parse_int(name).value_or(std::ranges::find(names, name) - names.begin());
-    const std::string_view group = number < std::ssize(groups) ? groups[static_cast<size_t>(number)] : "";
-    if (!heap.spend(names.size() + group.size())) return;
-    out += group;
-    i = end - 1 + braces;
-  }
-}
-
 Result<Value> matches_replaced(const Call& c, bool literally) {
   const GroupedRegex* pattern = TRY(rendering(c).pattern(c.text(0)));
   const Matches matches = TRY(matches_of(c, -1));
+  const auto spend = [&](size_t bytes) { return c.heap.spend(pattern->names.size() + bytes); };
   std::string out;
   size_t from = 0;
   for (const auto& match : matches) {
@@ -91,7 +72,7 @@ Result<Value> matches_replaced(const Call& c, bool literally) {
     if (!c.heap.spend(c[2].size() + 4 * tracing)) return over_budget();
     out.append(c.text(1), from, match.first - from);
     if (literally) out += c.text(2);
-    else expand_groups(c.heap, out, c.text(2), pattern->names, pattern->groups(c.text(1), match));
+    else append_expansion(out, c.text(2), pattern->names, pattern->groups(c.text(1), match), spend);
     from = match.second;
   }
   return result_of(out.append(c.text(1), from));

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "lib/base/regex_expand.h"
 #include "lib/base/strings.h"
 
 namespace skerry::oci {
@@ -97,37 +98,12 @@ Status compile(const std::string& pattern, Pattern& out) {
   return Error(Reason::kBadRequest, "\"" + pattern + "\" is no regular expression: " + message);
 }
 
-// Go's template: $name takes as many letters as it can, so "$1x" is the group "1x", which is empty.
-std::string expand(const std::string& replacement, const std::string& text, const std::vector<regmatch_t>& groups) {
-  std::string out;
-  for (size_t i = 0; i < replacement.size(); ++i) {
-    if (replacement[i] != '$' || i + 1 >= replacement.size()) {
-      out += replacement[i];
-      continue;
-    }
-    if (replacement[i + 1] == '$') {
-      out += '$';
-      ++i;
-      continue;
-    }
-    bool braces = replacement[i + 1] == '{';
-    size_t begin = i + (braces ? 2 : 1), end = begin;
-    while (end < replacement.size() &&
-           (std::isalnum(static_cast<unsigned char>(replacement[end])) || replacement[end] == '_'))
-      ++end;
-    if (end == begin || (braces && (end >= replacement.size() || replacement[end] != '}'))) {
-      out += '$';
-      continue;
-    }
-    auto number = parse_int(std::string_view(replacement).substr(begin, end - begin));
-    if (number && *number >= 0 && static_cast<size_t>(*number) < groups.size() &&
-        groups[static_cast<size_t>(*number)].rm_so >= 0) {
-      auto& g = groups[static_cast<size_t>(*number)];
-      out += text.substr(static_cast<size_t>(g.rm_so), static_cast<size_t>(g.rm_eo - g.rm_so));
-    }
-    i = braces ? end : end - 1;
-  }
-  return out;
+std::vector<std::string_view> group_texts(const std::vector<regmatch_t>& groups, std::string_view text) {
+  std::vector<std::string_view> texts;
+  texts.reserve(groups.size());
+  for (const regmatch_t& group : groups)
+    texts.push_back(group.rm_so < 0 ? "" : std::string_view(text.begin() + group.rm_so, text.begin() + group.rm_eo));
+  return texts;
 }
 
 }  // namespace
@@ -144,7 +120,7 @@ Result<std::string> rewrite(const std::string& text, const std::string& pattern,
     if (regexec(&compiled.compiled, rest.c_str(), groups.size(), groups.data(), at > 0 ? REG_NOTBOL : 0) != 0) break;
     auto begin = static_cast<size_t>(groups[0].rm_so), end = static_cast<size_t>(groups[0].rm_eo);
     out += rest.substr(0, begin);
-    if (end > begin || begin > 0 || !after_match) out += expand(replacement, rest, groups);
+    if (end > begin || begin > 0 || !after_match) append_expansion(out, replacement, {}, group_texts(groups, rest));
     after_match = end > begin;
     if (end == begin) {  // an empty match: one letter on
       if (end < rest.size()) out += rest[end];

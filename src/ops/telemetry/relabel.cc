@@ -4,6 +4,7 @@
 #include <cctype>
 
 #include "lib/base/hash.h"
+#include "lib/base/regex_expand.h"
 #include "lib/base/strings.h"
 
 namespace skerry::telemetry {
@@ -16,26 +17,11 @@ constexpr std::array kActions{"replace",  "keep",      "drop",      "keepequal",
 
 bool is_name_character(char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_'; }
 
-// Replaces $1, ${1}, $name and $$, as Go does.
+// It stops once the result is too long for set_label().
 std::string expand(std::string_view pattern, const GroupedRegex& regex, const std::vector<std::string_view>& groups) {
   std::string out;
-  while (pattern.find('$') != std::string_view::npos && out.size() <= kLongestValue) {
-    out += pattern.substr(0, pattern.find('$'));
-    pattern.remove_prefix(pattern.find('$') + 1);
-    const size_t brace = pattern.starts_with('{') ? 1 : 0;
-    const std::string_view name(pattern.begin() + brace,
-                                std::find_if_not(pattern.begin() + brace, pattern.end(), is_name_character));
-    if (name.empty() || (brace == 1 && !pattern.substr(1 + name.size()).starts_with('}'))) {
-      out += '$';
-      pattern.remove_prefix(pattern.starts_with('$') ? 1 : 0);
-      continue;
-    }
-    const auto index =
-        static_cast<size_t>(parse_int(name).value_or(std::ranges::find(regex.names, name) - regex.names.begin()));
-    if (index < groups.size()) out += groups[index];
-    pattern.remove_prefix(name.size() + 2 * brace);
-  }
-  return out += pattern;
+  append_expansion(out, pattern, regex.names, groups, [&](size_t) { return out.size() <= kLongestValue; });
+  return out;
 }
 
 uint64_t md5_number(std::string_view text) {
