@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include "lib/base/regex_expand.h"
 #include "lib/base/strings.h"
 #include "lib/http/gzip_encoder.h"
 #include "net/ingress/filtering.h"
@@ -50,31 +51,6 @@ std::string canonical_header_name(std::string_view name) {
   return text;
 }
 
-// As Go's Regexp.Expand: $1, ${1}, $name, ${name} and $$.
-void expand_groups(std::string& out, std::string_view form, const GroupedRegex& pattern,
-                   const std::vector<std::string_view>& groups) {
-  for (size_t i = 0; i < form.size() && out.size() <= kMostHeadBytes; i++) {
-    if (form[i] != '$' || form.substr(i).starts_with("$$")) {
-      out += form[i];
-      if (form[i] == '$') i++;
-      continue;
-    }
-    const bool braces = form.substr(i).starts_with("${");
-    const size_t begin = i + (braces ? 2 : 1);
-    size_t end = begin;
-    while (end < form.size() && (std::isalnum(static_cast<unsigned char>(form[end])) || form[end] == '_')) end++;
-    if (end == begin || (braces && !form.substr(end).starts_with('}'))) {
-      out += '$';
-      continue;
-    }
-    const std::string_view name = form.substr(begin, end - begin);
-    const int64_t named = std::ranges::find(pattern.names, name) - pattern.names.begin();
-    if (const int64_t group = parse_int(name).value_or(named); group < std::ssize(groups))
-      out += groups[static_cast<size_t>(group)];
-    i = braces ? end : end - 1;
-  }
-}
-
 // As Go's Regexp.ReplaceAllString. None if a limit is exceeded.
 std::optional<std::string> replace_matches(const GroupedRegex& pattern, std::string_view text, std::string_view form) {
   if (text.size() > kLongestRewrittenText) return std::nullopt;
@@ -85,7 +61,9 @@ std::optional<std::string> replace_matches(const GroupedRegex& pattern, std::str
     if (!match) break;
     if (count == kMostReplacements || out.size() > kMostHeadBytes) return std::nullopt;
     out += text.substr(copied, match->first - copied);
-    if (match->second > copied || match->first == 0) expand_groups(out, form, pattern, pattern.groups(text, *match));
+    if (match->second > copied || match->first == 0)
+      append_expansion(out, form, pattern.names, pattern.groups(text, *match),
+                       [&](size_t) { return out.size() <= kMostHeadBytes; });
     copied = match->second;
     from = std::max(match->second, from + 1);
   }
