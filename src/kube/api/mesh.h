@@ -32,6 +32,14 @@ inline std::string namespace_of_identity(const std::string& name) {
 inline constexpr char kNodeKey[] = "skerry.io/mesh-key";
 inline std::string key_of(const Json& node) { return json::str(node, {"metadata", "annotations", kNodeKey}); }
 
+// While its proxy serves the mesh, a node keeps this annotation equal to its containerRuntimeVersion. So it does not
+// count after the node is rolled back to a release without the mesh.
+inline constexpr char kNodeProxy[] = "skerry.io/mesh-proxy";
+inline bool has_proxy(const Json& node) {
+  const std::string version = json::str(node, {"metadata", "annotations", kNodeProxy});
+  return !version.empty() && version == json::str(node, {"status", "nodeInfo", "containerRuntimeVersion"});
+}
+
 // The proxy's ports: for the connections of the node's own pods, and for tunnels from other nodes.
 inline constexpr uint16_t kCapturePort = 15001, kTunnelPort = 15008;
 

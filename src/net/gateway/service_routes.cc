@@ -22,7 +22,8 @@ std::string declared_protocol(const Json& port) {
 // A route on a port with another protocol would break its connections.
 bool speaks_plain_http(const Json& port, bool is_only_port) {
   constexpr std::string_view kHttp[] = {"http", "http2", "grpc", "web", "h2c", "kubernetes.io/h2c", "kubernetes.io/ws"};
-  constexpr std::string_view kOthers[] = {"tcp", "tls", "https"};
+  constexpr std::string_view kOthers[] = {"tcp",  "tls",   "https",    "amqp",       "mongo", "mongodb",
+                                          "mqtt", "mysql", "postgres", "postgresql", "redis"};
   const std::string protocol = declared_protocol(port);
   if (std::ranges::count(kHttp, protocol) > 0) return true;
   if (port.contains("appProtocol") || std::ranges::count(kOthers, protocol) > 0) return false;
@@ -49,7 +50,7 @@ std::vector<int64_t> ports_meant_by(const Json& reference, const Json& service) 
 
 bool refers_to_service(const Json& reference) {
   const std::string group = json::str(reference, "group", kGroup);
-  return json::str(reference, "kind") == "Service" && (group.empty() || group == "core");
+  return json::str(reference, "kind") == "Service" && (group.empty() || group == "core" || group == kGroup);
 }
 
 Fault ServiceRoutes::check_parent(const Item& route, const std::string& key, const Json& service) const {
@@ -77,6 +78,8 @@ ServiceRoutes::Attached ServiceRoutes::attach(const Item& route, const Json& ref
   const std::vector<int64_t> ports = ports_meant_by(reference, service);
   const std::string text = json::dump(rules.planned);
   result.refused = check_parent(route, key, service);
+  if (json::str(reference, "group", kGroup) == kGroup)
+    result.refused = {"NoMatchingParent", "a Service as the parent needs group: \"\""};
   if (ports.empty())
     result.refused.note(
         {"NoMatchingParent", "Service " + key + " has no such port: name a port for HTTP in parentRefs"});

@@ -72,7 +72,8 @@ void Call::attempt(std::string_view pod_token, bool may_reuse) {
 }
 
 PodWire* Call::idle_wire(bool http2) const {
-  const auto fits = [&](const PodWire* wire) { return wire->can_carry(mesh_client, http2); };
+  const bool in_tunnel = needs_tunnel(board_, backend_->target, pod_->endpoint, mesh_client);
+  const auto fits = [&](const PodWire* wire) { return wire->can_carry(mesh_client, http2, in_tunnel); };
   const auto found = std::find_if(pod_->idle.rbegin(), pod_->idle.rend(), fits);
   return found == pod_->idle.rend() ? nullptr : *found;
 }

@@ -13,11 +13,11 @@
 #include "net/ingress/client_tls.h"
 #include "net/ingress/endpoint_tracker.h"
 #include "net/ingress/external_names.h"
-#include "net/ingress/mesh_translate.h"
 #include "net/ingress/pod_tls.h"
 #include "net/ingress/remarks.h"
 #include "net/ingress/setup_builder.h"
 #include "net/ingress/supervisor.h"
+#include "net/proxy/mesh_services.h"
 
 namespace skerry::ingress {
 namespace {
@@ -82,7 +82,8 @@ class NodeEntrance final : public Entrance, client::Reconciler {
     services_.add_handler([this](Object before, Object after) {
       const api::Object& service = after ? *after : *before;
       const bool in_rules = api::IngressCharter::stands_in(service) || service.key() == issuer::kChallengesKey ||
-                            has_mesh_ || named_services_.lock()->contains(service.key());
+                            (has_mesh_ && proxy::changes_mesh_services(before, after)) ||
+                            named_services_.lock()->contains(service.key());
       if (!in_rules && !endpoints_.is_backend(service.key())) return;
       if (before && after && without_history(before->json()) == without_history(after->json())) return;
       if (in_rules) rules_changed();
@@ -169,8 +170,8 @@ class NodeEntrance final : public Entrance, client::Reconciler {
     sent_mesh_ = mesh.state;
     if (!has_mesh_) return;
     p_.mesh->set_mesh_fault(mesh_port_fault_);
-    p_.mesh->note_mesh_applied(mesh.version);
-    if (mesh_port_fault_.empty()) p_.mesh_key.publish();
+    p_.mesh->note_mesh_applied(mesh);
+    p_.mesh_key.publish(mesh_port_fault_.empty());
   }
 
   Result<Supervisor::Refused> serve(const Json& secrets, const std::string& endpoints,
@@ -194,7 +195,10 @@ class NodeEntrance final : public Entrance, client::Reconciler {
     // The running proxy still carries the mesh, whose first plan is on its way.
     if (catching_up_ && mesh.is_expected && mesh.state.empty() && supervisor_.inherited_ports())
       return client::Outcome{kCatchUpPoll};
-    if (has_mesh_.exchange(!mesh.state.empty()) == mesh.state.empty()) rules_changed_ = true;
+    if (has_mesh_.exchange(!mesh.state.empty()) == mesh.state.empty()) {
+      rules_changed_ = true;
+      if (!has_mesh_) p_.mesh_key.publish(/*is_serving=*/false);
+    }
     if (rules_changed_.exchange(false) || catching_up_) read_rules();
     std::set<Remark> remarks;
     const std::string endpoints = json::dump(gather_endpoints(remarks));
@@ -217,6 +221,7 @@ class NodeEntrance final : public Entrance, client::Reconciler {
       LOG_WARN("ingress", "cannot update the proxy: " << served.error().message);
       retry_at_ = now + kTryProxyAgain;
       if (has_mesh_) p_.mesh->set_mesh_fault(served.error().message);
+      if (has_mesh_) p_.mesh_key.publish(/*is_serving=*/false);
       p_.report_fitness(balancer::Fitness::kImpaired);  // An earlier proxy may still be serving.
       return client::Outcome{kTryProxyAgain};
     }
@@ -309,7 +314,7 @@ class NodeEntrance final : public Entrance, client::Reconciler {
     const api::ObjectPtr gateways = services_.get(api::GatewayCharter::kKey);
     settings_ = rules.settings =
         rules.ingresses.empty() && gateways ? api::ingress_settings_in(gateways->json()) : charter.settings;
-    if (has_mesh_) rules.mesh_services = list_mesh_services(services_.all(), api::GatewayCharter::of(gateways).routed);
+    if (has_mesh_) rules.mesh_services = proxy::list_mesh_services(services_.all());
     Translation made = translate_with_references(rules);
     rules_ = json::dump(rules.json());
     answers_ = issuer::answers_to(rules.challenges);

@@ -32,8 +32,8 @@ class Entrance {
   // The node's certificate in the mesh.
   struct MeshKey {
     std::function<Result<http::ServerTls>()> get{};
-    // Called after each update of a proxy that accepts tunnels with it. It must not block.
-    std::function<void()> publish{};
+    // Gets whether a proxy accepts tunnels with it, after each update of the mesh. It must not block.
+    std::function<void(bool is_serving)> publish{};
   };
   struct Parts {
     std::string node;

@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "lib/base/ip_families.h"
 #include "lib/base/strings.h"
 #include "lib/crypto/sha256.h"
 
@@ -44,14 +45,28 @@ std::string mesh_key_of(const http::Transport& established) {
   return peer ? crypt::sha256_hex(peer->der) : "none";
 }
 
+policy::Flow with_source(policy::Flow flow, const policy::MeshState& state) {
+  if (const IpRange* own = flow.from ? nullptr : of_family(state.own_ranges, flow.to))
+    flow.from = policy::bridge_address_in(*own);
+  return flow;
+}
+
+bool MeshLink::may_continue(const Mesh* mesh) const {
+  return mesh != nullptr ? mesh->state.lets_continue(with_source(flow, mesh->state)) : may_begin(nullptr);
+}
+
+bool MeshLink::may_begin(const Mesh* mesh) const {
+  return mesh != nullptr ? mesh->state.allows(with_source(flow, mesh->state)) : !flow.from && !has_tunnel();
+}
+
 http::Transport::Io MeshLink::open(http::Transport& transport) {
   using Outcome = http::Transport::Io;
-  if (!opens_tunnel_) return Outcome::kDone;
+  if (!has_tunnel()) return Outcome::kDone;
   size_t size = 0;
   if (!std::exchange(has_asked_, true)) {
     if (mesh_key_of(transport) != flow.peer_key) return Outcome::kFailed;
     // The socket is new, so it takes the whole line.
-    std::string line = write_tunnel_request(flow) + "\n";
+    std::string line = request_ + "\n";
     const iovec part{line.data(), line.size()};
     if (transport.write(&part, 1, nullptr, size) != Outcome::kDone || size != line.size()) return Outcome::kFailed;
   }

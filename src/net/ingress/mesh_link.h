@@ -1,4 +1,4 @@
-// MeshLink: what makes a connection to a pod one of the mesh. The loop's thread only.
+// MeshLink: what the mesh needs to know of a connection to a pod. The loop's thread only.
 //
 // A pod on another node is reached through a tunnel to that node's proxy: one TLS 1.3 connection, on which both sides
 // show the certificate whose hash their Node has. The client then sends one line, and waits for one byte:
@@ -35,6 +35,9 @@ struct Mesh {
 Status set_mesh_certificate(Mesh& mesh, const http::ServerTls& own);
 std::string mesh_key_of(const http::Transport& established);
 
+// With the address that the ingress has in the filters, if it has no source address.
+policy::Flow with_source(policy::Flow flow, const policy::MeshState& state);
+
 // Whose connection it is, as far as the destination is left out. Without an address it is the ingress's.
 struct MeshClient {
   IpAddress address{};
@@ -44,16 +47,21 @@ struct MeshClient {
 
 class MeshLink {
  public:
-  MeshLink(policy::Flow flow, bool opens_tunnel) : flow(std::move(flow)), opens_tunnel_(opens_tunnel) {}
+  // `request`: the line for a tunnel; empty without one.
+  MeshLink(policy::Flow flow, std::string request) : flow(std::move(flow)), request_(std::move(request)) {}
 
   // After the TLS handshake, until it returns kDone or fails. Without a tunnel, it is done at once.
   http::Transport::Io open(http::Transport& transport);
   bool was_denied() const { return was_denied_; }
+  bool has_tunnel() const { return !request_.empty(); }
+  // Null: there is no mesh. The second is for an open connection, also one of the ingress that is older than the mesh.
+  bool may_begin(const Mesh* mesh) const;
+  bool may_continue(const Mesh* mesh) const;
 
-  const policy::Flow flow;
+  const policy::Flow flow;  // The ingress's has no source address.
 
  private:
-  const bool opens_tunnel_;
+  const std::string request_;
   bool has_asked_ = false, was_denied_ = false;
 };
 

@@ -19,12 +19,12 @@ BackendPtr backend_for_address(const Endpoint& endpoint) {
   return backend;
 }
 
-Visitor mesh_visitor(MeshClient client, const Endpoint& dialled) {
+Visitor mesh_visitor(const MeshClient& client, const Endpoint& dialled) {
   return {.address = client.address,
           .name = client.address.str(),
           .port = dialled.port,
           .local = dialled.address,
-          .mesh = std::move(client)};
+          .mesh = client};
 }
 
 // The server's side of a tunnel, until its request is decided.

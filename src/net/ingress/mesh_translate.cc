@@ -3,31 +3,16 @@
 #include <algorithm>
 
 #include "kube/api/mesh.h"
-#include "net/proxy/mesh_services.h"
 
 namespace skerry::ingress {
-
-Json list_mesh_services(const std::vector<api::ObjectPtr>& services, const std::set<std::string>& routed) {
-  Json all = Json::object();
-  for (const api::ObjectPtr& object : services) {
-    const Json service = object->json();
-    const Json& spec = json::find(service, "spec");
-    if (!IpAddress::parse(json::str(spec, "clusterIP"))) continue;
-    if (!routed.contains(object->key()) && !proxy::is_proxied_without_route(service)) continue;
-    Json& entry = all[object->key()] = {{"addresses", json::find(spec, "clusterIPs")},
-                                        {"affinity", json::str(spec, "sessionAffinity") == "ClientIP"}};
-    for (const Json& port : json::list_of(spec, "ports"))
-      if (json::str(port, "protocol", "TCP") == "TCP") entry["ports"].push_back({{"port", json::find(port, "port")}});
-  }
-  return all;
-}
 
 void add_mesh(const Json& mesh_services, Table& table) {
   for (const uint16_t port : {api::mesh::kCapturePort, api::mesh::kTunnelPort})
     table.doors.insert(table.doors.begin(), {.port = {port}, .of_mesh = true});
   const auto policy = std::make_shared<Policy>();
   adapt_to_mesh(*policy);
-  for (const auto& item : mesh_services.items())
+  for (const auto& item : mesh_services.items()) {
+    if (!json::boolean(item.value(), "proxied")) continue;
     for (const Json& entry : json::list_of(item.value(), "ports")) {
       const auto port = static_cast<uint16_t>(json::integer(entry, "port"));
       MeshFrontend frontend{table.id_of({item.key(), std::to_string(port)}), json::boolean(item.value(), "affinity")};
@@ -35,6 +20,7 @@ void add_mesh(const Json& mesh_services, Table& table) {
       for (const std::string& text : json::strings(json::find(item.value(), "addresses")))
         if (const auto address = IpAddress::parse(text)) table.mesh_frontends[{*address, port}] = frontend;
     }
+  }
 }
 
 void adapt_to_mesh(Policy& policy) {

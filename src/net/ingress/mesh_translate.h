@@ -1,18 +1,12 @@
 // From Services to the part of the table that the mesh's connections use. Pure.
 #pragma once
 
-#include <set>
-#include <string>
-#include <vector>
-
-#include "kube/api/object.h"
+#include "lib/json/json.h"
 #include "net/ingress/table.h"
 
 namespace skerry::ingress {
 
-// What the table needs of the Services that the proxy balances, for Rules::mesh_services.
-Json list_mesh_services(const std::vector<api::ObjectPtr>& services, const std::set<std::string>& routed);
-// Adds their frontends and the mesh's two ports.
+// Adds the frontends of those that proxy::list_mesh_services() calls proxied, and the mesh's two ports.
 void add_mesh(const Json& mesh_services, Table& table);
 
 // Requests between pods keep their headers, and may be silent for long.

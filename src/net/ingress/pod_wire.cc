@@ -42,7 +42,6 @@ PodWire* PodWire::connect(Wires& wires, Hop hop, const Backend& backend, PodPtr 
 void PodWire::carry(std::shared_ptr<Call> call) {
   if (reused_) pod_->idle.erase(std::next(std::find(pod_->idle.rbegin(), pod_->idle.rend(), this)).base());
   call_ = std::move(call);
-  mesh_client_ = call_->mesh_client.address;
   wrote_ = checked_ = now();
   ask(call_->question);
   want_turn();
@@ -59,7 +58,7 @@ size_t PodWire::work(std::string_view input) {
   if (abandoned_ && !established_ && now() - heard_ >= kTellingWait) pod_->note_unreached(now());
   if (abandoned_) close();
   else if (const auto call = call_; established_) return listen(input, call.get());
-  else if (broken_) fail(link_ && link_->was_denied() ? Failure::kDenied : Failure::kUnreached);
+  else if (broken_) fail(link_->was_denied() ? Failure::kDenied : Failure::kUnreached);
   return 0;
 }
 

@@ -17,8 +17,8 @@ class PodWire : public Wire {
   using Wire::Wire;
 
   // A connection of the mesh was allowed for one client only.
-  bool can_carry(const MeshClient& client, bool http2) const {
-    return http2 == http2_ && client.address == mesh_client_;
+  bool can_carry(const MeshClient& client, bool http2, bool in_tunnel) const {
+    return http2 == http2_ && client.address == link_->flow.from && in_tunnel == link_->has_tunnel();
   }
   void carry(std::shared_ptr<Call> call);
   virtual void send(std::string_view data) = 0;
@@ -52,7 +52,6 @@ class PodWire : public Wire {
   http::SslContext tls_;
   MonoTime checked_{};       // the last check of the pod, or the start of the call
   MonoTime acknowledged_{};  // the last check that found nothing outstanding
-  IpAddress mesh_client_{};
   bool http2_ = false;
   bool probing_ = false;  // with TCP keepalives
   bool reached_ = false, reused_ = false, abandoned_ = false;

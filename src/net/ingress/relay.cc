@@ -9,19 +9,29 @@ namespace {
 
 constexpr seconds kRelayIdles{3600}, kRelayConnectsWithin{5};
 constexpr int kMostPodsTried = 3;
+// A pod's own TCP timeouts see only its node's proxy, so the proxy must notice a lost node. On a LAN, so many
+// retransmissions take about a minute.
+constexpr seconds kCheckTunnelEvery{15};
+constexpr int kMissesOfLostNode = 8;
+constexpr seconds kWaitForKey{3};
 
 // Either side. The end of its input is passed on as the end of the other's output, and the other direction goes on.
 class Pipe : public Wire {
  public:
   Pipe(Wires& wires, http::Transport transport, std::string client, bool of_mesh)
       : Wire(wires, std::move(transport)), client_(std::move(client)), of_mesh_(of_mesh) {
-    resets_unless_ended_ = of_mesh;
+    is_exact_ = of_mesh;
   }
 
   void pair_with(Pipe& other) { other_ = &other, other.other_ = this; }
 
  protected:
   size_t work(std::string_view input) override {
+    // Its peer has gone, and the other side would never learn of it from an end that was already passed on.
+    if (broken_ && passed_end_ && other_ != nullptr) {
+      close();
+      return 0;
+    }
     if (!other_ || !other_->established_ || other_->backed_up()) return 0;
     if (input.empty() && (!ended_ || passed_end_)) return 0;
     other_->out_ += input;
@@ -34,7 +44,14 @@ class Pipe : public Wire {
   void on_closed() override {
     if (Pipe* other = part()) other->let_go();
   }
-  MonoTime deadline() const override { return of_mesh_ ? MonoTime::max() : std::max(heard_, wrote_) + kRelayIdles; }
+  MonoTime deadline() const override {
+    if (!of_mesh_) return std::max(heard_, wrote_) + kRelayIdles;
+    return transport_.tls() ? std::max(heard_, checked_) + kCheckTunnelEvery : MonoTime::max();
+  }
+  void on_late() override {
+    checked_ = now();
+    if (!of_mesh_ || peer_state(transport_.fd()).missed_in_a_row >= kMissesOfLostNode) close();
+  }
 
   Pipe* part() {
     if (other_) other_->other_ = nullptr;
@@ -44,7 +61,7 @@ class Pipe : public Wire {
     const auto alive = shared_from_this();
     if (!established_) return close();
     wrote_ = now();
-    if (of_mesh_ && !was_given_end_) abort();
+    if (of_mesh_) close_when_written();
     else leave();
     want_turn();
   }
@@ -57,8 +74,7 @@ class Pipe : public Wire {
  private:
   void pass_end() {
     passed_end_ = true;
-    other_->was_given_end_ = !broken_ || !of_mesh_;
-    if (other_->was_given_end_) other_->end_output();
+    if (!broken_ || !of_mesh_) other_->end_output();
     if (!broken_ && !other_->passed_end_) return;
     part()->let_go();
     let_go();
@@ -69,7 +85,8 @@ class Pipe : public Wire {
   std::string_view client() const override { return client_; }
   size_t bytes_kept() const override { return 0; }
 
-  bool passed_end_ = false, was_given_end_ = false;
+  MonoTime checked_{};
+  bool passed_end_ = false;
 };
 
 class ClientPipe final : public Pipe {
@@ -93,6 +110,7 @@ class ClientPipe final : public Pipe {
   void on_unreached(const PodPtr& pod) {
     pod->note_unreached(now());
     lost_ = pod;
+    if (of_mesh_ && backend_->pods.size() == 1) tried_ = kMostPodsTried;
     want_turn();
   }
   void on_reached() {
@@ -104,6 +122,7 @@ class ClientPipe final : public Pipe {
 
  private:
   size_t work(std::string_view input) override;
+  MonoTime deadline() const override { return other_ != nullptr || !of_mesh_ ? Pipe::deadline() : key_due_; }
   void on_closed() override {
     if (line_) line_->bytes = given_;
     line_.reset();
@@ -116,6 +135,7 @@ class ClientPipe final : public Pipe {
   const MeshClient mesh_client_;
   std::unique_ptr<AccessLine> line_;
   PodPtr lost_;  // the last that was not reached
+  const MonoTime key_due_ = now() + kWaitForKey;
   int tried_ = 0;
 };
 
@@ -140,8 +160,8 @@ class PodPipe final : public Pipe {
   }
   MonoTime deadline() const override { return established_ ? Pipe::deadline() : heard_ + connect_timeout_; }
   void on_late() override {
-    const bool was_denied = link_ && link_->was_denied();
-    if (!established_ && other_ && !was_denied) static_cast<ClientPipe*>(part())->on_unreached(pod_);
+    if (established_) return Pipe::on_late();
+    if (other_ && !link_->was_denied()) static_cast<ClientPipe*>(part())->on_unreached(pod_);
     close();
   }
 
@@ -155,6 +175,10 @@ size_t ClientPipe::work(std::string_view input) {
         broken_ || tried_++ >= kMostPodsTried ? nullptr : backend_->choose(pod_token_, now(), lost_.get());
     Hop hop = pod ? open_hop(board_, backend_->target, pod->endpoint, mesh_client_) : Hop();
     if (!pod || hop.is_denied) return close(), 0;
+    if (of_mesh_ && hop.lacks_key && now() < key_due_) {
+      tried_--;
+      return 0;  // Each update of the mesh gives it another turn.
+    }
     if (hop.transport.fd() >= 0) {
       const bool can_fail_over = tried_ < kMostPodsTried && backend_->has_alternative_to(*pod, now());
       const auto pipe = std::make_shared<PodPipe>(wires_, std::move(hop), client_, of_mesh_, pod, header_,

@@ -19,7 +19,7 @@ struct Rules {
   Json guest{};
   std::vector<issuer::Challenge> challenges{};
   api::IngressSettings settings{};
-  Json mesh_services{};  // by list_mesh_services(); null without a mesh
+  Json mesh_services{};  // by proxy::list_mesh_services(); null without a mesh
 
   Json json() const;
   static Rules from_json(const Json& rules);

@@ -19,9 +19,9 @@ os::Fd dial(const Endpoint& to, bool udp);
 
 // Where a connection was going before the kernel redirected it.
 std::optional<Endpoint> original_destination(int socket, bool v4);
-// Closing it will then send a reset.
-void reset_on_close(int socket);
-// An idle connection is probed after three minutes, and given up after three more without a response.
+// While this is on, closing the socket sends a reset, also if the process dies.
+void reset_on_close(int socket, bool on = true);
+// An idle connection is probed after 30 seconds, and given up after 45 more without a response.
 void set_slow_keepalive(int socket);
 
 // What the kernel knows about the other end of a TCP connection.

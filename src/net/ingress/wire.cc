@@ -1,5 +1,6 @@
 #include "net/ingress/wire.h"
 
+#include "lib/base/log.h"
 #include "net/ingress/sockets.h"
 
 namespace skerry::ingress {
@@ -36,15 +37,18 @@ void Wires::drain() {
 void Wires::apply(const Mesh* mesh) {
   std::vector<std::shared_ptr<Wire>> denied;
   for (Wire* wire : open_) {
-    if (!wire->link_ && !wire->in_.empty()) wire->want_turn();
-    if (wire->link_ && (mesh == nullptr || !mesh->state.allows(wire->link_->flow)))
-      denied.push_back(wire->shared_from_this());
+    if (mesh != nullptr && !wire->link_) wire->want_turn();
+    if (wire->link_ && !wire->link_->may_continue(mesh)) denied.push_back(wire->shared_from_this());
   }
   for (const auto& wire : denied) wire->close();
   take_turns();
 }
 
 void Wires::make_room() {
+  if (loop.now() >= next_warning_) {
+    LOG_WARN("ingress", "the proxy's " << open_.size() << " sockets exceed its memory limit: closing some of them");
+    next_warning_ = loop.now() + std::chrono::minutes(1);
+  }
   std::vector<std::shared_ptr<Wire>> all;
   std::vector<http::Holder> holders;
   size_t largest = 0;  // which choose_to_cut does not count
@@ -58,6 +62,7 @@ void Wires::make_room() {
 
 void Wire::open(bool connecting) {
   heard_ = wrote_ = now();
+  if (is_exact_) reset_on_close(transport_.fd());
   writable_ = !connecting;
   interest_ = connecting ? EPOLLIN | EPOLLOUT : EPOLLIN;
   place_ = wires_.open_.insert(wires_.open_.end(), this);
@@ -79,7 +84,7 @@ void Wire::withdraw() {
 void Wire::close() {
   if (closed_) return;
   withdraw();
-  if (resets_unless_ended_ && !output_ended_) reset_on_close(transport_.fd());
+  if (is_exact_ && output_ended_) reset_on_close(transport_.fd(), false);
   transport_.close();
   on_closed();
 }
@@ -110,7 +115,11 @@ void Wire::on_wake() {
   wires_.take_turns();
 }
 
-MonoTime Wire::due() const { return !leaving_ ? deadline() : wrote_ + (out_.empty() ? kLinger : kLastWrite); }
+MonoTime Wire::due() const {
+  if (!leaving_) return deadline();
+  if (out_.empty()) return wrote_ + kLinger;
+  return is_exact_ && ending_ ? MonoTime::max() : wrote_ + kLastWrite;
+}
 
 void Wire::turn() {
   if (!established_) establish();
@@ -120,7 +129,7 @@ void Wire::turn() {
   if (in_.empty()) in_ = input.substr(used);
   else drop_front(in_, used);
   flush();
-  if (leaving_ && (broken_ || ((ended_ || aborting_) && out_.empty()))) return close();
+  if (leaving_ && (broken_ || ((ended_ || closes_when_written_) && out_.empty()))) return close();
   wait_for_more();
 }
 

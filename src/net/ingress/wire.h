@@ -38,6 +38,7 @@ class Wires {
 
   const size_t room_;
   size_t held_ = 0;
+  MonoTime next_warning_{};
   bool draining_ = false;
   std::list<Wire*> open_;
   std::vector<std::shared_ptr<Wire>> due_;
@@ -66,16 +67,18 @@ class Wire : public http::EventSource, public std::enable_shared_from_this<Wire>
   void end_output() { ending_ = true; }  // once all is written
   // The same, and closes when the other side has: to close before would reset what it has not read.
   void leave() { ending_ = leaving_ = true; }
-  // Resets the connection once all is written.
-  void abort() { leaving_ = aborting_ = true; }
+  // Closes once all is written, without waiting for the other side.
+  void close_when_written() { leaving_ = closes_when_written_ = true; }
   // To a wire without a transport, which begins with `input`.
   void hand_over(Wire& heir, std::string_view input);
   void wait_for(uint32_t epoll_events);  // ends a turn
 
   Wires& wires_;
   http::Transport transport_;
-  std::unique_ptr<MeshLink> link_;    // With one, it is established only when that is open.
-  bool resets_unless_ended_ = false;  // so that a stream that is cut short does not look complete
+  std::unique_ptr<MeshLink> link_;  // Of a connection to a pod. It is established only when that is open.
+  // Set before open(). Unless its output was ended, it is reset, so that a stream that is cut short does not look
+  // complete. If it was, the rest waits for its reader without a deadline.
+  bool is_exact_ = false;
   std::string out_;
   bool established_ = false;  // connected, and TLS agreed on
   bool ended_ = false;        // no more input will come
@@ -103,7 +106,7 @@ class Wire : public http::EventSource, public std::enable_shared_from_this<Wire>
   size_t held_ = 0;
   uint32_t interest_ = 0;
   bool closed_ = false, has_turn_ = false, readable_ = false, writable_ = true;
-  bool ending_ = false, output_ended_ = false, leaving_ = false, aborting_ = false;
+  bool ending_ = false, output_ended_ = false, leaving_ = false, closes_when_written_ = false;
 };
 
 // One that reads and writes by itself, and ends each turn with wait_for(). It is counted and timed as all others.

@@ -64,7 +64,7 @@ class ConnectionTable {
     add_chain("output", {Line().connection_direction(true).go_to("out")}, network::Hook::kOutput);
     add_refusal();
     for (const Direction direction : {kIn, kOut}) add_side(direction);
-    if (wiring_.mesh != nullptr) add_mesh_rules(table_, bridge, *wiring_.mesh, *wiring_.mesh_services);
+    if (wiring_.mesh != nullptr) add_mesh_rules(table_, bridge, *wiring_.mesh);
     return std::move(table_);
   }
 
@@ -121,7 +121,7 @@ class ConnectionTable {
     if (direction == kOut && wiring_.dns_port != 0)
       for (const IpRange& range : wiring_.ranges)
         for (const Port port : {kUdp + 53, kTcp + 53}) {
-          const Key at = Key().address(range.first().plus(1)), dns = Key().port(wiring_.dns_port);
+          const Key at = Key().address(bridge_address_in(range)), dns = Key().port(wiring_.dns_port);
           Line line = of_protocol(port).between(Field::kServerPort, dns, dns);
           line.between(server_field(range.address.is_v4()), at, at);
           lines.push_back(covers(filter.dns, port) ? line.accept() : line.drop());

@@ -11,6 +11,7 @@
 #include "net/policy/catch_up.h"
 #include "net/policy/charter.h"
 #include "net/policy/firewall.h"
+#include "net/policy/node_mesh.h"
 
 namespace skerry::policy {
 namespace {
@@ -32,15 +33,12 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
         view_(
             parts_.sources, parts_.node, parts_.pod_ranges, parts_.dns, [this] { look(); },
             [this] { controller_.enqueue(kIdentitiesKey); }),
+        mesh_(parts_.sources, view_, parts_.service_ranges, parts_.dns, [this] { look(); }),
         catch_up_(view_, parts_.uplink, executor_),
         firewall_(parts_.instance, parts_.engine, parts_.pin_dir, [this] { look(); }) {
     using Changed = const api::ObjectPtr&;
     parts_.sources.source(api::kPods).add_handler([this](Changed before, Changed after) {
       if (active_ && after && (!before || before->meta().labels != after->meta().labels)) look();
-    });
-    parts_.sources.source(api::kServices).add_handler([this](Changed, Changed) {
-      services_changed_ = true;
-      if (view_.has_mesh()) look();
     });
     for (auto& [key, value] : parts_.load_notes(kStateNote)) state_ = value;
     for (auto& [key, value] : parts_.load_notes(std::string(kPodNote))) {
@@ -50,7 +48,7 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
       else add_pod(uid, json::parse_json(value).value_or(Json())).noted = true;
     }
     for (auto& [uid, pod] : pods_) pod.first_version = 0;
-    complete_ = active_ = state_ == kEnforced;
+    is_resumed_ = complete_ = active_ = state_ == kEnforced;
   }
   ~NodeEnforcer() override { stop(); }
 
@@ -105,7 +103,9 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
                                  : !firewall_.stands() && view_.policies_for(ns).digest().empty();
     lock.lock();
     if (written.value_or(false) || unconcerned) {
-      if (const Status ready = check_proxy(uid, ns, wanted_in_proxy); !ready) return wait(uid, ready.error().message);
+      const Status ready =
+          wanted_in_proxy == 0 ? Status() : mesh_.check_ready_for(ns, isolated_.contains(uid), wanted_in_proxy);
+      if (!ready) return wait(uid, ready.error().message);
       waiting_.erase(uid);
       return true;
     }
@@ -121,20 +121,16 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
     if (active_) look();
   }
 
-  Snapshot mesh() const override {
-    Snapshot snapshot = mesh_.lock()->snapshot;
-    snapshot.is_expected = view_.has_mesh() && !view_.has_charter(kCharterOff);
-    return snapshot;
-  }
-  void on_mesh_change(std::function<void()> handler) override { on_mesh_change_ = std::move(handler); }
-  void note_mesh_applied(uint64_t version) override { mesh_.lock()->applied = version; }
-  void set_mesh_fault(std::string fault) override { mesh_.lock()->fault = std::move(fault); }
+  MeshFeed& mesh() override { return mesh_; }
 
   bool lets_in(const IpAddress& client, const IpAddress& server, uint16_t port) const override {
     auto inward = inward_.lock();
     if (!*inward) return !active_;
-    const auto filter = (*inward)->filters.find(server);
-    return filter == (*inward)->filters.end() || client == server || std::ranges::count((*inward)->node, client) > 0 ||
+    const Inward& known = **inward;
+    const bool is_node = std::ranges::count(known.node, client) > 0;
+    if (known.authorizing_elsewhere.contains(server)) return is_node;
+    const auto filter = known.filters.find(server);
+    return filter == known.filters.end() || client == server || (is_node && !known.mesh_pods.contains(server)) ||
            filter->second->allows(client, kTcp + port);
   }
 
@@ -142,6 +138,8 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
   struct Inward {
     std::vector<IpAddress> node;
     std::map<IpAddress, std::shared_ptr<const Filter>> filters;
+    std::set<IpAddress> mesh_pods{};              // of this node; they judge their own node too
+    std::set<IpAddress> authorizing_elsewhere{};  // they would take any client for the ingress
   };
   struct LocalPod {
     std::string identity;  // JSON
@@ -149,11 +147,6 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
     uint64_t version = 0;
     uint64_t first_version = 0;  // with these addresses; 0 if it ran before this process
     bool noted = false;
-  };
-  struct MeshProgress {
-    Snapshot snapshot;
-    uint64_t applied = 0;
-    std::string fault;
   };
 
   // These four with mutex_ held.
@@ -190,25 +183,6 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
     return Error(Reason::kServiceUnavailable, why);
   }
 
-  // Until the proxy knows a pod, it would apply the filters of the pod that had the address before. With turn_ held.
-  Status check_proxy(const std::string& uid, const std::string& ns, uint64_t version) const {
-    const bool is_member = view_.is_in_mesh(ns);
-    auto mesh = mesh_.lock();
-    if (version == 0 || (!is_member && (mesh->snapshot.state.empty() || !isolated_.contains(uid)))) return {};
-    if (mesh->applied >= version && (!is_member || mesh->fault.empty())) return {};
-    return Error(Reason::kServiceUnavailable,
-                 "the mesh proxy of this node is not ready" + (mesh->fault.empty() ? "" : ": " + mesh->fault));
-  }
-
-  void publish_mesh(std::string state, uint64_t version) {
-    {
-      auto mesh = mesh_.lock();
-      if (mesh->snapshot.state == state && (state.empty() || mesh->snapshot.version == version)) return;
-      mesh->snapshot = {.state = std::move(state), .version = version};
-    }
-    if (on_mesh_change_) on_mesh_change_();
-  }
-
   Result<client::Outcome> reconcile(const client::Key& key) override {
     std::lock_guard turn(turn_);
     if (key == kProgramKey) {
@@ -239,7 +213,8 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
       if (!lifted_) TRY(firewall_.lift());
       view_.forget();
       inward_.lock()->reset();
-      publish_mesh("", 0);
+      mesh_.clear();
+      is_resumed_ = false;
       return lifted_ = true;
     }
     if (!any) return false;
@@ -284,20 +259,20 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
       if (entry.too_much) too_much_.insert(uid);
       if (entry.too_much && !told.contains(uid)) tell_too_much(*entry.pod, uid);
     }
+    wiring.mesh = mesh_.update(plan, version, std::exchange(is_resumed_, false));
+    if (wiring.mesh != nullptr) add_mesh_pods(wiring.mesh->state, inward);
     *inward_.lock() = std::move(inward);
-    MeshState mesh = view_.has_mesh() ? view_.mesh_state(plan) : MeshState();
-    if (!mesh.namespaces.empty()) {
-      mesh.service_ranges = parts_.service_ranges;
-      if (services_changed_.exchange(false))
-        mesh_services_ = MeshServices::of(parts_.sources.source(api::kServices).all(), mesh.service_ranges, parts_.dns);
-      wiring.mesh = &mesh;
-      wiring.mesh_services = &mesh_services_;
-    }
-    publish_mesh(mesh.namespaces.empty() ? "" : json::dump(mesh.json()), version);
     TRY(firewall_.write(plan, std::move(wiring)));
     if (firewall_.has_program() && !std::exchange(mending_, true)) controller_.enqueue(kProgramKey);
     written_version_ = version;
     return bridges_are_filtered();
+  }
+
+  void add_mesh_pods(const MeshState& mesh, Inward& inward) const {
+    for (const auto& [address, pod] : mesh.local_pods)
+      if (!pod.identity.empty()) inward.mesh_pods.insert(address);
+    for (const auto& [address, identity] : mesh.remote_pods)
+      if (view_.has_authorizations(api::split_key(identity).first)) inward.authorizing_elsewhere.insert(address);
   }
 
   void tell_too_much(const Party& pod, const std::string& uid) {
@@ -311,13 +286,11 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
   Executor executor_;  // writing, and two that may wait for the server
   client::Controller controller_;
   View view_;
+  NodeMesh mesh_;  // with turn_ held, but for its MeshFeed
   CatchUp catch_up_;
   std::atomic<bool> active_{false};  // there are policies to enforce
   std::atomic<int> dns_port_{-1};
   Guarded<std::optional<Inward>> inward_;  // as last written
-  Guarded<MeshProgress> mesh_;
-  std::function<void()> on_mesh_change_;
-  std::atomic<bool> services_changed_{true};
 
   Mutex mutex_;  // guards the next five lines
   bool started_ = false, complete_ = false;
@@ -329,10 +302,10 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
   Mutex turn_;  // one writes at a time; taken before mutex_, guards all below
   Firewall firewall_;
   bool lifted_ = false, mending_ = false;
-  bool in_force_ = false;  // the kernel has the view's last plan
+  bool is_resumed_ = false;  // an earlier run has enforced, and this one has not planned yet
+  bool in_force_ = false;    // the kernel has the view's last plan
   uint64_t written_version_ = 0;
   std::set<std::string> isolated_, too_much_;
-  MeshServices mesh_services_;
   std::string trouble_;
 };
 

@@ -18,7 +18,7 @@
 
 namespace skerry::policy {
 
-class Enforcer : public MeshFeed {
+class Enforcer {
  public:
   // What is referred to outlives it.
   struct Parts {
@@ -38,6 +38,7 @@ class Enforcer : public MeshFeed {
     std::vector<IpRange> service_ranges{};
   };
   static std::unique_ptr<Enforcer> make(Parts parts);  // before the mirror starts
+  virtual ~Enforcer() = default;
 
   virtual void start() = 0;                           // the mirror has read its disk
   virtual void network_is_up(uint16_t dns_port) = 0;  // the bridge is there
@@ -48,6 +49,8 @@ class Enforcer : public MeshFeed {
   // Error tells why it must not start; ask again later.
   virtual Result<bool> admit(const Json& pod, const std::vector<std::string>& addresses) = 0;
   virtual void release(const std::string& uid) = 0;
+
+  virtual MeshFeed& mesh() = 0;
 
   // For who passes a TCP connection on from this node, and so past the rules of its pods. Never waits for long.
   virtual bool lets_in(const IpAddress& client, const IpAddress& server, uint16_t port) const = 0;

@@ -12,6 +12,7 @@
 #include "kube/client/controller.h"
 #include "kube/client/events.h"
 #include "net/policy/authorization.h"
+#include "net/policy/publisher.h"
 
 namespace skerry::policy {
 namespace {
@@ -46,11 +47,6 @@ Result<bool> write_policy_status(client::Client& client, const api::Object& obje
   const auto written = client.update_status(authorization_policies_gvr(), object.meta().ns, std::move(policy));
   if (!written && !written.error().is(Reason::kNotFound)) return written.error();
   return written.has_value();
-}
-
-Status remove_mesh_identity(client::Client& client, const std::string& name) {
-  const Status removed = client.remove(api::kNetworkIdentities, "", name);
-  return removed || removed.error().is(Reason::kNotFound) ? Status() : removed;
 }
 
 Result<std::vector<api::ObjectPtr>> list_if_served(client::Client& client, const api::Gvr& gvr) {
@@ -90,7 +86,7 @@ class MeshController final : public client::AddOn, client::Reconciler {
 
   static bool lacks_proxy(const api::Object& object) {
     const Json node = object.json();
-    return api::mesh::key_of(node).empty() && json::str(api::find_condition(node, "Ready"), "status") == "True";
+    return !api::mesh::has_proxy(node) && json::str(api::find_condition(node, "Ready"), "status") == "True";
   }
 
   // `summary` returns what matters of an object, and nothing for one that does not matter.
@@ -150,27 +146,13 @@ class MeshController final : public client::AddOn, client::Reconciler {
   Status publish(const std::map<std::string, Json>& members) {
     client::Client& client = context_.client;
     if (!members.empty()) TRY(client::put_charter(client, {{"metadata", {{"name", api::mesh::kMarkerName}}}}));
-    for (const auto& [ns, policies] : members) TRY(put_identity(ns, policies));
+    for (const auto& [ns, policies] : members)
+      TRY(put_identity(client, api::mesh::identity_name(ns), {{"mesh", {{"policies", policies}}}}));
     for (const api::ObjectPtr& identity : TRY(list_if_served(client, api::kNetworkIdentities))) {
       const std::string ns = api::mesh::namespace_of_identity(identity->meta().name);
-      if (!ns.empty() && !members.contains(ns)) TRY(remove_mesh_identity(client, identity->meta().name));
+      if (!ns.empty() && !members.contains(ns)) TRY(put_identity(client, identity->meta().name, Json()));
     }
     return members.empty() ? client::remove_charter(client, api::mesh::kMarkerName) : Status();
-  }
-
-  Status put_identity(const std::string& ns, const Json& policies) {
-    const std::string name = api::mesh::identity_name(ns);
-    const auto there = context_.client.get(api::kNetworkIdentities, "", name);
-    if (!there && !there.error().is(Reason::kNotFound)) return there.error();
-    Json identity = there ? (*there)->json() : Json();
-    if (json::find(identity, {"spec", "mesh", "policies"}) == policies) return {};
-    identity["apiVersion"] = api::kNetworkIdentities.api_version();
-    identity["kind"] = "NetworkIdentity";
-    identity["metadata"]["name"] = name;
-    identity["spec"]["mesh"]["policies"] = policies;
-    TRY(there ? context_.client.update(api::kNetworkIdentities, "", std::move(identity))
-              : context_.client.create(api::kNetworkIdentities, "", std::move(identity)));
-    return {};
   }
 
   Objection find_nodes_without_proxy() const {
@@ -179,7 +161,7 @@ class MeshController final : public client::AddOn, client::Reconciler {
       if (lacks_proxy(*node)) names.insert(node->meta().name);
     if (names.empty()) return {};
     const std::string more = names.size() > 1 ? " and " + std::to_string(names.size() - 1) + " more" : "";
-    return {"NodesNotReady", "the mesh proxy has not started on the node " + *names.begin() + more};
+    return {"NodesNotReady", "the mesh proxy is not running on the node " + *names.begin() + more};
   }
 
   Status report(const api::Object& object, Objection unenforced) {
@@ -223,7 +205,7 @@ Status withdraw_mesh(client::Client& client, const Clock& clock, const std::stri
   }
   for (const api::ObjectPtr& identity : TRY(list_if_served(client, api::kNetworkIdentities)))
     if (!api::mesh::namespace_of_identity(identity->meta().name).empty())
-      TRY(remove_mesh_identity(client, identity->meta().name));
+      TRY(put_identity(client, identity->meta().name, Json()));
   return client::remove_charter(client, api::mesh::kMarkerName);
 }
 

@@ -2,9 +2,6 @@
 
 #include <netinet/in.h>
 
-#include <algorithm>
-
-#include "kube/api/gateway.h"
 #include "kube/api/mesh.h"
 #include "lib/base/ip_families.h"
 #include "net/proxy/mesh_services.h"
@@ -12,40 +9,39 @@
 namespace skerry::policy {
 namespace {
 
-// Both come before the chains of Services.
-constexpr int kCapturePriority = -105, kMasqueradePriority = 98;
+constexpr int kCapturePriority = -105;  // before the chains of Services and host ports
 
 class MeshRules {
  public:
   MeshRules(network::Table& table, const MeshState& state) : table_(table), state_(state) {}
 
-  void add_family(const IpRange& own, const std::string& bridge, const MeshServices& services) {
+  void add_family(const IpRange& own, const std::string& bridge, const MeshWiring& mesh) {
     v4_ = own.address.is_v4();
     const IpRange* pods = of_family(state_.pod_ranges, own.address);
     if (pods == nullptr) return;
     std::set<IpAddress> members, guarded, remote;
     for (const auto& [address, pod] : state_.local_pods) {
-      if (!pod.identity.empty()) members.insert(address);
+      if (mesh.redirected.contains(api::split_key(pod.identity).first)) members.insert(address);
       if (!pod.identity.empty() && pod.filters[kIn]) guarded.insert(address);
     }
     for (const auto& entry : state_.remote_pods) remote.insert(entry.first);
     const network::Rule tcp = network::Rule().protocol(IPPROTO_TCP);
-    const network::Rule of_member = network::Rule(tcp).source_in(add_set("mesh-pods", members), v4_);
-
-    const network::Rule leaves = network::Rule(of_member).in_interface(bridge);
+    const network::Rule leaves = network::Rule(tcp).in_interface(bridge).source_in(add_set("mesh-pods", members), v4_);
     const auto to_proxy = [&](network::Rule rule) {
       capture_.push_back(rule.dnat(bridge_address_in(own), api::mesh::kCapturePort));
     };
-    capture_.push_back(to_set(leaves, "mesh-exempt", services.exempt).go_back());
+    capture_.push_back(to_set(leaves, "mesh-exempt", mesh.services.exempt).go_back());
     to_proxy(network::Rule(leaves).destination(*pods).destination(own, true));
     if (const IpRange* range = of_family(state_.service_ranges, own.address))
       to_proxy(network::Rule(leaves).destination(*range));
-    to_proxy(to_set(leaves, "mesh-services", services.proxied_outside_ranges));
+    to_proxy(to_set(leaves, "mesh-services", mesh.services.proxied_outside_ranges));
 
-    // What a node port or an exempt Service has sent to another node has no identity, so it must not have the address
-    // of one either.
-    masquerade_.push_back(network::Rule(of_member).destination(*pods).destination(own, true).masquerade());
-    // So such an address that arrives outside a tunnel is forged.
+    // Translating the tunnels' port to itself keeps a pod's host port from taking it.
+    const IpAddress node = bridge_address_in(own);
+    capture_.push_back(
+        network::Rule(tcp).destination(IpRange(node)).destination_port(api::mesh::kTunnelPort).dnat(node, 0));
+
+    // Outside a tunnel, the address of a pod proves no identity.
     guard_.push_back(to_set(tcp, "mesh-guarded", guarded)
                          .source_in(add_set("mesh-remote", remote), v4_)
                          .connection_state(network::Rule::kNew)
@@ -54,7 +50,6 @@ class MeshRules {
 
   void finish() {
     table_.chains.push_back({"mesh-capture", network::Hook::kPrerouting, "nat", kCapturePriority, capture_});
-    table_.chains.push_back({"mesh-masquerade", network::Hook::kPostrouting, "nat", kMasqueradePriority, masquerade_});
     table_.chains.push_back({"mesh-guard", network::Hook::kForward, "filter", 0, guard_});
   }
 
@@ -73,21 +68,17 @@ class MeshRules {
   network::Table& table_;
   const MeshState& state_;
   bool v4_ = true;
-  std::vector<network::Rule> capture_, masquerade_, guard_;
+  std::vector<network::Rule> capture_, guard_;
 };
 
 }  // namespace
 
 MeshServices MeshServices::of(const std::vector<api::ObjectPtr>& services, const std::vector<IpRange>& service_ranges,
                               const std::vector<IpAddress>& dns) {
-  const auto is_marker = [](const api::ObjectPtr& one) { return api::GatewayCharter::stands_in(*one); };
-  const auto marker = std::ranges::find_if(services, is_marker);
-  const std::set<std::string> routed = api::GatewayCharter::of(marker == services.end() ? nullptr : *marker).routed;
   MeshServices result{{dns.begin(), dns.end()}};
-  for (const api::ObjectPtr& object : services) {
-    const Json service = object->json();
-    const bool is_proxied = routed.contains(object->key()) || proxy::is_proxied_without_route(service);
-    for (const std::string& text : json::strings(json::find(service, {"spec", "clusterIPs"}))) {
+  for (const Json& service : proxy::list_mesh_services(services)) {
+    const bool is_proxied = json::boolean(service, "proxied");
+    for (const std::string& text : json::strings(json::find(service, "addresses"))) {
       const auto address = IpAddress::parse(text);
       if (!address) continue;
       const IpRange* range = of_family(service_ranges, *address);
@@ -98,10 +89,9 @@ MeshServices MeshServices::of(const std::vector<api::ObjectPtr>& services, const
   return result;
 }
 
-void add_mesh_rules(network::Table& table, const std::string& bridge, const MeshState& state,
-                    const MeshServices& services) {
-  MeshRules rules(table, state);
-  for (const IpRange& own : state.own_ranges) rules.add_family(own, bridge, services);
+void add_mesh_rules(network::Table& table, const std::string& bridge, const MeshWiring& mesh) {
+  MeshRules rules(table, mesh.state);
+  for (const IpRange& own : mesh.state.own_ranges) rules.add_family(own, bridge, mesh);
   rules.finish();
 }
 

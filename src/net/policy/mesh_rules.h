@@ -21,7 +21,12 @@ struct MeshServices {
                          const std::vector<IpAddress>& dns);
 };
 
-void add_mesh_rules(network::Table& table, const std::string& bridge, const MeshState& state,
-                    const MeshServices& services);
+struct MeshWiring {
+  MeshState state{};
+  MeshServices services{};
+  std::set<std::string> redirected{};  // the namespaces that the proxy is ready for
+};
+
+void add_mesh_rules(network::Table& table, const std::string& bridge, const MeshWiring& mesh);
 
 }  // namespace skerry::policy

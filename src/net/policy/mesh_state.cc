@@ -35,6 +35,12 @@ Json filter_to_json(const Filter& filter) {
   return {{"open", open}, {"stretches", stretches}};
 }
 
+std::optional<Span<IpAddress>> addresses_from_json(const Json& span) {
+  const auto from = IpAddress::parse(json::str(span, "from")), to = IpAddress::parse(json::str(span, "to"));
+  if (!from || !to) return std::nullopt;
+  return Span<IpAddress>{*from, *to};
+}
+
 std::shared_ptr<const Filter> filter_from_json(const Json& value) {
   Filter filter;
   for (const Json& spans : json::list_of(value, "open")) {
@@ -43,9 +49,9 @@ std::shared_ptr<const Filter> filter_from_json(const Json& value) {
       ports.push_back({static_cast<Port>(json::integer(span, "from")), static_cast<Port>(json::integer(span, "to"))});
   }
   for (const Json& stretch : json::list_of(value, "stretches")) {
-    const auto from = IpAddress::parse(json::str(stretch, "from")), to = IpAddress::parse(json::str(stretch, "to"));
+    const auto addresses = addresses_from_json(stretch);
     const auto ports = static_cast<size_t>(json::integer(stretch, "ports"));
-    if (from && to && ports < filter.open.size()) filter.stretches.push_back({{*from, *to}, ports});
+    if (addresses && ports < filter.open.size()) filter.stretches.push_back({*addresses, ports});
   }
   return std::make_shared<Filter>(std::move(filter));
 }
@@ -57,7 +63,7 @@ constexpr const char* kFilterFields[] = {"ingress", "egress"};
 void MeshState::add_local_pods(const std::vector<PodPlan>& plan) {
   for (const PodPlan& entry : plan)
     for (const IpAddress& address : entry.pod->addresses)
-      local_pods[address] = {namespaces.contains(entry.pod->ns) ? workload_identity(*entry.pod) : "", entry.filters};
+      local_pods[address] = {joins_mesh(*entry.pod, namespaces) ? workload_identity(*entry.pod) : "", entry.filters};
 }
 
 const MeshState::Peer* MeshState::peer_of(const IpAddress& address) const {
@@ -70,12 +76,27 @@ bool MeshState::is_remote_pod(const IpAddress& address) const {
   return is_in_any(pod_ranges, address) && !is_in_any(own_ranges, address);
 }
 
+bool MeshState::is_member(const IpAddress& address) const {
+  const auto local = local_pods.find(address);
+  return local != local_pods.end() ? !local->second.identity.empty() : remote_pods.contains(address);
+}
+
+bool MeshState::has_key_for(const Flow& flow) const {
+  if (flow.peer_key.empty()) return true;
+  const Peer* peer = peer_of(is_in_any(own_ranges, flow.from) ? flow.to : flow.from);
+  return peer != nullptr && peer->key == flow.peer_key;
+}
+
+bool MeshState::lets_continue(const Flow& flow) const {
+  return covers(vacant, flow.from) || covers(vacant, flow.to) ? has_key_for(flow) : allows(flow);
+}
+
 bool MeshState::allows(const Flow& flow) const {
-  if (!flow.peer_key.empty()) {
-    const Peer* peer = peer_of(is_in_any(own_ranges, flow.from) ? flow.to : flow.from);
-    if (peer == nullptr || peer->key != flow.peer_key) return false;
-  }
+  if (!has_key_for(flow)) return false;
   if (flow.from == flow.to) return true;
+  // Outside the mesh, the ingress may reach every pod of its node.
+  const bool is_of_own_ingress = flow.identity.empty() && is_in_any(own_ranges, flow.from);
+  if (is_of_own_ingress && !is_member(flow.to)) return true;
   if (const auto client = local_pods.find(flow.from); client != local_pods.end()) {
     const auto& egress = client->second.filters[kOut];
     if (client->second.identity != flow.identity || (egress && !egress->allows(flow.to, kTcp + flow.port)))
@@ -92,8 +113,7 @@ bool MeshState::allows(const Flow& flow) const {
 }
 
 bool MeshState::lacks_an_end_of(const Flow& flow) const {
-  const Peer* peer = peer_of(flow.from);
-  if (peer == nullptr || peer->key != flow.peer_key || !local_pods.contains(flow.to)) return true;
+  if (!has_key_for(flow) || !local_pods.contains(flow.to)) return true;
   const auto known = remote_pods.find(flow.from);
   return (known == remote_pods.end() ? "" : known->second) != flow.identity;
 }
@@ -116,6 +136,8 @@ Json MeshState::json() const {
   }
   for (const auto& [address, identity] : remote_pods) state["remotePods"][address.str()] = identity;
   for (const Peer& peer : peers) state["peers"].push_back({{"range", peer.range.str()}, {"key", peer.key}});
+  for (const Span<IpAddress>& span : vacant)
+    state["vacant"].push_back({{"from", span.from.str()}, {"to", span.to.str()}});
   return state;
 }
 
@@ -141,6 +163,8 @@ MeshState MeshState::from_json(const Json& value) {
   for (const Json& peer : json::list_of(value, "peers"))
     if (const auto range = IpRange::parse(json::str(peer, "range")))
       state.peers.push_back({*range, json::str(peer, "key")});
+  for (const Json& span : json::list_of(value, "vacant"))
+    if (const auto addresses = addresses_from_json(span)) state.vacant.push_back(*addresses);
   return state;
 }
 

@@ -38,6 +38,7 @@ struct MeshState {
   std::map<IpAddress, LocalPod> local_pods{};      // all of them
   std::map<IpAddress, std::string> remote_pods{};  // the identities of those in the mesh
   std::vector<Peer> peers{};                       // the other nodes, the oldest first
+  Addresses vacant{};                              // of the pod ranges, where no pod is known
 
   void add_local_pods(const std::vector<PodPlan>& plan);
 
@@ -46,10 +47,16 @@ struct MeshState {
   // Whether only a tunnel may lead there: it is in the pod ranges, and is not an address of this node or of its pods,
   // nor one of another node itself.
   bool is_remote_pod(const IpAddress& address) const;
+  bool is_member(const IpAddress& address) const;  // a pod of the mesh, on any node
   // By the egress filter of its client and the ingress filter of its server, as far as they are on this node.
   bool allows(const Flow& flow) const;
+  // For an open connection. What a pod has sent before it ended is still delivered, although the filters have
+  // forgotten that pod.
+  bool lets_continue(const Flow& flow) const;
   // Whether a flow from another node may be allowed after an update, because one of its ends is not known yet.
   bool lacks_an_end_of(const Flow& flow) const;
+
+  bool has_key_for(const Flow& flow) const;  // true without a tunnel
 
   Json json() const;
   static MeshState from_json(const Json& state);

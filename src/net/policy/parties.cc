@@ -2,6 +2,7 @@
 
 #include <set>
 
+#include "kube/api/mesh.h"
 #include "kube/api/node.h"
 #include "kube/api/pod.h"
 
@@ -85,6 +86,12 @@ Json identity_of_pod(const Json& pod, const Json& node) {
       break;
     }
   return spec;
+}
+
+bool joins_mesh(const Party& party, const std::set<std::string>& namespaces) {
+  const auto opts_out = [](const auto& label) { return label.first == api::mesh::kLabel && label.second == "none"; };
+  return party.kind == Party::Kind::kPod && namespaces.contains(party.ns) &&
+         std::ranges::none_of(party.labels, opts_out);
 }
 
 Json identity_of_namespace(const api::Object& space) {

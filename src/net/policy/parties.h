@@ -35,6 +35,9 @@ inline constexpr char kIngressLabel[] = "app.kubernetes.io/name", kIngressName[]
 // "namespace/service account": who a pod is in the mesh.
 inline std::string workload_identity(const Party& pod) { return pod.ns + "/" + pod.service_account; }
 
+// Whether it is a pod in one of these namespaces, and has not opted out by its label.
+bool joins_mesh(const Party& party, const std::set<std::string>& namespaces);
+
 // What nodes are told of a pod or of a namespace: the spec of a NetworkIdentity. A pod has only those of its addresses
 // that lie in the ranges of `node`, which may be null: its status is a claim. With hostNetwork, or finished, it has
 // none.
@@ -57,7 +60,7 @@ class Directory {
             const std::vector<IpRange>& pod_ranges);
 
   void set_mesh(std::set<std::string> namespaces) { mesh_ = std::move(namespaces); }
-  bool is_in_mesh(const Party& party) const { return party.kind == Party::Kind::kPod && mesh_.contains(party.ns); }
+  bool is_in_mesh(const Party& party) const { return joins_mesh(party, mesh_); }
 
   void add(const Party& party);
   void remove(const Party& party);

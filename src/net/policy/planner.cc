@@ -58,8 +58,9 @@ std::set<std::string> Planner::mesh_namespaces() const {
 
 std::map<IpAddress, std::string> Planner::remote_mesh_pods() const {
   std::map<IpAddress, std::string> pods;
+  const std::set<std::string> namespaces = mesh_namespaces();
   for (const auto& [key, identity] : identities_)
-    if (identity.node != node_ && mesh_.contains(identity.ns))
+    if (identity.node != node_ && joins_mesh(identity, namespaces))
       for (const IpAddress& address : identity.addresses) pods[address] = workload_identity(identity);
   return pods;
 }

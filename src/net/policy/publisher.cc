@@ -118,21 +118,7 @@ class Publisher final : public client::AddOn, client::Reconciler {
       if (ranges_of_node(node).empty() && !json::str(value, {"status", "podIP"}).empty() && wanted_)
         outcome.requeue_after = seconds(2);
     }
-    // Not from the cache, which may not show yet what was written a moment ago.
-    const auto there = client_.get(api::kNetworkIdentities, "", name);
-    if (!there && !there.error().is(Reason::kNotFound)) return there.error();
-    if (spec.is_null() || !wanted_) {
-      if (there) TRY(unless_gone(client_.remove(api::kNetworkIdentities, "", name)));
-      return outcome;
-    }
-    Json identity = there ? (*there)->json() : Json();
-    if (json::find(identity, "spec") == spec) return outcome;
-    identity["apiVersion"] = api::kNetworkIdentities.api_version();
-    identity["kind"] = "NetworkIdentity";
-    identity["metadata"]["name"] = name;
-    identity["spec"] = std::move(spec);
-    TRY(there ? client_.update(api::kNetworkIdentities, "", std::move(identity))
-              : client_.create(api::kNetworkIdentities, "", std::move(identity)));
+    TRY(put_identity(client_, name, wanted_ ? std::move(spec) : Json()));
     return outcome;
   }
 
@@ -147,6 +133,22 @@ class Publisher final : public client::AddOn, client::Reconciler {
 };
 
 }  // namespace
+
+Status put_identity(client::Client& client, const std::string& name, Json spec) {
+  // Not from the cache, which may not show yet what was written a moment ago.
+  const auto there = client.get(api::kNetworkIdentities, "", name);
+  if (!there && !there.error().is(Reason::kNotFound)) return there.error();
+  if (spec.is_null()) return there ? unless_gone(client.remove(api::kNetworkIdentities, "", name)) : Status();
+  Json identity = there ? (*there)->json() : Json();
+  if (json::find(identity, "spec") == spec) return {};
+  identity["apiVersion"] = api::kNetworkIdentities.api_version();
+  identity["kind"] = "NetworkIdentity";
+  identity["metadata"]["name"] = name;
+  identity["spec"] = std::move(spec);
+  TRY(there ? client.update(api::kNetworkIdentities, "", std::move(identity))
+            : client.create(api::kNetworkIdentities, "", std::move(identity)));
+  return {};
+}
 
 Status withdraw_off_charter(client::Client& client) { return client::remove_charter(client, kCharterOff); }
 

@@ -8,6 +8,9 @@
 
 namespace skerry::policy {
 
+// Creates or updates it if it differs. With a null `spec` it is deleted.
+Status put_identity(client::Client& client, const std::string& name, Json spec);
+
 // Not `enabled`: it only tells nodes that policies are somebody else's business.
 std::unique_ptr<client::AddOn> make_publisher(client::AddOnContext& context, bool enabled);
 // For a server that enforces them again, before there is one.

@@ -73,7 +73,7 @@ plan_list append_filter(const Filter& filter, Direction direction, const NodeWir
   for (const Filter::Stretch& stretch : filter.stretches) peers.paint(stretch.addresses, open[stretch.ports]);
   if (direction == kOut && (wiring.dns_port != 0 || wiring.mesh != nullptr))
     for (const IpRange& range : wiring.ranges) {
-      const IpAddress bridge = range.first().plus(1);
+      const IpAddress bridge = bridge_address_in(range);
       peers.paint(span_of(IpRange(bridge)), pieces_of_bridge(filter, bridge, wiring).append_to(rows));
     }
   return peers.append_to(rows);

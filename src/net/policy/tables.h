@@ -18,9 +18,8 @@ struct NodeWiring {
   std::map<const Party*, std::string> veths{};
   bool bridged_is_filtered = true;  // else an isolated pod and its neighbours do not reach each other at all
   bool has_conventional_veths = false;
-  // Both are null without a mesh. With one, every pod may connect to the proxy, which then applies its egress filter.
-  const MeshState* mesh = nullptr;
-  const MeshServices* mesh_services = nullptr;
+  // Null without a mesh. With one, every pod may connect to the proxy, which then applies its egress filter.
+  const MeshWiring* mesh = nullptr;
 };
 
 // Every packet is judged by its connection's ends and port, in both directions and however old the connection is:

@@ -160,6 +160,7 @@ MeshState View::mesh_state(const std::vector<PodPlan>& plan) const {
   MeshState state{.namespaces = planner_->mesh_namespaces(), .own_ranges = own_ranges(), .pod_ranges = pod_ranges_};
   state.add_local_pods(plan);
   state.remote_pods = planner_->remote_mesh_pods();
+  state.vacant = planner_->vacant_addresses();
   std::multimap<std::string, MeshState::Peer> by_age;
   for (const api::ObjectPtr& object : sources_.source(api::kNodes).all()) {
     if (object->meta().name == node_) continue;

@@ -16,6 +16,7 @@
 namespace skerry::proxy {
 
 inline constexpr IpAddress kLocalhost = IpAddress::v4(0x7f000001);
+inline constexpr const char* kProxyNameLabel = "service.kubernetes.io/service-proxy-name";  // another proxy serves it
 
 struct Backend {
   IpAddress ip;

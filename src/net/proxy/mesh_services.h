@@ -1,16 +1,19 @@
 // Which Services the mesh's proxy balances for the pods of the mesh. The kernel balances all others. Pure.
 #pragma once
 
+#include <vector>
+
+#include "kube/api/object.h"
 #include "lib/json/json.h"
-#include "net/proxy/frontend.h"
 
 namespace skerry::proxy {
 
-// Without a selector, the endpoints can be anywhere. With a local traffic policy, nothing leaves the node. A Service
-// that holds its connections has a relay of its own. The parent of a route is always proxied.
-inline bool is_proxied_without_route(const Json& service) {
-  return !json::find(service, {"spec", "selector"}).empty() && !connection_hold(service) &&
-         json::str(service, {"spec", "internalTrafficPolicy"}) != "Local";
-}
+// The parent of a route is proxied in any case.
+bool is_proxied_without_route(const Json& service);
+
+// By the keys of those with a cluster IP: addresses, ports (of TCP), affinity and proxied.
+Json list_mesh_services(const std::vector<api::ObjectPtr>& services);
+// Whether that list can differ after this change of a Service.
+bool changes_mesh_services(const api::ObjectPtr& before, const api::ObjectPtr& after);
 
 }  // namespace skerry::proxy

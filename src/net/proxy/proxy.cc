@@ -29,9 +29,8 @@ constexpr const char* kMendPrograms = "programs";
 constexpr const char* kOwnNode = "node";  // where it is, or whom it hears, may have changed
 constexpr seconds kProgramsAgain{5};      // the kernel tells nobody that one was detached
 constexpr seconds kRoomAgain{30};
-constexpr const char* kProxyNameLabel = "service.kubernetes.io/service-proxy-name";  // another proxy serves it
-constexpr const char* kHeadlessLabel = "service.kubernetes.io/headless";             // the slice is for DNS only
-constexpr size_t kMostPortsOfService = 2048;  // planning takes the square of them
+constexpr const char* kHeadlessLabel = "service.kubernetes.io/headless";  // the slice is for DNS only
+constexpr size_t kMostPortsOfService = 2048;                              // planning takes the square of them
 
 // In entries of eBPF's map of backends, and so that its map of addresses is not full before that one. Affinity takes a
 // set of nftables for each backend.

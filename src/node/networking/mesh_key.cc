@@ -33,8 +33,9 @@ MeshKey::MeshKey(NodeCore& core, client::Client& uplink)
   controller_.start();
 }
 
-void MeshKey::publish() {
-  if (!is_in_use_.exchange(true)) controller_.enqueue("key");
+void MeshKey::publish(bool is_serving) {
+  const bool has_changed = is_serving_.exchange(is_serving) != is_serving;
+  if (!is_in_use_.exchange(true) || has_changed) controller_.enqueue("key");
 }
 
 Result<http::ServerTls> MeshKey::get() {
@@ -55,9 +56,12 @@ Result<client::Outcome> MeshKey::reconcile(const client::Key&) {
   const std::string& name = core_.options().node_name;
   const std::string hash = hex_encode(http::authorities_in(TRY(get()).cert_pem).at(0));
   const api::ObjectPtr node = core_.mirror().source(api::kNodes).get(name);
-  if (node && api::mesh::key_of(node->json()) == hash) return client::Outcome{};
+  const Json own = node ? node->json() : Json();
+  const Json version = is_serving_ ? Json(core_.options().runtime_version) : Json();
+  if (api::mesh::key_of(own) == hash && json::find(own, {"metadata", "annotations", api::mesh::kNodeProxy}) == version)
+    return client::Outcome{};
   Json patch;
-  patch["metadata"]["annotations"][api::mesh::kNodeKey] = hash;
+  patch["metadata"]["annotations"] = {{api::mesh::kNodeKey, hash}, {api::mesh::kNodeProxy, version}};
   const auto patched = uplink_.patch(api::kNodes, "", name, api::PatchType::kMerge, std::move(patch));
   if (!std::exchange(has_failed_, !patched) && !patched)
     LOG_WARN("mesh", "cannot publish this node's key: " << patched.error().message);

@@ -20,8 +20,8 @@ class MeshKey final : client::Reconciler {
   MeshKey(NodeCore& core, client::Client& uplink);
 
   Result<http::ServerTls> get();
-  // Makes the Node have its hash, and retries until it does. Does not block.
-  void publish();
+  // Makes the Node have its hash and say whether the proxy serves the mesh, and retries until it does. Does not block.
+  void publish(bool is_serving);
 
  private:
   Result<client::Outcome> reconcile(const client::Key& key) override;
@@ -29,7 +29,7 @@ class MeshKey final : client::Reconciler {
   NodeCore& core_;
   client::Client& uplink_;
   Guarded<http::ServerTls> key_;
-  std::atomic<bool> is_in_use_{false};
+  std::atomic<bool> is_in_use_{false}, is_serving_{false};
   bool has_failed_ = false;  // used by one reconcile at a time
   client::Controller controller_;
 };

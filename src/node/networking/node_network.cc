@@ -68,17 +68,18 @@ std::unique_ptr<ingress::Entrance> create_ingress(const NetworkSettings& setting
                                                   policy::MeshFeed& mesh, MeshKey& key,
                                                   std::function<void(const std::set<uint16_t>&)> serves_on) {
   const auto report_fitness = [node = settings.fitness](balancer::Fitness fitness) { node->ingress_proxy = fitness; };
-  return ingress::Entrance::make({.node = core.options().node_name,
-                                  .mirror = core.mirror(),
-                                  .own_certificate = [&core] { return default_ingress_certificate(core.clock()); },
-                                  .events = core.events(),
-                                  .executor = core.feature_work(),
-                                  .guest = gateway::make_guest(core.mirror()),
-                                  .process = ingress_process_options(settings.layout, core),
-                                  .serves_on = std::move(serves_on),
-                                  .report_fitness = report_fitness,
-                                  .mesh = &mesh,
-                                  .mesh_key = {[&key] { return key.get(); }, [&key] { key.publish(); }}});
+  return ingress::Entrance::make(
+      {.node = core.options().node_name,
+       .mirror = core.mirror(),
+       .own_certificate = [&core] { return default_ingress_certificate(core.clock()); },
+       .events = core.events(),
+       .executor = core.feature_work(),
+       .guest = gateway::make_guest(core.mirror()),
+       .process = ingress_process_options(settings.layout, core),
+       .serves_on = std::move(serves_on),
+       .report_fitness = report_fitness,
+       .mesh = &mesh,
+       .mesh_key = {[&key] { return key.get(); }, std::bind_front(&MeshKey::publish, &key)}});
 }
 
 }  // namespace
@@ -89,7 +90,7 @@ NodeNetwork::NodeNetwork(NetworkSettings settings, NodeCore& core, client::Clien
       policies_(create_enforcer(settings_, core, uplink)),
       services_(settings_, core, uplink, *policies_),
       mesh_key_(core, uplink),
-      ingress_(create_ingress(settings_, core, *policies_, mesh_key_,
+      ingress_(create_ingress(settings_, core, policies_->mesh(), mesh_key_,
                               std::bind_front(&NodeNetwork::set_ingress_ports, this))) {
   core.mirror().on_fresh([this](const api::Gvr&) { policies_->look(); });
 }

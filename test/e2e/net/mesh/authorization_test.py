@@ -3,7 +3,7 @@
 import http.client
 import socket
 
-from lib import check, done, poll
+from lib import MERGE, check, done, poll
 from lib.mesh import AUTHORIZATIONS, ECHO_PORT, HTTP_PORT, LABEL, Mesh, Pod, get
 
 mesh = Mesh()
@@ -23,8 +23,8 @@ def admitted(role):
                for node in ("one", "two") for name, ip in databases.items() for address in (ip, pods[name].addresses[0]))
 
 
-def through_ingress(machine):
-    return get(http.client.HTTPConnection(machine.host, 80, timeout=10))["status"]
+def through_ingress(machine, host="db"):
+    return get(http.client.HTTPConnection(machine.host, 80, timeout=10), Host=host)["status"]
 
 
 def remove(name, ns="shop"):
@@ -38,7 +38,7 @@ check(admitted("outside") == 0, "nor does one of the same name outside the mesh"
 check(pods["till-two"].ask(pods["db-one"].addresses[0], HTTP_PORT) == "reset", "another port is closed")
 check(pods["guest-one"].ask(pods["till-two"].addresses[0]) == "till-two", "pods that no policy selects stay open")
 said = server.skerry("policy", "check", "shop/guest-one", "shop/db-two", str(ECHO_PORT), "--kubeconfig", server.kubeconfig)
-check(said.returncode == 1 and "AuthorizationPolicy shop/db, no rule allows it" in said.stdout, "policy check names the policy: " + said.stdout + said.stderr)
+check(said.returncode == 1 and "AuthorizationPolicy shop/db, no rule allows it" in said.stdout, "policy check names the policy")
 new = Pod(server, "shop/new", agent, "till").find()
 check(new.ask(databases["db-one"]) == "db-one", "a new pod's first connection gets in")
 
@@ -70,18 +70,37 @@ mesh.authorize("shop/anybody", selector={"matchLabels": {"app": "db"}}, rules=[
 mesh.until("a wildcard admits the mesh's pods", lambda: not pods["guest-two"].ask(databases["db-one"], 80, seconds=0.3) == "reset")
 mesh.until("the ingress listens", lambda: all(socket.socket().connect_ex((machine.host, 80)) == 0 for machine in (server, agent)))
 mesh.until("but not the ingress", lambda: through_ingress(server) == through_ingress(agent) == 403)
+server.must("POST", "/apis/networking.k8s.io/v1/namespaces/shop/ingresses", {
+    "metadata": {"name": "tls", "annotations": {"nginx.ingress.kubernetes.io/backend-protocol": "HTTPS"}},
+    "spec": {"rules": [{"host": "tls", "http": {"paths": [{"path": "/", "pathType": "Prefix", "backend": {"service": {"name": "db-one", "port": {"number": 80}}}}]}}]}})
+held = mesh.service("shop/held", {"name": "db-one"})
+server.patch("/api/v1/namespaces/shop/services/held", {"metadata": {"annotations": {"skerry.io/hold-connections": "10s"}}})
+mesh.until("a Service holds its connections", lambda: pods["till-one"].ask(held, seconds=1) == "db-one" and pods["guest-one"].ask(held, seconds=1) == "reset")
+check(through_ingress(server, "tls") == 403, "nor the ingress to a backend with TLS")
 mesh.authorize("shop/ingress", selector={"matchLabels": {"app": "db"}}, rules=[{"from": [{"source": {"serviceAccounts": ["kube-system/skerry-ingress"]}}]}])
 mesh.until("which gets in when it is named", lambda: through_ingress(server) == through_ingress(agent) == 200)
+check(pods["guest-two"].ask(held) == pods["outside-two"].ask(held) == "reset", "a pod does not pass for the ingress through the Service that holds")
 
 mesh.authorize("shop/paths", selector={"matchLabels": {"app": "db"}}, rules=[{"to": [{"operation": {"paths": ["/public"]}}]}])
 accepted = mesh.until("a policy about requests gets a status", lambda: mesh.condition("shop/paths", "Accepted"))
 check(accepted["status"] == "False" and "spec.rules[0].to[0].operation.paths" in accepted["message"], "which names the field")
 check(admitted("guest") == 0, "and it opens nothing")
+server.must("POST", "/apis/networking.k8s.io/v1/namespaces/default/ingresses", {"metadata": {"name": "outside"}, "spec": {"rules": [
+    {"host": "outside", "http": {"paths": [{"path": "/", "pathType": "Prefix", "backend": {"service": {"name": "outside", "port": {"number": 80}}}}]}}]}})
+mesh.service("default/outside", {"name": "outside-one"})
 mesh.authorize("default/idle")
 check("lacks the label" in poll(lambda: mesh.condition("default/idle", "Enforced"))["message"], "a policy outside the mesh says that it has no effect")
+mesh.until("the ingress has open connections to that namespace", lambda: [
+    get(http.client.HTTPConnection(machine.host, 80), Host="outside").get("pod") for machine in (server, agent)] == ["outside-one"] * 2)
 mesh.set_member("default")
-mesh.until("until its namespace gets the label", lambda: mesh.condition("default/idle", "Enforced")["status"] == "True")
+mesh.until("which it stops using with the label", lambda: [through_ingress(machine, "outside") for machine in (server, agent)] == [403, 403])
+mesh.until("the policy is then enforced", lambda: mesh.condition("default/idle", "Enforced")["status"] == "True")
 mesh.until("and it denies everything", lambda: pods["till-one"].ask(pods["outside-two"].addresses[0]) == "reset")
+
+agent.stop()
+server.must("PATCH", "/api/v1/nodes/two/status", {"status": {"nodeInfo": {"containerRuntimeVersion": "skerry://0.0.1"}}}, headers=MERGE)
+mesh.until("a node that reports another release does not count", lambda: "node two" in mesh.condition("shop/db", "Enforced").get("message", ""))
+agent.start()
 
 server.stop()
 server.argv += ["--disable", "mesh"]

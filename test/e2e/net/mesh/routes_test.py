@@ -60,6 +60,7 @@ route("office/mine", [{"backendRefs": [backend("next", namespace="shop")]}], nam
 mesh.until("a consumer's route replaces it for that namespace", lambda: get(desk.http(web), "/old").get("pod") == "v2")
 check(get(guest.http(web), "/old")["status"] == 301, "and for no other")
 for key, parent, why in (("default/idle", {"namespace": "shop"}, "not in the mesh"), ("shop/port", {"port": 81}, "no such port"),
+                         ("shop/group", {"group": "gateway.networking.k8s.io"}, 'needs group: ""'),
                          ("shop/headless", {"name": "headless"}, "no cluster IP"), ("shop/missing", {"name": "none"}, "does not exist")):
     accepted = route(key, [{"backendRefs": [backend("web")]}], **parent)["Accepted"]
     check(accepted["status"] == "False" and why in accepted["message"], f"{key} is refused: {accepted['message']}")

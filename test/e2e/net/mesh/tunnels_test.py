@@ -6,7 +6,7 @@ import ssl
 import struct
 
 from lib import Host, check, done, inside, poll, sh, temp_dir
-from lib.mesh import ECHO_PORT, Capture, Mesh, Pod, in_background
+from lib.mesh import ECHO_PORT, LABEL, Capture, Mesh, Pod, in_background
 
 KEY = "skerry.io/mesh-key"
 mesh = Mesh("--cluster-cidr", "10.42.0.0/16,fd42::/56", "--service-cidr", "10.43.0.0/16,fd43::/112")
@@ -47,11 +47,27 @@ older = a.connect(only_b)
 older.recv(100)
 
 mesh.set_member("shop")
-mesh.until("both nodes publish their keys", lambda: key_of(server) and key_of(agent))
-mesh.until("the pods talk in the mesh", lambda: a.ask(only_b) == "b" and b.ask(only_a) == "a")
+answers = []
+mesh.until("both nodes publish their keys", lambda: answers.extend(a.ask(only_b) + b.ask(only_a) for _ in range(20)) or (key_of(server) and key_of(agent)))
+check(set(answers) == {"ba"}, f"no connection fails meanwhile: {set(answers)}")
+mesh.until("the pods' connections are encrypted", lambda: not is_readable_on_the_wire(a, only_b) and not is_readable_on_the_wire(b, only_a))
 for client, addresses in (a, [only_b, *b.addresses, outside.addresses[0]]), (b, [only_a, *a.addresses]):
     for address in addresses:
         check(not is_readable_on_the_wire(client, address), f"from {client} to {address} nothing can be read")
+manual = mesh.service("shop/manual", {})
+server.must("POST", "/apis/discovery.k8s.io/v1/namespaces/shop/endpointslices", {
+    "metadata": {"name": "manual", "labels": {"kubernetes.io/service-name": "manual"}}, "addressType": "IPv4",
+    "ports": [{"name": "echo", "port": ECHO_PORT}], "endpoints": [{"addresses": a.addresses[:1]}]})
+mesh.until("a Service without a selector works", lambda: b.ask(manual) == "a")
+check(not is_readable_on_the_wire(b, manual), "and is encrypted")
+server.patch(b.url, {"metadata": {"labels": {LABEL: "none"}}})
+mesh.until("a pod can opt out", lambda: b.ask(only_a) == "a" and is_readable_on_the_wire(b, only_a))
+server.patch(b.url, {"metadata": {"labels": {LABEL: None}}})
+mesh.until("and in again", lambda: b.ask(only_a) == "a" and not is_readable_on_the_wire(b, only_a))
+server.must("POST", "/api/v1/namespaces/default/pods", {"metadata": {"name": "port"}, "spec": {"nodeName": server.name, "containers": [
+    {"name": "c", "image": "skerry.local/busybox:1", "command": ["sleep", "999"], "ports": [{"containerPort": 80, "hostPort": 15008}]}]}})
+server.kubectl("wait", "--for=condition=Ready", "pod/port")
+check(b.ask(only_a) == "a", "a host port does not take the tunnels' port")
 check(echoes(older, b"still here"), "a connection from before goes on")
 check(outside.ask(only_a) == "a", "a pod outside the mesh still gets in")
 check(b.ask(only_b) == "b", "a pod reaches itself through its Service")

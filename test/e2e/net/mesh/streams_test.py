@@ -1,0 +1,106 @@
+#!/usr/bin/env python3
+"""What becomes of a stream in the mesh when a pod, a proxy or a node ends, and when its reader pauses."""
+import fcntl
+import os
+import re
+import signal
+import socket
+import struct
+import termios
+import time
+from pathlib import Path
+
+from lib import Host, check, done, poll
+from lib.mesh import LABEL, Mesh, Pod
+
+mesh = Mesh()
+server, agent = mesh.server, mesh.agent
+lost = mesh.lan.agent(server, name="lost")
+mesh.until("the third node is ready", lambda: server.is_ready(lost))
+server.namespace("shop", {LABEL: "ambient"})
+mesh.authorize("shop/db", selector={"matchLabels": {"app": "db"}}, rules=[{"from": [{"source": {"namespaces": ["shop"]}}]}])
+db, till, job, far = (pod.find() for pod in [Pod(server, "shop/db", server), Pod(server, "shop/till", agent), Pod(server, "shop/job", agent), Pod(server, "shop/far", lost)])
+mesh.until("the pods talk", lambda: all(pod.ask(db.addresses[0]) == "db" for pod in (till, job, far)))
+listener = db.listen(7001)
+
+
+def connect(client):
+    """Both ends of a new connection."""
+    ends = client.connect(db.addresses[0], 7001, seconds=120), listener.accept()[0]
+    ends[1].settimeout(120)
+    return ends
+
+
+def read_all(connection):
+    """The number of bytes, and how the stream has ended."""
+    size = 0
+    try:
+        while data := connection.recv(65536):
+            size += len(data)
+    except ConnectionResetError:
+        return size, "reset"
+    return size, "end"
+
+
+def queued(connection, request):
+    return struct.unpack("i", fcntl.ioctl(connection, request, bytes(4)))[0]
+
+
+def host_of(machine):
+    return Host("/run/netns/" + machine.net_name)
+
+
+def fill_reader(writer, reader):
+    """Writes until the last proxy itself holds some of it, because the kernel takes no more. Returns the size."""
+    def has_kernel(size):
+        waiting = host_of(agent).run("ss", "-Htn", f"( sport = :15001 and dport = :{reader.getsockname()[1]} )").split()[2]
+        return int(waiting) + queued(reader, termios.FIONREAD) >= size
+    size = 0
+    while poll(lambda size=size: has_kernel(size), 1):
+        writer.sendall(bytes(16000))
+        size += 16000
+    return size
+
+
+paused, writer = connect(till)
+paused.shutdown(socket.SHUT_WR)
+paused_size = fill_reader(writer, paused)
+writer.close()
+paused_until = time.monotonic() + 62  # beyond the time that a client of the ingress gets
+idle, busy = connect(far), connect(far)
+mesh.lan.cut(lost)
+busy[0].sendall(b"anybody there?")
+
+client, accepted = connect(job)
+client.sendall(bytes(1 << 20))
+client.shutdown(socket.SHUT_WR)
+mesh.until("a pod's megabyte is acknowledged", lambda: queued(client, termios.TIOCOUTQ) == 0)
+server.kubectl("delete", "pod", "-n", "shop", "job")
+mesh.until("the server's node has forgotten that pod", lambda: job.addresses[0] + "," not in (host_of(server).nft("list ruleset") + ",").replace(" }", ","))
+check(read_all(accepted) == (1 << 20, "end"), "and all of it still arrives")
+
+
+def is_refused(connection):
+    try:
+        connection.sendall(b"event")
+    except OSError:
+        return True
+    return False
+
+
+client, accepted = connect(till)
+client.close()
+check(poll(lambda: is_refused(accepted), 20), "a server that only writes learns that its client has closed")
+
+check(read_all(idle[0]) == read_all(busy[0]) == read_all(idle[1]) == (0, "reset"), "both sides of a lost link get a reset")
+time.sleep(max(0, paused_until - time.monotonic()))
+check(read_all(paused) == (paused_size, "end"), "a reader that has paused for a minute gets everything")
+
+client, accepted = connect(till)
+accepted.sendall(b"half")
+client.recv(4)
+listeners = re.findall(r"pid=(\d+)", host_of(agent).run("ss", "-Hltnp", "sport = :15008"))
+os.kill(next(int(pid) for pid in listeners if b"ingress-proxy" in Path(f"/proc/{pid}/cmdline").read_bytes()), signal.SIGKILL)
+check(read_all(client) == read_all(accepted) == (0, "reset"), "if a proxy dies, no stream looks complete")
+mesh.until("and a new proxy takes over", lambda: till.ask(db.addresses[0]) == "db")
+done()
