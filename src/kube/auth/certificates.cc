@@ -6,6 +6,7 @@
 
 #include "kube/auth/bundle.h"
 #include "kube/auth/openssl.h"
+#include "kube/auth/pem.h"
 #include "lib/base/certificate_fields.h"
 #include "lib/base/ip_address.h"
 #include "lib/base/strings.h"
@@ -13,19 +14,6 @@
 
 namespace skerry::auth {
 namespace {
-
-std::string take(BIO* bio) {
-  char* data = nullptr;
-  long n = BIO_get_mem_data(bio, &data);
-  return std::string(data, n > 0 ? static_cast<size_t>(n) : 0);
-}
-
-Result<std::string> key_to_pem(EVP_PKEY* key) {
-  BioPtr bio(BIO_new(BIO_s_mem()));
-  if (!bio || PEM_write_bio_PKCS8PrivateKey(bio.get(), key, nullptr, nullptr, 0, nullptr, nullptr) != 1)
-    return openssl_error("encoding a private key");
-  return take(bio.get());
-}
 
 Result<KeyPtr> generate_key() {
   KeyPtr key(EVP_EC_gen("P-256"));
