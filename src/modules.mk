@@ -37,11 +37,11 @@ NOT_FAST := $(addprefix lib/http/,auth_challenge blocking_connection channels di
   $(addprefix lib/json/,go_format json_text jsonpath jsonpath_parse unquote yaml yaml_emit yaml_scalar) \
   $(addprefix kube/api/,admission_expressions api_service cron_schedule csi device_selector discovery dns_settings expression_types \
     gateway ignored_fields ingress local_path machine network_policy openapi openapi_paths openapi_protobuf \
-    openapi_schema pod_resize policy_type_check replication replication_reports schema_builder standby strategic_diff structural table table_core \
+    openapi_schema pod_certificates pod_resize policy_type_check replication replication_reports schema_builder standby strategic_diff structural table table_core \
     table_extensions table_other table_storage table_workloads testing traffic volume_data volume_snapshot) \
   $(addprefix kube/api/validate/,access_reviews addresses admission api_service autoscaler claims client_config cluster definition \
     device_claims device_slices devices endpoints flow_control ingress job job_status limit_range network_policy nodes \
-    persistent_volumes policies rbac resource_quota service signing_requests storage webhooks workloads) \
+    persistent_volumes pod_certificates policies rbac resource_quota service signing_requests storage webhooks workloads) \
   $(addprefix control/apiserver/,aggregation audit_trail availability built_in_crds connect connect_options control_plane custom_kinds \
     defaults join join_credentials join_tokens kept_tokens kubelet_endpoint kubelet_path left_over providers proxy_rules reviews \
     service_endpoints system_paths token_request tunnel_paths usage) \

@@ -53,6 +53,8 @@ UNKNOWN_TO_LAST_RELEASE = {
         for verb in ("get", "list", "watch", "create", "delete", "deletecollection", "patch", "update")]
        for role in ("admin", "edit", "view", "skerry:aggregate-to-")},
 }
+# Objects that the last release deletes, because it does not serve what they describe.
+DELETED_BY_LAST_RELEASE = ("apiregistration.k8s.io/v1/apiservices//v1beta1.certificates.k8s.io",)
 
 
 class Reader:
@@ -170,7 +172,7 @@ def differences(before: Objects, after: Objects, rolled_back: bool = False) -> l
     found = []
     for key, item in before.items():
         if key not in after:
-            if not _has_expired(key, item):
+            if not _has_expired(key, item) and not (rolled_back and key in DELETED_BY_LAST_RELEASE):
                 found.append(f"{key} is missing")
             continue
         updated = _revision(after[key]) > _revision(item)

@@ -1,5 +1,7 @@
 #include "control/registry/strategy.h"
 
+#include "kube/api/field_errors.h"
+
 namespace skerry::registry {
 namespace {
 
@@ -7,6 +9,18 @@ namespace {
 Status begin_without_generation(StrategyContext&, Json& object) {
   object["metadata"].erase("generation");
   return {};
+}
+
+// A signer may neither backdate nor postdate a certificate by more than the usual difference between clocks.
+Status check_pod_certificate_start(StrategyContext& context, Json& request, const Json& old) {
+  const std::string text = json::str(request, {"status", "notBefore"});
+  const auto start = parse_rfc3339(text);
+  if (!start || !json::str(old, {"status", "notBefore"}).empty()) return {};
+  constexpr std::chrono::minutes kTolerance{5};
+  api::FieldErrors errors;
+  if (const WallTime now = context.clock.now(); *start <= now - kTolerance || *start >= now + kTolerance)
+    errors.invalid("status.notBefore", text, "must be set to within 5 minutes of kube-apiserver's current time");
+  return errors.to_status("certificates.k8s.io", "PodCertificateRequest", json::str(old, {"metadata", "name"}));
 }
 
 struct NamedStrategy {
@@ -26,6 +40,7 @@ constexpr NamedStrategy kStrategies[] = {
     {"jobs.batch", {prepare_job, nullptr}},
     {"resourceslices.resource.k8s.io", {prepare_devices, prepare_devices_update}},
     {"certificatesigningrequests.certificates.k8s.io", {prepare_csr, prepare_csr_update}},
+    {"podcertificaterequests.certificates.k8s.io", {nullptr, nullptr, nullptr, check_pod_certificate_start}},
     {"apiservices.apiregistration.k8s.io", {prepare_api_service, nullptr}},
     {"customresourcedefinitions.apiextensions.k8s.io", {prepare_crd, prepare_crd_update, prepare_crd_delete}},
 };

@@ -4,6 +4,7 @@
 
 #include "kube/api/default_fields.h"
 #include "kube/api/kinds.h"
+#include "kube/api/pod_certificates.h"
 #include "kube/api/schema_defaults.h"
 #include "kube/api/validate/service.h"
 #include "lib/base/strings.h"
@@ -331,6 +332,10 @@ void default_csi_driver(Json& object) {
 void default_ingress_class(Json& object) {
   if (Json* spec = at(object, "spec"))
     if (Json* parameters = at(*spec, "parameters")) put(*parameters, "scope", "Cluster");
+}
+
+void default_pod_certificate(Json& object) {
+  put(make(object, "spec"), "maxExpirationSeconds", int{pod_certificates::kDefaultLifetimeS});
 }
 
 void default_priority_class(Json& object) { put(object, "preemptionPolicy", "PreemptLowerPriority"); }

@@ -3,6 +3,7 @@
 #include "kube/api/api_service.h"
 #include "kube/api/devices.h"
 #include "kube/api/flow_control.h"
+#include "kube/api/pod_certificates.h"
 #include "kube/api/storage.h"
 
 namespace skerry::api {
@@ -56,6 +57,8 @@ SKERRY_FIRST const Gvr storage::kCsiDrivers{"storage.k8s.io", "v1", "csidrivers"
 SKERRY_FIRST const Gvr storage::kCsiNodes{"storage.k8s.io", "v1", "csinodes"};
 SKERRY_FIRST const Gvr storage::kCsiCapacities{"storage.k8s.io", "v1", "csistoragecapacities"};
 SKERRY_FIRST const Gvr storage::kAttachments{"storage.k8s.io", "v1", "volumeattachments"};
+SKERRY_FIRST const Gvr pod_certificates::kRequests{"certificates.k8s.io", "v1beta1", "podcertificaterequests"};
+SKERRY_FIRST const Gvr pod_certificates::kTrustBundles{"certificates.k8s.io", "v1beta1", "clustertrustbundles"};
 
 #undef SKERRY_FIRST
 

@@ -14,7 +14,6 @@ namespace {
 constexpr auto kVolumes =
     std::to_array<std::string_view>({"emptyDir", "hostPath", "configMap", "secret", "downwardAPI", "projected",
                                      "persistentVolumeClaim", "ephemeral", "nfs", "iscsi", "csi", "image"});
-constexpr std::array<std::string_view, 4> kProjections = {"configMap", "secret", "downwardAPI", "serviceAccountToken"};
 
 bool given(const Json& v) { return !v.is_null() && !(v.is_structured() && v.empty()) && v != ""; }
 
@@ -53,11 +52,6 @@ void volume_fields(Warnings& w, const Json& v, const std::string& path) {
       w.add(path + "." + kind, "volumes of this kind are");
   iscsi_fields(w, v, path);
   if (json::str(v, {"emptyDir", "medium"}).starts_with("HugePages")) w.add(path + ".emptyDir.medium", "huge pages are");
-  const Json& sources = json::array_or_empty(json::find(v, {"projected", "sources"}));
-  for (size_t i = 0; i < sources.size(); ++i)
-    for (const auto& [kind, source] : json::object_or_empty(sources[i]).items())
-      if (!source.is_null() && std::find(kProjections.begin(), kProjections.end(), kind) == kProjections.end())
-        w.add(path + ".projected.sources[" + std::to_string(i) + "]." + kind, "projected sources of this kind are");
 }
 
 // Of a pod, or of a pod template at `path`, which then ends in a dot.

@@ -3,6 +3,7 @@
 
 #include "kube/api/kinds.h"
 #include "kube/api/pod.h"
+#include "kube/api/pod_certificates.h"
 #include "kube/api/table.h"
 #include "kube/api/table_rows.h"
 #include "lib/base/strings.h"
@@ -117,6 +118,21 @@ void signing_request(const Json& o, WallTime now, Json& cells) {
            text};
 }
 
+constexpr Column kTrustBundle[] = {kName, {"SignerName"}};
+void trust_bundle_row(const Json& o, WallTime, Json& cells) {
+  cells = {name_of(o), or_none(json::str(o, {"spec", "signerName"}))};
+}
+
+constexpr Column kPodCertificate[] = {kName,          {"PodName"}, {"ServiceAccountName"},       {"NodeName"},
+                                      {"SignerName"}, {"State"},   {"UnverifiedUserAnnotations"}};
+void pod_certificate_row(const Json& o, WallTime, Json& cells) {
+  cells.push_back(name_of(o));
+  for (const char* key : {"podName", "serviceAccountName", "nodeName", "signerName"})
+    cells.push_back(json::str(o, {"spec", key}));
+  cells.push_back(json::str(pod_certificates::decision_of(o), "type", "Pending"));
+  cells.push_back(labels_text(json::find(o, {"spec", "unverifiedUserAnnotations"})));
+}
+
 constexpr Column kLease[] = {kName, {"Holder"}, {"Age"}};
 void lease(const Json& o, WallTime now, Json& cells) {
   cells = {name_of(o), json::str(o, {"spec", "holderIdentity"}), age_of(o, now)};
@@ -205,6 +221,8 @@ constinit const Table endpoint_slice_table = {kSlice, endpoint_slice};
 constinit const Table role_binding_table = {kBinding, role_binding};
 constinit const Table created_table = {kCreated, created};
 constinit const Table signing_request_table = {kRequest, signing_request};
+constinit const Table trust_bundle_table = {kTrustBundle, trust_bundle_row};
+constinit const Table pod_certificate_table = {kPodCertificate, pod_certificate_row};
 constinit const Table lease_table = {kLease, lease};
 constinit const Table storage_class_table = {kStorage, storage_class};
 constinit const Table priority_class_table = {kPriority, priority_class};

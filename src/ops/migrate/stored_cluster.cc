@@ -18,7 +18,7 @@ constexpr std::string_view kRegistryPrefix = "/registry/";
 constexpr auto kDerivedObjects = std::to_array<std::string_view>(
     {"events/", "leases.", "endpoints/", "endpointslices.", "ipaddresses.", "servicecidrs.", "apiservices.",
      "csinodes.", "controllerrevisions.", "replicasets.", "flowschemas.", "prioritylevelconfigurations.",
-     "networkidentities.",
+     "networkidentities.", "podcertificaterequests.",
      "clusterroles.rbac.authorization.k8s.io/system:", "clusterrolebindings.rbac.authorization.k8s.io/system:"});
 
 // A store in a scratch directory, with the cipher of Skerry's own.

@@ -1,6 +1,7 @@
 // A pod's volumes, and the sources that only pods have.
 #include <algorithm>
 #include <map>
+#include "kube/api/validate/certificates.h"
 #include "kube/api/validate/pod_rules.h"
 #include "lib/base/strings.h"
 
@@ -85,10 +86,12 @@ class VolumeFiles {
       check_token_lifetime(source["expirationSeconds"]);
       add_file(source["path"].told_at(source_["path"]), source);
     } else if (source.name() == "clusterTrustBundle") {
+      check_trust_bundle_projection(source);
       add_file(source["path"], source);
     } else if (source.name() == "podCertificate") {
+      check_certificate_projection(source);
       for (const char* key : {"credentialBundlePath", "keyPath", "certificateChainPath"})
-        if (source[key]) add_file(source[key], source);
+        if (!source[key].empty()) add_file(source[key], source);
     } else {
       if (source.name() != "downwardAPI") source["name"].need();
       add_items(source);

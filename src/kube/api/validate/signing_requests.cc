@@ -2,7 +2,7 @@
 // control/admission/signers.cc.
 #include <algorithm>
 #include "kube/api/kinds.h"
-#include "kube/api/validate/spot.h"
+#include "kube/api/validate/certificates.h"
 #include "kube/api/validate_names.h"
 #include "lib/base/strings.h"
 
@@ -22,19 +22,6 @@ void check_signer_labels(const Spot& signer, std::string_view part, Spot::Proble
       signer.invalid_text(part, "validating label " + in_quotes(label) + ": " + std::string(line));
     return;
   }
-}
-
-void check_signer_name(const Spot& signer) {
-  if (!signer.need()) return;
-  const auto parts = split(signer.text(), '/');
-  if (parts.size() != 2)
-    return signer.invalid("must be a fully qualified domain and path of the form 'example.com/signer-name'");
-  if (parts[0].size() > 253) signer.errors().too_long(signer.path(), 253);
-  check_signer_labels(signer, parts[0], dns_label_problem);
-  if (parts[0].find('.') == std::string_view::npos)
-    signer.invalid_text(parts[0], "should be a domain with at least two segments separated by dots");
-  check_signer_labels(signer, parts[1], dns_subdomain_problem);
-  signer.no_longer_than(571);
 }
 
 void check_signing_spec(const Spot& spec) {
@@ -80,6 +67,19 @@ void check_decisions(const Spot& request, const Spot& old, bool may_decide) {
 }
 
 }  // namespace
+
+void check_signer_name(const Spot& signer) {
+  if (!signer.need()) return;
+  const auto parts = split(signer.text(), '/');
+  if (parts.size() != 2)
+    return signer.invalid("must be a fully qualified domain and path of the form 'example.com/signer-name'");
+  if (parts[0].size() > 253) signer.errors().too_long(signer.path(), 253);
+  check_signer_labels(signer, parts[0], dns_label_problem);
+  if (parts[0].find('.') == std::string_view::npos)
+    signer.invalid_text(parts[0], "should be a domain with at least two segments separated by dots");
+  check_signer_labels(signer, parts[1], dns_subdomain_problem);
+  signer.no_longer_than(571);
+}
 
 // Also for approvals. The spec stays as it was made.
 void validate_signing_request(FieldErrors& errors, const Json& object, const Json* old) {
