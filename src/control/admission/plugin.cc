@@ -5,6 +5,7 @@
 #include "control/admission/network_policies.h"
 #include "control/admission/node_defaults.h"
 #include "control/admission/plugins.h"
+#include "control/admission/pod_certificates.h"
 #include "control/admission/signature_policies.h"
 #include "control/admission/storage_protection.h"
 #include "control/admission/volume_swap_rights.h"
@@ -79,6 +80,7 @@ Chain make_default_chain(const Reader& reader, Random& random, const auth::Autho
   chain.add(make_volume_swap_rights(authorizer));
   chain.add(make_signers(authorizer));
   chain.add(make_certificate_subjects());
+  chain.add(make_pod_certificates(reader, authorizer));
   return chain;
 }
 

@@ -1,7 +1,8 @@
-// CertificateApproval and CertificateSigning: who may speak for a signer of certificates.
+// CertificateApproval, CertificateSigning and ClusterTrustBundleAttest: who may speak for a signer of certificates.
 // CertificateSubjectRestriction: what nobody may ask for.
 #include "control/admission/plugins.h"
 #include "kube/api/field_errors.h"
+#include "kube/api/pod_certificates.h"
 #include "kube/auth/signing_request.h"
 #include "lib/base/strings.h"
 
@@ -17,8 +18,10 @@ class Signers final : public Plugin {
 
   Status validate(Attempt& a) override {
     const auto& gvr = a.request.gvr;
-    if (gvr.group != kCertificates || gvr.resource != "certificatesigningrequests" || !a.object || !a.existing)
-      return {};
+    if (gvr.group != kCertificates || !a.object) return {};
+    if (gvr == api::pod_certificates::kTrustBundles) return check_attestation(a);
+    if (!a.existing) return {};
+    if (gvr == api::pod_certificates::kRequests) return check_pod_decision(a);
     // The stored signer counts, not one that comes along with the approval.
     const std::string signer = json::str(*a.existing, {"spec", "signerName"});
     if (a.request.subresource == "approval" && !may(a, "approve", signer))
@@ -29,6 +32,26 @@ class Signers final : public Plugin {
   }
 
  private:
+  Status check_attestation(const Attempt& a) const {
+    const std::string signer = json::str(*a.object, {"spec", "signerName"});
+    // Labels decide which pods get a bundle. Other metadata, such as finalizers, is left to whoever may update it.
+    const auto is_kept = [&](std::initializer_list<std::string_view> keys) {
+      return a.existing != nullptr && json::find(*a.object, keys) == json::find(*a.existing, keys);
+    };
+    if (signer.empty() || (is_kept({"spec"}) && is_kept({"metadata", "labels"})) || may(a, "attest", signer)) return {};
+    return refuse(a, "user not permitted to attest for signerName " + in_quotes(signer));
+  }
+
+  Status check_pod_decision(const Attempt& a) const {
+    const std::string signer = json::str(*a.existing, {"spec", "signerName"});
+    api::FieldErrors errors;
+    if (api::pod_certificates::decision_of(*a.object) != api::pod_certificates::decision_of(*a.existing) &&
+        !may(a, "sign", signer))
+      errors.forbidden("spec.signerName", "User " + in_quotes(a.request.user.name) +
+                                              R"( is not permitted to "sign" for signer )" + in_quotes(signer));
+    return errors.to_status(kCertificates, a.row.kind, a.name());
+  }
+
   // Who may sign signs certificates.
   static Status check_signature(const Attempt& a) {
     api::FieldErrors errors;

@@ -20,6 +20,7 @@
 #include "control/apiserver/usage/node_inquiry.h"
 #include "kube/api/gateway.h"
 #include "kube/api/ingress.h"
+#include "kube/api/pod_certificates.h"
 #include "kube/api/rbacv1.h"
 #include "kube/api/storage.h"
 #include "kube/auth/default_roles.h"
@@ -280,6 +281,12 @@ void ControlPlane::start() {
                      });
   for (const auto& attachment : s.registry.objects(api::storage::kAttachments))
     s.indexes->nodes.set_attachment(attachment->key(), attachment);
+  s.registry.observe(api::pod_certificates::kRequests, Moment::kFirst,
+                     [indexes = s.indexes](const registry::Event& event, auto& after) {
+                       indexes->nodes.set_certificate_request(event.object().key(), after);
+                     });
+  for (const auto& request : s.registry.objects(api::pod_certificates::kRequests))
+    s.indexes->nodes.set_certificate_request(request->key(), request);
   s.registry.observe(api::kIngresses, Moment::kFirst, [indexes = s.indexes](const registry::Event& event, auto& after) {
     indexes->nodes.set_ingress(event.object().key(), after);
   });

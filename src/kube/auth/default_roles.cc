@@ -110,6 +110,7 @@ const std::vector<RoleRow>& role_rows() {
         "events.k8s.io|events|create,patch,update", "discovery.k8s.io|endpointslices|list,watch",
         "networking.k8s.io|servicecidrs|list,watch"}},
       {"system:kube-dns", "", "", {"|endpoints,services|list,watch"}},
+      {"system:cluster-trust-bundle-discovery", "", "", {"certificates.k8s.io|clustertrustbundles|READ"}},
       {"system:service-account-issuer-discovery",
        "",
        "",
@@ -169,6 +170,8 @@ const std::vector<RoleRow>& role_rows() {
         "|pods/status|patch,update", "|pods/eviction|create", "|configmaps,secrets|READ",
         "|persistentvolumeclaims,persistentvolumes|get", "|endpoints|READ",
         "certificates.k8s.io|certificatesigningrequests|create,get,list,watch",
+        "certificates.k8s.io|clustertrustbundles|READ",
+        "certificates.k8s.io|podcertificaterequests|create,get,list,watch",
         "coordination.k8s.io|leases|create,delete,get,patch,update", "storage.k8s.io|volumeattachments|get",
         "|serviceaccounts/token|create", "|serviceaccounts|get", "|persistentvolumeclaims/status|get,patch,update",
         "storage.k8s.io|csidrivers|READ", "storage.k8s.io|csinodes|create,delete,get,patch,update",
@@ -224,6 +227,7 @@ const std::vector<BindingRow>& binding_rows() {
       {"system:kube-scheduler", {{"User", "system:kube-scheduler"}}},
       {"system:volume-scheduler", {{"User", "system:kube-scheduler"}}},
       {"system:node", {}},
+      {"system:cluster-trust-bundle-discovery", {{"Group", "system:serviceaccounts"}}},
       {"system:service-account-issuer-discovery", {{"Group", "system:serviceaccounts"}}},
   };
   return rows;

@@ -103,6 +103,12 @@ void NodeAuthorizer::set_attachment(const std::string& name, const api::ParsedOb
   else attachments_.erase(name);
 }
 
+void NodeAuthorizer::set_certificate_request(const std::string& key, const api::ParsedObject& request) {
+  const std::unique_lock lock(mutex_);
+  if (request) certificate_requests_[key] = json::str(request.value(), {"spec", "nodeName"});
+  else certificate_requests_.erase(key);
+}
+
 void NodeAuthorizer::set_ingress(const std::string& key, const api::ParsedObject& object) {
   const Json& ingress = object.value();
   std::unique_lock lock(mutex_);
@@ -222,6 +228,16 @@ Decision NodeAuthorizer::authorize(const Attributes& a) const {
     std::shared_lock lock(mutex_);
     const auto it = attachments_.find(a.name);
     return it != attachments_.end() && it->second == node ? kYes : no(no_path);
+  }
+  if (a.group == "certificates.k8s.io" && r == "podcertificaterequests") {
+    if (!a.subresource.empty() || (a.verb != "create" && !is_read(a.verb)))
+      return no("can only create and read resources of this type");
+    if (a.verb == "create") return kYes;  // Admission checks that it is for one of the node's pods.
+    if (const std::string* asked = a.fields.exact("spec.nodeName"); a.verb != "get" && asked && *asked == node)
+      return kYes;
+    const std::shared_lock lock(mutex_);
+    const auto it = certificate_requests_.find(api::make_key(a.ns, a.name));
+    return a.verb == "get" && it != certificate_requests_.end() && it->second == node ? kYes : no(no_path);
   }
   if (a.group == "storage.k8s.io" && r == "csinodes" && a.verb != "create" && a.name != node)
     return no("can only access CSINode with the same name as the requesting node");

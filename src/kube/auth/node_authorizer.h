@@ -24,7 +24,8 @@ class NodeAuthorizer final : public Authorizer {
   void erase_pod(const std::string& key);
   // The same for a PersistentVolume; null: it was removed.
   void set_volume(const std::string& name, const api::ParsedObject& volume);
-  void set_attachment(const std::string& name, const api::ParsedObject& attachment);  // and for a VolumeAttachment
+  void set_attachment(const std::string& name, const api::ParsedObject& attachment);       // and for a VolumeAttachment
+  void set_certificate_request(const std::string& key, const api::ParsedObject& request);  // a PodCertificateRequest
   // Every node may read the Secrets of the Ingresses that Skerry serves. Null: it was removed.
   void set_ingress(const std::string& key, const api::ParsedObject& ingress);
   void set_ingress_charter(const api::ObjectPtr& service);
@@ -60,7 +61,7 @@ class NodeAuthorizer final : public Authorizer {
   std::map<std::string, Pod> pods_;
   Referrers referrers_;
   std::map<std::string, Volume> volumes_;
-  std::map<std::string, std::string> attachments_;  // their nodes
+  std::map<std::string, std::string> attachments_, certificate_requests_;  // their nodes
   std::map<std::string, Ingress> ingresses_;
   std::set<std::string> ingress_classes_;
   api::GatewayCharter gateways_;

@@ -37,6 +37,7 @@ std::set<PodReference> references_of_pod(const Json& pod) {
       add("configmaps", json::find(s, "configMap"), "name");
       add("clustertrustbundles", json::find(s, "clusterTrustBundle"), "name");
       add("clustertrustbundles", json::find(s, "clusterTrustBundle"), "signerName");
+      add("podcertificaterequests", json::find(s, "podCertificate"), "signerName");
     }
     for (const char* type : {"csi", "flexVolume", "rbd", "cephfs", "iscsi", "scaleIO", "storageos"}) {
       add("secrets", json::find(v, {type, "secretRef"}), "name");

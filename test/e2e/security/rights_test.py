@@ -124,6 +124,7 @@ NODE = {
     ("", "nodes"): {"create"}, ("authentication.k8s.io", "tokenreviews"): {"create"},
     ("authorization.k8s.io", "subjectaccessreviews"): {"create"}, ("authorization.k8s.io", "localsubjectaccessreviews"): {"create"},
     ("certificates.k8s.io", "certificatesigningrequests"): READ | {"create"}, ("storage.k8s.io", "csidrivers"): READ,
+    ("certificates.k8s.io", "clustertrustbundles"): READ, ("certificates.k8s.io", "podcertificaterequests"): {"create"},
     ("storage.k8s.io", "csinodes"): {"create"}, ("node.k8s.io", "runtimeclasses"): READ,
 }  # and ("resource.k8s.io", "resourceslices"): {"create"}, which stays closed: drivers write them, with accounts of their own
 # An agent of Skerry is kubelet, service proxy, DNS server, ingress and network policy engine in one, and reads what these need.
@@ -194,7 +195,9 @@ nothing = lambda group, resource: set()
 own = lambda group, resource: {"create"} if (group, resource) in SELF else set()
 compare("anonymous may do nothing", user("system:anonymous", "system:unauthenticated"), kinds, nothing)
 compare("somebody who is known and has no role may ask what he may do", user("nobody"), kinds, own)
-compare("so may a pod's default account", user("system:serviceaccount:a:default", "system:serviceaccounts", "system:serviceaccounts:a", "system:authenticated"), kinds, own)
+compare("so may a pod's default account, which also reads trust bundles",
+        user("system:serviceaccount:a:default", "system:serviceaccounts", "system:serviceaccounts:a", "system:authenticated"), kinds,
+        lambda group, resource: READ if resource == "clustertrustbundles" else own(group, resource))
 for column, role in enumerate(("view", "edit", "admin")):
     allowed = lambda group, resource: CODES[table[(group, resource)][column]] if (group, resource) in table else own(group, resource)
     compare("%s in its namespace" % role, user(role + "er"), kinds, allowed)
