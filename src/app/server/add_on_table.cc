@@ -12,6 +12,7 @@
 #include "app/config/scheduler_settings.h"
 #include "app/server/backup_wiring.h"
 #include "app/server/telemetry_wiring.h"
+#include "control/controllers/pod_certificates/spiffe_signer.h"
 #include "control/controllers/runtime_classes.h"
 #include "control/controllers/signature_policies.h"
 #include "control/controllers/storage/snapshots/add_on.h"
@@ -32,6 +33,7 @@
 #include "kube/api/ingress.h"
 #include "kube/api/network_attachments.h"
 #include "kube/api/network_policy.h"
+#include "kube/api/pod_certificates.h"
 #include "kube/api/signature_policies.h"
 #include "net/gateway/warden.h"
 #include "net/ingress/registrar.h"
@@ -172,6 +174,12 @@ std::vector<AddOnRow> add_on_table(const Options& options, const Layout& layout,
 
   // Certificates.
   rows.push_back(issuer_row(options));
+  rows.push_back({.name = "spiffe",
+                  .kinds = {api::pod_certificates::kRequests, api::pod_certificates::kTrustBundles},
+                  .make = [domain = options.has("cluster-domain") ? options.text("cluster-domain") : ""](
+                              auto& context) { return controllers::make_spiffe_signer(context, domain); },
+                  .wakes = controllers::names_spiffe_signer,
+                  .waking_kinds = 2});
 
   // LoadBalancer Services.
   rows.push_back(balancer_row(options, true));

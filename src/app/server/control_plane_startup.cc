@@ -416,6 +416,8 @@ struct ControlPlaneProcess::Startup {
     manager.version = own_version();
     manager.signer = &p->control_plane_->signer();
     manager.pki = p->pki_.get();
+    if (std::ranges::count(options.list("disable"), "spiffe") == 0)
+      manager.spiffe_trust_domain = options.text("cluster-domain");
     manager.remote_kinds = [&pipeline = p->control_plane_->pipeline()] {
       return pipeline.aggregation().apis().kinds();
     };

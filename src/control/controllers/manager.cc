@@ -24,6 +24,8 @@
 #include "control/controllers/node_lifecycle.h"
 #include "control/controllers/node_versions.h"
 #include "control/controllers/not_honoured_events.h"
+#include "control/controllers/pod_certificates/bundle_publisher.h"
+#include "control/controllers/pod_certificates/request_cleaner.h"
 #include "control/controllers/pod_gc.h"
 #include "control/controllers/policy_types.h"
 #include "control/controllers/quota_controller.h"
@@ -138,6 +140,8 @@ Result<std::unique_ptr<Manager>> Manager::create(ManagerOptions options, client:
         std::make_unique<TokenController>(c, *options.signer, options.root_ca_pem, options.token_secret_per_account));
   add("bootstrap-tokens", std::make_unique<BootstrapTokens>(c, options.root_ca_pem));
   if (options.pki != nullptr) add("certificatesigningrequest", std::make_unique<SigningController>(c, *options.pki));
+  add("podcertificaterequest-cleaner", std::make_unique<RequestCleaner>(c));
+  add("trust-bundles", std::make_unique<BundlePublisher>(c, options.root_ca_pem, options.spiffe_trust_domain));
   if (options.local_path) add("local-path", std::make_unique<LocalPathProvisioner>(c));
   add("volume-swap", std::make_unique<VolumeSwap>(c));
   add("local-path-data", std::make_unique<VolumeDataController>(c));

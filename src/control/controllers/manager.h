@@ -52,6 +52,7 @@ struct ManagerOptions {
   const auth::TokenSigner* signer = nullptr;
   // Signs certificates that are asked for; null: nobody does.
   const auth::Pki* pki = nullptr;
+  std::string spiffe_trust_domain;        // It is empty if the SPIFFE signer is disabled.
   bool token_secret_per_account = false;  // as Kubernetes did until 1.23
   bool local_path = false;                // the storage class and its provisioner
   // Only those without which the API is not whole: in Kubernetes they are a part of the API server.

@@ -1,5 +1,6 @@
 #include "store/snapshots/new_identity.h"
 
+#include "kube/api/pod_certificates.h"
 #include "kube/auth/k3s_password.h"
 #include "kube/auth/limited_token.h"
 #include "kube/auth/pki.h"
@@ -9,9 +10,12 @@
 namespace skerry::backup {
 namespace {
 
-constexpr const char* kOfOldMachines[] = {"nodes/", "csinodes.storage.k8s.io/",
+constexpr const char* kOfOldMachines[] = {"nodes/",
+                                          "csinodes.storage.k8s.io/",
                                           "leases.coordination.k8s.io/kube-node-lease/",
-                                          "certificatesigningrequests.certificates.k8s.io/"};
+                                          "certificatesigningrequests.certificates.k8s.io/",
+                                          "podcertificaterequests.certificates.k8s.io/",
+                                          "clustertrustbundles.certificates.k8s.io/skerry.io:spiffe:"};
 constexpr size_t kKeysAtOnce = 100;
 
 // A name that k3s has reserved, or a token of k3s with which nodes join.
@@ -54,7 +58,7 @@ Status give_new_identity(store::Store& store, const std::string& identity) {
     const std::string name = json::str(secret, {"metadata", "name"});
     if (json::str(secret, {"metadata", "namespace"}) == "kube-system" &&
         (type == auth::kLimitedTokenType || name.ends_with(auth::claim_secret("")) || name == kSiteKeySecret ||
-         name == "skerry-hub-identity" || is_k3s_node_secret(secret)))
+         name == "skerry-hub-identity" || name == api::pod_certificates::kSpiffeSecret || is_k3s_node_secret(secret)))
       secret = nullptr;
   }));
   return change_objects(store, "namespaces/kube-system", [&](Json& object) {

@@ -6,7 +6,7 @@ from lib import Lan, check, done
 
 # Add-ons name their threads after their row in src/app/server/add_on_table.cc.
 ADD_ONS = ["add-ons", "gitops", "ingress", "gateway", "network-policy", "issuer", "servicelb", "rollouts", "upgrades",
-           "backups", "volume-snapshots", "runtime-classes", "on-site", "image-signatures", "keda", "vpa", "rebalancer", "spares"]
+           "backups", "volume-snapshots", "runtime-classes", "on-site", "image-signatures", "keda", "vpa", "rebalancer", "spares", "spiffe"]
 OTHERS = ["alerts", "apiservices", "bucket", "devices", "differences", "estate", "etcd", "firewall", "grpc-stream", "hub", "inquiry",
           "inventory", "neighbours", "oidc", "policy", "presence", "pull", "replica", "session", "site access", "upgrade", "usage",
           "volumes", "webhooks"]
