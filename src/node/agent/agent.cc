@@ -15,6 +15,7 @@
 #include "node/images/housekeeping.h"
 #include "node/kubelet/stats/meter.h"
 #include "node/pods/secondary_networks.h"
+#include "node/sync/pod_certificates.h"
 #include "node/volumes/csi/mounter.h"
 #include "node/volumes/storage.h"
 
@@ -49,6 +50,9 @@ Agent::Agent(NodeCore& core, NetworkProvider& network, SignatureGate* signatures
   outbox_ = std::make_unique<Outbox>(core.deferrable_uplink(), core.mirror(), core.state(), core.uplink_work());
   tokens_ = std::make_unique<Tokens>(core.uplink(), core.mirror(), core.state(), core.uplink_work());
   tokens_->take_over(options_.data_dir + "/tokens");
+  certificates_ = std::make_unique<PodCertificates>(
+      PodCertificates::Parts{options_.node_name, core.uplink(), core.uplink_work(), core.mirror(), core.state(),
+                             core.events().kubelet(), std::bind_front(&Agent::credentials_changed, this)});
   plugins_ = std::make_unique<Plugins>(options_.kubelet_dir, clock_);
   create_devices();
   create_volumes();
@@ -70,6 +74,7 @@ void Agent::add_to(ComponentList& components) {
   is_listed_ = true;
 
   components.add("service account tokens", *tokens_);
+  components.add("pod certificates", *certificates_);
   components.add("outbox", *outbox_);
   components.add_stop("volumes", [this] { storage_->stop(); });
   // Devices load their allocations before a plugin can register or a pod can ask for them.
@@ -118,6 +123,7 @@ void Agent::create_volumes() {
   volumes_ =
       std::make_unique<Volumes>(options_.data_dir + "/pods", *tokens_, clock_, &driven, options_.metrics.get(),
                                 KubeletPaths(options_.kubelet_dir, options_.data_dir, options_.has_conventional_names));
+  volumes_->project_from(*certificates_, core_.mirror());
 }
 
 void Agent::create_pods(SignatureGate* signatures) {
@@ -160,17 +166,27 @@ void Agent::subscribe() {
     if (gvr == api::kPods) core_.pod_work().post([this] { pods_->remove_orphans(); });
   });
   core_.mirror().on_estrangement(std::bind_front(&Node::set_estrangement, &core_.status()));
-  tokens_->on_change([this](const std::string& pod_uid) {
-    storage_->volumes().try_again(pod_uid);
-    pods_->refresh_volumes(pod_uid);
-    if (guest_ != nullptr) guest_->tokens_changed(pod_uid);
-  });
+  tokens_->on_change(std::bind_front(&Agent::credentials_changed, this));
+  tokens_->on_forget(std::bind_front(&PodCertificates::forget_pod, certificates_.get()));
+}
+
+void Agent::credentials_changed(const std::string& pod_uid) {
+  storage_->volumes().try_again(pod_uid);
+  pods_->refresh_volumes(pod_uid);
+  if (guest_ != nullptr) guest_->tokens_changed(pod_uid);
 }
 
 OwnParts Agent::own_parts(client::Client& uplink) {
-  return {options_,           *pods_,   core_.mirror(),           core_.state(),
-          *outbox_,           *tokens_, core_.events().kubelet(), uplink,
-          core_.uplink_work()};
+  return {options_,
+          *pods_,
+          core_.mirror(),
+          core_.state(),
+          *outbox_,
+          *tokens_,
+          core_.events().kubelet(),
+          uplink,
+          core_.uplink_work(),
+          *certificates_};
 }
 
 void Agent::set_guest(Guest& guest) {
@@ -240,6 +256,7 @@ void Agent::run_housekeeping() {
   if (core_.mirror().fresh(api::kPods))  // A plugin may fail to release an address while its adapter is unplugged.
     (void)detach_secondary_networks(options_, [this](const std::string& uid) { return !pods_->knows(uid); });
   tokens_->check_clock();
+  certificates_->check_clock();
   if (guest_ != nullptr) guest_->keep_house();
   node_watcher_->update_routes();
   static_pods_->read_directory();  // inotify misses the targets of symbolic links and a recreated directory.

@@ -32,6 +32,7 @@ namespace skerry::agent {
 
 class Meter;
 class NodeWatcher;
+class PodCertificates;
 class Storage;
 namespace csi {
 class Mounter;
@@ -94,6 +95,7 @@ class Agent final : public KubeletApi {
   void create_pods(SignatureGate* signatures);
   void create_local_pods();
   void subscribe();
+  void credentials_changed(const std::string& pod_uid);
   void start_eviction();
   void schedule_housekeeping();
   void run_housekeeping();
@@ -109,6 +111,7 @@ class Agent final : public KubeletApi {
   // None of these members changes after add_to().
   std::unique_ptr<Outbox> outbox_;
   std::unique_ptr<Tokens> tokens_;
+  std::unique_ptr<PodCertificates> certificates_;
   std::unique_ptr<Plugins> plugins_;
   std::unique_ptr<Devices> devices_;
   std::unique_ptr<Storage> storage_;

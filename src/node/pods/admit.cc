@@ -1,6 +1,7 @@
 #include "node/pods/admit.h"
 
 #include "kube/api/node_affinity.h"
+#include "kube/api/pod_certificates.h"
 #include "node/common/node_resources.h"
 #include "node/pods/resources/eviction_plan.h"
 #include "node/sync/references.h"
@@ -28,6 +29,7 @@ std::optional<PodFailure> too_large(const Json& pod, const PodShare& share) {
   for (auto& volume : volumes)
     for (auto& source : json::array_or_empty(json::find(volume, {"projected", "sources"})))
       tokens += source.contains("serviceAccountToken");
+  const size_t certificates = api::pod_certificates::projections_of(pod, "podCertificate").size();
   const size_t containers = json::array_or_empty(json::find(spec, "containers")).size() +
                             json::array_or_empty(json::find(spec, "initContainers")).size();
   struct Row {
@@ -37,6 +39,7 @@ std::optional<PodFailure> too_large(const Json& pod, const PodShare& share) {
   for (const Row& row : {Row{"TooManyContainers", "containers", containers, kMostContainersOfPod},
                          Row{"TooManyVolumes", "volumes", volumes.size(), kMostVolumesOfPod},
                          Row{"TooManyTokens", "service account tokens", tokens, kMostTokensOfPod},
+                         Row{"TooManyTokens", "pod certificates", certificates, kMostTokensOfPod},
                          Row{"TooManyHostPorts", "ports of the host", share.host_ports.size(), kMostHostPortsOfPod},
                          Row{"TooManyReferences", "ConfigMaps and Secrets", references_of(api::kPods, pod).size(),
                              kMostReferencesOfPod}})

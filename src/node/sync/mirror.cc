@@ -7,6 +7,7 @@
 #include "kube/api/discoveryv1.h"
 #include "kube/api/node_outline.h"
 #include "kube/api/pod.h"
+#include "kube/api/pod_certificates.h"
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
 #include "node/common/node_resources.h"
@@ -27,6 +28,8 @@ std::string epoch_note(const Acquaintance& known) {
 }
 
 std::string epoch_note_key() { return std::string(state_keys::kCluster) + "/epoch"; }
+
+std::string bundles_note_key() { return std::string(state_keys::kCluster) + "/trust-bundles"; }
 
 std::string table_of(const api::Gvr& gvr) { return gvr.group_resource(); }
 
@@ -258,7 +261,11 @@ struct Mirror::Single {
 
 Mirror::Mirror(MirrorStore& store, NodeState& state, std::string node_name, client::Client& uplink,
                Executor& uplink_work, ReferencesOf references_of)
-    : store_(store), node_name_(std::move(node_name)), uplink_work_(uplink_work), references_of_(references_of) {
+    : store_(store),
+      state_(state),
+      node_name_(std::move(node_name)),
+      uplink_work_(uplink_work),
+      references_of_(references_of) {
   Acquaintance known;
   if (auto note = state.get(state_keys::kCluster)) {
     const size_t space = note->find(' ');
@@ -289,6 +296,7 @@ Mirror::Mirror(MirrorStore& store, NodeState& state, std::string node_name, clie
   add_collection(api::kNodes, {});
   add_collection(api::kServices, {});
   add_collection(api::kEndpointSlices, {});
+  add_trust_bundles();
   source(api::kServices).add_handler([this](const api::ObjectPtr&, const api::ObjectPtr& after) {
     if (after && after->meta().ns == kCharterNamespace) watch_chartered(after->meta().name);
   });
@@ -306,6 +314,29 @@ Mirror::~Mirror() { stop(); }
 
 void Mirror::add_collection(const api::Gvr& gvr, client::CacheOptions options) {
   collections_[gvr] = std::make_unique<Collection>(*this, gvr, std::move(options));
+}
+
+void Mirror::add_trust_bundles() {
+  const api::Gvr& gvr = api::pod_certificates::kTrustBundles;
+  add_collection(gvr, {});
+  source(gvr).add_handler([this](const api::ObjectPtr&, const api::ObjectPtr&) { tell_users_of(any_trust_bundle()); });
+  on_fresh([this](const api::Gvr& listed) {
+    if (listed != api::pod_certificates::kTrustBundles) return;
+    MutexLock l(mutex_);
+    if (!std::exchange(knows_bundles_, true)) state_.put(bundles_note_key(), "listed");
+    l.unlock();
+    tell_users_of(any_trust_bundle());
+  });
+  const MutexLock l(mutex_);
+  knows_bundles_ = state_.get(bundles_note_key()).has_value();
+}
+
+Result<std::vector<api::ObjectPtr>> Mirror::trust_bundles() const {
+  MutexLock l(mutex_);
+  if (!knows_bundles_)
+    return Error(Reason::kServiceUnavailable, "the ClusterTrustBundles are not known yet: waiting for the API server");
+  l.unlock();
+  return copies(api::pod_certificates::kTrustBundles);
 }
 
 client::ObjectSource& Mirror::source(const api::Gvr& gvr) {
@@ -350,7 +381,7 @@ void Mirror::start() {
     else collections_.at(gvr)->clear();
   }
   for (auto& [gvr, collection] : collections_)
-    if (!chartered.contains(gvr)) collection->start();
+    if (!chartered.contains(gvr) && gvr != api::pod_certificates::kTrustBundles) collection->start();
 }
 
 void Mirror::stop() {
@@ -481,6 +512,10 @@ std::vector<Reference> Mirror::ways_to(const Reference& wanted) const {
 
 void Mirror::follow(const std::set<Reference>& references) {
   for (auto& reference : needed_by(references)) {
+    if (reference == any_trust_bundle()) {
+      if (started_ && !stopped_ && !std::exchange(watches_bundles_, true)) collections_.at(reference.gvr)->start();
+      continue;
+    }
     auto& single = singles_[reference];
     if (!single) single = std::make_unique<Single>();
     if (started_ && !stopped_) start_single(reference);
@@ -492,6 +527,8 @@ void Mirror::drop_unused() {
   auto ended = std::make_shared<std::vector<std::unique_ptr<client::Cache>>>();
   {
     const MutexLock l(mutex_);
+    // Without a watch the stored bundles become stale, so the next pod that needs them must wait for a list.
+    if (!watches_bundles_ && std::exchange(knows_bundles_, false)) state_.erase(bundles_note_key());
     std::set<Reference> used;
     for (auto& [uid, references] : references_) used.merge(needed_by(references));
     for (auto& [who, kept] : kept_) used.merge(needed_by(kept.references));
@@ -571,12 +608,21 @@ void Mirror::change_overlay(const api::Gvr& gvr, const std::string& key, const s
 void Mirror::notify(const Reference& reference) {
   if (auto it = collections_.find(reference.gvr); it != collections_.end())
     return it->second->notify(api::make_key(reference.ns, reference.name));
+  tell_users_of(reference);
+}
+
+void Mirror::tell_users_of(const Reference& reference) {
   std::vector<std::string> uids;
+  std::vector<std::function<void()>> keepers;
   {
     const MutexLock l(mutex_);
     for (auto& [uid, references] : references_)
       if (references.contains(reference)) uids.push_back(uid);
+    // The caller of notify() is itself the keeper of what it changes.
+    for (auto& [who, kept] : kept_)
+      if (reference == any_trust_bundle() && kept.references.contains(reference)) keepers.push_back(kept.changed);
   }
+  for (auto& changed : keepers) changed();
   for (auto& uid : uids)
     for (auto& h : reference_handlers_) h(uid);
 }

@@ -3,7 +3,8 @@
 //
 // It holds collections (this node's Pods, Nodes, Services, EndpointSlices) and referenced objects (ConfigMaps, Secrets,
 // claims, volumes). A referenced object, or "single", is watched by name, as the node authorizer requires, and is kept
-// for as long as a pod refers to it directly or indirectly.
+// for as long as a pod refers to it directly or indirectly. Pods select ClusterTrustBundles by signer and labels, so
+// these are a collection, which is watched from the first reference to any of them until the node restarts.
 //
 // Changes go to a MirrorStore, unless they affect only heartbeats or the resourceVersion. A server that belongs to
 // another cluster or has lost its data is treated as unreachable (mirror_guard.h).
@@ -82,6 +83,8 @@ class Mirror final : public client::NodeSources {
   void keep(const std::string& who, std::set<Reference> references, std::function<void()> changed) override;
   Result<api::ObjectPtr> lookup(const Reference& reference) const override;
 
+  // Returns all ClusterTrustBundles, or ServiceUnavailable if they are not known yet.
+  Result<std::vector<api::ObjectPtr>> trust_bundles() const EXCLUDES_LOCK(mutex_);
   // Returns all cached objects of a resource, without any overlay or filter.
   std::vector<api::ObjectPtr> copies(const api::Gvr& gvr) const;
   // Drops the referenced objects that nothing needs, and gives the capacity to waiting pods. It does nothing until the
@@ -114,6 +117,8 @@ class Mirror final : public client::NodeSources {
   void add_collection(const api::Gvr& gvr, client::CacheOptions options);
   void load_singles() EXCLUDES_LOCK(mutex_);
   void pod_changed(const api::ObjectPtr& before, const api::ObjectPtr& after) EXCLUDES_LOCK(mutex_);
+  void add_trust_bundles();
+  void tell_users_of(const Reference& reference) EXCLUDES_LOCK(mutex_);
   void watch_chartered(const std::string& charter) EXCLUDES_LOCK(mutex_);
   void single_changed(const Reference& reference, const api::ObjectPtr& object, bool listed) EXCLUDES_LOCK(mutex_);
   void start_single(const Reference& reference) REQUIRES_LOCK(mutex_);
@@ -124,6 +129,7 @@ class Mirror final : public client::NodeSources {
 
   // These do not change after start().
   MirrorStore& store_;
+  NodeState& state_;
   const std::string node_name_;
   Executor& uplink_work_;
   const ReferencesOf references_of_;
@@ -137,6 +143,9 @@ class Mirror final : public client::NodeSources {
   mutable Mutex mutex_;
   bool started_ GUARDED_BY(mutex_) = false;
   bool stopped_ GUARDED_BY(mutex_) = false;
+  bool watches_bundles_ GUARDED_BY(mutex_) = false;
+  // Whether the cached bundles are complete, even if there are none, and have been kept current since. It is stored.
+  bool knows_bundles_ GUARDED_BY(mutex_) = false;
   std::map<Reference, std::unique_ptr<Single>> singles_ GUARDED_BY(mutex_);
   // The direct references of each pod, by UID.
   std::map<std::string, std::set<Reference>> references_ GUARDED_BY(mutex_);

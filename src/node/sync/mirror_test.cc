@@ -210,3 +210,31 @@ TEST_CASE("mirror: what a node and the server tell each other is no news to othe
   CHECK(outline(key) != outline(""));
   CHECK(api::node_outline(outline(key)) == outline(key));
 }
+
+TEST_CASE("mirror: trust bundles are fetched only for a pod that projects one, and are known offline") {
+  const TestFolder folder;
+  TestServer server;
+  const api::Gvr bundles = any_trust_bundle().gvr;
+  server.objects = {{api::kNamespaces, {test_object("Namespace", "", "kube-system")}}, {api::kPods, {pod("web", {})}}};
+  const auto count = [](const Life& life) {
+    const auto known = life.mirror->trust_bundles();
+    return known ? std::ssize(*known) : -1;
+  };
+  {
+    const Life unused(folder, server);
+    CHECK(eventually([&] { return unused.mirror->fresh(api::kPods) && unused.mirror->fresh(api::kServices); }));
+    CHECK(count(unused) == -1);
+  }
+  const Json spec = Json::parse(R"({"volumes":[{"projected":{"sources":[{"clusterTrustBundle":{"name":"b"}}]}}]})");
+  server.objects[api::kPods] = {test_object("Pod", "default", "web", spec, 8)};
+  for (const int expected : {0, 1}) {
+    server.be(Mood::kAnswers);
+    {
+      const Life online(folder, server);
+      CHECK(eventually([&] { return online.mirror->fresh(bundles) && count(online) == expected; }));
+    }
+    server.objects[bundles] = {test_object("ClusterTrustBundle", "", "b")};
+    server.be(Mood::kRefuses);
+    CHECK(count(Life(folder, server)) == expected);
+  }
+}

@@ -2,11 +2,14 @@
 
 #include "kube/api/devices.h"
 #include "kube/api/network_attachments.h"
+#include "kube/api/pod_certificates.h"
 #include "kube/api/replication.h"
 #include "kube/api/storage.h"
 #include "kube/auth/pod_references.h"
 
 namespace skerry::agent {
+
+Reference any_trust_bundle() { return {api::pod_certificates::kTrustBundles, "", ""}; }
 
 std::set<Reference> references_of(const api::Gvr& gvr, const Json& object) {
   std::set<Reference> found;
@@ -29,6 +32,7 @@ std::set<Reference> references_of(const api::Gvr& gvr, const Json& object) {
   if (const auto networks = api::network_attachments::parse(
           json::str(object, {"metadata", "annotations", api::network_attachments::kNetworks}), ns))
     for (const auto& network : *networks) found.insert({api::network_attachments::gvr(), network.ns, network.name});
+  if (!api::pod_certificates::projections_of(object, "clusterTrustBundle").empty()) found.insert(any_trust_bundle());
   for (auto& reference : auth::references_of_pod(object))
     for (auto* kept : {&api::kConfigMaps, &api::kSecrets, &api::kPersistentVolumeClaims, &api::kResourceClaims})
       if (reference.resource == kept->resource && !reference.name.empty()) found.insert({*kept, ns, reference.name});

@@ -17,6 +17,9 @@ using client::Reference;
 // Returns the referenced object, usually from the mirror.
 using Lookup = std::function<Result<api::ObjectPtr>(const Reference&)>;
 
+// Stands for all ClusterTrustBundles.
+Reference any_trust_bundle();
+
 // One step only: what those refer to in turn is asked for when they are there.
 std::set<Reference> references_of(const api::Gvr& gvr, const Json& object);
 

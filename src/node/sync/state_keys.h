@@ -9,7 +9,7 @@ namespace skerry::agent::state_keys {
 // node/sync
 inline constexpr const char* kCluster = "cluster";      // the cluster's identity and the highest revision seen
 inline constexpr const char* kPodStatuses = "status/";  // + pod UID: an unsent status
-inline constexpr const char* kTokens = "token/";        // + Tokens::key(): a service account token
+inline constexpr const char* kTokens = "token/";        // + Tokens::key() or PodCertificates::key(): a credential
 inline constexpr const char* kEvents = "event/";        // + name: an unsent event
 
 // node/pods

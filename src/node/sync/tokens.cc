@@ -223,6 +223,7 @@ void Tokens::lend(std::set<std::string> pod_uids) {
 void Tokens::forget_pod(const std::string& pod_uid) {
   std::lock_guard l(mutex_);
   if (lent_.contains(pod_uid)) return (void)to_forget_.insert(pod_uid);
+  if (forgotten_) forgotten_(pod_uid);
   std::erase_if(entries_, [&](auto& e) {
     if (pod_of(e.first) != pod_uid) return false;
     state_.erase(token_note(e.first));

@@ -44,6 +44,8 @@ class Tokens final : public client::Reconciler {
 
   // Called with a pod's uid when get() has another answer for it; must only note it. Before start().
   void on_change(std::function<void(const std::string& pod_uid)> handler) { changed_ = std::move(handler); }
+  // Called, with a lock held, when the credentials of a pod are no longer needed or lent. Before start().
+  void on_forget(std::function<void(const std::string& pod_uid)> handler) { forgotten_ = std::move(handler); }
   // Before start(): tokens that an earlier version kept as files, <directory>/<pod uid>/<name>.
   void take_over(const std::string& directory);
   void start();
@@ -86,7 +88,7 @@ class Tokens final : public client::Reconciler {
   Mirror& mirror_;
   NodeState& state_;
   const Clock& clock_;
-  std::function<void(const std::string&)> changed_;
+  std::function<void(const std::string&)> changed_, forgotten_;
   client::Controller controller_;
   std::optional<client::OnReturn> on_return_;
 

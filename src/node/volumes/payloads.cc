@@ -1,5 +1,7 @@
 #include "node/volumes/payloads.h"
 
+#include "kube/api/selector.h"
+#include "kube/auth/pem.h"
 #include "lib/base/strings.h"
 
 namespace skerry::agent {
@@ -60,6 +62,22 @@ Status add_downward_files(const Json& pod, const Json& source, mode_t default_mo
     out[json::str(item, "path")] = FilePayload{std::move(text), mode_of(item, default_mode), {}};
   }
   return {};
+}
+
+Result<std::string> select_trust_anchors(const Json& source, const std::vector<api::ObjectPtr>& bundles) {
+  const std::string name = json::str(source, "name"), signer = json::str(source, "signerName");
+  const api::LabelSelector selector = TRY(api::LabelSelector::from_json(json::find(source, "labelSelector")));
+  std::string pem;
+  for (const api::ObjectPtr& bundle : bundles) {
+    if (name.empty() ? !selector.matches(bundle->meta().labels) : bundle->meta().name != name) continue;
+    const Json spec = json::find(bundle->json(), "spec");
+    if (!name.empty() || json::str(spec, "signerName") == signer) pem += json::str(spec, "trustBundle") + "\n";
+  }
+  if (!pem.empty() || json::boolean(source, "optional")) return auth::distinct_certificates(pem);
+  if (!name.empty()) return Error(Reason::kNotFound, "clustertrustbundle " + in_quotes(name) + " not found");
+  return Error(Reason::kNotFound,
+               "no ClusterTrustBundle of signer " + signer + " matches the labelSelector" +
+                   (selector.matches_nothing() ? ", which is not set. Set it to {} to select all" : ""));
 }
 
 }  // namespace skerry::agent

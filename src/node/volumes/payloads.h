@@ -1,4 +1,4 @@
-// What files a ConfigMap, Secret or downward API volume holds. Pure, apart from the look-up of the object.
+// What files a ConfigMap, Secret, downward API or projected volume holds. Pure, apart from the look-up of the object.
 #pragma once
 
 #include "node/common/pod_facts.h"
@@ -13,5 +13,7 @@ Status add_object_files(const std::string& ns, const Json& source, bool secret, 
 // `source` is a DownwardAPIVolumeSource or projection.
 Status add_downward_files(const Json& pod, const Json& source, mode_t default_mode, const PodFacts& facts,
                           Payload& out);
+// Returns the certificates of the bundles that a clusterTrustBundle projection selects, each once.
+Result<std::string> select_trust_anchors(const Json& source, const std::vector<api::ObjectPtr>& bundles);
 
 }  // namespace skerry::agent

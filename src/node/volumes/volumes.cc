@@ -16,6 +16,7 @@
 #include "lib/os/links.h"
 #include "node/common/files.h"
 #include "node/common/node_metrics.h"
+#include "node/sync/pod_certificates.h"
 #include "node/volumes/driven.h"
 #include "node/volumes/payloads.h"
 #include "node/volumes/uses.h"
@@ -137,6 +138,11 @@ Volumes::Volumes(std::string pods_directory, Tokens& tokens, const Clock& clock,
       metrics_(metrics),
       kubelet_paths_(std::move(kubelet_paths)) {}
 
+void Volumes::project_from(PodCertificates& certificates, const Mirror& mirror) {
+  certificates_ = &certificates;
+  mirror_ = &mirror;
+}
+
 Result<MountedVolumes> Volumes::set_up(const Json& pod, const PodFacts& facts, const Lookup& lookup) {
   Context context{.pod = pod,
                   .facts = facts,
@@ -214,6 +220,10 @@ bool Volumes::take_fenced(const std::string& pod_uid) { return driven_ != nullpt
 
 Status Volumes::add_projected(Context& context, const Json& projected, Payload& out) {
   const mode_t mode = default_mode_of(projected);
+  const auto add_credential = [&](const std::string& path, std::string data) {
+    const bool own = context.fs_group || context.fs_user;
+    if (!path.empty()) out[path] = {std::move(data), own ? static_cast<mode_t>(0600) : mode, context.fs_user};
+  };
   for (auto& source : json::array_or_empty(json::find(projected, "sources"))) {
     if (const Json& s = json::find(source, "configMap"); s.is_object()) {
       TRY(add_object_files(context.ns, s, false, mode, context.lookup, out));
@@ -222,10 +232,15 @@ Status Volumes::add_projected(Context& context, const Json& projected, Payload& 
     } else if (const Json& s = json::find(source, "downwardAPI"); s.is_object()) {
       TRY(add_downward_files(context.pod, s, mode, context.facts, out));
     } else if (const Json& s = json::find(source, "serviceAccountToken"); s.is_object()) {
-      std::string token = TRY(tokens_.get(token_request(context.pod, s)));
-      const bool own = context.fs_group || context.fs_user;
-      out[json::str(s, "path")] =
-          FilePayload{std::move(token), own ? static_cast<mode_t>(0600) : mode, context.fs_user};
+      add_credential(json::str(s, "path"), TRY(tokens_.get(token_request(context.pod, s))));
+    } else if (const Json& s = json::find(source, "clusterTrustBundle"); s.is_object() && mirror_ != nullptr) {
+      const std::vector<api::ObjectPtr> bundles = TRY(mirror_->trust_bundles());
+      add_credential(json::str(s, "path"), TRY(select_trust_anchors(s, bundles)));
+    } else if (const Json& s = json::find(source, "podCertificate"); s.is_object() && certificates_ != nullptr) {
+      const PodCredential credential = TRY(certificates_->get(context.pod, s));
+      add_credential(json::str(s, "credentialBundlePath"), credential.key_pem + credential.chain_pem);
+      add_credential(json::str(s, "keyPath"), credential.key_pem);
+      add_credential(json::str(s, "certificateChainPath"), credential.chain_pem);
     } else {
       std::string kind = source.is_object() && !source.empty() ? source.begin().key() : "none";
       return Error(Reason::kNotImplemented, "projected sources of kind " + kind + " are not supported yet");

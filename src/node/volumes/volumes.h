@@ -34,6 +34,7 @@ namespace skerry::agent {
 
 class DrivenVolumes;
 class NodeMetrics;
+class PodCertificates;
 
 struct MountedVolumes {
   std::map<std::string, std::string> paths;      // volume name -> directory or file on the host
@@ -48,6 +49,9 @@ class Volumes {
   // Without `driven` there are no kinds of volumes that need a driver.
   Volumes(std::string pods_directory, Tokens& tokens, const Clock& clock, DrivenVolumes* driven = nullptr,
           NodeMetrics* metrics = nullptr, KubeletPaths kubelet_paths = {});
+
+  // Enables the projected sources podCertificate and clusterTrustBundle. Call it before the first set_up().
+  void project_from(PodCertificates& certificates, const Mirror& mirror);
 
   // Creates what is missing and brings contents up to date. Idempotent. Errors name the volume, as a FailedMount event
   // does; ServiceUnavailable where something is not known yet. Waits for no server.
@@ -86,6 +90,8 @@ class Volumes {
   DrivenVolumes* const driven_;
   NodeMetrics* const metrics_;
   const KubeletPaths kubelet_paths_;
+  PodCertificates* certificates_ = nullptr;
+  const Mirror* mirror_ = nullptr;
 };
 
 }  // namespace skerry::agent

@@ -3,10 +3,12 @@
 #include <algorithm>
 
 #include "kube/api/pod.h"
+#include "kube/api/pod_certificates.h"
 #include "kube/api/standby.h"
 #include "kube/api/view.h"
 #include "lib/base/strings.h"
 #include "node/pods/own/static_manifest.h"
+#include "node/sync/pod_certificates.h"
 
 namespace skerry::agent {
 namespace {
@@ -137,6 +139,8 @@ void OfflineRuns::fetch_tokens(const api::Object& standby) {
       if (const Json& token = json::find(source, "serviceAccountToken");
           token.is_object() && count++ < kMostTokensOfPod)
         (void)parts_.tokens.get(token_request(pod, token));
+  for (const Json* source : api::pod_certificates::projections_of(pod, "podCertificate"))
+    if (count++ < kMostTokensOfPod) (void)parts_.certificates.get(pod, *source);
 }
 
 // One run at a time, whatever the policy: quotas and the scheduler have counted one pod.

@@ -7,6 +7,8 @@
 
 namespace skerry::agent {
 
+class PodCertificates;
+
 struct OwnParts {
   const AgentOptions& options;
   PodManager& pods;
@@ -17,6 +19,7 @@ struct OwnParts {
   client::EventRecorder& events;
   client::Client& uplink;
   Executor& uplink_work;  // may block on the server
+  PodCertificates& certificates;
 };
 
 }  // namespace skerry::agent
