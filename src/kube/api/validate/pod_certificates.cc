@@ -5,6 +5,7 @@
 #include "kube/api/kinds.h"
 #include "kube/api/validate/certificates.h"
 #include "kube/api/validate_names.h"
+#include "lib/base/clock.h"
 #include "lib/base/strings.h"
 
 namespace skerry::api {
