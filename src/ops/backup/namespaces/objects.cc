@@ -26,7 +26,8 @@ constexpr std::string_view kMadeByOwners =
     "ResourceClaim.resource.k8s.io";
 // A VolumeSnapshot that is created again would show the present under the name of the past.
 constexpr std::string_view kOfTheMoment =
-    "Event Event.events.k8s.io Lease.coordination.k8s.io VolumeSnapshot.snapshot.storage.k8s.io";
+    "Event Event.events.k8s.io Lease.coordination.k8s.io VolumeSnapshot.snapshot.storage.k8s.io "
+    "PodCertificateRequest.certificates.k8s.io";
 
 constexpr const char *kRequiredTerms = "requiredDuringSchedulingIgnoredDuringExecution",
                      *kPreferredTerms = "preferredDuringSchedulingIgnoredDuringExecution";
