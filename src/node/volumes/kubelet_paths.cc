@@ -32,6 +32,15 @@ constexpr KubeletPlugin kKubeletPlugins[] = {{"emptyDir", "kubernetes.io~empty-d
                                              {"iscsi", "kubernetes.io~iscsi", true},
                                              {"csi", "kubernetes.io~csi", true}};
 
+// The PersistentVolume of a synchronous volume has spec.csi, so Velero looks for volumes/*/<name>/mount. That is a link
+// and not a second mount, because an earlier release would leave it behind.
+constexpr const char* kCsiStyleLinks = "/volumes/skerry.io~synchronous/";
+
+void remove_csi_style_link(const std::string& pod_directory, const std::string& name) {
+  ::unlink((pod_directory + kCsiStyleLinks + name + "/mount").c_str());
+  ::rmdir((pod_directory + kCsiStyleLinks + name).c_str());
+}
+
 // Among the records, which are otherwise named after pod UIDs. Each holds the kubelet-dir.
 constexpr const char* kLastKubeletDir = ".last";
 
@@ -42,9 +51,8 @@ std::string kubelet_place(std::string_view kind, const std::string& name, bool d
   return (device ? "volumeDevices/" : "volumes/") + std::string(plugin->directory) + "/" + name;
 }
 
-std::string kubelet_place(const VolumeUse& use) {
-  return kubelet_place(use.kind, json::str(use.volume, {"metadata", "name"}, use.name), use.block);
-}
+std::string kubelet_name(const VolumeUse& use) { return json::str(use.volume, {"metadata", "name"}, use.name); }
+std::string kubelet_place(const VolumeUse& use) { return kubelet_place(use.kind, kubelet_name(use), use.block); }
 
 // From cached attributes, so that it does not wait for a file server that is unreachable.
 bool is_same_inode(const std::string& one, const std::string& other) {
@@ -100,6 +108,12 @@ void KubeletPaths::publish(const std::string& pod_uid, const std::string& kind, 
 
 void KubeletPaths::publish(const VolumeUse& use, const std::string& path) const {
   show(use.pod_uid, kubelet_place(use), path, use.block);
+  const std::string pod = pod_directory(use.pod_uid), parent = pod + kCsiStyleLinks + kubelet_name(use);
+  if (use.kind != kSynchronousKind || use.block || kubelet_dir_.empty() || !exists(pod + "/" + kubelet_place(use)))
+    return;
+  log_kubelet_path_error(make_directories(parent, 0750));
+  if (::symlink(("../../../" + kubelet_place(use)).c_str(), (parent + "/mount").c_str()) != 0 && errno != EEXIST)
+    log_kubelet_path_error(errno_error("link " + parent + "/mount", errno));
 }
 
 void KubeletPaths::show(const std::string& pod_uid, const std::string& place, const std::string& source,
@@ -135,6 +149,7 @@ void KubeletPaths::withdraw(const VolumeUse& use) const {
   if (kubelet_dir_.empty()) return;
   if (const std::string place = kubelet_place(use); !place.empty())
     log_kubelet_path_error(clear_kubelet_place(pod_directory(use.pod_uid) + "/" + place));
+  if (use.kind == kSynchronousKind) remove_csi_style_link(pod_directory(use.pod_uid), kubelet_name(use));
   prune(use.pod_uid);
 }
 
@@ -157,6 +172,8 @@ Status KubeletPaths::withdraw_plugins(const std::string& pod_uid, bool of_driver
       for (const std::string& name : list_directory(directory))
         if (Status cleared = clear_kubelet_place(directory + name); !cleared) result = cleared;
     }
+  if (const std::string pod = pod_directory(pod_uid); of_drivers)
+    for (const std::string& name : list_directory(pod + kCsiStyleLinks)) remove_csi_style_link(pod, name);
   prune(pod_uid);
   return result;
 }

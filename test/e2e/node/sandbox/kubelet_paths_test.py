@@ -4,7 +4,7 @@ import os
 import pathlib
 
 import pods
-from lib import SKERRY, Server, check, done, own_mounts, poll, sh, temp_dir
+from lib import SKERRY, Server, check, done, kernel, own_mounts, poll, sh, skip_check, synchronous, temp_dir
 
 BASE = "/api/v1/namespaces/default/"
 own_mounts()
@@ -64,6 +64,18 @@ check(in_backup_pod(first) == EXPECTED, "a pod that mounts the directory sees th
 check(in_backup_pod(second) == EXPECTED, "and of later ones")
 delete("first", first)
 check(on_node(second) == EXPECTED, "the claim keeps its data for the other pod")
+
+if kernel.has_loop_devices() and os.path.exists("/dev/fuse"):
+    s.must("POST", synchronous.CLAIMS, synchronous.claim("mirrored"))
+    _, made = pods.make(s, "mirrored", pods.shell("echo -n copied >/data/file; echo written; sleep 999", volumeMounts=[{"name": "data", "mountPath": "/data"}]),
+                        volumes=[{"name": "data", "persistentVolumeClaim": {"claimName": "mirrored"}}])
+    s.until("a pod with a synchronous volume runs", lambda: "written" in pods.log(s, "mirrored"))
+    name = s.must("GET", synchronous.CLAIMS + "/mirrored")["spec"]["volumeName"]
+    check(s.kubectl("exec", "backup", "--", "sh", "-c", f"cat /host_pods/{made['metadata']['uid']}/volumes/*/{name}/mount/file") == "copied",
+          "Velero's pattern for a CSI volume finds it once")
+    delete("mirrored", made["metadata"]["uid"])
+else:
+    skip_check("synchronous volumes need loop devices and FUSE")
 
 # The state that a release without these paths leaves.
 s.stop()
