@@ -24,10 +24,18 @@ std::string trust_anchor_problem(const auth::PemBlock& block) {
   return info->ca ? "" : "does not have the CA bit set";
 }
 
+// The reader would silently leave out a damaged block, and perhaps all after it.
+bool has_damaged_block(std::string_view text, const std::vector<auth::PemBlock>& blocks) {
+  size_t begun = 0;
+  for (size_t at = 0; (at = text.find("-----BEGIN", at)) != std::string_view::npos; at++) begun++;
+  return begun != blocks.size();
+}
+
 void check_trust_anchors(api::FieldErrors& errors, const std::string& bundle) {
   const auto invalid = [&](const std::string& why) { errors.invalid("spec.trustBundle", "<value omitted>", why); };
   const std::vector<auth::PemBlock> blocks = auth::pem_blocks(bundle);
-  if (blocks.empty()) invalid("at least one trust anchor must be provided");
+  if (has_damaged_block(bundle, blocks)) invalid("has a PEM block that is truncated, indented or otherwise malformed");
+  else if (blocks.empty()) invalid("at least one trust anchor must be provided");
   std::set<std::string_view> seen;
   for (size_t i = 0; i < blocks.size(); ++i) {
     std::string problem = trust_anchor_problem(blocks[i]);
@@ -42,6 +50,7 @@ void check_issued_chain(api::FieldErrors& errors, const Json& spec, const Json& 
   };
   const std::vector<auth::PemBlock> chain = auth::pem_blocks(json::str(status, "certificateChain"));
   if (chain.empty()) return invalid("issued certificate chain must contain at least one certificate");
+  if (has_damaged_block(json::str(status, "certificateChain"), chain)) return invalid("has a malformed PEM block");
   for (const auth::PemBlock& block : chain)
     if (block.type != "CERTIFICATE" || !auth::parse_certificate(block.pem))
       return invalid("issued certificate chain must consist entirely of valid CERTIFICATE PEM blocks");

@@ -48,7 +48,8 @@ Result<std::string> sign_svid(const KeyPair& ca, const Svid& svid) {
                                                                           : "critical,digitalSignature") &&
                   add(NID_ext_key_usage, "serverAuth,clientAuth") && add(NID_basic_constraints, "critical,CA:FALSE") &&
                   add(NID_authority_key_identifier, "keyid") &&
-                  X509_sign(cert.get(), issuer_key.get(), EVP_sha256()) > 0;
+                  X509_sign(cert.get(), issuer_key.get(),
+                            EVP_PKEY_is_a(issuer_key.get(), "ED25519") == 1 ? nullptr : EVP_sha256()) > 0;
   if (!ok) return openssl_error("signing a certificate for " + svid.id);
   return to_pem(cert.get());
 }

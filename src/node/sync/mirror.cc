@@ -29,6 +29,7 @@ std::string epoch_note(const Acquaintance& known) {
 
 std::string epoch_note_key() { return std::string(state_keys::kCluster) + "/epoch"; }
 
+constexpr const char* kNoBundles = "none";
 std::string bundles_note_key() { return std::string(state_keys::kCluster) + "/trust-bundles"; }
 
 std::string table_of(const api::Gvr& gvr) { return gvr.group_resource(); }
@@ -319,24 +320,34 @@ void Mirror::add_collection(const api::Gvr& gvr, client::CacheOptions options) {
 void Mirror::add_trust_bundles() {
   const api::Gvr& gvr = api::pod_certificates::kTrustBundles;
   add_collection(gvr, {});
-  source(gvr).add_handler([this](const api::ObjectPtr&, const api::ObjectPtr&) { tell_users_of(any_trust_bundle()); });
+  source(gvr).add_handler([this](const api::ObjectPtr&, const api::ObjectPtr&) {
+    if (fresh(api::pod_certificates::kTrustBundles)) note_bundles_listed();
+    tell_users_of(any_trust_bundle());
+  });
   on_fresh([this](const api::Gvr& listed) {
     if (listed != api::pod_certificates::kTrustBundles) return;
-    MutexLock l(mutex_);
-    if (!std::exchange(knows_bundles_, true)) state_.put(bundles_note_key(), "listed");
-    l.unlock();
+    note_bundles_listed();
     tell_users_of(any_trust_bundle());
   });
   const MutexLock l(mutex_);
   knows_bundles_ = state_.get(bundles_note_key()).has_value();
 }
 
+void Mirror::note_bundles_listed() {
+  const std::string note = copies(api::pod_certificates::kTrustBundles).empty() ? kNoBundles : "some";
+  const MutexLock l(mutex_);
+  knows_bundles_ = true;
+  if (state_.get(bundles_note_key()) != note) state_.put(bundles_note_key(), note);
+}
+
 Result<std::vector<api::ObjectPtr>> Mirror::trust_bundles() const {
-  MutexLock l(mutex_);
-  if (!knows_bundles_)
+  std::vector<api::ObjectPtr> bundles = copies(api::pod_certificates::kTrustBundles);
+  // A release without this kind deletes the stored bundles, but not the note.
+  const bool are_lost = bundles.empty() && state_.get(bundles_note_key()) != kNoBundles;
+  const MutexLock l(mutex_);
+  if (!knows_bundles_ || are_lost)
     return Error(Reason::kServiceUnavailable, "the ClusterTrustBundles are not known yet: waiting for the API server");
-  l.unlock();
-  return copies(api::pod_certificates::kTrustBundles);
+  return bundles;
 }
 
 client::ObjectSource& Mirror::source(const api::Gvr& gvr) {

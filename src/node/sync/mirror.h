@@ -118,6 +118,7 @@ class Mirror final : public client::NodeSources {
   void load_singles() EXCLUDES_LOCK(mutex_);
   void pod_changed(const api::ObjectPtr& before, const api::ObjectPtr& after) EXCLUDES_LOCK(mutex_);
   void add_trust_bundles();
+  void note_bundles_listed() EXCLUDES_LOCK(mutex_);
   void tell_users_of(const Reference& reference) EXCLUDES_LOCK(mutex_);
   void watch_chartered(const std::string& charter) EXCLUDES_LOCK(mutex_);
   void single_changed(const Reference& reference, const api::ObjectPtr& object, bool listed) EXCLUDES_LOCK(mutex_);

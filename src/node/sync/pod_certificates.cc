@@ -86,7 +86,8 @@ Result<PodCredential> PodCertificates::get(const Json& pod, const Json& projecti
   if (entry.failure)
     return Error(client::try_later(*entry.failure) ? Reason::kServiceUnavailable : entry.failure->reason,
                  prefix + entry.failure->message);
-  return Error(Reason::kServiceUnavailable, prefix + "waiting for the answer to the PodCertificateRequest");
+  return Error(Reason::kServiceUnavailable,
+               prefix + "waiting for the answer to the PodCertificateRequest, which needs that signer to be running");
 }
 
 Result<client::Outcome> PodCertificates::reconcile(const client::Key& key) {

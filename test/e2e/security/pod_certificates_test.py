@@ -98,8 +98,8 @@ def handshake(serving: Path, calling: Path) -> list[object]:
         return list(pool.map(end, socket.socketpair(), (serving, calling), (True, False)))
 
 
-def make_ca(name: str, days: int) -> Path:
-    openssl("req", "-x509", "-newkey", "ed25519" if days == 1 else "rsa:2048", "-nodes", "-subj", "/CN=" + name, "-days", days,
+def make_ca(name: str, days: int, key: str = "rsa:2048") -> Path:
+    openssl("req", "-x509", "-newkey", key, "-nodes", "-subj", "/CN=" + name, "-days", days,
             "-addext", "keyUsage=keyCertSign", "-keyout", work / f"{name}.key", "-out", work / f"{name}.crt")
     return work / f"{name}.crt"
 
@@ -180,14 +180,15 @@ server.until("requests go with their pod", lambda: not server.must("GET", REQUES
 # A third party, with only the rights that it is granted.
 grant_to_signer("writes", resources=["clustertrustbundles", "podcertificaterequests/status"], verbs=["create", "update"])
 anchors: Object = {"metadata": {"name": "example.com:signer:1"},
-                   "spec": {"signerName": THIRD_PARTY, "trustBundle": make_ca("third", 1).read_text()}}
+                   "spec": {"signerName": THIRD_PARTY, "trustBundle": make_ca("third", 1, "ed25519").read_text()}}
 request = pending_request("guest")
 granted = issue(request)
 check(request["spec"]["unverifiedUserAnnotations"] == {"example.com/role": "guest"}, "the request has the pod's annotations")
 check(refused(server.call("POST", BUNDLES, anchors, token=signer), "attest") and refused(answer(request, granted), "spec.signerName"),
       "publishing and signing need the verbs attest and sign")
 grant_to_signer("signs", resources=["signers"], resourceNames=["example.com/*"], verbs=["attest", "sign"])
-for text in ("", granted["certificateChain"], (work / "third.key").read_text(), anchors["spec"]["trustBundle"] * 2):
+for text in ("", granted["certificateChain"], (work / "third.key").read_text(), anchors["spec"]["trustBundle"] * 2,
+             anchors["spec"]["trustBundle"] + (reader / "ca.pem").read_text()[:-40]):
     check(refused(server.admin("POST", BUNDLES, {**anchors, "spec": {**anchors["spec"], "trustBundle": text}}), "spec.trustBundle"),
           "a bundle holds distinct CA certificates, and at least one")
 for field, value in (("certificateChain", (caller / "tls.crt").read_text()), ("notAfter", "2099-01-01T00:00:00Z"),
@@ -251,4 +252,15 @@ check(current("reader", "ca.pem").startswith(aging.read_text()), "the older CA s
 server.patch(CA_SECRET, {"data": {"ca.key": "AAAA"}})
 run_pod("unlucky", certificate(SPIFFE))
 server.until("a damaged CA fails the request and is named", lambda: "data[ca.key]" in str(events(server, "FailedPodCertificate")))
+trusted = current("reader", "ca.pem")
+server.must("DELETE", CA_SECRET)
+run_pod("orphan", certificate(SPIFFE), bundle(SPIFFE))
+server.until("so does a deleted one", lambda: "is missing" in str(events(server, "FailedPodCertificate")))
+check(server.must("GET", BUNDLES + "/skerry.io:spiffe:bundle")["spec"]["trustBundle"] == trusted, "and the bundle keeps the CAs of running pods")
+edwards = make_ca("edwards", 3000, "ed25519")
+server.must("POST", CA_SECRET.rpartition("/")[0], {"metadata": {"name": "skerry-spiffe-ca"}, "data": {"ca.crt": encoded(edwards), "ca.key": encoded(work / "edwards.key")}})
+check(verifies(files_of("orphan") / "id.pem", edwards), "a restored Secret signs again, also with an Ed25519 key")
+server.must("DELETE", CA_SECRET)
+server.must("DELETE", BUNDLES + "/skerry.io:spiffe:bundle")
+server.until("deleting both gives a new CA", lambda: server.admin("GET", CA_SECRET)[0] == 200)
 done()

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cassert>
 
+#include "kube/api/pod_certificates.h"
+
 namespace skerry::controllers {
 
 bool needs_new_spiffe_ca(const SpiffeCas& cas, WallTime now) {
@@ -33,6 +35,14 @@ Denial svid_denial(const Json& spec, const Json& pod) {
   for (const std::string key : {"serviceAccountName", "nodeName"})
     if (json::str(pod, {"spec", key}) != json::str(spec, key))
       return {"PodMismatch", "spec." + key + ": the pod has another value"};
+  namespace names = api::pod_certificates;
+  int64_t longest_s = 0;
+  for (const Json* source : names::projections_of(pod, "podCertificate"))
+    if (json::str(*source, "signerName") == names::kSpiffeSigner)
+      longest_s = std::max(longest_s, json::integer(*source, "maxExpirationSeconds", names::kDefaultLifetimeS));
+  if (longest_s == 0) return {"PodMismatch", "spec.signerName: the pod has no podCertificate source with this signer"};
+  if (json::integer(spec, "maxExpirationSeconds") > longest_s)
+    return {"PodMismatch", "spec.maxExpirationSeconds: the pod asks for " + std::to_string(longest_s) + " at most"};
   return {};
 }
 

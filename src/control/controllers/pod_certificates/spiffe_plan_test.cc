@@ -40,7 +40,11 @@ TEST_CASE("spiffe: in 30 years, each CA is published long before it signs and ou
 }
 
 TEST_CASE("spiffe: a denial names the field") {
-  const Json pod = *json::parse_yaml("{metadata: {uid: u}, spec: {serviceAccountName: s, nodeName: a}}");
+  const Json pod = *json::parse_yaml(
+      "{metadata: {uid: u}, spec: {serviceAccountName: s, nodeName: a,"
+      " volumes: [{projected: {sources: [{podCertificate: {signerName: skerry.io/spiffe}}]}}]}}");
+  Json without_source = pod;
+  without_source["spec"].erase("volumes");
   const auto field = [](const char* change, const Json& found) {
     Json spec = *json::parse_yaml("{podUID: u, serviceAccountName: s, nodeName: a}");
     spec.merge_patch(*json::parse_yaml(change));
@@ -50,6 +54,8 @@ TEST_CASE("spiffe: a denial names the field") {
   CHECK(field("{}", pod) == "");
   CHECK(field("{}", Json()) == "spec.podUID");
   CHECK(field("{serviceAccountName: admin}", pod) == "spec.serviceAccountName");
+  CHECK(field("{}", without_source) == "spec.signerName");
+  CHECK(field("{maxExpirationSeconds: 86401}", pod) == "spec.maxExpirationSeconds");
   CHECK(field("{nodeName: b}", pod) == "spec.nodeName");
   CHECK(field("{unverifiedUserAnnotations: {a.io/b: c}}", pod) == "spec.unverifiedUserAnnotations[a.io/b]");
 }

@@ -7,6 +7,7 @@
 #include "kube/auth/pod_keys.h"
 #include "kube/auth/spiffe.h"
 #include "kube/client/controller.h"
+#include "lib/base/log.h"
 
 namespace skerry::controllers {
 namespace {
@@ -36,7 +37,11 @@ class SpiffeSigner final : public client::AddOn, client::Reconciler {
  private:
   Result<client::Outcome> reconcile(const client::Key& key) override {
     if (key == kSpiffeCaKey) {
-      TRY(publish_spiffe_cas(client_, trust_domain_, clock_.now()));
+      const auto cas = publish_spiffe_cas(client_, trust_domain_, clock_.now());
+      const bool is_invalid = !cas && cas.error().is(Reason::kInvalid);
+      if (!std::exchange(has_invalid_ca_, is_invalid) && is_invalid) LOG_ERROR("spiffe", cas.error().message);
+      if (is_invalid) return client::Outcome{seconds(5)};  // Nothing watches the Secret.
+      if (!cas) return cas.error();
       return client::Outcome{std::chrono::hours(1)};  // The clock may be set at any time.
     }
     const api::ObjectPtr object = requests_.get(key);
@@ -56,7 +61,10 @@ class SpiffeSigner final : public client::AddOn, client::Reconciler {
     if (const Denial denial = svid_denial(spec, pod ? (*pod)->json() : Json()); !denial.reason.empty())
       return status_with("Denied", denial.reason, denial.message);
     const auto cas = publish_spiffe_cas(client_, trust_domain_, clock_.now());
-    if (!cas && cas.error().is(Reason::kInvalid)) return status_with("Failed", "InvalidCA", cas.error().message);
+    if (!cas && cas.error().is(Reason::kInvalid)) {
+      queue_.enqueue(kSpiffeCaKey);
+      return status_with("Failed", "InvalidCA", cas.error().message);
+    }
     if (!cas) return cas.error();
 
     const SvidTimes times = svid_times(clock_.now(), seconds(json::integer(spec, "maxExpirationSeconds")));
@@ -66,8 +74,10 @@ class SpiffeSigner final : public client::AddOn, client::Reconciler {
         .public_key = auth::requested_public_key(spec, checked_by_admission),
         .not_before = times.not_before,
         .not_after = times.not_after};
+    const auto chain = auth::sign_svid(spiffe_ca_for(*cas, times.not_after).pair, svid);
+    if (!chain) return status_with("Failed", "InvalidCA", chain.error().message);
     Json status = status_with("Issued", "Issued", "The certificate identifies " + svid.id);
-    status["certificateChain"] = TRY(auth::sign_svid(spiffe_ca_for(*cas, times.not_after).pair, svid));
+    status["certificateChain"] = *chain;
     status["notBefore"] = format_rfc3339(times.not_before);
     status["beginRefreshAt"] = format_rfc3339(times.begin_refresh_at);
     status["notAfter"] = format_rfc3339(times.not_after);
@@ -84,6 +94,7 @@ class SpiffeSigner final : public client::AddOn, client::Reconciler {
   const Clock& clock_;
   const std::string trust_domain_;
   client::Cache& requests_;
+  bool has_invalid_ca_ = false;  // Only the reconcile of the CA uses it.
   client::Controller queue_;
 };
 

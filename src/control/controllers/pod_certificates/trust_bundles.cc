@@ -3,6 +3,7 @@
 #include "kube/api/pod_certificates.h"
 #include "kube/auth/pem.h"
 #include "kube/auth/spiffe.h"
+#include "lib/base/log.h"
 #include "lib/base/strings.h"
 
 namespace skerry::controllers {
@@ -38,6 +39,11 @@ Status write_trust_bundle(client::Client& client, Json bundle, const char* signe
   return create_or_update(client, kTrustBundles, "", bundle);
 }
 
+std::string spiffe_ca_remedy() {
+  return " Restore it, or delete it and the ClusterTrustBundle " + std::string(api::pod_certificates::kSpiffeBundle) +
+         " to get a new CA";
+}
+
 Result<SpiffeCa> spiffe_ca_in(const Json& secret, const std::string& name) {
   const auto value = [&](const char* suffix) {
     return base64_decode(json::str(secret, {"data", name + suffix})).value_or("");
@@ -46,7 +52,7 @@ Result<SpiffeCa> spiffe_ca_in(const Json& secret, const std::string& name) {
   const auto info = auth::parse_certificate(pair.cert_pem);
   if (info && info->ca && auth::Authority::from_pem(pair)) return SpiffeCa{pair, info->not_after};
   return Error(Reason::kInvalid, "the Secret kube-system/" + std::string(kSpiffeSecret) + " has no CA in data[" + name +
-                                     ".crt] and data[" + name + ".key]. Restore it, or delete it to get a new CA");
+                                     ".crt] and data[" + name + ".key]." + spiffe_ca_remedy());
 }
 
 Result<SpiffeCas> spiffe_cas_in(const Json& secret) {
@@ -72,11 +78,16 @@ Result<SpiffeCas> publish_spiffe_cas(client::Client& client, const std::string& 
   // The bundle is read first, so its write conflicts if another caller has published newer CAs meanwhile.
   Json bundle = TRY(read_trust_bundle(client, api::pod_certificates::kSpiffeBundle));
   Json secret = TRY(stored_or_new(client, api::kSecrets, "Secret", "kube-system", kSpiffeSecret));
+  // A new CA in the bundle would invalidate the certificates of all running pods.
+  if (is_stored(bundle) && !is_stored(secret))
+    return Error(Reason::kInvalid,
+                 "the Secret kube-system/" + std::string(kSpiffeSecret) + " is missing." + spiffe_ca_remedy());
   SpiffeCas cas = TRY(spiffe_cas_in(secret));
   if (needs_new_spiffe_ca(cas, now)) {
     if (!cas.empty()) put_spiffe_ca(secret, "previous", cas.back().pair);
     put_spiffe_ca(secret, "ca", TRY(auth::make_spiffe_ca(trust_domain, now + kSpiffeCaLifetime)));
     TRY(create_or_update(client, api::kSecrets, "kube-system", secret));
+    LOG_INFO("spiffe", "created a CA for the trust domain " << trust_domain);
     if (cas.size() > 1) cas.erase(cas.begin());
     cas.push_back(TRY(spiffe_ca_in(secret, "ca")));
   }

@@ -139,6 +139,7 @@ void OfflineRuns::fetch_tokens(const api::Object& standby) {
       if (const Json& token = json::find(source, "serviceAccountToken");
           token.is_object() && count++ < kMostTokensOfPod)
         (void)parts_.tokens.get(token_request(pod, token));
+  count = 0;
   for (const Json* source : api::pod_certificates::projections_of(pod, "podCertificate"))
     if (count++ < kMostTokensOfPod) (void)parts_.certificates.get(pod, *source);
 }
