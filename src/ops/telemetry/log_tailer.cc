@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <set>
 
 #include "lib/base/checksum.h"
 #include "lib/base/strings.h"
@@ -44,6 +45,11 @@ uint64_t count_lines(const os::Fd& file, uint64_t offset) {
 std::string id_of(ino_t inode, const os::Fd& file) {
   const std::string head = read_at(file.get(), 0, kIdentifyingBytes);
   return head.size() < kIdentifyingBytes ? "" : std::to_string(inode) + "-" + std::to_string(crc_of(head));
+}
+
+// The node gives a static pod a UID of 32 hexadecimal digits. A UID from the API server has dashes.
+bool is_static_uid(const std::string& uid) {
+  return uid.size() == 32 && uid.find_first_not_of("0123456789abcdef") == std::string::npos;
 }
 
 // As in Fluent Bit, the most specific annotation counts.
@@ -110,6 +116,9 @@ void LogTailer::find_files() {
   for (const std::string& pod : names_in(directory_))
     for (const std::string& container : names_in(directory_ + "/" + pod))
       for (const std::string& name : names_in(join({directory_, pod, container}, "/"))) open_file(pod, container, name);
+  std::set<std::string> uids;
+  for (const auto& entry : files_) uids.insert(entry.second.attributes.at("k8s.pod.uid"));
+  std::erase_if(last_known_pods_, [&](const auto& entry) { return !uids.contains(entry.first); });
 }
 
 void LogTailer::open_file(const std::string& pod, const std::string& container, const std::string& name) {
@@ -130,10 +139,12 @@ void LogTailer::open_file(const std::string& pod, const std::string& container, 
 }
 
 // What was last known of a pod that is gone stays. A static pod is unknown without a server, and has another UID in it.
-bool LogTailer::read_pod(File& file) const {
-  const bool is_static = file.pod_key.ends_with("-" + node_);
-  api::ObjectPtr pod = find_pod_(file.pod_key);
-  if (pod && !is_static && pod->meta().uid != file.attributes["k8s.pod.uid"]) pod = nullptr;
+bool LogTailer::read_pod(File& file) {
+  const std::string& uid = file.attributes["k8s.pod.uid"];
+  const bool is_static = is_static_uid(uid) && file.pod_key.ends_with("-" + node_);
+  api::ObjectPtr& pod = last_known_pods_[uid];
+  if (api::ObjectPtr found = find_pod_(file.pod_key); found && (is_static || found->meta().uid == uid))
+    pod = std::move(found);
   if (pod ? pod->meta().revision == file.pod_revision : !file.resource.empty()) return true;
   if (!pod && !is_static && file.id.empty()) return false;
   const Json metadata = pod ? json::find(pod->json(), "metadata") : Json();

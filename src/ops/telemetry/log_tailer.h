@@ -53,7 +53,7 @@ class LogTailer {
   void find_files();
   void open_file(const std::string& pod, const std::string& container, const std::string& name);
   // False while it is unknown whether the file is excluded.
-  bool read_pod(File& file) const;
+  bool read_pod(File& file);
   void restore_positions(const Json& mark);
   bool read_chunk(ino_t inode, File& file);
   bool flush();
@@ -64,6 +64,7 @@ class LogTailer {
   const FindPod find_pod_;
   const Clock& clock_;
   std::map<ino_t, File> files_;
+  std::map<std::string, api::ObjectPtr> last_known_pods_;  // by the UID in the path, while a file of the pod is open
   MonoTime listed_at_;
   Message request_;
   std::vector<Advance> advances_;  // once the request is in the queue
