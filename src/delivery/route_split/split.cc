@@ -31,22 +31,21 @@ class Splitter {
     return names(split_.stable) && names(split_.canary);
   }
 
+  bool is_header_rule(const Json& rule) const { return json::str(rule, "name").starts_with(rule_prefix_); }
+
   void apply(Json::array_t& rules) const {
-    std::erase_if(rules, [&](const Json& rule) { return json::str(rule, "name").starts_with(rule_prefix_); });
-    for (size_t i = 0, count = rules.size(), added = 0; i < count; ++i) {
+    Json::array_t added;
+    for (size_t i = 0; i < rules.size(); ++i) {
       if (!names_both(rules[i])) continue;
       for (Json& backend : rules[i]["backendRefs"]) {
         if (is_service(backend, split_.stable)) backend["weight"] = split_.total - split_.weight;
         if (is_service(backend, split_.canary)) backend["weight"] = split_.weight;
       }
-      // One rule too many is enough for the API server to refuse the route.
-      if (split_.headers.empty() || rules.size() > kMostRules) continue;
-      // It goes last, so that the user's rules win when they are equally specific.
-      if (Json rule = header_rule(rules[i], added); !rule["matches"].empty()) {
-        rules.push_back(std::move(rule));
-        ++added;
-      }
+      if (split_.headers.empty() || rules.size() + added.size() > kMostRules) continue;
+      if (Json rule = header_rule(rules[i], added.size()); !rule["matches"].empty()) added.push_back(std::move(rule));
     }
+    // They go last, so that the user's rules win when they are equally specific.
+    if (rules.size() + added.size() <= kMostRules) rules.insert(rules.end(), added.begin(), added.end());
   }
 
  private:
@@ -90,14 +89,38 @@ class Splitter {
 
 void apply_splits(Json& route, const std::string& route_ns, const Splits& splits) {
   if (!json::find(route, {"spec", "rules"}).is_array()) return;
-  for (const auto& [rollout, split] : splits)
-    Splitter(route_ns, rollout, split).apply(route["spec"]["rules"].get_ref<Json::array_t&>());
+  auto& rules = route["spec"]["rules"].get_ref<Json::array_t&>();
+  // All header rules go first, so that the same ones fit into a live route and into its manifest.
+  for (const auto& [rollout, split] : splits) {
+    const Splitter splitter(route_ns, rollout, split);
+    std::erase_if(rules, [&](const Json& rule) { return splitter.is_header_rule(rule); });
+  }
+  for (const auto& [rollout, split] : splits) Splitter(route_ns, rollout, split).apply(rules);
+}
+
+const Json& rules_of(const Json& route) { return json::list_of(json::find(route, "spec"), "rules"); }
+
+// A match for every request is returned as an empty object, however it is written.
+Json matches_of(const Json& rule) {
+  Json matches = json::list_of(rule, "matches");
+  if (matches.empty()) matches.push_back(Json::object());
+  for (Json& match : matches)
+    if (match.is_object() && json::str(match, {"path", "type"}, "PathPrefix") == "PathPrefix" &&
+        json::str(match, {"path", "value"}, "/") == "/")
+      match.erase("path");
+  return matches;
+}
+
+bool wants_label(const Split& split) { return !split.label.empty() && split.weight > 0; }
+
+bool any_wants_label(const Splits& splits, const std::string& label) {
+  return std::ranges::any_of(splits, [&](auto& one) { return wants_label(one.second) && one.second.label == label; });
 }
 
 // Removes an empty map, as the API server does, so that an unchanged route compares equal.
 void erase_metadata(Json& route, const char* map, const std::string& key) {
+  if (!json::find(route, {"metadata", map}).contains(key)) return;
   Json& metadata = route["metadata"];
-  if (!json::find(metadata, map).contains(key)) return;
   metadata[map].erase(key);
   if (metadata[map].empty()) metadata.erase(map);
 }
@@ -108,9 +131,9 @@ void record(Json& route, const Splits& splits) {
     Json& entry = entries[rollout] =
         json::object_of("stable", split.stable, "canary", split.canary, "weight", split.weight, "total", split.total);
     if (!split.headers.empty()) entry["headers"] = split.headers;
-    if (split.label.empty() || split.weight == 0) continue;
+    if (!wants_label(split)) continue;
     entry["label"] = split.label;
-    entry["labelValue"] = route["metadata"]["labels"][split.label] = split.label_value;
+    entry["labelValue"] = split.label_value;
   }
   if (splits.empty()) erase_metadata(route, "annotations", kAnnotation);
   else route["metadata"]["annotations"][kAnnotation] = json::dump(entries);
@@ -138,8 +161,25 @@ Splits splits_of(const Json& route) {
 
 bool can_split(const Json& route, const std::string& rollout, const Split& split) {
   const Splitter splitter(namespace_of(route), rollout, split);
-  return std::ranges::any_of(json::list_of(json::find(route, "spec"), "rules"),
-                             [&](const Json& rule) { return splitter.names_both(rule); });
+  return std::ranges::any_of(rules_of(route), [&](const Json& rule) { return splitter.names_both(rule); });
+}
+
+bool has_header_rule(const Json& route, const std::string& rollout, const Split& split) {
+  const Splitter splitter(namespace_of(route), rollout, split);
+  return std::ranges::any_of(rules_of(route), [&](const Json& rule) { return splitter.is_header_rule(rule); });
+}
+
+bool shares_match(const Json& route, const Json& other, const std::string& rollout, const Split& split) {
+  const Splitter ours(namespace_of(route), rollout, split), theirs(namespace_of(other), rollout, split);
+  Json::array_t taken;
+  for (const Json& rule : rules_of(other))
+    if (!theirs.names_both(rule) || !splits_of(other).contains(rollout))
+      for (const Json& match : matches_of(rule)) taken.push_back(match);
+  for (const Json& rule : rules_of(route))
+    if (ours.names_both(rule))
+      for (const Json& match : matches_of(rule))
+        if (std::ranges::count(taken, match) > 0) return true;
+  return false;
 }
 
 void set_split(Json& route, const std::string& rollout, const std::optional<Split>& split) {
@@ -148,13 +188,20 @@ void set_split(Json& route, const std::string& rollout, const std::optional<Spli
   if (const auto earlier = splits.extract(rollout)) {
     const Split& was = earlier.mapped();
     apply_splits(route, namespace_of(route), {{rollout, {was.stable, was.canary, 0, was.total}}});
-    erase_metadata(route, "labels", was.label);
+    if (!any_wants_label(splits, was.label)) erase_metadata(route, "labels", was.label);
   }
+  // Rollouts that share a label do not replace each other's value.
+  if (split && wants_label(*split) &&
+      !(any_wants_label(splits, split->label) && json::find(route, {"metadata", "labels"}).contains(split->label)))
+    route["metadata"]["labels"][split->label] = split->label_value;
   if (split) splits[rollout] = *split;
   apply_splits(route, namespace_of(route), splits);
   record(route, splits);
 }
 
-void keep_splits(Json& manifest, const Json& live) { apply_splits(manifest, namespace_of(live), splits_of(live)); }
+void keep_splits(Json& manifest, const Json& live) {
+  erase_metadata(manifest, "annotations", kAnnotation);
+  apply_splits(manifest, namespace_of(live), splits_of(live));
+}
 
 }  // namespace skerry::route_split

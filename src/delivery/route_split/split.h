@@ -28,10 +28,18 @@ std::map<std::string, Split> splits_of(const Json& route);
 // Whether any rule names both Services.
 bool can_split(const Json& route, const std::string& rollout, const Split& split);
 
+// Whether the route has a rule for the split's header route. It has none if the rules would exceed the limit, or if
+// every match already tests one of the headers.
+bool has_header_rule(const Json& route, const std::string& rollout, const Split& split);
+
+// Whether a rule of `other` that the split does not change has the same match as a rule of `route` that it changes.
+bool shares_match(const Json& route, const Json& other, const std::string& rollout, const Split& split);
+
 // Records and applies a Rollout's split. Without one, the stable Service gets all of its requests back.
 void set_split(Json& route, const std::string& rollout, const std::optional<Split>& split);
 
-// Applies the splits that are recorded in a live route to the rules of its manifest.
+// Applies the splits that are recorded in a live route to the rules of its manifest. Removes the annotation from
+// the manifest, because only Rollouts may set it.
 void keep_splits(Json& manifest, const Json& live);
 
 }  // namespace skerry::route_split

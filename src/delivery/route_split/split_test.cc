@@ -110,5 +110,47 @@ TEST_CASE("route_split: a malformed annotation or manifest changes nothing") {
   }
 }
 
+TEST_CASE("route_split: a header route that does not fit into 16 rules adds none") {
+  for (const size_t count : {8U, 9U}) {
+    Json manifest = route_with("");
+    manifest["spec"]["rules"] = Json::array_t(count, yaml("{" + kBoth + "}"));
+    const Split split{"s", "c", 10, 100, kStaff};
+    Json route = manifest;
+    set_split(route, "web/r", split);
+    CHECK(route["spec"]["rules"].size() == (count == 8 ? 16 : 9));
+    CHECK(has_header_rule(route, "web/r", split) == (count == 8));
+    keep_splits(manifest, route);
+    CHECK(manifest["spec"] == route["spec"]);
+  }
+}
+
+TEST_CASE("route_split: a Rollout sets only its own label") {
+  Json route = route_with("{" + kBoth + "}");
+  route["metadata"]["annotations"][kAnnotation] = R"({"t/x":{"weight":1,"total":2,"label":"not a label"}})";
+  set_split(route, "web/r", Split{"s", "c", 10, 100, {}, "busy", "yes"});
+  CHECK(route["metadata"]["labels"] == yaml("{busy: 'yes'}"));
+}
+
+TEST_CASE("route_split: a manifest that was exported with the annotation loses it") {
+  Json manifest = route_with("{" + kBoth + "}");
+  set_split(manifest, "web/r", Split{"s", "c", 0});
+  Json live = manifest;
+  set_split(live, "web/r", Split{"s", "c", 50});
+  keep_splits(manifest, live);
+  CHECK(manifest["metadata"] == yaml("{namespace: web}"));
+  CHECK(weights(manifest) == "s=50 c=50");
+}
+
+TEST_CASE("route_split: another route shares a match only with rules that have weights") {
+  const Split split{"s", "c"};
+  const Json route = route_with("{" + kBoth + "}, {matches: [{method: GET}]}");
+  CHECK(shares_match(route, route_with("{matches: [{path: {type: PathPrefix, value: /}}]}"), "web/r", split));
+  CHECK(!shares_match(route, route_with("{matches: [{path: {value: /a}}, {method: GET}]}"), "web/r", split));
+  Json twin = route;
+  CHECK(shares_match(route, twin, "web/r", split));
+  set_split(twin, "web/r", split);
+  CHECK(!shares_match(route, twin, "web/r", split));
+}
+
 }  // namespace
 }  // namespace skerry::route_split
