@@ -1,5 +1,7 @@
 #include "delivery/rollouts/gateway_plugin.h"
 
+#include <algorithm>
+
 #include "control/controllers/object_util.h"
 #include "lib/base/strings.h"
 
@@ -19,11 +21,39 @@ std::string parent_key(const Json& parent, const std::string& route_ns) {
          std::to_string(json::integer(parent, "port"));
 }
 
-std::string why_parent_refuses(const Json& parent, const Json& conditions, int64_t generation) {
+Json conditions_for(const Json& route, const Json& parent) {
+  const std::string ns = json::str(route, {"metadata", "namespace"});
+  Json conditions = Json::array();
+  for (const Json& entry : json::list_of(json::find(route, "status"), "parents"))
+    if (parent_key(json::find(entry, "parentRef"), ns) == parent_key(parent, ns))
+      for (const Json& condition : json::list_of(entry, "conditions")) conditions.push_back(condition);
+  return conditions;
+}
+
+const Json& parents_of(const Json& route) { return json::list_of(json::find(route, "spec"), "parentRefs"); }
+
+// A reference without a section or port includes all of them.
+bool parents_overlap(const Json& a, const std::string& a_ns, const Json& b, const std::string& b_ns) {
+  for (const char* field : {"sectionName", "port"})
+    if (a.contains(field) && b.contains(field) && a[field] != b[field]) return false;
+  return json::str(a, "kind", "Gateway") == json::str(b, "kind", "Gateway") &&
+         json::str(a, "namespace", a_ns) == json::str(b, "namespace", b_ns) &&
+         json::str(a, "name") == json::str(b, "name");
+}
+
+bool share_hostname(const Json& a, const Json& b) {
+  const Json &of_a = json::list_of(json::find(a, "spec"), "hostnames"),
+             &of_b = json::list_of(json::find(b, "spec"), "hostnames");
+  return (of_a.empty() && of_b.empty()) ||
+         std::find_first_of(of_a.begin(), of_a.end(), of_b.begin(), of_b.end()) != of_a.end();
+}
+
+// Without a generation, the conditions of any generation count.
+std::string why_parent_refuses(const Json& parent, const Json& conditions, std::optional<int64_t> generation) {
   const std::string who = json::str(parent, "kind", "Gateway") + " " + in_quotes(json::str(parent, "name"));
   bool is_accepted = false;
   for (const Json& condition : conditions) {
-    if (json::integer(condition, "observedGeneration") != generation) continue;
+    if (generation && json::integer(condition, "observedGeneration") != *generation) continue;
     const std::string type = json::str(condition, "type"), status = json::str(condition, "status");
     const std::string message = json::str(condition, "message");
     is_accepted |= type == "Accepted" && status == "True";
@@ -113,18 +143,39 @@ route_split::Split split_for(const Json& canary, const Route& route) {
 }
 
 std::string why_not_accepted(const Json& route) {
-  const std::string ns = json::str(route, {"metadata", "namespace"});
-  const Json& parents = json::list_of(json::find(route, "spec"), "parentRefs");
-  if (parents.empty()) return "has no parentRefs";
-  for (const Json& parent : parents) {
-    Json conditions = Json::array();
-    for (const Json& entry : json::list_of(json::find(route, "status"), "parents"))
-      if (parent_key(json::find(entry, "parentRef"), ns) == parent_key(parent, ns))
-        for (const Json& condition : json::list_of(entry, "conditions")) conditions.push_back(condition);
-    std::string why = why_parent_refuses(parent, conditions, json::integer(route, {"metadata", "generation"}));
+  if (parents_of(route).empty()) return "has no parentRefs";
+  for (const Json& parent : parents_of(route)) {
+    std::string why =
+        why_parent_refuses(parent, conditions_for(route, parent), json::integer(route, {"metadata", "generation"}));
     if (!why.empty()) return why;
   }
   return "";
+}
+
+bool is_in_effect(const Json& route) {
+  return !parents_of(route).empty() && std::ranges::all_of(parents_of(route), [&](const Json& parent) {
+    return why_parent_refuses(parent, conditions_for(route, parent), std::nullopt).empty();
+  });
+}
+
+bool takes_precedence(const Json& other, const Json& route) {
+  const auto meta = [](const Json& of, const char* field) { return json::str(of, {"metadata", field}); };
+  const auto rank = [&](const Json& of) {
+    return std::pair(meta(of, "creationTimestamp"), meta(of, "namespace") + "/" + meta(of, "name"));
+  };
+  if (rank(other) >= rank(route)) return false;
+  const std::string ns = meta(route, "namespace"), other_ns = meta(other, "namespace");
+  for (const Json& parent : parents_of(other)) {
+    // For a Service, hostnames do not count, and routes of different namespaces apply to different clients.
+    if (json::str(parent, "kind") == "Service" ? other_ns != ns : !share_hostname(other, route)) continue;
+    const auto accepts = [](const Json& condition) {
+      return json::str(condition, "type") == "Accepted" && json::str(condition, "status") == "True";
+    };
+    const auto overlaps = [&](const Json& ours) { return parents_overlap(ours, ns, parent, other_ns); };
+    if (std::ranges::any_of(parents_of(route), overlaps) && std::ranges::any_of(conditions_for(other, parent), accepts))
+      return true;
+  }
+  return false;
 }
 
 }  // namespace skerry::rollouts

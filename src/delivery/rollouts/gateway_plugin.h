@@ -39,5 +39,10 @@ route_split::Split split_for(const Json& canary, const Route& route);
 // Empty if every parent, whether a Gateway or a Service, has accepted this generation of the route with all its rules
 // and backends. Otherwise the reason, as the rest of a sentence about the route.
 std::string why_not_accepted(const Json& route);
+// Whether every parent has accepted this or an earlier generation, and so applies some version of the route.
+bool is_in_effect(const Json& route);
+// Whether `other` wins over `route` where their matches are the same: it is older, and a parent of `route` has accepted
+// it for the same hostname.
+bool takes_precedence(const Json& other, const Json& route);
 
 }  // namespace skerry::rollouts

@@ -57,15 +57,26 @@ Result<std::string> GatewayRoutes::load(const Json& canary) {
       if (route.value.is_null()) route.value = object->json();
       routes_.push_back(std::move(route));
     }
+    const auto is_used = [&](const Found& route) { return route.is_used && route.kind == &kind; };
+    if (std::ranges::none_of(routes_, is_used)) continue;
+    for (const api::ObjectPtr& object : all->items) {
+      const Json other = object->json();
+      for (Found& route : routes_)
+        if (is_used(route) && takes_precedence(other, route.value) &&
+            route_split::shares_match(route.value, other, rollout_, split))
+          route.shadowed_by = object->key();
+    }
   }
+  // Anyone can record a split in a route of their own, and the routes in use must not wait for those.
+  std::ranges::stable_partition(routes_, &Found::is_used);
   for (const RouteTarget& target : targets)
     if (!met.contains(&target)) return lacks_route(target, split);
   return std::string();
 }
 
-Status GatewayRoutes::observe(Observed& observed) {
+Status GatewayRoutes::observe(Observed& observed, bool has_leftovers) {
   const Json &canary = strategy_of(observed.spec), &reported = json::find(observed.status, {"canary", "weights"});
-  if (gateway_plugin(canary).is_null() && !reported.contains("verified")) return {};
+  if (gateway_plugin(canary).is_null() && !reported.contains("verified") && !has_leftovers) return {};
   observed.unconfirmed = TRY(load(canary));
 
   std::optional<int64_t> highest;
@@ -79,26 +90,56 @@ Status GatewayRoutes::observe(Observed& observed) {
 
   for (const Found& route : routes_)
     if (route.is_used && observed.unconfirmed.empty())
-      observed.unconfirmed = why_unconfirmed(route, canary, observed.weight);
+      if (const std::string why = why_ineffective(route); !why.empty())
+        observed.unconfirmed = route.title() + " " + why;
+  for (const Found& route : routes_) {
+    if (!route.is_used || !observed.unconfirmed.empty()) continue;
+    const std::string why = why_pending(route, canary, observed.weight);
+    observed.is_pending = !why.empty();
+    if (observed.is_pending) observed.unconfirmed = route.title() + " " + why;
+  }
   return {};
 }
 
-std::string GatewayRoutes::why_unconfirmed(const Found& route, const Json& canary, int64_t weight) const {
+std::string GatewayRoutes::why_ineffective(const Found& route) const {
+  if (!is_in_effect(route.value)) return why_not_accepted(route.value);
+  if (!route.shadowed_by.empty())
+    return "has the same parent and match as the older route " + in_quotes(route.shadowed_by) +
+           ", which takes precedence";
+  const route_split::Split split = route_split::splits_of(route.value)[rollout_];
+  if (split.headers.empty() || route_split::has_header_rule(route.value, rollout_, split)) return "";
+  return "has no rule for the header route: it would have more than 16 rules, or its matches already test the header";
+}
+
+std::string GatewayRoutes::why_pending(const Found& route, const Json& canary, int64_t weight) const {
   route_split::Split split = split_for(canary, {.weight = weight});
   split.headers = route_split::splits_of(route.value)[rollout_].headers;
   Json expected = route.value;
   route_split::set_split(expected, rollout_, split);
-  const std::string why = expected["spec"] == json::find(route.value, "spec") ? why_not_accepted(route.value)
-                                                                              : "does not have the weights yet";
-  return why.empty() ? "" : route.title() + " " + why;
+  return expected["spec"] == json::find(route.value, "spec") ? why_not_accepted(route.value)
+                                                             : "does not have the weights yet";
 }
 
-Status GatewayRoutes::steer(const Json& canary, const Route& route) {
+GatewayRoutes::Steered GatewayRoutes::steer(const Json& canary, const Route& route) {
   // A route that cannot be written does not hold up the others.
-  Status result;
+  Steered steered;
   for (const Found& found : routes_) {
     const Route wanted{.weight = route.weight, .header = found.uses_header_routes ? route.header : Json()};
     const Status written = write(found, found.is_used ? std::optional(split_for(canary, wanted)) : std::nullopt);
+    if (written) continue;
+    if (!found.is_used) steered.has_leftovers = true;
+    else if (written.error().is(Reason::kConflict)) steered.conflict = written;
+    else steered.refused = found.title() + " cannot be changed: " + written.error().message;
+  }
+  return steered;
+}
+
+Status GatewayRoutes::abort() {
+  TRY(load(Json()));
+  Status result;
+  for (const Found& found : routes_) {
+    const route_split::Split was = route_split::splits_of(found.value)[rollout_];
+    const Status written = write(found, route_split::Split{was.stable, was.canary, 0, was.total});
     if (result) result = written;
   }
   return result;
@@ -106,7 +147,12 @@ Status GatewayRoutes::steer(const Json& canary, const Route& route) {
 
 Status GatewayRoutes::release() {
   TRY(load(Json()));
-  return steer(Json(), {});
+  Status result;
+  for (const Found& found : routes_) {
+    const Status written = write(found, std::nullopt);
+    if (result) result = written;
+  }
+  return result;
 }
 
 Status GatewayRoutes::write(const Found& route, const std::optional<route_split::Split>& split) {
@@ -121,11 +167,8 @@ Status GatewayRoutes::write(const Found& route, const std::optional<route_split:
   // An older CRD would drop the names of the header rules, and they could never be removed again.
   request.options.field_validation = "Strict";
   request.body = std::move(wanted);
-  const auto written = client_.send(std::move(request));
-  if (written) return {};
-  for (const Reason reason : {Reason::kBadRequest, Reason::kForbidden, Reason::kInvalid})
-    if (written.error().is(reason)) return invalid(route.title() + " cannot be changed: " + written.error().message);
-  return written.error();
+  TRY(client_.send(std::move(request)));
+  return {};
 }
 
 }  // namespace skerry::rollouts

@@ -1,7 +1,7 @@
 // GatewayRoutes: the HTTPRoutes and GRPCRoutes of one Rollout, for the time of one reconcile.
 //
-// A route that is missing or not accepted does not make the Rollout invalid, because that would freeze the weights of
-// its other routes and block an abort. It is reported in Observed::unconfirmed.
+// A route that is missing, not accepted or not writable does not make the Rollout invalid, because that would freeze
+// the weights of its other routes and stop its deadline. It is reported in Observed::unconfirmed.
 #pragma once
 
 #include "delivery/rollouts/gateway_plugin.h"
@@ -15,11 +15,20 @@ class GatewayRoutes {
   // `rollout` is "namespace/name".
   GatewayRoutes(client::Client& client, std::string rollout) : client_(client), rollout_(std::move(rollout)) {}
 
-  // Fills in `unconfirmed`, and raises `weight` to that of the routes. Reads nothing unless the Rollout uses the plugin
-  // or did so at its last reconcile.
-  Status observe(Observed& observed);
-  // Also releases the routes that the Rollout no longer uses. Invalid if the API server refuses a route.
-  Status steer(const Json& canary, const Route& route);
+  // Fills in `unconfirmed` and `is_pending`, and raises `weight` to that of the routes. Reads nothing unless the
+  // Rollout uses the plugin, did so at its last reconcile, or `has_leftovers`.
+  Status observe(Observed& observed, bool has_leftovers);
+
+  struct Steered {
+    std::string refused{};       // Why a route that the Rollout uses could not be written.
+    Status conflict{};           // Such a route has changed since it was read.
+    bool has_leftovers = false;  // A route that it does not use could not be released.
+  };
+  // Also releases the routes that the Rollout no longer uses.
+  Steered steer(const Json& canary, const Route& route);
+  // Sets the canary's weight to zero and removes its header rules, without the spec. The splits stay recorded, so that
+  // an Application does not restore the weights in git.
+  Status abort();
   // For a Rollout that is gone: gives the requests of all its routes back to the stable Service.
   Status release();
 
@@ -29,13 +38,16 @@ class GatewayRoutes {
     Json value;
     bool is_used = false;  // Otherwise it only has a split left over.
     bool uses_header_routes = false;
+    std::string shadowed_by{};  // The key of a route that gets its requests instead.
 
     std::string title() const;
   };
 
   // Returns what is wrong with the first target that has no usable route.
   Result<std::string> load(const Json& canary);
-  std::string why_unconfirmed(const Found& route, const Json& canary, int64_t weight) const;
+  // Both return the rest of a sentence about the route, or nothing.
+  std::string why_ineffective(const Found& route) const;
+  std::string why_pending(const Found& route, const Json& canary, int64_t weight) const;
   Status write(const Found& route, const std::optional<route_split::Split>& split);
 
   client::Client& client_;

@@ -226,7 +226,9 @@ bool Planner::weigh_by_route(const Stage& stage) {
   const bool reached = selects("canaryService", latest_) && !is("abort");
   const int64_t borne = reached ? std::min(weight, seen_.weight) : 0;  // by the canary, now and from now on
   int64_t stable_pods = dynamic ? pods_for(std::max<int64_t>(whole - borne, 1)) : replicas_;
-  if (!seen_.unconfirmed.empty()) stable_pods = std::clamp(stable_->replicas, stable_pods, replicas_);
+  // If a route does not apply, the stable version may get all requests.
+  if (!seen_.unconfirmed.empty())
+    stable_pods = seen_.is_pending ? std::clamp(stable_->replicas, stable_pods, replicas_) : replicas_;
   resize(*stable_, stable_pods);
   select("stableService", *stable_);
   if (dynamic && borne < seen_.weight && !carries(*stable_, stable_pods)) {

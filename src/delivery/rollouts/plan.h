@@ -27,7 +27,8 @@ struct Observed {
   std::map<std::string, std::string> selected;  // by Service, the hash; empty: it does not ask for one
   int64_t weight = 0;                           // of the canary Ingresses and the routes
   std::string unconfirmed;                      // why a route may not have that weight in effect; empty: all have
-  std::map<std::string, Json> runs;             // by name, the status of each of its AnalysisRuns
+  bool is_pending = false;           // The only reason is that the latest change of a route has not taken effect yet.
+  std::map<std::string, Json> runs;  // by name, the status of each of its AnalysisRuns
   std::string now;
   Age age;
 };

@@ -265,6 +265,17 @@ TEST_CASE("rollouts: a weight counts only when the routes have confirmed it") {
     w.seen.unconfirmed.clear();
     CHECK(w.wait() == "Paused a=2 b=2 c>b s>a 50%");
     CHECK(reported() == "50 true");
+    CHECK(invalid_status(w.seen.status, "why", "0")["canary"]["weights"]["verified"] == false);
+    w.seen.unconfirmed = "not accepted";
+    w.seen.is_pending = true;
+    CHECK(w.wait() == "Paused a=2 b=2 c>b s>a 50%");
+    w.seen.is_pending = false;
+    CHECK(w.wait() == "Paused a=4 b=2 c>b s>a 50%");
+  }
+  SUBCASE("an abort does not report a pending change") {
+    w.seen.is_pending = true;
+    w.order(Order::kAbort);
+    CHECK(w.seen.status["message"] == "RolloutAborted: Rollout aborted update to revision 2");
   }
   SUBCASE("the deadline names the route") {
     CHECK(w.wait(601).starts_with("Degraded"));

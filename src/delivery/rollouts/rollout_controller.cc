@@ -92,6 +92,7 @@ Result<client::Outcome> RolloutController::reconcile(const client::Key& key) {
   if (!object) {
     stamps_.forget(key);
     settling_.forget(key);
+    with_leftovers_.lock()->erase(key);
     // The routes go first, because after a restart only the Services tell that the Rollout existed.
     const Status released = GatewayRoutes(client_, key).release();
     TRY(release_services(key, {}));
@@ -107,6 +108,11 @@ Result<client::Outcome> RolloutController::reconcile(const client::Key& key) {
     done->status = invalid_status(rollout["status"], message, format_rfc3339(context_.clock.now()));
     done->events.push_back({"Warning", "InvalidSpec", message});
     done->again_s = kInvalidAgain;
+    const bool has_routes = json::find(done->status, {"canary", "weights"}).contains("verified");
+    if (has_routes && json::boolean(done->status, "abort"))
+      if (const Status aborted = abort_routes(*object, rollout); !aborted)
+        done->status["message"] =
+            json::str(done->status, "message") + "; the abort is incomplete: " + aborted.error().message;
   }
   Plan plan = TRY(std::move(done));
   plan.status["observedGeneration"] = std::to_string(object->meta().generation);
@@ -120,6 +126,22 @@ Result<client::Outcome> RolloutController::reconcile(const client::Key& key) {
   }
   if (plan.again_s == 0 && plan.status["phase"] == "Healthy") stamps_.forget(key);
   return client::Outcome{seconds(plan.again_s)};
+}
+
+// For an invalid Rollout, which has no plan. With dynamicStableScale, the stable version needs its pods back.
+Status RolloutController::abort_routes(const api::Object& object, const Json& rollout) {
+  const Status aborted = GatewayRoutes(client_, object.key()).abort();
+  const int64_t replicas = json::integer(json::find(rollout, "spec"), "replicas", 1);
+  for (const auto& set : TRY(list_owned(client_, api::kReplicaSets, object.meta()))) {
+    const Json value = set->json();
+    if (json::str(value, {"metadata", "labels", kHashLabel}) != json::str(rollout, {"status", "stableRS"}) ||
+        json::integer(value, {"spec", "replicas"}) >= replicas)
+      continue;
+    Json patch;
+    patch["spec"]["replicas"] = replicas;
+    TRY(client_.patch(api::kReplicaSets, set->meta().ns, set->meta().name, api::PatchType::kMerge, std::move(patch)));
+  }
+  return aborted;
 }
 
 Result<Plan> RolloutController::advance(const api::Object& object, const Json& rollout) {
@@ -144,7 +166,8 @@ Result<Plan> RolloutController::advance(const api::Object& object, const Json& r
   TRY(traffic.observe(seen));
   watch_routes(seen.spec);
   GatewayRoutes routes(client_, object.key());
-  TRY(routes.observe(seen));
+  const bool had_leftovers = with_leftovers_.lock()->contains(object.key());
+  TRY(routes.observe(seen, had_leftovers));
   const std::string hash = hash_of_template(seen.spec["template"]);
   // Only before an update: a template that goes later must not stand in the way of an abort or a return.
   if (hash != json::str(seen.status, "currentPodHash") && hash != json::str(seen.status, "stableRS"))
@@ -154,13 +177,23 @@ Result<Plan> RolloutController::advance(const api::Object& object, const Json& r
   for (const auto& run : runs) seen.runs[run->meta().name] = json::find(run->json(), "status");
 
   Plan next = plan(seen);
+  const GatewayRoutes::Steered steered = routes.steer(strategy_of(seen.spec), next.route);
+  if (!steered.refused.empty()) {
+    seen.unconfirmed = steered.refused;
+    seen.is_pending = false;
+    next = plan(seen);
+  }
+  if (steered.has_leftovers) with_leftovers_.lock()->insert(object.key());
+  else with_leftovers_.lock()->erase(object.key());
+  // No event tells that a write would succeed now, or that a route with precedence is gone.
+  if (steered.has_leftovers || (!seen.unconfirmed.empty() && !seen.is_pending)) next.look_again(kInvalidAgain);
 
   if (next.selected != seen.selected) settling_.forget(object.key());
   TRY(traffic.steer(seen, next));
   TRY(release_services(object.key(), services_of(seen.spec)));
   tell(object, TRY(write_versions(client_, seen, next)));
   // After the Services and pods, so that an abort takes effect even if a route cannot be written.
-  TRY(routes.steer(strategy_of(seen.spec), next.route));
+  TRY(steered.conflict);
   for (const WantedRun& wanted : next.runs) {
     if (seen.runs.contains(wanted.name)) continue;
     // A measurement that reached the old pods would let any version pass.

@@ -1,6 +1,8 @@
 // RolloutController: observes a Rollout, asks plan.h, and carries that out.
 #pragma once
 
+#include <set>
+
 #include "delivery/rollouts/objects.h"
 #include "delivery/rollouts/plan.h"
 #include "delivery/rollouts/settling.h"
@@ -21,6 +23,7 @@ class RolloutController final : client::Reconciler {
   // Invalid for what the Rollout's owner has to mend.
   Result<Plan> advance(const api::Object& object, const Json& rollout);
   void watch_routes(const Json& spec);
+  Status abort_routes(const api::Object& object, const Json& rollout);
   Status release_services(const client::Key& key, const std::vector<std::string>& kept);
   Result<Json> run_for(const Json& rollout, const Json& analysis, bool must_end, const std::string& hash);
   Status check_analyses(const Json& rollout, const std::string& hash);
@@ -32,6 +35,7 @@ class RolloutController final : client::Reconciler {
   client::Client& client_;
   client::EventRecorder& events_;
   Stamps stamps_;
+  Guarded<std::set<client::Key>> with_leftovers_;  // These Rollouts could not release a route that they do not use.
   Settling settling_;
   client::Controller queue_;
   // By resource. Each is started by the first Rollout that uses its kind.

@@ -173,7 +173,9 @@ void summarize(const Observed& observed, Plan& plan) {
   count_pods(observed, plan);
   const auto [phase, message] = phase_of(observed, plan);
   status["phase"] = phase;
-  status["message"] = observed.unconfirmed.empty() ? message : message + "; " + observed.unconfirmed;
+  // An abort does not wait for its change of the routes.
+  const bool omits_routes = observed.unconfirmed.empty() || (observed.is_pending && json::boolean(status, "abort"));
+  status["message"] = omits_routes ? message : message + "; " + observed.unconfirmed;
   status["controllerPause"] = !json::list_of(status, "pauseConditions").empty();
   for (const char* flag : {"abort", "controllerPause", "promoteFull"})
     if (!json::boolean(status, flag)) status.erase(flag);
@@ -197,6 +199,7 @@ Json invalid_status(Json status, const std::string& message, const std::string& 
   // The time that it takes to mend this does not count towards the deadline.
   if (json::str(condition_in(status, "Progressing"), "reason") == kMoving)
     controllers::remove_condition(status["conditions"], "Progressing");
+  if (json::find(status, {"canary", "weights"}).contains("verified")) status["canary"]["weights"]["verified"] = false;
   status["phase"] = "Degraded";
   status["message"] = "InvalidSpec: " + message;
   return status;

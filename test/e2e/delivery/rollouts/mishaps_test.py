@@ -176,6 +176,44 @@ def accept_as_parent():
 
 s.becomes("and goes on when it accepts the route", "shop", "Paused", meanwhile=accept_as_parent)
 
+print("routes that cannot be written or get no requests")
+s.namespace("tenant")
+ADMISSION = "/apis/admissionregistration.k8s.io/v1/validatingadmissionpolic"
+s.must("POST", ADMISSION + "ies", {"metadata": {"name": "locked"}, "spec": {
+    "matchConstraints": {"resourceRules": [{"apiGroups": ["gateway.networking.k8s.io"], "apiVersions": ["*"], "operations": ["UPDATE"], "resources": ["httproutes", "grpcroutes"]}]},
+    "validations": [{"expression": "!has(object.metadata.labels) || !('locked' in object.metadata.labels) || (object.spec == oldObject.spec && has(object.metadata.annotations))"}]}})
+s.must("POST", ADMISSION + "ybindings", {"metadata": {"name": "locked"}, "spec": {"policyName": "locked", "validationActions": ["Deny"]}})
+s.patch(CALLS, {"metadata": {"labels": {"locked": "yes"}}})
+s.until("a policy locks a route", lambda: s.admin("PUT", CALLS + "?dryRun=All", s.get(CALLS) | {"spec": {"rules": [BOTH]}})[0] == 422)
+s.must("POST", ROUTES.replace("default", "tenant") + "httproutes", {"apiVersion": VERSION, "kind": "HTTPRoute", "spec": {"rules": [BOTH]}, "metadata": {
+    "name": "own", "labels": {"locked": "yes"}, "annotations": {"skerry.io/traffic-splits": json.dumps({"default/shop": {"weight": 0, "total": 1}})}}})
+s.rollout("abort", "shop")
+s.becomes("a refused write is reported", "shop", "Degraded", words='GRPCRoute "calls" cannot be changed')
+check(s.status("shop")["message"].startswith("RolloutAborted"), "and does not make the Rollout invalid")
+s.patch(CALLS, {"metadata": {"labels": {"locked": None}}})
+s.rollout("retry", "shop")
+s.becomes("another namespace's route that names the Rollout does not stop it", "shop", "Paused", meanwhile=accept_as_parent)
+s.must("DELETE", ROUTES.replace("default", "tenant") + "httproutes/own")
+
+s.patch(ARGO + "rollouts/shop", {"spec": {"strategy": {"canary": routing(tcpRoute="x")}}})
+s.becomes("an unsupported field", "shop", "Degraded", words="InvalidSpec")
+s.rollout("abort", "shop")
+has_weights("does not block an abort", [[100, 0], [1], [100, 0]], [[100, 0]])
+s.patch(ARGO + "rollouts/shop", {"spec": {"strategy": {"canary": routing(tcpRoute=None)}}})
+s.becomes("which stays when the field is removed", "shop", "Degraded", words="RolloutAborted")
+s.rollout("retry", "shop")
+s.becomes("until it is retried", "shop", "Paused", meanwhile=accept_as_parent)
+
+s.must("POST", ROUTES + "httproutes", {"apiVersion": VERSION, "kind": "HTTPRoute", "metadata": {"name": "younger"},
+                                       "spec": {"parentRefs": [{"name": "door"}], "hostnames": ["shop"], "rules": [BOTH]}})
+s.patch(ARGO + "rollouts/shop", {"spec": {"strategy": {"canary": routing(httpRoute="younger")}}})
+s.becomes("an older route with the same match is reported", "shop", "Paused", words='older route "default/shop"')
+s.patch(YOUNGER := ROUTES + "httproutes/younger", {"spec": {"rules": [{"matches": [{"headers": [{"name": "Who", "value": "x"}]}], **BOTH}]}})
+s.becomes("so is a header route without a rule", "shop", "Paused", words="no rule for the header route")
+check(not reported()[1], "whose weight is not verified")
+s.patch(ARGO + "rollouts/shop", {"spec": {"strategy": {"canary": routing(httpRoute="shop")}}})
+s.must("DELETE", YOUNGER)
+
 print("routes that are given up")
 s.patch(ARGO + "rollouts/shop", {"spec": {"strategy": {"canary": routing(grpcRouteSelector=None)}}})
 has_weights("a route that is no longer selected returns to the stable Service", SYNCED, [[100, 0]])
