@@ -25,6 +25,10 @@ class Http1ClientWire final : public Wire, public Receiver {
       return size;
     }
     if (current_.over) {
+      if (current_.unframed_body_open && is_exact_) {
+        close_when_written();
+        return size;
+      }
       if (current_.unframed_body_open) return reset_connection(), size;
       exchange_.reset();
       visit_.reset();
@@ -91,6 +95,10 @@ class Http1ClientWire final : public Wire, public Receiver {
     const bool open_ended = current_.with_body && !answer.length;
     current_.in_chunks = open_ended && !upgraded && current_.info.minor_version == 1;
     current_.unframed_body_open = open_ended && !upgraded && !current_.in_chunks;
+    if (visitor_.mesh.address && (upgraded || current_.unframed_body_open)) {
+      current_.unframed_body_open = is_exact_ = true;
+      reset_on_close(transport_.fd());
+    }
     // A draining proxy does not close an idle connection early, because the client may be sending on it just then.
     if (wires_.draining() || !current_.body.done() || answer.status == 421 || (open_ended && !current_.in_chunks))
       current_.info.keep_alive = false;

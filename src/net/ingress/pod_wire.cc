@@ -34,6 +34,7 @@ PodWire* PodWire::connect(Wires& wires, Hop hop, const Backend& backend, PodPtr 
   wire->pod_ = std::move(pod);
   wire->tls_ = backend.tls;
   wire->link_ = std::move(hop.link);
+  wire->set_probing(false);
   wire->http2_ = http2;
   wire->open(true);
   return wire.get();
@@ -79,6 +80,12 @@ void PodWire::on_late() {
   else check_pod();
 }
 
+// A pod of the mesh cannot notice a lost node by itself, so a tunnel is always probed.
+void PodWire::set_probing(bool is_fast) {
+  if (std::exchange(probing_, is_fast) != is_fast) set_fast_keepalive(transport_.fd(), is_fast);
+  if (!is_fast && link_->has_tunnel()) set_slow_keepalive(transport_.fd());
+}
+
 void PodWire::check_pod() {
   checked_ = now();
   const PeerState peer = peer_state(transport_.fd());
@@ -88,7 +95,7 @@ void PodWire::check_pod() {
   }
   if (!peer.awaits_ack) acknowledged_ = now();
   const bool should_probe = !call_->answered();
-  if (std::exchange(probing_, should_probe) != should_probe) set_fast_keepalive(transport_.fd(), should_probe);
+  if (probing_ != should_probe) set_probing(should_probe);
   if (peer.missed_in_a_row < kMissesToSuspect) return;
   pod_->note_unreached(now());
   const Failure failure = established_ ? Failure::kDropped : Failure::kUnreached;
@@ -99,7 +106,7 @@ void PodWire::complete(const http::Headers& trailers, bool reusable) {
   const auto call = std::move(call_);
   if (call) call->on_end(trailers);
   if (!call || !reusable || ended_ || broken_) return close();
-  if (std::exchange(probing_, false)) set_fast_keepalive(transport_.fd(), false);
+  if (probing_) set_probing(false);
   reused_ = true;
   pod_->idle.push_back(this);
 }

@@ -44,6 +44,7 @@ class PodWire : public Wire {
   MonoTime timeout() const;
   void on_late() final;
   void check_pod();
+  void set_probing(bool is_fast);
   void on_closed() final;
   std::string_view client() const final { return call_ ? std::string_view(call_->client) : ""; }
 

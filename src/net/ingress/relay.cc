@@ -74,7 +74,7 @@ class Pipe : public Wire {
  private:
   void pass_end() {
     passed_end_ = true;
-    if (!broken_ || !of_mesh_) other_->end_output();
+    if (!broken_ || !of_mesh_ || has_close_notify_) other_->end_output();
     if (!broken_ && !other_->passed_end_) return;
     part()->let_go();
     let_go();

@@ -1,5 +1,7 @@
 #include "net/ingress/wire.h"
 
+#include <poll.h>
+
 #include "lib/base/log.h"
 #include "net/ingress/sockets.h"
 
@@ -9,6 +11,7 @@ namespace {
 using Io = http::Transport::Io;
 constexpr size_t kReadBytes = 32 << 10, kTlsBytes = 24 << 10, kHandshakeBytes = 48 << 10, kBufferKept = 1 << 10;
 constexpr seconds kLinger{2}, kLastWrite{60};
+constexpr milliseconds kCheckDeliveryEvery{250};
 
 void drop_front(std::string& buffer, size_t bytes) {
   buffer.erase(0, bytes);
@@ -117,8 +120,16 @@ void Wire::on_wake() {
 
 MonoTime Wire::due() const {
   if (!leaving_) return deadline();
-  if (out_.empty()) return wrote_ + kLinger;
-  return is_exact_ && ending_ ? MonoTime::max() : wrote_ + kLastWrite;
+  // No event tells of the last acknowledgement.
+  if (is_exact_) return now() + kCheckDeliveryEvery;
+  return wrote_ + (out_.empty() ? kLinger : kLastWrite);
+}
+
+bool Wire::has_left() const {
+  if (broken_ || !out_.empty()) return broken_;
+  if (!is_exact_) return ended_;
+  if (ending_ && !output_ended_) return false;
+  return (ended_ && output_ended_) || !peer_state(transport_.fd()).awaits_ack;
 }
 
 void Wire::turn() {
@@ -129,7 +140,7 @@ void Wire::turn() {
   if (in_.empty()) in_ = input.substr(used);
   else drop_front(in_, used);
   flush();
-  if (leaving_ && (broken_ || ((ended_ || closes_when_written_) && out_.empty()))) return close();
+  if (leaving_ && has_left()) return close();
   wait_for_more();
 }
 
@@ -152,6 +163,7 @@ std::string_view Wire::read() {
   readable_ = io == Io::kDone && transport_.has_buffered();  // of the rest epoll tells again
   ended_ = io == Io::kEnd || io == Io::kFailed;
   if (io == Io::kFailed) broken_ = true;
+  has_close_notify_ = is_exact_ && io == Io::kEnd && transport_.tls();
   if (io == Io::kWantWrite) writable_ = false;
   if (n > 0) heard_ = now();
   if (in_.empty()) return {buffer, n};
@@ -172,8 +184,19 @@ void Wire::flush() {
     else broken_ = true, want_turn();
   }
   drop_front(out_, broken_ ? out_.size() : written);
-  if (ending_ && out_.empty() && !std::exchange(output_ended_, true)) transport_.shutdown_write();
+  if (ending_ && out_.empty() && !output_ended_) shut_down_output();
   if (was_backed_up && !backed_up()) on_drained();
+}
+
+// A close_notify that a full socket does not take is lost, and the stream would then look cut short.
+void Wire::shut_down_output() {
+  pollfd socket{transport_.fd(), POLLOUT, 0};
+  if (is_exact_ && transport_.tls() && ::poll(&socket, 1, 0) == 0) {
+    writable_ = false;
+    return;
+  }
+  output_ended_ = true;
+  transport_.shutdown_write();
 }
 
 void Wire::wait_for_more() {

@@ -67,8 +67,8 @@ class Wire : public http::EventSource, public std::enable_shared_from_this<Wire>
   void end_output() { ending_ = true; }  // once all is written
   // The same, and closes when the other side has: to close before would reset what it has not read.
   void leave() { ending_ = leaving_ = true; }
-  // Closes once all is written, without waiting for the other side.
-  void close_when_written() { leaving_ = closes_when_written_ = true; }
+  // Of an exact wire: closes once the other side has acknowledged all, without waiting for its end.
+  void close_when_written() { leaving_ = true; }
   // To a wire without a transport, which begins with `input`.
   void hand_over(Wire& heir, std::string_view input);
   void wait_for(uint32_t epoll_events);  // ends a turn
@@ -76,13 +76,14 @@ class Wire : public http::EventSource, public std::enable_shared_from_this<Wire>
   Wires& wires_;
   http::Transport transport_;
   std::unique_ptr<MeshLink> link_;  // Of a connection to a pod. It is established only when that is open.
-  // Set before open(). Unless its output was ended, it is reset, so that a stream that is cut short does not look
+  // Unless its output was ended, it is reset, so that a stream that is cut short does not look
   // complete. If it was, the rest waits for its reader without a deadline.
   bool is_exact_ = false;
   std::string out_;
-  bool established_ = false;  // connected, and TLS agreed on
-  bool ended_ = false;        // no more input will come
-  bool broken_ = false;       // by an error; what came before it can still be read
+  bool established_ = false;       // connected, and TLS agreed on
+  bool ended_ = false;             // no more input will come
+  bool has_close_notify_ = false;  // The end of its input is certain, even if it is broken.
+  bool broken_ = false;            // by an error; what came before it can still be read
   MonoTime heard_{}, wrote_{};
 
  private:
@@ -99,6 +100,8 @@ class Wire : public http::EventSource, public std::enable_shared_from_this<Wire>
   void wait_for_more();
   void withdraw();
   bool wants_input() const { return !ended_ && in_.size() <= kMostHeadBytes; }
+  void shut_down_output();
+  bool has_left() const;
   MonoTime due() const;
 
   std::string in_;
@@ -106,7 +109,7 @@ class Wire : public http::EventSource, public std::enable_shared_from_this<Wire>
   size_t held_ = 0;
   uint32_t interest_ = 0;
   bool closed_ = false, has_turn_ = false, readable_ = false, writable_ = true;
-  bool ending_ = false, output_ended_ = false, leaving_ = false, closes_when_written_ = false;
+  bool ending_ = false, output_ended_ = false, leaving_ = false;
 };
 
 // One that reads and writes by itself, and ends each turn with wait_for(). It is counted and timed as all others.

@@ -103,8 +103,9 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
                                  : !firewall_.stands() && view_.policies_for(ns).digest().empty();
     lock.lock();
     if (written.value_or(false) || unconcerned) {
-      const Status ready =
-          wanted_in_proxy == 0 ? Status() : mesh_.check_ready_for(ns, isolated_.contains(uid), wanted_in_proxy);
+      const Status ready = wanted_in_proxy == 0 ? Status()
+                                                : mesh_.check_ready_for(party_of_identity(identity),
+                                                                        isolated_.contains(uid), wanted_in_proxy);
       if (!ready) return wait(uid, ready.error().message);
       waiting_.erase(uid);
       return true;
@@ -270,9 +271,8 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
 
   void add_mesh_pods(const MeshState& mesh, Inward& inward) const {
     for (const auto& [address, pod] : mesh.local_pods)
-      if (!pod.identity.empty()) inward.mesh_pods.insert(address);
-    for (const auto& [address, identity] : mesh.remote_pods)
-      if (view_.has_authorizations(api::split_key(identity).first)) inward.authorizing_elsewhere.insert(address);
+      if (pod.is_in_mesh_namespace) inward.mesh_pods.insert(address);
+    inward.authorizing_elsewhere = view_.remote_authorizing_pods();
   }
 
   void tell_too_much(const Party& pod, const std::string& uid) {

@@ -63,7 +63,8 @@ constexpr const char* kFilterFields[] = {"ingress", "egress"};
 void MeshState::add_local_pods(const std::vector<PodPlan>& plan) {
   for (const PodPlan& entry : plan)
     for (const IpAddress& address : entry.pod->addresses)
-      local_pods[address] = {joins_mesh(*entry.pod, namespaces) ? workload_identity(*entry.pod) : "", entry.filters};
+      local_pods[address] = {joins_mesh(*entry.pod, namespaces) ? workload_identity(*entry.pod) : "", entry.filters,
+                             namespaces.contains(entry.pod->ns)};
 }
 
 const MeshState::Peer* MeshState::peer_of(const IpAddress& address) const {
@@ -94,9 +95,6 @@ bool MeshState::lets_continue(const Flow& flow) const {
 bool MeshState::allows(const Flow& flow) const {
   if (!has_key_for(flow)) return false;
   if (flow.from == flow.to) return true;
-  // Outside the mesh, the ingress may reach every pod of its node.
-  const bool is_of_own_ingress = flow.identity.empty() && is_in_any(own_ranges, flow.from);
-  if (is_of_own_ingress && !is_member(flow.to)) return true;
   if (const auto client = local_pods.find(flow.from); client != local_pods.end()) {
     const auto& egress = client->second.filters[kOut];
     if (client->second.identity != flow.identity || (egress && !egress->allows(flow.to, kTcp + flow.port)))
@@ -106,6 +104,8 @@ bool MeshState::allows(const Flow& flow) const {
   }
   const auto server = local_pods.find(flow.to);
   if (server == local_pods.end() || !server->second.filters[kIn]) return true;
+  // Outside the mesh's namespaces, the ingress may reach every pod of its node.
+  if (flow.identity.empty() && is_in_any(own_ranges, flow.from) && !server->second.is_in_mesh_namespace) return true;
   // The filter knows the client by its address, which may have belonged to another pod until a moment ago.
   const auto known = remote_pods.find(flow.from);
   return (known == remote_pods.end() || known->second == flow.identity) &&
@@ -125,7 +125,7 @@ Json MeshState::json() const {
              {"serviceRanges", ranges_to_json(service_ranges)}};
   std::map<const Filter*, size_t> places;
   for (const auto& [address, pod] : local_pods) {
-    Json entry{{"identity", pod.identity}};
+    Json entry{{"identity", pod.identity}, {"inMeshNamespace", pod.is_in_mesh_namespace}};
     for (const Direction direction : {kIn, kOut}) {
       if (!pod.filters[direction]) continue;
       const auto [place, is_new] = places.try_emplace(pod.filters[direction].get(), places.size());
@@ -149,7 +149,7 @@ MeshState MeshState::from_json(const Json& value) {
   std::vector<std::shared_ptr<const Filter>> filters;
   for (const Json& filter : json::list_of(value, "filters")) filters.push_back(filter_from_json(filter));
   for (const auto& item : json::object_or_empty(json::find(value, "localPods")).items()) {
-    LocalPod pod{json::str(item.value(), "identity")};
+    LocalPod pod{json::str(item.value(), "identity"), {}, json::boolean(item.value(), "inMeshNamespace")};
     for (const Direction direction : {kIn, kOut}) {
       if (!item.value().contains(kFilterFields[direction])) continue;
       const auto place = static_cast<size_t>(json::integer(item.value(), kFilterFields[direction]));

@@ -27,6 +27,7 @@ struct MeshState {
   struct LocalPod {
     std::string identity{};                                  // empty outside the mesh
     std::array<std::shared_ptr<const Filter>, 2> filters{};  // as in PodPlan
+    bool is_in_mesh_namespace = false;                       // also if it has opted out
   };
   struct Peer {
     IpRange range{};  // of its pods

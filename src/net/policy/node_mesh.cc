@@ -71,12 +71,12 @@ void NodeMesh::offer(Snapshot snapshot) {
   if (on_change_) on_change_();
 }
 
-Status NodeMesh::check_ready_for(const std::string& ns, bool is_isolated, uint64_t version) const {
-  const bool is_member = view_.is_in_mesh(ns);
+Status NodeMesh::check_ready_for(const Party& pod, bool is_isolated, uint64_t version) const {
+  const bool is_member = view_.is_in_mesh(pod.ns) && joins_mesh(pod, {pod.ns});
   if (!is_member && (!is_isolated || wiring_.state.namespaces.empty())) return {};
   auto progress = progress_.lock();
   const std::string& fault = progress->fault;
-  if (progress->applied_version >= version && (!is_member || (fault.empty() && wiring_.redirected.contains(ns))))
+  if (progress->applied_version >= version && (!is_member || (fault.empty() && wiring_.redirected.contains(pod.ns))))
     return {};
   return Error(Reason::kServiceUnavailable,
                "the mesh proxy of this node is not ready" + (fault.empty() ? "" : ": " + fault));

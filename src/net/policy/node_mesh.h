@@ -35,7 +35,7 @@ class NodeMesh final : public MeshFeed {
   void clear();
   // Whether a pod that was added with this version may start. Until the proxy knows it, it would apply the filters of
   // the pod that had the address before.
-  Status check_ready_for(const std::string& ns, bool is_isolated, uint64_t version) const;
+  Status check_ready_for(const Party& pod, bool is_isolated, uint64_t version) const;
 
  private:
   struct Progress {

@@ -65,6 +65,15 @@ std::map<IpAddress, std::string> Planner::remote_mesh_pods() const {
   return pods;
 }
 
+std::set<IpAddress> Planner::remote_authorizing_pods() const {
+  std::set<IpAddress> addresses;
+  for (const auto& [key, identity] : identities_)
+    if (const auto mesh = mesh_.find(identity.ns);
+        identity.node != node_ && mesh != mesh_.end() && !mesh->second.empty())
+      addresses.insert(identity.addresses.begin(), identity.addresses.end());
+  return addresses;
+}
+
 // Without the labels of its namespace, a pod could be taken for one that a rule allows.
 bool Planner::is_listed(const Party& identity) const {
   return !is_of_namespace(identity) && identity.node != node_ && namespaces_.contains(identity.ns);

@@ -33,7 +33,8 @@ class Planner {
   // The workload identities of the mesh's pods on other nodes.
   std::map<IpAddress, std::string> remote_mesh_pods() const;
 
-  bool has_authorizations(const std::string& ns) const { return mesh_.contains(ns) && !mesh_.at(ns).empty(); }
+  // The pods on other nodes whose namespace has AuthorizationPolicies.
+  std::set<IpAddress> remote_authorizing_pods() const;
   const Addresses& vacant_addresses() const { return directory_->strangers(); }  // after plan()
 
   uint64_t namespaces_planned() const { return namespaces_planned_; }  // so far

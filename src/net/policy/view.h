@@ -41,7 +41,7 @@ class View {
   bool is_plan_current();  // nothing that has changed in the mirror since affects the last plan
   // For the result of the last plan(). It has no Service ranges.
   MeshState mesh_state(const std::vector<PodPlan>& plan) const;
-  bool has_authorizations(const std::string& ns) const { return planner_->has_authorizations(ns); }  // the same
+  std::set<IpAddress> remote_authorizing_pods() const { return planner_->remote_authorizing_pods(); }  // the same
   void forget();
 
  private:

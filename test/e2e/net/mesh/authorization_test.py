@@ -3,7 +3,7 @@
 import http.client
 import socket
 
-from lib import MERGE, check, done, poll
+from lib import MERGE, Host, check, done, poll
 from lib.mesh import AUTHORIZATIONS, ECHO_PORT, HTTP_PORT, LABEL, Mesh, Pod, get
 
 mesh = Mesh()
@@ -25,6 +25,10 @@ def admitted(role):
 
 def through_ingress(machine, host="db"):
     return get(http.client.HTTPConnection(machine.host, 80, timeout=10), Host=host)["status"]
+
+
+def members_of(machine):
+    return Host("/run/netns/" + machine.net_name).nft(f"list set inet skerry{machine.instance}-policy mesh-pods4").replace(",", " ").split()
 
 
 def remove(name, ns="shop"):
@@ -77,6 +81,10 @@ held = mesh.service("shop/held", {"name": "db-one"})
 server.patch("/api/v1/namespaces/shop/services/held", {"metadata": {"annotations": {"skerry.io/hold-connections": "10s"}}})
 mesh.until("a Service holds its connections", lambda: pods["till-one"].ask(held, seconds=1) == "db-one" and pods["guest-one"].ask(held, seconds=1) == "reset")
 check(through_ingress(server, "tls") == 403, "nor the ingress to a backend with TLS")
+server.patch(pods["db-one"].url, {"metadata": {"labels": {LABEL: "none"}}})
+mesh.until("a pod opts out", lambda: pods["db-one"].addresses[0] not in members_of(server))
+check(through_ingress(server) == through_ingress(agent) == 403, "and is still protected")
+server.patch(pods["db-one"].url, {"metadata": {"labels": {LABEL: None}}})
 mesh.authorize("shop/ingress", selector={"matchLabels": {"app": "db"}}, rules=[{"from": [{"source": {"serviceAccounts": ["kube-system/skerry-ingress"]}}]}])
 mesh.until("which gets in when it is named", lambda: through_ingress(server) == through_ingress(agent) == 200)
 check(pods["guest-two"].ask(held) == pods["outside-two"].ask(held) == "reset", "a pod does not pass for the ingress through the Service that holds")

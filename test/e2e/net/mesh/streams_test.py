@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """What becomes of a stream in the mesh when a pod, a proxy or a node ends, and when its reader pauses."""
+import contextlib
 import fcntl
 import os
 import re
@@ -68,6 +69,41 @@ paused_size = fill_reader(writer, paused)
 writer.close()
 paused_until = time.monotonic() + 62  # beyond the time that a client of the ingress gets
 idle, busy = connect(far), connect(far)
+routed = mesh.service("shop/routed", {"app": "db"}, ports=[{"port": 80, "targetPort": 7001}])
+server.must("POST", "/apis/gateway.networking.k8s.io/v1/namespaces/shop/httproutes", {
+    "apiVersion": "gateway.networking.k8s.io/v1", "kind": "HTTPRoute", "metadata": {"name": "routed"}, "spec": {
+        "parentRefs": [{"group": "", "kind": "Service", "name": "routed"}],
+        "rules": [{"matches": [{"path": {"value": "/socket"}}], "backendRefs": [{"name": "routed", "port": 80}]}]}})
+
+
+def is_routed(client):
+    """Only a route answers by itself."""
+    listener.settimeout(0.5)
+    try:
+        with client.connect(routed, 80, seconds=0.5) as connection:
+            connection.sendall(b"GET / HTTP/1.0\r\nHost: a\r\n\r\n")
+            return b" 404 " in connection.recv(100)
+    except OSError:
+        return False
+    finally:
+        with contextlib.suppress(TimeoutError):
+            listener.accept()[0].close()
+        listener.settimeout(None)
+
+
+def upgrade(client):
+    """Both ends of a WebSocket on the route."""
+    mesh.until(f"the route applies to {client}", lambda: is_routed(client))
+    connection = client.connect(routed, 80, seconds=120)
+    connection.sendall(b"GET /socket HTTP/1.1\r\nHost: a\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n")
+    answering = listener.accept()[0]
+    answering.recv(1000)
+    answering.sendall(b"HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n")
+    assert b" 101 " in connection.recv(1000)
+    return connection, answering
+
+
+lost_socket = upgrade(far)
 mesh.lan.cut(lost)
 busy[0].sendall(b"anybody there?")
 
@@ -89,18 +125,29 @@ def is_refused(connection):
 
 
 client, accepted = connect(till)
+client.sendall(bytes(1 << 20))
+mesh.until("another megabyte is acknowledged", lambda: queued(client, termios.TIOCOUTQ) == 0)
+client.close()
+for _ in range(4):
+    is_refused(accepted)
+    time.sleep(0.1)
+check(read_all(accepted)[0] == 1 << 20, "and arrives although the server writes to the closed client")
+
+client, accepted = connect(till)
 client.close()
 check(poll(lambda: is_refused(accepted), 20), "a server that only writes learns that its client has closed")
 
 check(read_all(idle[0]) == read_all(busy[0]) == read_all(idle[1]) == (0, "reset"), "both sides of a lost link get a reset")
+check(read_all(lost_socket[0]) == (0, "reset"), "and so does a WebSocket on a route")
 time.sleep(max(0, paused_until - time.monotonic()))
 check(read_all(paused) == (paused_size, "end"), "a reader that has paused for a minute gets everything")
 
 client, accepted = connect(till)
 accepted.sendall(b"half")
 client.recv(4)
+web_socket = upgrade(till)
 listeners = re.findall(r"pid=(\d+)", host_of(agent).run("ss", "-Hltnp", "sport = :15008"))
 os.kill(next(int(pid) for pid in listeners if b"ingress-proxy" in Path(f"/proc/{pid}/cmdline").read_bytes()), signal.SIGKILL)
-check(read_all(client) == read_all(accepted) == (0, "reset"), "if a proxy dies, no stream looks complete")
+check(read_all(client) == read_all(accepted) == read_all(web_socket[0]) == (0, "reset"), "if a proxy dies, no stream looks complete")
 mesh.until("and a new proxy takes over", lambda: till.ask(db.addresses[0]) == "db")
 done()
