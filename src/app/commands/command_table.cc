@@ -148,7 +148,7 @@ std::vector<Command> cluster_commands() {
                   {"pause", "[SITES]", "Stop offering new revisions to these sites, or to all"},
                   {"resume", "[SITES]", "Undo a pause"},
                   {"abort", "", "Stop the rollout and roll it back"},
-                  {"retry", "", "Restart a stopped rollout"},
+                  {"retry", "[SITES]", "Restart a stopped rollout, or retry at these sites"},
                   {"confirm", "SITES", "Allow a revision that removes most of these sites' applications"},
                   {"revoke", "SITES", "Deny these sites access to the hub"},
                   {"reset", "SITES", "Forget these sites' keys and revocations, so that new hosts can register"}},

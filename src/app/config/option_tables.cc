@@ -276,7 +276,7 @@ const std::vector<Option> kServer = {
     {"disable", 0, kList, "", "Control plane",
      "Built-in component to turn off: local-storage (the StorageClass local-path), gitops, helm-controller, ingress, "
      "gateway, issuer, network-policy, local-changes (alias on-site), rollouts, runtime-classes, servicelb, flux, "
-     "argo-cd, keda, vpa, reloader, spares, spiffe or mesh",
+     "argo-cd, keda, vpa, reloader, spares, spiffe, mesh, runtimes or volume-snapshots",
      "PART"},
     {"disable-network-policy", 0, kBool, "false", "Control plane", "Do not enforce network policies on any node"},
     {"disable-scheduler", 0, kBool, "false", "Control plane", "Do not run the built-in scheduler"},

@@ -1,4 +1,4 @@
-// Metrics: counts and durations of the requests that arrive over HTTPS. docs/operate/monitoring.md lists the series.
+// Metrics: counts and durations of the requests that arrive over HTTPS. docs/reference/operations.md lists the series.
 #pragma once
 
 #include <atomic>

@@ -1,4 +1,4 @@
-// Answer: collects the matching objects of a query in one of its three forms (docs/fleet/queries.md). Pure.
+// Answer: collects the matching objects of a query in one of its three forms (docs/reference/fleet.md). Pure.
 #pragma once
 
 #include <memory>

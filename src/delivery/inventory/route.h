@@ -1,4 +1,4 @@
-// The route that answers queries from the stored reports. Its parameters are in docs/fleet/queries.md.
+// The route that answers queries from the stored reports. Its parameters are in docs/reference/fleet.md.
 #pragma once
 
 #include <memory>

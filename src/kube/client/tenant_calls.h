@@ -2,7 +2,7 @@
 //
 // Servers and nodes call from where no NetworkPolicy stops them, so the target has to agree. A Service invites other
 // namespaces by an annotation. For hosts outside the cluster an administrator does so, on the calling namespace.
-// docs/operate/security.md has the rule for users.
+// docs/reference/security.md has the rule for users.
 #pragma once
 
 #include <string>

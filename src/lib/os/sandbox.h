@@ -1,5 +1,5 @@
 // The sandbox of Skerry's helper processes. A helper opens its descriptors, starts a broker if it will need more
-// (broker.h), and enters the sandbox before it reads any input. docs/operate/security.md lists the rights of each.
+// (broker.h), and enters the sandbox before it reads any input. docs/reference/security.md lists the rights of each.
 #pragma once
 
 #include "lib/base/result.h"

@@ -1,4 +1,4 @@
-// NodeMetrics: counts what happens on this node, under kubelet's names. docs/operate/monitoring.md lists the series.
+// NodeMetrics: counts what happens on this node, under kubelet's names. docs/reference/operations.md lists the series.
 //
 // Thread-safe. No call blocks or calls out, so callers may hold their own locks.
 #pragma once

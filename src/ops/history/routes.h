@@ -1,4 +1,4 @@
-// The API of the flight recorder: /v1-skerry/history/timeline, /usage and /objects. See docs/operate/history.md.
+// The API of the flight recorder: /v1-skerry/history/timeline, /usage and /objects. See docs/reference/operations.md.
 #pragma once
 
 #include "kube/client/api_route.h"
