@@ -246,7 +246,7 @@
 
 # Built-in component to turn off: local-storage (the StorageClass local-path), gitops, helm-controller, ingress,
 # gateway, issuer, network-policy, local-changes (alias on-site), rollouts, runtime-classes, servicelb, flux, argo-cd,
-# keda, vpa, reloader, spares, spiffe or mesh.
+# keda, vpa, reloader, spares, spiffe, mesh, runtimes or volume-snapshots.
 #disable: []
 
 # Do not enforce network policies on any node.
