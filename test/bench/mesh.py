@@ -85,7 +85,7 @@ nginx(web, "web", f"server {{ listen 9000; return 200 '{'x' * 600}'; }}")
 hops = [nginx_hop(hosts[0], "near", "9001", "https", far + ":9002"), nginx_hop(hosts[1], "far", "9002 ssl", "http", web.addresses[0] + ":9000")]
 mesh.until("all three answer", lambda: status_of(member, relayed, 80) == status_of(member, routed, 80) == status_of(plain, near, 9001) == 200)
 mesh.until("the route applies", lambda: status_of(member, routed, 80, "/moved") == 302)
-proxies = [int(pid) for host in hosts for pid in re.findall(r"pid=(\d+)", host.run("ss", "-Hltnp", "sport = :15008"))
+proxies = [int(pid) for host in hosts for pid in set(re.findall(r"pid=(\d+)", host.run("ss", "-Hltnp", "sport = :15008")))
            if b"ingress-proxy" in Path(f"/proc/{pid}/cmdline").read_bytes()]
 assert len(proxies) == 2, f"{SKERRY} has these proxies: {proxies}"
 

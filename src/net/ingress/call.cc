@@ -105,6 +105,12 @@ void Call::cancel() {
   drop_wire();
 }
 
+bool Call::hand_over(Wire& relay) {
+  PodWire* const wire = std::exchange(wire_, nullptr);
+  if (wire != nullptr) wire->become(relay);
+  return wire != nullptr;
+}
+
 void Call::drop_wire() {
   if (wire_) std::exchange(wire_, nullptr)->abandon();
 }

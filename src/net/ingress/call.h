@@ -28,6 +28,8 @@ class Call : public std::enable_shared_from_this<Call> {
   size_t backlog() const;
   void resume();  // the receiver has room again
   void cancel();  // it hears no more
+  // Gives the connection to the pod away after an upgrade. False if it has been lost.
+  bool hand_over(Wire& relay);
   const Pod* pod() const { return pod_.get(); }
 
   // For the wire that carries it.

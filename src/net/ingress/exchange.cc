@@ -253,6 +253,8 @@ void Exchange::resume() {
   if (const auto& call = call_ ? call_ : door_) call->resume();
 }
 
+bool Exchange::hand_over(Wire& relay) { return call_->hand_over(relay); }
+
 void Exchange::on_head(Answer& answer) {
   const bool is_refusal = forward_auth_ && !answer.own && answer.status / 100 != 2 &&
                           (answer.status != 401 || forward_auth_->sign_in.empty());

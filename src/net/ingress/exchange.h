@@ -21,7 +21,8 @@ class Exchange final : Receiver {
   bool wants_body() const;                                               // if not, the client hears on_room()
   void send(std::string_view data);
   void finish();
-  void resume();  // the client has room again
+  void resume();                // the client has room again
+  bool hand_over(Wire& relay);  // as in Call
 
  private:
   enum class Stage { kAtDoor, kAsking, kAnswering, kOver };

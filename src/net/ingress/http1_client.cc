@@ -1,6 +1,7 @@
 // HTTP/1.1 and upgrades from a client: one request at a time, and nothing of the next is looked at before.
 #include "net/ingress/client_wire.h"
 #include "net/ingress/http1.h"
+#include "net/ingress/relay.h"
 #include "net/ingress/sockets.h"
 #include "net/ingress/tolerance.h"
 
@@ -24,6 +25,7 @@ class Http1ClientWire final : public Wire, public Receiver {
       hand_over(*make_http2_client_wire(board_, visitor_), input);
       return size;
     }
+    if (current_.becomes_relay) return become_relay(input), size;
     if (current_.over) {
       if (current_.unframed_body_open && is_exact_) {
         close_when_written();
@@ -47,6 +49,16 @@ class Http1ClientWire final : public Wire, public Receiver {
   void reset_connection() {
     reset_on_close(transport_.fd());
     close();
+  }
+
+  // The mesh passes on half-closes and resets exactly, which only a relay does.
+  void become_relay(std::string_view input) {
+    const auto [own_side, pod_side] = make_upgraded_relay(wires_, visitor_.name);
+    if (!exchange_->hand_over(*pod_side)) return reset_connection();
+    exchange_.reset();
+    visit_.reset();
+    set_slow_keepalive(transport_.fd());
+    hand_over(*own_side, input);
   }
 
   void read_head(std::string_view& input) {
@@ -95,8 +107,9 @@ class Http1ClientWire final : public Wire, public Receiver {
     const bool open_ended = current_.with_body && !answer.length;
     current_.in_chunks = open_ended && !upgraded && current_.info.minor_version == 1;
     current_.unframed_body_open = open_ended && !upgraded && !current_.in_chunks;
-    if (visitor_.mesh.address && (upgraded || current_.unframed_body_open)) {
-      current_.unframed_body_open = is_exact_ = true;
+    current_.becomes_relay = upgraded && visitor_.mesh.address;
+    if (visitor_.mesh.address && current_.unframed_body_open) {
+      is_exact_ = true;
       reset_on_close(transport_.fd());
     }
     // A draining proxy does not close an idle connection early, because the client may be sending on it just then.
@@ -159,7 +172,7 @@ class Http1ClientWire final : public Wire, public Receiver {
     http::HeadInfo info{};
     BodyReader body{0};
     size_t head_bytes = 0;
-    bool answered = false, with_body = false, in_chunks = false, over = false;
+    bool answered = false, with_body = false, in_chunks = false, over = false, becomes_relay = false;
     bool unframed_body_open = false;  // a body without length or chunks has begun and not ended
   } current_;
 };

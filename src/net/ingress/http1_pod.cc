@@ -43,7 +43,7 @@ class Http1PodWire final : public PodWire {
     const size_t size = input.size();
     if (!call) {
       if (ended_ || size > 0) close();
-    } else if (!read_head(input, *call) || (body_ && call_ && !read_body(input, *call))) {
+    } else if (!read_head(input, *call) || (body_ && call_ && !becomes_relay_ && !read_body(input, *call))) {
       fail(Failure::kFinal);
     } else if (!body_ && ended_) {
       fail(closed_before_request() ? Failure::kUnheard : Failure::kDropped);
@@ -62,6 +62,7 @@ class Http1PodWire final : public PodWire {
       if (head.minor_version == 0 || head.headers.has_token("Connection", "close")) reusable_ = false;
       Answer answer{head.status, std::move(head.reason), std::move(head.headers)};
       body_ = TRY(read_framing(answer, call.question));
+      becomes_relay_ = head.status == 101 && call.mesh_client.address;
       call.on_head(answer);
     }
     return {};
@@ -101,7 +102,7 @@ class Http1PodWire final : public PodWire {
   std::optional<BodyReader> body_;  // once the head has come
   size_t searched_ = 0;
   uint64_t sent_ = 0;  // of this request
-  bool reusable_ = true;
+  bool reusable_ = true, becomes_relay_ = false;
 };
 
 }  // namespace

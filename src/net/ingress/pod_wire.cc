@@ -54,6 +54,13 @@ void PodWire::abandon() {
   want_turn();
 }
 
+void PodWire::become(Wire& relay) {
+  const auto alive = shared_from_this();
+  call_ = nullptr;
+  set_slow_keepalive(transport_.fd());
+  hand_over(relay);
+}
+
 size_t PodWire::work(std::string_view input) {
   if (established_ && !std::exchange(reached_, true)) pod_->note_reached();
   if (abandoned_ && !established_ && now() - heard_ >= kTellingWait) pod_->note_unreached(now());
@@ -93,7 +100,7 @@ void PodWire::check_pod() {
     if (call_->can_fail_over(Failure::kUnreached)) fail(Failure::kUnreached);
     return;
   }
-  if (!peer.awaits_ack) acknowledged_ = now();
+  if (peer.unacknowledged == 0) acknowledged_ = now();
   const bool should_probe = !call_->answered();
   if (probing_ != should_probe) set_probing(should_probe);
   if (peer.missed_in_a_row < kMissesToSuspect) return;

@@ -25,6 +25,8 @@ class PodWire : public Wire {
   virtual void finish() = 0;
   virtual size_t backlog() const { return out_.size(); }
   void abandon();
+  // After an upgrade in the mesh, it reads no further and waits for this.
+  void become(Wire& relay);
 
  protected:
   virtual void ask(const Question& question) = 0;

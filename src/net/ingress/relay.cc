@@ -213,4 +213,11 @@ std::shared_ptr<Wire> make_mesh_relay(Switchboard& board, http::Transport transp
                                       std::move(pod_token));
 }
 
+std::array<std::shared_ptr<Wire>, 2> make_upgraded_relay(Wires& wires, const std::string& client) {
+  const auto one = std::make_shared<Pipe>(wires, http::Transport(), client, true);
+  const auto other = std::make_shared<Pipe>(wires, http::Transport(), client, true);
+  one->pair_with(*other);
+  return {one, other};
+}
+
 }  // namespace skerry::ingress

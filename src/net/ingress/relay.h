@@ -1,6 +1,8 @@
 // Relays: a client's connection and one to a pod, between which bytes pass as they are. The loop's thread only.
 #pragma once
 
+#include <array>
+
 #include "net/ingress/backend.h"
 #include "net/ingress/proxy_protocol.h"
 #include "net/ingress/visitor.h"
@@ -17,5 +19,8 @@ std::shared_ptr<Wire> make_relay(Switchboard& board, const Stream& stream, const
 // come through a tunnel, the relay answers its request (mesh_link.h).
 std::shared_ptr<Wire> make_mesh_relay(Switchboard& board, http::Transport transport, BackendPtr backend,
                                       const Visitor& visitor, std::string pod_token = "");
+
+// The two sides of such a relay, without transports as yet, for the connections of a request that was upgraded.
+std::array<std::shared_ptr<Wire>, 2> make_upgraded_relay(Wires& wires, const std::string& client);
 
 }  // namespace skerry::ingress

@@ -80,7 +80,8 @@ PeerState peer_state(int socket) {
   int queued = 0;
   if (::getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size) != 0 || ::ioctl(socket, SIOCOUTQ, &queued) != 0)
     return {};
-  return {info.tcpi_state != TCP_SYN_SENT, queued > 0, std::max<int>(info.tcpi_retransmits, info.tcpi_probes)};
+  return {info.tcpi_state != TCP_SYN_SENT, info.tcpi_state == TCP_CLOSE, static_cast<size_t>(queued),
+          std::max<int>(info.tcpi_retransmits, info.tcpi_probes)};
 }
 
 void set_fast_keepalive(int socket, bool on) {

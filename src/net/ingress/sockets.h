@@ -26,9 +26,10 @@ void set_slow_keepalive(int socket);
 
 // What the kernel knows about the other end of a TCP connection.
 struct PeerState {
-  bool connected = false;   // the TCP handshake is complete
-  bool awaits_ack = false;  // data is unacknowledged or unsent
-  int missed_in_a_row = 0;  // retransmissions or probes without a response
+  bool connected = false;     // the TCP handshake is complete
+  bool closed = false;        // by both sides, a reset or a timeout
+  size_t unacknowledged = 0;  // bytes, including unsent ones
+  int missed_in_a_row = 0;    // retransmissions or probes without a response
 };
 PeerState peer_state(int socket);
 // While this is on, an idle connection is probed after two seconds, and then every second until the peer responds.

@@ -10,7 +10,7 @@ namespace {
 
 using Io = http::Transport::Io;
 constexpr size_t kReadBytes = 32 << 10, kTlsBytes = 24 << 10, kHandshakeBytes = 48 << 10, kBufferKept = 1 << 10;
-constexpr seconds kLinger{2}, kLastWrite{60};
+constexpr seconds kLinger{2}, kLastWrite{60}, kDiscardInputFor{5};
 constexpr milliseconds kCheckDeliveryEvery{250};
 
 void drop_front(std::string& buffer, size_t bytes) {
@@ -95,7 +95,10 @@ void Wire::close() {
 void Wire::hand_over(Wire& heir, std::string_view input) {
   withdraw();
   heir.transport_ = std::move(transport_);
+  heir.link_ = std::move(link_);
   heir.in_ = input;
+  heir.out_.insert(0, out_);
+  heir.ended_ = heir.broken_ = broken_;  // A socket reports an error only once, but its end every time.
   heir.established_ = heir.readable_ = true;
   heir.open(false);
 }
@@ -125,22 +128,27 @@ MonoTime Wire::due() const {
   return wrote_ + (out_.empty() ? kLinger : kLastWrite);
 }
 
-bool Wire::has_left() const {
-  if (broken_ || !out_.empty()) return broken_;
-  if (!is_exact_) return ended_;
-  if (ending_ && !output_ended_) return false;
-  return (ended_ && output_ended_) || !peer_state(transport_.fd()).awaits_ack;
+bool Wire::has_left(bool has_discarded_input) {
+  if (broken_ || !is_exact_) return broken_ || (ended_ && out_.empty());
+  const PeerState peer = peer_state(transport_.fd());
+  const size_t undelivered = out_.size() + peer.unacknowledged;
+  if (peer.closed || (undelivered == 0 && ending_ == output_ended_)) return true;
+  // A peer that writes and does not read must learn that its data goes nowhere.
+  if (std::exchange(undelivered_, undelivered) > undelivered) discard_until_ = MonoTime::max();
+  if (has_discarded_input) discard_until_ = std::min(discard_until_, now() + kDiscardInputFor);
+  return now() >= discard_until_;
 }
 
 void Wire::turn() {
   if (!established_) establish();
   const std::string_view input = read();
+  const bool discards = leaving_ && !input.empty();
   const size_t used = leaving_ ? input.size() : work(input);
   if (closed_) return;
   if (in_.empty()) in_ = input.substr(used);
   else drop_front(in_, used);
   flush();
-  if (leaving_ && has_left()) return close();
+  if (leaving_ && has_left(discards)) return close();
   wait_for_more();
 }
 

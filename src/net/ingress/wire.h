@@ -71,13 +71,14 @@ class Wire : public http::EventSource, public std::enable_shared_from_this<Wire>
   void close_when_written() { leaving_ = true; }
   // To a wire without a transport, which begins with `input`.
   void hand_over(Wire& heir, std::string_view input);
+  void hand_over(Wire& heir) { hand_over(heir, in_); }  // between two turns
   void wait_for(uint32_t epoll_events);  // ends a turn
 
   Wires& wires_;
   http::Transport transport_;
   std::unique_ptr<MeshLink> link_;  // Of a connection to a pod. It is established only when that is open.
   // Unless its output was ended, it is reset, so that a stream that is cut short does not look
-  // complete. If it was, the rest waits for its reader without a deadline.
+  // complete. If it was, the rest waits for its reader, without a deadline unless that sends more.
   bool is_exact_ = false;
   std::string out_;
   bool established_ = false;       // connected, and TLS agreed on
@@ -101,12 +102,13 @@ class Wire : public http::EventSource, public std::enable_shared_from_this<Wire>
   void withdraw();
   bool wants_input() const { return !ended_ && in_.size() <= kMostHeadBytes; }
   void shut_down_output();
-  bool has_left() const;
+  bool has_left(bool has_discarded_input);
   MonoTime due() const;
 
   std::string in_;
   std::list<Wire*>::iterator place_;
-  size_t held_ = 0;
+  size_t held_ = 0, undelivered_ = 0;
+  MonoTime discard_until_ = MonoTime::max();
   uint32_t interest_ = 0;
   bool closed_ = false, has_turn_ = false, readable_ = false, writable_ = true;
   bool ending_ = false, output_ended_ = false, leaving_ = false;

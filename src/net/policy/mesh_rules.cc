@@ -22,7 +22,7 @@ class MeshRules {
     std::set<IpAddress> members, guarded, remote;
     for (const auto& [address, pod] : state_.local_pods) {
       if (mesh.redirected.contains(api::split_key(pod.identity).first)) members.insert(address);
-      if (!pod.identity.empty() && pod.filters[kIn]) guarded.insert(address);
+      if (pod.is_in_mesh_namespace && pod.filters[kIn]) guarded.insert(address);
     }
     for (const auto& entry : state_.remote_pods) remote.insert(entry.first);
     const network::Rule tcp = network::Rule().protocol(IPPROTO_TCP);

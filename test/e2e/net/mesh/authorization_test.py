@@ -27,8 +27,8 @@ def through_ingress(machine, host="db"):
     return get(http.client.HTTPConnection(machine.host, 80, timeout=10), Host=host)["status"]
 
 
-def members_of(machine):
-    return Host("/run/netns/" + machine.net_name).nft(f"list set inet skerry{machine.instance}-policy mesh-pods4").replace(",", " ").split()
+def members_of(machine, name="mesh-pods4"):
+    return Host("/run/netns/" + machine.net_name).nft(f"list set inet skerry{machine.instance}-policy {name}").replace(",", " ").split()
 
 
 def remove(name, ns="shop"):
@@ -84,6 +84,7 @@ check(through_ingress(server, "tls") == 403, "nor the ingress to a backend with 
 server.patch(pods["db-one"].url, {"metadata": {"labels": {LABEL: "none"}}})
 mesh.until("a pod opts out", lambda: pods["db-one"].addresses[0] not in members_of(server))
 check(through_ingress(server) == through_ingress(agent) == 403, "and is still protected")
+check(pods["db-one"].addresses[0] in members_of(server, "mesh-guarded4"), "also from a member's address outside a tunnel")
 server.patch(pods["db-one"].url, {"metadata": {"labels": {LABEL: None}}})
 mesh.authorize("shop/ingress", selector={"matchLabels": {"app": "db"}}, rules=[{"from": [{"source": {"serviceAccounts": ["kube-system/skerry-ingress"]}}]}])
 mesh.until("which gets in when it is named", lambda: through_ingress(server) == through_ingress(agent) == 200)

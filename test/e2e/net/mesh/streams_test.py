@@ -20,7 +20,8 @@ lost = mesh.lan.agent(server, name="lost")
 mesh.until("the third node is ready", lambda: server.is_ready(lost))
 server.namespace("shop", {LABEL: "ambient"})
 mesh.authorize("shop/db", selector={"matchLabels": {"app": "db"}}, rules=[{"from": [{"source": {"namespaces": ["shop"]}}]}])
-db, till, job, far = (pod.find() for pod in [Pod(server, "shop/db", server), Pod(server, "shop/till", agent), Pod(server, "shop/job", agent), Pod(server, "shop/far", lost)])
+db, near, till, job, far = (pod.find() for pod in [Pod(server, "shop/db", server), Pod(server, "shop/near", server), Pod(server, "shop/till", agent),
+                                                   Pod(server, "shop/job", agent), Pod(server, "shop/far", lost)])
 mesh.until("the pods talk", lambda: all(pod.ask(db.addresses[0]) == "db" for pod in (till, job, far)))
 listener = db.listen(7001)
 
@@ -51,6 +52,16 @@ def host_of(machine):
     return Host("/run/netns/" + machine.net_name)
 
 
+def proxy_of(machine):
+    listeners = re.findall(r"pid=(\d+)", host_of(machine).run("ss", "-Hltnp", "sport = :15008"))
+    return next(int(pid) for pid in listeners if b"ingress-proxy" in Path(f"/proc/{pid}/cmdline").read_bytes())
+
+
+def reset(connection):
+    connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+    connection.close()
+
+
 def fill_reader(writer, reader):
     """Writes until the last proxy itself holds some of it, because the kernel takes no more. Returns the size."""
     def has_kernel(size):
@@ -68,6 +79,10 @@ paused.shutdown(socket.SHUT_WR)
 paused_size = fill_reader(writer, paused)
 writer.close()
 paused_until = time.monotonic() + 62  # beyond the time that a client of the ingress gets
+paused_in_kernel, writer = connect(till)
+paused_in_kernel.shutdown(socket.SHUT_WR)
+writer.sendall(bytes(400_000))
+writer.close()
 idle, busy = connect(far), connect(far)
 routed = mesh.service("shop/routed", {"app": "db"}, ports=[{"port": 80, "targetPort": 7001}])
 server.must("POST", "/apis/gateway.networking.k8s.io/v1/namespaces/shop/httproutes", {
@@ -137,17 +152,53 @@ client, accepted = connect(till)
 client.close()
 check(poll(lambda: is_refused(accepted), 20), "a server that only writes learns that its client has closed")
 
+client, accepted = connect(till)
+accepted.sendall(bytes(300_000))
+mesh.until("replies that nobody reads are acknowledged", lambda: queued(accepted, termios.TIOCOUTQ) == 0)
+reset(accepted)
+check(poll(lambda: is_refused(client), 20), "a client that only writes learns that its server has gone")
+
+
+def count_sockets():
+    return sum(len(os.listdir(f"/proc/{proxy_of(machine)}/fd")) for machine in (server, agent))
+
+
+sockets_before = count_sockets()
+for _ in range(20):
+    client, accepted = connect(till)
+    accepted.sendall(b"bye")
+    accepted.close()
+    client.recv(1)
+    time.sleep(0.05)
+    client.sendall(b"quit")
+    client.close()
+check(poll(lambda: count_sockets() <= sockets_before, 10), "a client that closes without reading leaves no socket behind")
+
+for pod in (near, till):
+    client, accepted = upgrade(pod)
+    reset(client)
+    check(read_all(accepted) == (0, "reset"), "the reset of a WebSocket reaches its server")
+    client, accepted = upgrade(pod)
+    client.sendall(bytes(1 << 20))
+    accepted.shutdown(socket.SHUT_WR)
+    check(read_all(client) == (0, "end"), "a server's half-close reaches the client")
+    client.sendall(b"tail")
+    client.close()
+    check(read_all(accepted) == ((1 << 20) + 4, "end"), "whose own direction goes on")
+
 check(read_all(idle[0]) == read_all(busy[0]) == read_all(idle[1]) == (0, "reset"), "both sides of a lost link get a reset")
 check(read_all(lost_socket[0]) == (0, "reset"), "and so does a WebSocket on a route")
 time.sleep(max(0, paused_until - time.monotonic()))
 check(read_all(paused) == (paused_size, "end"), "a reader that has paused for a minute gets everything")
+# The kernel gives up on a socket without a process after some minutes.
+waiting = host_of(agent).run("ss", "-Htnp", f"( sport = :15001 and dport = :{paused_in_kernel.getsockname()[1]} )")
+check(f"pid={proxy_of(agent)}," in waiting and read_all(paused_in_kernel) == (400_000, "end"), "and the proxy keeps its socket until then")
 
 client, accepted = connect(till)
 accepted.sendall(b"half")
 client.recv(4)
 web_socket = upgrade(till)
-listeners = re.findall(r"pid=(\d+)", host_of(agent).run("ss", "-Hltnp", "sport = :15008"))
-os.kill(next(int(pid) for pid in listeners if b"ingress-proxy" in Path(f"/proc/{pid}/cmdline").read_bytes()), signal.SIGKILL)
+os.kill(proxy_of(agent), signal.SIGKILL)
 check(read_all(client) == read_all(accepted) == read_all(web_socket[0]) == (0, "reset"), "if a proxy dies, no stream looks complete")
 mesh.until("and a new proxy takes over", lambda: till.ask(db.addresses[0]) == "db")
 done()
