@@ -6,12 +6,17 @@
 namespace skerry::app {
 
 Result<std::unique_ptr<telemetry::NodeSources>> make_node_telemetry(const Options& options, const NodeConfig& config,
-                                                                    agent::NodeCore& core, agent::KubeletApi& kubelet) {
+                                                                    agent::NodeCore& core, agent::Agent& agent) {
   if (!TRY(telemetry_settings(options))) return std::unique_ptr<telemetry::NodeSources>();
   auto pipeline = TRY(open_telemetry(options, core.clock(), config.server_in_use));
+  // Only the pod manager has static pods and others that no server knows.
+  const auto find_pod = [&agent, &pods = core.mirror().source(api::kPods)](auto& key, auto& uid) {
+    const api::ObjectPtr pod = agent.pod_manager().find_by_uid(uid);
+    return pod ? pod : pods.get(key);
+  };
   return std::make_unique<telemetry::NodeSources>(telemetry::NodeSources::Parts{
-      std::move(pipeline), config.name, core.options().log_dir, any_address(config.identity.cluster),
-      core.mirror().source(api::kPods), core.runtime(), kubelet, core.clock(),
+      std::move(pipeline), config.name, core.options().log_dir, any_address(config.identity.cluster), find_pod,
+      core.runtime(), agent, core.clock(),
       [&status = core.status()](std::string fault) { status.set_telemetry_fault(std::move(fault)); }});
 }
 

@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "app/node/node_config.h"
+#include "node/agent/agent.h"
 #include "node/agent/node_core.h"
 #include "ops/telemetry/node_sources.h"
 
@@ -11,6 +12,6 @@ namespace skerry::app {
 
 // Null if no backend is set. The references outlive the result.
 Result<std::unique_ptr<telemetry::NodeSources>> make_node_telemetry(const Options& options, const NodeConfig& config,
-                                                                    agent::NodeCore& core, agent::KubeletApi& kubelet);
+                                                                    agent::NodeCore& core, agent::Agent& agent);
 
 }  // namespace skerry::app

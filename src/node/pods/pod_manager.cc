@@ -279,6 +279,11 @@ std::optional<Json> PodManager::find(const std::string& ns, const std::string& n
   return std::nullopt;
 }
 
+api::ObjectPtr PodManager::find_by_uid(const std::string& uid) const {
+  const WorkerPtr worker = find_worker(uid);
+  return worker ? worker->record().snapshot().pod : nullptr;
+}
+
 std::vector<PodManager::Summary> PodManager::summaries() const {
   std::vector<Summary> all;
   for (const WorkerPtr& worker : all_workers()) all.push_back(summarize(*worker));

@@ -76,6 +76,8 @@ class PodManager final : public client::Reconciler {
   std::vector<Json> list() const;
   // The pod as its source has it.
   std::optional<Json> find(const std::string& ns, const std::string& name) const;
+  // Null unless anything of the pod is left on the node.
+  api::ObjectPtr find_by_uid(const std::string& uid) const;
   std::vector<Summary> summaries() const;
   size_t count() const EXCLUDES_LOCK(mutex_);
   // Whether anything of the pod is left on the node.

@@ -47,11 +47,6 @@ std::string id_of(ino_t inode, const os::Fd& file) {
   return head.size() < kIdentifyingBytes ? "" : std::to_string(inode) + "-" + std::to_string(crc_of(head));
 }
 
-// The node gives a static pod a UID of 32 hexadecimal digits. A UID from the API server has dashes.
-bool is_static_uid(const std::string& uid) {
-  return uid.size() == 32 && uid.find_first_not_of("0123456789abcdef") == std::string::npos;
-}
-
 // As in Fluent Bit, the most specific annotation counts.
 bool is_excluded(const Json& annotations, const std::string& stream, const std::string& container) {
   const std::string of_stream = "_" + stream, of_container = "-" + container;
@@ -138,15 +133,13 @@ void LogTailer::open_file(const std::string& pod, const std::string& container, 
   files_.try_emplace(inode, File{std::move(fd), api::make_key(ns, pod_name), std::move(attributes)});
 }
 
-// What was last known of a pod that is gone stays. A static pod is unknown without a server, and has another UID in it.
+// What was last known of a pod that is gone stays.
 bool LogTailer::read_pod(File& file) {
   const std::string& uid = file.attributes["k8s.pod.uid"];
-  const bool is_static = is_static_uid(uid) && file.pod_key.ends_with("-" + node_);
   api::ObjectPtr& pod = last_known_pods_[uid];
-  if (api::ObjectPtr found = find_pod_(file.pod_key); found && (is_static || found->meta().uid == uid))
-    pod = std::move(found);
-  if (pod ? pod->meta().revision == file.pod_revision : !file.resource.empty()) return true;
-  if (!pod && !is_static && file.id.empty()) return false;
+  if (api::ObjectPtr found = find_pod_(file.pod_key, uid); found && found->meta().uid == uid) pod = std::move(found);
+  if (pod ? pod == file.pod : !file.resource.empty()) return true;
+  if (!pod && file.id.empty()) return false;
   const Json metadata = pod ? json::find(pod->json(), "metadata") : Json();
   const Json &annotations = json::find(metadata, "annotations"), &labels = json::find(metadata, "labels");
   Labels attributes = file.attributes;
@@ -155,7 +148,7 @@ bool LogTailer::read_pod(File& file) {
   attributes.insert(pipeline_.settings().labels.begin(), pipeline_.settings().labels.end());
   file.resource = encode_resource(attributes);
   if (!pod) return true;
-  file.pod_revision = pod->meta().revision;
+  file.pod = pod;
   file.excluded = (is_excluded(annotations, "stdout", container) ? kStdout : 0) |
                   (is_excluded(annotations, "stderr", container) ? kStderr : 0);
   return true;

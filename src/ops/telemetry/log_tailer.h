@@ -24,7 +24,7 @@ Labels pod_attributes(const std::string& ns, const std::string& name, const std:
 class LogTailer {
  public:
   // Null if the pod is unknown.
-  using FindPod = std::function<api::ObjectPtr(const std::string& key)>;
+  using FindPod = std::function<api::ObjectPtr(const std::string& key, const std::string& uid)>;
   // `directory` has one named NAMESPACE_NAME_UID for each pod. The references outlive the tailer. It opens the files at
   // once, before the node removes those of pods that were deleted while it was down.
   LogTailer(Pipeline& pipeline, std::string directory, std::string node, FindPod find_pod, const Clock& clock);
@@ -36,8 +36,8 @@ class LogTailer {
   struct File {
     os::Fd fd{};
     std::string pod_key{};
-    Labels attributes{};        // those that the path gives
-    int64_t pod_revision = -1;  // at which `resource` and `excluded` were read
+    Labels attributes{};   // those that the path gives
+    api::ObjectPtr pod{};  // from which `resource` and `excluded` were read
     std::string resource{};
     unsigned excluded = 0;  // streams
     std::string id{};       // empty until it has a line

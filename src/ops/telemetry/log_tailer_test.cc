@@ -50,7 +50,7 @@ TEST_CASE("telemetry logs: each line is queued once across rotation, truncation,
   api::ObjectPtr pod;
   const auto restart = [&] {
     tailer.emplace(
-        pipeline, pods, "node", [&](const std::string&) { return pod; }, clock);
+        pipeline, pods, "node", [&](auto&, auto&) { return pod; }, clock);
   };
   const auto queued = [&] {
     clock.step();
@@ -86,14 +86,14 @@ TEST_CASE("telemetry logs: each line is queued once across rotation, truncation,
   CHECK(pipeline.queue().mark("logs").empty());
 }
 
-TEST_CASE("telemetry logs: a file waits for its pod, unless the pod is static or was known") {
+TEST_CASE("telemetry logs: a file waits for its pod, unless the pod was known") {
   const test_support::TempDir temporary;
   const std::string pods = temporary.path() + "/pods";
   SteppedClock clock;
   Pipeline pipeline({.directory = temporary.path() + "/queue", .queue_bytes = 4 << 20}, {}, clock);
   api::ObjectPtr pod;
   LogTailer tailer(
-      pipeline, pods, "node", [&](const std::string&) { return pod; }, clock);
+      pipeline, pods, "node", [&](auto&, auto&) { return pod; }, clock);
   const auto queued_after = [&](const std::string& directory) {
     REQUIRE(os::make_dirs(pods + "/" + directory));
     std::ofstream(pods + "/" + directory + "/0.log") << entry("stdout F out") << entry("stderr F secret");
@@ -101,9 +101,8 @@ TEST_CASE("telemetry logs: a file waits for its pod, unless the pod is static or
     tailer.poll();
     return pipeline.queue().counts(Signal::kLogs).queued;
   };
-  SUBCASE("a name does not make a pod static") {
-    CHECK(queued_after("shop_till-node_0b0e7c1e-8a3f-4c55-9d27-5f1c2a6b7e90/c") == 0);
-    CHECK(queued_after("shop_etcd-node_" + std::string(32, 'a') + "/c") == 2);
+  SUBCASE("a static pod is no exception") {
+    CHECK(queued_after("shop_etcd-node_" + std::string(32, 'a') + "/c") == 0);
   }
   SUBCASE("a new file of a pod that is gone has its exclusions") {
     pod = api::Object::from_json(

@@ -15,9 +15,8 @@ constexpr std::pair<const char*, const char*> kNodeMetrics[] = {{"resource", "/m
 
 NodeSources::NodeSources(Parts parts) : parts_(std::move(parts)), work_(2, parts_.clock, "telemetry-node") {
   if (!collects("logs")) return;
-  logs_ = std::make_unique<LogTailer>(
-      *parts_.pipeline, parts_.log_dir + "/pods", parts_.node,
-      [&pods = parts_.pods](const std::string& key) { return pods.get(key); }, parts_.clock);
+  logs_ = std::make_unique<LogTailer>(*parts_.pipeline, parts_.log_dir + "/pods", parts_.node, parts_.find_pod,
+                                      parts_.clock);
 }
 
 void NodeSources::start() {

@@ -6,7 +6,6 @@
 #include <memory>
 #include <string>
 
-#include "kube/client/object_source.h"
 #include "lib/base/ip_address.h"
 #include "lib/http/server.h"
 #include "node/kubelet/kubelet_api.h"
@@ -24,7 +23,7 @@ class NodeSources {
   struct Parts {
     std::shared_ptr<Pipeline> pipeline;
     std::string node, log_dir, listen_address;
-    client::ObjectSource& pods;
+    LogTailer::FindPod find_pod;
     runtime::Runtime& runtime;
     agent::KubeletApi& kubelet;
     const Clock& clock;
