@@ -31,6 +31,7 @@ class Call : public std::enable_shared_from_this<Call> {
   // Gives the connection to the pod away after an upgrade. False if it has been lost.
   bool hand_over(Wire& relay);
   const Pod* pod() const { return pod_.get(); }
+  const BackendPtr& backend() const { return backend_; }
 
   // For the wire that carries it.
   void on_head(Answer& answer);

@@ -23,6 +23,7 @@ class Exchange final : Receiver {
   void finish();
   void resume();                // the client has room again
   bool hand_over(Wire& relay);  // as in Call
+  const BackendPtr& backend() const { return call_->backend(); }
 
  private:
   enum class Stage { kAtDoor, kAsking, kAnswering, kOver };

@@ -53,7 +53,7 @@ class Http1ClientWire final : public Wire, public Receiver {
 
   // The mesh passes on half-closes and resets exactly, which only a relay does.
   void become_relay(std::string_view input) {
-    const auto [own_side, pod_side] = make_upgraded_relay(wires_, visitor_.name);
+    const auto [own_side, pod_side] = make_upgraded_relay(wires_, visitor_.name, exchange_->backend());
     if (!exchange_->hand_over(*pod_side)) return reset_connection();
     exchange_.reset();
     visit_.reset();

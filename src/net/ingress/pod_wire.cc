@@ -49,6 +49,7 @@ void PodWire::carry(std::shared_ptr<Call> call) {
 }
 
 void PodWire::abandon() {
+  if (call_ && call_->mesh_client.address && !call_->question.upgrade.empty()) reset_on_close(transport_.fd());
   abandoned_ = true;
   call_ = nullptr;
   want_turn();

@@ -169,6 +169,19 @@ class PodPipe final : public Pipe {
   const seconds connect_timeout_;
 };
 
+// The client's side after an upgrade, which counts as an open connection of its backend.
+class UpgradedPipe final : public Pipe {
+ public:
+  UpgradedPipe(Wires& wires, std::string client, BackendPtr backend)
+      : Pipe(wires, http::Transport(), std::move(client), true), backend_(std::move(backend)) {
+    backend_->tally->begin(now());
+  }
+  ~UpgradedPipe() override { backend_->tally->end(); }
+
+ private:
+  const BackendPtr backend_;
+};
+
 size_t ClientPipe::work(std::string_view input) {
   while (!other_) {
     const PodPtr pod =
@@ -213,8 +226,8 @@ std::shared_ptr<Wire> make_mesh_relay(Switchboard& board, http::Transport transp
                                       std::move(pod_token));
 }
 
-std::array<std::shared_ptr<Wire>, 2> make_upgraded_relay(Wires& wires, const std::string& client) {
-  const auto one = std::make_shared<Pipe>(wires, http::Transport(), client, true);
+std::array<std::shared_ptr<Wire>, 2> make_upgraded_relay(Wires& wires, const std::string& client, BackendPtr backend) {
+  const auto one = std::make_shared<UpgradedPipe>(wires, client, std::move(backend));
   const auto other = std::make_shared<Pipe>(wires, http::Transport(), client, true);
   one->pair_with(*other);
   return {one, other};

@@ -20,7 +20,7 @@ std::shared_ptr<Wire> make_relay(Switchboard& board, const Stream& stream, const
 std::shared_ptr<Wire> make_mesh_relay(Switchboard& board, http::Transport transport, BackendPtr backend,
                                       const Visitor& visitor, std::string pod_token = "");
 
-// The two sides of such a relay, without transports as yet, for the connections of a request that was upgraded.
-std::array<std::shared_ptr<Wire>, 2> make_upgraded_relay(Wires& wires, const std::string& client);
+// The client's and the pod's side of such a relay, without transports as yet, for a request that was upgraded.
+std::array<std::shared_ptr<Wire>, 2> make_upgraded_relay(Wires& wires, const std::string& client, BackendPtr backend);
 
 }  // namespace skerry::ingress

@@ -10,7 +10,7 @@ namespace {
 
 using Io = http::Transport::Io;
 constexpr size_t kReadBytes = 32 << 10, kTlsBytes = 24 << 10, kHandshakeBytes = 48 << 10, kBufferKept = 1 << 10;
-constexpr seconds kLinger{2}, kLastWrite{60}, kDiscardInputFor{5};
+constexpr seconds kLinger{2}, kLastWrite{60}, kDiscardFor{5};
 constexpr milliseconds kCheckDeliveryEvery{250};
 
 void drop_front(std::string& buffer, size_t bytes) {
@@ -116,13 +116,13 @@ void Wire::on_ready(uint32_t events) {
 void Wire::on_deadline() { wires_.loop.wake(shared_from_this()); }
 
 void Wire::on_wake() {
-  if (!closed_ && due() <= now()) leaving_ ? close() : on_late();
+  if (!closed_ && due() <= now()) leaving_ || discard_until_ <= now() ? close() : on_late();
   want_turn();
   wires_.take_turns();
 }
 
 MonoTime Wire::due() const {
-  if (!leaving_) return deadline();
+  if (!leaving_) return std::min(deadline(), discard_until_);
   // No event tells of the last acknowledgement.
   if (is_exact_) return now() + kCheckDeliveryEvery;
   return wrote_ + (out_.empty() ? kLinger : kLastWrite);
@@ -133,11 +133,13 @@ bool Wire::has_left(bool has_discarded_input) {
   const PeerState peer = peer_state(transport_.fd());
   const size_t undelivered = out_.size() + peer.unacknowledged;
   if (peer.closed || (undelivered == 0 && ending_ == output_ended_)) return true;
-  // A peer that writes and does not read must learn that its data goes nowhere.
   if (std::exchange(undelivered_, undelivered) > undelivered) discard_until_ = MonoTime::max();
-  if (has_discarded_input) discard_until_ = std::min(discard_until_, now() + kDiscardInputFor);
+  if (has_discarded_input) note_discarded();
   return now() >= discard_until_;
 }
+
+// A peer that writes and does not read must learn that its data goes nowhere, although some still waits for it.
+void Wire::note_discarded() { discard_until_ = std::min(discard_until_, now() + kDiscardFor); }
 
 void Wire::turn() {
   if (!established_) establish();
@@ -145,6 +147,7 @@ void Wire::turn() {
   const bool discards = leaving_ && !input.empty();
   const size_t used = leaving_ ? input.size() : work(input);
   if (closed_) return;
+  if (used > 0 && !leaving_) discard_until_ = MonoTime::max();
   if (in_.empty()) in_ = input.substr(used);
   else drop_front(in_, used);
   flush();
@@ -191,6 +194,7 @@ void Wire::flush() {
     else if (io == Io::kWantWrite) writable_ = false;
     else broken_ = true, want_turn();
   }
+  if (is_exact_ && broken_ && written < out_.size()) note_discarded();
   drop_front(out_, broken_ ? out_.size() : written);
   if (ending_ && out_.empty() && !output_ended_) shut_down_output();
   if (was_backed_up && !backed_up()) on_drained();

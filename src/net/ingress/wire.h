@@ -103,12 +103,13 @@ class Wire : public http::EventSource, public std::enable_shared_from_this<Wire>
   bool wants_input() const { return !ended_ && in_.size() <= kMostHeadBytes; }
   void shut_down_output();
   bool has_left(bool has_discarded_input);
+  void note_discarded();
   MonoTime due() const;
 
   std::string in_;
   std::list<Wire*>::iterator place_;
   size_t held_ = 0, undelivered_ = 0;
-  MonoTime discard_until_ = MonoTime::max();
+  MonoTime discard_until_ = MonoTime::max();  // unless data moves in the other direction
   uint32_t interest_ = 0;
   bool closed_ = false, has_turn_ = false, readable_ = false, writable_ = true;
   bool ending_ = false, output_ended_ = false, leaving_ = false;

@@ -114,7 +114,7 @@ def upgrade(client):
     answering = listener.accept()[0]
     answering.recv(1000)
     answering.sendall(b"HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n")
-    assert b" 101 " in connection.recv(1000)
+    assert b" 101 " in (response := connection.recv(1000)), response
     return connection, answering
 
 
@@ -156,7 +156,14 @@ client, accepted = connect(till)
 accepted.sendall(bytes(300_000))
 mesh.until("replies that nobody reads are acknowledged", lambda: queued(accepted, termios.TIOCOUTQ) == 0)
 reset(accepted)
-check(poll(lambda: is_refused(client), 20), "a client that only writes learns that its server has gone")
+flooded, accepted = connect(till)
+accepted.settimeout(1)
+with contextlib.suppress(TimeoutError):
+    while True:
+        accepted.sendall(bytes(1 << 20))
+reset(accepted)
+check(poll(lambda: is_refused(client), 30), "a client that only writes learns that its server has gone")
+check(poll(lambda: is_refused(flooded), 60), "also if unread replies fill the proxies")
 
 
 def count_sockets():
@@ -198,6 +205,9 @@ client, accepted = connect(till)
 accepted.sendall(b"half")
 client.recv(4)
 web_socket = upgrade(till)
+STATISTICS = f"/api/v1/nodes/{agent.name}/proxy/stats/requests?service=shop/routed&seconds=1"
+time.sleep(2)  # Until then, the statistics may be from before the upgrade.
+check(server.must("GET", STATISTICS)["open"] >= 1, "a WebSocket counts as an open connection")
 os.kill(proxy_of(agent), signal.SIGKILL)
 check(read_all(client) == read_all(accepted) == read_all(web_socket[0]) == (0, "reset"), "if a proxy dies, no stream looks complete")
 mesh.until("and a new proxy takes over", lambda: till.ask(db.addresses[0]) == "db")
