@@ -30,24 +30,6 @@ Json conditions_for(const Json& route, const Json& parent) {
   return conditions;
 }
 
-const Json& parents_of(const Json& route) { return json::list_of(json::find(route, "spec"), "parentRefs"); }
-
-// A reference without a section or port includes all of them.
-bool parents_overlap(const Json& a, const std::string& a_ns, const Json& b, const std::string& b_ns) {
-  for (const char* field : {"sectionName", "port"})
-    if (a.contains(field) && b.contains(field) && a[field] != b[field]) return false;
-  return json::str(a, "kind", "Gateway") == json::str(b, "kind", "Gateway") &&
-         json::str(a, "namespace", a_ns) == json::str(b, "namespace", b_ns) &&
-         json::str(a, "name") == json::str(b, "name");
-}
-
-bool share_hostname(const Json& a, const Json& b) {
-  const Json &of_a = json::list_of(json::find(a, "spec"), "hostnames"),
-             &of_b = json::list_of(json::find(b, "spec"), "hostnames");
-  return (of_a.empty() && of_b.empty()) ||
-         std::find_first_of(of_a.begin(), of_a.end(), of_b.begin(), of_b.end()) != of_a.end();
-}
-
 // Without a generation, the conditions of any generation count.
 std::string why_parent_refuses(const Json& parent, const Json& conditions, std::optional<int64_t> generation) {
   const std::string who = json::str(parent, "kind", "Gateway") + " " + in_quotes(json::str(parent, "name"));
@@ -71,6 +53,7 @@ std::string why_parent_refuses(const Json& parent, const Json& conditions, std::
 
 const std::array<RouteKind, 2> kRouteKinds{{{"HTTPRoute", "httpRoute", {kGatewayGroup, "v1", "httproutes"}},
                                             {"GRPCRoute", "grpcRoute", {kGatewayGroup, "v1", "grpcroutes"}}}};
+const api::Gvr kGateways{kGatewayGroup, "v1", "gateways"}, kListenerSets{kGatewayGroup, "v1", "listenersets"};
 
 const Json& gateway_plugin(const Json& canary) {
   return json::find(canary, {"trafficRouting", "plugins", kGatewayPlugin});
@@ -142,6 +125,8 @@ route_split::Split split_for(const Json& canary, const Route& route) {
   return split;
 }
 
+const Json& parents_of(const Json& route) { return json::list_of(json::find(route, "spec"), "parentRefs"); }
+
 std::string why_not_accepted(const Json& route) {
   if (parents_of(route).empty()) return "has no parentRefs";
   for (const Json& parent : parents_of(route)) {
@@ -158,24 +143,10 @@ bool is_in_effect(const Json& route) {
   });
 }
 
-bool takes_precedence(const Json& other, const Json& route) {
-  const auto meta = [](const Json& of, const char* field) { return json::str(of, {"metadata", field}); };
-  const auto rank = [&](const Json& of) {
-    return std::pair(meta(of, "creationTimestamp"), meta(of, "namespace") + "/" + meta(of, "name"));
-  };
-  if (rank(other) >= rank(route)) return false;
-  const std::string ns = meta(route, "namespace"), other_ns = meta(other, "namespace");
-  for (const Json& parent : parents_of(other)) {
-    // For a Service, hostnames do not count, and routes of different namespaces apply to different clients.
-    if (json::str(parent, "kind") == "Service" ? other_ns != ns : !share_hostname(other, route)) continue;
-    const auto accepts = [](const Json& condition) {
-      return json::str(condition, "type") == "Accepted" && json::str(condition, "status") == "True";
-    };
-    const auto overlaps = [&](const Json& ours) { return parents_overlap(ours, ns, parent, other_ns); };
-    if (std::ranges::any_of(parents_of(route), overlaps) && std::ranges::any_of(conditions_for(other, parent), accepts))
-      return true;
-  }
-  return false;
+bool is_accepted_by(const Json& route, const Json& parent) {
+  return std::ranges::any_of(conditions_for(route, parent), [](const Json& condition) {
+    return json::str(condition, "type") == "Accepted" && json::str(condition, "status") == "True";
+  });
 }
 
 }  // namespace skerry::rollouts

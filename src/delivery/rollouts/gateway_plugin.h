@@ -17,6 +17,7 @@ struct RouteKind {
   api::Gvr gvr;
 };
 extern const std::array<RouteKind, 2> kRouteKinds;
+extern const api::Gvr kGateways, kListenerSets;
 
 // A field of the configuration that names or selects routes.
 struct RouteTarget {
@@ -36,13 +37,13 @@ std::vector<RouteTarget> route_targets(const Json& canary, const std::string& ro
 
 route_split::Split split_for(const Json& canary, const Route& route);
 
+const Json& parents_of(const Json& route);
 // Empty if every parent, whether a Gateway or a Service, has accepted this generation of the route with all its rules
 // and backends. Otherwise the reason, as the rest of a sentence about the route.
 std::string why_not_accepted(const Json& route);
 // Whether every parent has accepted this or an earlier generation, and so applies some version of the route.
 bool is_in_effect(const Json& route);
-// Whether `other` wins over `route` where their matches are the same: it is older, and a parent of `route` has accepted
-// it for the same hostname.
-bool takes_precedence(const Json& other, const Json& route);
+// Whether this entry of its parentRefs has accepted any generation of the route.
+bool is_accepted_by(const Json& route, const Json& parent);
 
 }  // namespace skerry::rollouts

@@ -72,9 +72,9 @@ TEST_CASE("rollouts: a route counts when every parent has accepted its generatio
   CHECK(why_not_accepted(Json::object()) == "has no parentRefs");
 }
 
-Json accepted_route(const std::string& metadata, const std::string& parent, const std::string& hostnames = "") {
-  return *json::parse_yaml("{metadata: {generation: 2, " + metadata + "}, spec: {hostnames: [" + hostnames +
-                           "], parentRefs: [" + parent + "]}, status: {parents: [{parentRef: " + parent +
+Json accepted_route(const std::string& metadata, const std::string& parent) {
+  return *json::parse_yaml("{metadata: {generation: 2, " + metadata + "}, spec: {parentRefs: [" + parent +
+                           "]}, status: {parents: [{parentRef: " + parent +
                            ", conditions: [{type: Accepted, status: 'True', observedGeneration: 1}]}]}}");
 }
 
@@ -85,23 +85,6 @@ TEST_CASE("rollouts: a route stays in effect while its change waits for the pare
   CHECK(!is_in_effect(route));
   route.erase("status");
   CHECK(!is_in_effect(route));
-}
-
-TEST_CASE("rollouts: an older route takes precedence on the same parent and hostname") {
-  const std::string old = "namespace: web, creationTimestamp: '1'", young = "namespace: web, creationTimestamp: '2'";
-  const std::string foreign = "namespace: t, creationTimestamp: '1'";
-  const std::string door = "{name: door, namespace: web}", service = "{kind: Service, name: s, namespace: web}";
-  const Json route = accepted_route(young, door, "a, b");
-  CHECK(takes_precedence(accepted_route(foreign, door, "b"), route));
-  CHECK(!takes_precedence(route, route));
-  CHECK(!takes_precedence(route, accepted_route(old, door, "b")));
-  CHECK(!takes_precedence(accepted_route(old, door, "c"), route));
-  CHECK(!takes_precedence(accepted_route(old, "{name: other}", "b"), route));
-  CHECK(takes_precedence(accepted_route(old, service), accepted_route(young, service)));
-  CHECK(!takes_precedence(accepted_route(foreign, service), accepted_route(young, service)));
-  Json refused = accepted_route(old, door, "b");
-  refused.erase("status");
-  CHECK(!takes_precedence(refused, route));
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "delivery/rollouts/shadowing.h"
 #include "lib/base/strings.h"
 
 namespace skerry::rollouts {
@@ -18,6 +19,28 @@ std::string lacks_route(const RouteTarget& target, const route_split::Split& spl
          (target.name.empty() ? std::string("matching ") + target.kind->name
                               : target.kind->name + (" " + in_quotes(target.name))) +
          " with a rule whose backendRefs name both " + in_quotes(split.stable) + " and " + in_quotes(split.canary);
+}
+
+// Reads the parents of `route`, and the labels of the namespaces if a listener selects by them.
+Result<RouteParents> read_parents(client::Client& client, const Json& route) {
+  RouteParents parents;
+  bool selects_namespaces = false;
+  for (const Json& reference : parents_of(route)) {
+    const std::string kind = json::str(reference, "kind", "Gateway");
+    if (kind != "Gateway" && kind != "ListenerSet") continue;
+    const std::string ns = json::str(reference, "namespace", json::str(route, {"metadata", "namespace"}));
+    const auto parent = client.get(kind == "Gateway" ? kGateways : kListenerSets, ns, json::str(reference, "name"));
+    if (!parent) continue;  // A parent that cannot be read must not stop the Rollout.
+    const Json value = (*parent)->json(), &listeners = json::list_of(json::find(value, "spec"), "listeners");
+    for (const Json& listener : listeners)
+      selects_namespaces |= json::str(listener, {"allowedRoutes", "namespaces", "from"}) == "Selector";
+    parents.listeners[parent_id(route, reference)] = listeners;
+  }
+  if (!selects_namespaces) return parents;
+  const api::List namespaces = TRY(client.list(api::kNamespaces, ""));
+  for (const api::ObjectPtr& ns : namespaces.items)
+    parents.namespace_labels[ns->meta().name] = json::find(ns->json(), {"metadata", "labels"});
+  return parents;
 }
 
 }  // namespace
@@ -59,12 +82,16 @@ Result<std::string> GatewayRoutes::load(const Json& canary) {
     }
     const auto is_used = [&](const Found& route) { return route.is_used && route.kind == &kind; };
     if (std::ranges::none_of(routes_, is_used)) continue;
+    std::map<Found*, std::vector<Json>> rivals;
     for (const api::ObjectPtr& object : all->items) {
       const Json other = object->json();
       for (Found& route : routes_)
-        if (is_used(route) && takes_precedence(other, route.value) &&
-            route_split::shares_match(route.value, other, rollout_, split))
-          route.shadowed_by = object->key();
+        if (is_used(route) && other != route.value && route_split::shares_match(route.value, other, rollout_, split))
+          rivals[&route].push_back(other);
+    }
+    for (const auto& [route, others] : rivals) {
+      const RouteParents parents = TRY(read_parents(client_, route->value));
+      route->shadowed_by = shadowing_route(route->value, others, parents);
     }
   }
   // Anyone can record a split in a route of their own, and the routes in use must not wait for those.
@@ -104,7 +131,7 @@ Status GatewayRoutes::observe(Observed& observed, bool has_leftovers) {
 std::string GatewayRoutes::why_ineffective(const Found& route) const {
   if (!is_in_effect(route.value)) return why_not_accepted(route.value);
   if (!route.shadowed_by.empty())
-    return "has the same parent and match as the older route " + in_quotes(route.shadowed_by) +
+    return "has the same listener, hostname and match as the older route " + in_quotes(route.shadowed_by) +
            ", which takes precedence";
   const route_split::Split split = route_split::splits_of(route.value)[rollout_];
   if (split.headers.empty() || route_split::has_header_rule(route.value, rollout_, split)) return "";

@@ -1,0 +1,69 @@
+#!/usr/bin/env python3
+"""Rollouts whose HTTPRoutes are shadowed by older routes, or are locked by an admission policy."""
+from delivery import *
+
+VERSION = "gateway.networking.k8s.io/v1"
+GATEWAY = "/apis/%s/namespaces/default/gateways" % VERSION
+ADMISSION = "/apis/admissionregistration.k8s.io/v1/validatingadmissionpolic"
+
+
+def routes(ns="default"):
+    return "/apis/%s/namespaces/%s/httproutes" % (VERSION, ns)
+
+
+def route(name, *services, ns="default", section="wide", hostnames=(), **metadata):
+    """Of two routes from the same second, the one whose namespace and name sort first counts as older."""
+    parent = {"name": "door", "namespace": "default"} | ({"sectionName": section} if section else {})
+    s.must("POST", routes(ns), {"apiVersion": VERSION, "kind": "HTTPRoute", "metadata": {"name": name, **metadata}, "spec": {
+        "parentRefs": [parent], "hostnames": hostnames, "rules": [{"backendRefs": [{"name": one, "port": 80} for one in services]}]}})
+
+
+def weights(name):
+    return [backend["weight"] for backend in s.must("GET", routes() + "/" + name)["spec"]["rules"][0]["backendRefs"]]
+
+
+def routing(**plugin):
+    return {"trafficRouting": {"plugins": {"argoproj-labs/gatewayAPI": plugin}}}
+
+
+def change(name, canary):
+    s.patch(ARGO + "rollouts/" + name, {"spec": {"strategy": {"canary": canary}}})
+
+
+def pause_at_half(name, replicas=1, **canary):
+    s.service(name, name)
+    s.service(name + "-next", name)
+    s.deploy(name, replicas, {"canary": {"stableService": name, "canaryService": name + "-next",
+                                         "steps": [{"setWeight": 50}, {"pause": {}}], **routing(httpRoute=name), **canary}})
+    s.becomes("the Rollout is healthy", name, "Healthy")
+    s.update(name, "two")
+    s.becomes("and its update pauses", name, "Paused")
+
+
+def is_verified(name):
+    return s.status(name)["canary"]["weights"]["verified"]
+
+
+def answers(host):
+    return {ask(IP, Host=host) for _ in range(10)}
+
+
+def listeners(host):
+    tenant = {"namespaces": {"from": "Selector", "selector": {"matchLabels": {"kubernetes.io/metadata.name": "a-tenant"}}}}
+    return [{"protocol": "HTTP", "port": 80, **one} for one in (
+        {"name": "wide", "hostname": "*.x"}, {"name": "shop", "hostname": host}, {"name": "tenant", "hostname": "t.y", "allowedRoutes": tenant})]
+
+
+s = Site(node=True)
+s.wait_node()
+s.namespace("a-tenant")
+s.until("there is a Gateway", lambda: s.admin("POST", GATEWAY, {"apiVersion": VERSION, "kind": "Gateway", "metadata": {"name": "door"}, "spec": {
+    "gatewayClassName": "skerry", "listeners": listeners("shop.y")}})[0] == 201)
+
+print("an older route on another listener does not stop a Rollout")
+route("own", "none", ns="a-tenant", section=None)
+route("older", "shop", section="shop", hostnames=["other.y"])
+route("shop", "shop", "shop-next", section="shop")
+pause_at_half("shop")
+check(is_verified("shop"), "its weight is verified")
+done()
