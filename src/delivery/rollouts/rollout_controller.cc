@@ -17,7 +17,7 @@ namespace {
 constexpr int64_t kInvalidAgain = 20;  // seconds: a quota or a webhook may change its mind, and nothing tells of it
 
 // The keys of what a Rollout names, of whatever kind; "invalid" if a template might mend it.
-// A selector of routes has the key of their namespace with an empty name.
+// For routes the key is their kind, because any route of that kind may shadow those that the Rollout uses.
 std::vector<std::string> named_by(const api::Object& object) {
   const Json rollout = object.json(), &spec = json::find(rollout, "spec");
   std::vector<std::string> keys = services_of(spec);
@@ -25,7 +25,7 @@ std::vector<std::string> named_by(const api::Object& object) {
   keys.push_back(json::str(spec, {"workloadRef", "name"}));
   for (std::string& key : keys) key = api::make_key(object.meta().ns, key);
   for (const RouteTarget& target : route_targets(strategy_of(spec), object.meta().ns))
-    keys.push_back("route " + api::make_key(target.ns, target.name));
+    keys.emplace_back(target.kind->name);
   if (api::condition_is_true(rollout, "InvalidSpec")) keys.emplace_back("invalid");
   return keys;
 }
@@ -43,7 +43,8 @@ RolloutController::RolloutController(client::AddOnContext& context, client::Even
       client_(context.client),
       events_(events),
       stamps_(context.clock),
-      queue_("rollouts", *this, context.executor, 2) {
+      queue_("rollouts", *this, context.executor, 2),
+      gateways_(client_, context.prompt, kGateways) {
   client::Cache& rollouts = context.caches.of(kRollouts);
   rollouts.add_index("names", named_by);
   rollouts.add_handler([this](auto& before, auto& after) { queue_.enqueue((after ? after : before)->key()); });
@@ -68,23 +69,29 @@ RolloutController::RolloutController(client::AddOnContext& context, client::Even
   for (const RouteKind& kind : kRouteKinds) {
     client::Cache& routes =
         route_caches_.try_emplace(kind.gvr.resource, client_, context.prompt, kind.gvr).first->second;
-    routes.add_handler([this, &rollouts](auto& before, auto& after) {
-      const api::Object& route = *(after ? after : before);
-      for (const std::string& key : rollouts_splitting(route)) queue_.enqueue(key);
-      for (const std::string& key : {route.key(), api::make_key(route.meta().ns, "")})
-        for (const auto& rollout : rollouts.by_index("names", "route " + key)) queue_.enqueue(rollout->key());
+    routes.add_handler([this, &rollouts, &kind](auto& before, auto& after) {
+      for (const std::string& key : rollouts_splitting(*(after ? after : before))) queue_.enqueue(key);
+      for (const auto& rollout : rollouts.by_index("names", kind.name)) queue_.enqueue(rollout->key());
     });
   }
+  gateways_.add_handler([this, &rollouts](auto& before, auto& after) {
+    if (before && after && before->meta().generation == after->meta().generation) return;
+    for (const RouteKind& kind : kRouteKinds)
+      for (const auto& rollout : rollouts.by_index("names", kind.name)) queue_.enqueue(rollout->key());
+  });
 }
 
 void RolloutController::stop() {
   queue_.stop();
   for (auto& entry : route_caches_) entry.second.stop();
+  gateways_.stop();
 }
 
 void RolloutController::watch_routes(const Json& spec) {
-  for (const RouteTarget& target : route_targets(strategy_of(spec), ""))
+  for (const RouteTarget& target : route_targets(strategy_of(spec), "")) {
     route_caches_.at(target.kind->gvr.resource).start();
+    gateways_.start();
+  }
 }
 
 Result<client::Outcome> RolloutController::reconcile(const client::Key& key) {
@@ -185,7 +192,7 @@ Result<Plan> RolloutController::advance(const api::Object& object, const Json& r
   }
   if (steered.has_leftovers) with_leftovers_.lock()->insert(object.key());
   else with_leftovers_.lock()->erase(object.key());
-  // No event tells that a write would succeed now, or that a route with precedence is gone.
+  // No event tells that a write would succeed now, or that a ListenerSet or a namespace's labels have changed.
   if (steered.has_leftovers || (!seen.unconfirmed.empty() && !seen.is_pending)) next.look_again(kInvalidAgain);
 
   if (next.selected != seen.selected) settling_.forget(object.key());

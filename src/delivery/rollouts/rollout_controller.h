@@ -40,6 +40,7 @@ class RolloutController final : client::Reconciler {
   client::Controller queue_;
   // By resource. Each is started by the first Rollout that uses its kind.
   std::map<std::string, client::Cache> route_caches_;
+  client::Cache gateways_;  // It is started by the first Rollout that uses a route.
 };
 
 }  // namespace skerry::rollouts
