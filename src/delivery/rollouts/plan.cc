@@ -241,14 +241,16 @@ bool Planner::weigh_by_route(const Stage& stage) {
   if (!is("abort")) resize(latest_, frozen() ? std::min(pods, latest_.replicas) : pods);
   // A full promotion switches the stable Service in the end, so it needs no working route.
   const bool ready = !is("abort") && carries(latest_, pods) && (seen_.unconfirmed.empty() || is("promoteFull"));
+  const bool skips_routes = is("promoteFull") && !seen_.unconfirmed.empty() && !seen_.is_pending;
   if (!reached) {
     // What the last canary got is not for this one: the weight goes first.
-    select("canaryService", ready && seen_.weight == 0 && (pods > 0 || replicas_ == 0) ? latest_ : *stable_);
+    const bool may_switch = seen_.weight == 0 || skips_routes;
+    select("canaryService", ready && may_switch && (pods > 0 || replicas_ == 0) ? latest_ : *stable_);
     return ready && pods == 0 && weight == 0 && seen_.weight == 0;
   }
   plan_.route = stage.route;
   if (!ready || frozen()) plan_.route.weight = borne;
-  return ready && seen_.weight == weight;
+  return ready && (seen_.weight == weight || skips_routes);
 }
 
 void Planner::take_step(size_t index, bool settled) {

@@ -26,6 +26,7 @@ struct World {
   int64_t time = 0, least_available = 0, most_pods = 1000, measurements = 1;
   std::string broken;            // the pods of this version never become available
   bool is_gateway_down = false;  // A new weight stays unconfirmed.
+  bool is_route_stuck = false;   // The route keeps its weight.
 
   explicit World(const std::string& spec) {
     seen.name = "web";
@@ -57,7 +58,7 @@ struct World {
     seen.versions = last.versions;
     seen.selected = last.selected;
     if (is_gateway_down && seen.weight != last.route.weight) seen.unconfirmed = "not accepted";
-    seen.weight = last.route.weight;
+    if (!is_route_stuck) seen.weight = last.route.weight;
     for (const WantedRun& run : last.runs)
       seen.runs.try_emplace(run.name,
                             Json{{"startedAt", std::to_string(time)},
@@ -288,6 +289,28 @@ TEST_CASE("rollouts: a weight counts only when the routes have confirmed it") {
     w.seen.unconfirmed.clear();
     CHECK(w.wait(30) == "Healthy b=4 c>b s>b");
   }
+}
+
+TEST_CASE("rollouts: a full promotion does not wait for a route that is locked or missing") {
+  World w("replicas: 2, strategy: {canary: {" + kByGateway + "steps: [{setWeight: 50}, {pause: {}}]}}");
+  CHECK(w.deploy("b") == "Paused a=2 b=1 c>b s>a 50%");
+  w.is_route_stuck = true;
+  w.seen.unconfirmed = "cannot be changed";
+  SUBCASE("it is locked") {
+    w.order(Order::kPromoteFully);
+    CHECK(w.wait(30) == "Progressing b=2 c>b s>b 50%");
+  }
+  SUBCASE("it is locked with the weight of an earlier canary") {
+    w.deploy("x");
+    w.order(Order::kPromoteFully);
+    CHECK(w.wait(30) == "Progressing x=2 c>x s>x 50%");
+  }
+  SUBCASE("it is missing") {
+    w.seen.weight = 0;
+    w.order(Order::kPromoteFully);
+    CHECK(w.wait(30) == "Progressing b=2 c>b s>b");
+  }
+  CHECK(w.seen.status["canary"]["weights"]["verified"] == false);
 }
 
 TEST_CASE("rollouts: blue-green") {

@@ -76,4 +76,31 @@ s.until("a wider listener ends it", lambda: is_verified("shop"))
 s.patch(GATEWAY + "/door", {"spec": {"listeners": listeners("shop.y")}})
 s.becomes("and a change of the Gateway alone starts it again", "shop", "Paused", words='older route "default/older"')
 s.must("DELETE", ARGO + "rollouts/shop")
+
+print("a full promotion with a locked route")
+s.must("POST", ADMISSION + "ies", {"metadata": {"name": "locked"}, "spec": {
+    "matchConstraints": {"resourceRules": [{"apiGroups": ["gateway.networking.k8s.io"], "apiVersions": ["*"], "operations": ["UPDATE"], "resources": ["httproutes"]}]},
+    "validations": [{"expression": "!has(object.metadata.labels) || !('locked' in object.metadata.labels) || object.spec == oldObject.spec"}]}})
+s.must("POST", ADMISSION + "ybindings", {"metadata": {"name": "locked"}, "spec": {"policyName": "locked", "validationActions": ["Deny"]}})
+
+
+def lock(name, ns="default"):
+    path = routes(ns) + "/" + name
+    s.patch(path, {"metadata": {"labels": {"locked": "yes"}}})
+    s.until("the route is locked", lambda: s.admin("PUT", path + "?dryRun=All", s.must("GET", path) | {"spec": {}})[0] == 422)
+
+
+def unlock(name):
+    s.patch(routes() + "/" + name, {"metadata": {"labels": {"locked": None}}})
+
+
+route("full", "full", "full-next", hostnames=["full.x"])
+pause_at_half("full", scaleDownDelaySeconds=2)
+lock("full")
+s.rollout("promote", "full", "--full")
+s.becomes("it replaces the stable version, but is not healthy", "full", "Progressing", {2: 1}, words="cannot be changed")
+s.until("both Services lead to the new version", lambda: weights("full") == [50, 50] and answers("full.x") == {"two"})
+unlock("full")
+s.becomes("it is healthy when the route can be written", "full", "Healthy")
+s.must("DELETE", ARGO + "rollouts/full")
 done()
