@@ -101,6 +101,14 @@ Result<std::string> GatewayRoutes::load(const Json& canary) {
   return std::string();
 }
 
+// Anyone can record a split in a route of their own, so the annotation alone does not make it the Rollout's route.
+bool GatewayRoutes::is_own(const Found& route, const Json& canary) const {
+  if (route.is_used) return true;
+  const std::string ns = json::str(route.value, {"metadata", "namespace"});
+  return (ns == api::split_key(rollout_).first || ns == json::str(gateway_plugin(canary), "namespace")) &&
+         route_split::can_split(route.value, rollout_, route_split::splits_of(route.value)[rollout_]);
+}
+
 Status GatewayRoutes::observe(Observed& observed, bool has_leftovers) {
   const Json &canary = strategy_of(observed.spec), &reported = json::find(observed.status, {"canary", "weights"});
   if (gateway_plugin(canary).is_null() && !reported.contains("verified") && !has_leftovers) return {};
@@ -120,8 +128,8 @@ Status GatewayRoutes::observe(Observed& observed, bool has_leftovers) {
       if (const std::string why = why_ineffective(route); !why.empty())
         observed.unconfirmed = route.title() + " " + why;
   for (const Found& route : routes_) {
-    if (!route.is_used || !observed.unconfirmed.empty()) continue;
-    const std::string why = why_pending(route, canary, observed.weight);
+    if (!is_own(route, canary) || !observed.unconfirmed.empty()) continue;
+    const std::string why = route.is_used ? why_pending(route, canary, observed.weight) : "has not been released yet";
     observed.is_pending = !why.empty();
     if (observed.is_pending) observed.unconfirmed = route.title() + " " + why;
   }
@@ -155,8 +163,10 @@ GatewayRoutes::Steered GatewayRoutes::steer(const Json& canary, const Route& rou
     const Status written = write(found, found.is_used ? std::optional(split_for(canary, wanted)) : std::nullopt);
     if (written) continue;
     if (!found.is_used) steered.has_leftovers = true;
-    else if (written.error().is(Reason::kConflict)) steered.conflict = written;
-    else steered.refused = found.title() + " cannot be changed: " + written.error().message;
+    if (!is_own(found, canary)) continue;
+    const char* problem = found.is_used ? " cannot be changed: " : " is no longer used, but cannot be released: ";
+    if (written.error().is(Reason::kConflict)) steered.conflict = written;
+    else steered.refused = found.title() + problem + written.error().message;
   }
   return steered;
 }

@@ -20,7 +20,7 @@ class GatewayRoutes {
   Status observe(Observed& observed, bool has_leftovers);
 
   struct Steered {
-    std::string refused{};       // Why a route that the Rollout uses could not be written.
+    std::string refused{};       // Why one of the Rollout's own routes could not be written.
     Status conflict{};           // Such a route has changed since it was read.
     bool has_leftovers = false;  // A route that it does not use could not be released.
   };
@@ -45,6 +45,8 @@ class GatewayRoutes {
 
   // Returns what is wrong with the first target that has no usable route.
   Result<std::string> load(const Json& canary);
+  // Whether the Rollout uses the route, or has left a split in it and it is in the Rollout's or the plugin's namespace.
+  bool is_own(const Found& route, const Json& canary) const;
   // Both return the rest of a sentence about the route, or nothing.
   std::string why_ineffective(const Found& route) const;
   std::string why_pending(const Found& route, const Json& canary, int64_t weight) const;

@@ -30,7 +30,7 @@ void put_condition(Json& status, const char* type, const char* value, const char
 bool uses_routes(const Observed& seen) { return !gateway_plugin(strategy_of(seen.spec)).is_null(); }
 
 bool waits_for_routes(const Observed& seen, const Plan& plan) {
-  return uses_routes(seen) && (!seen.unconfirmed.empty() || plan.route.weight != seen.weight);
+  return !seen.unconfirmed.empty() || (uses_routes(seen) && plan.route.weight != seen.weight);
 }
 
 // For routes, it is the last weight that their parents have accepted.
