@@ -171,12 +171,16 @@ GatewayRoutes::Steered GatewayRoutes::steer(const Json& canary, const Route& rou
   return steered;
 }
 
-Status GatewayRoutes::abort() {
+Status GatewayRoutes::abort(bool keeps_weight) {
   TRY(load(Json()));
   Status result;
   for (const Found& found : routes_) {
-    const route_split::Split was = route_split::splits_of(found.value)[rollout_];
-    const Status written = write(found, route_split::Split{was.stable, was.canary, 0, was.total});
+    route_split::Split split = route_split::splits_of(found.value)[rollout_];
+    split.headers = Json();
+    if (!keeps_weight) split.weight = 0;
+    Status written = write(found, split);
+    if (written && split.weight > 0)
+      written = Error(Reason::kConflict, "the canary keeps its weight until the stable version's pods are available");
     if (result) result = written;
   }
   return result;

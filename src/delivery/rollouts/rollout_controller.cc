@@ -135,20 +135,29 @@ Result<client::Outcome> RolloutController::reconcile(const client::Key& key) {
   return client::Outcome{seconds(plan.again_s)};
 }
 
-// For an invalid Rollout, which has no plan. With dynamicStableScale, the stable version needs its pods back.
+// For an invalid Rollout, which has no plan. With dynamicStableScale, the requests wait for the stable version's pods.
 Status RolloutController::abort_routes(const api::Object& object, const Json& rollout) {
-  const Status aborted = GatewayRoutes(client_, object.key()).abort();
+  const Json& canary = strategy_of(json::find(rollout, "spec"));
+  const Result<bool> is_available = scale_up_stable(object, rollout);
+  const bool keeps_weight = json::boolean(canary, "dynamicStableScale") && !(is_available && *is_available);
+  const Status aborted = GatewayRoutes(client_, object.key()).abort(keeps_weight);
+  if (!is_available) return is_available.error();
+  return aborted;
+}
+
+// Returns whether all the replicas of the stable version are available.
+Result<bool> RolloutController::scale_up_stable(const api::Object& object, const Json& rollout) {
   const int64_t replicas = json::integer(json::find(rollout, "spec"), "replicas", 1);
   for (const auto& set : TRY(list_owned(client_, api::kReplicaSets, object.meta()))) {
     const Json value = set->json();
-    if (json::str(value, {"metadata", "labels", kHashLabel}) != json::str(rollout, {"status", "stableRS"}) ||
-        json::integer(value, {"spec", "replicas"}) >= replicas)
-      continue;
+    if (json::str(value, {"metadata", "labels", kHashLabel}) != json::str(rollout, {"status", "stableRS"})) continue;
+    if (json::integer(value, {"spec", "replicas"}) >= replicas)
+      return json::integer(value, {"status", "availableReplicas"}) >= replicas;
     Json patch;
     patch["spec"]["replicas"] = replicas;
     TRY(client_.patch(api::kReplicaSets, set->meta().ns, set->meta().name, api::PatchType::kMerge, std::move(patch)));
   }
-  return aborted;
+  return false;
 }
 
 Result<Plan> RolloutController::advance(const api::Object& object, const Json& rollout) {

@@ -24,6 +24,7 @@ class RolloutController final : client::Reconciler {
   Result<Plan> advance(const api::Object& object, const Json& rollout);
   void watch_routes(const Json& spec);
   Status abort_routes(const api::Object& object, const Json& rollout);
+  Result<bool> scale_up_stable(const api::Object& object, const Json& rollout);
   Status release_services(const client::Key& key, const std::vector<std::string>& kept);
   Result<Json> run_for(const Json& rollout, const Json& analysis, bool must_end, const std::string& hash);
   Status check_analyses(const Json& rollout, const std::string& hash);
