@@ -171,7 +171,7 @@ GatewayRoutes::Steered GatewayRoutes::steer(const Json& canary, const Route& rou
   return steered;
 }
 
-Status GatewayRoutes::abort(bool keeps_weight) {
+Status GatewayRoutes::abort(const Json& canary, bool keeps_weight) {
   TRY(load(Json()));
   Status result;
   for (const Found& found : routes_) {
@@ -181,7 +181,7 @@ Status GatewayRoutes::abort(bool keeps_weight) {
     Status written = write(found, split);
     if (written && split.weight > 0)
       written = Error(Reason::kConflict, "the canary keeps its weight until the stable version's pods are available");
-    if (result) result = written;
+    if (result && is_own(found, canary)) result = written;
   }
   return result;
 }

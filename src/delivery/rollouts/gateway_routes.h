@@ -26,10 +26,11 @@ class GatewayRoutes {
   };
   // Also releases the routes that the Rollout no longer uses.
   Steered steer(const Json& canary, const Route& route);
-  // Sets the canary's weight to zero and removes its header rules, without the spec. The splits stay recorded, so that
-  // an Application does not restore the weights in git. With `keeps_weight`, it only removes the header rules, and
-  // fails while the canary has weight.
-  Status abort(bool keeps_weight);
+  // Sets the canary's weight to zero and removes its header rules, even if the spec is invalid. The splits stay
+  // recorded, so that an Application does not restore the weights in git. With `keeps_weight`, it only removes the
+  // header rules, and fails while the canary has weight. Only the Rollout's own routes can make it fail; `canary` tells
+  // their namespace.
+  Status abort(const Json& canary, bool keeps_weight);
   // For a Rollout that is gone: gives the requests of all its routes back to the stable Service.
   Status release();
 

@@ -140,7 +140,7 @@ Status RolloutController::abort_routes(const api::Object& object, const Json& ro
   const Json& canary = strategy_of(json::find(rollout, "spec"));
   const Result<bool> is_available = scale_up_stable(object, rollout);
   const bool keeps_weight = json::boolean(canary, "dynamicStableScale") && !(is_available && *is_available);
-  const Status aborted = GatewayRoutes(client_, object.key()).abort(keeps_weight);
+  const Status aborted = GatewayRoutes(client_, object.key()).abort(canary, keeps_weight);
   if (!is_available) return is_available.error();
   return aborted;
 }
