@@ -11,6 +11,7 @@
 #include "delivery/gitops/applications/tolerance.h"
 #include "delivery/render/flux_options.h"
 #include "delivery/render/objects.h"
+#include "delivery/route_split/split.h"
 #include "kube/api/application.h"
 #include "kube/api/pod.h"
 #include "kube/api/scaled_object.h"
@@ -548,6 +549,9 @@ Status Account::try_to_create(Json object, bool secretive) {
 Result<Json> Account::apply(Json object, bool secretive, bool dry_run) {
   if (const std::string name = service_account_of(object); !name.empty()) set_service_account(object, name);
   object["metadata"]["annotations"][kApplicationMark] = key_;
+  // Only Rollouts may record splits, also in a route that is being created.
+  if (json::str(object, "apiVersion").starts_with("gateway.networking.k8s.io/"))
+    object["metadata"]["annotations"].erase(route_split::kAnnotation);
   api::Request request;
   request.verb = api::Verb::kPatch;
   request.patch_type = api::PatchType::kApply;

@@ -48,8 +48,8 @@ def service_version():
     return s.get(CORE + "services/shop")["metadata"]["resourceVersion"]
 
 
-def route(*rules):
-    return {"route.yaml": manifest(VERSION, "HTTPRoute", "shop", spec={"parentRefs": [{"name": "door"}], "hostnames": ["shop"], "rules": list(rules)})}
+def route(*rules, notes=None):
+    return {"route.yaml": manifest(VERSION, "HTTPRoute", "shop", notes or {}, spec={"parentRefs": [{"name": "door"}], "hostnames": ["shop"], "rules": list(rules)})}
 
 
 def routing(**plugin):
@@ -113,9 +113,12 @@ Follower.becomes(s, "which is no drift", "Synced")
 
 print("a canary by routes of the Gateway API, of which the HTTPRoute comes from git")
 answers.clear()
-s.push(route(BOTH, PREVIEW) | {"ingress.yaml": None, "budget.yaml": None, "scaler.yaml": None, "gateway.yaml": manifest(VERSION, "Gateway", "door", spec={
+FORGED = {"skerry.io/traffic-splits": json.dumps({"default/forged": {"stable": "a", "canary": "b", "weight": 50, "total": 100}})}
+s.push(route(BOTH, PREVIEW, notes=FORGED) | {"ingress.yaml": None, "budget.yaml": None, "scaler.yaml": None, "gateway.yaml": manifest(VERSION, "Gateway", "door", spec={
     "gatewayClassName": "skerry", "listeners": [{"name": "http", "protocol": "HTTP", "port": 80}]})})
 s.until("the Ingress and the autoscaler are gone", lambda: not s.kubectl("get", "hpa,ingress", "-o", "name").strip())
+s.until("the route is there", lambda: s.get(SHOP))
+check("default/forged" not in json.dumps(s.get(SHOP)), "git cannot record a split when it creates a route")
 s.deploy("shop", 1, {"canary": {"stableService": "shop", "canaryService": "shop-next", "steps": [
     {"setHeaderRoute": STAFF}, {"setWeight": 20}, {"pause": {}}], **routing(httpRoute="shop", grpcRouteSelector={"matchLabels": {"app": "shop"}})}})
 s.becomes("a selector without a route is named", "shop", "Progressing", words="grpcRouteSelector: the namespace default has no matching GRPCRoute")
