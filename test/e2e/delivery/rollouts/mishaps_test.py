@@ -114,11 +114,13 @@ Follower.becomes(s, "which is no drift", "Synced")
 print("a canary by routes of the Gateway API, of which the HTTPRoute comes from git")
 answers.clear()
 FORGED = {"skerry.io/traffic-splits": json.dumps({"default/forged": {"stable": "a", "canary": "b", "weight": 50, "total": 100}})}
+since = s.get(ROUTES + "httproutes")["metadata"]["resourceVersion"]
 s.push(route(BOTH, PREVIEW, notes=FORGED) | {"ingress.yaml": None, "budget.yaml": None, "scaler.yaml": None, "gateway.yaml": manifest(VERSION, "Gateway", "door", spec={
     "gatewayClassName": "skerry", "listeners": [{"name": "http", "protocol": "HTTP", "port": 80}]})})
 s.until("the Ingress and the autoscaler are gone", lambda: not s.kubectl("get", "hpa,ingress", "-o", "name").strip())
 s.until("the route is there", lambda: s.get(SHOP))
-check("default/forged" not in json.dumps(s.get(SHOP)), "git cannot record a split when it creates a route")
+watch = sh(*s.command("get", "--raw", ROUTES + "httproutes?watch=1&timeoutSeconds=1&resourceVersion=" + since)).stdout
+check('"ADDED"' in watch and "default/forged" not in watch, "git cannot record a split when it creates a route")
 s.deploy("shop", 1, {"canary": {"stableService": "shop", "canaryService": "shop-next", "steps": [
     {"setHeaderRoute": STAFF}, {"setWeight": 20}, {"pause": {}}], **routing(httpRoute="shop", grpcRouteSelector={"matchLabels": {"app": "shop"}})}})
 s.becomes("a selector without a route is named", "shop", "Progressing", words="grpcRouteSelector: the namespace default has no matching GRPCRoute")

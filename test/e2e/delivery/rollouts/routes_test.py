@@ -1,6 +1,9 @@
 #!/usr/bin/env python3
 """Rollouts whose HTTPRoutes are shadowed by older routes, or are locked by an admission policy."""
-from delivery import *
+import json
+
+from delivery import ARGO, Site, ask
+from lib.server import IP, check, done
 
 VERSION = "gateway.networking.k8s.io/v1"
 GATEWAY = "/apis/%s/namespaces/default/gateways" % VERSION
