@@ -20,15 +20,17 @@ class GatewayRoutes {
   Status observe(Observed& observed, bool has_leftovers);
 
   struct Steered {
-    std::string refused{};       // Why a route that the Rollout uses could not be written.
+    std::string refused{};       // Why one of the Rollout's own routes could not be written.
     Status conflict{};           // Such a route has changed since it was read.
     bool has_leftovers = false;  // A route that it does not use could not be released.
   };
   // Also releases the routes that the Rollout no longer uses.
   Steered steer(const Json& canary, const Route& route);
-  // Sets the canary's weight to zero and removes its header rules, without the spec. The splits stay recorded, so that
-  // an Application does not restore the weights in git.
-  Status abort();
+  // Sets the canary's weight to zero and removes its header rules, even if the spec is invalid. The splits stay
+  // recorded, so that an Application does not restore the weights in git. With `keeps_weight`, it only removes the
+  // header rules, and fails while the canary has weight. Only the Rollout's own routes can make it fail; `canary` tells
+  // their namespace.
+  Status abort(const Json& canary, bool keeps_weight);
   // For a Rollout that is gone: gives the requests of all its routes back to the stable Service.
   Status release();
 
@@ -45,6 +47,8 @@ class GatewayRoutes {
 
   // Returns what is wrong with the first target that has no usable route.
   Result<std::string> load(const Json& canary);
+  // Whether the Rollout uses the route, or has left a split in it and it is in the Rollout's or the plugin's namespace.
+  bool is_own(const Found& route, const Json& canary) const;
   // Both return the rest of a sentence about the route, or nothing.
   std::string why_ineffective(const Found& route) const;
   std::string why_pending(const Found& route, const Json& canary, int64_t weight) const;

@@ -24,6 +24,7 @@ class RolloutController final : client::Reconciler {
   Result<Plan> advance(const api::Object& object, const Json& rollout);
   void watch_routes(const Json& spec);
   Status abort_routes(const api::Object& object, const Json& rollout);
+  Result<bool> scale_up_stable(const api::Object& object, const Json& rollout);
   Status release_services(const client::Key& key, const std::vector<std::string>& kept);
   Result<Json> run_for(const Json& rollout, const Json& analysis, bool must_end, const std::string& hash);
   Status check_analyses(const Json& rollout, const std::string& hash);
@@ -40,6 +41,7 @@ class RolloutController final : client::Reconciler {
   client::Controller queue_;
   // By resource. Each is started by the first Rollout that uses its kind.
   std::map<std::string, client::Cache> route_caches_;
+  client::Cache gateways_;  // It is started by the first Rollout that uses a route.
 };
 
 }  // namespace skerry::rollouts

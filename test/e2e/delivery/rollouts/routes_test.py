@@ -1,0 +1,146 @@
+#!/usr/bin/env python3
+"""Rollouts whose HTTPRoutes are shadowed by older routes, or are locked by an admission policy."""
+import json
+
+from delivery import ARGO, Site, ask
+from lib.server import IP, check, done
+
+VERSION = "gateway.networking.k8s.io/v1"
+GATEWAY = "/apis/%s/namespaces/default/gateways" % VERSION
+ADMISSION = "/apis/admissionregistration.k8s.io/v1/validatingadmissionpolic"
+
+
+def routes(ns="default"):
+    return "/apis/%s/namespaces/%s/httproutes" % (VERSION, ns)
+
+
+def route(name, *services, ns="default", section="wide", hostnames=(), **metadata):
+    """Of two routes from the same second, the one whose namespace and name sort first counts as older."""
+    parent = {"name": "door", "namespace": "default"} | ({"sectionName": section} if section else {})
+    s.must("POST", routes(ns), {"apiVersion": VERSION, "kind": "HTTPRoute", "metadata": {"name": name, **metadata}, "spec": {
+        "parentRefs": [parent], "hostnames": hostnames, "rules": [{"backendRefs": [{"name": one, "port": 80} for one in services]}]}})
+
+
+def weights(name):
+    return [backend["weight"] for backend in s.must("GET", routes() + "/" + name)["spec"]["rules"][0]["backendRefs"]]
+
+
+def routing(**plugin):
+    return {"trafficRouting": {"plugins": {"argoproj-labs/gatewayAPI": plugin}}}
+
+
+def change(name, canary):
+    s.patch(ARGO + "rollouts/" + name, {"spec": {"strategy": {"canary": canary}}})
+
+
+def pause_at_half(name, replicas=1, **canary):
+    s.service(name, name)
+    s.service(name + "-next", name)
+    s.deploy(name, replicas, {"canary": {"stableService": name, "canaryService": name + "-next",
+                                         "steps": [{"setWeight": 50}, {"pause": {}}], **routing(httpRoute=name), **canary}})
+    s.becomes("the Rollout is healthy", name, "Healthy")
+    s.update(name, "two")
+    s.becomes("and its update pauses", name, "Paused")
+
+
+def is_verified(name):
+    return s.status(name)["canary"]["weights"]["verified"]
+
+
+def answers(host):
+    return {ask(IP, Host=host) for _ in range(10)}
+
+
+def listeners(host):
+    tenant = {"namespaces": {"from": "Selector", "selector": {"matchLabels": {"kubernetes.io/metadata.name": "a-tenant"}}}}
+    return [{"protocol": "HTTP", "port": 80, **one} for one in (
+        {"name": "wide", "hostname": "*.x"}, {"name": "shop", "hostname": host}, {"name": "tenant", "hostname": "t.y", "allowedRoutes": tenant})]
+
+
+s = Site(node=True)
+s.wait_node()
+s.namespace("a-tenant")
+s.until("there is a Gateway", lambda: s.admin("POST", GATEWAY, {"apiVersion": VERSION, "kind": "Gateway", "metadata": {"name": "door"}, "spec": {
+    "gatewayClassName": "skerry", "listeners": listeners("shop.y")}})[0] == 201)
+
+print("an older route on another listener does not stop a Rollout")
+route("own", "none", ns="a-tenant", section=None)
+route("older", "shop", section="shop", hostnames=["other.y"])
+route("shop", "shop", "shop-next", section="shop")
+pause_at_half("shop")
+check(is_verified("shop"), "its weight is verified")
+
+print("a paused Rollout notices shadowing")
+s.patch(routes() + "/older", {"spec": {"hostnames": ["shop.y"]}})
+s.becomes("when an older route takes the listener's hostname", "shop", "Paused", words='older route "default/older"')
+s.until("so that the canary gets no requests", lambda: answers("shop.y") == {"one"})
+s.patch(GATEWAY + "/door", {"spec": {"listeners": listeners("*.y")}})
+s.until("a wider listener ends it", lambda: is_verified("shop"))
+s.patch(GATEWAY + "/door", {"spec": {"listeners": listeners("shop.y")}})
+s.becomes("and a change of the Gateway alone starts it again", "shop", "Paused", words='older route "default/older"')
+s.must("DELETE", ARGO + "rollouts/shop")
+
+print("a full promotion with a locked route")
+s.must("POST", ADMISSION + "ies", {"metadata": {"name": "locked"}, "spec": {
+    "matchConstraints": {"resourceRules": [{"apiGroups": ["gateway.networking.k8s.io"], "apiVersions": ["*"], "operations": ["UPDATE"], "resources": ["httproutes"]}]},
+    "validations": [{"expression": "!has(object.metadata.labels) || !('locked' in object.metadata.labels) || object.spec == oldObject.spec"}]}})
+s.must("POST", ADMISSION + "ybindings", {"metadata": {"name": "locked"}, "spec": {"policyName": "locked", "validationActions": ["Deny"]}})
+
+
+def lock(name, ns="default"):
+    path = routes(ns) + "/" + name
+    s.patch(path, {"metadata": {"labels": {"locked": "yes"}}})
+    s.until("the route is locked", lambda: s.admin("PUT", path + "?dryRun=All", s.must("GET", path) | {"spec": {}})[0] == 422)
+
+
+def unlock(name):
+    s.patch(routes() + "/" + name, {"metadata": {"labels": {"locked": None}}})
+
+
+route("full", "full", "full-next", hostnames=["full.x"])
+pause_at_half("full", scaleDownDelaySeconds=2)
+lock("full")
+s.rollout("promote", "full", "--full")
+s.becomes("it replaces the stable version, but is not healthy", "full", "Progressing", {2: 1}, words="cannot be changed")
+s.until("both Services lead to the new version", lambda: weights("full") == [50, 50] and answers("full.x") == {"two"})
+unlock("full")
+s.becomes("it is healthy when the route can be written", "full", "Healthy")
+s.must("DELETE", ARGO + "rollouts/full")
+
+print("a locked route that the Rollout no longer uses")
+route("left", "left", "left-next", hostnames=["left.x"])
+route("moved", "left", "left-next", hostnames=["moved.x"])
+pause_at_half("left")
+lock("left")
+change("left", routing(httpRoute="moved"))
+s.becomes("is reported", "left", "Paused", words='HTTPRoute "left" is no longer used, but cannot be released')
+check(not is_verified("left"), "and the weight is not verified")
+s.update("left", "three")
+s.until("the next version gets a pod", lambda: s.status("left")["availableReplicas"] == 3)
+s.until("but no requests", lambda: answers("left.x") == {"one"})
+s.becomes("while the route is locked", "left", "Progressing", words="cannot be released")
+unlock("left")
+s.becomes("the update goes on when the route is released", "left", "Paused")
+check(weights("left") == [100, 0], "which then leads to the stable Service")
+s.must("DELETE", ARGO + "rollouts/left")
+
+print("an abort with an invalid spec and dynamicStableScale")
+route("back", "back", "back-next", hostnames=["back.x"])
+pause_at_half("back", 2, dynamicStableScale=True)
+s.becomes("the stable version has half of its pods", "back", "Paused", {1: 1, 2: 1})
+s.until("and the other pod is gone", lambda: s.status("back")["replicas"] == 2)
+s.patch("/api/v1/nodes/node-1", {"spec": {"unschedulable": True}})
+change("back", routing(tcpRoute="x"))
+s.becomes("the spec is invalid", "back", "Degraded", words="InvalidSpec")
+route("forged", "back", ns="a-tenant", section="none", annotations={"skerry.io/traffic-splits": json.dumps({
+    "default/back": {"stable": "back", "canary": "back-next", "weight": 0, "total": 100}})})
+s.patch(routes("a-tenant") + "/forged", {"spec": {"rules": [{"backendRefs": [
+    {"name": one, "namespace": "default", "port": 80} for one in ("back", "back-next")]}]}})
+lock("forged", "a-tenant")
+s.rollout("abort", "back")
+s.becomes("the abort scales the stable version up", "back", "Degraded", {1: 2, 2: 1}, words="the canary keeps its weight")
+check(weights("back") == [50, 50], "and waits for its pods")
+s.patch("/api/v1/nodes/node-1", {"spec": {"unschedulable": False}})
+s.until("before it moves the requests", lambda: weights("back") == [100, 0])
+s.until("a locked route of another namespace does not make it incomplete", lambda: "incomplete" not in s.status("back")["message"])
+done()
