@@ -27,6 +27,7 @@ UPDATED = {
     "discovery.k8s.io/v1/endpointslices/default/kubernetes": ["endpoints", "metadata.generation", "metadata.annotations.skerry.io/servers"],
     "policy/v1/poddisruptionbudgets/": ["status"],
     "skerry.io/v1/": ["status"],
+    "skerry.io/v1/networkidentities/": ["metadata.generation"],  # The server adds the pod's service account.
     "v1/configmaps/kube-system/site-status": ["data.link"],
     "v1/endpoints/default/kubernetes": ["subsets.addresses"],
     "v1/events/": ["count", "lastTimestamp"],
@@ -45,11 +46,12 @@ UNKNOWN_TO_LAST_RELEASE = {
                                       "status.damagedBackups", "status.claimsLeftOut", "status.missingBackups", "status.lostBackup",
                                       "status.deferred", "status.unreachableSince", "status.pruneError", "status.partlyDeletedBackups"],
     "skerry.io/v1/fleets/": ["status.notes", "status.undelivered"],
+    "skerry.io/v1/networkidentities/": ["spec.serviceAccount"],
     "skerry.io/v1/sites/": ["status.causes.application", "status.causes.since", "status.claimsListed", "status.heldUntil"],
     "skerry.io/v1/sources/": ["status.fetchedBy"],
     # It derives these roles from its own built-in CRDs.
     **{"rbac.authorization.k8s.io/v1/clusterroles//" + role: [
-        f"rules.{verb} {kind} *" for kind in ("keda.sh scaledobjects", "autoscaling.k8s.io verticalpodautoscalers")
+        f"rules.{verb} {kind} *" for kind in ("keda.sh scaledobjects", "autoscaling.k8s.io verticalpodautoscalers", "security.istio.io authorizationpolicies")
         for verb in ("get", "list", "watch", "create", "delete", "deletecollection", "patch", "update")]
        for role in ("admin", "edit", "view", "skerry:aggregate-to-")},
 }
@@ -156,9 +158,10 @@ def _as_sets(key: str, item: Any) -> Any:
     return {**item, "rules": permissions}
 
 
-def _is_new_schema(key: str, path: str, change: str, rolled_back: bool) -> bool:
-    """Each build installs its own schemas of Skerry's CRDs. They may differ in descriptions, and the later one may add fields."""
-    if "/customresourcedefinitions/" not in key or not key.endswith(".skerry.io"):
+def _is_new_schema(key: str, item: dict[str, Any], path: str, change: str, rolled_back: bool) -> bool:
+    """Each build installs its own schemas of the built-in CRDs. They may differ in descriptions, and the later one may add fields."""
+    is_built_in = key.endswith(".skerry.io") or "skerry.io/built-in" in item["metadata"].get("labels", {})
+    if "/customresourcedefinitions/" not in key or not is_built_in:
         return False
     if path.startswith(SCHEMA):
         pairs = [pair[::-1] if rolled_back else pair for pair in WIDENED_PATTERNS]
@@ -183,7 +186,7 @@ def differences(before: Objects, after: Objects, rolled_back: bool = False) -> l
             allowed += tuple(field + "." for prefix, fields in UNKNOWN_TO_LAST_RELEASE.items() if key.startswith(prefix) for field in fields)
         pair = (_as_sets(key, item), _as_sets(key, after[key])) if updated else (item, after[key])
         found += [f"{key}: {path} {what}" for path, what in lost_values(*pair)
-                  if not (path + ".").startswith(allowed) and not (updated and _is_new_schema(key, path, what, rolled_back))]
+                  if not (path + ".").startswith(allowed) and not (updated and _is_new_schema(key, item, path, what, rolled_back))]
     return found
 
 

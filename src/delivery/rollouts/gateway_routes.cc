@@ -95,7 +95,7 @@ Result<std::string> GatewayRoutes::load(const Json& canary) {
     }
   }
   // Anyone can record a split in a route of their own, and the routes in use must not wait for those.
-  std::ranges::stable_partition(routes_, &Found::is_used);
+  std::stable_partition(routes_.begin(), routes_.end(), [](const Found& route) { return route.is_used; });
   for (const RouteTarget& target : targets)
     if (!met.contains(&target)) return lacks_route(target, split);
   return std::string();
