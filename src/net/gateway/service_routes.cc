@@ -6,6 +6,7 @@
 
 #include "kube/api/gateway.h"
 #include "kube/api/mesh.h"
+#include "lib/base/ip_address.h"
 #include "net/proxy/mesh_services.h"
 
 namespace skerry::gateway {

@@ -44,6 +44,7 @@ class Pipe : public Wire {
   void on_closed() override {
     if (Pipe* other = part()) other->let_go();
   }
+  Wire& delivering_wire() override { return other_ != nullptr ? *other_ : *this; }
   MonoTime deadline() const override {
     if (!of_mesh_) return std::max(heard_, wrote_) + kRelayIdles;
     return transport_.tls() ? std::max(heard_, checked_) + kCheckTunnelEvery : MonoTime::max();

@@ -10,7 +10,7 @@ namespace {
 
 using Io = http::Transport::Io;
 constexpr size_t kReadBytes = 32 << 10, kTlsBytes = 24 << 10, kHandshakeBytes = 48 << 10, kBufferKept = 1 << 10;
-constexpr seconds kLinger{2}, kLastWrite{60}, kDiscardFor{5};
+constexpr seconds kLinger{2}, kLastWrite{60}, kDiscardFor{30};
 constexpr milliseconds kCheckDeliveryEvery{250};
 
 void drop_front(std::string& buffer, size_t bytes) {
@@ -116,42 +116,54 @@ void Wire::on_ready(uint32_t events) {
 void Wire::on_deadline() { wires_.loop.wake(shared_from_this()); }
 
 void Wire::on_wake() {
-  if (!closed_ && due() <= now()) leaving_ || discard_until_ <= now() ? close() : on_late();
+  if (!closed_ && due() <= now()) leaving_ ? close() : on_late();
   want_turn();
   wires_.take_turns();
 }
 
 MonoTime Wire::due() const {
-  if (!leaving_) return std::min(deadline(), discard_until_);
+  if (!leaving_) return deadline();
   // No event tells of the last acknowledgement.
   if (is_exact_) return now() + kCheckDeliveryEvery;
   return wrote_ + (out_.empty() ? kLinger : kLastWrite);
 }
 
-bool Wire::has_left(bool has_discarded_input) {
+size_t Wire::undelivered() const { return out_.size() + peer_state(transport_.fd()).unacknowledged; }
+
+bool Wire::has_left() const {
   if (broken_ || !is_exact_) return broken_ || (ended_ && out_.empty());
-  const PeerState peer = peer_state(transport_.fd());
-  const size_t undelivered = out_.size() + peer.unacknowledged;
-  if (peer.closed || (undelivered == 0 && ending_ == output_ended_)) return true;
-  if (std::exchange(undelivered_, undelivered) > undelivered) discard_until_ = MonoTime::max();
-  if (has_discarded_input) note_discarded();
-  return now() >= discard_until_;
+  return peer_state(transport_.fd()).closed || (undelivered() == 0 && ending_ == output_ended_);
 }
 
 // A peer that writes and does not read must learn that its data goes nowhere, although some still waits for it.
-void Wire::note_discarded() { discard_until_ = std::min(discard_until_, now() + kDiscardFor); }
+void Wire::note_discarded() {
+  if (!is_exact_ || discard_until_ != MonoTime::max()) return;
+  discard_until_ = now() + kDiscardFor;
+  undelivered_before_ = delivering_wire().undelivered();
+}
+
+void Wire::close_if_stalled() {
+  if (now() < discard_until_) return;
+  discard_until_ = MonoTime::max();
+  const std::shared_ptr<Wire> delivering = delivering_wire().shared_from_this();
+  if (delivering->undelivered() != undelivered_before_) return;
+  delivering->close();
+  close();
+}
 
 void Wire::turn() {
   if (!established_) establish();
   const std::string_view input = read();
-  const bool discards = leaving_ && !input.empty();
+  if (leaving_ && !input.empty()) note_discarded();
   const size_t used = leaving_ ? input.size() : work(input);
   if (closed_) return;
   if (used > 0 && !leaving_) discard_until_ = MonoTime::max();
   if (in_.empty()) in_ = input.substr(used);
   else drop_front(in_, used);
   flush();
-  if (leaving_ && has_left(discards)) return close();
+  close_if_stalled();
+  if (closed_) return;
+  if (leaving_ && has_left()) return close();
   wait_for_more();
 }
 
@@ -194,7 +206,7 @@ void Wire::flush() {
     else if (io == Io::kWantWrite) writable_ = false;
     else broken_ = true, want_turn();
   }
-  if (is_exact_ && broken_ && written < out_.size()) note_discarded();
+  if (broken_ && written < out_.size()) note_discarded();
   drop_front(out_, broken_ ? out_.size() : written);
   if (ending_ && out_.empty() && !output_ended_) shut_down_output();
   if (was_backed_up && !backed_up()) on_drained();
@@ -222,7 +234,7 @@ void Wire::wait_for_more() {
 
 void Wire::wait_for(uint32_t interest) {
   if (std::exchange(interest_, interest) != interest) wires_.loop.modify(transport_.fd(), interest);
-  wires_.loop.set_deadline(*this, due());
+  wires_.loop.set_deadline(*this, std::min(due(), discard_until_));
   // What a full socket has not taken is also kept in encrypted form.
   const size_t tls = !transport_.tls() ? 0 : established_ ? std::max(kTlsBytes, out_.size()) : kHandshakeBytes;
   const size_t held = Wires::kSocketBytes + tls + in_.capacity() + out_.capacity() + bytes_kept();

@@ -58,6 +58,8 @@ class Wire : public http::EventSource, public std::enable_shared_from_this<Wire>
   virtual void on_late() { close(); }
   virtual void on_drained() {}  // the output is not backed up any more
   virtual void on_closed() = 0;
+  // The one that has the last data for a peer whose own data is discarded.
+  virtual Wire& delivering_wire() { return *this; }
   virtual std::string_view client() const = 0;  // the address for whose sake it is there
   virtual size_t bytes_kept() const = 0;        // beside input and output
 
@@ -102,13 +104,15 @@ class Wire : public http::EventSource, public std::enable_shared_from_this<Wire>
   void withdraw();
   bool wants_input() const { return !ended_ && in_.size() <= kMostHeadBytes; }
   void shut_down_output();
-  bool has_left(bool has_discarded_input);
+  size_t undelivered() const;
+  bool has_left() const;
   void note_discarded();
+  void close_if_stalled();
   MonoTime due() const;
 
   std::string in_;
   std::list<Wire*>::iterator place_;
-  size_t held_ = 0, undelivered_ = 0;
+  size_t held_ = 0, undelivered_before_ = 0;
   MonoTime discard_until_ = MonoTime::max();  // unless data moves in the other direction
   uint32_t interest_ = 0;
   bool closed_ = false, has_turn_ = false, readable_ = false, writable_ = true;

@@ -162,8 +162,20 @@ with contextlib.suppress(TimeoutError):
     while True:
         accepted.sendall(bytes(1 << 20))
 reset(accepted)
-check(poll(lambda: is_refused(client), 30), "a client that only writes learns that its server has gone")
-check(poll(lambda: is_refused(flooded), 60), "also if unread replies fill the proxies")
+slow, accepted = connect(till)
+accepted.sendall(bytes(1 << 20))
+mesh.until("a slow client's megabyte is acknowledged", lambda: queued(accepted, termios.TIOCOUTQ) == 0)
+accepted.close()
+size = 0
+with contextlib.suppress(ConnectionResetError):
+    while data := slow.recv(5000):
+        size += len(data)
+        for writer in (slow, client, flooded):
+            is_refused(writer)
+        time.sleep(0.17)
+check(size == 1 << 20, "and arrives although the client keeps writing")
+check(poll(lambda: is_refused(client), 60), "a client that only writes learns that its server has gone")
+check(poll(lambda: is_refused(flooded), 90), "also if unread replies fill the proxies")
 
 
 def count_sockets():
