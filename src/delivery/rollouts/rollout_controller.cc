@@ -142,6 +142,13 @@ Status RolloutController::abort_routes(const api::Object& object, const Json& ro
   const bool keeps_weight = json::boolean(canary, "dynamicStableScale") && !(is_available && *is_available);
   const Status aborted = GatewayRoutes(client_, object.key()).abort(canary, keeps_weight);
   if (!is_available) return is_available.error();
+  if (aborted || !*is_available) return aborted;
+  // A route that cannot be written still leads to the canary's Service.
+  const api::Meta& meta = object.meta();
+  const std::string name = json::str(json::find(rollout, {"status", "canary", "weights", "canary"}), "serviceName");
+  const api::ObjectPtr service = TRY(client_.get(api::kServices, meta.ns, name));
+  if (json::str(service->json(), {"metadata", "annotations", kManagedBy}) == meta.name)
+    TRY(point_service(client_, *service, meta.name, json::str(rollout, {"status", "stableRS"})));
   return aborted;
 }
 
