@@ -74,7 +74,7 @@ class Wire : public http::EventSource, public std::enable_shared_from_this<Wire>
   // To a wire without a transport, which begins with `input`.
   void hand_over(Wire& heir, std::string_view input);
   void hand_over(Wire& heir) { hand_over(heir, in_); }  // between two turns
-  void wait_for(uint32_t epoll_events);  // ends a turn
+  void wait_for(uint32_t epoll_events);                 // ends a turn
 
   Wires& wires_;
   http::Transport transport_;

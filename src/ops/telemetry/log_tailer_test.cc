@@ -101,9 +101,7 @@ TEST_CASE("telemetry logs: a file waits for its pod, unless the pod was known") 
     tailer.poll();
     return pipeline.queue().counts(Signal::kLogs).queued;
   };
-  SUBCASE("a static pod is no exception") {
-    CHECK(queued_after("shop_etcd-node_" + std::string(32, 'a') + "/c") == 0);
-  }
+  SUBCASE("a static pod is no exception") { CHECK(queued_after("shop_etcd-node_" + std::string(32, 'a') + "/c") == 0); }
   SUBCASE("a new file of a pod that is gone has its exclusions") {
     pod = api::Object::from_json(
         *json::parse_yaml("metadata: {name: till, uid: uid, annotations: {fluentbit.io/exclude_stderr: 'true'}}"));
