@@ -112,6 +112,8 @@ IN_NAMESPACE = {
         volumesnapshots                 R   RW  RW""",
     "autoscaling.k8s.io": """
         verticalpodautoscalers          R   RW  RW""",
+    "security.istio.io": """
+        authorizationpolicies           R   RW  RW""",
     "keda.sh": """
         scaledobjects                   R   R   R""",
 }
