@@ -5,6 +5,7 @@ import os
 import shutil
 import signal
 import struct
+import time
 from pathlib import Path
 
 from lib import check, done, failover, ledger, power, sh, synchronous, temp_dir
@@ -68,6 +69,7 @@ def steps_for_300_flushes():
 
 
 write("balance=0")
+time.sleep(3)  # A new pod is durable on its node after half a second. Only its mount reports the rejection below.
 volume = synchronous.volume_of(api, db.claim)
 restored, other = whole()
 lose_last_write(restored, "balance=1000")
