@@ -14,6 +14,7 @@
 #include "app/config/k3s_settings.h"
 #include "app/config/layout_settings.h"
 #include "app/node/upgrading.h"
+#include "kube/api/mesh.h"
 #include "lib/base/strings.h"
 #include "lib/base/thread.h"
 #include "lib/base/version_skew.h"
@@ -26,7 +27,6 @@ namespace skerry::app {
 namespace {
 
 constexpr seconds kTimeToBegin{120};
-constexpr char kFirstVersionWithMesh[] = "1.0.0-rc.1";
 
 void print_line(const std::string& line) {
   std::puts(line.c_str());
@@ -118,7 +118,8 @@ Status upgrade_machine(const Options& options) {
     return staged.error();
   }
   // It does not ask whether the mesh is used, because a rollback must not wait for the API.
-  if (is_later_version(kFirstVersionWithMesh, staged->to) && !is_later_version(kFirstVersionWithMesh, machine.build))
+  if (is_later_version(api::mesh::kFirstVersion, staged->to) &&
+      !is_later_version(api::mesh::kFirstVersion, machine.build))
     std::fprintf(stderr,
                  "Warning: Skerry %s has no service mesh. AuthorizationPolicies will no longer be enforced on this "
                  "node, or on any node while this is the leading server.\n",

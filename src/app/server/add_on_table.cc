@@ -12,7 +12,6 @@
 #include "app/config/scheduler_settings.h"
 #include "app/server/backup_wiring.h"
 #include "app/server/telemetry_wiring.h"
-#include "control/cluster/versions.h"
 #include "control/controllers/pod_certificates/spiffe_signer.h"
 #include "control/controllers/runtime_classes.h"
 #include "control/controllers/signature_policies.h"
@@ -43,7 +42,6 @@
 #include "net/policy/publisher.h"
 #include "ops/local_api/keeper.h"
 #include "ops/upgrade/planner.h"
-#include "ops/upgrade/trial.h"
 
 namespace skerry::app {
 namespace {
@@ -93,13 +91,11 @@ void add_mesh_rows(const Options& options, bool enforces_policies, std::vector<A
     return;
   }
   rows.push_back({.name = "mesh", .prepare = policy::withdraw_unused_mesh});
-  rows.push_back(
-      {.name = "mesh",
-       .kinds = {api::kNamespaces, policy::authorization_policies_gvr()},
-       .make =
-           [](auto& context) { return policy::make_mesh_controller(context, own_version(), upgrade::is_on_trial()); },
-       .wakes = policy::needs_mesh_controller,
-       .waking_kinds = 2});
+  rows.push_back({.name = "mesh",
+                  .kinds = {api::kNamespaces, policy::authorization_policies_gvr()},
+                  .make = policy::make_mesh_controller,
+                  .wakes = policy::needs_mesh_controller,
+                  .waking_kinds = 2});
 }
 
 }  // namespace

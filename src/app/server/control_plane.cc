@@ -14,7 +14,6 @@
 #include "app/node/sealing.h"
 #include "app/server/datastore_probe.h"
 #include "control/apiserver/defaults.h"
-#include "control/apiserver/local_client.h"
 #include "control/apiserver/node_names.h"
 #include "control/cluster/among_servers.h"
 #include "control/cluster/cluster_identity.h"
@@ -68,6 +67,7 @@ void ControlPlaneProcess::make_presence(KnownServer self, const Clock& clock, st
     if (registry_->cut_off()) control_plane_->pipeline().tunnels().end_all();  // like the watches
     if (majority) majority(reached);
     if (reached && membership_) report_duplicates();
+    if (reached) report_leader_without_mesh();
   };
   handlers.changed = [this, name = self.name](const std::vector<KnownServer>& servers) {
     std::vector<std::string> addresses, urls;
@@ -104,6 +104,18 @@ void ControlPlaneProcess::report_duplicates() {
     });
 }
 
+// Such a leader leaves the status of AuthorizationPolicies as it is, and this server would serve it as true.
+void ControlPlaneProcess::report_leader_without_mesh() {
+  if (!may_earlier_version_lead(presence_->servers(), api::mesh::kFirstVersion) ||
+      !registry_->find(api::kServices, "kube-system", api::mesh::kMarkerName) || is_reporting_mesh_.exchange(true))
+    return;
+  executor_->post([this] {
+    if (const Status marked = policy::mark_enforcement_unknown(*own_client_, executor_->clock()); !marked)
+      LOG_DEBUG("server", "cannot update the status of AuthorizationPolicies: " << marked.error().message);
+    is_reporting_mesh_ = false;
+  });
+}
+
 void ControlPlaneProcess::retire_as_duplicate() {
   if (membership_) membership_->transport().retire();
 }
@@ -135,6 +147,7 @@ std::vector<KnownServer> ControlPlaneProcess::known_servers() const {
   std::vector<KnownServer> servers = presence_ ? presence_->servers() : std::vector<KnownServer>();
   for (KnownServer& server : servers) {  // These are no reasons to write the kubeconfig again.
     server.serves = true;
+    server.leads = false;
     server.disk_fault.clear();
   }
   return servers;
@@ -254,17 +267,6 @@ Status ControlPlaneProcess::renew_certificates(const Options& options, const Lay
 ControlPlaneProcess::~ControlPlaneProcess() = default;
 
 bool ControlPlaneProcess::ready() const { return work_->ready() && (!presence_ || check_presence()); }
-
-void ControlPlaneProcess::before_stop() {
-  // It looks for the mesh in memory, because a request would wait for a datastore that does not answer.
-  if (!registry_->leads() || cut_off() || !registry_->find(api::kServices, "kube-system", api::mesh::kMarkerName))
-    return;
-  apiserver::LocalClient client(control_plane_->pipeline(), *executor_,
-                                apiserver::component_identity("system:skerry-mesh"));
-  if (const Status marked = policy::mark_enforcement_unknown(client, executor_->clock()); !marked)
-    LOG_WARN("server", "AuthorizationPolicies may keep the condition Enforced while no server confirms it: "
-                           << marked.error().message);
-}
 
 std::unique_ptr<client::Client> ControlPlaneProcess::node_client(const std::string& name) {
   api::UserInfo identity;

@@ -1,6 +1,7 @@
 // ControlPlaneProcess: store, API server and what is done for the cluster, of one server, built in order.
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <string>
 
@@ -47,8 +48,6 @@ class ControlPlaneProcess {
 
   // Have the controllers read everything? The API answers before.
   bool ready() const;
-  // A leader's last writes. Call it after begin_shutdown(), so that no controller undoes them.
-  void before_stop();
 
   // It has tried to reach the majority of several servers, and failed.
   bool cut_off() const { return registry_->cut_off(); }
@@ -93,6 +92,7 @@ class ControlPlaneProcess {
   std::string identity() const;
   void make_presence(KnownServer self, const Clock& clock, std::function<void(bool)> majority);
   void report_duplicates();
+  void report_leader_without_mesh();
   Status check_presence() const;
   Json check_datastore(bool is_requested) const;
 
@@ -103,6 +103,7 @@ class ControlPlaneProcess {
   std::string shown_, admin_in_kubeconfig_;  // certificates: the one that the API shows, and the administrator's
   std::vector<KnownServer> servers_in_kubeconfig_;
   bool has_met_others_ = false;  // upkeep has been done since it has first reached them
+  std::atomic<bool> is_reporting_mesh_{false};
   // In the order they are built; destroyed the other way round.
   std::unique_ptr<audit::Auditor> auditor_;  // may be null
   std::unique_ptr<Executor> executor_, housekeeping_;

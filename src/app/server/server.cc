@@ -117,9 +117,6 @@ class ServerProcess {
     return server == nullptr || server->cut_off() || (server->ready() && (!node_ || node_->registered()));
   }
   bool has_served() const { return serving_.load() != nullptr; }
-  void before_stop() {
-    if (auto* server = serving_.load()) server->before_stop();
-  }
   void shut_down() {
     api_address_.release();
     if (node_) node_->shut_down();
@@ -336,7 +333,6 @@ Result<Ending> serve_server(const Options& options) {
     server.shut_down();
   }
   begin_shutdown();
-  server.before_stop();
   if (server.has_served()) TRY(check_not_removed(layout));
   return ending;
 }

@@ -24,6 +24,7 @@ void Presence::round() {
   const std::string disk_fault = handlers_.disk_fault && servers().size() > 1 ? handlers_.disk_fault() : "";
   self_.lock()->disk_fault = disk_fault;
   const Status current = store_.barrier();
+  self_.lock()->leads = store_.role() == store::Role::kLeads;
   handlers_.majority(current.has_value());
   in_touch_ = current.has_value();
   if (std::exchange(missed_, !current) != !current) {

@@ -19,6 +19,7 @@ std::string KnownServer::value() const {
   value["member"] = member;
   value["version"] = version;
   if (!disk_fault.empty()) value["diskFault"] = disk_fault;
+  if (leads) value["leads"] = true;
   return json::dump(value);
 }
 
@@ -32,6 +33,7 @@ void RollCall::take(const std::vector<store::Value>& values,
                 value.revision};
     entry.server.version = json::str(said, "version");
     entry.server.disk_fault = json::str(said, "diskFault");
+    entry.server.leads = json::boolean(said, "leads");
     if (entry.server.url().empty()) continue;  // in a form of a later version
     if (const auto before = entries_.find(value.key);
         before != entries_.end() && before->second.revision == value.revision)

@@ -22,6 +22,7 @@ struct KnownServer {
   bool serves = true;
   std::string version{};
   std::string disk_fault{};  // empty while its disk works
+  bool leads = false;        // Releases before 1.0.0-rc.1 do not say so.
 
   std::string url() const;  // by its first address; empty if it has none
   // In the store. They are no objects of the API, so that nobody but a server can write them.

@@ -1,5 +1,7 @@
 #include "control/cluster/versions.h"
 
+#include <algorithm>
+
 #include "embedded/version.h"
 #include "lib/base/version_skew.h"
 
@@ -52,6 +54,12 @@ Status check_versions(const std::string& own, const std::string& latest, const s
                        ": servers may be at most one minor version apart. Upgrade all servers to the same version "
                        "first (a server that is gone stops counting after an hour)");
   return {};
+}
+
+bool may_earlier_version_lead(const std::vector<KnownServer>& servers, const std::string& version) {
+  const auto is_earlier = [&](const KnownServer& one) { return one.serves && is_later_version(version, one.version); };
+  return std::ranges::any_of(servers, is_earlier) &&
+         std::ranges::none_of(servers, [](const KnownServer& one) { return one.serves && one.leads; });
 }
 
 Result<bool> admit_own_version(store::Store& store, const std::string& name) {

@@ -17,6 +17,9 @@ std::string own_version();
 // empty.
 Status check_versions(const std::string& own, const std::string& latest, const std::vector<KnownServer>& others);
 
+// Whether a server that is older than `version` serves, and no server says that it leads. Pure.
+bool may_earlier_version_lead(const std::vector<KnownServer>& servers, const std::string& version);
+
 // At a start: the same, for the server `name`; empty if it has its store alone.
 // Whether a later version has served this store.
 Result<bool> admit_own_version(store::Store& store, const std::string& name);

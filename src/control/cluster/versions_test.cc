@@ -22,3 +22,17 @@ TEST_CASE("a server serves within one minor version of the others, and of the la
     CHECK(app::check_versions(c.own, c.latest, {other}).has_value() == c.serves);
   }
 }
+
+TEST_CASE("an earlier version may lead while it serves and no server says that it leads") {
+  const app::KnownServer earlier{.name = "a", .addresses = "", .version = "0.2.0"};
+  const app::KnownServer follower{.name = "b", .addresses = "", .version = "1.0.0-rc.1"};
+  app::KnownServer leader = follower, absent_earlier = earlier;
+  leader.leads = true;
+  app::KnownServer absent_leader = leader;
+  absent_leader.serves = absent_earlier.serves = false;
+  CHECK(app::may_earlier_version_lead({earlier, follower}, "1.0.0-rc.1"));
+  CHECK(app::may_earlier_version_lead({earlier, follower, absent_leader}, "1.0.0-rc.1"));
+  CHECK_FALSE(app::may_earlier_version_lead({earlier, follower, leader}, "1.0.0-rc.1"));
+  CHECK_FALSE(app::may_earlier_version_lead({absent_earlier, follower}, "1.0.0-rc.1"));
+  CHECK_FALSE(app::may_earlier_version_lead({follower, follower}, "1.0.0-rc.1"));
+}

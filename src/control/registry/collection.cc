@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "control/registry/stored_form.h"
+
 namespace skerry::registry {
 namespace {
 
@@ -44,6 +46,10 @@ api::ObjectPtr Collection::make(const Encoded& encoded, int64_t revision) {
   api::Meta meta = encoded.meta;
   meta.revision = revision;
   return pack(std::move(meta), with_revision(*encoded.bytes, encoded.offset, revision));
+}
+
+api::ObjectPtr Collection::decode(const Bytes& stored, int64_t revision) const {
+  return load_object(from_stored_form(name_, stored), revision, selectable_);
 }
 
 void Collection::load(std::string key, const api::Object& object) {

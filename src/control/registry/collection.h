@@ -41,6 +41,9 @@ class Collection {
   std::string prefix() const { return "/registry/" + name_ + "/"; }
   std::string store_key(std::string_view key) const { return prefix().append(key); }
 
+  // An object from a value of the store. Null if the value is damaged.
+  api::ObjectPtr decode(const Bytes& stored, int64_t revision) const;
+
   // Loading, before anyone else uses it.
   void load(std::string key, const api::Object& object);
   void start_at(int64_t revision);

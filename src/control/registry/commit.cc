@@ -1,5 +1,6 @@
 // How the write of one object goes to the store, with what its companions add.
 #include "control/registry/registry_impl.h"
+#include "control/registry/stored_form.h"
 #include "kube/api/custom_kind.h"
 
 namespace skerry::registry {
@@ -82,7 +83,8 @@ Result<api::ObjectPtr> Registry::Impl::commit_put(Collection& c, const std::stri
   Encoded encoded = TRY(encode(object, managed, c.selectable()));
   Write write{&c, key, false, std::move(encoded), nullptr};
   store::Transaction t;
-  t.operations.push_back({store::Operation::Kind::kPut, c.store_key(key), write.after.bytes, expected});
+  t.operations.push_back(
+      {store::Operation::Kind::kPut, c.store_key(key), to_stored_form(c.name(), write.after.bytes), expected});
   t.is_volatile = mode.is_volatile;
   t.deletes = mode.deletes;
   t.keeps_going = mode.keeps_going;

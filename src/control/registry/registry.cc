@@ -4,6 +4,7 @@
 #include <set>
 
 #include "control/registry/registry_impl.h"
+#include "control/registry/stored_form.h"
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
 
@@ -87,7 +88,7 @@ std::vector<api::ObjectPtr> Registry::Impl::objects_in(std::string_view name, st
 
 // Without an object, what belongs to it would be deleted. Nothing belongs to an event.
 Result<api::ObjectPtr> Registry::Impl::read_object(const Collection& c, const store::Value& value) const {
-  api::ObjectPtr object = value.value ? load_object(value.value, value.revision, c.selectable()) : nullptr;
+  api::ObjectPtr object = value.value ? c.decode(value.value, value.revision) : nullptr;
   if (object) return object;
   const std::string what = "the store is damaged: " + value.key + " cannot be read";
   if (c.name() != "events") return internal_error(what);
@@ -235,9 +236,10 @@ std::optional<Write> Registry::Impl::write_of(const store::Operation& operation,
   Write write{
       &collection(std::string(name)), std::string(key), operation.kind == store::Operation::Kind::kDelete, {}, {}};
   if (write.deletes) return write;
-  auto object = load_object(operation.value, revision, write.collection->selectable());
+  const Bytes bytes = from_stored_form(name, operation.value);
+  auto object = load_object(bytes, revision, write.collection->selectable());
   if (!object) return std::nullopt;
-  write.after = {object->meta(), operation.value, revision_offset(*operation.value)};
+  write.after = {object->meta(), bytes, revision_offset(*bytes)};
   return write;
 }
 

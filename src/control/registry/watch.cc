@@ -156,8 +156,7 @@ class Stream final : public WatchStream {
       if (change.value) event.after = object_after(change);
       // Without a selector, all that matters of the previous version is that there was one.
       if (change.previous && event.after && !filter_.selects()) event.before = event.after;
-      else if (change.previous)
-        event.before = load_object(change.previous, change.previous_revision, collection_.selectable());
+      else if (change.previous) event.before = collection_.decode(change.previous, change.previous_revision);
       if (!change.value && event.before) event.last = with_revision(*event.before, change.revision);
       cursor_ = change.revision;
       effort_ += kEffortFromLog;
@@ -171,7 +170,7 @@ class Stream final : public WatchStream {
   api::ObjectPtr object_after(const store::Change& change) const {
     api::ObjectPtr current = collection_.find(std::string_view(change.key).substr(collection_.prefix().size()));
     if (current && current->meta().revision == change.revision) return current;
-    return load_object(change.value, change.revision, collection_.selectable());
+    return collection_.decode(change.value, change.revision);
   }
 
   // An object that moves into or out of the selection is added or deleted for this watcher.

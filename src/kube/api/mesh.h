@@ -40,6 +40,10 @@ inline bool has_proxy(const Json& node) {
   return !version.empty() && version == json::str(node, {"status", "nodeInfo", "containerRuntimeVersion"});
 }
 
+inline constexpr char kFirstVersion[] = "1.0.0-rc.1";  // Earlier releases have no mesh.
+// A condition of AuthorizationPolicies. While it is true, it has no reason and no message (registry/stored_form.h).
+inline constexpr char kEnforcedCondition[] = "skerry.io/Enforced";
+
 // The proxy's ports: for the connections of the node's own pods, and for tunnels from other nodes.
 inline constexpr uint16_t kCapturePort = 15001, kTunnelPort = 15008;
 

@@ -11,7 +11,6 @@
 #include "kube/client/charter.h"
 #include "kube/client/controller.h"
 #include "kube/client/events.h"
-#include "lib/base/shutdown.h"
 #include "net/policy/authorization.h"
 #include "net/policy/publisher.h"
 
@@ -19,8 +18,8 @@ namespace skerry::policy {
 namespace {
 
 constexpr size_t kMaxPolicyBytesOfNamespace = 256 << 10;
-constexpr char kAcceptedCondition[] = "skerry.io/Accepted", kEnforcedCondition[] = "skerry.io/Enforced";
-constexpr seconds kTimeToMarkUnknown{5};  // It is shorter than the deadline of a stop.
+constexpr char kAcceptedCondition[] = "skerry.io/Accepted";
+using api::mesh::kEnforcedCondition;
 
 // Without a reason, the condition is true.
 struct Objection {
@@ -61,9 +60,8 @@ Result<std::vector<api::ObjectPtr>> list_if_served(client::Client& client, const
 
 class MeshController final : public client::AddOn, client::Reconciler {
  public:
-  MeshController(client::AddOnContext& context, Objection when_applied)
+  explicit MeshController(client::AddOnContext& context)
       : context_(context),
-        when_applied_(std::move(when_applied)),
         is_left_to_istio_(std::ranges::count(context.kinds, authorization_policies_gvr()) == 0),
         events_(context.client, context.executor, "skerry-mesh"),
         controller_("mesh", *this, context.executor) {
@@ -164,7 +162,7 @@ class MeshController final : public client::AddOn, client::Reconciler {
     std::set<std::string> names;
     for (const api::ObjectPtr& node : context_.caches.of(api::kNodes).all())
       if (lacks_proxy(*node)) names.insert(node->meta().name);
-    if (names.empty()) return when_applied_;
+    if (names.empty()) return {};
     const std::string more = names.size() > 1 ? " and " + std::to_string(names.size() - 1) + " more" : "";
     return {"NodesNotReady", "the mesh proxy is not running on the node " + *names.begin() + more};
   }
@@ -184,7 +182,6 @@ class MeshController final : public client::AddOn, client::Reconciler {
   }
 
   client::AddOnContext& context_;
-  const Objection when_applied_;  // The Enforced condition of a policy that all ready nodes apply.
   const bool is_left_to_istio_;
   client::EventRecorder events_;
   client::Controller controller_;
@@ -196,29 +193,20 @@ bool needs_mesh_controller(const api::Object& object) {
   return !object.meta().ns.empty() || api::mesh::has_label(object);
 }
 
-std::unique_ptr<client::AddOn> make_mesh_controller(client::AddOnContext& context, const std::string& version,
-                                                    bool is_on_trial) {
-  return std::make_unique<MeshController>(
-      context, is_on_trial ? Objection{"UpgradeTrial", "the server's upgrade may still be rolled back", "Unknown"}
-                           : Objection{"", "reported by Skerry " + version});
+std::unique_ptr<client::AddOn> make_mesh_controller(client::AddOnContext& context) {
+  return std::make_unique<MeshController>(context);
 }
 
 Status mark_enforcement_unknown(client::Client& client, const Clock& clock) {
-  const Objection stopped{"ServerStopped",
-                          "no server has confirmed it since the leader stopped. With a server that has no mesh, "
-                          "the policy is not enforced",
-                          "Unknown"};
-  // It lists them again, because a write that was under way may have set a condition or caused a conflict.
-  for (bool has_found_one = true; std::exchange(has_found_one, false);)
-    for (const api::ObjectPtr& object : TRY(list_if_served(client, authorization_policies_gvr()))) {
-      Json policy = object->json();
-      if (json::str(api::find_condition(policy, kEnforcedCondition), "status") != "True") continue;
-      has_found_one = true;
-      if (is_shutting_down_for(kTimeToMarkUnknown)) return Error(Reason::kTimeout, "the writes take too long");
-      put_policy_condition(policy, kEnforcedCondition, stopped, clock);
-      const Result<bool> written = write_policy_status(client, *object, std::move(policy));
-      if (!written && !written.error().is(Reason::kConflict)) return written.error();
-    }
+  const Objection unconfirmed{"LeaderWithoutMesh",
+                              "no server with the mesh leads. Under another leader, the policy is not enforced",
+                              "Unknown"};
+  for (const api::ObjectPtr& object : TRY(list_if_served(client, authorization_policies_gvr()))) {
+    Json policy = object->json();
+    if (json::str(api::find_condition(policy, kEnforcedCondition), "status") != "True") continue;
+    put_policy_condition(policy, kEnforcedCondition, unconfirmed, clock);
+    TRY(write_policy_status(client, *object, std::move(policy)));
+  }
   return {};
 }
 

@@ -11,13 +11,11 @@ namespace skerry::policy {
 
 // It is needed for a namespace with the label, and for any AuthorizationPolicy.
 bool needs_mesh_controller(const api::Object& object);
-// If another installation has defined AuthorizationPolicy, it only withdraws the mesh. During an upgrade trial it
-// reports no policy as enforced, because a crash may bring back a release without the mesh.
-std::unique_ptr<client::AddOn> make_mesh_controller(client::AddOnContext& context, const std::string& version,
-                                                    bool is_on_trial);
+// If another installation has defined AuthorizationPolicy, it only withdraws the mesh.
+std::unique_ptr<client::AddOn> make_mesh_controller(client::AddOnContext& context);
 
-// For a leader that stops: sets each true Enforced condition to Unknown. Its successor may be a release without the
-// mesh, which would leave the condition as it is. A successor with the mesh sets it again.
+// For a follower whose leader is a release without the mesh: sets each true Enforced condition to Unknown. The next
+// leader with the mesh sets it again.
 Status mark_enforcement_unknown(client::Client& client, const Clock& clock);
 
 // Removes what the controller has published. The policies' status then gives `why`.

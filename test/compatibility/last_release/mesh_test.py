@@ -6,7 +6,7 @@ import signal
 import subprocess
 from pathlib import Path
 
-from compatibility.machines import CURRENT, restart
+from compatibility.machines import CURRENT, restart, skerry, use
 from lib import check, done, sh, temp_dir
 from lib.mesh import LABEL, Mesh, Pod
 
@@ -49,11 +49,11 @@ restart(mesh.agent, LAST)
 mesh.until("after the rollback it names the node", lambda: enforced()["status"] == "False" and "node two" in enforced()["message"])
 restart(mesh.agent, CURRENT)
 mesh.until("after the upgrade it is enforced again", is_enforced)
-check(sh(CURRENT, "version").stdout.split()[2].removeprefix("v").removesuffix("-dirty") in enforced()["message"], "the condition names the server's version")
 
-print("a server is stopped, and its executable is replaced")
+print("a server crashes, and its executable is replaced")
+mesh.server.kill()
 restart(mesh.server, LAST)
-check_unknown("the older server does not report the policy as enforced", "ServerStopped")
+check_unknown("the older server does not report the policy as enforced", "ServerWithoutMesh")
 restart(mesh.server, installed)
 mesh.until("the current one does", is_enforced)
 
@@ -65,18 +65,27 @@ mesh.until("and the policy is enforced again", is_enforced)
 shutil.copy(LAST, previous)
 check("AuthorizationPolicies will no longer be enforced" in sh(*upgrade("rollback", "--upgrade-soak=1s"), timeout=600).stderr, "a rollback warns")
 mesh.until("the denied client then gets through", lambda: guest.ask(db.addresses[0]) == "db")
-check_unknown("and the policy is not reported as enforced", "ServerStopped")
+check_unknown("and the policy is not reported as enforced", "ServerWithoutMesh")
 
 print("an upgrade that crashes is rolled back automatically")
 command = subprocess.Popen(upgrade("--executable", CURRENT, "--upgrade-soak=1h", "--upgrade-timeout=2h"))
 pid = mesh.until("the current version serves on trial", process_on_trial)
-mesh.until("and reports no policy as enforced", lambda: enforced().get("reason") == "UpgradeTrial")
+mesh.until("and enforces the policy", is_enforced)
 os.kill(pid, signal.SIGKILL)
 check(command.wait() == 1, "the upgrade fails")
-check_unknown("nor does the older server", "UpgradeTrial")
+check_unknown("the older server does not report the policy as enforced", "ServerWithoutMesh")
 sh(*upgrade("--executable", CURRENT, "--upgrade-soak=1s"), timeout=600)
 mesh.until("after an upgrade that passes, the policy is enforced", is_enforced)
+
+print("the older release restores a snapshot")
+skerry(mesh.server, "snapshot", "save", "enforced")
+(snapshot,) = Path(mesh.server.data, "server/snapshots").glob("enforced-*")
 mesh.agent.stop()
+mesh.server.stop()
+use(mesh.server, LAST)
+skerry(mesh.server, "snapshot", "restore", str(snapshot))
+mesh.server.start()
+check_unknown("it does not report the policy as enforced", "ServerWithoutMesh")
 mesh.server.stop()
 
 print("three servers without nodes")
@@ -86,17 +95,23 @@ leader.namespace("shop", {LABEL: "ambient"})
 mesh.authorize("shop/nobody")
 mesh.until("the policy is enforced", lambda: enforced().get("status") == "True")
 for server in servers:
-    if server is not leader:
-        server.kill()
-leader.stop()
-check(leader.process.returncode == 0 and "exiting without waiting" not in Path(leader.log).read_text(), "a leader that cannot write stops before its deadline")
-for server in servers:
+    server.kill()
+older = [server for server in servers if server is not leader]
+for server in older:
+    use(server, LAST)
     server.start(wait=False)
-for server in servers:
+for server in older:
     server.wait_ready()
-leader = mesh.server = mesh.lan.leader(servers)
-mesh.until("the next leader reports the policy as enforced", lambda: enforced()["status"] == "True")
-for server in sorted(servers, key=lambda one: one is leader):
-    restart(server, LAST)
-check_unknown("after the rollback of the leader it is not reported as enforced", "ServerStopped")
+mesh.server = mesh.lan.leader(older)
+check_unknown("after a power cut, an older leader does not report the policy as enforced", "ServerWithoutMesh")
+mesh.server = leader
+leader.start()
+mesh.until("nor does its current follower", lambda: (enforced()["status"], enforced().get("reason")) == ("Unknown", "LeaderWithoutMesh"))
+for server in older:
+    restart(server, CURRENT)
+mesh.until("after the upgrade it is enforced again", lambda: enforced()["status"] == "True")
+follower = next(server for server in servers if not server.leads())
+restart(follower, LAST)
+mesh.server = follower
+check_unknown("an older follower does not report it as enforced", "ServerWithoutMesh")
 done()
