@@ -1,11 +1,12 @@
 #include "node/volumes/atomic_writer.h"
 
 #include <doctest/doctest.h>
+#include <sys/inotify.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <ctime>
-
+#include "lib/os/fd.h"
 #include "node/common/files.h"
 
 using namespace skerry;
@@ -81,15 +82,20 @@ TEST_CASE("atomic writer: mount points within a directory of items stay while it
   }
 }
 
-TEST_CASE("atomic writer: an update at a deep path takes little CPU time") {
+TEST_CASE("atomic writer: an update does not read a directory again for each one above it") {
   const Directory d;
-  std::string path = "key";
-  while (path.size() < 1600) path.insert(0, "a/");
-  const std::clock_t began = std::clock();
-  REQUIRE(write_payload(d.path, {{path, {"1", 0644, {}}}}, {}, kNow));
-  const std::clock_t written = std::clock();
-  CHECK(write_payload(d.path, {{path, {"2", 0644, {}}}}, {}, kNow).value());
-  CHECK(std::clock() - written < 50 * (written - began));
+  std::string parent;
+  while (parent.size() < 100) parent += "a/";
+  REQUIRE(write_payload(d.path, {{parent + "key", {"1", 0644, {}}}}, {}, kNow));
+  const os::Fd events(::inotify_init1(IN_NONBLOCK));
+  // With both kinds of events, the kernel merges none.
+  REQUIRE(::inotify_add_watch(events.get(), (d.path + "/" + parent).c_str(), IN_OPEN | IN_CLOSE_NOWRITE) >= 0);
+  CHECK(write_payload(d.path, {{parent + "key", {"2", 0644, {}}}}, {}, kNow).value());
+  int queued_bytes = 0;
+  REQUIRE(::ioctl(events.get(), FIONREAD, &queued_bytes) == 0);
+  const size_t most_reads = static_cast<size_t>(queued_bytes) / (2 * sizeof(inotify_event));
+  CHECK(most_reads > 0);
+  CHECK(most_reads < 15);
 }
 
 TEST_CASE("atomic writer: paths that leave the volume are refused") {
