@@ -293,7 +293,10 @@ struct ControlPlaneProcess::Startup {
                            options.number("default-unreachable-toleration-seconds")};
     control.cluster_ranges = texts_of(p->cluster_.cluster_cidrs);
     for (const IpRange& range : p->cluster_.service_cidrs) control.cluster_ranges.push_back(range.str());
-    if (std::ranges::count(options.list("disable"), "vpa") == 0) control.pod_sizing = vpa::make_admission;
+    if (std::ranges::count(options.list("disable"), "vpa") == 0)
+      control.pod_sizing = [&clock = clock](const admission::Reader& reader) {
+        return vpa::make_admission(reader, clock);
+      };
     p->auditor_ = TRY(open_audit_log(options, clock));
     control.auditor = p->auditor_.get();
     if (Membership* membership = p->membership_.get())

@@ -1,4 +1,6 @@
 // LimitRanger: what the containers, pods and claims of a namespace may ask for, and what those get who do not say.
+#include "control/admission/limit_ranger.h"
+
 #include <algorithm>
 #include <tuple>
 
@@ -97,6 +99,33 @@ void complete_container(Json& container, const Json& limits, const std::string& 
   }
 }
 
+// As Kubernetes writes several errors: each once, in brackets.
+std::string combined(const std::vector<std::string>& faults) {
+  std::vector<std::string> different;
+  for (const std::string& fault : faults)
+    if (std::find(different.begin(), different.end(), fault) == different.end()) different.push_back(fault);
+  return different.size() == 1 ? different[0] : "[" + join(different, ", ") + "]";
+}
+
+Status check_ranges(const std::vector<api::ObjectPtr>& ranges, const Json& object, bool is_claim) {
+  for (const auto& range : ranges) {
+    std::vector<std::string> faults;
+    const Json value = range->json();
+    for (const Json& limit : json::list_of(json::find(value, "spec"), "limits")) {
+      const std::string type = json::str(limit, "type");
+      const LimitCheck rules(limit);
+      if (is_claim && type == "PersistentVolumeClaim") rules.check(asked_by(json::find(object, "spec")), faults);
+      if (!is_claim && type == "Pod") rules.check(asked_by_pod(object), faults);
+      if (!is_claim && type == "Container")
+        for (const char* list : {"containers", "initContainers"})
+          for (const Json& container : json::list_of(json::find(object, "spec"), list))
+            rules.check(asked_by(container), faults);
+    }
+    if (!faults.empty()) return Error(Reason::kForbidden, combined(faults));
+  }
+  return {};
+}
+
 class LimitRanger final : public Plugin {
  public:
   explicit LimitRanger(Reader reader) : reader_(std::move(reader)) {}
@@ -122,37 +151,19 @@ class LimitRanger final : public Plugin {
     const bool is_claim = a.object && a.is(api::kPersistentVolumeClaims);
     if (!is_claim && !a.creates(api::kPods) && !resizes_pod(a)) return {};
     if (is_claim && a.existing && json::find(*a.existing, {"metadata", "deletionTimestamp"}).is_string()) return {};
-    for (const auto& range : reader_.list(api::kLimitRanges, a.request.ns)) {
-      std::vector<std::string> faults;
-      const Json value = range->json();
-      for (const Json& limit : json::list_of(json::find(value, "spec"), "limits")) {
-        const std::string type = json::str(limit, "type");
-        const LimitCheck rules(limit);
-        if (is_claim && type == "PersistentVolumeClaim") rules.check(asked_by(json::find(*a.object, "spec")), faults);
-        if (!is_claim && type == "Pod") rules.check(asked_by_pod(*a.object), faults);
-        if (!is_claim && type == "Container")
-          for (const char* list : {"containers", "initContainers"})
-            for (const Json& container : json::list_of(json::find(*a.object, "spec"), list))
-              rules.check(asked_by(container), faults);
-      }
-      if (!faults.empty()) return refuse(a, combined(faults));
-    }
-    return {};
+    const Status allowed = check_ranges(reader_.list(api::kLimitRanges, a.request.ns), *a.object, is_claim);
+    return allowed ? allowed : refuse(a, allowed.error().message);
   }
 
  private:
-  // As Kubernetes writes several errors: each once, in brackets.
-  static std::string combined(const std::vector<std::string>& faults) {
-    std::vector<std::string> different;
-    for (const std::string& fault : faults)
-      if (std::find(different.begin(), different.end(), fault) == different.end()) different.push_back(fault);
-    return different.size() == 1 ? different[0] : "[" + join(different, ", ") + "]";
-  }
-
   const Reader reader_;
 };
 
 }  // namespace
+
+Status check_limit_ranges(const std::vector<api::ObjectPtr>& ranges, const Json& pod) {
+  return check_ranges(ranges, pod, false);
+}
 
 std::unique_ptr<Plugin> make_limit_ranger(Reader reader) { return std::make_unique<LimitRanger>(std::move(reader)); }
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "control/admission/plugins.h"
+#include "control/admission/limit_ranger.h"
 #include "control/controllers/autoscaling/rank.h"
 #include "control/vpa/sizing.h"
 #include "kube/api/built_in_crd.h"
@@ -15,7 +15,7 @@ namespace {
 
 class Admission final : public admission::Plugin {
  public:
-  explicit Admission(admission::Reader reader) : reader_(std::move(reader)) {}
+  Admission(admission::Reader reader, const Clock& clock) : reader_(std::move(reader)), clock_(clock) {}
   std::string_view name() const override { return "VerticalPodAutoscaler"; }
 
   Status mutate(admission::Attempt& attempt, Json& pod) override {
@@ -42,7 +42,7 @@ class Admission final : public admission::Plugin {
         continue;
       const auto changes =
           changes_for(pod, *spec, autoscaler, reader_.list(api::kLimitRanges, ns), Occasion::kCreation);
-      if (!changes.empty()) resize(attempt, pod, changes, json::str(autoscaler, {"metadata", "name"}));
+      if (!changes.empty()) resize(ns, pod, changes, json::str(autoscaler, {"metadata", "name"}));
       break;
     }
     return {};
@@ -50,11 +50,11 @@ class Admission final : public admission::Plugin {
 
  private:
   // A pod of its template's size is better than none.
-  void resize(admission::Attempt& attempt, Json& pod, const std::vector<Change>& changes, const std::string& by) const {
+  void resize(const std::string& ns, Json& pod, const std::vector<Change>& changes, const std::string& by) const {
     Json original = pod["spec"];
     apply_changes(changes, pod);
-    Status allowed = limit_ranger_->validate(attempt);
-    if (allowed) allowed = check_quotas(attempt.request.ns, pod);
+    Status allowed = admission::check_limit_ranges(reader_.list(api::kLimitRanges, ns), pod);
+    if (allowed) allowed = check_quotas(ns, pod);
     if (!allowed) pod["spec"] = std::move(original);
     pod["metadata"]["annotations"]["vpaUpdates"] =
         allowed ? "Pod resources updated by " + by
@@ -62,8 +62,11 @@ class Admission final : public admission::Plugin {
   }
 
   Status check_quotas(const std::string& ns, const Json& pod) const {
+    const std::vector<api::OwnerReference> owners = api::parse_meta(pod).owners;
+    const int64_t now_s = std::chrono::floor<seconds>(clock_.now()).time_since_epoch().count();
     const auto is_leaving = [&](const api::ObjectPtr& other) {
-      return other->meta().deleting && other->meta().owners == api::parse_meta(pod).owners;
+      return other->meta().deleting && other->meta().owners == owners &&
+             api::is_charged_as_running(other->json(), now_s);
     };
     for (const api::ObjectPtr& quota : reader_.list(api::kResourceQuotas, ns)) {
       const auto charged = api::charge_quota(quota->json(), {.resource = "pods", .after = &pod});
@@ -74,14 +77,14 @@ class Admission final : public admission::Plugin {
   }
 
   const admission::Reader reader_;
-  const std::unique_ptr<admission::Plugin> limit_ranger_ = admission::make_limit_ranger(reader_);
+  const Clock& clock_;
   const api::Gvr gvr_ = autoscalers_gvr();
 };
 
 }  // namespace
 
-std::unique_ptr<admission::Plugin> make_admission(const admission::Reader& reader) {
-  return std::make_unique<Admission>(reader);
+std::unique_ptr<admission::Plugin> make_admission(const admission::Reader& reader, const Clock& clock) {
+  return std::make_unique<Admission>(reader, clock);
 }
 
 }  // namespace skerry::vpa

@@ -6,9 +6,10 @@
 #include <memory>
 
 #include "control/admission/plugin.h"
+#include "lib/base/clock.h"
 
 namespace skerry::vpa {
 
-std::unique_ptr<admission::Plugin> make_admission(const admission::Reader& reader);
+std::unique_ptr<admission::Plugin> make_admission(const admission::Reader& reader, const Clock& clock);
 
 }  // namespace skerry::vpa

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "control/admission/limit_ranger.h"
 #include "kube/api/autonomy.h"
 #include "kube/api/eviction.h"
 #include "kube/api/pod.h"
@@ -98,25 +99,12 @@ bool lacks_no_pod(const Updater::Round& round, const Json& pod) {
          });
 }
 
-Status check_pod_range(const Json& item, const Json& pod) {
-  api::ResourceAmounts requests = api::pod_requests(pod), limits = api::pod_limits(pod);
-  for (const auto& [resource, least] : api::amounts_from_json(json::find(item, "min")))
-    if (requests[resource] < least) return Error(Reason::kForbidden, resource + " is below a LimitRange's minimum");
-  for (const auto& [resource, most] : api::amounts_from_json(json::find(item, "max")))
-    if (limits[resource] > most) return Error(Reason::kForbidden, resource + " is above a LimitRange's maximum");
-  return {};
-}
-
 // Fails if a replacement of the pod would not get the new size either.
 Status check_size(const Updater::Round& round, const Json& pod, const std::vector<Change>& changes,
                   const api::List& limit_ranges) {
   Json next = pod;
   apply_changes(changes, next);
-  for (const api::ObjectPtr& object : limit_ranges.items) {
-    const Json range = object->json();
-    for (const Json& item : json::list_of(json::find(range, "spec"), "limits"))
-      if (json::str(item, "type") == "Pod") TRY(check_pod_range(item, next));
-  }
+  TRY(admission::check_limit_ranges(limit_ranges.items, next));
   const api::List quotas = TRY(round.client.list(api::kResourceQuotas, round.about.ns));
   for (const api::ObjectPtr& quota : quotas.items)
     (void)TRY(api::charge_quota(quota->json(), {.resource = "pods", .before = &pod, .after = &next}));

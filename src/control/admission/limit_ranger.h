@@ -1,0 +1,14 @@
+// The rules of the LimitRanger plugin, for those who must know whether it would admit a pod.
+#pragma once
+
+#include <vector>
+
+#include "kube/api/object.h"
+#include "lib/base/result.h"
+
+namespace skerry::admission {
+
+// Forbidden, with the rules that the pod or one of its containers breaks.
+Status check_limit_ranges(const std::vector<api::ObjectPtr>& ranges, const Json& pod);
+
+}  // namespace skerry::admission
