@@ -47,6 +47,8 @@ SnapshotFile snapshot_named(std::string name) {
 }
 
 bool is_automatic(const std::string& name) {
+  // The time and the revision follow one hyphen each. With more, a user has chosen a name such as "upgrade-to-v2".
+  if (std::ranges::count(name, '-') > 2) return false;
   return name.starts_with("daily-") || name.starts_with("scheduled-") || name.starts_with("upgrade-");
 }
 

@@ -42,6 +42,14 @@ TEST_CASE("snapshots: a cluster's oldest automatic ones go; what somebody saved 
   CHECK(names(superfluous(files, "one", {5, day}, hour(900))) == "upgrade-d daily-a");  // never the newest
 }
 
+TEST_CASE("snapshots: one that a user saves stays, even if its name starts like an automatic one") {
+  const SnapshotFiles files = {
+      taken("upgrade-to-v2-20260101T000000Z-r10", 10, 1),    taken("daily-export-20260102T000000Z-r20", 20, 2),
+      taken("scheduled-outage-20260103T000000Z-r30", 30, 3), taken("daily-20260104T000000Z-r40", 40, 4),
+      taken("upgrade-20260105T000000Z-r50", 50, 5),          taken("daily-20260106T000000Z-r60", 60, 6)};
+  CHECK(names(superfluous(files, "one", {1}, hour(7))) == "daily-20260104T000000Z-r40");
+}
+
 TEST_CASE("snapshots: the upgrade of several servers leaves the days before it") {
   const SnapshotFiles files = {taken("daily-a", 10, 1),   taken("daily-b", 20, 2),   taken("daily-c", 30, 3),
                                taken("upgrade-d", 40, 4), taken("upgrade-e", 50, 4), taken("upgrade-f", 60, 4)};
