@@ -11,7 +11,10 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   archive::TarReader tar(archive::text_source(text));
   const Json contents = read_contents(tar).value_or(json::parse_json(text).value_or(Json()));
   const Json& objects = json::list_of(contents, "objects");
-  for (const Json* object : worth_restoring(objects)) (void)without_node_ports(restored(*object, "a", "b"));
+  for (const Json* object : worth_restoring(objects)) {
+    Json wanted = restored(*object, "a", "b");
+    (void)drop_refused_allocations(wanted, "");
+  }
   for (const Json& object : objects) (void)BackupHook::of_pod(object, "pre");
   (void)left_out_of(contents);
   (void)holder_pod({"c"}, placement_of(objects, {"c"}, "n"), {});

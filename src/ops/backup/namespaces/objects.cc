@@ -1,6 +1,7 @@
 #include "ops/backup/namespaces/objects.h"
 
 #include <algorithm>
+#include <functional>
 #include <set>
 
 #include "kube/api/local_path.h"
@@ -37,6 +38,22 @@ bool is_among(std::string_view words, std::string_view word) { return std::range
 void erase_keys(Json& object, const char* below, std::string_view keys) {
   if (const auto found = object.find(below); found != object.end() && found->is_object())
     for (const std::string_view key : split(keys, ' ')) found->erase(std::string(key));
+}
+
+void erase_cluster_ips(Json& service) {
+  if (json::str(service, {"spec", "clusterIP"}) != "None") erase_keys(service, "spec", "clusterIP clusterIPs");
+}
+
+// Erases the addresses and ports of a Service for whose field path `is_refused` holds.
+void erase_allocations(Json& service, const std::function<bool(const std::string&)>& is_refused) {
+  if (is_refused("spec.clusterIP") || is_refused("spec.ipFamil")) erase_cluster_ips(service);
+  if (is_refused("spec.ipFamil")) erase_keys(service, "spec", "ipFamilies");
+  if (is_refused("spec.healthCheckNodePort")) erase_keys(service, "spec", "healthCheckNodePort");
+  if (!json::find(service, {"spec", "ports"}).is_array()) return;
+  Json& ports = service["spec"]["ports"];
+  for (size_t i = 0; i < ports.size(); ++i)
+    if (ports[i].is_object() && is_refused("spec.ports[" + std::to_string(i) + "].nodePort"))
+      ports[i].erase("nodePort");
 }
 
 bool is_made_by_others(const Json& object, const std::set<std::string>& selecting) {
@@ -208,8 +225,11 @@ Json restored(Json object, const std::string& from, const std::string& to) {
       erase_keys(metadata, "annotations", key);
     erase_keys(object, "spec", "volumeName");
   } else if (kind == "Service") {
-    if (json::str(object, {"spec", "clusterIP"}) != "None") erase_keys(object, "spec", "clusterIP clusterIPs");
-    erase_keys(object, "spec", "ipFamilies healthCheckNodePort");
+    // These cannot be changed later, so a manifest that names other values could not be applied again.
+    if (from != to) {
+      erase_cluster_ips(object);
+      erase_keys(object, "spec", "healthCheckNodePort");
+    }
   } else if (kind == "Pod") {
     erase_keys(object, "spec", "nodeName ephemeralContainers priority preemptionPolicy overhead");
   } else if (kind == "ServiceAccount") {
@@ -240,11 +260,12 @@ std::string static_volume_of(const Json& claim, bool is_copy) {
   return json::str(claim, {"spec", "volumeName"});
 }
 
-Json without_node_ports(Json service) {
-  if (json::find(service, {"spec", "ports"}).is_array())
-    for (Json& port : service["spec"]["ports"])
-      if (port.is_object()) port.erase("nodePort");
-  return service;
+bool drop_refused_allocations(Json& service, std::string_view refusal) {
+  const Json before = service;
+  erase_allocations(service, [&](const std::string& field) { return refusal.find(field) != refusal.npos; });
+  // An admission policy need not name the field.
+  if (service == before) erase_allocations(service, [](const std::string&) { return true; });
+  return service != before;
 }
 
 Json placement_of(const Json& objects, const std::vector<std::string>& claims, const std::string& node) {

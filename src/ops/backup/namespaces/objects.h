@@ -32,12 +32,15 @@ std::vector<const Json*> worth_restoring(const Json& objects);
 // Whether it is among them. `selecting` has the names of the Services with a selector.
 bool is_worth_restoring(const Json& object, const std::set<std::string>& selecting);
 bool is_selecting_service(const Json& object);
-// For namespace `to`, without what its cluster has given it: uid, status, owners, addresses, node, volume.
+// For namespace `to`, without what its cluster has given it: uid, status, owners, node, volume. A Service keeps its
+// addresses only in its own namespace.
 Json restored(Json object, const std::string& from, const std::string& to);
 // The PersistentVolume that an administrator has created for a claim, or an empty string. Without its name, the claim
 // could bind to the data of another one. A copy in another namespace keeps only a name that the user has chosen.
 std::string static_volume_of(const Json& claim, bool is_copy);
-Json without_node_ports(Json service);
+// Removes the addresses and node ports that the API server's refusal names, or all if it names none. False if the
+// Service has none left.
+bool drop_refused_allocations(Json& service, std::string_view refusal);
 
 // Where the pods that use any of these claims may run: nodeSelector, tolerations and affinity of a pod's spec, with a
 // liking for `node`.

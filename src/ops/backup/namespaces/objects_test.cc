@@ -25,6 +25,16 @@ TEST_CASE("namespaces: what pods need comes first; what has ended or is made by 
   CHECK(names == "owned svc web bare by-hand quota ");
 }
 
+TEST_CASE("namespaces: a refused Service loses the addresses and ports that the refusal names, or else all") {
+  Json service = Json::parse(R"({"spec":{"clusterIP":"fd00::9","clusterIPs":["fd00::9"],"ipFamilies":["IPv6"],
+                                         "ports":[{"nodePort":30080}]}})");
+  CHECK(drop_refused_allocations(service, "spec.ipFamilies[0]: Invalid value: not configured on this cluster"));
+  CHECK(service["spec"] == Json::parse(R"({"ports":[{"nodePort":30080}]})"));
+  CHECK(drop_refused_allocations(service, "a policy denied the request"));
+  CHECK(service["spec"] == Json::parse(R"({"ports":[{}]})"));
+  CHECK_FALSE(drop_refused_allocations(service, "a policy denied the request"));
+}
+
 TEST_CASE("namespaces: an object is restored without what its cluster had given it") {
   const std::pair<const char*, const char*> cases[] = {
       {R"({"kind":"Service","spec":{"clusterIP":"10.43.0.9","clusterIPs":["10.43.0.9"],"type":"ClusterIP"},"status":{}})",

@@ -183,6 +183,19 @@ class Restorer {
     });
   }
 
+  Result<Json> make_service(const std::string& path, const Json& wanted) {
+    Json possible = wanted;
+    auto made = cluster_.ask("POST", path, possible);
+    while (!made && made.error().is(Reason::kInvalid) && drop_refused_allocations(possible, made.error().message))
+      made = cluster_.ask("POST", path, possible);
+    const auto is_dropped = [&](const char* key) {
+      return json::find(possible, {"spec", key}) != json::find(wanted, {"spec", key});
+    };
+    if (made && (is_dropped("ports") || is_dropped("healthCheckNodePort")))
+      options_.tell("Service " + name_of(*made) + " was given different node ports");
+    return made;
+  }
+
   // `awaits_data`: it is a claim that no pod may have yet.
   Status make(const Json& object, bool awaits_data = false) {
     const std::string path = TRY(path_for(object));
@@ -195,11 +208,7 @@ class Restorer {
     const std::string volume =
         kind == "PersistentVolumeClaim" && !awaits_data ? static_volume_of(object, from_ != ns_) : "";
     if (!volume.empty()) wanted["spec"]["volumeName"] = volume;
-    auto made = cluster_.ask("POST", path, wanted);
-    if (!made && made.error().is(Reason::kInvalid) && kind == "Service" && without_node_ports(wanted) != wanted) {
-      made = cluster_.ask("POST", path, without_node_ports(wanted));
-      if (made) options_.tell("Service " + name_of(*made) + " was given different node ports");
-    }
+    auto made = kind == "Service" ? make_service(path, wanted) : cluster_.ask("POST", path, wanted);
     if (!made && made.error().is(Reason::kAlreadyExists) && is_new_ && kind == "ServiceAccount")
       made = cluster_.ask("PATCH", own, wanted);
     if (!made) {
