@@ -245,6 +245,10 @@ Status grow_disk_file(const std::string& file, int64_t bytes, const VolumeUse& u
   return grow_file_system(use.directory, size);
 }
 
+bool has_disk_file(const std::string& path) {
+  return path.substr(path.rfind('/')).starts_with("/pvc-") && exists(disk_file_of(path));
+}
+
 Status remove_disk_file(const std::string& file) {
   TRY(os::remove_file(unfinished_disk(file)));
   return os::remove_file(file);

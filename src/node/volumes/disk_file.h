@@ -46,4 +46,8 @@ inline constexpr const char* kReadOnlyFault = "its file system has become read-o
 Status grow_disk_file(const std::string& file, int64_t bytes, const VolumeUse& use);
 Status remove_disk_file(const std::string& file);
 
+// `path` is the clean, absolute path of a local-path volume. Its data may have outlived its PersistentVolume.
+inline std::string disk_file_of(const std::string& path) { return path + ".img"; }
+bool has_disk_file(const std::string& path);
+
 }  // namespace skerry::agent

@@ -1,11 +1,13 @@
 #include "node/volumes/host_path.h"
 
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
 
 #include "lib/base/strings.h"
 #include "node/common/files.h"
+#include "node/volumes/disk_file.h"
 
 namespace skerry::agent {
 namespace {
@@ -24,6 +26,11 @@ constexpr HostPathType kHostPathTypes[] = {
 }  // namespace
 
 Status check_host_path(const HostPath& source) {
+  // The pod would get a new, empty directory beside the data.
+  if (const std::string path = clean_path("/" + source.path); has_disk_file(path) && ::access(path.c_str(), F_OK) != 0)
+    return Error(Reason::kInvalid, "the data of " + path + " is in " + disk_file_of(path) +
+                                       ", which a hostPath volume does not mount. Create a PersistentVolume of the "
+                                       "type local with that path, without .img");
   if (source.type.empty()) return {};
   const auto* type = std::ranges::find(kHostPathTypes, source.type, &HostPathType::name);
   if (type == std::end(kHostPathTypes)) return Error(Reason::kInvalid, source.type + " is an invalid volume type");

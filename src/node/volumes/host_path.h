@@ -14,7 +14,8 @@ struct HostPath {
   std::string path, type;
 };
 
-// Checks the type, and creates what it asks for. A volume without a type always passes, and nothing is created for it.
+// Checks the type, and creates what it asks for. Nothing is created for a volume without a type.
+// It refuses the path of a local-path volume whose disk file is not mounted.
 Status check_host_path(const HostPath& source);
 
 // Whether udev or the kernel decides what is at the path.

@@ -32,14 +32,8 @@ constexpr milliseconds kFirstDataCheck{250}, kDataCheckInterval{10'000};
 
 std::string local_path_of(const VolumeUse& use) { return clean_path("/" + json::str(use.source, "path")); }
 std::string folder_of_volume(const std::string& path) { return clean_path(path + "/.."); }
-std::string disk_file_of(const std::string& path) { return path + ".img"; }
 std::string user_of(const VolumeUse& use) { return use.pod_uid + "/" + use.name; }
 bool is_provisioned(const VolumeUse& use) { return !api::local_path::node_of(use.volume).empty(); }
-
-// Also for a PersistentVolume that was written by hand, for data that has outlived its own.
-bool has_disk_file(const std::string& path) {
-  return path.substr(path.rfind('/')).starts_with("/pvc-") && exists(disk_file_of(path));
-}
 
 bool is_block_device(const std::string& path) {
   std::error_code ignored;

@@ -91,6 +91,9 @@ restart()
 comes("back again, it deletes", lambda: s.gone(to_delete) and not glob.glob(greedy + "*") and not asked())
 retained = s.must("GET", to_retain)["spec"]
 s.delete(to_retain)
+s.pod("by-host-path", {"hostPath": {"path": retained["local"]["path"] + "/", "type": "DirectoryOrCreate"}})
+comes("a hostPath volume is refused instead of being empty", lambda: s.told("by-host-path", "FailedMount", "of the type local"))
+s.delete(PODS + "by-host-path")
 del retained["claimRef"]
 s.must("POST", VOLUMES[:-1], {"metadata": {"name": "by-hand"}, "spec": retained})
 s.claim("heir", "16Mi", volumeName="by-hand")
