@@ -38,7 +38,7 @@ Status save_snapshot_as(const Snapshots& snapshots, backup::Bucket* bucket, cons
     return Error(
         Reason::kBadRequest,
         "\"" + kind + "\" is not a valid snapshot name. Use printable characters, without '/' or a leading '.'");
-  const backup::SnapshotFile saved = TRY(snapshots.save(kind));
+  const backup::SnapshotFile saved = TRY(snapshots.save(backup::kind_of_saved(kind)));
   std::cout << "saved " << saved.name << std::endl;
   if (!bucket) return {};
   if (const Status sent = backup::send_snapshot(*bucket, snapshots.folder(), saved); !sent)

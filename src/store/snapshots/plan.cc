@@ -52,6 +52,8 @@ bool is_automatic(const std::string& name) {
   return name.starts_with("daily-") || name.starts_with("scheduled-") || name.starts_with("upgrade-");
 }
 
+std::string kind_of_saved(const std::string& name) { return is_automatic(name + "-time-r1") ? name + "-saved" : name; }
+
 std::string name_in_bucket(const SnapshotFile& file) {
   return file.cluster + "/" + file.name + std::string(kFromMark) + std::to_string(file.oldest) +
          std::string(kSealedEnd);

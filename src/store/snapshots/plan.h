@@ -29,6 +29,8 @@ std::string compact_time(WallTime time);  // "20261217T030000Z"
 SnapshotFile snapshot_named(std::string name);
 // "daily", "scheduled" and "upgrade" are taken by themselves.
 bool is_automatic(const std::string& name);
+// How the name of a snapshot begins that a user saves as `name`, so that it is not taken for an automatic one.
+std::string kind_of_saved(const std::string& name);
 
 // In a bucket: "<cluster>/<name>.from<oldest>.sealed".
 std::string name_in_bucket(const SnapshotFile& file);

@@ -70,6 +70,13 @@ s3.awake.set()
 s3.forgets = False
 lan.until("the bucket is caught up with, though its clock is hours ahead", lambda: metric('skerry_snapshot_newest_timestamp_seconds{place="bucket"}') > 0 and sent())
 lan.until("which ends that report", lambda: "SnapshotUploadFailed" not in a.skerry("status", "-o", "json").stdout)
+check("saved scheduled-saved-" in snapshot(a, "save", "scheduled"), "a user saves one under the name of the automatic ones")
+(by_hand,) = glob.glob(a.data + "/server/snapshots/scheduled-saved-*.db")
+for _ in range(2):
+    newest = max(name for name in on_disk() if "saved" not in name)
+    lan.until("a later automatic one is pruned", changing(lambda: newest not in on_disk()))
+check(os.path.exists(by_hand), "while the user's stays")
+os.remove(by_hand)
 first = sent()[0]
 lan.until("old ones go, here and there", changing(lambda: first not in sent() + on_disk()))
 lan.until("in the end both have the same two", lambda: sent() == on_disk() and len(sent()) == 2)
