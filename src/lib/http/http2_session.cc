@@ -14,13 +14,24 @@ std::string_view text_of_bytes(const uint8_t* bytes, size_t size) {
   return {reinterpret_cast<const char*>(bytes), size};
 }
 
+// RFC 9113 forbids spaces and tabs around a value, but Go sends and accepts them. They are no part of the value in
+// HTTP/1.1, so they are removed in both directions: listeners see the same in both versions, and strict peers accept
+// it.
+std::string_view without_padding(std::string_view value) {
+  while (value.starts_with(' ') || value.starts_with('\t')) value.remove_prefix(1);
+  while (value.ends_with(' ') || value.ends_with('\t')) value.remove_suffix(1);
+  return value;
+}
+
 std::vector<nghttp2_nv> name_value_pairs(std::span<const Http2Field> fields) {
   const auto bytes = [](std::string_view text) { return reinterpret_cast<uint8_t*>(const_cast<char*>(text.data())); };
   std::vector<nghttp2_nv> pairs;
   pairs.reserve(fields.size());
-  for (const auto& [name, value, is_indexed] : fields)
+  for (const auto& [name, padded, is_indexed] : fields) {
+    const std::string_view value = without_padding(padded);
     pairs.push_back({bytes(name), bytes(value), name.size(), value.size(),
                      static_cast<uint8_t>(is_indexed ? NGHTTP2_NV_FLAG_NONE : NGHTTP2_NV_FLAG_NO_INDEX)});
+  }
   return pairs;
 }
 
@@ -35,6 +46,7 @@ auto library_options(const Http2Session::Options& options) {
   nghttp2_option_set_no_auto_window_update(made, 1);
   nghttp2_option_set_no_closed_streams(made, 1);
   nghttp2_option_set_no_http_messaging(made, options.validates_messages ? 0 : 1);
+  nghttp2_option_set_no_rfc9113_leading_and_trailing_ws_validation(made, 1);
   nghttp2_option_set_max_deflate_dynamic_table_size(made, options.header_table_bytes);
   if (!options.limits_resets) nghttp2_option_set_stream_reset_rate_limit(made, UINT64_MAX, 0);
   return std::unique_ptr<nghttp2_option, void (*)(nghttp2_option*)>(made, nghttp2_option_del);
@@ -80,7 +92,7 @@ struct Http2Session::Callbacks {
 
   static int header(nghttp2_session* /*session*/, const nghttp2_frame* frame, const uint8_t* name, size_t name_size,
                     const uint8_t* value_bytes, size_t value_size, uint8_t /*flags*/, void* user) {
-    const std::string_view value = text_of_bytes(value_bytes, value_size);
+    const std::string_view value = without_padding(text_of_bytes(value_bytes, value_size));
     // A proxy may write the value as HTTP/1.1.
     const auto breaks_line = [](auto c) { return (c == '\r') | (c == '\n'); };
     const bool is_accepted = frame->hd.type == NGHTTP2_HEADERS &&

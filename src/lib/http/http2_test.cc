@@ -79,6 +79,24 @@ TEST_CASE("http2: many requests at once, with bodies, and answers of any size") 
   CHECK(client.answer(client.ask("GET", "/%zz")).status == 400);
 }
 
+TEST_CASE("http2: spaces and tabs around a header's value are removed, in requests and in responses") {
+  Http2TestServer server({}, [](const Request& request, ResponseWriter& writer) {
+    writer.headers().set("X-Padded", " a b\t");
+    writer.send(200, "text/plain", "[" + std::string(request.headers.get("x-value")) + "]");
+  });
+  Http2TestClient client(server.connect());
+  const auto ask = [&](const char* path, const char* value) {
+    Headers headers;
+    headers.add("x-value", value);
+    return client.answer(client.ask("GET", path, headers));
+  };
+  CHECK(ask("/", "Bearer ").body == "[Bearer]");
+  CHECK(ask("/", "\t a  b \t").body == "[a  b]");
+  CHECK(ask("/", " ").body == "[]");
+  CHECK(ask("/", "a").headers.get("x-padded") == "a b");
+  CHECK(ask("/ ", "a").error == NGHTTP2_PROTOCOL_ERROR);
+}
+
 TEST_CASE("http2: streams live on without a thread, end one by one, and tell when they are drained or gone") {
   std::atomic<int> drained{0};  // outlives the server, which may count to its end
   Watches watches;

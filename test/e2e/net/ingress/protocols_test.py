@@ -141,11 +141,12 @@ def over_http2(fields, body=b""):
 
 
 check(over_http2({}, b"x"), "HTTP/2 without TLS")
+check(over_http2({"authorization": "Bearer ", "a": "\tb"}), "a value may begin or end with white space")
 for fields in [{"content-length": "0"}, {"transfer-encoding": "chunked"}, {"a": "b\r\n\r\nGET /"}, {"a: b\r\nc": "d"}, {":path": "/ HTTP/1.1\r\nA: "},
                {":method": "GET /x"}, {"host": "other"}, {"content-length": "50"}, {"content-length": "5, 0"}, {"a": "b\nc: d"}, {"a": "b\0"},
                {"Transfer-Encoding": "chunked"}, {"transfer-encoding ": "chunked"}, {"a:b": "c"}, {"connection": "content-length"}, {"upgrade": "h2c"},
                {":path": "/a b"}, {":path": "http://other/"}, {":path": "@other/"}, {":authority": "shop\r\nA: b"}, {":authority": "shop/x"},
-               {":scheme": "http://other/?"}, {":protocol": "websocket"}]:
+               {":scheme": "http://other/?"}, {":protocol": "websocket"}, {"content-length": "0 "}, {"host": "other "}, {":path": "/ "}]:
     check(not over_http2(fields, b"0\r\n\r\n"), "refused over HTTP/2: %r" % fields)
 
 s.certificate("rpc")
