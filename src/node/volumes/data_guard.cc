@@ -96,11 +96,17 @@ Status DataGuard::check_restore(const VolumeUse& use, const std::string& path) {
   return set_restore_stage(path, RestoreStage::kNone);
 }
 
-Status DataGuard::check_creation(const VolumeUse& use, const std::string& path) {
+Status DataGuard::check_creation(const VolumeUse& use, const std::string& path, const std::string& found_in) {
   if (state_of(use, path) == VolumeState::kNew) return {};
   if (is_for_restore(use)) return begin_restore_of_lost(path);
   if (is_accepted(use, volume_data::kLost) || is_accepted(use, volume_data::kRestoreIncomplete)) return {};
-  return lost(use, path, "does not exist: is its disk mounted?");
+  if (found_in.empty()) return lost(use, path, "does not exist: is its disk mounted?");
+  const Json claim = newest(api::kPersistentVolumeClaims, use.claim);
+  const std::string folder = clean_path(path + "/..");
+  return refuse(claim, volume_data::kLost, begin_refusal(claim, path, volume_data::kLost),
+                "its data is in " + found_in + " on node " + node_name_ + ", but its volume names " + folder +
+                    ". If you have moved it, run there: `mkdir -p '" + clean_path(folder + "/..") + "' && ln -sT '" +
+                    found_in + "' '" + folder + "'`. Otherwise mount the disk of that path, or remove the copy");
 }
 
 Status DataGuard::created(const VolumeUse& use, const std::string& path, const std::string& root) {

@@ -43,7 +43,8 @@ class DataGuard {
   // Refuses a volume whose restore has not finished.
   Status check_restore(const VolumeUse& use, const std::string& path);
   // Nothing is at `path`. Refuses unless an empty volume may be created there.
-  Status check_creation(const VolumeUse& use, const std::string& path);
+  // `found_in` is another directory that has data of this volume, or empty.
+  Status check_creation(const VolumeUse& use, const std::string& path, const std::string& found_in = "");
   // An empty volume has been created, and its root directory is `root`.
   Status created(const VolumeUse& use, const std::string& path, const std::string& root);
   // Refuses a volume whose files are gone. Otherwise it records the volume's state and withdraws an earlier refusal.

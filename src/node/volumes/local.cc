@@ -227,7 +227,10 @@ Status LocalVolumes::mount_provisioned(const std::string& path, const VolumeUse&
     // Data that is put back at `path` must not be moved through the link that a power cut has left there.
     if (std::error_code ignored; std::filesystem::read_symlink(path, ignored) == use.directory)
       remove_volume_link(path);
-    TRY(guard_.check_creation(use, path));
+    // A PersistentVolume keeps its path when the data directory moves.
+    const std::string storage = clean_path(storage_directory_of(options_));
+    const bool has_moved = has_data(storage + path.substr(path.rfind('/')), use);
+    TRY(guard_.check_creation(use, path, has_moved ? storage : ""));
     TRY(make(path, use));
     const bool has_source = json::find(use.volume, {"metadata", "annotations"}).contains(api::volume_snapshot::kSource);
     if (const std::string earlier = earlier_volume_of(path); !earlier.empty() && !is_for_restore(use) && !has_source)

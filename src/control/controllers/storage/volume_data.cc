@@ -77,7 +77,8 @@ void show_missing_volume(const Json& volume, const std::string& reason, Json& co
   }
   std::string message =
       "its data is gone. Put it back, run `skerry backup restore`, or delete the claim. It was on node " +
-      api::local_path::node_of(volume) + " at " + json::str(volume, {"spec", "local", "path"});
+      api::local_path::node_of(volume) + " at " + json::str(volume, {"spec", "local", "path"}) +
+      ". If you have moved that directory, leave a link in its place";
   if (reason == api::volume_inventory::kPeerCopyPossible)
     message += ". Other nodes may have a copy (`skerry replace status` on that node), which is deleted with the claim";
   set_condition(conditions, api::volume_inventory::kMissing, "True", reason, message, now);

@@ -108,6 +108,25 @@ comes("no empty volume takes the place of the data", lambda: s.told("shop", "Fai
 os.rename(storage + ".away", storage)
 check(s.run("shop", "cat /v/rows") == "row", "the pod starts when it is back")
 
+print("a boot with the volumes in another directory")
+s.stop()
+sh(SKERRY, "killall", *s.own)
+moved = s.dir + "/moved"
+os.rename(storage, moved)
+s.argv += ["--default-local-storage-path", moved]
+s.start()
+remedy = f"mkdir -p '{os.path.dirname(storage)}' && ln -sT '{moved}' '{storage}'"
+comes("the pod's event names the link that is missing", lambda: s.told("shop", "FailedMount", remedy))
+sh("sh", "-c", remedy)
+check(s.run("shop", "cat /v/rows") == "row", "with the link, the pod has its data")
+s.stop()
+sh(SKERRY, "killall", *s.own)
+del s.argv[-2:]
+os.remove(storage)
+os.rename(moved, storage)
+s.start()
+check(s.run("shop", "cat /v/rows") == "row", "and also after the move back")
+
 print("a boot without the server's state")
 s.lose_power()
 sh(SKERRY, "killall", *s.own)
