@@ -18,7 +18,7 @@ DaemonController::DaemonController(Context& context, NodeMonitor& monitor)
       events_(context.client, context.executor, "daemonset-controller"),
       ahead_(context, api::kDaemonSets, "DaemonSet", events_, queue_),
       monitor_(monitor),
-      pods_(context, {.gvr = api::kDaemonSets, .kind = "DaemonSet"}, events_) {
+      pods_(context, {.gvr = api::kDaemonSets, .kind = "DaemonSet"}, events_, queue_) {
   retry_when_runtime_class_appears(context.caches, api::kDaemonSets, queue_);
   enqueue_all_of(api::kDaemonSets);
   cache(api::kPods).add_handler([this](auto& before, auto& after) {

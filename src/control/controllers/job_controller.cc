@@ -35,7 +35,7 @@ std::vector<OwnedPods::Name> names_of(const std::vector<JobPod>& pods, const std
 JobController::JobController(Context& context)
     : Part(context, "job-controller", kJobsAtOnce),
       events_(context.client, context.executor, "job-controller"),
-      pods_(context, {.gvr = api::kJobs, .kind = "Job", .finalizer = std::string(kJobFinalizer)}, events_) {
+      pods_(context, {.gvr = api::kJobs, .kind = "Job", .finalizer = std::string(kJobFinalizer)}, events_, queue_) {
   retry_when_runtime_class_appears(context.caches, api::kJobs, queue_);
   cache(api::kJobs).add_handler([this](auto& before, auto& after) { on_job(before, after); });
   cache(api::kPods).add_handler([this](auto& before, auto& after) { on_pod(before, after); });

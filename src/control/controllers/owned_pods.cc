@@ -14,11 +14,12 @@ constexpr auto kGiveUpWaiting = std::chrono::minutes(5);
 
 }  // namespace
 
-OwnedPods::OwnedPods(Context& context, Kind kind, client::EventRecorder& events)
+OwnedPods::OwnedPods(Context& context, Kind kind, client::EventRecorder& events, client::Controller& queue)
     : context_(context),
       kind_(std::move(kind)),
       control_(context.client, events, kind_.tell),
-      selectors_(kind_.selector) {
+      selectors_(kind_.selector),
+      refused_(context.caches, queue) {
   index_by_owner(context.caches.of(api::kPods));
   context.caches.of(kind_.gvr).add_handler([this](auto& before, auto& after) { selectors_.on_object(before, after); });
 }
@@ -84,7 +85,7 @@ BatchResult OwnedPods::create(const api::Object& owner, size_t count, const std:
   const auto about = client::reference_to(kind_.gvr, kind_.kind, owner);
   const Json reference = controller_reference(about.api_version, kind_.kind, owner.meta());
   // Their events wake the owner's key again, also those that come while this runs.
-  return slow_start(context_.executor, count, [&](size_t i) -> Status {
+  BatchResult result = slow_start(context_.executor, count, [&](size_t i) -> Status {
     auto created = control_.create(owner.meta().ns, make_pod(pod(i), owner.meta(), reference), about);
     if (!created) return is_namespace_terminating(created.error()) ? Status() : Status(created.error());
     std::lock_guard l(mutex_);
@@ -93,6 +94,8 @@ BatchResult OwnedPods::create(const api::Object& owner, size_t count, const std:
     memory.created_at = context_.clock.mono();
     return {};
   });
+  refused_.note(owner.key(), result.status);
+  return result;
 }
 
 Status OwnedPods::remove(const api::Object& owner, const std::vector<Name>& pods) {
@@ -112,6 +115,7 @@ Status OwnedPods::remove_one(const api::Object& owner, const Name& pod) {
 }
 
 void OwnedPods::forget(const Key& owner) {
+  refused_.forget(owner);
   std::lock_guard l(mutex_);
   memory_.erase(owner);
 }

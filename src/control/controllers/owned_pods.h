@@ -14,6 +14,7 @@
 #include "control/controllers/object_util.h"
 #include "control/controllers/part.h"
 #include "control/controllers/pod_control.h"
+#include "control/controllers/refused_owners.h"
 #include "control/controllers/selectors.h"
 #include "kube/api/corev1.h"
 #include "kube/api/selector.h"
@@ -32,8 +33,8 @@ class OwnedPods {
     bool (*fits)(const api::Meta& owner, const api::Meta& orphan) = nullptr;
     TellPodNews tell = tell_pod_news;
   };
-  // Both outlive this. Before the caches are started.
-  OwnedPods(Context& context, Kind kind, client::EventRecorder& events);
+  // The references outlive this. Before the caches are started.
+  OwnedPods(Context& context, Kind kind, client::EventRecorder& events, client::Controller& queue);
 
   // For a cache's handler: who has to look, as the pod is or was theirs, or an orphan that they could adopt.
   std::vector<Key> concerned(const api::ObjectPtr& before, const api::ObjectPtr& after) const;
@@ -53,6 +54,8 @@ class OwnedPods {
   // each. create() makes them all, or a few and returns the first error where one fails; `pod` is called by several
   // threads.
   BatchResult create(const api::Object& owner, size_t count, const std::function<NewPod(size_t i)>& pod);
+  // For another object that the owner's pods need, and that could not be created.
+  void note_failed_create(const Key& owner, const Error& error) { refused_.note(owner, error); }
   struct Name {
     std::string name, uid;
   };
@@ -75,6 +78,7 @@ class OwnedPods {
   const Kind kind_;
   PodControl control_;
   Selectors selectors_;
+  RefusedOwners refused_;
   mutable Mutex mutex_;  // guards the rest
   std::map<Key, Memory> memory_;
 };

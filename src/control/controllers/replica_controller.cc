@@ -39,7 +39,7 @@ ReplicaController::ReplicaController(Context& context, ReplicaKind kind)
       kind_(std::move(kind)),
       events_(context.client, context.executor, kind_.component),
       pods_(context, {kind_.gvr, kind_.kind, [this](const Json& object) { return selector_of(kind_, object); }},
-            events_) {
+            events_, queue_) {
   retry_when_runtime_class_appears(context.caches, kind_.gvr, queue_);
   enqueue_all_of(kind_.gvr);
   cache(api::kPods).add_handler([this](auto& before, auto& after) {

@@ -28,7 +28,7 @@ StatefulController::StatefulController(Context& context)
              .kind = "StatefulSet",
              .fits = [](const api::Meta& owner, const api::Meta& pod) { return ordinal_of(owner.name, pod.name) >= 0; },
              .tell = tell_of_set},
-            events_) {
+            events_, queue_) {
   retry_when_runtime_class_appears(context.caches, api::kStatefulSets, queue_);
   enqueue_all_of(api::kStatefulSets);
   // A pod that waits for a claim which is gone gets a new one. The status repeats that a claim lacks its data.
@@ -136,6 +136,7 @@ Status StatefulController::make_claims(const api::Object& owner, const Json& set
       events_.record(about, "Normal", "SuccessfulCreate", what + " success");
     } else {
       events_.record(about, "Warning", "FailedCreate", what + " failed error: " + made.error().message);
+      pods_.note_failed_create(owner.key(), made.error());
       return made.error();
     }
   }
