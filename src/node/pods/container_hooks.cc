@@ -3,7 +3,9 @@
 #include <set>
 
 #include "lib/base/thread.h"
+#include "node/common/files.h"
 #include "node/pods/lifecycle_hook.h"
+#include "node/pods/probes.h"
 
 namespace skerry::agent {
 namespace {
@@ -15,6 +17,11 @@ void record_hook_events(client::EventRecorder& events, const api::Object& pod, c
   if (result.failed) record_pod_event(events, pod.json(), "Warning", "Failed" + title, title + " failed", container);
   if (!result.http_fallback.empty())
     record_pod_event(events, pod.json(), "Warning", "LifecycleHTTPFallback", result.http_fallback);
+}
+
+// The file holds the ID of the last container of this name whose postStart hook has succeeded.
+std::string post_start_file(const PodSync& sync, const std::string& name) {
+  return sync.deps.volumes.pod_directory(sync.uid()) + "/post-start." + name;
 }
 
 }  // namespace
@@ -60,8 +67,9 @@ bool ContainerHooks::start(const PodSync& sync, Type type, const std::string& na
   if (!handler.is_object()) return false;
   if (!results_) results_ = std::make_shared<Results>();
   results_->started(type, id);
-  auto done = [results = results_, record = record_, enqueue = enqueue_, events = &sync.deps.events, type, name,
-               id](const HookResult& result) {
+  auto done = [results = results_, record = record_, enqueue = enqueue_, events = &sync.deps.events, type, name, id,
+               file = post_start_file(sync, name)](const HookResult& result) {
+    if (type == Type::kPostStart && !result.failed) (void)write_file_atomic(file, id);
     results->returned(type, id, result);
     const api::ObjectPtr pod = record->snapshot().pod;
     record_hook_events(*events, *pod, name, type, result);
@@ -70,6 +78,20 @@ bool ContainerHooks::start(const PodSync& sync, Type type, const std::string& na
   const ProbeTarget target{id, sync.facts.pod_ip, container, cancellations_[id].get_token()};
   run_hook(sync.deps.runtime, sync.deps.tasks, handler, target, timeout, std::move(done));
   return true;
+}
+
+bool ContainerHooks::repeat_interrupted(const PodSync& sync, milliseconds timeout) {
+  if (std::exchange(has_repeated_, true)) return false;
+  bool started = false;
+  for (const runtime::ContainerInfo& container : sync.seen.containers) {
+    if (container.state != runtime::ContainerState::kRunning) continue;
+    const std::string& name = container.config.name;
+    // Earlier builds wrote no file, and a container with a startup probe is reported as started only later.
+    const bool has_finished = was_good(sync.old_status, name, container.id, ProbeType::kStartup) ||
+                              read_file(post_start_file(sync, name)).value_or(std::string()) == container.id;
+    if (!has_finished && start(sync, Type::kPostStart, name, container.id, timeout)) started = true;
+  }
+  return started;
 }
 
 void ContainerHooks::observe(Observed& seen) {

@@ -24,6 +24,9 @@ class ContainerHooks {
 
   // Returns false if the container has no such hook.
   bool start(const PodSync& sync, Type type, const std::string& name, const std::string& id, milliseconds timeout);
+  // Starts the postStart hooks again that an earlier run of the agent did not finish, since hooks end with the agent.
+  // Only the first call does anything, and it precedes all starts. Returns whether a hook has started.
+  bool repeat_interrupted(const PodSync& sync, milliseconds timeout);
   // Adds the running and the failed postStart hooks to `seen`.
   void observe(Observed& seen);
   bool pre_stop_running(const std::string& id) const;
@@ -39,6 +42,7 @@ class ContainerHooks {
   const EnqueuePod& enqueue_;
   std::shared_ptr<Results> results_;                       // Null until the first hook starts.
   std::map<std::string, std::stop_source> cancellations_;  // By container ID.
+  bool has_repeated_ = false;
 };
 
 }  // namespace skerry::agent

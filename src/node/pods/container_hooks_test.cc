@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include "node/common/files.h"
 #include "node/pods/test_pod.h"
 
 namespace skerry::agent {
@@ -25,6 +26,27 @@ TEST_CASE_FIXTURE(HooksTest, "container hooks: a postStart hook is observed whil
   CHECK(start(ContainerHooks::Type::kPostStart));
   CHECK(observed().hook_running.contains("c1"));
   CHECK_FALSE(hooks.pre_stop_running("c1"));
+}
+
+TEST_CASE_FIXTURE(HooksTest, "container hooks: the next run of the agent repeats only an unfinished postStart hook") {
+  const auto repeats = [&] {
+    ContainerHooks next{std::make_shared<PodRecord>(api::Object::from_json(pod)), enqueue};
+    const bool repeated = next.repeat_interrupted(next_sync(), seconds(3600));
+    CHECK_FALSE(next.repeat_interrupted(next_sync(), seconds(3600)));
+    return repeated;
+  };
+  CHECK_FALSE(repeats());
+  REQUIRE(make_directories(volumes.pod_directory(next_sync().uid()), 0700));
+  spec()["lifecycle"]["postStart"]["sleep"]["seconds"] = 0;
+  CHECK(repeats());
+  REQUIRE(eventually([&] { return enqueued == 1; }));
+  CHECK_FALSE(repeats());
+
+  spec()["lifecycle"]["postStart"]["sleep"]["seconds"] = 3600;
+  container().id = "c2";
+  CHECK(repeats());
+  pod["status"]["containerStatuses"][0] = {{"name", "app"}, {"containerID", "skerry://c2"}, {"started", true}};
+  CHECK_FALSE(repeats());
 }
 
 TEST_CASE_FIXTURE(HooksTest, "container hooks: both report a failure, but only postStart fails the container") {

@@ -116,7 +116,10 @@ Plan PodWorker::converge(PodSync& sync) {
     if (sync.deps.volumes.take_fenced(sync.uid()) || fencing_.stop_request()) restart_backoff_.fenced(sync.seen);
     check_active_deadline(sync);
     sync.ending = sync.leaving() || failure_ || sync.was_terminal();
-    if (!sync.ending && !sync.stop_request) replace_outdated(sync);
+    if (!sync.ending && !sync.stop_request) {
+      if (hooks_.repeat_interrupted(sync, kPostStartTimeout)) observe(sync);
+      replace_outdated(sync);
+    }
     Plan plan = plan_round(sync);
     if (!act(sync, plan) || round == kMaxRoundsPerSync) return plan;
   }

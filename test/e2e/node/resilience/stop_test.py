@@ -12,7 +12,7 @@ import subprocess
 import threading
 
 from e2e.api.extension.sample_api import make_certificate
-from lib import IP, Server, check, done, require
+from lib import IP, Server, check, done, poll, require
 
 MAPS = "/api/v1/namespaces/big/configmaps"
 PODS = "/api/v1/namespaces/default/pods"
@@ -73,7 +73,7 @@ slow = {"timeoutSeconds": 600, "failureThreshold": 1}
 containers = {
     "http": {"livenessProbe": {"httpGet": {"port": port}, **slow}},
     "grpc": {"livenessProbe": {"grpc": {"port": port}, **slow}},
-    "hook": {"lifecycle": {"postStart": {"exec": {"command": ["sh", "-c", f"nc {IP} {port}; sleep 600"]}}}},
+    "hook": {"lifecycle": {"postStart": {"exec": {"command": ["sh", "-c", f"echo run >>/runs; nc {IP} {port}; sleep 600"]}}}},
 }
 server.until("the service account exists", lambda: server.admin("GET", "/api/v1/namespaces/default/serviceaccounts/default")[0] == 200)
 for name, more in containers.items():
@@ -100,6 +100,8 @@ def running():
 check(not any(s["restartCount"] for s in server.until("the containers run", running)), "no container was restarted")
 reasons = {event["reason"] for event in server.must("GET", "/api/v1/namespaces/default/events")["items"]}
 check(not reasons & {"Unhealthy", "FailedPostStartHook", "Killing"}, f"a cancelled probe or hook is no failure: {reasons}")
+check(poll(lambda: server.kubectl("exec", "hook", "--", "cat", "/runs").split() == ["run", "run"]), "the interrupted hook runs again")
+check(not server.must("GET", PODS + "/hook")["status"]["containerStatuses"][0]["ready"], "and its container is not ready meanwhile")
 check(terminate() == 0, "the server stops again")
 
 # A call that cannot be cancelled: the start reads a file that never ends.
