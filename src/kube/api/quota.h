@@ -28,10 +28,8 @@ bool quota_looks_into(std::string_view resource);
 // kDeviceClasses, or kPods in the claim's namespace.
 using QuotaLookup = std::function<ObjectPtr(const Gvr& resource, const std::string& name)>;
 
-// False for a pod that has ended, or should have gone by `now_s` (Unix seconds). It uses nothing but "count/pods".
-bool is_charged_as_running(const Json& pod, int64_t now_s);
-
 // What one object uses of the quota, by the names that its status.hard has; nothing if its scopes leave the object out.
+// A pod that has ended, or should have gone by `now_s` (Unix seconds), uses nothing but "count/pods".
 ResourceAmounts quota_usage(const Json& quota, std::string_view resource, const Json& object, int64_t now_s,
                             const QuotaLookup& lookup = nullptr);
 

@@ -11,6 +11,7 @@
 #include <optional>
 #include <tuple>
 
+#include "kube/layout/kubelet_marker.h"
 #include "lib/base/log.h"
 #include "node/common/files.h"
 
@@ -116,11 +117,15 @@ void KubeletPaths::publish(const VolumeUse& use, const std::string& path) const 
     log_kubelet_path_error(errno_error("link " + parent + "/mount", errno));
 }
 
+bool KubeletPaths::is_usable() const {
+  return !exists(agent_dir_ + app::kNoKubeletVolumesMarker) && !belongs_to_kubelet(kubelet_dir_);
+}
+
 void KubeletPaths::show(const std::string& pod_uid, const std::string& place, const std::string& source,
                         bool device) const {
   if (kubelet_dir_.empty() || place.empty()) return;
   const std::string path = pod_directory(pod_uid) + "/" + place;
-  if ((is_same_inode(source, path) && exists(records_ + "/" + pod_uid)) || belongs_to_kubelet(kubelet_dir_)) return;
+  if ((is_same_inode(source, path) && exists(records_ + "/" + pod_uid)) || !is_usable()) return;
   const auto make = [&]() -> Status {
     TRY(prepare(pod_uid, path));
     TRY(clear_kubelet_place(path));
@@ -140,7 +145,7 @@ Status KubeletPaths::prepare(const std::string& pod_uid, const std::string& plac
 }
 
 std::string KubeletPaths::tmpfs_directory(const std::string& pod_uid, const std::string& name) const {
-  if (!holds_tmpfs_ || kubelet_dir_.empty() || belongs_to_kubelet(kubelet_dir_)) return "";
+  if (!holds_tmpfs_ || kubelet_dir_.empty() || !is_usable()) return "";
   const std::string path = pod_directory(pod_uid) + "/tmpfs/" + name;
   return prepare(pod_uid, path) && make_directories(path, 0700) ? path : "";
 }

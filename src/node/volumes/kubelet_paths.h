@@ -25,7 +25,10 @@ class KubeletPaths {
  public:
   KubeletPaths() = default;  // shows nothing
   KubeletPaths(std::string kubelet_dir, const std::string& agent_dir, bool holds_tmpfs = false)
-      : kubelet_dir_(std::move(kubelet_dir)), records_(agent_dir + "/kubelet-paths"), holds_tmpfs_(holds_tmpfs) {}
+      : kubelet_dir_(std::move(kubelet_dir)),
+        agent_dir_(agent_dir),
+        records_(agent_dir + "/kubelet-paths"),
+        holds_tmpfs_(holds_tmpfs) {}
 
   // Volumes that are the pod's own. `kind` is the key in the pod's spec, such as "emptyDir". Idempotent.
   void publish(const std::string& pod_uid, const std::string& kind, const std::string& name,
@@ -44,13 +47,14 @@ class KubeletPaths {
   static Status withdraw_all(const std::string& agent_dir);
 
  private:
+  bool is_usable() const;
   void show(const std::string& pod_uid, const std::string& place, const std::string& source, bool device) const;
   Status prepare(const std::string& pod_uid, const std::string& place) const;
   std::string pod_directory(const std::string& pod_uid) const { return kubelet_dir_ + "/pods/" + pod_uid; }
   Status withdraw_plugins(const std::string& pod_uid, bool of_drivers) const;
   void prune(const std::string& pod_uid) const;
 
-  std::string kubelet_dir_, records_;
+  std::string kubelet_dir_, agent_dir_, records_;
   bool holds_tmpfs_ = false;
 };
 

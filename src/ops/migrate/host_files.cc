@@ -11,6 +11,7 @@
 
 #include "kube/auth/certificates.h"
 #include "kube/auth/tokens.h"
+#include "kube/layout/kubelet_marker.h"
 #include "lib/base/strings.h"
 #include "lib/os/durable.h"
 #include "lib/os/files.h"
@@ -165,6 +166,8 @@ Status move_volumes_to_skerry(const Record& record) {
     TRY(os::rename_file(pods, kept));
   for (const std::string& uid : TRY(names_in(kept)))
     TRY(move_volumes_in(kept + "/" + uid + kEmptyDirPlugin, record.layout().agent_dir() + "/pods/" + uid + "/volumes"));
+  TRY(os::make_dirs(record.layout().agent_dir(), 0700));
+  TRY(os::write_file_atomic(record.layout().agent_dir() + app::kNoKubeletVolumesMarker, "", 0600));
   return sync_file_systems(record);
 }
 
@@ -209,7 +212,7 @@ Status remove_k3s_data(const Record& record) {
     }
   }
   TRY(os::remove_tree(kept_kubelet_pods(record)));
-  // cpu_manager_state stays. It keeps built-in volumes out of the kubelet's directory, which automation may delete.
+  TRY(os::remove_file(record.kubelet_dir() + "/cpu_manager_state"));
   if (record.role == Role::kAgent || record.k3s_kubeconfig == record.kubeconfig()) return {};
   // Nobody would renew its certificate.
   TRY(os::remove_file(record.k3s_kubeconfig));

@@ -20,7 +20,8 @@ constexpr char kMigrationDropIn[] = "skerry-migration.conf";
 // A copy of k3s's uninstall script relies on k3s-killall.sh to unmount the volumes in the kubelet's directory, ignores
 // its exit status, and then deletes that directory. Only a signal stops it. A shell keeps its script open.
 constexpr char kStopUninstallScript[] = R"(for file in /proc/$PPID/fd/*; do
-  [ -f "$file" ] && head -c 2 "$file" | grep -q '#!' && grep -qsx 'rm -rf /var/lib/kubelet' "$file" || continue
+  [ -f "$file" ] && head -c 2 "$file" | grep -q '#!' &&
+    grep -qsE '^[[:space:]]*(sudo )?rm -(rf|fr) (.* )?"?/var/lib/kubelet/?[*]?"?([ ;]|$)' "$file" || continue
   echo 'Stopping the calling script, because it would delete the data of the volumes in /var/lib/kubelet.' >&2
   kill -KILL $PPID
   exit 1
