@@ -133,17 +133,7 @@ class LimitRanger final : public Plugin {
 
   Status mutate(Attempt& a, Json& pod) override {
     if (!a.creates(api::kPods)) return {};
-    for (const auto& range : reader_.list(api::kLimitRanges, a.request.ns)) {
-      const Json value = range->json();
-      const Json& limits = json::list_of(json::find(value, "spec"), "limits");
-      std::vector<std::string> done;
-      for (const auto& [list, what] :
-           {std::pair{"containers", "container"}, std::pair{"initContainers", "init container"}})
-        if (auto it = pod["spec"].find(list); it != pod["spec"].end() && it->is_array())
-          for (Json& container : *it) complete_container(container, limits, what, done);
-      if (!done.empty())
-        pod["metadata"]["annotations"]["kubernetes.io/limit-ranger"] = "LimitRanger plugin set: " + join(done, "; ");
-    }
+    apply_limit_defaults(reader_.list(api::kLimitRanges, a.request.ns), pod);
     return {};
   }
 
@@ -160,6 +150,20 @@ class LimitRanger final : public Plugin {
 };
 
 }  // namespace
+
+void apply_limit_defaults(const std::vector<api::ObjectPtr>& ranges, Json& pod) {
+  for (const auto& range : ranges) {
+    const Json value = range->json();
+    const Json& limits = json::list_of(json::find(value, "spec"), "limits");
+    std::vector<std::string> done;
+    for (const auto& [list, what] :
+         {std::pair{"containers", "container"}, std::pair{"initContainers", "init container"}})
+      if (auto it = pod["spec"].find(list); it != pod["spec"].end() && it->is_array())
+        for (Json& container : *it) complete_container(container, limits, what, done);
+    if (!done.empty())
+      pod["metadata"]["annotations"]["kubernetes.io/limit-ranger"] = "LimitRanger plugin set: " + join(done, "; ");
+  }
+}
 
 Status check_limit_ranges(const std::vector<api::ObjectPtr>& ranges, const Json& pod) {
   return check_ranges(ranges, pod, false);

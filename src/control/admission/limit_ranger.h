@@ -8,6 +8,8 @@
 
 namespace skerry::admission {
 
+// Gives containers the requests and limits that they lack.
+void apply_limit_defaults(const std::vector<api::ObjectPtr>& ranges, Json& pod);
 // Forbidden, with the rules that the pod or one of its containers breaks.
 Status check_limit_ranges(const std::vector<api::ObjectPtr>& ranges, const Json& pod);
 

@@ -64,14 +64,19 @@ class Admission final : public admission::Plugin {
   Status check_quotas(const std::string& ns, const Json& pod) const {
     const std::vector<api::OwnerReference> owners = api::parse_meta(pod).owners;
     const int64_t now_s = std::chrono::floor<seconds>(clock_.now()).time_since_epoch().count();
-    const auto is_leaving = [&](const api::ObjectPtr& other) {
-      return other->meta().deleting && other->meta().owners == owners &&
-             api::is_charged_as_running(other->json(), now_s);
-    };
-    for (const api::ObjectPtr& quota : reader_.list(api::kResourceQuotas, ns)) {
-      const auto charged = api::charge_quota(quota->json(), {.resource = "pods", .after = &pod});
-      // The pod that this one replaces still counts, and the controller tries again when that is gone.
-      if (!charged && std::ranges::none_of(reader_.list(api::kPods, ns), is_leaving)) return charged.error();
+    for (const api::ObjectPtr& object : reader_.list(api::kResourceQuotas, ns)) {
+      const Json quota = object->json();
+      const auto charge = [&](const Json* replaced) {
+        return api::charge_quota(quota, {.resource = "pods", .before = replaced, .after = &pod, .now_s = now_s});
+      };
+      // The pod that this one replaces may still count, and the controller tries again when that is gone.
+      const auto makes_room = [&](const api::ObjectPtr& other) {
+        if (!other->meta().deleting || other->meta().owners != owners) return false;
+        const Json leaving = other->json();
+        return charge(&leaving).has_value();
+      };
+      const auto charged = charge(nullptr);
+      if (!charged && std::ranges::none_of(reader_.list(api::kPods, ns), makes_room)) return charged.error();
     }
     return {};
   }

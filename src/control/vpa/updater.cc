@@ -100,10 +100,10 @@ bool lacks_no_pod(const Updater::Round& round, const Json& pod) {
 }
 
 // Fails if a replacement of the pod would not get the new size either.
-Status check_size(const Updater::Round& round, const Json& pod, const std::vector<Change>& changes,
-                  const api::List& limit_ranges) {
+Status check_size(const Updater::Round& round, const Json& pod, const api::List& limit_ranges) {
   Json next = pod;
-  apply_changes(changes, next);
+  admission::apply_limit_defaults(limit_ranges.items, next);
+  apply_changes(changes_for(next, round.spec, round.autoscaler, limit_ranges.items, Occasion::kCreation), next);
   TRY(admission::check_limit_ranges(limit_ranges.items, next));
   const api::List quotas = TRY(round.client.list(api::kResourceQuotas, round.about.ns));
   for (const api::ObjectPtr& quota : quotas.items)
@@ -146,7 +146,7 @@ Status Updater::update(const Round& round) {
       needs_replacement = mode == Mode::kRecreate || resize(round, pod, changes);
     if (needs_replacement && mode != Mode::kInPlace && !has_evicted && outdated_.contains(uid_of(pod)) &&
         may_be_evicted(pod, round.pods, round.spec.min_replicas) && lacks_no_pod(round, pod)) {
-      if (const Status allowed = check_size(round, pod, changes, limit_ranges)) has_evicted = evict(round, pod);
+      if (const Status allowed = check_size(round, pod, limit_ranges)) has_evicted = evict(round, pod);
       else
         round.events.record(round.about, "Warning", "FailedResize",
                             "Cannot resize the pod " + name + ": " + allowed.error().message);
