@@ -30,6 +30,7 @@
 #include "lib/base/ip_families.h"
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
+#include "net/policy/authorization.h"
 #include "net/policy/mesh_controller.h"
 
 namespace skerry::app {
@@ -107,7 +108,7 @@ void ControlPlaneProcess::report_duplicates() {
 // Such a leader leaves the status of AuthorizationPolicies as it is, and this server would serve it as true.
 void ControlPlaneProcess::report_leader_without_mesh() {
   if (!may_earlier_version_lead(presence_->servers(), api::mesh::kFirstVersion) ||
-      !registry_->find(api::kServices, "kube-system", api::mesh::kMarkerName) || is_reporting_mesh_.exchange(true))
+      registry_->count(policy::authorization_policies_gvr()) == 0 || is_reporting_mesh_.exchange(true))
     return;
   executor_->post([this] {
     if (const Status marked = policy::mark_enforcement_unknown(*own_client_, executor_->clock()); !marked)

@@ -16,6 +16,8 @@ Json stored_members() {
           {"reason", "ServerWithoutMesh"},
           {"message", "this server has no mesh. While it leads, the policy is not enforced"}};
 }
+// For a status that a client has copied from a server of the other kind. The mesh controller then sets it again.
+Json unconfirmed_members() { return {{"status", "Unknown"}, {"reason", "Unconfirmed"}, {"message", nullptr}}; }
 
 bool has_members(const Json& condition, const Json& members) {
   for (const auto& [name, value] : members.items())
@@ -32,8 +34,10 @@ Bytes replace_members(Bytes object, const Json& from, const Json& to) {
   Json status = json::parse_json(text.substr(begin, end - begin)).value_or(Json());
   if (!json::find(status, "conditions").is_array()) return object;
   for (Json& condition : status["conditions"]) {
-    if (json::str(condition, "type") != api::mesh::kEnforcedCondition || !has_members(condition, from)) continue;
-    condition.merge_patch(to);
+    if (json::str(condition, "type") != api::mesh::kEnforcedCondition) continue;
+    if (has_members(condition, from)) condition.merge_patch(to);
+    else if (has_members(condition, to)) condition.merge_patch(unconfirmed_members());
+    else continue;
     return make_bytes(std::string(text.substr(0, begin)).append(json::dump(status)).append(text.substr(end)));
   }
   return object;

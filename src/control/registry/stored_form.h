@@ -12,7 +12,8 @@
 
 namespace skerry::registry {
 
-// Each undoes the other. `collection` is a name such as "deployments.apps", and `object` is compact JSON.
+// The second undoes the first, unless a client has written the stored form. `collection` is a name such as
+// "deployments.apps", and `object` is compact JSON.
 Bytes to_stored_form(std::string_view collection, Bytes object);
 Bytes from_stored_form(std::string_view collection, Bytes object);
 

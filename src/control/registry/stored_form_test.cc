@@ -26,6 +26,15 @@ TEST_CASE("stored form: a true Enforced condition is stored as Unknown, and read
   CHECK(*from_stored_form(kPolicies, stored) == served);
 }
 
+TEST_CASE("stored form: a status that was copied from a server of the other kind is unconfirmed") {
+  const std::string unconfirmed = policy_with(
+      R"({"conditions":[{"status":"True","type":"skerry.io/Accepted"},)"
+      R"({"observedGeneration":2,"reason":"Unconfirmed","status":"Unknown","type":"skerry.io/Enforced"}]})");
+  const Bytes served = make_bytes(policy_with(kEnforced));
+  CHECK(*from_stored_form(kPolicies, served) == unconfirmed);
+  CHECK(*to_stored_form(kPolicies, to_stored_form(kPolicies, served)) == unconfirmed);
+}
+
 TEST_CASE("stored form: other kinds, other conditions and malformed statuses stay as they are") {
   CHECK(*to_stored_form("widgets.example.com", make_bytes(policy_with(kEnforced))) == policy_with(kEnforced));
   for (const std::string& text :

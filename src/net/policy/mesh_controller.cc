@@ -58,6 +58,12 @@ Result<std::vector<api::ObjectPtr>> list_if_served(client::Client& client, const
   return list ? std::move(list->items) : std::vector<api::ObjectPtr>();
 }
 
+Result<bool> has_marker(client::Client& client) {
+  const auto marker = client.get(api::kServices, "kube-system", api::mesh::kMarkerName);
+  if (!marker && !marker.error().is(Reason::kNotFound)) return marker.error();
+  return marker.has_value();
+}
+
 class MeshController final : public client::AddOn, client::Reconciler {
  public:
   explicit MeshController(client::AddOnContext& context)
@@ -211,14 +217,16 @@ Status mark_enforcement_unknown(client::Client& client, const Clock& clock) {
 }
 
 Status withdraw_mesh(client::Client& client, const Clock& clock, const std::string& why) {
-  if (const auto marker = client.get(api::kServices, "kube-system", api::mesh::kMarkerName); !marker)
-    return marker.error().is(Reason::kNotFound) ? Status() : marker.error();
+  const bool was_published = TRY(has_marker(client));
   for (const api::ObjectPtr& object : TRY(list_if_served(client, authorization_policies_gvr()))) {
     Json policy = object->json();
-    if (api::find_condition(policy, kEnforcedCondition).is_null()) continue;
+    const std::string status = json::str(api::find_condition(policy, kEnforcedCondition), "status");
+    // An earlier release lets users delete the marker, so a condition may be true without it.
+    if (status.empty() || (status == "False" && !was_published)) continue;
     put_policy_condition(policy, kEnforcedCondition, {"MeshOff", why}, clock);
     TRY(write_policy_status(client, *object, std::move(policy)));
   }
+  if (!was_published) return {};
   for (const api::ObjectPtr& identity : TRY(list_if_served(client, api::kNetworkIdentities)))
     if (!api::mesh::namespace_of_identity(identity->meta().name).empty())
       TRY(put_identity(client, identity->meta().name, Json()));
@@ -226,6 +234,7 @@ Status withdraw_mesh(client::Client& client, const Clock& clock, const std::stri
 }
 
 Status withdraw_unused_mesh(client::Client& client, const Clock& clock) {
+  if (!TRY(has_marker(client))) return {};
   api::Options members;
   members.label_selector = std::string(api::mesh::kLabel) + "=" + api::mesh::kLabelValue;
   if (!TRY(client.list(api::kNamespaces, "", members)).items.empty()) return {};

@@ -8,9 +8,10 @@ from pathlib import Path
 
 from compatibility.machines import CURRENT, restart, skerry, use
 from lib import check, done, sh, temp_dir
-from lib.mesh import LABEL, Mesh, Pod
+from lib.mesh import AUTHORIZATIONS, LABEL, Mesh, Pod
 
 LAST = os.environ["LAST"]
+MARKER = "/api/v1/namespaces/kube-system/services/skerry-mesh"  # Under the last release, it looks like a leftover.
 installed = shutil.copy(CURRENT, temp_dir() + "/skerry")
 previous = Path(installed + ".previous")
 
@@ -54,8 +55,13 @@ print("a server crashes, and its executable is replaced")
 mesh.server.kill()
 restart(mesh.server, LAST)
 check_unknown("the older server does not report the policy as enforced", "ServerWithoutMesh")
+mesh.server.must("DELETE", MARKER)
+mesh.server.argv.append("--disable=mesh")
 restart(mesh.server, installed)
-mesh.until("the current one does", is_enforced)
+mesh.until("nor does the current one with the mesh disabled", lambda: enforced().get("reason") == "MeshOff")
+mesh.server.argv.pop()
+restart(mesh.server, installed)
+mesh.until("with the mesh it does", is_enforced)
 
 print("skerry upgrade rollback")
 previous.write_text(f'#!/bin/sh\n[ "$1" = version ] && exec {LAST} "$@"\nexit 1\n')
@@ -104,6 +110,7 @@ for server in older:
     server.wait_ready()
 mesh.server = mesh.lan.leader(older)
 check_unknown("after a power cut, an older leader does not report the policy as enforced", "ServerWithoutMesh")
+mesh.server.must("DELETE", MARKER)
 mesh.server = leader
 leader.start()
 mesh.until("nor does its current follower", lambda: (enforced()["status"], enforced().get("reason")) == ("Unknown", "LeaderWithoutMesh"))
@@ -114,4 +121,7 @@ follower = next(server for server in servers if not server.leads())
 restart(follower, LAST)
 mesh.server = follower
 check_unknown("an older follower does not report it as enforced", "ServerWithoutMesh")
+path = AUTHORIZATIONS % "shop" + "/nobody"
+follower.must("PUT", path + "/status", mesh.lan.leader(servers).must("GET", path))
+mesh.until("not even after a client has copied the status to it", lambda: enforced().get("reason") == "ServerWithoutMesh")
 done()
