@@ -180,7 +180,8 @@ shop.check_served_by("skerry", "after k3s is gone")
 
 print("a power cut, and k3s's own script")
 shop.journal_directory = site.get("pv", site.get("pvc", "journal")["spec"]["volumeName"])["spec"]["local"]["path"]
-server.run("rm", "-rf", K3S, "/etc/rancher/k3s", "/var/lib/kubelet")
+server.run("rm", "-rf", K3S, "/etc/rancher/k3s")
+server.run("rm", "-rf", "/var/lib/kubelet", check=False)  # The agent creates its plugin directories again at once.
 journal = shop.journal()
 for machine in site.machines:
     machine.power_cut()
