@@ -287,6 +287,7 @@ class ApplicationPass {
     bool is_undone = false;  // It came with the revision that is rolled back, so pruneLimit does not apply.
   };
   std::vector<Leftover> find_leftovers(std::set<std::string>& settled);
+  bool is_still_needed(const ObjectId& id);
   std::optional<Intents::Answer> ask_others(const std::vector<Leftover>& leftovers, bool asks_suppliers,
                                             std::string& delay);
   bool is_confirmed(const std::string& token);
@@ -340,6 +341,7 @@ class ApplicationPass {
   Health uncounted_health_;                              // the worst of the objects that spec.waitFor leaves out
   Findings findings_;
   std::set<std::string> spared_;  // keys of the entries that stay when the Application is deleted
+  std::set<std::string> needed_;  // keys of the entries that are pruned when no pod or Job needs them
   std::optional<std::set<std::string>> confirmed_removals_;
   std::map<std::string, Health> unhealthy_;  // by key
   Json drift_ = Json::array();               // from the current release

@@ -41,7 +41,8 @@ std::vector<ApplicationPass::Leftover> ApplicationPass::find_leftovers(std::set<
       tell(false, "Kept", id.text() + " is no longer in the Source, and is left as it is");
       settled.insert(id.key());
     } else if (json::boolean(spec_, "prune") && (!record_.has_returned() || is_undone)) {
-      leftovers.push_back({id.key(), std::move(*live), is_undone});
+      if (is_still_needed(ObjectId::of(*live))) needed_.insert(id.key());
+      else leftovers.push_back({id.key(), std::move(*live), is_undone});
     } else if (is_undone && hub_rolls_back()) {
       const std::string gap = id.text() + ": it is not deleted, because pruning is disabled";
       if (std::ranges::count(findings_.unrestored, gap) == 0) findings_.unrestored.push_back(gap);
@@ -50,6 +51,29 @@ std::vector<ApplicationPass::Leftover> ApplicationPass::find_leftovers(std::set<
     }
   }
   return leftovers;
+}
+
+// A running Job and the pods that an update leaves alone keep the former name of a generated ConfigMap or Secret.
+bool ApplicationPass::is_still_needed(const ObjectId& id) {
+  constexpr seconds kLookAgain{60};  // The user may have ended between the list and the start of the watch.
+  // One that has no successor is part of a removal, which pruneLimit must judge as a whole.
+  const auto is_successor = [&](const Release::Item& item) { return have_same_generator(id, item.id); };
+  if (std::ranges::none_of(current_->items, is_successor)) return false;
+  for (const api::Gvr& gvr : {api::kJobs, api::kPods}) {
+    const auto users = account_.client().list(gvr, id.ns);
+    if (!users && users.error().is(Reason::kForbidden)) continue;
+    if (!users) {
+      findings_.unpruned = id.text() + ": " + trouble(users.error()).message;
+      return true;
+    }
+    for (const api::ObjectPtr& user : users->items) {
+      if (!needs_generated(user->json(), id.name)) continue;
+      shared_.interests.note(api::make_key(self_.ns, self_.name), gvr, user->key());
+      again_in(kLookAgain);
+      return true;
+    }
+  }
+  return false;
 }
 
 // Nothing while the answer is expected soon; `delay` then says what is waited for.
@@ -214,7 +238,8 @@ bool ApplicationPass::blocks_new_workload(const Json& workload) {
 void ApplicationPass::note_extras(const Release& wanted, Json& differences) const {
   const std::set<std::string> keys = object_keys(wanted);
   for (const Record::Entry& entry : record_.objects)
-    if (!keys.contains(entry.id.key())) note_difference(differences, entry.id, "Extra");
+    if (!keys.contains(entry.id.key()) && !needed_.contains(entry.id.key()))
+      note_difference(differences, entry.id, "Extra");
 }
 
 // Finds what others want of its objects. False, with the status written, while that is not known.

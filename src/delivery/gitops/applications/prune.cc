@@ -7,6 +7,32 @@
 #include "lib/base/strings.h"
 
 namespace skerry::gitops {
+namespace {
+
+// Empty if the name does not end in a hash.
+std::string_view name_before_hash(std::string_view name) {
+  constexpr size_t kHashLength = 10;
+  const size_t last = name.find_last_not_of("2456789bcdfghkmt");
+  if (last == name.npos || name[last] != '-' || name.size() - last - 1 != kHashLength) return {};
+  return name.substr(0, last);
+}
+
+bool has_string(const Json& value, const std::string& text) {
+  if (value.is_string()) return value.get_ref<const std::string&>() == text;
+  return value.is_structured() && std::ranges::any_of(value, [&](const Json& part) { return has_string(part, text); });
+}
+
+bool has_ended(const Json& pod_or_job) {
+  const Json& status = json::find(pod_or_job, "status");
+  const auto is_end = [](const std::string& state) {
+    return state == "Succeeded" || state == "Complete" || state == "Failed";
+  };
+  for (const Json& condition : json::list_of(status, "conditions"))
+    if (json::str(condition, "status") == "True" && is_end(json::str(condition, "type"))) return true;
+  return is_end(json::str(status, "phase")) || is_being_deleted(pod_or_job);
+}
+
+}  // namespace
 
 bool within_prune_limit(const Json& limit, size_t vanishing, size_t before, size_t after) {
   constexpr size_t kAlwaysFew = 3;
@@ -16,6 +42,16 @@ bool within_prune_limit(const Json& limit, size_t vanishing, size_t before, size
   const int64_t percent = parse_int(share.substr(0, share.find('%'))).value_or(0);
   if (percent >= 100) return true;
   return percent > 0 && after > 0 && vanishing <= std::max(kAlwaysFew, before * static_cast<size_t>(percent) / 100);
+}
+
+bool have_same_generator(const ObjectId& one, const ObjectId& other) {
+  const std::string_view stem = name_before_hash(one.name);
+  return one.holds_only_values() && one.kind == other.kind && !stem.empty() && stem == name_before_hash(other.name);
+}
+
+// The hash makes the name unique, so any field that has it is a reference.
+bool needs_generated(const Json& pod_or_job, const std::string& name) {
+  return !has_ended(pod_or_job) && has_string(json::find(pod_or_job, "spec"), name);
 }
 
 bool is_reconcile_disabled(const Json& object) {
