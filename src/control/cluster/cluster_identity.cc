@@ -1,8 +1,10 @@
 #include "control/cluster/cluster_identity.h"
 
 #include "lib/base/strings.h"
+#include "lib/json/json.h"
 #include "lib/os/checked_file.h"
 #include "lib/os/files.h"
+#include "store/store/plain_copy.h"
 
 namespace skerry::app {
 namespace {
@@ -36,6 +38,16 @@ IdentityParts read_identity(const std::string& tls_dir, std::string in_store) {
     if (parts.missing_key.empty() && !os::exists(tls_dir + "/" + name)) parts.missing_key = name;
   if (auto text = os::read_checked(identity_file(tls_dir), 256)) parts.certificates = trim(*text);
   return parts;
+}
+
+Result<std::string> identity_in_store(const std::string& path) {
+  std::string identity;
+  TRY(store::read_store(path, [&](std::string_view key, int64_t, std::string_view value) -> Status {
+    if (key == "/registry/namespaces/kube-system")
+      identity = json::str(json::parse_json(value).value_or(Json()), {"metadata", "uid"});
+    return {};
+  }));
+  return identity;
 }
 
 Status write_identity(const std::string& tls_dir, const std::string& identity) {

@@ -24,6 +24,8 @@ Status check_identity(const IdentityParts& parts);
 
 // `tls_dir`: where the certificates are.
 IdentityParts read_identity(const std::string& tls_dir, std::string in_store);
+// Of a store's file or a snapshot; "" if the namespace kube-system is encrypted or missing.
+Result<std::string> identity_in_store(const std::string& path);
 Status write_identity(const std::string& tls_dir, const std::string& identity);
 
 }  // namespace skerry::app

@@ -8,7 +8,6 @@
 #include "control/cluster/server_tokens.h"
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
-#include "lib/json/json.h"
 #include "lib/os/checked_file.h"
 #include "store/snapshots/shelves.h"
 #include "store/store/plain_copy.h"
@@ -16,23 +15,12 @@
 namespace skerry::app {
 namespace {
 
-// The uid of the namespace kube-system; "" if that is encrypted or missing.
-Result<std::string> identity_in_store(const std::string& draft) {
-  std::string identity;
-  TRY(store::read_store(draft, [&](std::string_view key, int64_t, std::string_view value) -> Status {
-    if (key == "/registry/namespaces/kube-system")
-      identity = json::str(json::parse_json(value).value_or(Json()), {"metadata", "uid"});
-    return {};
-  }));
-  return identity;
-}
-
 Result<bool> has_keys_of_snapshot(const Layout& layout, const std::string& draft, const Files& attached) {
   const IdentityParts here = read_identity(layout.server_dir() + "/tls", "");
   if (!here.has_certificates) return false;
   if (const std::string named(trim(attached_text(attached, backup::kIdentityFile))); !named.empty())
     return here.certificates == named;
-  // A Raft member writes its identity file a moment after its first start, and early versions wrote none.
+  // Earlier versions attached no identity until the server had written its file.
   const std::string identity = TRY(identity_in_store(draft));
   return identity.empty() || here.certificates.empty() || here.certificates == identity;
 }

@@ -16,6 +16,7 @@
 #include "lib/base/strings.h"
 #include "lib/os/file_cipher.h"
 #include "lib/os/files.h"
+#include "store/store/files.h"
 #include "store/store/snapshot_edits.h"
 
 namespace skerry::app {
@@ -68,10 +69,22 @@ Result<backup::SnapshotFile> Snapshots::save(const std::string& kind) const {
     const bool in_etcd = store_kind(options_, layout_) == StoreKind::kEtcd;
     if (!in_etcd && !os::exists(state_file(layout_)))
       return Error(Reason::kNotFound, "there is no store " + state_file(layout_));
-    const Files files = TRY(files_of_cluster(UnreadableKeys::kFail));
-    if (in_etcd) return save_from_etcd(options_, layout_, to, files);
-    (void)TRY(store::save_snapshot(state_file(layout_), to, files));
-    return {};
+    Files files = TRY(files_of_cluster(UnreadableKeys::kFail));
+    const auto write = [&]() -> Status {
+      if (in_etcd) return save_from_etcd(options_, layout_, to, files);
+      (void)TRY(store::save_snapshot(state_file(layout_), to, files));
+      return {};
+    };
+    TRY(write());
+    if (!attached_text(files, backup::kIdentityFile).empty()) return {};
+    // An HA server writes its identity file a moment after its first start. Without an identity, the snapshot would
+    // never be uploaded or pruned.
+    const std::string identity = TRY(identity_in_store(to));
+    if (identity.empty()) return {};
+    std::erase_if(files, [](auto& file) { return file.name == backup::kIdentityFile; });
+    files.push_back({backup::kIdentityFile, 0600, identity + "\n"});
+    store::remove_database(to);
+    return write();
   });
 }
 
