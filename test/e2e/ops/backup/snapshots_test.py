@@ -109,6 +109,10 @@ a.stop()
 check(a.process.returncode == 0, "a bucket that says nothing does not keep it from stopping")
 s3.awake.set()
 
+before = on_disk()
+check("only automatic" in snapshot(a, "prune", "--name", "mine", "--snapshot-retention", "1") and on_disk() == before,
+      "pruning by the name of saved snapshots deletes no scheduled one")
+
 # ---- retention, when the newest is damaged
 newest = sorted(glob.glob(a.data + "/server/snapshots/scheduled-*.db"))[-1]
 uploaded = s3.names(cluster + "/scheduled-")
